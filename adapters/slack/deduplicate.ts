@@ -16,7 +16,7 @@ export function createDeduplicator(now: () => number): (event: ReceiverEvent, ha
     }
   };
   return async (event, handle) => {
-    const id = deliveryId(event.body);
+    const id = slackDeliveryId(event.body);
     if (id === undefined) return await handle(event);
     const earlier = seen.get(id);
     if (earlier) return await event.ack(await earlier.answer);
@@ -45,7 +45,7 @@ const REMEMBERED_MS = toMs(15 * MINUTE);
 const MAX_DELIVERIES = 20_000;
 
 /** Slack's id of one delivery, the same however often it is delivered; suggestions have none and change nothing. */
-export function deliveryId(body: ReceiverEvent['body']): string | undefined {
+export function slackDeliveryId(body: ReceiverEvent['body']): string | undefined {
   if (body.type === 'block_suggestion') return undefined;
   const id = body.type === 'event_callback' ? body.event_id : body.trigger_id;
   if (typeof id !== 'string' || id === '') return undefined;

@@ -9,13 +9,13 @@ import { toMs } from '../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { requireGuestReachable, requireUnlocked } from '../operations/preconditions.ts';
 import { ctOption, expiresOption, meOrPersonOption } from '../options/index.ts';
-import { fullDateText, requireTimeLimit, describeTimeLimit as untilText } from '../options/time-limits.ts';
+import { describeTimeLimit, fullDateText, requireTimeLimit } from '../options/time-limits.ts';
 import { assertRunsForAccountChange } from './accounts/preconditions.ts';
 import { findKeyChanges, keyDiffLines, lookUpGrantedKeys } from './github/key-changes.ts';
 import { dryRunAccessSteps } from './grants/plan-grant.ts';
 import { queuedForGrant, readHeldAccess } from './grants/plan-revoke.ts';
 import { extendGrantSteps } from './grants/steps.ts';
-import { describeTimeLimit } from './grants/time-limit.ts';
+import { describeEndOfAccess } from './grants/time-limit.ts';
 
 interface ExtendOptions {
   readonly person: string;
@@ -53,7 +53,7 @@ export const sshExtend = defineCommand({
     previewCard(plan, [`It then ends ${formatAge(plan.intent.lease)} after the approval.`, 'Same account, same keys.']),
   result(plan, run) {
     const { lease: timeLimit, zone } = plan.intent;
-    const end = describeTimeLimit(timeLimit, run, zone);
+    const end = describeEndOfAccess(timeLimit, run, zone);
     return resultCard(`SSH access extended: ${plan.intent.name} to ${plan.intent.guest}`, run, [
       cardText`Ends ${end}.`,
     ]);
@@ -91,7 +91,7 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
     return extendGrantSteps(grant, guest.node, { seconds: timeLimit }, { suffix });
   });
   await dryRunAccessSteps(steps, true, nodes, what);
-  const observations = grants.map((grant) => ({ label: 'Now', value: untilText(grant, clock.now(), zone) }));
+  const observations = grants.map((grant) => ({ label: 'Now', value: describeTimeLimit(grant, clock.now(), zone) }));
   const risks: PlanRisk[] = [];
   if (grants.some(({ sudo }) => sudo)) risks.push({ code: 'sudo', says: 'With sudo, as before.' });
   risks.push(...(await changedKeyRisks(grants, who?.github, context, what)));
@@ -133,7 +133,7 @@ function assertExtensible(
   if (end >= now + toMs(timeLimit)) {
     fail('conflict', {
       what,
-      why: `It already lasts longer: ${untilText(grant, now, zone)}`,
+      why: `It already lasts longer: ${describeTimeLimit(grant, now, zone)}`,
       next: `to end it earlier, ${root}ssh grant person:${grant.person} vmid:${grant.vmid} expires:…`,
     });
   }

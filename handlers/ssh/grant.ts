@@ -13,7 +13,7 @@ import type { GrantIntent } from './grants/intent.ts';
 import { planGrant } from './grants/plan-grant.ts';
 import { planQueuedGrant } from './grants/plan-queued-grant.ts';
 import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
-import { describeTimeLimit } from './grants/time-limit.ts';
+import { describeEndOfAccess } from './grants/time-limit.ts';
 
 const stopped = choiceOption(['refuse', 'wait'], {
   summary: 'If the container does not run: refuse (default), or wait until it does',
@@ -109,7 +109,7 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
 function describeApprovedEnd({ intent }: Plan<GrantIntent>, run: RunRecord): string | CardTime {
   const { until, lease = 0, zone = 'UTC' } = intent;
   if (until !== undefined) return fullDateMoment(parseStamp(until), zone);
-  return describeTimeLimit(lease, run, zone);
+  return describeEndOfAccess(lease, run, zone);
 }
 
 /** Gives the ssh command and, with a jump host, a block for ~/.ssh/config that makes it shorter. */

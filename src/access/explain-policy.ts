@@ -5,7 +5,7 @@ import { fail } from '../core/failure.ts';
 import { configuredServices, type Platform } from '../core/platforms.ts';
 import { describePolicyNeed, type PolicyJudge, type PolicyResource, type PolicyVerdict } from '../core/policy.ts';
 import { countOf } from '../core/text/format.ts';
-import { type GuestResource, type PolicyScene, policyQuestion, requestResource } from './policy-questions.ts';
+import { type PolicyGuest, type PolicyScene, policyQuestion, requestResource } from './policy-questions.ts';
 
 export interface PolicyExplanationInput {
   readonly config: Config;
@@ -123,7 +123,7 @@ export function rolesInConfig(
 type CommandToJudge = Pick<Command, 'name' | 'action' | 'risk'>;
 
 /** Makes up a guest that has nothing which a policy might single out. */
-export const plainGuestResource = (cluster: string): GuestResource => ({
+export const plainGuestResource = (cluster: string): PolicyGuest => ({
   type: 'Guest',
   cluster,
   vmid: 100,
@@ -138,7 +138,7 @@ export function verdictForCommand(
   judge: PolicyJudge,
   { name, action, risk }: CommandToJudge,
   scene: PolicyScene,
-  guest: GuestResource,
+  guest: PolicyGuest,
   sizes?: PlannedSizes,
 ): PolicyVerdict {
   const { cluster } = guest;
@@ -152,7 +152,7 @@ export function verdictForCommand(
   return judge.decide(policyQuestion(scene, action, risk, guest, { sizes }));
 }
 
-function describeSubject(risk: string, guest: GuestResource, { cores, memoryMiB, diskGiB }: PlannedSizes): string {
+function describeSubject(risk: string, guest: PolicyGuest, { cores, memoryMiB, diskGiB }: PlannedSizes): string {
   if (risk === 'read') return '';
   if (risk === 'control') return ', for a request of somebody else';
   const phrases: string[] = [];

@@ -96,7 +96,7 @@ export function overrideVote(request: Pick<RequestRecord, 'votes' | 'fingerprint
   return request.votes.find((vote) => vote.kind === 'break-glass' && vote.fingerprint === request.fingerprint);
 }
 
-export type GuestResource = Extract<PolicyResource, { readonly type: 'Guest' }>;
+export type PolicyGuest = Extract<PolicyResource, { readonly type: 'Guest' }>;
 
 type Targeted = Pick<Plan, 'cluster' | 'target' | 'guests'>;
 
@@ -114,26 +114,26 @@ export function targetResource({ cluster, guests, target }: Targeted): PolicyRes
 }
 
 /** Lists the guests that a plan changes. A plan that an earlier version has stored names only its target. */
-export function guestResourcesOfPlan(plan: Targeted): readonly GuestResource[] {
+export function guestResourcesOfPlan(plan: Targeted): readonly PolicyGuest[] {
   if (plan.guests?.length) return plan.guests.map(changedGuestResource);
   const target = targetResource(plan);
   return target.type === 'Guest' ? [target] : [];
 }
 
 /** Lists the guests that somebody must see to decide on the plan. A copy that the run makes is covered by its original. */
-export function guestsToSee(plan: Targeted): readonly GuestResource[] {
+export function guestsToSee(plan: Targeted): readonly PolicyGuest[] {
   const copies = (plan.guests ?? []).filter(({ isNew, vmid }) => isNew && vmid !== plan.target.vmid);
   return guestResourcesOfPlan(plan).filter(({ vmid }) => !copies.some((copy) => copy.vmid === vmid));
 }
 
-export function changedGuestResource(guest: Omit<GuestResource, 'type'> | ChangedGuest): GuestResource {
+export function changedGuestResource(guest: Omit<PolicyGuest, 'type'> | ChangedGuest): PolicyGuest {
   const { cluster, vmid, name, node, tags, pool } = guest;
   const resource = { type: 'Guest', cluster, vmid, name, node, tags, protected: guest.protected } as const;
   return pool ? { ...resource, pool } : resource;
 }
 
 /** The list of guests does not show which are protected; only a guest's configuration does. */
-export function guestResource(cluster: string, guest: Guest | GuestDetail): GuestResource {
+export function guestResource(cluster: string, guest: Guest | GuestDetail): PolicyGuest {
   const { vmid, name, node, tags, pool } = guest;
   const protection = 'protection' in guest ? guest.protection : 'unknown';
   return changedGuestResource({ cluster, vmid, name, node, tags, pool, protected: protection });

@@ -10,7 +10,7 @@ import {
 } from '../core/guest-visibility.ts';
 import type { AuditEntry, RequestRecord } from '../core/request.ts';
 import { firstVisibleRows } from './first-visible.ts';
-import { type GuestResource, guestsToSee } from './policy-questions.ts';
+import { guestsToSee, type PolicyGuest } from './policy-questions.ts';
 import { failAsUnknownRequest } from './visible-records.ts';
 
 /** These functions filter requests and their audit for somebody who may see only some guests. */
@@ -21,7 +21,7 @@ export interface RequestViewer {
   /** No policy keeps any guest from them, so nothing has to be asked. */
   readonly seesAll: boolean;
   /** Says whether they may see the guest both as a plan knew it and as it is now: it may have left their pool since. */
-  sees(guest: GuestResource): Promise<boolean>;
+  sees(guest: PolicyGuest): Promise<boolean>;
   /** Resolves which guests of a cluster are hidden from them. */
   sight(cluster: string): Promise<GuestVisibility>;
   /** Resolves that for every cluster. */

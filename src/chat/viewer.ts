@@ -1,4 +1,4 @@
-import { type GuestResource, policyQuestion } from '../access/policy-questions.ts';
+import { type PolicyGuest, policyQuestion } from '../access/policy-questions.ts';
 import type { RequestViewer } from '../access/visible-requests.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import { Failed } from '../core/failure.ts';
@@ -14,7 +14,7 @@ type ViewerParts = Pick<ChatParts, 'clusters' | 'incidents' | 'judge' | 'plannin
 export function viewerOf(person: Person, place: ChatPlace, parts: ViewerParts): RequestViewer {
   const { clusters, judge, planning } = parts;
   const sceneOf = cachedByCluster((cluster) => planning.scene(person, place, cluster));
-  const maySee = (guest: GuestResource) =>
+  const maySee = (guest: PolicyGuest) =>
     judge.allows(policyQuestion(sceneOf(guest.cluster), 'guest.see', 'read', guest));
   const guestsOf = cachedByCluster((cluster) => knownGuests(cluster, parts));
   const guestsByVmid = cachedByCluster(async (cluster) => {
@@ -68,8 +68,8 @@ async function knownGuests(cluster: string, { clusters, incidents }: ViewerParts
 /** A guest that is gone is in no pool and has no tag. */
 const unknownGuest = (vmid: number): KnownGuest => ({ vmid, tags: [] });
 
-function resourceOf(cluster: string, { vmid, name = '', node = '', tags, pool }: KnownGuest): GuestResource {
-  const resource: GuestResource = { type: 'Guest', cluster, vmid, name, node, tags, protected: 'unknown' };
+function resourceOf(cluster: string, { vmid, name = '', node = '', tags, pool }: KnownGuest): PolicyGuest {
+  const resource: PolicyGuest = { type: 'Guest', cluster, vmid, name, node, tags, protected: 'unknown' };
   return pool ? { ...resource, pool } : resource;
 }
 

@@ -3,13 +3,7 @@ import type { Incident } from '../core/incident.ts';
 import { type KeepOffOrder, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
 import { toMs } from '../core/time-units.ts';
 import { lostChangesProtectionFact } from '../monitoring/detectors/ha/cleanup-news.ts';
-import {
-  type LostChangeSafeguards,
-  mustStayOff,
-  nodeUpSince,
-  replicasAtRisk,
-  vmidOfReplicationJob,
-} from './lost-changes.ts';
+import { type LostChangeSafeguards, mustStayOff, nodeUpSince, replicasAtRisk, vmidOfJobId } from './lost-changes.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 
 /** This file works out from a cluster's open alerts which nodes must stay off, and what has been done about that. */
@@ -97,7 +91,7 @@ export class KeepOffOrders {
     // While the node is away, some lists still show its guests there.
     if (state === 'resolved') {
       for (const { job, returns } of risks) {
-        const vmid = vmidOfReplicationJob(job);
+        const vmid = vmidOfJobId(job);
         if (marks?.(cluster, vmid)?.node === returns) movedBack.add(vmid);
       }
     }

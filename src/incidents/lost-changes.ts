@@ -43,9 +43,9 @@ const MAX_BUTTONS_PER_KIND = 3;
 
 const listNames = (names: readonly (string | number)[]): string => listFirstNames(names.map(String), MAX_NAMES);
 
-export const vmidOfReplicationJob = (job: string): number => Number(job.split('-')[0]);
+export const vmidOfJobId = (job: string): number => Number(job.split('-')[0]);
 
-const guestsOfJobs = (jobs: readonly string[]): number[] => [...new Set(jobs.map(vmidOfReplicationJob))];
+const guestsOfJobs = (jobs: readonly string[]): number[] => [...new Set(jobs.map(vmidOfJobId))];
 
 export function replicasAtRisk({ news }: WithNews): readonly ReplicaAtRisk[] {
   const nodesByJob = new Map<string, string>();
@@ -126,13 +126,13 @@ export function offersAfterNodeReturn(
   if (incident.state !== 'resolved' || wasNodeRemoved(incident)) return [];
   const { movedBack, overwritten } = safeguards;
   const disabled = replicasAtRisk(incident).filter(({ job }) => safeguards.disabled.has(job));
-  const kept = disabled.filter(({ job }) => !movedBack?.has(vmidOfReplicationJob(job)) && !overwritten?.has(job));
-  const restorable = kept.filter(({ job }) => !isVm(incident, vmidOfReplicationJob(job)));
+  const kept = disabled.filter(({ job }) => !movedBack?.has(vmidOfJobId(job)) && !overwritten?.has(job));
+  const restorable = kept.filter(({ job }) => !isVm(incident, vmidOfJobId(job)));
 
   const offers: CommandOffer[] = [];
   if (kept.length > 0) offers.push(...stopFailbackOffers(incident, safeguards));
   for (const { job, returns } of restorable.slice(0, MAX_BUTTONS_PER_KIND)) {
-    offers.push(restoreLostFileOffer(vmidOfReplicationJob(job), returns));
+    offers.push(restoreLostFileOffer(vmidOfJobId(job), returns));
   }
   for (const { job } of disabled.slice(0, MAX_BUTTONS_PER_KIND)) offers.push(enableReplicationOffer(job));
   for (const vmid of failbacksLeftOff(incident, safeguards).slice(0, MAX_BUTTONS_PER_KIND)) {
@@ -169,7 +169,7 @@ export function lostChangesLines(
 
   const disabled = disabledJobs(incident, safeguards);
   const failbacks = riskyFailbacks(incident, safeguards);
-  const unsafe = disabled.filter((job) => failbacks.includes(vmidOfReplicationJob(job)));
+  const unsafe = disabled.filter((job) => failbacks.includes(vmidOfJobId(job)));
   const tooLate = disabled.filter((job) => safeguards.overwritten?.has(job));
   const safe = disabled.filter((job) => !unsafe.includes(job) && !tooLate.includes(job));
   const isAtRisk = mustStayOff(incident, safeguards);
@@ -225,7 +225,7 @@ function linesAfterReturn(
   safeguards: LostChangeSafeguards,
 ): readonly string[] {
   const disabled = disabledJobs(incident, safeguards);
-  const movedBack = disabled.filter((job) => safeguards.movedBack?.has(vmidOfReplicationJob(job)));
+  const movedBack = disabled.filter((job) => safeguards.movedBack?.has(vmidOfJobId(job)));
   const tooLate = disabled.filter((job) => !movedBack.includes(job) && safeguards.overwritten?.has(job));
   const kept = disabled.filter((job) => !movedBack.includes(job) && !tooLate.includes(job));
   const overwritten = [...jobsToDisable(incident, safeguards), ...tooLate];

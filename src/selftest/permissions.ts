@@ -1,5 +1,5 @@
 import { verdictForCommand } from '../access/explain-policy.ts';
-import { type GuestResource, policyQuestion } from '../access/policy-questions.ts';
+import { type PolicyGuest, policyQuestion } from '../access/policy-questions.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import type { ChangeCommand } from '../core/command.ts';
 import type { Person } from '../core/person.ts';
@@ -88,9 +88,9 @@ function judgeCommand(
   return judge.decide(policyQuestion(scene, command.action, command.risk, guest, { riskCodes: ['no-recent-backup'] }));
 }
 
-function guestResource({ cluster, container, hostname }: ContainerSite): GuestResource {
+function guestResource({ cluster, container, hostname }: ContainerSite): PolicyGuest {
   const { vmid = 100, node = '', tags = [], pool } = container ?? {};
-  const guest: GuestResource = { type: 'Guest', cluster, vmid, name: hostname, node, tags, protected: false };
+  const guest: PolicyGuest = { type: 'Guest', cluster, vmid, name: hostname, node, tags, protected: false };
   return pool ? { ...guest, pool } : guest;
 }
 

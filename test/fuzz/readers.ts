@@ -9,7 +9,7 @@ import { failureFromRefusal } from '../../adapters/proxmox/errors.ts';
 import { replicationJobFrom, replicationStateFrom } from '../../adapters/proxmox/replication.ts';
 import * as proxmox from '../../adapters/proxmox/schema.ts';
 import { snapshotsFrom } from '../../adapters/proxmox/snapshots.ts';
-import { deliveryId } from '../../adapters/slack/deduplicate.ts';
+import { slackDeliveryId } from '../../adapters/slack/deduplicate.ts';
 import { readFilledFields, readModalMetadata } from '../../adapters/slack/forms.ts';
 import { decodeSlackBody } from '../../adapters/slack/http.ts';
 import { renderCard } from '../../adapters/slack/render.ts';
@@ -216,7 +216,7 @@ export const readers: Readonly<Record<string, Reader>> = {
       const raw = JSON.stringify(value) ?? '';
       for (const sent of [raw, `payload=${encodeURIComponent(raw.toWellFormed())}`, `text=${raw}`]) {
         const read = decodeSlackBody(sent, type);
-        if (read) deliveryId(read);
+        if (read) slackDeliveryId(read);
       }
       readModalMetadata(raw);
       if (typeof value === 'object' && value !== null && !Array.isArray(value)) readFilledFields(value as never);

@@ -10,7 +10,7 @@ import { migrateGuest } from './migration.ts';
 import { startOnbootGuests } from './shutdown.ts';
 import type { HaResource, NodeState, SimulatedGuest, SimulatedHaService } from './state.ts';
 import type { SimulatedTasks, TaskWork } from './tasks.ts';
-import { guestTaskType, haltGuest, haSidOf, type World } from './world.ts';
+import { haltGuest, haSidOf, simulatedTaskType, type World } from './world.ts';
 
 /**
  * The HA manager, on a faster clock: every time constant of Proxmox is divided by `speed`. It fences a node that
@@ -293,7 +293,8 @@ export class SimulatedHaManager {
       delete service.target;
     };
     const options = { target, online: !isContainer && guest.running, withLocalDisks: true };
-    const copy = () => task(guestTaskType(guest, 'migrate'), (run) => migrateGuest(context, guest, options, run), end);
+    const copy = () =>
+      task(simulatedTaskType(guest, 'migrate'), (run) => migrateGuest(context, guest, options, run), end);
     const copyIfOff = () => {
       if (guest.running) end();
       else copy();
@@ -313,7 +314,7 @@ export class SimulatedHaManager {
   ): void {
     const sid = haSidOf(guest);
     this.#busy.add(sid);
-    const type = guestTaskType(guest, verb);
+    const type = simulatedTaskType(guest, verb);
     const context = { world: this.#world, tasks: this.#tasks, effects: this.#effects, by: 'root@pam' };
     this.#tasks.start({ node: guest.node, type, id: String(guest.vmid) }, async (run) => {
       run.log(line);

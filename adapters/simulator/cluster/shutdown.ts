@@ -2,7 +2,7 @@ import { startGuest, stopGuest } from '../api/power.ts';
 import type { EffectLog } from './faults.ts';
 import type { LrmMode, SimulatedGuest } from './state.ts';
 import type { SimulatedTasks, TaskRun } from './tasks.ts';
-import { guestTaskType, haSidOf, kindLabel, type World } from './world.ts';
+import { haSidOf, kindLabel, simulatedTaskType, type World } from './world.ts';
 
 /** A node that shuts down or reboots cleanly stops its guests first, with the tasks that Proxmox writes (PVE 9.2). */
 
@@ -67,7 +67,7 @@ function runGuestTask(
   work: (run: TaskRun) => Promise<void>,
 ): Promise<void> {
   const ended = Promise.withResolvers<void>();
-  const type = guestTaskType(guest, verb);
+  const type = simulatedTaskType(guest, verb);
   tasks.start({ node: guest.node, type, id: String(guest.vmid) }, (run) => work(run).finally(ended.resolve));
   return ended.promise;
 }

@@ -242,7 +242,7 @@ export const haSidOf = (guest: Pick<SimulatedGuest, 'kind' | 'vmid'>): string =>
   `${guest.kind === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`;
 
 /** Names a guest's task as Proxmox does: `vzstart` for a container, `qmstart` for a VM. */
-export function guestTaskType({ kind }: SimulatedGuest, verb: string): string {
+export function simulatedTaskType({ kind }: SimulatedGuest, verb: string): string {
   const prefix = kind === 'lxc' ? 'vz' : 'qm';
   return `${prefix}${verb}`;
 }

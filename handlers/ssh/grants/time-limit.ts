@@ -5,7 +5,7 @@ import { toMs } from '../../../src/core/time-units.ts';
 import { fullDateMoment } from '../../options/time-limits.ts';
 
 /** Says when access ends that lasts so many seconds from the approval of a run. */
-export function describeTimeLimit(seconds: number, { approvedAt }: RunRecord, zone: string): string | CardTime {
+export function describeEndOfAccess(seconds: number, { approvedAt }: RunRecord, zone: string): string | CardTime {
   if (approvedAt === undefined) return `${formatAge(seconds)} after the approval`;
   return fullDateMoment(approvedAt + toMs(seconds), zone);
 }
