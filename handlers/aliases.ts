@@ -7,7 +7,7 @@ import { commands } from './index.ts';
  */
 export type AliasTranslation = { readonly text: string } | { readonly hint: string };
 
-export function translateAlias(words: readonly string[]): AliasTranslation | undefined {
+export function translateShellHabit(words: readonly string[]): AliasTranslation | undefined {
   const typed = normalizeWords(words);
   const [first = '', second = '', ...rest] = typed;
   if (first === '') return undefined;

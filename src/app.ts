@@ -9,7 +9,7 @@ import { openEnrolments } from '../adapters/store/enrolments.ts';
 import type { AuditSealerFactory } from '../adapters/store/index.ts';
 import { selftestChannelOver } from '../adapters/store/selftest-channel.ts';
 import { SecondFactors } from '../adapters/totp/index.ts';
-import { translateAlias } from '../handlers/aliases.ts';
+import { translateShellHabit } from '../handlers/aliases.ts';
 import { checks } from '../handlers/checks/index.ts';
 import { automations, commands } from '../handlers/index.ts';
 import { sharedOptions } from '../handlers/options/index.ts';
@@ -180,6 +180,6 @@ export function assembleBot(parts: AssemblyParts): Bot {
     checks,
     automations: parts.automations ?? automations,
     sharedOptions,
-    aliases: translateAlias,
+    aliases: translateShellHabit,
   });
 }

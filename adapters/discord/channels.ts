@@ -11,7 +11,7 @@ import {
 } from 'discord.js';
 import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import { checkSnowflake } from './api.ts';
-import { explainDiscordError } from './errors.ts';
+import { failedFromDiscordError } from './errors.ts';
 import { OPTIONAL_PERMISSIONS, REQUIRED_PERMISSIONS } from './invitation.ts';
 
 /** Checks whether the bot can post in the channels of the config, by their type and by its permissions there. */
@@ -59,7 +59,7 @@ export async function examineChannels(
         const channel = (await rest.get(Routes.channel(checkSnowflake(id)))) as APIChannel;
         return { about, ...judgeChannel(channel, guildId, await bot) };
       } catch (error) {
-        const { why, next } = explainDiscordError(error, about).failure;
+        const { why, next } = failedFromDiscordError(error, about).failure;
         return { about, state: 'wrong', says: why, remedy: next };
       }
     }),

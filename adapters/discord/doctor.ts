@@ -10,7 +10,7 @@ import type { MenuEntry } from '../../src/core/chat.ts';
 import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import { checkSnowflake } from './api.ts';
 import { examineChannels } from './channels.ts';
-import { explainDiscordError } from './errors.ts';
+import { failedFromDiscordError } from './errors.ts';
 import { inviteUrl } from './invitation.ts';
 import { compareCommands } from './register.ts';
 import { closeRest, newRest } from './rest.ts';
@@ -55,7 +55,7 @@ export async function examineDiscord(
 }
 
 function failedFinding(about: string, error: unknown): DoctorFinding {
-  const { why, next } = explainDiscordError(error, about).failure;
+  const { why, next } = failedFromDiscordError(error, about).failure;
   return { about, state: 'wrong', says: why, remedy: next };
 }
 

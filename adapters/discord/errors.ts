@@ -49,7 +49,7 @@ function isTokenForgotten(error: unknown): boolean {
  * Turns any error into a failure for people. The cause is left out on purpose: discord.js errors carry the URL of the call, and
  * with it the token of the interaction.
  */
-export function explainDiscordError(error: unknown, what: string): Failed {
+export function failedFromDiscordError(error: unknown, what: string): Failed {
   if (error instanceof Failed) return error;
   if (error instanceof DiscordAPIError) return new Failed(explainApiError(error, what));
   if (error instanceof HTTPError)
@@ -109,7 +109,7 @@ export function networkCode(error: unknown): string {
 
 /** The log gets our explanation of an error and, for a bug of ours, its stack. */
 export function errorLogFields(error: unknown, what: string): { reason: string; stack?: string } {
-  const { kind, why } = explainDiscordError(error, what).failure;
+  const { kind, why } = failedFromDiscordError(error, what).failure;
   const isOurBug = kind === 'internal' && error instanceof Error && !(error instanceof Failed);
   if (isOurBug && error.stack) return { reason: why, stack: error.stack };
   return { reason: why };

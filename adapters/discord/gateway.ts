@@ -14,7 +14,7 @@ import {
 import { RECONNECT_GRACE_MS } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
-import { explainDiscordError, networkCode } from './errors.ts';
+import { failedFromDiscordError, networkCode } from './errors.ts';
 import type { createIdentifyThrottler } from './identify-throttler.ts';
 import { inviteUrl } from './invitation.ts';
 import type { DiscordLog } from './log.ts';
@@ -86,7 +86,7 @@ export async function connectGateway(client: Client, botToken: string, guildId: 
       throw new Failed(notAMember(outcome.application.id, guildId, NOT_CONNECTED));
   } catch (error) {
     if (isBadToken(error)) throw new Failed(badToken(NOT_CONNECTED));
-    throw explainDiscordError(error, NOT_CONNECTED);
+    throw failedFromDiscordError(error, NOT_CONNECTED);
   } finally {
     settled.abort();
   }

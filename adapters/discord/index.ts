@@ -9,7 +9,7 @@ import { examineChannels } from './channels.ts';
 import { RecentIds } from './deduplicate.ts';
 import { createEditQueue } from './edit-queue.ts';
 import { createEditTokens } from './edit-tokens.ts';
-import { errorLogFields, explainDiscordError } from './errors.ts';
+import { errorLogFields, failedFromDiscordError } from './errors.ts';
 import { connectGateway, createGatewayClient, watchConnection, watchMembership } from './gateway.ts';
 import { createIdentifyThrottler } from './identify-throttler.ts';
 import { interactionHandler } from './interactions.ts';
@@ -123,7 +123,7 @@ export function createDiscord(options: DiscordOptions): Chat {
     post,
     async update(posted, card) {
       await editQueue.update(posted, card).catch((error: unknown) => {
-        throw explainDiscordError(error, 'The message was not updated');
+        throw failedFromDiscordError(error, 'The message was not updated');
       });
     },
     linkTo: (message) => `https://discord.com/channels/${guildId}/${discordChannelId(message)}/${message.message}`,

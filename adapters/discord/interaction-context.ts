@@ -2,13 +2,13 @@ import type { ChatListener, IncomingCommand, MenuEntry } from '../../src/core/ch
 import type { Clock } from '../../src/core/clock.ts';
 import type { DiscordApi } from './api.ts';
 import type { EditTokens } from './edit-tokens.ts';
-import type { PostCard } from './posts.ts';
+import type { CardPoster } from './posts.ts';
 
 /** The parts of the adapter that every interaction is handled with. */
 export interface InteractionParts {
   readonly receiver: ChatListener;
   readonly api: DiscordApi;
-  readonly post: PostCard;
+  readonly post: CardPoster;
   readonly tokens: EditTokens;
   readonly guildId: string;
   readonly clock: Clock;

@@ -1,7 +1,7 @@
 import { type Chat, GROUP_MEMORY_MS } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { checkSnowflake, type DiscordApi } from './api.ts';
-import { discordErrorCode, explainDiscordError } from './errors.ts';
+import { discordErrorCode, failedFromDiscordError } from './errors.ts';
 import { UNKNOWN_MEMBER, UNKNOWN_USER } from './refusals.ts';
 
 /** An approval never counts by a membership older than this. */
@@ -37,7 +37,7 @@ export function createRoleLookup(
         return new Set();
       }
       lookups.delete(userId);
-      throw explainDiscordError(error, 'Discord roles of this person not read');
+      throw failedFromDiscordError(error, 'Discord roles of this person not read');
     }
   }
 

@@ -7,7 +7,7 @@ import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import type { DiscordApi } from './api.ts';
 import { whyChannelTakesNoMessages } from './channels.ts';
-import { discordErrorCode, explainDiscordError, isMissingPermission } from './errors.ts';
+import { discordErrorCode, failedFromDiscordError, isMissingPermission } from './errors.ts';
 import { THREAD_NAME_MAX } from './limits.ts';
 import { footerMarkOf } from './message-ids.ts';
 import { createCard, discordChannelId, editAsBot, toPosted } from './messages.ts';
@@ -41,10 +41,10 @@ const NONCE_LIFE_MS = toMs(2 * MINUTE);
 const MAX_FAILED_KEYS = 1000;
 
 /** Posts a card. With `mayBePosted`, it first looks for a message of an earlier try with the same key. */
-export type PostCard = (place: ChatPlace, card: Card, key: string, mayBePosted: boolean) => Promise<PostedMessage>;
+export type CardPoster = (place: ChatPlace, card: Card, key: string, mayBePosted: boolean) => Promise<PostedMessage>;
 
 /** Posts once per key: by nonce for the next few minutes, by the mark in the footer after that. */
-export function createDiscordPoster(api: DiscordApi, clock: Pick<Clock, 'now'>): PostCard {
+export function createDiscordPoster(api: DiscordApi, clock: Pick<Clock, 'now'>): CardPoster {
   let botId: string | undefined;
   /** By key: when this process tried first, and whether a try may have arrived. */
   const failedTries = new Map<string, { readonly at: number; readonly mayHaveArrived: boolean }>();
@@ -58,7 +58,8 @@ export function createDiscordPoster(api: DiscordApi, clock: Pick<Clock, 'now'>):
       failedTries.delete(key);
       return toPosted(place, message);
     } catch (error) {
-      const mayHaveArrived = first.mayHaveArrived || explainDiscordError(error, NOT_POSTED).failure.sent === 'unknown';
+      const mayHaveArrived =
+        first.mayHaveArrived || failedFromDiscordError(error, NOT_POSTED).failure.sent === 'unknown';
       failedTries.set(key, { ...first, mayHaveArrived });
       forgetOldest(failedTries, MAX_FAILED_KEYS);
       throw error;
@@ -140,7 +141,7 @@ export function createDiscordPoster(api: DiscordApi, clock: Pick<Clock, 'now'>):
 
 /** Names a channel that takes no messages. A forbidden thread counts as not found, so that the outbox gives it up. */
 async function explainRefusal(api: DiscordApi, { channel, thread }: ChatPlace, error: unknown): Promise<Failed> {
-  const { failure } = explainDiscordError(error, NOT_POSTED);
+  const { failure } = failedFromDiscordError(error, NOT_POSTED);
   if (thread !== undefined && failure.status === 403) return new Failed({ ...failure, kind: 'not-found' });
   if (thread !== undefined || !isNoTextChannelCode(discordErrorCode(error))) return new Failed(failure);
   const why = await api.channel(channel).then(whyChannelTakesNoMessages, () => undefined);
@@ -171,7 +172,7 @@ async function lookUpOrFailAsUnknown(
   } catch (error) {
     if (isThreadMissing(error, place)) return undefined;
     if (isThreadClosed(error)) throw error;
-    const { failure } = explainDiscordError(error, NOT_POSTED);
+    const { failure } = failedFromDiscordError(error, NOT_POSTED);
     throw new Failed({ ...failure, sent: 'unknown' });
   }
 }
@@ -196,6 +197,6 @@ async function startThread(api: DiscordApi, place: Required<ChatPlace>, card: Ca
     const code = discordErrorCode(error);
     if (code === THREAD_EXISTS) return;
     if (discordRefusal(code)?.kind !== 'refused') throw error;
-    throw new Failed({ ...explainDiscordError(error, 'The details were not posted').failure, kind: 'not-found' });
+    throw new Failed({ ...failedFromDiscordError(error, 'The details were not posted').failure, kind: 'not-found' });
   }
 }

@@ -4,7 +4,7 @@ import { fail } from '../../src/core/failure.ts';
 import { canonicalJson } from '../../src/core/plan.ts';
 import { checkSnowflake } from './api.ts';
 import { type DiscordCommand, discordCommands, PERSON_MENU_LABEL } from './commands.ts';
-import { explainDiscordError } from './errors.ts';
+import { failedFromDiscordError } from './errors.ts';
 import { closeRest, DISCORD_API, newRest } from './rest.ts';
 
 export interface RegisterOptions {
@@ -42,7 +42,7 @@ export async function registerCommands(options: RegisterOptions, menu: readonly 
       await rest.put(commandsRoute(application, options.guildId), { body: discordCommands(menu) });
     return { ...difference, application };
   } catch (error) {
-    throw explainDiscordError(error, 'Slash commands NOT registered on Discord');
+    throw failedFromDiscordError(error, 'Slash commands NOT registered on Discord');
   } finally {
     closeRest(rest);
   }

@@ -3,10 +3,10 @@ import type { ChatPlace, PostedMessage, Reply } from '../../src/core/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { DiscordApi, InteractionHandle } from './api.ts';
 import { type EditTokens, withEndOfUpdatesNote } from './edit-tokens.ts';
-import { discordErrorCode, explainDiscordError, isInteractionExpired } from './errors.ts';
+import { discordErrorCode, failedFromDiscordError, isInteractionExpired } from './errors.ts';
 import { footerMarkOf } from './message-ids.ts';
 import { editAsBot, toPosted } from './messages.ts';
-import type { PostCard } from './posts.ts';
+import type { CardPoster } from './posts.ts';
 import { UNKNOWN_MESSAGE } from './refusals.ts';
 import { renderEmbedMessage } from './render.ts';
 
@@ -27,7 +27,7 @@ interface Conversation {
   readonly place: ChatPlace;
   readonly deferral: Deferral;
   readonly api: DiscordApi;
-  readonly post: PostCard;
+  readonly post: CardPoster;
   readonly tokens: EditTokens;
   /** The bot cannot view the channel. */
   readonly isBlind: boolean;
@@ -128,7 +128,7 @@ export function createCommandReply({
     });
     previousAnswer = answer.catch(() => {});
     return answer.catch((error: unknown) => {
-      throw explainDiscordError(error, NOT_SHOWN);
+      throw failedFromDiscordError(error, NOT_SHOWN);
     });
   };
 }
@@ -143,7 +143,7 @@ export function createClickReply(interaction: InteractionHandle, api: DiscordApi
     try {
       await api.followUp(interaction, renderEmbedMessage(card));
     } catch (error) {
-      throw explainDiscordError(error, NOT_SHOWN);
+      throw failedFromDiscordError(error, NOT_SHOWN);
     }
     return undefined;
   };

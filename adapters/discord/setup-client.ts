@@ -10,7 +10,7 @@ import {
 import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { checkSnowflake } from './api.ts';
 import { examineChannels } from './channels.ts';
-import { explainDiscordError } from './errors.ts';
+import { failedFromDiscordError } from './errors.ts';
 import { closeRest, newRest } from './rest.ts';
 
 /** What `bascule init` asks Discord, so that nobody has to copy an id. */
@@ -94,7 +94,7 @@ async function explainErrors<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    throw explainDiscordError(error, 'Discord was not asked');
+    throw failedFromDiscordError(error, 'Discord was not asked');
   }
 }
 

@@ -30,7 +30,7 @@ export { diffSshKeys, type KeyDiff, parseSshKey, type RefusedSshKey, type SshKey
 export { checkGithubLogin } from './urls.ts';
 
 /** An event for the log. It never holds the token. */
-export interface GithubEvent {
+export interface GithubLogEntry {
   readonly level: 'info' | 'warn' | 'error';
   readonly says: string;
   readonly [fact: string]: unknown;
@@ -47,11 +47,11 @@ export interface GithubOptions extends KeyRules {
   readonly ca?: string;
   readonly clock: Clock;
   readonly remember: LoginCache;
-  readonly log: (event: GithubEvent) => void;
+  readonly log: (event: GithubLogEntry) => void;
 }
 
 /** A login's keys, with where and when they were confirmed. */
-export interface GithubLoginKeys {
+export interface GithubUserSshKeys {
   /** The login as GitHub spells it, or as it was typed when only the web page answered and nothing was stored. */
   readonly login: string;
   /** The id of the account, which stays when the account is renamed. */
@@ -74,7 +74,7 @@ export interface GithubClient {
    * no usable key), conflict (the login is somebody else's by now), unavailable (GitHub is out of reach and nothing
    * is stored). With `mayBeEmpty`, a login without a usable key is no failure, as the check for key drift needs.
    */
-  keys(login: string, options?: { readonly mayBeEmpty?: boolean }): Promise<GithubLoginKeys>;
+  keys(login: string, options?: { readonly mayBeEmpty?: boolean }): Promise<GithubUserSshKeys>;
   /**
    * Returns the fingerprint of the key that signed `message`, or undefined for an invalid signature. It never throws.
    */
@@ -91,9 +91,9 @@ export function openGithub(options: GithubOptions): GithubClient {
     new GithubApi(http, options.clock, api, options.token),
     new GithubWebPages(http, web),
   );
-  const pending = new Map<string, Promise<GithubLoginKeys>>();
+  const pending = new Map<string, Promise<GithubUserSshKeys>>();
   /** Callers who ask about the same login at the same time share one lookup. */
-  const lookUpOnce = (login: string): Promise<GithubLoginKeys> => {
+  const lookUpOnce = (login: string): Promise<GithubUserSshKeys> => {
     const name = login.toLowerCase();
     const result = pending.get(name) ?? lookup.keysOf(login).finally(() => pending.delete(name));
     pending.set(name, result);
@@ -132,7 +132,7 @@ class KeyLookup {
     this.#page = page;
   }
 
-  async keysOf(login: string): Promise<GithubLoginKeys> {
+  async keysOf(login: string): Promise<GithubUserSshKeys> {
     const cached = await readCachedLogin(this.#options.remember, login, this.#apiUrl);
     const account = await this.#api.account(login, cached);
     if (isGithubNotFound(account)) return this.#failGone(login, cached);
@@ -156,7 +156,7 @@ class KeyLookup {
     cached: CachedLogin | undefined,
     account: GithubAccount | undefined,
     apiProblem: string,
-  ): Promise<GithubLoginKeys> {
+  ): Promise<GithubUserSshKeys> {
     const { log } = this.#options;
     log({ level: 'warn', says: `GitHub's API ${apiProblem}; asking its web page`, login });
     const useStored = (pageProblem: string) =>
@@ -180,7 +180,7 @@ class KeyLookup {
     return this.#save({ id: id ?? requireCached(cached).id, login: name, offer }, 'page');
   }
 
-  async #save(confirmed: Confirmed, via: 'api' | 'page'): Promise<GithubLoginKeys> {
+  async #save(confirmed: Confirmed, via: 'api' | 'page'): Promise<GithubUserSshKeys> {
     const { clock, remember } = this.#options;
     const at = clock.now();
     const { id, login, offer, accountEtag, keysEtag } = confirmed;
@@ -190,7 +190,7 @@ class KeyLookup {
     return { login, id, ...this.#applyRules(offer), at, fresh: true, via };
   }
 
-  #useStored(login: string, cached: CachedLogin | undefined, why: string): GithubLoginKeys {
+  #useStored(login: string, cached: CachedLogin | undefined, why: string): GithubUserSshKeys {
     const { clock, log } = this.#options;
     if (!cached) return failGithubUnreachable(login, why);
     const stale = `${why}; these are the keys from ${describeKeyAge(clock.now() - cached.at)}`;

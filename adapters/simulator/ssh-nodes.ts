@@ -7,7 +7,7 @@ import { newSshKey, type SeenSshCall, type SshAddress, SshListener, simulatedKey
 export interface SimulatedSshOptions {
   /** The checksum (hex) that `hello` reports on every node. Only the caller knows the real program's. */
   readonly programSha256: string;
-  /** Decides how a post-install script ends; by default {@link pretendScript} does. */
+  /** Decides how a post-install script ends; by default {@link simulateScript} does. */
   readonly script?: NodeAgent['script'];
 }
 

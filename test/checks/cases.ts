@@ -1,4 +1,4 @@
-import { translateAlias } from '../../handlers/aliases.ts';
+import { translateShellHabit } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { parseCommandText } from '../../src/commands/parse.ts';
@@ -124,7 +124,7 @@ function byExample(command: ChangeCommand): Normal {
   const parsed = parseCommandText(
     command.examples[0]!,
     makeRegistry([command], ['off'], sharedOptions),
-    translateAlias,
+    translateShellHabit,
     '',
   );
   return [parsed.options, nothing];

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { translateAlias } from '../../handlers/aliases.ts';
+import { translateShellHabit } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { visibleClusterOf } from '../../src/access/visible-cluster.ts';
@@ -32,7 +32,7 @@ const reader = visibleClusterOf(
 /** `ct show vmid=102`; `ct create memory=2048 asks hostname`; or what, why and next of a refusal. */
 async function outcome(line: string): Promise<string> {
   try {
-    const parsed = parseCommandText(line, registry, translateAlias, '/pve ');
+    const parsed = parseCommandText(line, registry, translateShellHabit, '/pve ');
     const missing = missingOptions(parsed);
     const complete = Object.fromEntries(missing.map((name) => [name, FILLED[name] ?? 'wiki']));
     const values = checkOptions({ ...parsed, options: { ...parsed.options, ...complete } }, '/pve ');

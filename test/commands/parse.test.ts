@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { translateAlias } from '../../handlers/aliases.ts';
+import { translateShellHabit } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import {
@@ -19,7 +19,7 @@ import { failureNow } from '../support/fakes/failures.ts';
 
 const ROOT = '/pve ';
 const registry = makeRegistry(commands, ['off', 'lab'], sharedOptions);
-const parse = (text: string): ParsedCommand => parseCommandText(text, registry, translateAlias, ROOT);
+const parse = (text: string): ParsedCommand => parseCommandText(text, registry, translateShellHabit, ROOT);
 const read = (text: string) => {
   const { command, options } = parse(text);
   return [command.name, options];
@@ -196,7 +196,7 @@ describe('reading a command', () => {
   });
 
   test('on Discord the way on is written as people type it there', () => {
-    expect(failureNow(() => parseCommandText('ct crate', registry, translateAlias, '/')).next).toBe(
+    expect(failureNow(() => parseCommandText('ct crate', registry, translateShellHabit, '/')).next).toBe(
       'did you mean /ct create?',
     );
   });

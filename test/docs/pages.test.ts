@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { Simulator } from '../../adapters/simulator/simulator.ts';
 import { generatedPages } from '../../bin/generate/manual.ts';
 import { documentedSettings } from '../../bin/generate/manual-settings.ts';
-import { translateAlias } from '../../handlers/aliases.ts';
+import { translateShellHabit } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { CLI_VERBS } from '../../src/cli/verbs.ts';
@@ -93,7 +93,7 @@ describe('what the pages name exists', () => {
     ];
     expect(typed.length).toBeGreaterThan(60);
     for (const line of typed) {
-      const parsed = parseCommandText(line, registry, translateAlias, '/pve ');
+      const parsed = parseCommandText(line, registry, translateShellHabit, '/pve ');
       expect(missingOptions(parsed), line).toEqual([]);
       expect(() => checkOptions(parsed, '/pve '), line).not.toThrow();
     }
@@ -102,7 +102,7 @@ describe('what the pages name exists', () => {
   test('habits that README.md promises to understand are understood', () => {
     for (const line of ['pct list', 'pvecm status']) {
       expect(README).toContain(`\`${line}\``);
-      expect(parseCommandText(line, registry, translateAlias, '/pve ').command.risk).toBe('read');
+      expect(parseCommandText(line, registry, translateShellHabit, '/pve ').command.risk).toBe('read');
     }
   });
 });

@@ -18,7 +18,7 @@ import { readNodeResult as readAnswer } from '../../adapters/ssh/answer.ts';
 import * as shell from '../../adapters/ssh/schema.ts';
 import { render } from '../../adapters/web/render.ts';
 import * as web from '../../adapters/web/schema.ts';
-import { translateAlias } from '../../handlers/aliases.ts';
+import { translateShellHabit } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { clusterOption, reasonOption } from '../../handlers/options/index.ts';
 import { checkOptions, missingOptions, parseCommandText, parseStructuredCommand } from '../../src/commands/parse.ts';
@@ -181,7 +181,7 @@ const textsIn = (value: unknown): string[] =>
 export const readers: Readonly<Record<string, Reader>> = {
   'what people type': reader(0.18, typed, (line) => {
     may(() => {
-      const parsed = parseCommandText(line, registry, translateAlias, '/pve ');
+      const parsed = parseCommandText(line, registry, translateShellHabit, '/pve ');
       missingOptions(parsed);
       checkOptions(parsed, '/pve ');
     });

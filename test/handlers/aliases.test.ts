@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { translateAlias } from '../../handlers/aliases.ts';
+import { translateShellHabit } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
@@ -81,7 +81,7 @@ const same: Readonly<Record<string, string>> = {
 
 describe('habits', () => {
   test.each(Object.entries(same))('%s becomes %s', (typed, ours) => {
-    expect(translateAlias(words(typed))).toEqual({ text: ours });
+    expect(translateShellHabit(words(typed))).toEqual({ text: ours });
   });
 
   test('every translation is a command that our own parser takes as it is', () => {
@@ -110,7 +110,7 @@ describe('habits', () => {
     'approve r-1',
     'pvesr frobnicate',
   ])('%s is answered with a hint', (typed) => {
-    const answer = translateAlias(words(typed));
+    const answer = translateShellHabit(words(typed));
     expect(answer).toHaveProperty('hint');
     expect(answer).not.toHaveProperty('text');
   });
@@ -127,7 +127,7 @@ describe('habits', () => {
       '{root}ct migrate vmid:103 target:ovh2 for a container, {root}vm migrate vmid:103 target:ovh2 for a VM',
     ],
   ])('%s is answered with the command and what was typed', (typed, hint) => {
-    expect(translateAlias(words(typed))).toEqual({ hint });
+    expect(translateShellHabit(words(typed))).toEqual({ hint });
   });
 
   test.each([
@@ -137,7 +137,7 @@ describe('habits', () => {
     ['ha-manager crm-command node-maintenance disable ovh2', /shutdown|reboot|node:ovh2/],
     ['reboot 103', /node/],
   ])('%s is not answered with a line that does something else', (typed, other) => {
-    const answer = translateAlias(words(typed));
+    const answer = translateShellHabit(words(typed));
     expect(answer).toHaveProperty('hint');
     expect(JSON.stringify(answer)).not.toMatch(other);
   });
@@ -156,7 +156,7 @@ describe('habits', () => {
     'pct rollback 103',
     'pct listsnapshot',
   ])('%s is not translated with an option dropped', (typed) => {
-    expect(translateAlias(words(typed))).toHaveProperty('hint');
+    expect(translateShellHabit(words(typed))).toHaveProperty('hint');
   });
 
   test.each([
@@ -169,7 +169,7 @@ describe('habits', () => {
     'pct snapshot 103 v2;reboot',
     'pct rollback 103 snapshot:v2',
   ])('%s smuggles nothing into a command', (typed) => {
-    expect(translateAlias(words(typed))).not.toHaveProperty('text');
+    expect(translateShellHabit(words(typed))).not.toHaveProperty('text');
   });
 
   test.each([
@@ -183,7 +183,7 @@ describe('habits', () => {
     'nodes please',
     'ct 103 constructor',
   ])("%j is nobody's habit", (typed) => {
-    expect(translateAlias(words(typed))).toBeUndefined();
+    expect(translateShellHabit(words(typed))).toBeUndefined();
   });
 
   test('no habit hides a command of ours', () => {

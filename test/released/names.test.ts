@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { releasedAgent } from '../../adapters/ssh/agent/released.ts';
 import { FORCED_COMMAND } from '../../adapters/ssh/forced-command.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
-import { translateAlias } from '../../handlers/aliases.ts';
+import { translateShellHabit } from '../../handlers/aliases.ts';
 import { automations, commands } from '../../handlers/index.ts';
 import { alertKindOption, sharedOptions } from '../../handlers/options/index.ts';
 import { expandRoles, loadPolicies } from '../../policies/index.ts';
@@ -41,7 +41,7 @@ const bascule = (...words: string[]) =>
 
 describe('chat commands', () => {
   const registry = makeRegistry(commands, ['off', 'par'], sharedOptions);
-  const read = (text: string) => parseCommandText(text, registry, translateAlias, '/pve ');
+  const read = (text: string) => parseCommandText(text, registry, translateShellHabit, '/pve ');
 
   test.each(Object.entries<string>(typed.options))('%s takes %s', (name, listed) => {
     const { options } = registry.commands.get(name)!;

@@ -20,11 +20,11 @@ import { probeNodePower } from './node.ts';
 import { probeNodeEmpty } from './node-empty.ts';
 import { probeGuestReplaced, probeGuestUnused } from './replaced.ts';
 import {
+  probeReplicationAndCopyDeleted,
   probeReplicationDisabled,
   probeReplicationExists,
-  probeReplicationGone,
+  probeReplicationMarkedForRemoval,
   probeReplicationRan,
-  probeReplicationRemoved,
   probeReplicationStays,
 } from './replication.ts';
 import { probeDiskSize, probeGuestSettings } from './size.ts';
@@ -83,9 +83,9 @@ function runProbe(client: ReadOnlyClient, clock: Clock, wanted: Probe, trace: Ti
     case 'replication-exists':
       return probeReplicationExists(client, wanted, trace);
     case 'replication-gone':
-      return probeReplicationGone(client, wanted);
+      return probeReplicationMarkedForRemoval(client, wanted);
     case 'replication-removed':
-      return probeReplicationRemoved(client, wanted);
+      return probeReplicationAndCopyDeleted(client, wanted);
     case 'replication-stays':
       return probeReplicationStays(client, wanted);
     case 'replication-disabled':

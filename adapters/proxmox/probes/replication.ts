@@ -29,7 +29,7 @@ export async function probeReplicationExists(
 }
 
 /** Deleting only marks; the entry goes with the scheduler's next round, and its id is taken until then. */
-export async function probeReplicationGone(
+export async function probeReplicationMarkedForRemoval(
   client: ReadOnlyClient,
   wanted: ProbeOfKind<'replication-gone'>,
 ): Promise<ProbeAnswer> {
@@ -40,7 +40,7 @@ export async function probeReplicationGone(
 }
 
 /** The scheduler deletes the copy first and the job after it; a target that is off keeps both (PVE 9.2, source). */
-export async function probeReplicationRemoved(
+export async function probeReplicationAndCopyDeleted(
   client: ReadOnlyClient,
   wanted: ProbeOfKind<'replication-removed'>,
 ): Promise<ProbeAnswer> {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { CachedLogin, GithubLoginKeys } from '../../../adapters/github/index.ts';
+import type { CachedLogin, GithubUserSshKeys } from '../../../adapters/github/index.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { type GithubDesk, githubDesk, MINUTE, START } from '../../support/platforms/github-client.ts';
 import { dss, ed25519, fingerprint, rsa } from '../../support/platforms/github-keys.ts';
@@ -19,7 +19,7 @@ beforeEach(async () => {
 
 afterEach(() => desk.close());
 
-const prints = (found: GithubLoginKeys) => found.keys.map((key) => key.fingerprint);
+const prints = (found: GithubUserSshKeys) => found.keys.map((key) => key.fingerprint);
 
 describe('while GitHub works', () => {
   test('a login gives its account and keys, spelled as GitHub does', async () => {

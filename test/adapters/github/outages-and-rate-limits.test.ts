@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { GithubLoginKeys } from '../../../adapters/github/index.ts';
+import type { GithubUserSshKeys } from '../../../adapters/github/index.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { type GithubDesk, githubDesk, MINUTE, START } from '../../support/platforms/github-client.ts';
 import { ed25519, fingerprint, rsa } from '../../support/platforms/github-keys.ts';
@@ -20,7 +20,7 @@ beforeEach(async () => {
 
 afterEach(() => desk.close());
 
-const prints = (found: GithubLoginKeys) => found.keys.map((key) => key.fingerprint);
+const prints = (found: GithubUserSshKeys) => found.keys.map((key) => key.fingerprint);
 
 describe('rate limits', () => {
   test('without requests left the page answers, and the API is left alone until the hour is over', async () => {

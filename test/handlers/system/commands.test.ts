@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { translateAlias } from '../../../handlers/aliases.ts';
+import { translateShellHabit } from '../../../handlers/aliases.ts';
 import { rulesWeekly } from '../../../handlers/schedules/rules-weekly.ts';
 import type { Card } from '../../../src/core/card.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/schedule.ts';
@@ -70,7 +70,7 @@ describe('system show', () => {
       ['storage', 'kubernetes', 'san', 'network', 'vpn'].map((system) => ({ system })),
     );
     expect(() => read('constructor')).toThrow('system is one of ceph');
-    expect(translateAlias(['sudo', 'ceph', '-s'])).toEqual({ text: 'system show system:ceph' });
+    expect(translateShellHabit(['sudo', 'ceph', '-s'])).toEqual({ text: 'system show system:ceph' });
   });
 
   test('neither names nor counts guests that the asker may not see', async () => {

@@ -1,7 +1,7 @@
 import {
   type CachedLogin,
   type GithubClient,
-  type GithubEvent,
+  type GithubLogEntry,
   type GithubOptions,
   openGithub,
 } from '../../../adapters/github/index.ts';
@@ -51,7 +51,7 @@ export interface GithubDesk {
   readonly there: GithubPlatform;
   readonly clock: HandClock;
   readonly stored: Map<string, CachedLogin>;
-  readonly logged: GithubEvent[];
+  readonly logged: GithubLogEntry[];
   /** A new adapter over the same store, as after a restart. */
   open(more?: Partial<GithubOptions>): GithubClient;
   /** Paths asked so far, as on api.github.com. */
@@ -63,7 +63,7 @@ export async function githubDesk(): Promise<GithubDesk> {
   const clock = handClock();
   const there = await githubPlatform(clock.now);
   const stored = new Map<string, CachedLogin>();
-  const logged: GithubEvent[] = [];
+  const logged: GithubLogEntry[] = [];
   const opened: GithubClient[] = [];
   return {
     there,

@@ -38,7 +38,7 @@ function storageNetworks(memory: NetworkMemory, context: SystemContext): [string
   );
 }
 
-export function ringNeighbours<T>(ring: readonly T[], index: number): T[] {
+export function circularNeighbours<T>(ring: readonly T[], index: number): T[] {
   const before = ring.at(index - 1);
   const after = ring[(index + 1) % ring.length];
   if (ring.length < 2 || before === undefined || after === undefined) return [];
@@ -55,7 +55,7 @@ export function largeFrameTargets(memory: NetworkMemory, context: SystemContext)
   for (const [, members] of storageNetworks(memory, context)) {
     const ring = members.filter(({ node }) => nodes[node]?.online);
     for (const [position, { node, address: from, mtu, servers }] of ring.entries()) {
-      const to = new Set([...ringNeighbours(ring, position).map(({ address }) => address), ...servers.slice(0, 4)]);
+      const to = new Set([...circularNeighbours(ring, position).map(({ address }) => address), ...servers.slice(0, 4)]);
       const more = [...to].map((address) => ({ address, from, mtu: Math.min(Math.max(mtu, 1000), 65_535) }));
       targets.set(node, [...(targets.get(node) ?? []), ...more].slice(0, MAX_PINGS));
     }

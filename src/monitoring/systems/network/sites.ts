@@ -2,7 +2,7 @@ import type { ClusterSite } from '../../../core/locations.ts';
 import { SITE_LINK_CUT } from '../../../core/systems.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { SystemContext } from '../system.ts';
-import { ringNeighbours } from './frames.ts';
+import { circularNeighbours } from './frames.ts';
 import { type NetworkFindings, type NetworkMemory, newestTimeOf } from './memory.ts';
 
 /**
@@ -31,7 +31,7 @@ export function siteLinkTargets(memory: NetworkMemory, context: SystemContext): 
   const sides = sidesOf(memory, context);
   return new Map(
     sides.flatMap(({ speakers }, index) => {
-      const far = ringNeighbours(sides, index).flatMap((side) =>
+      const far = circularNeighbours(sides, index).flatMap((side) =>
         side.speakers.flatMap((node) => memory.ips[node] ?? []),
       );
       if (far.length === 0) return [];
