@@ -17,8 +17,6 @@ RUN npm ci --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund
 FROM node:24-slim
 # `container` tells the bot that no other account is there: a volume may then be open to all.
 ENV NODE_ENV=production container=docker BASCULE_CONFIG=/data/bascule.yaml
-# Node keeps there what it has compiled, so that every start after the first is shorter.
-ENV NODE_COMPILE_CACHE=/data/compile-cache
 WORKDIR /app
 COPY --from=build /build/node_modules ./node_modules
 COPY --from=build /build/dist ./dist

@@ -30,17 +30,14 @@ interface Footprint {
 interface Setup {
   readonly name: string;
   readonly platforms: readonly (keyof Platforms)[];
-  /** The manual's systemd unit and the image set NODE_COMPILE_CACHE. The bare bots run without it. */
-  readonly hasCompileCache: boolean;
   /** The goals are set against bare Bolt. */
   readonly hasGoals?: true;
 }
 
 const SETUPS: readonly Setup[] = [
-  { name: 'Slack', platforms: ['slack'], hasCompileCache: true, hasGoals: true },
-  { name: 'Slack, without compile cache', platforms: ['slack'], hasCompileCache: false },
-  { name: 'Discord', platforms: ['discord'], hasCompileCache: true },
-  { name: 'Slack and Discord', platforms: ['slack', 'discord'], hasCompileCache: true },
+  { name: 'Slack', platforms: ['slack'], hasGoals: true },
+  { name: 'Discord', platforms: ['discord'] },
+  { name: 'Slack and Discord', platforms: ['slack', 'discord'] },
 ];
 
 /** By then V8 has given back what the start took. */
@@ -52,13 +49,8 @@ const APART_MS = 2000;
 export async function footprintRows(folder: string, cluster: Cluster, starts: number): Promise<Row[]> {
   const rows: Row[] = [];
   for (const [index, setup] of SETUPS.entries()) {
-    const env: Record<string, string> = {};
     const startBascule = (name: string) => (platforms: Platforms) =>
-      startOurs(join(folder, `start-${index}-${name}`), cluster, platforms, { env });
-    if (setup.hasCompileCache) {
-      env['NODE_COMPILE_CACHE'] = join(folder, `compile-cache-${index}`);
-      await measure(setup, startBascule('filling-cache'), 0);
-    }
+      startOurs(join(folder, `start-${index}-${name}`), cluster, platforms);
     const resting = { ours: [] as Promise<Footprint>[], bare: [] as Promise<Footprint>[] };
     const startAndLetRest = async (side: keyof typeof resting, startBot: StartBot) => {
       const answered = Promise.withResolvers<void>();

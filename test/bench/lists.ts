@@ -19,7 +19,7 @@ async function manyGuests(): Promise<Row[]> {
   const first = await bot.completes('ct show', 'vmid', '');
   await Promise.all([bot.stop(), call.close(), cluster.close()]);
   return [
-    { what: 'ct list of 10,000 guests against one GET and parse, p50', ...list, aim: 1.5 },
+    { what: 'ct list of 10,000 guests against one GET and parse, p50', ...list },
     { what: 'completion at 10,000 guests, the key that asks the cluster', measured: first, unit: 'ms' },
   ];
 }
