@@ -3,16 +3,16 @@ import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
 import {
-  guestDiskResolvedText as diskHasRoom,
   type FullGuestDisk,
   findLimitingStorage,
   fullGuestDiskTrouble,
+  guestDiskResolvedText,
   type MeasuredGuestDisk,
   measuredGuestDisk,
   storagesUnderDisk,
 } from './guest-trouble.ts';
 import { type SpaceMemory, storageSpaceKey } from './memory.ts';
-import { fullSharedSpaceTrouble, spaceMemberResolvedText as memberHasRoom } from './shared-space-trouble.ts';
+import { fullSharedSpaceTrouble, spaceMemberResolvedText } from './shared-space-trouble.ts';
 import { fullestFirst, groupBySharedSpace, type SharedSpace, type SpaceMember } from './shared-spaces.ts';
 import { describeGoneStorage } from './words.ts';
 
@@ -138,7 +138,7 @@ function endOf(
   }
   if (current.some(({ gauge }) => gauge.alarm)) return { isHealthy: false };
   // There is a member for each key, and so for the first.
-  return { isHealthy: true, words: memberHasRoom(current[0]!) };
+  return { isHealthy: true, words: spaceMemberResolvedText(current[0]!) };
 }
 
 function describeGone(key: string): string {
@@ -150,7 +150,7 @@ function describeGone(key: string): string {
 
 function diskEnd(vmid: number, id: string, memory: SpaceMemory, { world }: SystemContext): AlertEnd {
   if (memory.guests[vmid]?.disks[id])
-    return { isHealthy: true, words: diskHasRoom(measuredGuestDisk(vmid, id, memory, world)) };
+    return { isHealthy: true, words: guestDiskResolvedText(measuredGuestDisk(vmid, id, memory, world)) };
   const guest = world.guests[vmid];
   if (!guest) return { isHealthy: false, words: `the disk of ${vmid}, which was removed or is hidden from the bot` };
   const tag = tagIgnoringCheck('space', vmid, world);
