@@ -5,7 +5,7 @@ import { generalHelp, helpForVerbs, optionUsage, versionText } from './help.ts';
 import type { OptionValues } from './option-values.ts';
 import { CLI_VERBS, type CliOption, type CliVerb } from './verbs.ts';
 
-/** Somebody asked for help or the version, or typed a verb with words and options that it takes. */
+/** A command line asks for help or the version, or names a verb with the words and options that it takes. */
 export type ParsedCommandLine =
   | { readonly help: string }
   | { readonly verb: CliVerb; readonly words: readonly string[]; readonly options: OptionValues };
@@ -20,7 +20,7 @@ const allOptions: ReadonlyMap<string, CliOption> = new Map(
 /** Reads the command line. Throws Failed for whatever its verb does not take. */
 export function readArguments(argv: readonly string[]): ParsedCommandLine {
   const tokens = tokenize(argv);
-  const typed = tokens.flatMap((token) => (token.kind === 'positional' ? [token.value] : []));
+  const typed = tokens.filter((token) => token.kind === 'positional').map(({ value }) => value);
   const given = tokens.filter((token): token is OptionToken => token.kind === 'option');
   const hasOption = (...names: readonly string[]) => given.some(({ name }) => names.includes(name));
   if (hasOption('version', 'v') || (typed[0] === 'version' && typed.length === 1)) return { help: versionText() };
@@ -31,9 +31,13 @@ export function readArguments(argv: readonly string[]): ParsedCommandLine {
   const name = [commandWords.slice(0, 2).join(' '), commandWords[0] ?? ''].find((candidate) =>
     CLI_VERBS.has(candidate),
   );
-  if (asksHelp) return { help: helpForVerbs(name === undefined ? verbsStartingWith(commandWords) : [name]) };
-  const verb = name === undefined ? undefined : CLI_VERBS.get(name);
-  if (name === undefined || !verb) return refuseVerb(commandWords);
+  if (name === undefined) {
+    if (asksHelp) return { help: helpForVerbs(verbsStartingWith(commandWords)) };
+    return refuseVerb(commandWords);
+  }
+  if (asksHelp) return { help: helpForVerbs([name]) };
+  const verb = CLI_VERBS.get(name);
+  if (!verb) return refuseVerb(commandWords);
   const words = commandWords.slice(name.split(' ').length);
   const options = readOptionValues(given, name, verb);
   assertWordCount(name, verb, words);
@@ -87,18 +91,16 @@ function typedValue({ name, value, inlineValue }: OptionToken, definition: CliOp
 function assertOptionExists({ name, rawName }: OptionToken): void {
   if (allOptions.has(name)) return;
   const suggestion = findClosestMatch(name, [...allOptions.keys()]);
-  refuse(
-    `there is no option ${rawName}${suggestion ? `, did you mean --${suggestion}?` : ''}`,
-    'add --help to the command to see its options',
-  );
+  let why = `there is no option ${rawName}`;
+  if (suggestion) why += `, did you mean --${suggestion}?`;
+  refuse(why, 'add --help to the command to see its options');
 }
 
 function refuseOptionOfOtherVerb(option: string, name: string, { options }: CliVerb): never {
   const owners = [...CLI_VERBS].filter(([, verb]) => Object.hasOwn(verb.options, option)).map(([owner]) => owner);
-  return refuse(
-    `bascule ${name} has no option --${option}; it belongs to bascule ${owners.join(' and bascule ')}`,
-    Object.keys(options).length === 0 ? `bascule ${name}` : `bascule ${name} --help shows its options`,
-  );
+  const why = `bascule ${name} has no option --${option}; it belongs to bascule ${owners.join(' and bascule ')}`;
+  if (Object.keys(options).length === 0) return refuse(why, `bascule ${name}`);
+  return refuse(why, `bascule ${name} --help shows its options`);
 }
 
 function maxWordCount({ words = '' }: CliVerb): number {
@@ -115,10 +117,11 @@ function assertWordCount(name: string, verb: CliVerb, words: readonly string[]):
   refuse(why, `bascule ${name} --help shows what it takes`);
 }
 
-/** `setup` stands for all of its verbs. */
+/** A first word alone, such as `setup`, stands for all verbs that begin with it. */
 function verbsStartingWith([first = '', ...more]: readonly string[]): readonly string[] {
   const names = [...CLI_VERBS.keys()].filter((name) => name.startsWith(`${first} `));
-  return names.length > 0 && more.length === 0 ? names : refuseVerb([first, ...more]);
+  if (names.length === 0 || more.length > 0) return refuseVerb([first, ...more]);
+  return names;
 }
 
 /** Names the verb that was probably meant: by its second word alone (`check`), or written nearly so. */

@@ -25,8 +25,8 @@ import type { OptionValues } from './option-values.ts';
 import { print } from './print.ts';
 
 /**
- * `bascule backup FILE` and `bascule restore FILE`. The keys go into a file of their own, `FILE.keys`: who gets hold of
- * one of the two can neither read second factors nor forge the audit.
+ * `bascule backup FILE` writes the keys into a file of their own, `FILE.keys`. Somebody who gets hold of only one of the
+ * two files can neither read second factors nor forge the audit.
  */
 const keyFile = z.strictObject({
   factor: z.string().optional(),

@@ -40,15 +40,17 @@ export function clockFindings(offsets: readonly ClockOffset[]): readonly DoctorF
   const offsetsMs = offsets.map(({ ms }) => ms);
   const nodesAgree = Math.max(...offsetsMs) - Math.min(...offsetsMs) <= MAX_DRIFT_MS;
   const [firstMs] = offsetsMs;
-  if (nodesAgree && offsets.length > 1 && firstMs !== undefined)
+  if (nodesAgree && offsets.length > 1 && firstMs !== undefined) {
+    const allNodes = offsets.length === 2 ? 'both nodes' : `all ${offsets.length} nodes`;
     return [
       {
         about: 'clock of this machine',
         state: 'wrong',
-        says: `${describeOffset(-firstMs)} ${offsets.length === 2 ? 'both' : `all ${offsets.length}`} nodes`,
+        says: `${describeOffset(-firstMs)} ${allNodes}`,
         remedy: 'type here as root, or on the machine that this container runs on: timedatectl set-ntp true',
       },
     ];
+  }
   return drifting.map(({ node, ms }) => ({
     about: `clock of ${node}`,
     state: 'wrong',
@@ -57,8 +59,10 @@ export function clockFindings(offsets: readonly ClockOffset[]): readonly DoctorF
   }));
 }
 
-const describeOffset = (ms: number): string =>
-  `${formatAge(toSeconds(Math.abs(ms)))} ${ms > 0 ? 'ahead of' : 'behind'}`;
+function describeOffset(ms: number): string {
+  const direction = ms > 0 ? 'ahead of' : 'behind';
+  return `${formatAge(toSeconds(Math.abs(ms)))} ${direction}`;
+}
 
 const REMEDY_FOR_TWO_CLOCKS = 'type date -u on both to see which is wrong, and there as root: timedatectl set-ntp true';
 

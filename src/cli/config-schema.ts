@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { configSchema } from '../config/schema.ts';
 import { print } from './print.ts';
 
-/** `bascule config schema`: for editors, which then complete settings and mark what is wrong. */
+/** Runs `bascule config schema`. With its output, editors complete settings and mark what is wrong. */
 export function printConfigSchema(): void {
   const schema = z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' });
   // The `x-` keywords are the bot's own, and a strict reader refuses keywords that it does not know.

@@ -7,7 +7,7 @@ import { visibleLine } from '../core/text/untrusted.ts';
 import type { OptionValues } from './option-values.ts';
 import { print } from './print.ts';
 
-/** `bascule config show`: every setting as the bot reads it, for who has just edited the file. */
+/** Runs `bascule config show`, with which somebody who has edited the file sees every setting as the bot reads it. */
 export function showConfig({ config: file }: OptionValues): void {
   const read = readConfigWithRemarks(file, process.env, 'none');
   const lines = [
@@ -25,15 +25,27 @@ export function configLines({ config, written }: Pick<ConfigWithRemarks, 'config
   return blockLines({ ...config, store }, inFile, configOutline(), '');
 }
 
-/** The settings of one block, each in its line. */
+/** Writes a line for each setting of a block. */
 function blockLines(value: object, written: unknown, settings: readonly Setting[], indent: string): readonly string[] {
-  return Object.entries(value).flatMap(([key, item]) =>
-    item === undefined ? [] : settingLines(key, item, childOf(written, key), settingsBelow(settings, key), indent),
-  );
+  return Object.entries(value)
+    .filter(([, item]) => item !== undefined)
+    .flatMap(([key, item]) => settingLines(key, item, childOf(written, key), settingsBelow(settings, key), indent));
 }
 
-const childOf = (written: unknown, key: string): unknown =>
-  typeof written === 'object' && written !== null ? (written as Readonly<Record<string, unknown>>)[key] : undefined;
+function childOf(written: unknown, key: string): unknown {
+  if (typeof written !== 'object' || written === null) return undefined;
+  return (written as Readonly<Record<string, unknown>>)[key];
+}
+
+/** Writes a list whose items are blocks, with a dash before the first line of each. */
+function blockListLines(items: readonly object[], written: unknown, settings: readonly Setting[], indent: string) {
+  return items.flatMap((item, index) => {
+    const key = String(index);
+    const [first, ...rest] = blockLines(item, childOf(written, key), settingsBelow(settings, key), `${indent}    `);
+    if (first === undefined) return [];
+    return [`${indent}  - ${first.trimStart()}`, ...rest];
+  });
+}
 
 function settingLines(
   key: string,
@@ -44,18 +56,7 @@ function settingLines(
 ): readonly string[] {
   const defaultMark = written === undefined ? ' (default)' : '';
   if (Array.isArray(value) && value.some((item) => typeof item === 'object'))
-    return [
-      `${indent}${key}:`,
-      ...value.flatMap((item: object, index) => {
-        const lines = blockLines(
-          item,
-          childOf(written, String(index)),
-          settingsBelow(settings, String(index)),
-          `${indent}    `,
-        );
-        return lines.map((line, lineIndex) => (lineIndex === 0 ? `${indent}  - ${line.trimStart()}` : line));
-      }),
-    ];
+    return [`${indent}${key}:`, ...blockListLines(value, written, settings, indent)];
   if (Array.isArray(value)) {
     const described = value.map((item, index) =>
       describeValue(item, childOf(written, String(index)), settingsBelow(settings, String(index))[0]),
@@ -65,7 +66,8 @@ function settingLines(
   if (typeof value !== 'object' || value === null)
     return [`${indent}${key}: ${describeValue(value, written, settings[0])}${defaultMark}`];
   const lines = blockLines(value, written, settings, `${indent}  `);
-  return lines.length > 0 ? [`${indent}${key}:`, ...lines] : [`${indent}${key}: none${defaultMark}`];
+  if (lines.length === 0) return [`${indent}${key}: none${defaultMark}`];
+  return [`${indent}${key}:`, ...lines];
 }
 
 /**

@@ -4,7 +4,7 @@ import type { AuditEntry } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import { howToCall } from './how-to-call.ts';
 
-/** The walk through the demo. What it ticks off is read from the simulated cluster and from the audit. */
+/** Makes the guided tour of the demo. The simulated cluster and the audit show which of its steps are done. */
 export function demoGuide(simulator: Simulator, store: Pick<Store, 'auditFrom'>): Guide {
   const audit = followAudit(store);
   return {
@@ -127,7 +127,7 @@ function failedNodeSteps({ world }: Simulator, audit: Audit): readonly GuideStep
   ];
 }
 
-/** `done`: a request that ran to its end. */
+/** `done` means that a request ran to its end. */
 type Fact = 'read' | 'request' | 'done';
 
 interface Audit {

@@ -90,7 +90,7 @@ export async function startDemo(options: DemoOptions = {}) {
     bot,
     config,
     store,
-    /** Folder with a start file for `bash` for each node. */
+    /** This folder holds a `bash` start file for each node. */
     shells: shells.folder,
     stop: async () => {
       await bot.stop();
@@ -123,58 +123,7 @@ export async function startDemoCluster(options: DemoOptions): Promise<Simulator>
 export function demoConfig(simulator: Simulator, hookSecret: string): Config {
   return configSchema.parse({
     hooks: { port: 0 },
-    clusters: {
-      demo: {
-        urls: simulator.urls,
-        token: simulator.token('bascule@pve!operate'),
-        fingerprints: [simulator.fingerprint],
-        zone,
-        channels: ['ops'],
-        sites: { Roubaix: ['ovh1', 'ovh2'], Strasbourg: ['ovh3', 'ovh4'] },
-        alerts: [{ web: 'ops' }],
-        // Somebody who breaks something here looks at the chat next, so all intervals are short.
-        watch: {
-          hookSecret,
-          resources: '10s',
-          replication: '10s',
-          replicationFailing: '1min',
-          health: '10s',
-          systems: '10s',
-          systemsFailing: '15s',
-          links: '15s',
-          backups: '30s',
-          slow: '10s',
-        },
-        systems: {
-          services: [
-            { guests: [104], units: ['mongod'] },
-            { guests: [101], units: ['nginx'] },
-          ],
-        },
-        shell: {
-          user: simulator.sshUser,
-          key: simulator.sshKey,
-          nodes: Object.fromEntries(
-            simulator.nodes.map((node) => {
-              const { host, port, hostKey } = simulator.ssh(node);
-              return [node, { host, port, hostKeys: [hostKey] }];
-            }),
-          ),
-        },
-        house: {
-          ct: { replicateTo: ['ovh3', 'ovh1'] },
-          scripts: { base: join(import.meta.dirname, '../../adapters/simulator/demo-setup.sh') },
-          // Every name below example.org leads to this address there.
-          proxy: {
-            vmid: 101,
-            template: join(import.meta.dirname, '../../adapters/simulator/demo-site.conf'),
-            addresses: ['203.0.113.10'],
-          },
-          ssh: { jump: { node: 'ovh1', host: 'ovh1.example.org' } },
-          snapshots: [{ tags: ['db'], keep: { hourly: '36h', daily: '5d' } }],
-        },
-      },
-    },
+    clusters: { demo: demoClusterSettings(simulator, hookSecret) },
     github: { apiUrl: simulator.github.apiUrl },
     // Somebody who removes a key in the demo should not wait an hour.
     automations: { 'key-drift': { schedule: '* * * * *' }, 'queued-grants': { schedule: '* * * * *' } },
@@ -186,4 +135,52 @@ export function demoConfig(simulator: Simulator, hookSecret: string): Config {
     ),
     store: { file: ':memory:' },
   });
+}
+
+function demoClusterSettings(simulator: Simulator, hookSecret: string) {
+  const sshHosts = simulator.nodes.map((node) => {
+    const { host, port, hostKey } = simulator.ssh(node);
+    return [node, { host, port, hostKeys: [hostKey] }] as const;
+  });
+  return {
+    urls: simulator.urls,
+    token: simulator.token('bascule@pve!operate'),
+    fingerprints: [simulator.fingerprint],
+    zone,
+    channels: ['ops'],
+    sites: { Roubaix: ['ovh1', 'ovh2'], Strasbourg: ['ovh3', 'ovh4'] },
+    alerts: [{ web: 'ops' }],
+    // Somebody who breaks something here looks at the chat next, so all intervals are short.
+    watch: {
+      hookSecret,
+      resources: '10s',
+      replication: '10s',
+      replicationFailing: '1min',
+      health: '10s',
+      systems: '10s',
+      systemsFailing: '15s',
+      links: '15s',
+      backups: '30s',
+      slow: '10s',
+    },
+    systems: {
+      services: [
+        { guests: [104], units: ['mongod'] },
+        { guests: [101], units: ['nginx'] },
+      ],
+    },
+    shell: { user: simulator.sshUser, key: simulator.sshKey, nodes: Object.fromEntries(sshHosts) },
+    house: {
+      ct: { replicateTo: ['ovh3', 'ovh1'] },
+      scripts: { base: join(import.meta.dirname, '../../adapters/simulator/demo-setup.sh') },
+      // In the simulator, every name below example.org leads to this address.
+      proxy: {
+        vmid: 101,
+        template: join(import.meta.dirname, '../../adapters/simulator/demo-site.conf'),
+        addresses: ['203.0.113.10'],
+      },
+      ssh: { jump: { node: 'ovh1', host: 'ovh1.example.org' } },
+      snapshots: [{ tags: ['db'], keep: { hourly: '36h', daily: '5d' } }],
+    },
+  };
 }

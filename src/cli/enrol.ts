@@ -14,11 +14,11 @@ import type { OptionValues } from './option-values.ts';
 import { print } from './print.ts';
 
 /**
- * `bascule enrol`: second factors, at a terminal of the bot's machine, while it runs. A chat account that was taken over
- * cannot come here, and the secret is shown nowhere else.
+ * `bascule enrol` sets up second factors at a terminal of the bot's machine, while the bot runs. A chat account that was
+ * taken over cannot come here, and the secret is shown nowhere else.
  */
 
-/** The person at the terminal. */
+/** Enrolment talks to the person at the terminal through this. */
 export interface EnrolTerminal {
   say(text: string): void;
   ask(question: string): Promise<string>;
@@ -68,14 +68,21 @@ async function enrolAtTerminal(factors: SecondFactors, person: string): Promise<
   }
 }
 
-function findPersonId([name, ...more]: readonly string[], config: Config): string {
-  const found = name === undefined || more.length > 0 ? undefined : new People(config, []).find(name, 'slack');
-  if (found) return found.id;
+function findPersonId(words: readonly string[], config: Config): string {
+  const [name] = words;
+  if (name === undefined) return refusePerson('no person was named', config);
+  const found = words.length === 1 ? new People(config, []).find(name, 'slack') : undefined;
+  if (!found) return refusePerson(`the config has no ${words.join(' ')} under people:`, config);
+  return found.id;
+}
+
+function refusePerson(why: string, config: Config): never {
   const listedPeople = Object.keys(config.people).join(', ');
+  const candidates = listedPeople ? `one of ${listedPeople}` : 'a person you add under people:';
   return fail('bad-input', {
     what: 'Nobody was enrolled',
-    why: name === undefined ? 'no person was named' : `the config has no ${[name, ...more].join(' ')} under people:`,
-    next: `bascule enrol NAME, with ${listedPeople ? `one of ${listedPeople}` : 'a person you add under people:'}, or with an account such as slack:U0123456789`,
+    why,
+    next: `bascule enrol NAME, with ${candidates}, or with an account such as slack:U0123456789`,
   });
 }
 
@@ -110,9 +117,11 @@ export async function enrolInteractively(
 ): Promise<void> {
   const wasEnrolled = await factors.enrolled(person);
   const offered = await factors.offer(person);
+  let heading = `Second factor for ${person}`;
+  if (wasEnrolled) heading += ' (the old one works until you type a code of the new one)';
   terminal.say(
     [
-      `Second factor for ${person}${wasEnrolled ? ' (the old one works until you type a code of the new one)' : ''}`,
+      heading,
       '',
       // The QR code sets its own colours, because a light terminal would show its negative.
       ...renderUnicodeCompact(offered.link, { border: 2 })
@@ -142,5 +151,7 @@ export async function enrolInteractively(
   });
 }
 
-const describeClockDrift = (seconds: number): string =>
-  `The clock of the phone is ${Math.abs(seconds)} s ${seconds > 0 ? 'ahead of' : 'behind'} this machine.`;
+function describeClockDrift(seconds: number): string {
+  const direction = seconds > 0 ? 'ahead of' : 'behind';
+  return `The clock of the phone is ${Math.abs(seconds)} s ${direction} this machine.`;
+}

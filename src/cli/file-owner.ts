@@ -27,24 +27,31 @@ export async function withBotFileOwnership<T>(
   try {
     return await work();
   } finally {
-    if (currentUid === 0 && uid !== 0)
+    if (currentUid === 0 && uid !== 0) {
+      const candidates = places.flatMap(({ path, existingBefore }) => [
+        ...newFoldersAbove(path, existingBefore),
+        ...filesOf(path),
+      ]);
       // Links are never followed: the bot could point one at a file of root.
-      for (const path of places.flatMap((botPath) => [
-        ...newFoldersAbove(botPath.path, botPath.existingBefore),
-        ...filesOf(botPath.path),
-      ]))
-        if (lstatSync(path).uid === 0) lchownSync(path, uid, gid);
+      for (const path of candidates) if (lstatSync(path).uid === 0) lchownSync(path, uid, gid);
+    }
   }
 }
 
-/** The path, or the first folder above it that is there. */
-const nearestExistingPath = (path: string): string => (existsSync(path) ? path : nearestExistingPath(dirname(path)));
+/** Returns the path if it exists, and else the first folder above it that does. */
+function nearestExistingPath(path: string): string {
+  if (existsSync(path)) return path;
+  return nearestExistingPath(dirname(path));
+}
 
-/** Folders above a path that were not there before. */
-const newFoldersAbove = (path: string, before: string): readonly string[] =>
-  dirname(path).length > before.length ? [dirname(path), ...newFoldersAbove(dirname(path), before)] : [];
+/** Lists the folders above a path that were not there before. */
+function newFoldersAbove(path: string, existingBefore: string): readonly string[] {
+  const parent = dirname(path);
+  if (parent.length <= existingBefore.length) return [];
+  return [parent, ...newFoldersAbove(parent, existingBefore)];
+}
 
-/** A folder with all that is in it, or a database with what SQLite and the bot keep beside it. */
+/** Lists a folder with all that is in it, or a database with the files that SQLite and the bot keep beside it. */
 function filesOf(path: string): readonly string[] {
   if (!existsSync(path)) return [];
   if (lstatSync(path).isDirectory()) return [path, ...listRecursively(path)];

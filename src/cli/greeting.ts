@@ -6,9 +6,9 @@ import { commandPrefixAt } from '../requests/planning.ts';
 import { howToKeepRunning } from './how-to-call.ts';
 import { print } from './print.ts';
 
-/** What somebody at a terminal reads once the bot runs. */
+/** This file writes what somebody at a terminal reads once the bot runs. */
 
-/** Where the bot posts, and what to type there. */
+/** Says where the bot posts, and what to type there. */
 export async function startupGreeting(config: Config): Promise<string> {
   const clusters = Object.keys(config.clusters);
   const alertPlaces = new Map(
@@ -49,12 +49,13 @@ export function withFirstPostPrinted(chat: Chat, config: Config, greeted: Promis
 /** A channel's name is not worth a longer wait. */
 const NAME_TIMEOUT_MS = 5000;
 
-/** `#ops on Slack`; its id where the platform does not say the name. */
+/** Returns a text such as `#ops on Slack`. If the platform does not say the name, the id stands in for it. */
 async function describeChannel(place: ChatPlace, config: Config): Promise<string> {
   const timeout = new Promise<undefined>((resolve) => setTimeout(() => resolve(undefined), NAME_TIMEOUT_MS).unref());
   // Whatever else is wrong with the platform has a line of its own.
   const name = await Promise.race([channelName(place, config).catch(() => undefined), timeout]);
-  return `${name === undefined ? place.channel : `#${name}`} on ${PLATFORMS[place.platform].name}`;
+  const channel = name === undefined ? place.channel : `#${name}`;
+  return `${channel} on ${PLATFORMS[place.platform].name}`;
 }
 
 async function channelName({ platform, channel }: ChatPlace, config: Config): Promise<string | undefined> {

@@ -1,10 +1,10 @@
 import about from '../../package.json' with { type: 'json' };
 import { CLI_VERBS, type CliOption, type CliVerb } from './verbs.ts';
 
-/** What `bascule --version` prints. */
+/** `bascule --version` prints this. */
 export const versionText = (): string => `${about.name} ${about.version}`;
 
-/** What `bascule --help` prints: every verb with one sentence. */
+/** `bascule --help` prints this list of all verbs, with one sentence for each. */
 export function generalHelp(): string {
   const rows = [...CLI_VERBS].map(([name, verb]) => ({ ...verb, call: usageOf(name, verb) }));
   const width = Math.max(...rows.map(({ call }) => call.length));
@@ -18,7 +18,7 @@ export function generalHelp(): string {
   ].join('\n\n');
 }
 
-/** What `bascule setup pve --help` prints; of a first word alone, such as `setup`, all that begin with it. */
+/** `bascule setup pve --help` prints this. A first word alone, such as `setup`, stands for several verbs. */
 export function helpForVerbs(names: readonly string[]): string {
   return names.map((name) => verbHelp(name, CLI_VERBS.get(name))).join('\n\n\n');
 }
@@ -30,10 +30,10 @@ function verbHelp(name: string, verb: CliVerb | undefined): string {
     about,
   }));
   const width = Math.max(0, ...options.map(({ option }) => option.length));
-  const lines = options.map(
-    ({ option, about }) =>
-      `  ${option.padEnd(width)}  ${about.says}${about.many ? ' You can give it several times.' : ''}`,
-  );
+  const lines = options.map(({ option, about }) => {
+    const line = `  ${option.padEnd(width)}  ${about.says}`;
+    return about.many ? `${line} You can give it several times.` : line;
+  });
   const usage = options.length > 0 ? `${usageOf(name, verb)} [options]` : usageOf(name, verb);
   const description = verb.more ? `${verb.says}\n${verb.more}` : verb.says;
   const paragraphs = [usage, description];
@@ -42,6 +42,6 @@ function verbHelp(name: string, verb: CliVerb | undefined): string {
   return paragraphs.join('\n\n');
 }
 
-const usageOf = (name: string, { words }: CliVerb): string => `bascule ${name}${words ? ` ${words}` : ''}`;
+const usageOf = (name: string, { words }: CliVerb): string => (words ? `bascule ${name} ${words}` : `bascule ${name}`);
 
-export const optionUsage = (name: string, { value }: CliOption): string => `--${name}${value ? ` ${value}` : ''}`;
+export const optionUsage = (name: string, { value }: CliOption): string => (value ? `--${name} ${value}` : `--${name}`);

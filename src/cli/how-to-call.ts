@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 const isInImage = (env: NodeJS.ProcessEnv): boolean => env['container'] === 'docker';
 
-/** What people type for `bascule` where this runs, so that a line can be copied as it is. */
+/** Writes what people type for `bascule` where this runs, so that the line can be copied as it is. */
 export function howToCall(verb: string, env: NodeJS.ProcessEnv = process.env): string {
   if (isInImage(env)) return `docker run -it --rm -v bascule:/data bascule ${verb}`;
   // A checkout runs its sources.
@@ -12,7 +12,7 @@ export function howToCall(verb: string, env: NodeJS.ProcessEnv = process.env): s
   return isCheckout ? `npm run --silent bascule -- ${verb}` : `npx --no bascule ${verb}`;
 }
 
-/** How the bot goes on without this terminal, in a sentence. */
+/** Says in a sentence how the bot can go on without this terminal. */
 export function howToKeepRunning(env: NodeJS.ProcessEnv = process.env): string {
   if (isInImage(env)) return `To keep it running, stop it here first, then type: ${DOCKER_RUN_DETACHED}`;
   return 'docs/operations.md shows how to keep it running after you log out.';
@@ -22,11 +22,14 @@ export function howToKeepRunning(env: NodeJS.ProcessEnv = process.env): string {
 const DOCKER_RUN_DETACHED =
   'docker run -d --name bascule --restart unless-stopped --read-only -v bascule:/data bascule';
 
-/** The line that starts the bot once all is set up. */
+/** Writes the line that starts the bot once all is set up. */
 export const howToStart = (env: NodeJS.ProcessEnv = process.env): string =>
   isInImage(env) ? DOCKER_RUN_DETACHED : howToCall('start', env);
 
-/** A command that reads one of the bot's files, for the shell where people type `bascule`: the image's are in its volume. */
+/**
+ * Feeds one of the bot's files to a command in the shell where people type `bascule`. In the image, the file is in the
+ * volume.
+ */
 export function commandReadingBotFile(path: string, command: string, env: NodeJS.ProcessEnv = process.env): string {
   if (isInImage(env)) return `docker run --rm -v bascule:/data --entrypoint cat bascule ${path} | ${command}`;
   return `${command} < ${path}`;

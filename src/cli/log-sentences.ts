@@ -1,6 +1,6 @@
-/** The log as somebody at a terminal reads it. Pipes, files and services get JSON. */
+/** This file writes the log for somebody at a terminal. Pipes, files and services get JSON. */
 
-/** A line of the log, as a sentence with its time. What else it holds is shown only where something is wrong. */
+/** Turns a line of the log into a sentence with its time. Its other fields are shown only when something is wrong. */
 export function logSentence(line: string): string {
   const {
     level,
@@ -20,13 +20,14 @@ export function logSentence(line: string): string {
     .flatMap(([name, value]) => (isEvent(value) ? Object.entries(value) : [[name, value] as const]))
     .filter(([name]) => name !== 'level' && name !== 'says')
     .map(([name, value]) => `${name}: ${describeValue(value)}`);
-  return `${timeOfDay}  ${level < ERROR ? 'WARNING' : 'ERROR'}: ${[msg, ...details].join('\n            ')}`;
+  const label = level < ERROR ? 'WARNING' : 'ERROR';
+  return `${timeOfDay}  ${label}: ${[msg, ...details].join('\n            ')}`;
 }
 
-/** What a chat adapter reports: its sentence is the message. */
+/** A chat adapter reports an event as an object, whose sentence is already the message of the line. */
 const isEvent = (value: unknown): value is object => typeof value === 'object' && value !== null && 'says' in value;
 
-/** Levels of pino. */
+/** These are pino's numbers for the two levels. */
 const WARNING = 40;
 const ERROR = 50;
 

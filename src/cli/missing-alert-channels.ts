@@ -3,7 +3,7 @@ import type { DoctorFinding } from '../core/doctor-finding.ts';
 import { configuredServices, PLATFORMS } from '../core/platforms.ts';
 import { noticePlaces } from '../messages/places.ts';
 
-/** Clusters about which the bot would never post anything by itself, with the line to add. */
+/** Warns of each cluster about which the bot would never post by itself, and gives the line to add. */
 export function missingAlertChannelFindings(config: Config): readonly DoctorFinding[] {
   const [service = 'slack'] = configuredServices(config);
   const example = `${service}: ${PLATFORMS[service].exampleChannel}`;

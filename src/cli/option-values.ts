@@ -1,7 +1,7 @@
 import { fail } from '../core/failure.ts';
 import type { InitValues } from './init/flags.ts';
 
-/** What was typed behind each option. A verb gets only those that it takes (verbs.ts). */
+/** This holds what was typed after each option. A verb gets only those that it takes (verbs.ts). */
 export interface OptionValues extends InitValues {
   readonly config: string;
   readonly port?: string;
@@ -42,7 +42,7 @@ export interface OptionValues extends InitValues {
   readonly remove?: boolean;
 }
 
-/** 0 to 65535, or undefined when not given. */
+/** Returns a port from 0 to 65535, or undefined if the option was not given. */
 export function readPortOption(text: string | undefined, name: string): number | undefined {
   if (text === undefined) return undefined;
   const port = Number(text);

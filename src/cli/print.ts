@@ -1,2 +1,2 @@
-/** One line, or several, for whoever sits at the terminal. */
+/** Prints one line or several for the person at the terminal. */
 export const print = (text: string): void => void process.stdout.write(`${text}\n`);

@@ -139,12 +139,12 @@ async function messagesOf(
 }
 
 /** Records a message as if the platform had taken it at once. */
-async function show(store: Store, shown: ShownMessage[], message: Omit<ShownMessage, 'edit'>): Promise<void> {
+async function show(store: Store, shown: ShownMessage[], message: ShownMessage): Promise<void> {
   const { key, place } = message;
   await store.queueMessage(message);
-  const wished = await store.message(key);
-  if (wished)
-    await store.markDelivered(key, wished.posted ?? { ...place, message: String(shown.length + 1) }, wished.version);
+  const queued = await store.message(key);
+  if (queued)
+    await store.markDelivered(key, queued.posted ?? { ...place, message: String(shown.length + 1) }, queued.version);
   shown.push(message);
 }
 

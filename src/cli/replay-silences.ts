@@ -9,9 +9,9 @@ import { describeSilence, readActiveSilences, SILENCE_RECORDS, type Silence } fr
 /** This file reads what people have silenced. The bot may run beside it, since nothing is locked or written. */
 
 export interface KnownSilences {
-  /** Those that hold now, by cluster. */
+  /** Lists the silences of a cluster that hold now. */
   readonly of: (cluster: string) => Promise<readonly Silence[]>;
-  /** Why none are known. */
+  /** If the silences are not known, this says why. */
   readonly why?: string;
 }
 
@@ -37,7 +37,7 @@ export async function readSilences(store: () => Config['store'], now: number): P
   }
 }
 
-/** What a replay of that cluster takes for silenced, and what it cannot know. */
+/** Says what a replay of that cluster takes for silenced, and what it cannot know. */
 export async function silenceRemark({ of, why }: KnownSilences, cluster: string): Promise<string> {
   const silences = await of(cluster);
   const caveat = 'What people acknowledged or snoozed does not count here.';

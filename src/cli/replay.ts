@@ -15,13 +15,13 @@ import {
 import { readableRows } from '../monitoring/detectors/read-answers.ts';
 
 /**
- * `bascule replay FILE… [--json]`: recorded answers through the very code that watches, and what it would post in
- * the end. Formats: `{meta, timeline}`, `{meta, requests}` and `{meta, request}` (a webhook).
+ * `bascule replay FILE… [--json]` sends recorded answers through monitoring's own code, and shows what it would post in
+ * the end. A recording is `{meta, timeline}`, `{meta, requests}` or, for a webhook, `{meta, request}`.
  */
 
 export interface Recording {
   readonly cluster: string;
-  /** IANA name; UTC when the recording does not say. */
+  /** This is an IANA name, and UTC when the recording does not say. */
   readonly zone: string;
   readonly observations: readonly Observation[];
   /**
@@ -67,7 +67,7 @@ const recording = z.union([
   }),
 ]);
 
-/** What a recording holds, in the order it was seen. Throws Failed when it is none. */
+/** Reads what a recording holds, in the order in which it was seen. Throws Failed if the text is no recording. */
 export function readRecording(text: string, name: string): Recording {
   let json: unknown;
   try {
@@ -93,7 +93,8 @@ export function readRecording(text: string, name: string): Recording {
   const observations: Observation[] = [];
   let at = start;
   for (const item of readableRows(answerSchema, answers)) {
-    at = item.at ?? (item.t === undefined ? at : start + item.t);
+    if (item.at !== undefined) at = item.at;
+    else if (item.t !== undefined) at = start + item.t;
     if (item.endpoint.startsWith('ssh ') || (item.method ?? 'GET') !== 'GET') continue;
     const error = errorOf(item.error) ?? item.reason;
     let observation: Observation = {
@@ -136,11 +137,11 @@ function errorOf(error: unknown): string | undefined {
 const FINAL_WAIT = 150;
 
 export interface ReplayStep extends DetectionResult {
-  /** Epoch seconds. */
+  /** The step happens then, in epoch seconds. */
   readonly at: number;
 }
 
-/** Everything the bot would say about a recording, in order. */
+/** Lists all news that monitoring would find in a recording, in order. */
 export const replay = (recording: Recording): News[] => [...replaySteps(recording)].flatMap(({ news }) => news);
 
 /** Replays a recording answer by answer. */
@@ -203,11 +204,11 @@ function keyOf(
 /** Each JSON line has these keys, even when they are null. */
 const NULL_FIELDS = { guest: null, from: null, to: null, node: null, startedAt: null, endedAt: null, dataLoss: null };
 
-/** One JSON line: the facts are at the top level, the news' own words win. */
+/** The facts stand at the top level of the line. Where names collide, the fields of the news itself win. */
 export function newsAsJsonLine({ facts, ...news }: News): string {
   const { instead: _instead, ...shown } = facts ?? {};
-  const said = { ...news, guests: news.guests ?? [] };
-  return JSON.stringify({ ...said, ...NULL_FIELDS, ...shown, ...said });
+  const fields = { ...news, guests: news.guests ?? [] };
+  return JSON.stringify({ ...fields, ...NULL_FIELDS, ...shown, ...fields });
 }
 
 export interface ReplayOutput {
@@ -215,7 +216,7 @@ export interface ReplayOutput {
   complain(text: string): void;
 }
 
-/** One line of JSON for each piece of news. The exit code: 0, or 2 when something could not be read. */
+/** Prints a line of JSON for each piece of news, and returns the exit code: 2 if something could not be read. */
 export function replayAsJson(paths: readonly string[], out: ReplayOutput): 0 | 2 {
   const { recordings, code } = readRecordings(paths, out);
   for (const read of recordings) for (const item of finalNews(replay(read))) out.line(newsAsJsonLine(item));
@@ -248,8 +249,8 @@ export function readRecordings(
     reportingErrors(path, () => {
       for (const file of filesIn(path))
         reportingErrors(file, () => {
-          const read = readRecording(file === '-' ? readFileSync(0, 'utf8') : readFileSync(file, 'utf8'), file);
-          recordings.push({ ...read, file });
+          const pathOrStdin = file === '-' ? 0 : file;
+          recordings.push({ ...readRecording(readFileSync(pathOrStdin, 'utf8'), file), file });
         });
     });
   return { recordings, code };

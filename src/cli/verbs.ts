@@ -1,15 +1,15 @@
 import { initFlags } from './init/flags.ts';
 import type { OptionValues } from './option-values.ts';
 
-/** What `bascule` can do at a terminal. Each verb is loaded when it is typed, so that small ones start fast. */
+/** A verb is something that `bascule` does at a terminal. Each is loaded when it is typed, so small ones start fast. */
 export interface CliVerb {
-  /** Its heading in the list of all verbs. */
+  /** The verb stands under this heading in the list of all verbs. */
   readonly group: string;
-  /** What follows its name: `PERSON`, or with `…` any number of words. */
+  /** These words follow its name: one such as `PERSON`, or with `…` any number. */
   readonly words?: string;
-  /** One sentence. */
+  /** This says in one sentence what the verb does. */
   readonly says: string;
-  /** What else somebody should know before typing it. */
+  /** This says what else somebody should know before typing it. */
   readonly more?: string;
   readonly options: Readonly<Partial<Record<keyof OptionValues, CliOption>>>;
   readonly examples: readonly string[];
@@ -18,10 +18,10 @@ export interface CliVerb {
 }
 
 export interface CliOption {
-  /** What must follow it, such as `FILE`; without it the option stands alone. */
+  /** This must follow the option, such as `FILE`. Without it the option stands alone. */
   readonly value?: string;
   readonly says: string;
-  /** May be given several times. */
+  /** The option may be given several times. */
   readonly many?: true;
 }
 
@@ -70,7 +70,11 @@ const runVerbs: Readonly<Record<string, CliVerb>> = {
     more: 'It changes nothing. The exit code is 1 if something is wrong.',
     options: { config },
     examples: ['bascule doctor'],
-    run: async (_, options) => ((await (await import('./doctor/index.ts')).runDoctor(options.config)) ? 0 : 1),
+    async run(_, options) {
+      const { runDoctor } = await import('./doctor/index.ts');
+      const isOk = await runDoctor(options.config);
+      return isOk ? 0 : 1;
+    },
   },
   selftest: {
     group: RUN,
@@ -304,7 +308,7 @@ const otherVerbs: Readonly<Record<string, CliVerb>> = {
   },
 };
 
-/** By full name, in the order of the help. */
+/** This holds the verbs by their full names, in the order of the help. */
 export const CLI_VERBS: ReadonlyMap<string, CliVerb> = new Map(
   Object.entries({ ...runVerbs, ...setupVerbs, ...policyVerbs, ...backupAndAuditVerbs, ...otherVerbs }),
 );

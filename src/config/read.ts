@@ -30,7 +30,7 @@ export interface ConfigWithRemarks {
   readonly remarks: readonly string[];
 }
 
-/** Reads the file. Throws Failed with the line and column of everything problems. */
+/** Reads the file. Throws Failed with the line and column of each problem. */
 export function readConfig(
   file: string,
   env: NodeJS.ProcessEnv = process.env,

@@ -9,7 +9,7 @@ import type { AuditEntry } from '../../core/request.ts';
 import type { OptionValues } from '../option-values.ts';
 import { readConfigWithStoreSecrets } from '../store-config.ts';
 
-/** `bascule audit export`: the bot may run beside it. */
+/** Runs `bascule audit export`. The bot may run beside it. */
 export async function exportAudit(options: OptionValues): Promise<void> {
   const config = readConfigWithStoreSecrets(options.config);
   const zone = Object.values(config.clusters)[0]?.zone ?? 'UTC';
@@ -25,10 +25,8 @@ export async function exportAudit(options: OptionValues): Promise<void> {
     });
   };
   const { person, action, vmid } = options;
-  const [since = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY] = [
-    readTimeOption('since'),
-    readTimeOption('until'),
-  ];
+  const since = readTimeOption('since') ?? Number.NEGATIVE_INFINITY;
+  const until = readTimeOption('until') ?? Number.POSITIVE_INFINITY;
   const isWanted = (entry: AuditEntry): boolean => {
     const filing = auditIndexColumns(entry);
     return (
@@ -39,7 +37,8 @@ export async function exportAudit(options: OptionValues): Promise<void> {
       (vmid === undefined || filing.guest === toAuditIndexValue(vmid))
     );
   };
-  const reader = openAudit(options.file === undefined ? config.store : { file: options.file });
+  const store = options.file === undefined ? config.store : { file: options.file };
+  const reader = openAudit(store);
   try {
     await pipeline(Readable.from(jsonLines(reader, isWanted)), process.stdout, { end: false });
   } catch (error) {

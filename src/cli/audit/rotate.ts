@@ -11,7 +11,7 @@ import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { readConfigWithStoreSecrets } from '../store-config.ts';
 
-/** `bascule audit rotate`: needs the bot stopped. */
+/** Runs `bascule audit rotate`, for which the bot must be stopped. */
 export function runAuditRotate({ config: file }: OptionValues): Promise<void> {
   const config = readConfigWithStoreSecrets(file);
   return withBotFileOwnership(config, 'The key was not replaced', () => rotateAuditKey(config));
@@ -24,7 +24,8 @@ export function runAuditRotate({ config: file }: OptionValues): Promise<void> {
 export async function rotateAuditKey(config: Pick<Config, 'store' | 'keys'>, report = print): Promise<void> {
   const asLeader = async (work: () => void, sealerOf?: AuditSealerFactory): Promise<void> => {
     const store = await openStore(config.store, sealerOf).catch((error: unknown) => {
-      throw error instanceof Failed ? error : botIsRunning((error as Error).message);
+      if (error instanceof Failed) throw error;
+      throw botIsRunning((error as Error).message);
     });
     try {
       if (!(await store.lead(() => undefined))) throw botIsRunning('a bot is running on this store');

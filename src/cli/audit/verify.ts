@@ -13,7 +13,9 @@ import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { readConfigWithStoreSecrets } from '../store-config.ts';
 
-/** `bascule audit verify`: resolves with the exit code, 1 when anything is wrong. The bot may run beside it. */
+/**
+ * Runs `bascule audit verify`, and resolves with the exit code: 1 when anything is wrong. The bot may run beside it.
+ */
 export async function verifyAudit(options: OptionValues): Promise<0 | 1> {
   const config = readConfigWithStoreSecrets(options.config);
   const keys = currentAndReplacedKeys(config.keys, 'audit').map(createAuditSealer);
@@ -22,10 +24,7 @@ export async function verifyAudit(options: OptionValues): Promise<0 | 1> {
     ...(options.head ?? []).map((head) => parseAuditAnchor(head, '--head')),
   ];
   const givenFile = options.file;
-  const exported = givenFile !== undefined && existsSync(givenFile) && !isSqliteFile(givenFile);
-  const verdict = exported
-    ? await verifyExport(givenFile, { keys, anchors })
-    : await verifyStore(config, givenFile, { keys, anchors });
+  const verdict = await verifyRecords(config, givenFile, { keys, anchors });
   const where = givenFile ?? ('file' in config.store ? config.store.file : 'the PostgreSQL store');
   print(describeAuditCheck(where, verdict, keys.length > 0, anchors).join('\n'));
   return verdict.wrongs === 0 ? 0 : 1;
@@ -43,8 +42,15 @@ type Proofs = {
   readonly anchors: readonly AuditAnchor[];
 };
 
-async function verifyStore(config: Config, file: string | undefined, proofs: Proofs): Promise<AuditCheckResult> {
-  const reader = openAudit(file === undefined ? config.store : { file });
+/** `--file` may name an export or a store. Without it, the store of the config is checked. */
+function verifyRecords(config: Config, file: string | undefined, proofs: Proofs): Promise<AuditCheckResult> {
+  if (file === undefined) return verifyStore(config.store, proofs);
+  if (existsSync(file) && !isSqliteFile(file)) return verifyExport(file, proofs);
+  return verifyStore({ file }, proofs);
+}
+
+async function verifyStore(store: Config['store'], proofs: Proofs): Promise<AuditCheckResult> {
+  const reader = openAudit(store);
   try {
     return await checkAudit(reader, proofs);
   } finally {
@@ -96,7 +102,8 @@ export function describeAuditCheck(
   anchors: readonly AuditAnchor[],
 ): readonly string[] {
   const { first, last, records, unknown, unsealed, wrong, wrongs } = verdict;
-  const scope = `${countOf(records, 'record')}${records > 1 ? ` (${first} to ${last})` : ''} in ${where}`;
+  const range = records > 1 ? ` (${first} to ${last})` : '';
+  const scope = `${countOf(records, 'record')}${range} in ${where}`;
   const hasCheckedSeals = hasKeys && unsealed < records;
   const lines: string[] = [];
   if (wrongs > 0) {

@@ -9,7 +9,7 @@ import { mentionsOnPlatform, placeOfSetting, sharedPlaces } from '../../messages
 import { missingAlertChannelFindings } from '../missing-alert-channels.ts';
 import { type DoctorCheck, failedFinding, okFinding } from './check.ts';
 
-/** Every channel that the config names, of all platforms. */
+/** Lists every channel that the config names, on all platforms. */
 function configuredChannels(config: Config): readonly string[] {
   const clusters = Object.values(config.clusters);
   const { chat } = config.audit.anchor;
@@ -18,12 +18,12 @@ function configuredChannels(config: Config): readonly string[] {
   return [...clusters.flatMap((cluster) => cluster.channels), ...places.map((place) => placeOfSetting(place).channel)];
 }
 
-/** The channels of the config whose ids have the shape of that service. */
+/** Lists the channels of the config whose ids have the shape of that service. */
 export function configuredChannelsOn(service: ChatService, config: Config): readonly string[] {
   return unique(configuredChannels(config).filter((channel) => PLATFORMS[service].channelId.test(channel)));
 }
 
-/** The groups of that service which give a role or are mentioned. */
+/** Lists the groups of that service which give a role or are mentioned. */
 function groupsOn(service: ChatService, config: Config): readonly string[] {
   const ofRoles = Object.values(config.roles).flatMap((role) =>
     CHAT_SERVICES.flatMap((owner) => role[PLATFORMS[owner].groupsSetting].map(PLATFORMS[owner].mentionOfGroup)),
@@ -55,7 +55,7 @@ const SERVICE_EXAMINERS: Record<ChatService, (config: Config) => Promise<readonl
 
 const isChannelId = (text: string): boolean => CHAT_SERVICES.some((service) => PLATFORMS[service].channelId.test(text));
 
-/** What `bascule doctor` asks the chat services: everything that the config names there. */
+/** These checks ask the chat services about everything that the config names there. */
 export function chatChecks(config: Config): DoctorCheck[] {
   const services = configuredServices(config);
   const hasService = services.length > 0;

@@ -44,19 +44,23 @@ async function runCheck(check: DoctorCheck): Promise<readonly DoctorFinding[]> {
   try {
     return await check.look();
   } catch (error) {
-    const { why, next } =
-      error instanceof Failed ? error.failure : describeUnexpectedError(error as NodeJS.ErrnoException);
+    const { why, next } = describeError(error);
     return [failedFinding(check.about, why, withRoot(next, ''))];
   }
 }
 
-/** When all addresses of a host fail, the error has a code but no message. */
-const describeUnexpectedError = ({ message, code }: NodeJS.ErrnoException) => ({
-  why: message.split('\n')[0] || (code ?? 'it could not be checked'),
-  next: 'fix the other lines and run bascule doctor again; if this one stays, report it',
-});
+function describeError(error: unknown): { readonly why: string; readonly next: string } {
+  if (error instanceof Failed) return error.failure;
+  const { message, code } = error as NodeJS.ErrnoException;
+  return {
+    // When all addresses of a host fail, the error has a code but no message.
+    why: message.split('\n')[0] || (code ?? 'it could not be checked'),
+    next: 'fix the other lines and run bascule doctor again; if this one stays, report it',
+  };
+}
 
-/** `FAIL  node ovh1: program: not the expected one → install it again` */
+/** Writes a line such as `FAIL  node ovh1: program: not the expected one → install it again`. */
 export function findingLine({ about, state, says, remedy }: DoctorFinding): string {
-  return `${STATE_LABELS[state].padEnd(5)} ${about}: ${says}${remedy ? ` → ${remedy}` : ''}`;
+  const line = `${STATE_LABELS[state].padEnd(5)} ${about}: ${says}`;
+  return remedy ? `${line} → ${remedy}` : line;
 }

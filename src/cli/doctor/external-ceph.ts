@@ -33,16 +33,13 @@ async function externalCephFindings(connection: ClusterConnection, { shell }: Cl
   for (const { id, nodes = online } of storages) {
     const about = `${connection.name}: external Ceph of ${id}`;
     const node = nodes.find((name) => online.includes(name) && shell?.nodes[name]);
-    if (!shell || node === undefined)
-      found.push(
-        warningFinding(about, 'it is not monitored: no node that uses it is reached over SSH', 'bascule init --ssh'),
-      );
-    else
-      found.push(
-        ...(await withNodes(connection.name, shell, async (nodeReader) => [
-          await cephStatusFinding(about, id, node, nodeReader),
-        ])),
-      );
+    if (!shell || node === undefined) {
+      const says = 'it is not monitored: no node that uses it is reached over SSH';
+      found.push(warningFinding(about, says, 'bascule init --ssh'));
+      continue;
+    }
+    const examine = async (reader: NodeReader) => [await cephStatusFinding(about, id, node, reader)];
+    found.push(...(await withNodes(connection.name, shell, examine)));
   }
   return found;
 }
@@ -67,7 +64,8 @@ async function cephStatusFinding(
     if (view?.state === 'ok') return okFinding(about, `${node} can read its status`);
     const [says, remedy] = PROBLEMS[view?.state ?? 'failed'];
     const why = answer?.state === 'ok' ? view?.why : answer?.why;
-    return warningFinding(about, `on ${node}, ${says}${why ? `: ${why}` : ''}`, remedy);
+    const detail = why ? `: ${why}` : '';
+    return warningFinding(about, `on ${node}, ${says}${detail}`, remedy);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return warningFinding(about, `it is not monitored: ${error.failure.why}`, `fix the lines of node ${node}`);

@@ -31,7 +31,7 @@ import { storeAndKeyChecks } from './store.ts';
 import { vnetFindings } from './vnets.ts';
 import { volumeFindings } from './volumes.ts';
 
-/** `bascule doctor`: everything the bot relies on, one line each. Resolves false when something is wrong. */
+/** Runs `bascule doctor`, which prints a line for each thing the bot relies on. Resolves false when one is wrong. */
 export async function runDoctor(file: string, report: (line: string) => void = print): Promise<boolean> {
   let read: ConfigWithRemarks;
   try {
@@ -82,8 +82,9 @@ function policyFindings(config: Config): DoctorFinding[] {
   const remarks = lintPolicies(policyOptions(config), namesKnownToPolicies(config));
   const { preset, directory } = config.policy;
   const isNobodyListed = Object.keys(config.people).length === 0 && Object.keys(config.roles).length === 0;
+  const sources = directory ? `${preset} and ${directory}` : preset;
   const findings = [
-    okFinding('policies', `the policies are valid, preset ${preset}${directory ? ` and ${directory}` : ''}`),
+    okFinding('policies', `the policies are valid, preset ${sources}`),
     ...remarks.map(
       ({ file, line, policy, says }): DoctorFinding => ({
         about: `policy ${policy}`,
@@ -154,7 +155,8 @@ async function clusterFindings(name: string, entry: ClusterConfig, config: Confi
     reader.permissions(),
   ]);
   const readonly = config.readonly || entry.readonly;
-  const vnets = readonly || permissions.size === 0 ? [] : await vnetFindings(`${name}: token`, entry.token, reader);
+  let vnets: DoctorFinding[] = [];
+  if (!readonly && permissions.size > 0) vnets = await vnetFindings(`${name}: token`, entry.token, reader);
   // With a vnet that it may not use, it is not true that the token has the rights for all commands.
   const commandFindings = privilegeFindings(name, entry, permissions, version.major, readonly).filter(
     ({ state }) => state !== 'ok' || vnets.length === 0,
@@ -191,10 +193,8 @@ function privilegeFindings(
     (command) => !hasPrivilegesOnRequest(command) && (command.risk === 'read' || !readonly),
   );
   const missing = findLackingPrivileges(permissions, wanted, major, house.ct.replicateTo.length > 0);
-  if (missing.length === 0)
-    return [
-      okFinding(about, `it has the rights for all ${wanted.length} ${readonly ? 'read-only commands' : 'commands'}`),
-    ];
+  const kind = readonly ? 'read-only commands' : 'commands';
+  if (missing.length === 0) return [okFinding(about, `it has the rights for all ${wanted.length} ${kind}`)];
   return missing.map(({ path, privilege, commands, without = 'will fail or show less' }) => {
     const says = `no ${privilege} on ${path}: ${commands.join(', ')} ${without}`;
     // A read-only token may lack the rights to see backups, and those must not be given on every storage.

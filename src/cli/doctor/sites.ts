@@ -17,7 +17,8 @@ export function siteChecks(cluster: string, entry: ClusterConfig, config: Config
   if (!entry.watch.enabled) return [];
   const addresses = Object.entries(entry.systems.web).map(([name, site]): DoctorCheck => {
     const about = `${cluster}: site ${name}`;
-    return { about, look: async () => [await addressFinding(about, typeof site === 'string' ? site : site.address)] };
+    const address = typeof site === 'string' ? site : site.address;
+    return { about, look: async () => [await addressFinding(about, address)] };
   });
   return [...proxyChecks(cluster, entry, config), ...addresses];
 }
@@ -31,10 +32,15 @@ const FAILURES: Readonly<Record<NonNullable<WebVisit['failure']>, string>> = {
   handshake: 'does not agree on TLS',
 };
 
+function describeVisit({ failure, status }: Pick<WebVisit, 'failure' | 'status'>): string {
+  if (failure) return FAILURES[failure];
+  if (status === undefined) return 'takes connections';
+  return `answers ${status}`;
+}
+
 async function addressFinding(about: string, address: string): Promise<DoctorFinding> {
   const visit = addressAnswerSchema.parse(await probeAddress(address));
-  const answered = visit.status === undefined ? 'takes connections' : `answers ${visit.status}`;
-  const says = `${visit.address} ${visit.failure ? FAILURES[visit.failure] : answered}`;
+  const says = `${visit.address} ${describeVisit(visit)}`;
   if (!hasVisitFailed(visit)) return okFinding(about, says);
   return warningFinding(about, says, 'check its address in systems.web, and that this machine may reach it');
 }

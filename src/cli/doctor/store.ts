@@ -104,9 +104,10 @@ async function secondFactorFindings(config: Config): Promise<DoctorFinding[]> {
     else found.push({ about, state: 'warning', says, remedy });
   }
   if (commandNames.length > 0) {
-    const { length } = enrolled;
-    const says = `${commandNames.join(', ')} need one; ${length === 1 ? '1 person has' : `${length} people have`} one`;
-    found.push(length > 1 ? okFinding(about, says) : { about, state: 'warning', says, remedy });
+    const peopleHave = enrolled.length === 1 ? '1 person has' : `${enrolled.length} people have`;
+    const says = `${commandNames.join(', ')} need one; ${peopleHave} one`;
+    if (enrolled.length > 1) found.push(okFinding(about, says));
+    else found.push({ about, state: 'warning', says, remedy });
   }
   return found;
 }
@@ -142,9 +143,9 @@ function secondFactorUses(config: Config): {
     ({ request }) => mayOverride(adminRoles, request, true) && !mayOverride(adminRoles, request, false),
   );
   // Only the platforms know who is in their groups.
-  const rolesFromGroups = Object.entries(config.roles).flatMap(([name, role]) =>
-    groupsOfRole(role).length > 0 ? [name] : [],
-  );
+  const rolesFromGroups = Object.entries(config.roles)
+    .filter(([, role]) => groupsOfRole(role).length > 0)
+    .map(([name]) => name);
   const canOverride = (person: string) =>
     overridableWithFactorOnly.some(({ request }) =>
       mayOverride([...(config.people[person]?.roles ?? []), ...rolesFromGroups], request, true),

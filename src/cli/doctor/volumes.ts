@@ -6,11 +6,12 @@ import { guestLabel } from '../../core/pve/guest-label.ts';
 import { findVolumeAmbiguity, HOW_TO_UPDATE_NODE_PROGRAM, readOldZfsListing } from '../../core/pve/old-zfs-listing.ts';
 import { mapWithLimit } from '../../core/slices.ts';
 
-/** The containers, and replicas of containers, whose volumes the old program of a node would mix up. */
+/** Warns of the containers, and replicas of containers, whose volumes an old node program would mix up. */
 export async function volumeFindings(node: string, reader: ClusterReader, nodes: NodeReader): Promise<DoctorFinding[]> {
   const about = `node ${node}: volumes`;
   try {
-    return (await nodes.knowsStorages(node)) ? [] : await ambiguousVolumeFindings(about, node, reader, nodes);
+    if (await nodes.knowsStorages(node)) return [];
+    return await ambiguousVolumeFindings(about, node, reader, nodes);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return [{ about, state: 'unknown', says: error.failure.why, remedy: HOW_TO_UPDATE_NODE_PROGRAM }];
@@ -29,7 +30,7 @@ async function ambiguousVolumeFindings(
     (guest) => guest.type === 'lxc' && (guest.node === node || replicas.has(guest.vmid)),
   );
   const found = await mapWithLimit(containers, async (guest): Promise<DoctorFinding[]> => {
-    const label = `${guest.node === node ? '' : 'the replica of '}${guestLabel(guest)}`;
+    const label = guest.node === node ? guestLabel(guest) : `the replica of ${guestLabel(guest)}`;
     try {
       const zfs = await nodes.zfsSnapshots(node, guest.vmid);
       const ambiguity = findVolumeAmbiguity(await readOldZfsListing(node, zfs, { reader, nodes }));

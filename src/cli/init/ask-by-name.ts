@@ -2,30 +2,30 @@ import { fail } from '../../core/failure.ts';
 import { explainInitError } from './proxmox.ts';
 import type { InitQuestion, Prompter } from './types.ts';
 
-/** Somebody or something that people know by name, and the config by id. */
+/** People know a person or channel by its name, and the config knows it by its id. */
 export interface NamedChatEntity {
   readonly id: string;
   readonly name: string;
-  /** A shorter name that only this one has: `alice`. */
+  /** This shorter name is unique, such as `alice`. */
   readonly handle?: string;
 }
 
 export interface NameQuestion<T extends NamedChatEntity>
   extends Pick<InitQuestion, 'name' | 'asks' | 'help' | 'example' | 'initial'> {
-  /** `#` or `@`. */
+  /** This stands before a name: `#` or `@`. */
   readonly sign: string;
   /** Finds the candidates for what was typed. It runs for each answer, since people add what is missing meanwhile. */
   find(typed: string): Promise<readonly T[]>;
-  /** What to do when nothing has that name. */
+  /** This sentence says what to do when nothing has that name. */
   readonly absent: string;
-  /** Why this one cannot be taken, in a sentence. */
+  /** Says in a sentence why the match cannot be taken, or resolves undefined if it can. */
   fits?(found: T): Promise<string | undefined>;
 }
 
 const MAX_SHOWN = 10;
 
 /** Asks until exactly one is meant: its whole name, or a part that no other has. */
-export async function askByName<T extends NamedChatEntity>(talk: Prompter, question: NameQuestion<T>): Promise<T> {
+export async function askByName<T extends NamedChatEntity>(prompter: Prompter, question: NameQuestion<T>): Promise<T> {
   const { sign, find, absent, fits, ...asked } = question;
   let chosen: T | undefined;
   const tryName = async (typed: string): Promise<string | undefined> => {
@@ -39,13 +39,11 @@ export async function askByName<T extends NamedChatEntity>(talk: Prompter, quest
     return problem;
   };
   const check = (typed: string) => tryName(typed).catch(explainInitError);
-  const typed = await talk.text({ ...asked, check });
+  const typed = await prompter.text({ ...asked, check });
+  let why = '';
   // A default that was taken without a terminal has not been checked yet.
-  const why = chosen ? '' : await check(typed);
-  return (
-    chosen ??
-    fail('bad-input', { what: 'The set-up is not finished', why: why ?? typed, next: `add --${question.name} NAME` })
-  );
+  if (!chosen) why = (await check(typed)) ?? typed;
+  return chosen ?? fail('bad-input', { what: 'The set-up is not finished', why, next: `add --${question.name} NAME` });
 }
 
 const withoutSign = (typed: string): string => typed.trim().replace(/^[#@]/, '');
@@ -64,8 +62,10 @@ function bestMatches<T extends NamedChatEntity>(typed: string, candidates: reado
 }
 
 function listNames(found: readonly NamedChatEntity[], sign: string): string {
-  const names = found
-    .slice(0, MAX_SHOWN)
-    .map(({ name, handle }) => (handle === undefined ? `${sign}${name}` : `${name} (${sign}${handle})`));
-  return `${names.join(', ')}${found.length > MAX_SHOWN ? ', …' : ''}`;
+  const names = found.slice(0, MAX_SHOWN).map(({ name, handle }) => {
+    if (handle === undefined) return `${sign}${name}`;
+    return `${name} (${sign}${handle})`;
+  });
+  if (found.length > MAX_SHOWN) names.push('…');
+  return names.join(', ');
 }

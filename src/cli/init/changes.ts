@@ -8,17 +8,17 @@ import { askForProxmoxToken, clustersInDraft, explainInitError, tokenVariableFor
 import { fetchServerCertificate } from './proxmox-server.ts';
 import type { ConfigDraft, InitStep, Prompter } from './types.ts';
 
-/** `bascule init --changes`: the token that may change things takes the place of the one that only reads. */
+/** With `bascule init --changes`, a token that may change things replaces the one that only reads. */
 export const allowChangesStep = (file: string): InitStep => ({
   name: 'changes',
   heading: 'Allow changes',
   isDone: () => false,
-  async run(talk, draft) {
-    const { name, entry } = await chooseConfiguredCluster(talk, file);
-    await replaceToken(talk, draft, { name, entry, changes: true });
+  async run(prompter, draft) {
+    const { name, entry } = await chooseConfiguredCluster(prompter, file);
+    await replaceToken(prompter, draft, { name, entry, changes: true });
     endReadonly(draft, name);
     draft.save();
-    talk.say(`People may now ask for changes on ${name}. Who may, and who approves, is in docs/approvals.md.`);
+    prompter.say(`People may now ask for changes on ${name}. Who may, and who approves, is in docs/approvals.md.`);
   },
 });
 
@@ -27,16 +27,16 @@ export const missingTokensStep = (file: string): InitStep => ({
   name: 'token',
   heading: 'Proxmox',
   isDone: (draft) => clustersInDraft(draft).every(({ name }) => !isSecretMissing(draft, ['clusters', name, 'token'])),
-  async run(talk, draft) {
+  async run(prompter, draft) {
     const { clusters, readonly } = readConfig(file, process.env, 'none');
     for (const [name, entry] of Object.entries(clusters)) {
       const path = ['clusters', name, 'token'];
       if (!isSecretMissing(draft, path)) continue;
-      talk.say(
+      prompter.say(
         `\nThe token of cluster ${name} is missing: ${envVariableAt(draft, path) ?? 'its variable'} is neither in the environment nor in the file beside the config. Paste the token below if you still have it, or make a new one.`,
       );
-      await replaceToken(talk, draft, { name, entry, changes: !readonly && !entry.readonly });
-      talk.say(`Connected to cluster ${name}.`);
+      await replaceToken(prompter, draft, { name, entry, changes: !readonly && !entry.readonly });
+      prompter.say(`Connected to cluster ${name}.`);
     }
   },
 });
@@ -48,28 +48,32 @@ interface TokenRequest {
 }
 
 /** Asks for a new token of a configured cluster, and saves it under the variable that the config names. */
-async function replaceToken(talk: Prompter, draft: ConfigDraft, { name, entry, changes }: TokenRequest): Promise<void> {
+async function replaceToken(
+  prompter: Prompter,
+  draft: ConfigDraft,
+  { name, entry, changes }: TokenRequest,
+): Promise<void> {
   const trust: TlsTrust = {
     fingerprints: entry.fingerprints,
     ca: entry.ca ? readCaCertificate(entry.ca) : undefined,
   };
   const url = await firstReachableUrl(entry.urls);
   const replicates = entry.house.ct.replicateTo.length > 0;
-  const token = await askForProxmoxToken(talk, { url, trust, changes, replicates });
+  const token = await askForProxmoxToken(prompter, { url, trust, changes, replicates });
   const path = ['clusters', name, 'token'];
   draft.set(path, draft.secret(envVariableAt(draft, path) ?? tokenVariableFor(name, draft), token));
 }
 
 /** Asks which cluster is meant, unless there is only one. */
 export async function chooseConfiguredCluster(
-  talk: Prompter,
+  prompter: Prompter,
   file: string,
 ): Promise<{ readonly name: string; readonly entry: ClusterConfig }> {
   const { clusters } = readConfig(file, process.env, 'none');
   const from = Object.entries(clusters).map(([name, entry]) => ({ value: { name, entry }, label: name }));
   const [first] = from;
   if (first && from.length === 1) return first.value;
-  return talk.choose({ name: 'cluster', asks: 'Which cluster?', from });
+  return prompter.choose({ name: 'cluster', asks: 'Which cluster?', from });
 }
 
 export async function firstReachableUrl(urls: readonly string[]): Promise<string> {

@@ -11,35 +11,35 @@ export const chatStep: InitStep = {
   name: 'chat',
   heading: 'Chat',
   isDone: (draft) => isComplete(draft) && servicesWithoutTokens(draft).length === 0,
-  async run(talk, draft) {
+  async run(prompter, draft) {
     if (isComplete(draft)) {
-      for (const platform of servicesWithoutTokens(draft)) await SERVICE_SETUPS[platform].askForTokens(talk, draft);
+      for (const platform of servicesWithoutTokens(draft)) await SERVICE_SETUPS[platform].askForTokens(prompter, draft);
       return;
     }
     const platform =
       firstSetUpService(draft) ??
-      (await talk.choose<ChatService>({
+      (await prompter.choose<ChatService>({
         name: 'chat',
         asks: 'Where do you want to talk to the bot?',
         from: CHAT_SERVICES.map((service) => ({ value: service, label: PLATFORMS[service].name })),
       }));
-    const { alert, channel, person } = await SERVICE_SETUPS[platform].setUp(talk, draft, !hasPeople(draft));
+    const { alert, channel, person } = await SERVICE_SETUPS[platform].setUp(prompter, draft, !hasPeople(draft));
     if (person) addPerson(draft, person, 'admin');
-    await askForPager(talk, draft);
+    await askForPager(prompter, draft);
     for (const name of clustersWithoutAlerts(draft)) draft.set(['clusters', name, 'alerts'], [alert]);
     draft.save();
-    talk.say(`Alerts go to ${channel}${person ? `, and ${person.name} is an admin of the bot` : ''}.`);
+    if (person) prompter.say(`Alerts go to ${channel}, and ${person.name} is an admin of the bot.`);
+    else prompter.say(`Alerts go to ${channel}.`);
   },
 };
 
 const isComplete = (draft: ConfigDraft): boolean =>
   firstSetUpService(draft) !== undefined && clustersWithoutAlerts(draft).length === 0 && hasPeople(draft);
 
-/** Platforms that the config names, and whose tokens nobody has. */
+/** Lists the services that the config names, and whose tokens cannot be found. */
 const servicesWithoutTokens = (draft: ConfigDraft): readonly ChatService[] =>
   CHAT_SERVICES.filter((platform) => ['botToken', 'appToken'].some((key) => isSecretMissing(draft, [platform, key])));
 
-/** Clusters without a channel for alerts. */
 const clustersWithoutAlerts = (draft: ConfigDraft): readonly string[] =>
   clustersInDraft(draft)
     .filter(({ entry }) =>

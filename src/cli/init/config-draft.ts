@@ -11,7 +11,10 @@ const BYTE_ORDER_MARK = '\uFEFF';
 const NEW_CONFIG = `# The config of Bascule. docs/settings.md explains every setting; bascule init adds more.
 `;
 
-/** The config and the secrets' file beside it. A file that was there before is copied once, before its first change. */
+/**
+ * Opens the config and the secrets' file beside it. A config that was there before is copied once, before its first
+ * change.
+ */
 export function openConfigDraft(file: string, env: NodeJS.ProcessEnv, say: (text: string) => void): ConfigDraft {
   const written = existsSync(file) ? readUtf8(file) : undefined;
   const mark = written?.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : '';
@@ -33,9 +36,7 @@ export function openConfigDraft(file: string, env: NodeJS.ProcessEnv, say: (text
     },
     reveal(setting) {
       if (typeof setting !== 'string') return undefined;
-      const variables = existsSync(secretsFile)
-        ? Object.fromEntries(parseEnvFile(readFileSync(secretsFile, 'utf8')))
-        : {};
+      const variables = readSecretsFile(secretsFile);
       try {
         return fillSecrets(setting, file.replace(/[^/\\]*$/, '') || '.', { ...variables, ...env }, [], false);
       } catch {
@@ -63,6 +64,11 @@ export function openConfigDraft(file: string, env: NodeJS.ProcessEnv, say: (text
   };
 }
 
+function readSecretsFile(file: string): Record<string, string> {
+  if (!existsSync(file)) return {};
+  return Object.fromEntries(parseEnvFile(readFileSync(file, 'utf8')));
+}
+
 function readUtf8(file: string): string {
   const bytes = readFileSync(file);
   const text = bytes.toString('utf8');
@@ -77,7 +83,7 @@ function readUtf8(file: string): string {
 /** Copies the file, never over an older copy, and returns the name of the copy. */
 function saveCopy(file: string): string {
   for (let n = 1; ; n++) {
-    const copy = `${file}.old${n === 1 ? '' : `-${n}`}`;
+    const copy = n === 1 ? `${file}.old` : `${file}.old-${n}`;
     if (existsSync(copy)) continue;
     copyFileSync(file, copy);
     return basename(copy);

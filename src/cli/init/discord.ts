@@ -17,24 +17,26 @@ import type { ChatSetupResult, ConfigDraft, Prompter } from './types.ts';
 
 /** Sets up the bot, its server and its commands there, the channel for alerts and the first admin. */
 export async function setUpDiscordChat(
-  talk: Prompter,
+  prompter: Prompter,
   draft: ConfigDraft,
   asksPerson: boolean,
 ): Promise<ChatSetupResult> {
-  const { token, self, apiUrl } = await obtainDiscordToken(talk, draft);
+  const { token, self, apiUrl } = await obtainDiscordToken(prompter, draft);
   const bot = createDiscordSetupClient(token, apiUrl);
   try {
-    const server = await chooseServer(talk, draft, bot, self);
+    const server = await chooseServer(prompter, draft, bot, self);
     draft.set(['discord', 'botToken'], draft.get(['discord', 'botToken']) ?? draft.secret(BOT_TOKEN_VARIABLE, token));
     draft.set(['discord', 'guild'], server);
     draft.save();
     const clusters = (draft.get(['clusters']) ?? {}) as Config['clusters'];
     const { menu } = commandRegistryFor({ clusters });
     await registerCommands({ botToken: token, applicationId: self.application, guildId: server, apiUrl }, menu);
-    talk.say(
+    prompter.say(
       'The commands are registered. At first only administrators of the server see them: Server Settings, Integrations, then the bot, lets others see them too.',
     );
-    return await askForChannelAndAdmin(talk, bot, server, asksPerson ? self : undefined);
+    const channelSetup = await askForChannel(prompter, bot, server);
+    if (!asksPerson) return channelSetup;
+    return { ...channelSetup, person: await askForAdmin(prompter, bot, server, self) };
   } finally {
     bot.close();
   }
@@ -44,7 +46,7 @@ const BOT_TOKEN_VARIABLE = 'DISCORD_BOT_TOKEN';
 
 /** Takes the configured token if it still works, and else asks for one. */
 export async function obtainDiscordToken(
-  talk: Prompter,
+  prompter: Prompter,
   draft: ConfigDraft,
 ): Promise<{ readonly token: string; readonly self: DiscordSelf; readonly apiUrl: string }> {
   const apiUrl = draft.reveal(draft.get(['discord', 'apiUrl'])) ?? DISCORD_API;
@@ -65,11 +67,11 @@ export async function obtainDiscordToken(
   const configured = draft.reveal(draft.get(['discord', 'botToken']) ?? `\${env:${BOT_TOKEN_VARIABLE}}`);
   if (configured !== undefined && (await check(configured)) === undefined && self)
     return { token: configured, self, apiUrl };
-  const token = await talk.secret({
+  const token = await prompter.secret({
     name: 'discord-bot-token',
     asks: 'Bot token',
     help: `
-${isSecretMissing(draft, ['discord', 'botToken']) ? 'The token of the bot is missing: open https://discord.com/developers/applications and choose its application.' : 'Make the bot: open https://discord.com/developers/applications and press New Application.'} Then open its page Bot, press Reset Token, and copy the token.
+${howToOpenApplication(draft)} Then open its page Bot, press Reset Token, and copy the token.
 Leave the privileged intents off: the bot reads no messages.`,
     check,
   });
@@ -78,9 +80,15 @@ Leave the privileged intents off: the bot reads no messages.`,
   return { token, self, apiUrl };
 }
 
+function howToOpenApplication(draft: ConfigDraft): string {
+  if (isSecretMissing(draft, ['discord', 'botToken']))
+    return 'The token of the bot is missing: open https://discord.com/developers/applications and choose its application.';
+  return 'Make the bot: open https://discord.com/developers/applications and press New Application.';
+}
+
 /** Takes the server that the config names, or else one that the bot is invited to. */
 async function chooseServer(
-  talk: Prompter,
+  prompter: Prompter,
   draft: ConfigDraft,
   bot: DiscordSetupClient,
   { application, name }: DiscordSelf,
@@ -90,7 +98,7 @@ async function chooseServer(
   let servers = await bot.servers();
   if (configured !== undefined && servers.some(({ id }) => id === configured)) return configured;
   if (servers.length === 0) {
-    await talk.text({
+    await prompter.text({
       name: 'discord-invited',
       asks: 'Is the bot on your server?',
       initial: 'yes',
@@ -98,7 +106,8 @@ async function chooseServer(
       check: async () => {
         try {
           servers = await bot.servers();
-          return servers.length > 0 ? undefined : `Not yet. Open the link above and press Authorize, then Enter here.`;
+          if (servers.length > 0) return undefined;
+          return 'Not yet. Open the link above and press Authorize, then Enter here.';
         } catch (error) {
           return explainInitError(error);
         }
@@ -114,17 +123,11 @@ async function chooseServer(
   const from = servers.map(({ id, name: label }) => ({ value: id, label }));
   const [first] = from;
   if (first && from.length === 1) return first.value;
-  return talk.choose({ name: 'discord-server', asks: 'Which server?', from });
+  return prompter.choose({ name: 'discord-server', asks: 'Which server?', from });
 }
 
-/** `self` is given only when somebody is to become the first admin. */
-async function askForChannelAndAdmin(
-  talk: Prompter,
-  bot: DiscordSetupClient,
-  server: string,
-  self: DiscordSelf | undefined,
-): Promise<ChatSetupResult> {
-  const channel = await askByName(talk, {
+async function askForChannel(prompter: Prompter, bot: DiscordSetupClient, server: string): Promise<ChatSetupResult> {
+  const channel = await askByName(prompter, {
     name: 'discord-channel',
     asks: 'Which channel should get the alerts?',
     help: '\nThe bot posts there when a node fails, a backup is missing or somebody asks for approval.',
@@ -134,9 +137,16 @@ async function askForChannelAndAdmin(
     absent: 'Type the name of a text channel of the server.',
     fits: ({ id }) => bot.problemIn(server, id),
   });
-  const channelSetup = { alert: { discord: channel.id }, channel: `#${channel.name}` };
-  if (!self) return channelSetup;
-  const person = await askByName(talk, {
+  return { alert: { discord: channel.id }, channel: `#${channel.name}` };
+}
+
+async function askForAdmin(
+  prompter: Prompter,
+  bot: DiscordSetupClient,
+  server: string,
+  self: DiscordSelf,
+): Promise<ChatSetupResult['person']> {
+  const person = await askByName(prompter, {
     name: 'discord-person',
     asks: 'What is your name on Discord?',
     help: '\nYou become the first admin of the bot.',
@@ -146,5 +156,5 @@ async function askForChannelAndAdmin(
     find: (typed) => bot.members(server, typed.trim().replace(/^@/, '')),
     absent: 'Type the beginning of your name as the server shows it.',
   });
-  return { ...channelSetup, person: { ...person, account: 'discord' } };
+  return { ...person, account: 'discord' };
 }

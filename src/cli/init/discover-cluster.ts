@@ -5,19 +5,21 @@ import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import { fetchServerCertificate, isLoopbackUrl } from './proxmox-server.ts';
 
-/** What the first node knows of the cluster. It is asked with the token, over a certificate that was compared. */
+/**
+ * This is what the first node knows of the cluster. It is asked with the token, over a certificate that was compared.
+ */
 export interface DiscoveredCluster {
-  /** As Proxmox calls the cluster, or the only node. */
+  /** This is the name of the cluster in Proxmox, or that of the only node. */
   readonly name: string;
   readonly zone: string | undefined;
   readonly urls: readonly string[];
-  /** How the bot knows all of them again. */
+  /** With this the bot recognises the certificates at all of these addresses. */
   readonly trust: TlsTrust;
-  /** Nodes that the bot cannot ask by themselves, each with the reason in words. */
+  /** For each node that the bot cannot ask directly, a sentence says why. */
   readonly skippedNodes: readonly string[];
 }
 
-/** `/nodes/N/certificates/info`: the cluster's authority, and what the node has. */
+/** `/nodes/N/certificates/info` lists the cluster's authority and the certificates of the node. */
 interface CertificateInfo {
   readonly filename?: string;
   readonly fingerprint?: string;
@@ -117,7 +119,7 @@ async function probeOtherNode(
   );
 }
 
-/** `expected`: the fingerprint that the node has. Another machine at one of its addresses is not it. */
+/** `expected` is the node's own fingerprint. An address that shows another one leads to another machine. */
 async function probeAddresses(
   urls: readonly string[],
   node: string,
@@ -143,12 +145,15 @@ async function probeAddresses(
       problem ??= `${node}: ${(error as Error).message}`;
     }
   }
-  return found.pinned || problem === undefined ? found : { node, problem };
+  if (found.pinned || problem === undefined) return found;
+  return { node, problem };
 }
 
-/** The same port on another host. */
-const withHost = (url: string, host: string): string =>
-  `https://${host.includes(':') ? `[${host}]` : host}:${new URL(url).port || 443}`;
+/** Returns the address with the same port on another host. */
+function withHost(url: string, host: string): string {
+  const hostInUrl = host.includes(':') ? `[${host}]` : host;
+  return `https://${hostInUrl}:${new URL(url).port || 443}`;
+}
 
 async function readCertificates(connection: ClusterConnection, node: string): Promise<readonly CertificateInfo[]> {
   const { data } = await connection.observe(`/nodes/${node}/certificates/info`);
@@ -169,7 +174,7 @@ function clusterAuthority(list: readonly CertificateInfo[]): string | undefined 
   try {
     return new X509Certificate(pem).ca ? pem : undefined;
   } catch {
-    // Something else stands in the file: the fingerprints are left.
+    // The file holds no certificate, so only the fingerprints can be used.
     return undefined;
   }
 }

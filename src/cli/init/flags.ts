@@ -1,4 +1,4 @@
-/** Flags of `bascule init`: each is the answer to the question of that name, so that a script needs no terminal. */
+/** Each flag of `bascule init` answers the question of that name, so that a script needs no terminal. */
 
 interface Flag {
   readonly value?: string;

@@ -18,7 +18,7 @@ import { StoppedByUser } from './terminal-input.ts';
 import type { InitStep } from './types.ts';
 import { wrapForTerminal } from './wrap-text.ts';
 
-/** `bascule init`: from nothing to a bot that runs, in questions. */
+/** `bascule init` leads with questions from nothing to a bot that runs. */
 
 /** A shell reports Ctrl-C with this exit code. */
 const EXIT_CODE_CTRL_C = 130;
@@ -41,7 +41,8 @@ export async function runInit(options: OptionValues): Promise<number> {
   } finally {
     process.off('SIGINT', stop);
   }
-  return checkAndStart(options, initCommand, `${isDefaultConfig ? howToStart() : howToCall('start')}${configOption}`);
+  const startCommand = isDefaultConfig ? howToStart() : howToCall('start');
+  return checkAndStart(options, initCommand, `${startCommand}${configOption}`);
 }
 
 async function askQuestions(options: OptionValues): Promise<void> {
@@ -49,7 +50,7 @@ async function askQuestions(options: OptionValues): Promise<void> {
   const answers = openSavedAnswers(options.config);
   const terminal = input.isTTY && output.isTTY ? { input, output } : undefined;
   const say = (text: string) => print(wrapForTerminal(text, output.columns));
-  const talk = createPrompter({ flags: options, say, env: process.env, answers, terminal });
+  const prompter = createPrompter({ flags: options, say, env: process.env, answers, terminal });
   const draft = openConfigDraft(options.config, process.env, say);
   const { changes, config: file, ssh } = options;
   // For a cluster that is new, --changes is the answer to a question.
@@ -70,7 +71,7 @@ async function askQuestions(options: OptionValues): Promise<void> {
     // This is checked only now: a new cluster has no channel for its alerts yet, even where chat was ready before.
     if (step.isDone(draft)) continue;
     print(`\n== ${step.heading} ==`);
-    await step.run(talk, draft);
+    await step.run(prompter, draft);
     draft.save();
   }
   answers.forget();

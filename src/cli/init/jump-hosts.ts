@@ -12,26 +12,29 @@ export type JumpHost = NonNullable<NonNullable<ClusterConfig['shell']>['jump']>;
 const NONE = 'none';
 const TIMEOUT_MS = 15_000;
 
-/** `shell.jump` of the config: the host through which the bot logs in to the nodes, tried with its key. */
-export async function askForJumpHost(talk: Prompter, key: string): Promise<JumpHost | undefined> {
-  const typed = await talk.text({
+/** Asks for `shell.jump`, the host through which the bot logs in to the nodes, and tries it with the bot's key. */
+export async function askForJumpHost(prompter: Prompter, key: string): Promise<JumpHost | undefined> {
+  const typed = await prompter.text({
     name: 'ssh-jump',
     asks: 'Jump host, as USER@HOST',
     initial: NONE,
     help: '\nThe bot logs in to the nodes with SSH. If only another host can reach them, name that one.',
-    check: async (text) =>
-      text === NONE || parseJumpHost(text) ? undefined : 'Write it as USER@HOST, or USER@HOST:PORT, or none.',
+    async check(text) {
+      if (text === NONE || parseJumpHost(text)) return undefined;
+      return 'Write it as USER@HOST, or USER@HOST:PORT, or none.';
+    },
   });
   const jump = parseJumpHost(typed);
   if (!jump) return undefined;
   const { user, host, port } = jump;
-  const line = await talk.text({
+  const portOption = port === 22 ? '' : ` -p ${port}`;
+  const line = await prompter.text({
     name: 'ssh-jump-key',
     asks: 'Paste the line with SHA256 that it prints',
     help: `
 ${host} must let the bot pass, and do nothing else there. Type this:
 
-  echo 'restrict,port-forwarding ${publicKeyOf(key).trim()}' | ssh${port === 22 ? '' : ` -p ${port}`} ${user}@${host} 'umask 077; mkdir -p .ssh; cat >> .ssh/authorized_keys; ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub'`,
+  echo 'restrict,port-forwarding ${publicKeyOf(key).trim()}' | ssh${portOption} ${user}@${host} 'umask 077; mkdir -p .ssh; cat >> .ssh/authorized_keys; ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub'`,
     check: async (text) => {
       const hostKey = hostKeyIn(text);
       if (hostKey === undefined) return 'There is no SHA256:… in this.';
@@ -61,12 +64,14 @@ function parseJumpHost(text: string): Omit<JumpHost, 'hostKeys'> | undefined {
   return user && host ? { user, host, port: Number(port) } : undefined;
 }
 
-/** `house.ssh.jump` of the config: the node that people pass on their way to a container. Cards then show the whole line. */
+/**
+ * Asks for `house.ssh.jump`, the node that people pass on their way to a container. Cards then show the whole ssh line.
+ */
 export async function askForPeopleJumpNode(
-  talk: Prompter,
+  prompter: Prompter,
   addresses: ReadonlyMap<string, string>,
 ): Promise<{ readonly node: string; readonly host: string } | undefined> {
-  const node = await talk.choose({
+  const node = await prompter.choose({
     name: 'people-jump',
     asks: 'Through which node do people log in to containers?',
     from: [
@@ -76,12 +81,14 @@ export async function askForPeopleJumpNode(
     initial: NONE,
   });
   if (node === NONE) return undefined;
-  const host = await talk.text({
+  const host = await prompter.text({
     name: 'people-jump-address',
     asks: `Address of ${node} for people outside`,
     initial: addresses.get(node),
-    check: async (text) =>
-      /^[A-Za-z0-9][\w.:-]*$/.test(text) ? undefined : 'Write only a name or an IP address, without a user.',
+    async check(text) {
+      if (/^[A-Za-z0-9][\w.:-]*$/.test(text)) return undefined;
+      return 'Write only a name or an IP address, without a user.';
+    },
   });
   return { node, host };
 }

@@ -5,7 +5,7 @@ import type { ConfigDraft, InitStep } from './types.ts';
 
 const VARIABLE = /^\s*\$\{\s*env\s*:\s*(\w+)\s*\}\s*$/i;
 
-/** The variable that a setting of the config is taken from. */
+/** Returns the name of the variable that a setting is taken from, if any. */
 export const envVariableAt = (draft: ConfigDraft, path: readonly string[]): string | undefined =>
   VARIABLE.exec(asText(draft.get(path)))?.[1];
 
@@ -17,15 +17,18 @@ export const otherSecretsStep: InitStep = {
   name: 'secrets',
   heading: 'Secrets',
   isDone: (draft) => pathsOfMissingSecrets(draft).length === 0,
-  async run(talk, draft) {
+  async run(prompter, draft) {
     for (const path of pathsOfMissingSecrets(draft)) {
       const name = envVariableAt(draft, path);
       // The same variable may serve two settings.
       if (name === undefined || !isSecretMissing(draft, path)) continue;
-      const value = await talk.secret({
+      const value = await prompter.secret({
         name: name.toLowerCase().replaceAll('_', '-'),
         asks: `${name}, for ${path.join('.')}`,
-        check: async (typed) => (typed.includes('\n') ? 'This has several lines. Paste only the secret.' : undefined),
+        async check(typed) {
+          if (typed.includes('\n')) return 'This has several lines. Paste only the secret.';
+          return undefined;
+        },
       });
       draft.secret(name, value);
     }

@@ -5,15 +5,15 @@ import { isServiceSetUp } from './services.ts';
 import type { ConfigDraft, Prompter } from './types.ts';
 
 /** Asks whether critical alerts should also reach a pager or phone, and tries the service with a test alert. */
-export async function askForPager(talk: Prompter, draft: ConfigDraft): Promise<void> {
+export async function askForPager(prompter: Prompter, draft: ConfigDraft): Promise<void> {
   if (draft.get(['pagers']) !== undefined) return;
-  const isWanted = await talk.confirm({
+  const isWanted = await prompter.confirm({
     name: 'wake',
     asks: 'Chat wakes nobody at night. Should critical alerts also go to a pager or phone service?',
     initial: false,
   });
-  if (!isWanted) return talk.say('You can add one later: pagers: in the config, as docs/alerts.md shows.');
-  const typed = await talk.secret({
+  if (!isWanted) return prompter.say('You can add one later: pagers: in the config, as docs/alerts.md shows.');
+  const typed = await prompter.secret({
     name: 'pager',
     asks: 'Address or key',
     help: `
@@ -35,12 +35,16 @@ Paste one of these. A test alert goes there at once.
   const target = readPager(typed);
   if ('problem' in target) throw new Error('a pager was taken without a look at it');
   draft.set(['pagers', 'phone'], pagerSettings(draft, target));
-  const rang = await talk.confirm({ name: 'pager-rang', asks: 'The test alert was sent. Did it ring?', initial: true });
+  const rang = await prompter.confirm({
+    name: 'pager-rang',
+    asks: 'The test alert was sent. Did it ring?',
+    initial: true,
+  });
   const command = asText(draft.get(['slack', 'command']) ?? '/pve');
   const service = CHAT_SERVICES.findLast((name) => isServiceSetUp(draft, name)) ?? 'slack';
   const root = PLATFORMS[service].commandPrefix({ slack: { command } });
   if (!rang)
-    talk.say(
+    prompter.say(
       `The service has taken it, so check the settings of its app: sound, do not disturb, and who is on call. To try again later: ${root}alert test severity:critical`,
     );
 }
@@ -72,10 +76,9 @@ export function readPager(text: string): PagerTarget | { readonly problem: strin
     return { url: url.origin, fields: { topic, priority: 5 } };
   if (url.hostname === 'ntfy.sh')
     return { problem: 'The topic is missing: write it behind the address, as https://ntfy.sh/my-topic' };
-  return {
-    url: text,
-    fields: url.pathname.endsWith('/message') && url.searchParams.has('token') ? { priority: 10 } : {},
-  };
+  const isGotify = url.pathname.endsWith('/message') && url.searchParams.has('token');
+  if (isGotify) return { url: text, fields: { priority: 10 } };
+  return { url: text, fields: {} };
 }
 
 /** Sends a test alert and resolves it at once. Returns why that failed, if it did. */

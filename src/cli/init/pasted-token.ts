@@ -1,15 +1,18 @@
-/** An API token as people paste it: with blanks, quotes and line breaks, or all that the terminal has shown. */
+/** People paste an API token with blanks, quotes and line breaks, or with all that the terminal has shown. */
 
 const ID = String.raw`([^\s:/!=@"'│|,{}]+@[^\s:/!=@"'│|,{}]+![A-Za-z][\w.-]*)`;
 const SECRET = '([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})';
 
-/** `user@realm!id=secret`, or what is missing, in a sentence. The last one counts: above it may be older ones. */
+/**
+ * Finds `user@realm!id=secret`, or says in a sentence what is missing. The last token counts, since older ones may
+ * stand above it.
+ */
 export function readPastedToken(text: string): { readonly token: string } | { readonly problem: string } {
   // A narrow terminal breaks the line anywhere.
   const withoutBlanks = text.replaceAll(/\s+/g, '');
   const line = lastMatch(text, `${ID}["']?\\s*[=:]\\s*["']?${SECRET}`) ?? lastMatch(withoutBlanks, `${ID}=${SECRET}`);
   if (line) return { token: line.slice(1, 3).join('=') };
-  // The table of `pveum user token add`.
+  // The table of `pveum user token add` shows id and secret in separate rows.
   const [id, secret] = [lastMatch(text, ID)?.[1], lastMatch(withoutBlanks, SECRET)?.[1]];
   if (id && secret) return { token: `${id}=${secret}` };
   if (secret) return { problem: 'This is only the secret. Paste the whole line: bascule@pve!…=…' };

@@ -4,7 +4,7 @@ import { clustersInDraft } from './proxmox.ts';
 import { firstSetUpService, SERVICE_SETUPS } from './services.ts';
 import type { ChatSetupResult, ConfigDraft, InitStep, Prompter } from './types.ts';
 
-/** Who may ask the bot, and who approves. */
+/** This file sets up who may ask the bot, and who approves. */
 
 type Person = NonNullable<ChatSetupResult['person']>;
 
@@ -33,16 +33,16 @@ export const approverStep = (isNamed: boolean): InitStep => ({
   name: 'approver',
   heading: 'Approvals',
   isDone: (draft) => !mayChange(draft) || !isAlone(draft),
-  async run(talk, draft) {
+  async run(prompter, draft) {
     const question = 'Nobody approves their own request. Do you work alone on this cluster?';
-    if (!isNamed && (await talk.confirm({ name: 'alone', asks: question, initial: false }))) {
+    if (!isNamed && (await prompter.confirm({ name: 'alone', asks: question, initial: false }))) {
       draft.set(['policy', 'preset'], 'solo');
-      talk.say('Then you confirm your own changes. For those that can do harm you type the name of the guest.');
+      prompter.say('Then you confirm your own changes. For those that can do harm you type the name of the guest.');
       return;
     }
-    const person = await askForColleague(talk, draft);
+    const person = await askForColleague(prompter, draft);
     addPerson(draft, person, 'operator');
-    talk.say(`${person.name} may now ask for changes and approve yours.`);
+    prompter.say(`${person.name} may now ask for changes and approve yours.`);
   },
 });
 
@@ -61,13 +61,13 @@ function isAlone(draft: ConfigDraft): boolean {
   );
 }
 
-async function askForColleague(talk: Prompter, draft: ConfigDraft): Promise<Person> {
+async function askForColleague(prompter: Prompter, draft: ConfigDraft): Promise<Person> {
   const listedAccounts = Object.values(peopleOf(draft)).flatMap((entry) =>
     CHAT_SERVICES.map((service) => entry?.[service]),
   );
   const account = firstSetUpService(draft) ?? 'discord';
   const { findPeople, showsNamesIn } = SERVICE_SETUPS[account];
-  const person = await askByName(talk, {
+  const person = await askByName(prompter, {
     name: 'approver',
     asks: 'Who else may approve changes?',
     help: '\nOne colleague is enough to begin with. More can follow under people: in the config.',
@@ -75,8 +75,10 @@ async function askForColleague(talk: Prompter, draft: ConfigDraft): Promise<Pers
     sign: '@',
     find: (typed) => findPeople(draft, typed),
     absent: `Type the name as ${showsNamesIn} shows it.`,
-    fits: async ({ id, name }) =>
-      listedAccounts.includes(id) ? `${name} is listed already. Name somebody else.` : undefined,
+    async fits({ id, name }) {
+      if (listedAccounts.includes(id)) return `${name} is listed already. Name somebody else.`;
+      return undefined;
+    },
   });
   return { ...person, account };
 }

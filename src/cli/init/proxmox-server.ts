@@ -4,17 +4,20 @@ import { createTlsConnector, type TlsTrust } from '../../../adapters/proxmox/tls
 import { Failed } from '../../core/failure.ts';
 import { HttpClient } from '../../core/http.ts';
 
-/** What can be known of a Proxmox server before anybody logs in. */
+/** This file finds out what can be known of a Proxmox server before anybody logs in. */
 
 const PROXMOX_PORT = 8006;
 const TIMEOUT_MS = 8_000;
 
-/** As people write it, or copy it from the browser: with or without `https://`, a port, a path. Throws Failed. */
+/**
+ * Reads an address as people write it or copy it from the browser, with or without `https://`, a port or a path. Throws
+ * Failed.
+ */
 export function parseProxmoxAddress(text: string): string {
   const bare = text.trim().replace(/^https?:\/\//i, '');
   const host = bare.replace(/[/?#].*$/, '');
   if (host === '' || /\s/.test(host)) return failOnBadAddress(text, 'it holds no name');
-  // An IPv6 address without brackets.
+  // An IPv6 address may come without its brackets.
   const written = host.split(':').length > 2 && !host.startsWith('[') ? `[${host}]` : host;
   const hasPort = /:\d+$/.test(written.replace(/^\[.*\]/, ''));
   // URL leaves out the usual port of https.
@@ -23,11 +26,11 @@ export function parseProxmoxAddress(text: string): string {
 }
 
 export interface ServerCertificate {
-  /** `AA:BB:…`, SHA-256. */
+  /** This is the SHA-256 fingerprint, written as `AA:BB:…`. */
   readonly fingerprint: string;
-  /** An authority has signed it for this address: nothing to compare. */
+  /** An authority has signed the certificate for this address, so nobody needs to compare it. */
   readonly isKnown: boolean;
-  /** Its last moment, epoch milliseconds. */
+  /** The certificate expires then, in epoch milliseconds. */
   readonly until: number;
 }
 

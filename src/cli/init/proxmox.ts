@@ -20,17 +20,17 @@ export const proxmoxStep: InitStep = {
   name: 'proxmox',
   heading: 'Proxmox',
   isDone: (draft) => clustersInDraft(draft).some(({ entry }) => entry['token'] !== undefined),
-  async run(talk, draft) {
-    const url = await askForAddress(talk);
-    const trust = await confirmCertificate(talk, url);
-    const changes = await talk.confirm({
+  async run(prompter, draft) {
+    const url = await askForAddress(prompter);
+    const trust = await confirmCertificate(prompter, url);
+    const changes = await prompter.confirm({
       name: 'changes',
       asks: 'May the bot also change things, with approvals in chat? You can allow it later: bascule init --changes',
       initial: false,
     });
     let found: DiscoveredCluster | undefined;
     let clocks: readonly DoctorFinding[] = [];
-    const token = await askForProxmoxToken(talk, { url, trust, changes }, async (connection) => {
+    const token = await askForProxmoxToken(prompter, { url, trust, changes }, async (connection) => {
       found = await discoverCluster(connection, url, trust);
       // Clocks that cannot be read now are checked again by doctor, which says why.
       clocks = await examineClocks(connection.reader()).catch(() => []);
@@ -48,12 +48,12 @@ export const proxmoxStep: InitStep = {
     if (!changes) settings['readonly'] = true;
     draft.set(['clusters', name], settings);
     draft.save();
-    talk.say(`Connected to cluster ${name} through ${countOf(found.urls.length, 'node')}.`);
-    for (const problem of found.skippedNodes) talk.say(problem);
+    prompter.say(`Connected to cluster ${name} through ${countOf(found.urls.length, 'node')}.`);
+    for (const problem of found.skippedNodes) prompter.say(problem);
     for (const { about, state, says, remedy } of clocks)
-      if (state === 'wrong') talk.say(`\nWrong ${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
+      if (state === 'wrong') prompter.say(`\nWrong ${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
     if (fingerprints)
-      talk.say(
+      prompter.say(
         'It knows them by the fingerprints of their certificates. After a renewal, write the new one into the config: docs/setup-proxmox.md shows how.',
       );
   },
@@ -65,8 +65,8 @@ export const clustersInDraft = (draft: ConfigDraft): readonly { name: string; en
   );
 
 /** Asks until something answers there, and gives its base URL. */
-async function askForAddress(talk: Prompter): Promise<string> {
-  const typed = await talk.text({
+async function askForAddress(prompter: Prompter): Promise<string> {
+  const typed = await prompter.text({
     name: 'pve-address',
     asks: 'Address of any Proxmox node',
     example: '192.0.2.11',
@@ -84,14 +84,14 @@ async function askForAddress(talk: Prompter): Promise<string> {
 }
 
 /** No secret goes there before somebody has compared the certificate. */
-async function confirmCertificate(talk: Prompter, url: string): Promise<TlsTrust> {
+async function confirmCertificate(prompter: Prompter, url: string): Promise<TlsTrust> {
   const { fingerprint, isKnown } = await fetchServerCertificate(url);
-  if (!isKnown)
-    await talk.text({
-      name: 'fingerprint',
-      remember: fingerprint,
-      asks: 'Does the node print the same? Type yes, or paste what it prints',
-      help: `
+  if (isKnown) return {};
+  await prompter.text({
+    name: 'fingerprint',
+    remember: fingerprint,
+    asks: 'Does the node print the same? Type yes, or paste what it prints',
+    help: `
 The certificate of ${url} is one that only your cluster knows, as usual:
 
   ${fingerprint}
@@ -99,19 +99,19 @@ The certificate of ${url} is one that only your cluster knows, as usual:
 Compare it, so that nobody between here and there can read the token. Type this on the node:
 
   openssl s_client -connect localhost:8006 </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -sha256`,
-      check: async (text, isFlag) => {
-        // It may have changed while somebody went to the node.
-        const now = await fetchServerCertificate(url);
-        if (now.fingerprint !== fingerprint)
-          return `The certificate has changed since the question: now it is ${now.fingerprint}. If nobody renewed it just now, somebody may be in between. Stop with Ctrl-C and find out.`;
-        if (!isFlag && /^y(es)?$/i.test(text)) return undefined;
-        if (!isFlag && /^no?$/i.test(text))
-          return 'Then another machine answers at this address. Press Ctrl-C, then start again with the right one: bascule init --pve-address ADDRESS';
-        if (sameFingerprint(text, fingerprint)) return undefined;
-        return `This is not the certificate of ${url}, which has ${fingerprint}. Nothing was sent there.`;
-      },
-    });
-  return isKnown ? {} : { fingerprints: [fingerprint] };
+    check: async (text, isFlag) => {
+      // It may have changed while somebody went to the node.
+      const now = await fetchServerCertificate(url);
+      if (now.fingerprint !== fingerprint)
+        return `The certificate has changed since the question: now it is ${now.fingerprint}. If nobody renewed it just now, somebody may be in between. Stop with Ctrl-C and find out.`;
+      if (!isFlag && /^y(es)?$/i.test(text)) return undefined;
+      if (!isFlag && /^no?$/i.test(text))
+        return 'Then another machine answers at this address. Press Ctrl-C, then start again with the right one: bascule init --pve-address ADDRESS';
+      if (sameFingerprint(text, fingerprint)) return undefined;
+      return `This is not the certificate of ${url}, which has ${fingerprint}. Nothing was sent there.`;
+    },
+  });
+  return { fingerprints: [fingerprint] };
 }
 
 export interface WantedToken {
@@ -126,19 +126,20 @@ export interface WantedToken {
  * is asked again.
  */
 export async function askForProxmoxToken(
-  talk: Prompter,
+  prompter: Prompter,
   wanted: WantedToken,
   inspect: (connection: ClusterConnection) => Promise<void> = async () => undefined,
 ): Promise<string> {
   const { url, trust, changes, replicates = false } = wanted;
+  const changingCommands = changes ? commands : [];
   let token: string | undefined;
-  await talk.secret({
+  await prompter.secret({
     name: 'pve-token',
     asks: 'Paste the last line that it prints',
     help: `
-Paste this into a root shell of any node. ${changes ? 'It makes a user and a token that may do what the commands need:' : 'It makes a user and a token that reads. Proxmox shows backups only to a token that could also make some, so it may do that, too:'}
+Paste this into a root shell of any node. ${describeSetupScript(changes)}
 
-${pveSetupScript(changes ? commands : [], replicates)}
+${pveSetupScript(changingCommands, replicates)}
 `,
     check: async (text) => {
       const read = readPastedToken(text);
@@ -167,6 +168,11 @@ ${pveSetupScript(changes ? commands : [], replicates)}
   return token;
 }
 
+function describeSetupScript(allowsChanges: boolean): string {
+  if (allowsChanges) return 'It makes a user and a token that may do what the commands need:';
+  return 'It makes a user and a token that reads. Proxmox shows backups only to a token that could also make some, so it may do that, too:';
+}
+
 /** Says what this token should be able to do and cannot. Rights that are missing on purpose are left to `doctor`. */
 async function privilegeProblem(connection: ClusterConnection, changes: boolean, replicates: boolean) {
   const reader = connection.reader();
@@ -187,10 +193,12 @@ async function privilegeProblem(connection: ClusterConnection, changes: boolean,
 export function explainInitError(error: unknown): string {
   if (!(error instanceof Failed)) return (error as Error).message;
   const { why, next } = error.failure;
-  return `${why.charAt(0).toUpperCase()}${why.slice(1)}${/[.!?]$/.test(why) ? '' : '.'} Next: ${withRoot(next, '')}`;
+  let sentence = `${why.charAt(0).toUpperCase()}${why.slice(1)}`;
+  if (!/[.!?]$/.test(why)) sentence += '.';
+  return `${sentence} Next: ${withRoot(next, '')}`;
 }
 
-/** A name for people to type; one that is taken gets a number. */
+/** Makes a cluster name that people can type. One that is taken gets a number. */
 function freeName(name: string, draft: ConfigDraft): string {
   const clean =
     name

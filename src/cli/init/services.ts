@@ -7,15 +7,15 @@ import { obtainDiscordToken, setUpDiscordChat } from './discord.ts';
 import { obtainSlackTokens, SLACK_API, setUpSlackChat } from './slack.ts';
 import type { ChatSetupResult, ConfigDraft, Prompter } from './types.ts';
 
-/** What `bascule init` does differently for each chat service. */
+/** This holds what `bascule init` does differently for each chat service. */
 interface ServiceSetup {
   /** Asks for the tokens, the channel for alerts and, if wanted, the first admin. */
-  setUp(talk: Prompter, draft: ConfigDraft, asksPerson: boolean): Promise<ChatSetupResult>;
-  askForTokens(talk: Prompter, draft: ConfigDraft): Promise<unknown>;
-  /** The setting of its section that is there once the service is set up. */
+  setUp(prompter: Prompter, draft: ConfigDraft, asksPerson: boolean): Promise<ChatSetupResult>;
+  askForTokens(prompter: Prompter, draft: ConfigDraft): Promise<unknown>;
+  /** This setting is in the service's section once the service is set up. */
   readonly requiredSetting: string;
   findPeople(draft: ConfigDraft, typed: string): Promise<readonly NamedChatEntity[]>;
-  /** Where people read the name of a colleague. */
+  /** This says where people read the name of a colleague. */
   readonly showsNamesIn: string;
 }
 
@@ -46,6 +46,6 @@ export const SERVICE_SETUPS: Record<ChatService, ServiceSetup> = {
 export const isServiceSetUp = (draft: ConfigDraft, service: ChatService): boolean =>
   draft.get([service, SERVICE_SETUPS[service].requiredSetting]) !== undefined;
 
-/** The first service that the config has, ready to be used. */
+/** Finds the first service that is fully set up in the config. */
 export const firstSetUpService = (draft: ConfigDraft): ChatService | undefined =>
   CHAT_SERVICES.find((service) => isServiceSetUp(draft, service));

@@ -17,12 +17,12 @@ export const SLACK_API = 'https://slack.com/api/';
 
 /** Sets up the app, its two tokens, the channel for alerts and the first admin. */
 export async function setUpSlackChat(
-  talk: Prompter,
+  prompter: Prompter,
   draft: ConfigDraft,
   asksPerson: boolean,
 ): Promise<ChatSetupResult> {
-  const { token, self, apiUrl } = await obtainSlackTokens(talk, draft);
-  const channel = await askByName(talk, {
+  const { token, self, apiUrl } = await obtainSlackTokens(prompter, draft);
+  const channel = await askByName(prompter, {
     name: 'slack-channel',
     asks: 'Which channel should get the alerts?',
     help: `\nThe bot posts there when a node fails, a backup is missing or somebody asks for approval. A private channel must have the bot in it: type /invite @${self.bot} there first.`,
@@ -37,7 +37,7 @@ export async function setUpSlackChat(
   });
   const channelSetup = { alert: { slack: channel.id }, channel: `#${channel.name}` };
   if (!asksPerson) return channelSetup;
-  const person = await askByName(talk, {
+  const person = await askByName(prompter, {
     name: 'slack-person',
     asks: 'What is your name in Slack?',
     help: '\nYou become the first admin of the bot.',
@@ -51,12 +51,12 @@ export async function setUpSlackChat(
 
 /** Makes sure that the config has tokens that work. */
 export async function obtainSlackTokens(
-  talk: Prompter,
+  prompter: Prompter,
   draft: ConfigDraft,
 ): Promise<{ readonly token: string; readonly self: SlackSelf; readonly apiUrl: string }> {
   const apiUrl = draft.reveal(draft.get(['slack', 'apiUrl'])) ?? SLACK_API;
-  const { token, self } = await obtainTokens(talk, draft, apiUrl);
-  talk.say(`Connected to ${self.workspace} as @${self.bot}.`);
+  const { token, self } = await obtainTokens(prompter, draft, apiUrl);
+  prompter.say(`Connected to ${self.workspace} as @${self.bot}.`);
   return { token, self, apiUrl };
 }
 
@@ -68,7 +68,7 @@ const BOT_TOKEN_VARIABLE = 'SLACK_BOT_TOKEN';
  * none.
  */
 async function obtainTokens(
-  talk: Prompter,
+  prompter: Prompter,
   draft: ConfigDraft,
   apiUrl: string,
 ): Promise<{ token: string; self: SlackSelf }> {
@@ -76,14 +76,14 @@ async function obtainTokens(
   let appToken = configured('appToken', APP_TOKEN_VARIABLE);
   let token = configured('botToken', BOT_TOKEN_VARIABLE);
   if (appToken !== undefined && (await appTokenProblem(appToken, apiUrl)) !== undefined) appToken = undefined;
-  if (appToken === undefined) appToken = await askForAppToken(talk, draft, apiUrl);
+  if (appToken === undefined) appToken = await askForAppToken(prompter, draft, apiUrl);
   let self = token === undefined ? undefined : await identifySlackBot(token, { apiUrl, appToken });
   if (token === undefined || self === undefined || 'problem' in self) {
     const check = async (typed: string) => {
       self = await identifySlackBot(typed, { apiUrl, appToken });
       return 'problem' in self ? self.problem : undefined;
     };
-    token = await talk.secret({
+    token = await prompter.secret({
       name: 'slack-bot-token',
       asks: 'Bot token',
       example: 'xoxb-…',
@@ -107,6 +107,8 @@ If the page says Request to Install, an admin of the workspace must approve it f
   return { token, self };
 }
 
+const HOW_TO_OPEN_APP = 'The tokens of the bot are missing. Open https://api.slack.com/apps and choose its app.';
+
 function howToMakeApp(manifest: ReturnType<typeof slackManifest>): string {
   const link = newAppLink(manifest);
   if (link !== undefined)
@@ -115,22 +117,21 @@ function howToMakeApp(manifest: ReturnType<typeof slackManifest>): string {
 }
 
 /** The secret alone is kept until the other token is there too: a config with one of them would not be valid. */
-async function askForAppToken(talk: Prompter, draft: ConfigDraft, apiUrl: string): Promise<string> {
+async function askForAppToken(prompter: Prompter, draft: ConfigDraft, apiUrl: string): Promise<string> {
   const clusters = (draft.get(['clusters']) ?? {}) as Config['clusters'];
   const root = draft.reveal(draft.get(['slack', 'command'])) ?? '/pve';
   const manifest = slackManifest(commandRegistryFor({ clusters }).menu, root, { socket: true });
   const appExists = isSecretMissing(draft, ['slack', 'appToken']);
-  const firstStep = appExists
-    ? 'The tokens of the bot are missing. Open https://api.slack.com/apps and choose its app.'
-    : howToMakeApp(manifest);
-  const token = await talk.secret({
+  const firstStep = appExists ? HOW_TO_OPEN_APP : howToMakeApp(manifest);
+  const app = appExists ? 'app' : 'new app';
+  const token = await prompter.secret({
     name: 'slack-app-token',
     asks: 'App-level token',
     example: 'xapp-…',
     help: `
 ${firstStep}
 
-Then, on the page of the ${appExists ? '' : 'new '}app, under Basic Information, App-Level Tokens: press Generate Token and Scopes, type any name, add the scope connections:write, press Generate, and copy the token.`,
+Then, on the page of the ${app}, under Basic Information, App-Level Tokens: press Generate Token and Scopes, type any name, add the scope connections:write, press Generate, and copy the token.`,
     check: (typed) => appTokenProblem(typed, apiUrl),
   });
   draft.secret(envVariableAt(draft, ['slack', 'appToken']) ?? APP_TOKEN_VARIABLE, token);

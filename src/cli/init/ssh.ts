@@ -20,7 +20,7 @@ import { askForJumpHost, askForPeopleJumpNode, hostKeyIn, type JumpHost } from '
 import { explainInitError } from './proxmox.ts';
 import type { InitStep, Prompter } from './types.ts';
 
-/** `bascule init --ssh`: the account of the bot on the nodes, for what the API of Proxmox cannot do. */
+/** `bascule init --ssh` sets up the bot's account on the nodes, for what the API of Proxmox cannot do. */
 
 const KEY_FILE = 'bascule_ed25519';
 const SCRIPT_FILE = 'bascule-node.sh';
@@ -32,35 +32,34 @@ export const sshStep = (file: string, isJumpHostNamed: boolean): InitStep => ({
   name: 'ssh',
   heading: 'SSH access to the nodes',
   isDone: () => false,
-  async run(talk, draft) {
-    const { name, entry } = await chooseConfiguredCluster(talk, file);
+  async run(prompter, draft) {
+    const { name, entry } = await chooseConfiguredCluster(prompter, file);
     const folder = dirname(file);
     const addresses = await readNodeAddresses(file, name);
     const key = readOrCreateKey(join(folder, KEY_FILE));
-    const jump =
-      isJumpHostNamed || !reachesNodesDirectly(entry.urls, addresses)
-        ? await askForJumpHost(talk, key)
-        : entry.shell?.jump;
-    const peopleJump = entry.house.ssh.jump ? undefined : await askForPeopleJumpNode(talk, addresses);
+    let jump = entry.shell?.jump;
+    if (isJumpHostNamed || !reachesNodesDirectly(entry.urls, addresses)) jump = await askForJumpHost(prompter, key);
+    const peopleJump = entry.house.ssh.jump ? undefined : await askForPeopleJumpNode(prompter, addresses);
     const account = entry.house.ssh.jump?.account ?? (peopleJump && JUMP_ACCOUNT);
     const script = join(folder, SCRIPT_FILE);
     writeFileSync(script, scriptFor(key, entry, account), { mode: 0o644 });
-    const nodes = await askForHostKeys(talk, { addresses, entry, jump, key, script });
+    const nodes = await askForHostKeys(prompter, { addresses, entry, jump, key, script });
     const written = Object.entries(nodes).map(([node, host]) => [node, withoutUsualPort(host)]);
     const shell: Record<string, unknown> = { key: `\${file:${KEY_FILE}}`, nodes: Object.fromEntries(written) };
     if (jump && jump !== entry.shell?.jump) shell['jump'] = withoutUsualPort(jump);
     draft.set(['clusters', name, 'shell'], shell);
     if (peopleJump) draft.set(['clusters', name, 'house', 'ssh', 'jump'], peopleJump);
     draft.save();
-    talk.say(`The bot can log in to ${Object.keys(nodes).join(', ')}.`);
-    if (peopleJump) talk.say(`People log in to containers through ${peopleJump.node}: cards show them the whole line.`);
+    prompter.say(`The bot can log in to ${Object.keys(nodes).join(', ')}.`);
+    if (peopleJump)
+      prompter.say(`People log in to containers through ${peopleJump.node}: cards show them the whole line.`);
   },
 });
 
 const withoutUsualPort = <T extends { readonly port: number }>({ port, ...more }: T) =>
   port === 22 ? more : { ...more, port };
 
-/** The default of `house.ssh.jump.account`. */
+/** This is the default of `house.ssh.jump.account`. */
 const JUMP_ACCOUNT = 'bascule-jump';
 
 /** The bot reaches Proxmox at an address of a node, and not through a tunnel or a proxy. */
@@ -85,13 +84,13 @@ function sshJumpOption(jump: JumpHost | undefined): string {
 }
 
 /** Has the script run on each node, and takes the host keys that it prints. */
-async function askForHostKeys(talk: Prompter, { addresses, entry, jump, key, script }: NodeSetup): Promise<Nodes> {
+async function askForHostKeys(prompter: Prompter, { addresses, entry, jump, key, script }: NodeSetup): Promise<Nodes> {
   const jumpOption = sshJumpOption(jump);
   const lines = [...addresses.values()].map(
     (host) => `  ${commandReadingBotFile(script, `ssh ${jumpOption}root@${host} sh`)}`,
   );
   let nodes: Nodes = {};
-  await talk.text({
+  await prompter.text({
     name: 'ssh-host-keys',
     asks: `Paste the lines with SHA256, one for each node (${[...addresses.keys()].join(', ')})`,
     help: `
@@ -100,7 +99,8 @@ ${SCRIPT_FILE}: read it, then type this here, or run it in your own way as root 
 
 ${lines.join('\n')}`,
     check: async (typed, isFlag) => {
-      const read = readHostKeys(isFlag && existsSync(typed) ? readFileSync(typed, 'utf8') : typed, addresses);
+      const text = isFlag && existsSync(typed) ? readFileSync(typed, 'utf8') : typed;
+      const read = readHostKeys(text, addresses);
       if ('problem' in read) return read.problem;
       nodes = read.nodes;
       return describeLoginProblems(nodes, { key, jump, entry });
@@ -162,7 +162,10 @@ echo "$(hostname) $(ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub)"
 `;
 }
 
-/** `NODE … SHA256:…`, with `HOST:PORT` between them where SSH has another address than Proxmox. */
+/**
+ * Reads lines of the form `NODE … SHA256:…`. `HOST:PORT` stands between them where SSH has another address than
+ * Proxmox.
+ */
 export function readHostKeys(
   text: string,
   addresses: ReadonlyMap<string, string>,
@@ -184,7 +187,7 @@ export function readHostKeys(
   return { problem: `${missing.join(', ')}: no line yet. Run the script there too, and paste all lines at once.` };
 }
 
-/** What keeps the bot from working on the nodes, in sentences; undefined when it can. */
+/** Says in sentences what keeps the bot from working on the nodes, or resolves undefined if nothing does. */
 async function describeLoginProblems(
   nodes: Nodes,
   { entry: { house, shell }, jump, key }: Pick<NodeSetup, 'entry' | 'jump' | 'key'>,

@@ -1,18 +1,18 @@
 import type { ChatService } from '../../core/platforms.ts';
 
-/** What the steps of `bascule init` share: a conversation, the config that grows, and the steps themselves. */
+/** The steps of `bascule init` share these types: the questions, the config that grows, and the steps themselves. */
 
 export interface InitQuestion {
-  /** Also its flag: `slack-channel` is `--slack-channel`. A secret's flag names a file: `--slack-app-token-file`. */
+  /** The name is also the flag, such as `--slack-channel`. A secret's flag names a file: `--slack-app-token-file`. */
   readonly name: string;
-  /** The question, in a line. */
+  /** The question itself fits in one line. */
   readonly asks: string;
-  /** What to do to find the answer. Shown above the question. */
+  /** This is shown above the question, and says how to find the answer. */
   readonly help?: string;
   readonly example?: string;
-  /** Taken for an empty answer, and when there is neither a flag nor a person. */
+  /** This is taken for an empty answer, and when there is neither a flag nor a person. */
   readonly initial?: string;
-  /** What is kept of the answer for the next time, when its words alone would not say what was agreed to. */
+  /** This is saved instead of the answer when the typed words alone would not say what was agreed to. */
   readonly remember?: string;
   /**
    * Says in a sentence what is wrong with the answer, or resolves undefined. `isFlag` means that the answer was not
@@ -39,14 +39,19 @@ export interface Prompter {
   confirm(question: { readonly name: string; readonly asks: string; readonly initial: boolean }): Promise<boolean>;
 }
 
-/** The config as it will be, and the secrets' file beside it. What people wrote in it stays byte for byte. */
+/** A draft is the config as it will be, with the secrets' file beside it. What people wrote stays byte for byte. */
 export interface ConfigDraft {
-  /** As it stands in the file: a secret is its `${env:NAME}`. Undefined where nothing is. */
+  /**
+   * Reads a setting as it stands in the file, so a secret is its `${env:NAME}`. Returns undefined if it is not there.
+   */
   get(path: readonly string[]): unknown;
   set(path: readonly string[], value: unknown): void;
   /** Writes it to the secrets' file at once, and gives the `${env:NAME}` to set in the config. */
   secret(name: string, value: string): string;
-  /** The value behind what `get` gave: the secret of a `${env:NAME}`, else the text itself. Undefined when it is not there. */
+  /**
+   * Turns what `get` gave into its value: the secret of a `${env:NAME}`, else the text itself. Returns undefined if it
+   * is not there.
+   */
   reveal(written: unknown): string | undefined;
   /** Writes a file beside the config, and gives its name to set there. One of that name with another text stays. */
   file(name: string, text: string): string;
@@ -55,18 +60,18 @@ export interface ConfigDraft {
 
 export interface InitStep {
   readonly name: string;
-  /** The heading above its questions. */
+  /** This is printed above the step's questions. */
   readonly heading: string;
   /** Whether the config has it already. Such a step is left out when `init` is taken up again. */
   isDone(draft: ConfigDraft): boolean;
-  run(talk: Prompter, draft: ConfigDraft): Promise<void>;
+  run(prompter: Prompter, draft: ConfigDraft): Promise<void>;
 }
 
-/** What the conversation about a platform ends with. */
+/** The questions about a chat service end with this. */
 export interface ChatSetupResult {
-  /** An entry of `alerts:`. */
+  /** This becomes an entry of `alerts:`. */
   readonly alert: Readonly<Partial<Record<ChatService, string>>>;
-  /** As people call it: `#ops`. */
+  /** This is the channel as people call it, such as `#ops`. */
   readonly channel: string;
   /** The person who sets the bot up; absent when the config has people already. */
   readonly person?: {

@@ -1,6 +1,6 @@
 /**
- * Sentences with line breaks between words, for a terminal of that width. What people copy stays whole: a command behind
- * the last colon, and each line that is indented or no sentence. `width` 0: unknown, and nothing is changed.
+ * Breaks sentences between words, for a terminal of that width. What people copy stays whole: a command after the last
+ * colon, and each line that is indented or is no sentence. A width of 0 means unknown, and nothing is changed.
  */
 export function wrapForTerminal(text: string, width = 0): string {
   if (width < MIN_WIDTH) return text;
@@ -13,11 +13,16 @@ export function wrapForTerminal(text: string, width = 0): string {
 /** In a narrower terminal, a break in each line helps nobody. */
 const MIN_WIDTH = 30;
 
-function wrapLine(line: string, width: number): string {
+/** Splits a line into words, except for a command after its last colon. */
+function unbreakableParts(line: string): readonly string[] {
   const isSentence = /[.:?!]\s*$/.test(line);
-  const colon = isSentence ? -1 : line.lastIndexOf(': ');
-  const words = colon < 0 ? line.split(' ') : [...line.slice(0, colon + 1).split(' '), line.slice(colon + 2)];
-  const [first = '', ...rest] = words;
+  const colon = line.lastIndexOf(': ');
+  if (isSentence || colon < 0) return line.split(' ');
+  return [...line.slice(0, colon + 1).split(' '), line.slice(colon + 2)];
+}
+
+function wrapLine(line: string, width: number): string {
+  const [first = '', ...rest] = unbreakableParts(line);
   const lines: string[] = [];
   let current = first;
   for (const word of rest) {

@@ -111,7 +111,9 @@ function replaceValue(text: string, node: unknown, value: unknown, isFlow: boole
     if (grown !== undefined) return grown;
   }
   const written = isFlow || typeof value === 'object' ? flowText(value) : stringify(value, STYLE).trimEnd();
-  return splice(text, range[0], range[1], range[0] === range[1] ? ` ${written}` : written);
+  const [start, end] = range;
+  const gap = start === end ? ' ' : '';
+  return splice(text, start, end, `${gap}${written}`);
 }
 
 function extendList(text: string, list: YAMLSeq, value: readonly unknown[]): string | undefined {
@@ -153,8 +155,9 @@ function insertLines(text: string, offset: number, indent: string, value: unknow
   const place = next === 0 ? text.length : next;
   const lines = blockText(value).trimEnd().split('\n');
   const written = lines.map((line) => `${indent}${line}${eol}`).join('');
-  const needsEnd = place > 0 && text[place - 1] !== '\n';
-  return splice(text, place, place, `${needsEnd ? eol : ''}${written}`);
+  const lacksLineEnd = place > 0 && text[place - 1] !== '\n';
+  if (lacksLineEnd) return splice(text, place, place, `${eol}${written}`);
+  return splice(text, place, place, written);
 }
 
 const splice = (text: string, start: number, end: number, written: string): string =>

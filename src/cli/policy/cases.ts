@@ -19,7 +19,7 @@ const guestSchema = z.strictObject({
   protected: z.union([z.boolean(), z.literal('unknown')]).default(false),
 });
 
-/** One case of a team's own tests for its policies: a question in their words, and the answer they count on. */
+/** A case in a team's own policy tests is a question in their words, with the answer that they count on. */
 const caseSchema = z.strictObject({
   says: z.string().min(1).describe('What it shows, as a sentence.'),
   who: z.string().describe('A person of the config, a role, or nobody.'),
@@ -60,14 +60,14 @@ type Case = z.output<typeof caseSchema>;
 
 export interface PolicyTestResult {
   readonly says: string;
-  /** What came instead; undefined when it came out as expected. */
+  /** This says what came instead. It is undefined when the case came out as expected. */
   readonly wrong?: string;
 }
 
 export interface PolicyTestContext {
   readonly config: Config;
   readonly judge: PolicyJudge;
-  /** Every role with itself and all it includes. */
+  /** This maps every role to itself and all roles that it includes. */
   readonly roles: ReadonlyMap<string, readonly string[]>;
   readonly commands: readonly Pick<Command, 'name' | 'action' | 'risk'>[];
 }
@@ -80,16 +80,31 @@ export function testPolicies(text: string, file: string, parts: PolicyTestContex
   const read = z.array(caseSchema).min(1).safeParse(document.toJS());
   if (!read.success) {
     const [issue] = read.error.issues;
-    const at = issue?.path.map((part) => (typeof part === 'number' ? `case ${part + 1}` : String(part))).join(', ');
-    return refuse(file, `${at ? `${at}: ` : ''}${issue?.message ?? 'it has an unknown form'}`);
+    const place = issue?.path.map(describePathPart).join(', ');
+    const message = issue?.message ?? 'it has an unknown form';
+    if (place) return refuse(file, `${place}: ${message}`);
+    return refuse(file, message);
   }
   return read.data.map((testCase) => {
-    const wrong = describeMismatch(testCase, answer(testCase, file, parts));
+    const wrong = describeMismatch(testCase, judgeCase(testCase, file, parts));
     return { says: testCase.says, wrong };
   });
 }
 
-function answer(testCase: Case, file: string, parts: PolicyTestContext): PolicyVerdict {
+const describePathPart = (part: PropertyKey): string => (typeof part === 'number' ? `case ${part + 1}` : String(part));
+
+/** Turns what the requester has given into the facts that policies read. Somebody who typed the name has confirmed too. */
+function givenFacts({ given }: Case): Record<string, string | boolean> {
+  const facts: Record<string, string | boolean> = {};
+  for (const name of given) {
+    if (name === 'reason') facts[name] = 'because';
+    else if (name !== 'readonly') facts[name] = true;
+  }
+  if (given.includes('typed')) facts['confirmed'] = true;
+  return facts;
+}
+
+function judgeCase(testCase: Case, file: string, parts: PolicyTestContext): PolicyVerdict {
   const { config, judge, roles, commands } = parts;
   const cluster = testCase.cluster ?? Object.keys(config.clusters)[0] ?? '';
   const entry = config.clusters[cluster];
@@ -117,17 +132,13 @@ function answer(testCase: Case, file: string, parts: PolicyTestContext): PolicyV
     zone: entry.zone,
     readonly: config.readonly || entry.readonly || testCase.given.includes('readonly'),
   };
-  const given = Object.fromEntries(
-    testCase.given.filter((name) => name !== 'readonly').map((name) => [name, name === 'reason' ? 'because' : true]),
-  );
   const asked = policyQuestion(scene, action, risk, resourceOf(testCase, cluster, commands), {
     ...initialCircumstances(scene, risk),
     riskCodes: testCase.risks,
     sizes: testCase.sizes,
     approvals,
     approvers: voters.length,
-    ...given,
-    ...(testCase.given.includes('typed') ? { confirmed: true } : {}),
+    ...givenFacts(testCase),
   });
   const actions = effectsOf(testCase, action).map((name) => {
     const effect = commands.find((command) => command.name === name)?.action ?? name.replace(' ', '.');

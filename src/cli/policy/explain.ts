@@ -8,13 +8,11 @@ import { systemClock } from '../../core/clock.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 
-/** `bascule policy explain`: the command may be typed with quotes or without. */
+/** Runs `bascule policy explain`. The command may be typed with quotes or without. */
 export function explainPolicy(words: readonly string[], options: OptionValues): void {
   const config = readConfig(options.config, process.env, 'none');
   const parts = { config, judge: loadJudge(config), roles: expandRoles(roleTable(config)), commands };
-  print(
-    policyExplanationLines({ ...parts, command: words.join(' '), now: systemClock.now(), imagined: options }).join(
-      '\n',
-    ),
-  );
+  const command = words.join(' ');
+  const lines = policyExplanationLines({ ...parts, command, now: systemClock.now(), imagined: options });
+  print(lines.join('\n'));
 }

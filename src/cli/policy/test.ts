@@ -12,20 +12,18 @@ import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { testPolicies } from './cases.ts';
 
-/** `bascule policy test`: resolves with the exit code, 1 when a test of theirs failed. */
+/** Runs `bascule policy test`, and resolves with the exit code: 1 when a test failed. */
 export async function runPolicyTests(files: readonly string[], options: OptionValues): Promise<0 | 1> {
   const config = readConfig(options.config, process.env, 'none');
   const parts = { config, judge: loadJudge(config), roles: expandRoles(roleTable(config)), commands };
-  const results = (files.length > 0 ? files : findTestFiles(config)).flatMap((file) =>
-    testPolicies(readTestFile(file), file, parts),
-  );
+  const testFiles = files.length > 0 ? files : findTestFiles(config);
+  const results = testFiles.flatMap((file) => testPolicies(readTestFile(file), file, parts));
   const failed = results.filter(({ wrong }) => wrong !== undefined).length;
-  print(
-    [
-      ...results.map(({ says, wrong }) => (wrong === undefined ? `ok     ${says}` : `FAILED ${says}\n       ${wrong}`)),
-      `${results.length - failed} passed, ${failed} failed`,
-    ].join('\n'),
-  );
+  const lines = results.map(({ says, wrong }) => {
+    if (wrong === undefined) return `ok     ${says}`;
+    return `FAILED ${says}\n       ${wrong}`;
+  });
+  print([...lines, `${results.length - failed} passed, ${failed} failed`].join('\n'));
   return failed === 0 ? 0 : 1;
 }
 
@@ -43,11 +41,16 @@ function readTestFile(file: string): string {
 
 function findTestFiles({ policy }: Config): readonly string[] {
   const { directory } = policy;
-  const found = directory === undefined ? [] : readdirSync(directory).filter((name) => name.endsWith('.test.yaml'));
-  if (directory !== undefined && found.length > 0) return found.sort().map((name) => join(directory, name));
+  if (directory === undefined) return refuseWithoutTests('policy.directory is not set in the config');
+  const names = readdirSync(directory).filter((name) => name.endsWith('.test.yaml'));
+  if (names.length === 0) return refuseWithoutTests(`${directory} has no *.test.yaml`);
+  return names.sort().map((name) => join(directory, name));
+}
+
+function refuseWithoutTests(why: string): never {
   return fail('bad-input', {
     what: 'No test was run',
-    why: directory === undefined ? 'policy.directory is not set in the config' : `${directory} has no *.test.yaml`,
+    why,
     next: 'write a test as docs/policies.md shows, then: bascule policy test FILE',
   });
 }

@@ -11,13 +11,13 @@ import {
 import { selftestLeftoverLines, selftestOfferLines, selftestResultLines } from '../../selftest/texts.ts';
 import { howToCall, howToStart } from '../how-to-call.ts';
 
-/** The terminal's side of a selftest: it says that it is there, and shows what the bot has written down. */
+/** On its side of a selftest, the terminal says that it is still there, and shows what the bot has stored. */
 
 export interface SelftestTerminal {
   readonly line: SelftestChannel;
   readonly clock: Clock;
   readonly say: (text: string) => void;
-  /** Ctrl-C. */
+  /** Ctrl-C aborts this signal. */
   readonly interrupted: AbortSignal;
   /** In the demo, the bot and its cluster end with this terminal. */
   readonly isDemo?: boolean;

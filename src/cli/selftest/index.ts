@@ -33,7 +33,7 @@ import { exitOnBrokenStore } from '../start.ts';
 import { failWithoutBot, followSelftest, NOT_BEGUN } from './follow.ts';
 import { selftestReport } from './report.ts';
 
-/** `bascule selftest`. It asks nothing at the terminal: whoever presses Start in chat is the one who agrees. */
+/** `bascule selftest` asks nothing at the terminal: the person who presses Start in chat is the one who agrees. */
 
 const EXIT_CODES: Readonly<Record<SelftestVerdict, number>> = { passed: 0, failed: 1, incomplete: 1, skipped: 2 };
 
@@ -97,7 +97,7 @@ function readRequest(options: OptionValues, config: Config): SelftestWish {
   );
 }
 
-/** Looks with a bot of its own that is never started, so that it needs no running one and writes nothing anywhere. */
+/** Surveys with a bot of its own that is never started, so that it needs no running one and writes nothing. */
 async function dryRun(wish: SelftestWish, given: Config): Promise<number> {
   const config = { ...given, spread: false, store: { file: ':memory:' } };
   const log = makeLog('error');

@@ -1,6 +1,6 @@
 import about from '../../../package.json' with { type: 'json' };
 import type { Config } from '../../config/schema.ts';
-import { formatDuration as duration } from '../../core/text/format.ts';
+import { formatDuration } from '../../core/text/format.ts';
 import { toSeconds } from '../../core/time-units.ts';
 import {
   LEFTOVER_LABELS,
@@ -35,14 +35,17 @@ export function selftestReport(
 ): string {
   const { left, removals, results, site, sponsor } = progress;
   const { facts } = site;
-  const rows = [
-    ...SELFTEST_STEP_NAMES.flatMap((step) =>
-      results[step] ? [resultRow(SELFTEST_STEP_LABELS[step], results[step])] : [],
-    ),
-    ...removals.map((removal) =>
-      resultRow(`remove${removal.removes ? ` ${removal.removes}` : ''}: ${removal.order.command}`, removal),
-    ),
-  ];
+  const rows: string[] = [];
+  for (const step of SELFTEST_STEP_NAMES) {
+    const result = results[step];
+    if (result) rows.push(resultRow(SELFTEST_STEP_LABELS[step], result));
+  }
+  for (const removal of removals) {
+    const action = removal.removes ? `remove ${removal.removes}` : 'remove';
+    rows.push(resultRow(`${action}: ${removal.order.command}`, removal));
+  }
+  const storeKind = 'url' in store ? 'PostgreSQL' : 'SQLite';
+  const ownPolicies = policy.directory ? ', and the site’s own' : '';
   return [
     `Bascule selftest ${SELFTEST_VERDICT_LABELS[selftestVerdictOf(progress)]}: ${describePassedSteps(progress)}`,
     '',
@@ -52,8 +55,8 @@ export function selftestReport(
     `Storage:        ${storageOf(facts.storage)}`,
     `Backup storage: ${storageOf(facts.backupStorage)}`,
     `Chat:           ${sponsor?.place.platform ?? 'not used'}`,
-    `Store:          ${'url' in store ? 'PostgreSQL' : 'SQLite'}`,
-    `Policies:       ${policy.preset}${policy.directory ? ', and the site’s own' : ''}`,
+    `Store:          ${storeKind}`,
+    `Policies:       ${policy.preset}${ownPolicies}`,
     '',
     alignColumns(['Step', 'Outcome', 'Approval took', 'Run took', 'Cause']),
     ...rows,
@@ -64,16 +67,10 @@ export function selftestReport(
 
 function resultRow(step: string, result: SelftestStepResult): string {
   const { ms, obstacle, waitedMs } = result;
-  const formatDuration = (partMs: number) => (ms === 0 ? '-' : duration(Math.round(toSeconds(Math.max(0, partMs)))));
+  const timeCell = (partMs: number) => (ms === 0 ? '-' : formatDuration(Math.round(toSeconds(Math.max(0, partMs)))));
   let cause = obstacle ? OBSTACLE_CAUSES[obstacle.cause][1] : '';
   if (obstacle?.code) cause += ` (${obstacle.code})`;
-  return alignColumns([
-    step,
-    selftestOutcomeOf(result),
-    formatDuration(waitedMs),
-    formatDuration(ms - waitedMs),
-    cause,
-  ]);
+  return alignColumns([step, selftestOutcomeOf(result), timeCell(waitedMs), timeCell(ms - waitedMs), cause]);
 }
 
 const WIDTHS = [29, 10, 14, 11];

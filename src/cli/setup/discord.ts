@@ -5,7 +5,7 @@ import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { commandRegistryFor } from './registry.ts';
 
-/** `bascule setup discord`: registers the slash commands on the server that the config names. */
+/** `bascule setup discord` registers the slash commands on the server that the config names. */
 export async function setupDiscord({ config: file }: OptionValues): Promise<void> {
   const config = readConfig(file);
   if (!config.discord)

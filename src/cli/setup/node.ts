@@ -8,7 +8,7 @@ import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { namedOrOnlyCluster } from './cluster.ts';
 
-/** `bascule setup node`: prints, or with --ansible writes, what makes SSH access to a node. Touches no node. */
+/** `bascule setup node` prints, or with --ansible writes, what sets up SSH access to a node. It touches no node. */
 export function setupNode(options: OptionValues): void {
   // Without a file of its own the public key is the other half of the configured one.
   const requiredSecrets = options['public-key'] === undefined ? 'all' : 'none';
@@ -30,11 +30,18 @@ export function setupNode(options: OptionValues): void {
 }
 
 function readPublicKey(cluster: string, key: string | undefined, file: string | undefined): string {
-  if (file !== undefined && existsSync(file)) return readFileSync(file, 'utf8');
-  if (file === undefined && key !== undefined) return publicKeyOf(key);
+  if (file !== undefined) {
+    if (!existsSync(file)) return refuseWithoutKey(`there is no file ${file}`);
+    return readFileSync(file, 'utf8');
+  }
+  if (key === undefined) return refuseWithoutKey(`clusters.${cluster}.shell.key is not set in the config`);
+  return publicKeyOf(key);
+}
+
+function refuseWithoutKey(why: string): never {
   return fail('bad-input', {
     what: 'Nothing was printed',
-    why: file === undefined ? `clusters.${cluster}.shell.key is not set in the config` : `there is no file ${file}`,
+    why,
     next: 'make a key with ssh-keygen -t ed25519 -N "" -f bascule_ed25519, then add --public-key bascule_ed25519.pub',
   });
 }

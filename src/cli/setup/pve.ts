@@ -9,7 +9,9 @@ import { type OptionValues, readPveOption } from '../option-values.ts';
 import { print } from '../print.ts';
 import { namedOrOnlyCluster } from './cluster.ts';
 
-/** `bascule setup pve`: prints the rights of the bot, and what sends the cluster's notifications to it. Touches no node. */
+/**
+ * `bascule setup pve` prints the bot's rights, and what sends the cluster's notifications to it. It touches no node.
+ */
 export function setupPve(options: OptionValues): void {
   const config = readConfig(options.config, process.env, 'none');
   const { name, entry } = namedOrOnlyCluster(config, options.cluster);

@@ -3,6 +3,6 @@ import { sharedOptions } from '../../../handlers/options/index.ts';
 import { makeRegistry } from '../../commands/registry.ts';
 import type { Config } from '../../config/schema.ts';
 
-/** The commands with their menu, as Slack and Discord are to show them. */
+/** Builds the commands with their menu, as Slack and Discord are to show them. */
 export const commandRegistryFor = ({ clusters }: Pick<Config, 'clusters'>) =>
   makeRegistry(commands, Object.keys(clusters), sharedOptions);

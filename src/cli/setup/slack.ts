@@ -6,7 +6,7 @@ import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { commandRegistryFor } from './registry.ts';
 
-/** `bascule setup slack`: the manifest is what tokens come from, so neither they nor the config need to exist yet. */
+/** Runs `bascule setup slack`. The tokens come from the manifest, so neither they nor the config need to exist yet. */
 export function setupSlack({ config: file }: OptionValues): void {
   const config = existsSync(file) ? readConfig(file, process.env, 'none') : configSchema.parse({ clusters: {} });
   const root = config.slack?.command ?? '/pve';
