@@ -5,6 +5,7 @@ import { readConfig } from '../config/read.ts';
 import { type Config, configSchema } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
 import type { ChatPlace } from '../core/chat.ts';
+import { fail } from '../core/failure.ts';
 import { type Incident, SILENCE_RECORDS, type Silence } from '../core/incident.ts';
 import { makeLog } from '../core/log.ts';
 import type { News } from '../core/news.ts';
@@ -72,7 +73,12 @@ function settingsFor({ cluster, zone }: Recording, config: Config | undefined): 
   const given = config ?? defaultConfig();
   const entries = Object.entries(given.clusters);
   const chosen = entries.find(([name]) => name === cluster) ?? entries[0];
-  if (!chosen) throw new Error('the config has no cluster');
+  if (!chosen)
+    return fail('bad-input', {
+      what: 'Nothing was replayed',
+      why: 'the config has no cluster, so it names no channels to show messages for',
+      next: 'add one under clusters:, or add --json, which needs no config',
+    });
   const [name, settings] = chosen;
   return { name, config: { ...given, clusters: { [cluster]: { ...settings, zone } } } };
 }

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { finalNews, readRecording, replay, replayAsJson } from '../../src/cli/replay.ts';
 import { replayMessages } from '../../src/cli/replay-messages.ts';
+import { configSchema } from '../../src/config/schema.ts';
 import type { NewsKind } from '../../src/core/news.ts';
 import { gist, told } from '../monitoring/timeline.ts';
 
@@ -222,6 +223,19 @@ describe('bascule replay', () => {
     expect(text).toMatch(/^11-12 10:39:\d\d {2}\S+:alerts\n {4}Node UNREACHABLE: ovh2/);
     expect(text).toMatch(/\(edited\)\n {4}Failover from ovh2: 103 robotoff and 110 metabase run on ovh3\n/);
     expect(text).toContain('[Acknowledge] [Snooze 1 h…]');
+  });
+
+  test('refuses a config without a cluster, and says what to do', async () => {
+    const config = configSchema.parse({ clusters: {} });
+    const ignore = () => undefined;
+    await expect(replayMessages([failover], config, { line: ignore, complain: ignore })).rejects.toMatchObject({
+      failure: {
+        kind: 'bad-input',
+        what: 'Nothing was replayed',
+        why: expect.stringContaining('the config has no cluster'),
+        next: expect.stringContaining('add one under clusters:'),
+      },
+    });
   });
 
   test('takes a folder, without what is expected of it', () => {
