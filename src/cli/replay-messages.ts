@@ -66,9 +66,10 @@ export async function replayMessages(
 
 /** A recording of a cluster that the config does not name is shown as its first one would be. */
 function settingsFor({ cluster, zone }: Recording, config: Config | undefined): { name: string; config: Config } {
+  // The recording's own name is not used here, because the config allows fewer names than Proxmox does.
   const defaultConfig = () =>
     configSchema.parse({
-      clusters: { [cluster]: { urls: ['https://127.0.0.1:8006'], token: 'a@pve!b=c', channels: ['alerts'] } },
+      clusters: { replay: { urls: ['https://127.0.0.1:8006'], token: 'a@pve!b=c', channels: ['alerts'] } },
     });
   const given = config ?? defaultConfig();
   const entries = Object.entries(given.clusters);

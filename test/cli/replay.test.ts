@@ -238,6 +238,18 @@ describe('bascule replay', () => {
     });
   });
 
+  test('needs no config for a cluster whose name has capitals', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'replay-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const recorded = JSON.parse(readFileSync(failover, 'utf8'));
+    const file = join(folder, 'input.json');
+    writeFileSync(file, JSON.stringify({ ...recorded, meta: { ...recorded.meta, cluster: 'Paris' } }));
+    const out: string[] = [];
+    const line = (text: string) => void out.push(text);
+    await replayMessages([file], undefined, { line, complain: line });
+    expect(out.join('\n')).toContain('Node UNREACHABLE: ovh2');
+  });
+
   test('takes a folder, without what is expected of it', () => {
     const all = lines(join(events, 'ha'));
     expect(all.filter(({ kind }) => kind === 'ha-failover')).toHaveLength(3);
