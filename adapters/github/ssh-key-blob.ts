@@ -16,7 +16,7 @@ export interface SshKeySize {
   readonly bits: number;
 }
 
-/** Reads the fields of a blob one after the other. Its methods throw {@link Malformed}. */
+/** Reads the fields of a blob one after the other. Its methods throw {@link MalformedSshData}. */
 export class SshBlobReader {
   readonly #bytes: Buffer;
   #offset = 0;
@@ -77,7 +77,7 @@ const readers: Readonly<Record<string, Reader>> = {
 /** The types of key we take. ssh-dss is out of OpenSSH since 10.0, and certificates are no keys of a person. */
 export const ACCEPTED_KEY_TYPES: readonly string[] = Object.keys(readers);
 
-/** Parses a blob as a key of `type`, which must be one of {@link keyTypes}. Throws {@link Malformed}. */
+/** Parses a blob as a key of `type`, one of {@link ACCEPTED_KEY_TYPES}. Throws {@link MalformedSshData}. */
 export function parseKeyBlob(type: string, bytes: Buffer): SshKeySize {
   const blob = new SshBlobReader(bytes);
   if (blob.text() !== type) throw new MalformedSshData('the type inside is another one');

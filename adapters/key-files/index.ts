@@ -34,7 +34,7 @@ export function openKeyFile(directory: string, purpose: KeyPurpose, isInUse = fa
   return makeKey(directory, file);
 }
 
-/** Unlike {@link openKey}, this never makes a key. */
+/** Unlike {@link openKeyFile}, this never makes a key. */
 export const hasKeyFile = (directory: string, purpose: KeyPurpose): boolean => existsSync(keyFile(directory, purpose));
 
 const PURPOSES: readonly KeyPurpose[] = ['factor', 'audit'];

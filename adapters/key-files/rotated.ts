@@ -34,7 +34,8 @@ export function rotateKeyFile(directory: string, purpose: KeyPurpose): Buffer {
 }
 
 /**
- * Restores replaced keys from a backup. They come newest first, as {@link allKeys} lists them after the current one.
+ * Restores replaced keys from a backup. They come newest first, as {@link currentAndReplacedKeys} lists them after the
+ * current one.
  */
 export function restoreReplacedKeys(directory: string, purpose: KeyPurpose, keys: readonly string[]): void {
   for (const [index, key] of keys.toReversed().entries())

@@ -3,7 +3,7 @@ import type { CallResult } from '../../src/core/cluster.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { asText } from '../../src/core/json.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
-import { countOf as plural } from '../../src/core/text/format.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
 
@@ -36,7 +36,7 @@ function alreadyUnless(changed: boolean): Pick<CallResult, 'already'> {
 const scriptOutput = z.object({ text: z.string(), bytes: count, cut: z.boolean() });
 
 const keysSet = reader(z.object({ changed, lines: count, troubles: z.array(text).default([]) }), (answer) => ({
-  says: [`${plural(answer.lines, 'key line')} in place`, ...answer.troubles].join('; '),
+  says: [`${countOf(answer.lines, 'key line')} in place`, ...answer.troubles].join('; '),
   ...alreadyUnless(answer.changed),
 }));
 

@@ -33,7 +33,7 @@ export async function readRequestState(db: Kysely<Tables>, request: string): Pro
   return row?.state as RequestState | undefined;
 }
 
-/** Throws {@link Taken}. */
+/** Throws {@link SlotTaken}. */
 export async function insertRequest(tx: Tx, { record, buttons, replaces }: NewRequest): Promise<void> {
   if (replaces) {
     await assertStillApproved(tx, replaces);
@@ -108,7 +108,7 @@ export async function lostLocks(db: Kysely<Tables>, request: string): Promise<re
 
 /**
  * Takes all of the locks or none, leaving out those that were taken away from this request. Locks held by the requests
- * in `from` are taken over. Throws {@link Taken}.
+ * in `from` are taken over. Throws {@link SlotTaken}.
  */
 export async function acquireRequestLocks(
   tx: Tx,

@@ -59,17 +59,17 @@ export function createWeb(options: WebOptions): Web {
   let running: Running | undefined;
   const pictures = options.draw && createPictures(options.draw);
   const view = (card: Card) => render(card, pictures?.addressOf);
-  const talk = createPageConversation(messages, log, () => assertRunning(running).desk, view);
+  const conversation = createPageConversation(messages, log, () => assertRunning(running).listener, view);
 
   return {
     platform: 'web',
     get url() {
       return assertRunning(running).url;
     },
-    async start(desk) {
+    async start(listener) {
       if (running)
         fail('internal', { what: 'The web chat was not started', why: 'it is already running', next: 'stop it first' });
-      running = await startServer(options, key, messages, talk, desk, pictures);
+      running = await startServer(options, key, messages, conversation, listener, pictures);
     },
     async post(place, card, key) {
       if (!channels.some(({ id }) => id === place.channel))
@@ -79,10 +79,10 @@ export function createWeb(options: WebOptions): Web {
           next: `use one of ${channels.map(({ id }) => id).join(', ')}`,
           sent: 'refused',
         });
-      return talk.post(place, card, key);
+      return conversation.post(place, card, key);
     },
     async update(posted, card) {
-      talk.update(posted, card);
+      conversation.update(posted, card);
     },
     linkTo: ({ message }) => `#${message}`,
     async groupsOf() {
@@ -97,7 +97,7 @@ export function createWeb(options: WebOptions): Web {
 }
 
 interface Running {
-  readonly desk: ChatListener;
+  readonly listener: ChatListener;
   readonly url: string;
   readonly server: ReturnType<typeof createServer>;
   readonly streams: EventStreams;
@@ -154,7 +154,7 @@ async function startServer(
     });
   });
   return {
-    desk: listener,
+    listener,
     url: `http://${hostWithPort(host, port)}/?key=${encodeURIComponent(key)}`,
     server,
     streams,
