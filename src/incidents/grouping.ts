@@ -50,14 +50,14 @@ export interface GroupedNews {
   readonly notes: readonly News[];
 }
 
-/** `known` must hold every open incident of the cluster, and those that were resolved within {@link FLAPPING}. */
+/** `known` must hold every open incident of the cluster, and those that were resolved within {@link FLAP_WINDOW_MS}. */
 export function groupNews(known: readonly Incident[], news: readonly News[], at: number): GroupedNews {
   const { add, result } = startGrouping(known, at);
   for (const item of news) add(item);
   return result();
 }
 
-/** Does the same as {@link fold}, but lets other work run in between, since news may come by the hundred. */
+/** Does the same as {@link groupNews}, but lets other work run in between, since news may come by the hundred. */
 export async function groupNewsInSlices(
   known: readonly Incident[],
   news: readonly News[],
@@ -90,7 +90,7 @@ function startGrouping(known: readonly Incident[], at: number) {
     if (outcome !== 'note') update(outcome, [news]);
   }
 
-  return { add, result: (): GroupedNews => ({ changed: [...changed.values()], newsById: newsById, notes }) };
+  return { add, result: (): GroupedNews => ({ changed: [...changed.values()], newsById, notes }) };
 }
 
 /** A system's problem that has become too severe for a shared card moves to another one, with all its news. */
