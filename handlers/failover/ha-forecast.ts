@@ -159,15 +159,15 @@ export function forecastFailover(guest: GuestDetail, home: NodePreference, facts
   const candidates = failoverCandidates(guest, facts).filter(({ node }) => node !== guest.node);
   const priority = ({ node }: FailoverCandidate) => haPriorityOf(home, node);
   const allowed = candidates.filter(({ node }) => !home.strict || home.nodes.some(({ name }) => name === node));
-  const startingGuests = new Set(facts.nodes.filter(haStartsGuestsOn).map(({ name }) => name));
-  const up = allowed.filter(({ node }) => startingGuests.has(node));
+  const availableNodes = new Set(facts.nodes.filter(haStartsGuestsOn).map(({ name }) => name));
+  const up = allowed.filter(({ node }) => availableNodes.has(node));
   const bestPriority = Math.max(...up.map(priority));
   const preferred = up.filter((candidate) => priority(candidate) === bestPriority);
   return {
     to: preferred.map(({ node }) => node),
     wouldNotStart: preferred.filter(({ lacks }) => lacks),
     wouldNotStartLater: allowed.filter(
-      (candidate) => candidate.lacks && !(startingGuests.has(candidate.node) && priority(candidate) === bestPriority),
+      (candidate) => candidate.lacks && !(availableNodes.has(candidate.node) && priority(candidate) === bestPriority),
     ),
     risks: preferred.find(({ lacks, risks }) => !lacks && risks.length > 0)?.risks ?? [],
   };

@@ -1,7 +1,12 @@
 import type { Card } from '../../src/core/card.ts';
 import type { Guest, HaService } from '../../src/core/cluster.ts';
-import type { ChangeCommand, CommandOption, PlanBody, PlanContext } from '../../src/core/command.ts';
-import { defineCommand } from '../../src/core/command.ts';
+import {
+  type ChangeCommand,
+  type CommandOption,
+  defineCommand,
+  type PlanBody,
+  type PlanContext,
+} from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haIsMoving, haIsStarting } from '../../src/core/ha.ts';
 import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';

@@ -12,8 +12,7 @@ import {
   readGuestWithFailoverFacts,
 } from '../failover/ha-forecast.ts';
 import { haSid } from '../guest/ha-and-tags.ts';
-import type { HaSettings } from '../operations/ha-steps.ts';
-import { addToHaCall, haStep, removeFromHaCall } from '../operations/ha-steps.ts';
+import { addToHaCall, type HaSettings, haStep, removeFromHaCall } from '../operations/ha-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, haRuleOptions } from '../options/index.ts';
 import {

@@ -3,8 +3,7 @@ import type { Guest, Node, NodeDetail, Storage } from '../../src/core/cluster.ts
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { countOf, formatAge, formatBytes, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { graphCard, graphOffers, graphOption } from '../cards/graphs.ts';
-import type { Attempt } from '../cluster/reading/attempt.ts';
-import { attempt, describeAttempt } from '../cluster/reading/attempt.ts';
+import { type Attempt, attempt, describeAttempt } from '../cluster/reading/attempt.ts';
 import { requireNode } from '../operations/preconditions.ts';
 import { nodeOption } from '../options/index.ts';
 

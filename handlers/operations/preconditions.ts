@@ -100,7 +100,6 @@ export function requireRootDiskSpace(
   return { storage, guards };
 }
 
-/** What other waiting requests have taken: `vmid/off/112`. */
 function suggestStorages(storages: readonly Storage[], node: string): string {
   const suitable = storages.filter(({ active, content }) => active && content.includes('rootdir'));
   if (suitable.length > 0) return `choose one of ${suitable.map(({ id }) => `storage:${id}`).join(', ')}`;

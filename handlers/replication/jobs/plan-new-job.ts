@@ -77,7 +77,7 @@ export async function planNewReplicationJob(
     refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
     title: `Replicate ${guestLabel(guest)} from ${guest.node} to ${destination.name}`,
-    intent: { job: id, source: guest.node, target: destination.name, schedule: schedule, storages },
+    intent: { job: id, source: guest.node, target: destination.name, schedule, storages },
     guards: [
       destination.guard,
       ...storages.map((storage) =>

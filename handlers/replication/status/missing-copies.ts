@@ -13,8 +13,7 @@ import {
   wereCopiesSearched,
   type ZfsCopyReport,
 } from '../../../src/core/zfs-copies.ts';
-import type { Attempt } from '../../cluster/reading/attempt.ts';
-import { attempt } from '../../cluster/reading/attempt.ts';
+import { type Attempt, attempt } from '../../cluster/reading/attempt.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
 import { defaultReplicationTarget, whyCannotReplicate } from '../jobs/obstacle.ts';
 
