@@ -3,6 +3,7 @@ import type { Clock } from '../../src/core/clock.ts';
 import { discordErrorCode } from './errors.ts';
 import { ALREADY_ACKNOWLEDGED } from './refusals.ts';
 import type { Deferral } from './replies.ts';
+import { canReadEarlierMessages } from './thinking-message.ts';
 
 /** Discord drops an interaction that gets no first answer within 3 s, so whatever comes before it must be done sooner. */
 const ANSWER_WITHIN_MS = 2000;
@@ -37,8 +38,13 @@ export async function deferAnswer(interaction: RepliableInteraction, isPrivate: 
     await acknowledge(interaction.deferReply({ flags: MessageFlags.Ephemeral }));
     return { private: true };
   }
+  if (canReadEarlierMessages(interaction)) {
+    await acknowledge(interaction.deferReply());
+    return { private: false };
+  }
+  // The bot could not find the message later, so it asks for its id now. Only an answer that takes more than 15 minutes
+  // needs that id, so the command also runs without it.
   const response = await acknowledge(interaction.deferReply({ withResponse: true }));
-  // Only an answer that takes more than 15 minutes needs the id, so the command also runs without it.
   const message = response?.resource?.message ?? (await interaction.fetchReply().catch(() => undefined));
   return { private: false, message: message?.id };
 }

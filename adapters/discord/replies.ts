@@ -5,10 +5,11 @@ import type { DiscordApi, InteractionHandle } from './api.ts';
 import { type EditTokens, withEndOfUpdatesNote } from './edit-tokens.ts';
 import { discordErrorCode, failedFromDiscordError, isInteractionExpired } from './errors.ts';
 import { footerMarkOf } from './message-ids.ts';
-import { editAsBot, toPosted } from './messages.ts';
+import { discordChannelId, editAsBot, toPosted } from './messages.ts';
 import type { CardPoster } from './posts.ts';
 import { UNKNOWN_MESSAGE } from './refusals.ts';
 import { renderEmbedMessage } from './render.ts';
+import { findThinkingMessage } from './thinking-message.ts';
 
 const NOT_SHOWN = 'The answer was not shown';
 
@@ -18,7 +19,7 @@ const ANSWERED_PUBLICLY: Card = { title: 'Answered in the channel', tone: 'plain
 /** How a command was acknowledged. Discord cannot change afterwards who sees that first message. */
 export interface Deferral {
   readonly private: boolean;
-  /** The id of the public message that says "thinking…". */
+  /** The id of the public message that says "thinking…", where the bot could not find it later. */
   readonly message?: string;
 }
 
@@ -92,8 +93,10 @@ export function createCommandReply({
     try {
       ({ id } = await api.editAnswer(interaction, '@original', renderEmbedMessage(card, footerMarkOf(key))));
     } catch (error) {
-      if (!isInteractionExpired(error) || deferral.message === undefined) throw error;
-      id = deferral.message;
+      if (!isInteractionExpired(error)) throw error;
+      const thinkingId = deferral.message ?? (await findThinkingMessage(api, discordChannelId(place), interaction));
+      if (thinkingId === undefined) throw error;
+      id = thinkingId;
       await editAsBot(api, toPosted(place, { id }), card, footerMarkOf(key));
     }
     isThinking = false;
