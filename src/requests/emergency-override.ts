@@ -27,7 +27,7 @@ export interface EmergencyOverrideParts {
   readonly clock: Clock;
 }
 
-/** Reviews are stored as records of this kind. The name is from "break glass", and stays since it is stored. */
+/** Reviews are stored as records of this kind. The name means "break glass", and stays since it is stored. */
 const RECORD_KIND = 'glass';
 
 /** The stored review of one emergency override. Times are epoch milliseconds. */

@@ -119,10 +119,14 @@ test('a snapshot counts for etcd, and a backup of its guest for the store', () =
   const archives = '/nodes/pve1/storage/vault/content?content=backup';
   seen.see('bascule:backup', { data: {} });
   seen.see('kubernetes:snapshots', { data: {} });
-  seen.see(archives, { data: [{ vmid: 104, ctime: NOW }] });
+  seen.see(archives, {
+    data: [{ volid: 'vault:backup/vzdump-lxc-104-2027_01_13-10_10_00.tar.zst', vmid: 104, ctime: NOW }],
+  });
   expect(seen.missing()).toEqual(['key/vault', 'etcd', 'etc-pve', 'etc', 'store']);
   seen.see('kubernetes:snapshots', { data: { by: 'k3s or RKE2', newest: NOW } });
-  seen.see(archives, { data: [{ vmid: 105, ctime: NOW }] });
+  seen.see(archives, {
+    data: [{ volid: 'vault:backup/vzdump-lxc-105-2027_01_13-10_10_00.tar.zst', vmid: 105, ctime: NOW }],
+  });
   expect(seen.missing()).toEqual(['key/vault', 'etc-pve', 'etc']);
 });
 
