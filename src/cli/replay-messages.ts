@@ -192,7 +192,7 @@ function explainUnposted(
   zone: string,
   marks: Parameters<typeof whyRouteRejects>[2],
 ): readonly string[] {
-  const [firstLine] = news.text.split('\n');
+  const [firstLine = ''] = news.text.split('\n');
   const heading = `Not posted: ${news.kind}, ${firstLine}`;
   if (news.kind === 'host-back' && shown.some(({ card }) => news.text.startsWith(card.title))) return [];
   const incident = incidents.find((entry) => entry.news.some((other) => other.incident === news.incident));
