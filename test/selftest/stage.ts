@@ -34,9 +34,9 @@ export function atTerminal(world: World, wanted: Partial<SelftestWish> = {}, isD
   const said: string[] = [];
   const id = newRequestId();
   let isKilled = false;
-  const wish = (text: string) => (isKilled ? Promise.reject(new Error('killed')) : line.writeRequest(text));
+  const writeRequest = (text: string) => (isKilled ? Promise.reject(new Error('killed')) : line.writeRequest(text));
   const terminal = {
-    line: { ...line, wish },
+    line: { ...line, writeRequest },
     clock: world.clock,
     say: (text: string) => void said.push(text),
     interrupted: ctrlC.signal,
