@@ -191,7 +191,7 @@ describe('the poller', () => {
           'off',
           {
             name: 'off',
-            look: async (endpoint: string) => ({
+            observe: async (endpoint: string) => ({
               cluster: 'off',
               at: 1,
               via: 'ovh1',
