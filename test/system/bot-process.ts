@@ -39,8 +39,8 @@ function killing(store: Store): Store {
   };
   const fromRequest = process.env.KILL_FROM === 'request';
   let armed = !fromRequest;
-  const others = process.env.KILL_OF === 'steps' ? [] : ['changeRequestState', 'lock'];
-  const journal = new Set<PropertyKey>(['writeStep', 'writeRecord', ...others]);
+  const others = process.env.KILL_OF === 'steps' ? [] : ['changeRequestState', 'lock', 'writeRecord'];
+  const journal = new Set<PropertyKey>(['writeStep', ...others]);
   return new Proxy(store, {
     get(target, name) {
       const value = Reflect.get(target, name, target) as unknown;
