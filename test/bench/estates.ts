@@ -65,7 +65,7 @@ async function cpuOf(folder: string, clusters: number, size: Size, minutes: numb
     });
     // The two sides do not ask equally often, so CPU a minute alone would flatter the one that asks less.
     return [
-      { ...row('CPU a minute', 'ms', (side) => cpuMs(side) / minutes), aim: 1.5 },
+      row('CPU a minute', 'ms', (side) => cpuMs(side) / minutes),
       row('requests', 'a minute', (side) => requests(side) / minutes),
       row('CPU a request', 'µs', (side) => (cpuMs(side) * 1000) / requests(side)),
     ];
