@@ -2,16 +2,18 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 let world: World;
-beforeEach(() => world.settled());
+beforeEach(() => world?.settled());
 afterAll(() => world.close());
 
 describe('a move by HA', () => {
-  beforeAll(async () => {
+  // Each has its own world: Proxmox dates tasks to the second, so a move could take the last test's task for its own.
+  beforeEach(async () => {
+    await world?.close();
     world = await openWorld({ simulator: { speed: 1000 } });
+    world.simulator.world.state.ha.rules.clear();
   });
 
   test('a move that HA gives up on ends with the reason, without waiting for it', async () => {
-    world.simulator.world.state.ha.rules.clear();
     world.simulator.onTask({ type: 'vzmigrate', id: '103' }, { fail: 'no space left on ovh3', stage: 'copying' });
     await world.oscar.says('ct migrate 103 ovh3');
     await world.nina.clicks('Approve', 'move CT 103 nutrition from ovh2 to ovh3');
