@@ -102,6 +102,20 @@ const RELEASED_PROGRAMS: readonly ReleasedAgent[] = [
       'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
     ],
   },
+  {
+    version: '1.6.0',
+    sha256: '639c4afba7d5d73be939e553c9b8b3da0c69219725033d344f0db72729ac5eb0',
+    // biome-ignore format: this is a table
+    verbs: [
+      'backup.cover', 'backup.retention', 'ceph.noout', 'ct.detach', 'ct.features', 'ct.keys.set', 'ct.ports',
+      'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
+      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
+      'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule', 'ha.set',
+      'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance',
+      'proxy.certificate', 'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites',
+      'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
+    ],
+  },
 ];
 
 export const releasedAgent = (sha256: string): ReleasedAgent | undefined =>
