@@ -3,6 +3,7 @@ import { checkCalendarEvent } from '../core/pve/calendar-event.ts';
 import { cronPatternProblem } from './cron.ts';
 import { readScript } from './defaults.ts';
 import type { ClusterConfig, Config } from './schema.ts';
+import { crossCheckScripts } from './site-scripts.ts';
 import { readSiteTemplate } from './site-template.ts';
 
 /** Finds settings that are each valid but do not fit together. Each line begins with the path of its setting. */
@@ -20,7 +21,7 @@ export function crossCheckConfig(config: Config): string[] {
     if (chat && platform in chat && !config[platform])
       problems.push(`audit.anchor.chat: it needs ${platform}: in the config`);
   if (config.spread && 'file' in config.store) problems.push('spread: it needs PostgreSQL, as store.url in the config');
-  problems.push(...crossCheckSchedules(config));
+  problems.push(...crossCheckSchedules(config), ...crossCheckScripts(config));
   return problems;
 }
 

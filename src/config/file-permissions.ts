@@ -116,12 +116,13 @@ export function assertNamedFilesProtected(config: Config, env: NodeJS.ProcessEnv
   });
 }
 
-function pathsNamedIn({ clusters, github, pagers, pbs, policy }: Config): readonly string[] {
+function pathsNamedIn({ clusters, github, pagers, pbs, policy, scripts }: Config): readonly string[] {
   const { directory } = policy;
   const paths = [
     ...Object.values(clusters).flatMap(({ ca, house }) => [ca, house.proxy?.template, ...Object.values(house.scripts)]),
     ...Object.values(clusters).map(({ systems }) => systems.kubernetes?.ca),
     ...[...Object.values(pbs), ...Object.values(pagers), github].map(({ ca }) => ca),
+    ...Object.values(scripts).map(({ file }) => file),
     directory,
   ];
   if (directory !== undefined && existsSync(directory)) {

@@ -12,6 +12,7 @@ export function withAbsolutePaths(config: Config, folder: string): Config {
     audit: { anchor: resolveSetting(config.audit.anchor, 'file', folder) },
     pbs: mapValues(config.pbs, (server) => resolveSetting(server, 'ca', folder)),
     pagers: mapValues(config.pagers, (pager) => resolveSetting(pager, 'ca', folder)),
+    scripts: mapValues(config.scripts, (script) => resolveSetting(script, 'file', folder)),
     clusters: mapValues(config.clusters, (cluster) => resolveClusterPaths(cluster, folder)),
   };
 }

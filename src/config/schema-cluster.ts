@@ -13,6 +13,7 @@ import {
   timeOfDaySchema,
 } from './schema-pasted-values.ts';
 import { quantitySetting } from './schema-quantities.ts';
+import { unitRulesSchema } from './schema-scripts.ts';
 import { secretSetting } from './schema-secret.ts';
 import { systemsSchema } from './schema-systems.ts';
 import { viaProxySetting } from './schema-via-proxy.ts';
@@ -262,6 +263,7 @@ const house = z.strictObject({
     )
     .default({})
     .describe('Scripts that new containers can run once: a name and the path of the file.'),
+  units: unitRulesSchema,
   proxy: proxy.optional(),
   snapshots: z.array(snapshotRule).default([]).describe('Snapshots on a schedule.'),
 });

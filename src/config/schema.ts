@@ -12,6 +12,7 @@ import {
   slackMemberSchema,
 } from './schema-pasted-values.ts';
 import { quantitySetting } from './schema-quantities.ts';
+import { scriptsSchema } from './schema-scripts.ts';
 import { secretSetting } from './schema-secret.ts';
 import {
   hasRawSignInPassword,
@@ -216,6 +217,7 @@ export const configSchema = z.strictObject({
     })
     .prefault({})
     .describe('Who may do what, and with whose approval.'),
+  scripts: scriptsSchema,
   automations: z
     .record(
       z.string(),

@@ -1,4 +1,5 @@
 import type { GatewayRule } from './address-rule.ts';
+import type { UnitRule } from './site-scripts.ts';
 
 /** The house rules of a cluster. Every value comes from the config, which also has the defaults. */
 export interface Defaults {
@@ -8,6 +9,8 @@ export interface Defaults {
   readonly ssh: SshRules;
   /** The scripts that may run in a new container, by name. */
   readonly scripts: Readonly<Record<string, { readonly text: string; readonly sha256: string }>>;
+  /** The units of systemd that the site means chat to restart or read. */
+  readonly units?: readonly UnitRule[];
   /** Which guests get snapshots on a schedule, and how long those are kept. */
   readonly snapshots: readonly SnapshotRule[];
   /** Without it, web sites cannot be published. */
