@@ -208,7 +208,6 @@ const HINTS: Readonly<Record<string, string | undefined>> = Object.assign(Object
   'pct create': '{root}ct create hostname:robotoff node:ovh1; number, address and the rest follow the defaults',
   'pct unlock': '{root}ct unlock removes only the lock of an interrupted create; others: root, on the node',
   'qm create': 'VMs cannot be created here; {root}ct create makes containers',
-  'qm destroy': 'VMs cannot be destroyed here',
   pvecm: '{root}quorum shows votes and nodes; change them on a node',
   'pvecm expected': 'this can split a cluster in two, so it cannot be done here; {root}quorum shows the votes',
   pvesr: '{root}help replication lists what can be done with replication',

@@ -105,10 +105,12 @@ import { sshWho } from './ssh/who.ts';
 import { storageSpace } from './storage/space.ts';
 import { systemList } from './system/list.ts';
 import { systemShow } from './system/show.ts';
+import { vmDestroy } from './vm/destroy.ts';
 import { vmList } from './vm/list.ts';
 import { vmMigrate } from './vm/migrate.ts';
 import { vmReboot } from './vm/reboot.ts';
 import { vmRecover } from './vm/recover.ts';
+import { vmRename } from './vm/rename.ts';
 import { vmResize } from './vm/resize.ts';
 import { vmRestore } from './vm/restore.ts';
 import { vmShow } from './vm/show.ts';
@@ -216,10 +218,12 @@ export const commands: readonly Command[] = [
   storageSpace,
   systemList,
   systemShow,
+  vmDestroy,
   vmList,
   vmMigrate,
   vmReboot,
   vmRecover,
+  vmRename,
   vmResize,
   vmRestore,
   vmShow,

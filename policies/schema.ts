@@ -52,7 +52,7 @@ export const BUILT_IN_ACTIONS: readonly SchemaAction[] = [
   { action: 'run.cancel', risk: 'control', on: ['Request'] },
   { action: 'break-glass', risk: 'control', on: ['Request'] },
   { action: 'break-glass.review', risk: 'control', on: ['Request'] },
-  // No command does only this, but restoring a VM in place deletes its disks.
+  // Restoring a VM in place deletes its disks, whether or not the command is there.
   { action: 'vm.destroy', risk: 'destructive', on: ANY_RESOURCE },
   // The shipped policies name the rest, whether or not their commands are there.
   { action: 'ssh.who', risk: 'read', on: ANY_RESOURCE },

@@ -1,6 +1,7 @@
 import { type ApiCall, type PlannedStep, RUN_MARKER } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/api-path.ts';
 import { type GuestRef, guestLabel } from '../../src/core/pve/guest-label.ts';
+import { GUEST_TOOL } from '../guest/type-words.ts';
 
 /**
  * These steps create and destroy a container.
@@ -55,7 +56,7 @@ export function createCtStep(
 }
 
 /**
- * Destroys a CT with the disks its configuration names. Repeating is not safe: the vmid may have been given to somebody
+ * Destroys a guest with the disks its configuration names. Repeating is not safe: the vmid may have been given to somebody
  * else. With `strays`, every other disk with its vmid on any storage goes too, so that is only for a plan that shows them
  * all.
  */
@@ -69,6 +70,6 @@ export function destroyStep(guest: GuestRef, identity: string, strays = false): 
     call: { method: 'DELETE', path: apiPath('nodes', node, type, vmid), params },
     probe: { kind: 'guest-gone', node, type, vmid, identity },
     repeat: 'never',
-    byHand: [`ssh root@${node} pct config ${vmid}`],
+    byHand: [`ssh root@${node} ${GUEST_TOOL[type]} config ${vmid}`],
   };
 }

@@ -69,20 +69,30 @@ function growDiskLine(type: GuestType, vmid: string, { mib, more }: DiskSize, vo
   return `pct resize ${vmid} ${isRoot ? 'rootfs' : wordOr('DISK', key)} ${size}`;
 }
 
-export function renameByHand({ hostname }: { readonly hostname?: string }, facts: ByHandFacts): ByHand {
-  const vmid = vmidWord(facts);
-  return onItsNode(`rename ${vmid}`, facts, `pct set ${vmid} --hostname ${wordOr('NAME', hostname)}`);
-}
+export const renameByHand =
+  (type: GuestType) =>
+  ({ hostname }: { readonly hostname?: string }, facts: ByHandFacts): ByHand => {
+    const flag = type === 'lxc' ? '--hostname' : '--name';
+    const vmid = vmidWord(facts);
+    return onItsNode(`rename ${vmid}`, facts, `${GUEST_TOOL[type]} set ${vmid} ${flag} ${wordOr('NAME', hostname)}`);
+  };
 
 export function unlockByHand(_options: unknown, facts: ByHandFacts): ByHand {
   const vmid = vmidWord(facts);
   return onItsNode(`unlock ${vmid}`, facts, `pct unlock ${vmid}`, 'Only if no task still uses it.');
 }
 
-export function destroyByHand(_options: unknown, facts: ByHandFacts): ByHand {
-  const vmid = vmidWord(facts);
-  return onItsNode(`destroy ${vmid}`, facts, `pct destroy ${vmid}`, 'It deletes the disks, and cannot be undone.');
-}
+export const destroyByHand =
+  (type: GuestType) =>
+  (_options: unknown, facts: ByHandFacts): ByHand => {
+    const vmid = vmidWord(facts);
+    return onItsNode(
+      `destroy ${vmid}`,
+      facts,
+      `${GUEST_TOOL[type]} destroy ${vmid}`,
+      'It deletes the disks, and cannot be undone.',
+    );
+  };
 
 const SNAPSHOT_DEEDS = {
   snapshot: { order: 'make a snapshot of', caution: undefined },

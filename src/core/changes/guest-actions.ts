@@ -71,7 +71,7 @@ export function equivalentActionsOf(
 function actionsOfSettings({ values }: ChangeOf<'configure'>, noun: string): readonly GuestAction[] {
   const actions: GuestAction[] = [];
   if (SIZE_KEYS.some((key) => key in values)) actions.push(...routine(`${noun}.resize`));
-  if ('hostname' in values) actions.push(...routine('ct.rename'));
+  if ('hostname' in values || 'name' in values) actions.push(...routine(`${noun}.rename`));
   return actions;
 }
 

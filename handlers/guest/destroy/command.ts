@@ -1,0 +1,285 @@
+import type { Fact } from '../../../src/core/card.ts';
+import type { Backup, Guest, GuestDetail, Node, ReplicationJob, Volume } from '../../../src/core/cluster.ts';
+import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { GuestType, Plan, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import type { RunRecord } from '../../../src/core/request.ts';
+import { awaitLater } from '../../../src/core/slices.ts';
+import { formatAge } from '../../../src/core/text/format.ts';
+import { HOUR, toSeconds } from '../../../src/core/time-units.ts';
+import { guestTarget, previewCard, resultCard } from '../../cards/change-cards.ts';
+import { type Attempt, answerOf, attempt, describeAttempt } from '../../cluster/reading/attempt.ts';
+import { destroyByHand } from '../../operations/by-hand/guests.ts';
+import { destroyStep } from '../../operations/create-destroy-steps.ts';
+import { requireGuestReachable } from '../../operations/preconditions.ts';
+import { guestPrivileges, PRIVILEGES_IF_REPLICATED } from '../../operations/privileges.ts';
+import { deleteReplicaStep } from '../../operations/replication-steps.ts';
+import { choiceOption, confirmOption, ctOption, optional, vmOption } from '../../options/index.ts';
+import { publishedSitesFacts } from '../../proxy/sites/published.ts';
+import { leftJumpAccessFacts } from '../../ssh/grants/jump-address.ts';
+import { newestUsableBackup, volumesNotBackedUp } from '../backups.ts';
+import { readHaService } from '../ha-and-tags.ts';
+import { describeLastBackup } from '../list-and-show.ts';
+import { volumesDeletedWithGuest } from '../own-disks.ts';
+import { GUEST_NOUN, GUEST_TOOL } from '../type-words.ts';
+
+/** This file defines `ct destroy` and `vm destroy`. */
+
+const replicasOption = choiceOption(['delete', 'leave'], {
+  summary: 'What becomes of its replicas on other nodes; default: delete',
+  example: 'replicas:leave',
+});
+
+type DestroyIntent = {
+  readonly node: string;
+  readonly vmid: number;
+  readonly volumes: readonly string[];
+  /** The ids of its replication jobs, which are removed with it. */
+  readonly purges: readonly string[];
+  /** The nodes on which a replica stays. */
+  readonly leaves?: readonly string[];
+  /** It has backups, or they cannot be listed. */
+  readonly backupsStay?: true;
+};
+
+const OPTIONS = { confirm: optional(confirmOption), replicas: optional(replicasOption) };
+
+const SHARED = {
+  positional: ['vmid'],
+  privileges: [guestPrivileges('VM.Allocate', 'VM.Config.Options'), ...PRIVILEGES_IF_REPLICATED],
+  risk: 'destructive',
+  version: 1,
+  preview: (plan: Plan<DestroyIntent>) => previewCard(plan, ['Deletes its disks. Only a backup can bring it back.']),
+} as const;
+
+export const destroyContainer = defineCommand({
+  ...SHARED,
+  name: 'ct destroy',
+  summary: 'Destroy a stopped container with its disks; this cannot be undone',
+  examples: ['ct destroy 103', 'ct destroy 103 reason:"moved to 104"'],
+  options: { vmid: ctOption, ...OPTIONS },
+  action: 'ct.destroy',
+  byHand: destroyByHand('lxc'),
+  aliases: ['pct destroy {vmid}'],
+  plan: (request, context: PlanContext<DestroyIntent>) => planDestroy('lxc', request, context),
+  result: (plan, run) => destroyResult('CT', plan, run),
+});
+
+export const destroyVm = defineCommand({
+  ...SHARED,
+  name: 'vm destroy',
+  summary: 'Destroy a stopped VM with its disks; this cannot be undone',
+  examples: ['vm destroy 200', 'vm destroy 200 reason:"moved to 201"'],
+  options: { vmid: vmOption, ...OPTIONS },
+  action: 'vm.destroy',
+  byHand: destroyByHand('qemu'),
+  aliases: ['qm destroy {vmid}'],
+  plan: (request, context: PlanContext<DestroyIntent>) => planDestroy('qemu', request, context),
+  result: (plan, run) => destroyResult('VM', plan, run),
+});
+
+function destroyResult(kind: 'CT' | 'VM', plan: Plan<DestroyIntent>, run: RunRecord) {
+  const { id, name } = plan.target;
+  let aboutVmid = `The number ${id} is free again.`;
+  if (plan.intent.backupsStay)
+    aboutVmid = `Its backups stay. As long as there are any, new guests pass over the number ${id}.`;
+  return resultCard(`${kind} ${id} ${name} is destroyed`, run, [aboutVmid, ...leftReplicaLines(plan)]);
+}
+
+/** Another guest may use the disk of a replica that was left, so `storage space` says whether it can go. */
+function leftReplicaLines({ intent: { leaves = [], vmid, volumes } }: Plan<DestroyIntent>): readonly string[] {
+  if (leaves.length === 0) return [];
+  const [storage] = volumes.flatMap((volid) => /^([^:/]+):/.exec(volid)?.[1] ?? []);
+  let command = `{root}storage space node:${leaves[0] ?? 'NODE'}`;
+  if (storage) command += ` storage:${storage}`;
+  return [
+    `Its replica is still on ${leaves.join(' and ')}, in the way of a new replicated ${vmid}.`,
+    `Next, to delete it: ${command}`,
+  ];
+}
+
+interface DestroyRequest {
+  readonly vmid: string;
+  readonly confirm?: number;
+  readonly replicas?: 'delete' | 'leave';
+}
+
+async function planDestroy(
+  type: GuestType,
+  { vmid, confirm: confirmedVmid, replicas }: DestroyRequest,
+  context: PlanContext<DestroyIntent>,
+): Promise<PlanBody<DestroyIntent>> {
+  const { reader } = context;
+  const guest = await reader.findGuest(vmid, type);
+  const label = guestLabel(guest);
+  const what = `${label} was not destroyed`;
+  if (confirmedVmid !== undefined && confirmedVmid !== guest.vmid) {
+    fail('bad-input', {
+      what,
+      why: `confirm:${confirmedVmid} is not its number`,
+      next: `type its number again: confirm:${guest.vmid}`,
+    });
+  }
+  await requireGuestReachable(guest, context, what);
+  // Listing its backups and its disks needs the storages, so they are asked for early.
+  awaitLater(reader.storages(guest.node));
+  const detail = await reader.guestDetail(guest);
+  assertStoppedAndUnprotected(detail, context, what);
+  const [service, jobs, nodes, backups, strays] = await Promise.all([
+    readHaService(context, guest),
+    reader.replicationJobs(),
+    context.everything.nodes(),
+    attempt(() => reader.backups(guest)),
+    findStrayDisks(guest, detail, context),
+  ]);
+  const ownJobs = jobs.filter((job) => job.guest === guest.vmid).toSorted((a, b) => a.id.localeCompare(b.id, 'en'));
+  const leavesReplicas = replicas === 'leave';
+  const leaveHint = `{root}${GUEST_NOUN[type]} destroy vmid:${guest.vmid} replicas:leave destroys it and leaves that replica`;
+  if (!leavesReplicas) assertReplicasReachable(ownJobs, nodes, what, leaveHint);
+  const now = toSeconds(context.clock.now());
+  const identity = detail.mac ?? '';
+  let backupsStay = 'failed' in backups || backups.value.length > 0;
+  // Only the result shows this, so a first backup meanwhile asks for no new approval.
+  if (context.previous) backupsStay = context.previous.intent.backupsStay === true;
+  const risks: PlanRisk[] = [];
+  if (service) risks.push({ code: 'ha-managed', says: 'It is removed from HA as well.' });
+  risks.push(
+    ...replicaRisks(ownJobs, leavesReplicas),
+    ...notInBackupRisks(detail),
+    ...backupAgeRisks(answerOf(backups), now),
+  );
+  const steps: PlannedStep[] = [];
+  if (!leavesReplicas) steps.push(...ownJobs.map((job) => deleteReplicaStep(job, leaveHint)));
+  steps.push(destroyStep(guest, identity, strays.deleted.length > 0));
+  return {
+    refusal: what,
+    target: guestTarget(guest, { identity, protected: detail.protection }),
+    title: `Destroy ${label} on ${guest.node}`,
+    intent: {
+      node: guest.node,
+      vmid: guest.vmid,
+      volumes: [...detail.volumes.map((volume) => volume.volid), ...strays.deleted].sort(),
+      purges: ownJobs.map((job) => job.id),
+      leaves: leavesReplicas ? ownJobs.map((job) => job.target) : [],
+      ...(backupsStay ? { backupsStay: true } : {}),
+    },
+    guards: [
+      { code: 'guest:stopped', says: 'it is stopped' },
+      { code: 'unprotected', says: 'its protection is off' },
+    ],
+    observations: [
+      ...diskFacts(detail, strays),
+      ...backupFacts(backups, now),
+      { label: 'Network card', value: detail.mac ?? 'none' },
+      ...(await publishedSitesFacts(guest, context)),
+      ...(await leftJumpAccessFacts(guest, context)),
+    ],
+    risks,
+    steps,
+    reserves: [],
+    locks: [`guest/${reader.name}/${guest.vmid}`],
+  };
+}
+
+function assertStoppedAndUnprotected(detail: GuestDetail, context: PlanContext, what: string): void {
+  if (detail.status !== 'stopped') {
+    fail('conflict', {
+      what,
+      why: `It is ${detail.status}`,
+      next: `shut it down first: ${context.root}${GUEST_NOUN[detail.type]} shutdown ${detail.vmid}`,
+    });
+  }
+  if (detail.protection) {
+    fail('conflict', {
+      what,
+      why: 'Its protection is on',
+      next: `if you are sure, on ${detail.node}: ${GUEST_TOOL[detail.type]} set ${detail.vmid} --protection 0`,
+    });
+  }
+}
+
+function diskFacts(detail: GuestDetail, strays: StrayDisks): readonly Fact[] {
+  const deleted = volumesDeletedWithGuest(detail);
+  const facts = [{ label: 'Disks', value: [...deleted.map(diskText), ...strays.deleted].join(', ') || 'none' }];
+  if (strays.kept.length > 0)
+    facts.push({ label: 'NOT deleted', value: `${strays.kept.join(', ')}: not in its configuration` });
+  const foreign = detail.volumes.filter((volume) => volume.storage !== undefined && !deleted.includes(volume));
+  for (const { key, volid } of foreign)
+    facts.push({ label: `${key} is NOT deleted`, value: `${volid} has another number` });
+  return facts;
+}
+
+function diskText({ key, volid, size }: Volume): string {
+  let text = volid;
+  if (size) text += ` (${size})`;
+  if (key.startsWith('unused')) text += ', unused';
+  return text;
+}
+
+function backupFacts(backups: Attempt<readonly Backup[]>, now: number): readonly Fact[] {
+  // Where there is no backup, a risk says so already.
+  if ('value' in backups && backups.value.length === 0) return [];
+  return [{ label: 'Last successful backup', value: describeAttempt(backups, (all) => describeLastBackup(all, now)) }];
+}
+
+/** Disks that have the guest's vmid in their name, but that its configuration does not name. */
+interface StrayDisks {
+  readonly deleted: readonly string[];
+  readonly kept: readonly string[];
+}
+
+/**
+ * Stray disks may hold somebody's data, so they stay. But a create that was cut off has left a configuration without
+ * any disk, and what it had made goes with it.
+ */
+async function findStrayDisks(guest: Guest, { volumes }: GuestDetail, { reader }: PlanContext): Promise<StrayDisks> {
+  const disks = answerOf(await attempt(() => reader.disksOf(guest))) ?? [];
+  const strays = disks.filter((disk) => !volumes.some(({ volid }) => volid === disk));
+  if (volumes.length === 0) return { deleted: strays, kept: [] };
+  return { deleted: [], kept: strays };
+}
+
+/** A node that is off deletes nothing, and the run would wait for it in vain. */
+function assertReplicasReachable(
+  jobs: readonly ReplicationJob[],
+  nodes: readonly Node[],
+  what: string,
+  leaveHint: string,
+): void {
+  const unreachableJob = jobs.find(({ target }) => nodes.some((node) => node.name === target && !node.online));
+  if (!unreachableJob) return;
+  fail('unavailable', {
+    what,
+    why: `Its replica on ${unreachableJob.target} cannot be deleted now: ${unreachableJob.target} is unreachable`,
+    next: `wait until ${unreachableJob.target} is back, or: ${leaveHint}`,
+  });
+}
+
+function replicaRisks(jobs: readonly ReplicationJob[], leavesReplicas: boolean): readonly PlanRisk[] {
+  if (jobs.length === 0) return [];
+  const targets = [...new Set(jobs.map((job) => job.target))].join(' and ');
+  if (leavesReplicas) return [{ code: 'replica-stays', says: `Its replica on ${targets} stays: delete it by hand.` }];
+  return [{ code: 'replicated', says: `Its replica on ${targets} is deleted first, which takes a few minutes.` }];
+}
+
+function notInBackupRisks(detail: GuestDetail): readonly PlanRisk[] {
+  const disks = volumesNotBackedUp(volumesDeletedWithGuest(detail));
+  if (disks.length === 0) return [];
+  return [{ code: 'not-in-backup', says: `Backups leave out ${disks.join(', ')}: that data is lost.` }];
+}
+
+/** A backup counts as recent for one night and two hours of grace. */
+const RECENT_SECONDS = 26 * HOUR;
+
+/** `backups` is undefined where they could not be read. */
+function backupAgeRisks(backups: readonly Backup[] | undefined, now: number): readonly PlanRisk[] {
+  const code = 'no-recent-backup';
+  if (!backups) return [{ code, says: 'Whether there is a backup is unknown.' }];
+  if (backups.length === 0) return [{ code, says: 'NO backup was found.' }];
+  const newest = newestUsableBackup(backups);
+  if (!newest) return [{ code, says: 'NO usable backup was found.' }];
+  const age = now - newest.at;
+  if (age <= RECENT_SECONDS) return [];
+  return [{ code, says: `The last successful backup is ${formatAge(age)} old.` }];
+}

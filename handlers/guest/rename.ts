@@ -1,0 +1,125 @@
+import type { Guest } from '../../src/core/cluster.ts';
+import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { ApiCall, GuestType, Plan, PlanRisk, Probe } from '../../src/core/plan.ts';
+import { apiPath } from '../../src/core/pve/api-path.ts';
+import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
+import { renameByHand } from '../operations/by-hand/guests.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { guestPrivileges } from '../operations/privileges.ts';
+import { ctOption, hostnameOption, vmOption } from '../options/index.ts';
+import { assertHostnameFree } from './hostname-and-vmid.ts';
+
+/** This file defines `ct rename` and `vm rename`. */
+
+type RenameIntent = { readonly node: string; readonly vmid: number; readonly from: string; readonly hostname: string };
+
+/** Proxmox keeps the name under another key for each type of guest. */
+const NAME_KEY = { lxc: 'hostname', qemu: 'name' } as const;
+
+const INSIDE_CONTAINER = 'Inside it, the name changes at its next start.';
+const INSIDE_VM = 'Inside it, the name stays, unless cloud-init sets it at its next start.';
+const OLD_NAME_ELSEWHERE = 'DNS, backups and monitoring elsewhere may still use the old name.';
+
+const newNameOption = { ...hostnameOption, summary: 'Its new name: letters, digits, hyphens' };
+
+const SHARED = { positional: ['vmid', 'hostname'], risk: 'routine', version: 1 } as const;
+
+export const renameContainer = defineCommand({
+  ...SHARED,
+  name: 'ct rename',
+  summary: 'Give a container another name; inside it, the name changes at its next start',
+  examples: ['ct rename 103 diet'],
+  options: { vmid: ctOption, hostname: newNameOption },
+  aliases: ['pct set {vmid} --hostname {hostname}'],
+  action: 'ct.rename',
+  byHand: renameByHand('lxc'),
+  privileges: [guestPrivileges('VM.Config.Network')],
+  plan: ({ vmid, hostname }, context: PlanContext<RenameIntent>) => planRename('lxc', vmid, hostname, context),
+  preview: (plan) => previewCard(plan, [`${POWER_UNCHANGED_LINE} ${INSIDE_CONTAINER}`, OLD_NAME_ELSEWHERE]),
+  result: (plan, run) => resultCard(renamedTitle(plan), run, [INSIDE_CONTAINER]),
+});
+
+export const renameVm = defineCommand({
+  ...SHARED,
+  name: 'vm rename',
+  summary: 'Give a VM another name in Proxmox',
+  examples: ['vm rename 200 builder'],
+  options: { vmid: vmOption, hostname: newNameOption },
+  aliases: ['qm set {vmid} --name {hostname}'],
+  action: 'vm.rename',
+  byHand: renameByHand('qemu'),
+  privileges: [guestPrivileges('VM.Config.Options')],
+  plan: ({ vmid, hostname }, context: PlanContext<RenameIntent>) => planRename('qemu', vmid, hostname, context),
+  preview: (plan) => previewCard(plan, [`${POWER_UNCHANGED_LINE} ${INSIDE_VM}`, OLD_NAME_ELSEWHERE]),
+  result: (plan, run) => resultCard(renamedTitle(plan), run, [INSIDE_VM]),
+});
+
+const renamedTitle = ({ target, intent }: Plan<RenameIntent>) => `Renamed: ${target.id} is now ${intent.hostname}`;
+
+/** The name is part of the data from which Proxmox derives cloud-init's instance id (qemu-server 8 and 9, source). */
+async function cloudInitRisks(guest: Guest, { reader }: PlanContext): Promise<readonly PlanRisk[]> {
+  if (guest.type === 'lxc') return [];
+  const settings = [...(await reader.settings(guest)).values()];
+  if (!settings.some(({ now, next }) => /^[^,]*[:-]cloudinit\b/.test(next ?? now ?? ''))) return [];
+  const says = 'At its next start cloud-init takes it for a new machine: it gets new SSH host keys, and ssh will warn.';
+  return [{ code: 'cloud-init-runs-again', says }];
+}
+
+async function planRename(
+  type: GuestType,
+  wanted: string,
+  hostname: string,
+  context: PlanContext,
+): Promise<PlanBody<RenameIntent>> {
+  const { reader } = context;
+  const guest = await reader.findGuest(wanted, type);
+  const { node, vmid, name } = guest;
+  const what = `${vmid} ${name} was not renamed`;
+  if (name === hostname) fail('conflict', { what, why: `It is already called ${hostname}`, next: 'nothing to do' });
+  await requireGuestReachable(guest, context, what);
+  await assertHostnameFree(hostname, context, what, vmid);
+  const { mac, protection } = await reader.guestDetail(guest);
+  const setHostname = (name: string): ApiCall => ({
+    method: 'PUT',
+    path: apiPath('nodes', node, type, vmid, 'config'),
+    params: { [NAME_KEY[type]]: name },
+  });
+  const hasHostname = (value: string): Probe => ({
+    kind: 'guest-config',
+    node,
+    type,
+    vmid,
+    key: NAME_KEY[type],
+    value,
+  });
+  return {
+    refusal: what,
+    target: guestTarget(guest, { identity: mac, protected: protection }),
+    title: `Rename ${vmid} ${name} to ${hostname}`,
+    intent: { node, vmid, from: name, hostname },
+    guards: [],
+    observations: [{ label: 'State', value: guest.status }],
+    risks: await cloudInitRisks(guest, context),
+    steps: [
+      {
+        name: 'rename',
+        says: `Renaming ${vmid} ${name} to ${hostname}`,
+        call: setHostname(hostname),
+        probe: hasHostname(hostname),
+        // The value is absolute, so a repeat changes nothing.
+        repeat: 'refused',
+        undo: [
+          {
+            says: `Renaming ${vmid} back to ${name}`,
+            call: setHostname(name),
+            probe: hasHostname(name),
+            needsMarker: false,
+          },
+        ],
+      },
+    ],
+    reserves: [`hostname/${reader.name}/${hostname}`],
+    locks: [`guest/${reader.name}/${vmid}`],
+  };
+}

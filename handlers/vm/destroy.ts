@@ -1,0 +1,3 @@
+import { destroyVm } from '../guest/destroy/command.ts';
+
+export const vmDestroy = destroyVm;

@@ -1,0 +1,3 @@
+import { renameVm } from '../guest/rename.ts';
+
+export const vmRename = renameVm;
