@@ -139,6 +139,10 @@ const readers: Readonly<Record<string, Reader>> = {
     }),
     describeScriptEnd,
   ),
+  // apt has only begun. The step learns of its end from the probe (update-probe.ts).
+  'update.install': reader(z.object({ installs: count, removes: count, logFile: text }), (answer) => ({
+    says: `${countOf(answer.installs + answer.removes, 'package')}; the log is ${answer.logFile}`,
+  })),
   'guest.adopt': guestMoved,
   'guest.return': guestMoved,
   'file.restore': fileRestored,

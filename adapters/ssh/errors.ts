@@ -62,6 +62,11 @@ const SUBJECTS: Readonly<Record<string, string | undefined>> = {
   'proxy.remove':   'remove the web site',
   'file.restore':   'restore the file',
   'file.unpack':    'restore the file',
+  'update.list':    'the updates',
+  'update.refresh': 'the updates',
+  'update.status':  'what became of the update',
+  'update.check':   'the check for the next major version',
+  'update.install': 'install the updates',
   'file.undo':      'undo the restore',
 };
 

@@ -25,6 +25,7 @@ import {
   zfsSnapshotsSchema,
 } from './schema.ts';
 import { withoutUntrustedHashes } from './untrusted-hashes.ts';
+import { nodeUpdateReader } from './update-answers.ts';
 
 /** What each verb would show, for the message that a node has no SSH access. */
 // biome-ignore format: this is a table
@@ -43,6 +44,10 @@ const WOULD_SEE: Readonly<Record<string, string>> = {
   'file.stat':     'files of containers',
   'file.show':     'the contents of files of containers',
   'file.pack':     'what a replica holds',
+  'update.list':   'which updates wait',
+  'update.refresh': 'which updates wait',
+  'update.status': 'what became of an update',
+  'update.check':  'what stands in the way of the next major version',
 };
 
 const TOO_OLD = 'the program on the node is too old: update it with bascule node update';
@@ -67,10 +72,16 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
   const versions = new ProgramVersions(async (node) => (await hello(node)).version, clock);
   const isVersion13OrLater = (node: string) => versions.isAtLeast(node, '1.3');
   const isVersion15OrLater = (node: string) => versions.isAtLeast(node, '1.5');
-  async function read<S extends z.ZodType>(node: string, verb: string, args: Json, schema: S): Promise<z.output<S>> {
+  async function read<S extends z.ZodType>(
+    node: string,
+    verb: string,
+    args: Json,
+    schema: S,
+    seconds = READ_LIMITS.seconds,
+  ): Promise<z.output<S>> {
     const access = requireAccess(node, WOULD_SEE[verb] ?? verb);
     const request = { verb, mode: 'run', id: randomId('look'), args } as const;
-    const answer = schema.safeParse(await access.ask(node, request, { looks: true, ...READ_LIMITS }));
+    const answer = schema.safeParse(await access.ask(node, request, { looks: true, ...READ_LIMITS, seconds }));
     if (answer.success) return answer.data;
     const [issue] = answer.error.issues;
     return fail('unavailable', {
@@ -96,6 +107,7 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
   return {
     has: (node) => ssh?.has(node) ?? false,
     hello,
+    ...nodeUpdateReader(read),
     zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }, zfsSnapshotsSchema),
     users: async (node, vmid) => (await read(node, 'ct.users', { vmid }, containerUsersSchema)).users,
     jumpKeys: async (node, account) => (await read(node, 'jump.keys', { user: account }, jumpKeysSchema)).keys,

@@ -9,6 +9,7 @@ import { MINUTE } from '../../src/core/time-units.ts';
 import { withUploadProgress } from './archive-stream.ts';
 import { isChangingVerb, isRepeatableVerb, readChangeAnswer, ScriptFailed } from './change-answers.ts';
 import { logRestoreProgress } from './restore-progress.ts';
+import { interpretInstallProbe } from './update-probe.ts';
 
 const probeSchema = z.object({
   state: z.enum(['done', 'already', 'absent', 'partial', 'unknown']),
@@ -48,9 +49,9 @@ export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Cl
     async probe(call, run) {
       assertCanSend(call);
       const { node, verb, args } = call;
-      const answer = probeSchema.safeParse(
-        await ssh.ask(node, { verb, mode: 'probe', id: run, args }, { looks: true }),
-      );
+      const told = await ssh.ask(node, { verb, mode: 'probe', id: run, args }, { looks: true });
+      if (verb === 'update.install') return interpretInstallProbe(node, told);
+      const answer = probeSchema.safeParse(told);
       if (!answer.success) return { state: 'unknown', evidence: `${node} does not tell what became of ${verb}` };
       return interpretProbe(verb, answer.data);
     },

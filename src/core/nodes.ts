@@ -8,6 +8,7 @@ import type {
   PackedArchive,
   ShownFileContent,
 } from './node-files.ts';
+import type { NodeUpdateReader } from './node-updates.ts';
 import type { GuestType, Json, NodeCall } from './plan.ts';
 import type { NodeAnswer, NodeQuestions } from './systems.ts';
 
@@ -126,7 +127,7 @@ export interface NodeWriter {
  * `unavailable`, and the text says what access would give and how to set it up. Texts come from inside containers, so
  * treat them as hostile.
  */
-export interface NodeReader {
+export interface NodeReader extends NodeUpdateReader {
   /** Whether this node can be asked at all. */
   has(node: string): boolean;
   /** Says which program is installed, and what root allows it to do. */

@@ -79,6 +79,8 @@ export class LostAnswer {
       await step.writeTask(seen.upid);
       return this.#course.followTask(seen.upid);
     }
+    // A node that works on by itself, as on an update, has no task. The step waits for it as if the answer had come.
+    if (seen.state === 'running' && seen.underWay && step.work.settle) return this.#course.settle(seen.evidence);
     if (step.isAlreadySo(seen)) return step.end('done', `is so: ${seen.evidence}`);
     if (seen.state === 'running') return step.end('in-doubt', `${reason}. Checked since then: ${seen.evidence}`);
     const why = taskEnd && !taskEnd.ok ? describeTaskFailure(taskEnd) : reason;

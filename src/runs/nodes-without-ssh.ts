@@ -31,6 +31,10 @@ export function nodesWithoutSsh(cluster: string): NodeReader {
     reportsNodeTies: refusing('recovering a guest'),
     restrictsCopiesToRoot: refusing('restoring files'),
     undoChecksFolders: refusing('restoring files'),
+    updates: refusing('updates'),
+    refreshUpdates: refusing('updates'),
+    updateStatus: refusing('updates'),
+    checkMajorUpgrade: refusing('updates'),
     opensBindMounts: refusing('restoring files'),
     measureArchive: refusing('reading a replica'),
     async *streamArchive() {

@@ -97,6 +97,8 @@ export type OtherChange =
   /** Every guest of the job may lose backups through this. `keep` is written as Proxmox writes it. */
   | { readonly kind: 'set-retention'; readonly job: string; readonly keep: string }
   | { readonly kind: 'node-off'; readonly node: string; readonly reboot: boolean }
+  /** The node's packages are upgraded. That restarts Proxmox's services there, also HA's, but no guest. */
+  | { readonly kind: 'node-update'; readonly node: string }
   /** The node is recorded as drained, so that people may switch it off. */
   | { readonly kind: 'node-emptied'; readonly node: string }
   /** The node no longer counts as drained. */

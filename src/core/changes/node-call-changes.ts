@@ -72,6 +72,7 @@ const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effec
     ...proxyChanges(call),
     { cluster: call.cluster, vmid: Number(call.args['guest']), kind: 'web', as: 'site' },
   ],
+  'update.install': ({ node }) => [{ kind: 'node-update', node }],
 };
 
 /** A verb that is missing above cannot be planned: nobody could check what it does. */

@@ -1,0 +1,99 @@
+import { z } from 'zod';
+import { Failed } from '../../src/core/failure.ts';
+import {
+  type MajorUpgradeCheck,
+  type NodeUpdateReader,
+  type NodeUpdates,
+  UPDATE_OBSTACLES,
+  type UpdateStatus,
+} from '../../src/core/node-updates.ts';
+import type { Json } from '../../src/core/plan.ts';
+import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
+
+/** The answers of the verbs `update.*` that only read. */
+
+const name = z.string().max(400);
+/** The scripts of packages may print anything, so what apt said is masked. */
+const said = z
+  .string()
+  .max(4000)
+  .transform((text) => new SecretMasker().mask(text));
+const count = z.number().nonnegative();
+const list = <T extends z.ZodType>(item: T) => z.array(item).max(20_000);
+const boot = { rebootDue: z.boolean().nullable(), rebootFor: list(name), bootId: name, uptime: count };
+
+const nodeUpdatesSchema: z.ZodType<NodeUpdates> = z.object({
+  install: list(z.object({ name, from: name.nullable(), to: name, security: z.boolean() })),
+  remove: list(z.object({ name, version: name })),
+  keptBack: list(name),
+  held: list(name),
+  digest: z.string().regex(/^[0-9a-f]{64}$/),
+  complete: z.boolean(),
+  downloadBytes: count.nullable(),
+  refreshedAt: count.nullable(),
+  repositories: list(
+    z.object({ name: said, state: z.enum(['ok', 'down', 'subscription', 'broken']), why: said.nullable() }),
+  ),
+  obstacles: list(z.object({ code: z.enum(UPDATE_OBSTACLES), why: said, next: said })),
+  space: list(z.object({ place: name, free: count.nullable(), needed: count })),
+  kernel: z.object({ running: name, boots: name.nullable(), bootsAfter: name.nullable(), pinned: name.nullable() }),
+  rebootAfter: z.boolean().nullable(),
+  ...boot,
+});
+
+const updateStatusSchema: z.ZodType<UpdateStatus> = z.object({
+  state: z.enum(['absent', 'running', 'done', 'failed']),
+  why: said.nullable(),
+  touched: z.boolean(),
+  installs: count,
+  removes: count,
+  keptConfigs: list(said),
+  unfinished: list(name),
+  logFile: name.nullable(),
+  log: list(said),
+  ...boot,
+});
+
+const majorUpgradeCheckSchema: z.ZodType<MajorUpgradeCheck> = z.object({
+  checker: name.nullable(),
+  failures: list(said),
+  warnings: list(said),
+  passed: count,
+  skipped: count,
+  unfinished: said.nullable(),
+});
+
+/** The node ends a refresh after three minutes and its checker after four. */
+const SLOW_READ = 6 * MINUTE;
+
+type Read = <S extends z.ZodType>(
+  node: string,
+  verb: string,
+  args: Json,
+  schema: S,
+  seconds?: number,
+) => Promise<z.output<S>>;
+
+export function nodeUpdateReader(read: Read): NodeUpdateReader {
+  const ask: Read = (node, ...rest) => read(node, ...rest).catch((error) => explainOldProgram(node, error));
+  return {
+    updates: (node) => ask(node, 'update.list', {}, nodeUpdatesSchema),
+    refreshUpdates: (node) => ask(node, 'update.refresh', {}, nodeUpdatesSchema, SLOW_READ),
+    updateStatus: (node, run) => ask(node, 'update.status', { run }, updateStatusSchema),
+    checkMajorUpgrade: (node) => ask(node, 'update.check', {}, majorUpgradeCheckSchema, SLOW_READ),
+  };
+}
+
+function explainOldProgram(node: string, error: unknown): never {
+  if (!(error instanceof Failed) || !error.failure.why.startsWith('there is no verb update.')) throw error;
+  throw new Failed(
+    {
+      ...error.failure,
+      kind: 'unavailable',
+      why: `the program on ${node} is older than 1.7.0, and knows nothing of packages`,
+      next: 'an admin runs bascule node update in a terminal, and allows the verbs update.* in /etc/bascule-node.json',
+    },
+    { cause: error },
+  );
+}

@@ -1,0 +1,50 @@
+import type { NodeUpdates } from '../../src/core/node-updates.ts';
+import type { Json, NodeCall, PlannedStep } from '../../src/core/plan.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { HOUR, MINUTE } from '../../src/core/time-units.ts';
+
+/** The call only starts apt. But if its answer is lost, the node is asked for this long what became of it. */
+const START_SECONDS = 30 * MINUTE;
+/** After this time the step ends in doubt. The node goes on, since nothing ever ends dpkg. */
+const INSTALL_SECONDS = 3 * HOUR;
+
+/**
+ * Installs exactly the upgrade that `updates` describes, and waits for its end, also across lost SSH and a restart of
+ * the bot. The node refuses if the digest is another by then, or if there is an obstacle. It has no undo.
+ */
+export function installUpdatesStep(
+  cluster: string,
+  node: string,
+  updates: Pick<NodeUpdates, 'digest' | 'install' | 'remove'>,
+): PlannedStep<NodeCall> {
+  const args = { digest: updates.digest, run: '${run}' };
+  const call: NodeCall = { cluster, node, verb: 'update.install', args, seconds: START_SECONDS };
+  const probe = { kind: 'node-verb', call } as const;
+  return {
+    name: `install-${node}`,
+    says: `Updating ${countOf(updates.install.length + updates.remove.length, 'package')} on ${node}`,
+    call,
+    probe,
+    // The node installs once for each run, however often it is asked.
+    repeat: 'refused',
+    settle: { probe, seconds: INSTALL_SECONDS },
+  };
+}
+
+/** What the step of an installation has stored once it has ended, well or not. The fields are those of `UpdateStatus`. */
+export interface InstallOutcome {
+  readonly touched: boolean;
+  readonly rebootDue: boolean | null;
+  readonly keptConfigs: readonly string[];
+}
+
+/** Returns undefined if the step has not seen the end of an installation, as when the node refused to begin one. */
+export function installOutcomeOf(result: Json | undefined): InstallOutcome | undefined {
+  if (result === null || typeof result !== 'object' || !('keptConfigs' in result)) return undefined;
+  const { touched, rebootDue, keptConfigs } = result;
+  return {
+    touched: touched !== false,
+    rebootDue: typeof rebootDue === 'boolean' ? rebootDue : null,
+    keptConfigs: Array.isArray(keptConfigs) ? keptConfigs.map(String) : [],
+  };
+}
