@@ -17,7 +17,7 @@ export function installUpdatesStep(
   node: string,
   updates: Pick<NodeUpdates, 'digest' | 'install' | 'remove'>,
 ): PlannedStep<NodeCall> {
-  const args = { digest: updates.digest, run: '${run}' };
+  const args = { digest: updates.digest, run: '{run}' };
   const call: NodeCall = { cluster, node, verb: 'update.install', args, seconds: START_SECONDS };
   const probe = { kind: 'node-verb', call } as const;
   return {
