@@ -6,6 +6,7 @@ import type { Json, NodeCall } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
+import { readSiteScriptEnd, readUnitRestart } from './allowance-answers.ts';
 
 /** Turns the node program's answer to each verb that changes something (agent/README.md) into the result of a step. */
 
@@ -143,6 +144,8 @@ const readers: Readonly<Record<string, Reader>> = {
   'update.install': reader(z.object({ installs: count, removes: count, logFile: text }), (answer) => ({
     says: `${countOf(answer.installs + answer.removes, 'package')}; the log is ${answer.logFile}`,
   })),
+  'script.run': readSiteScriptEnd,
+  'unit.restart': readUnitRestart,
   'guest.adopt': guestMoved,
   'guest.return': guestMoved,
   'file.restore': fileRestored,

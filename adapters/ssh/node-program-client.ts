@@ -4,6 +4,7 @@ import type { NodeProgramInfo, NodeRequest, NodeRequestLimits } from '../../src/
 import type { Json } from '../../src/core/plan.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { releasedAgent } from './agent/released.ts';
+import { reportedAllowancesSchema } from './allowance-answers.ts';
 import { readNodeResult } from './answer.ts';
 import { downloadOpener, explainBrokenUpload, readDownload } from './archive-stream.ts';
 import { ChannelQueue } from './channel-queue.ts';
@@ -36,6 +37,7 @@ const helloSchema = z.object({
   sudo: z.boolean().default(false),
   jump: nameList.default([]),
   binds: z.array(z.string().max(255)).max(10_000).optional(),
+  allowances: reportedAllowancesSchema.optional(),
 });
 
 const MiB = 1024 * 1024;
@@ -47,7 +49,8 @@ const MAX_REQUEST_BYTES = 256 * 1024;
 const HELLO: NodeRequest = { verb: 'hello', mode: 'run', id: 'hello', args: {} };
 /** It is generous because a busy node starts the program for several reads at once, and a late hello fails them all. */
 const HELLO_TIMEOUT_MS = toMs(30);
-const MAX_HELLO_BYTES = 64 * 1024;
+/** It repeats the node's config of up to 256 KiB, in which escapes can make a character three times as long. */
+const MAX_HELLO_BYTES = MiB;
 
 const READ_ONLY: NodeRequestLimits = { looks: true };
 

@@ -6,6 +6,7 @@ import type { FilePath, NodeProgramTransport, NodeReader } from '../../src/core/
 import { fillPlaceholders, type Json } from '../../src/core/plan.ts';
 import type { NodeAnswer, NodeQuestions } from '../../src/core/systems.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
+import { unitLogSchema } from './allowance-answers.ts';
 import { ProgramVersions } from './program-versions.ts';
 import {
   containerUsersSchema,
@@ -37,6 +38,7 @@ const WOULD_SEE: Readonly<Record<string, string>> = {
   'node.logins':   'who can log in to the node as root',
   'system.facts':  'storage, network and services of the node',
   'ct.ports':      'on which ports containers listen',
+  'unit.log':      'the logs of services',
   'guest.lost':    'the guests of a node that is off',
   'proxy.sites':   'the web sites of the proxy',
   'proxy.reach':   'where a domain leads',
@@ -113,6 +115,7 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     jumpKeys: async (node, account) => (await read(node, 'jump.keys', { user: account }, jumpKeysSchema)).keys,
     quorumFacts: (node) => read(node, 'quorum.facts', {}, quorumFactsSchema),
     ports: async (node, vmid) => (await read(node, 'ct.ports', { vmid }, openPortsSchema)).ports,
+    unitLog: (node, asked) => read(node, 'unit.log', { ...asked }, unitLogSchema),
     logins: (node) => read(node, 'node.logins', {}, nodeLoginsSchema),
     systemFacts: askQuestions,
     lostGuest: (node, guest) => read(node, 'guest.lost', { ...guest }, lostGuestSchema),

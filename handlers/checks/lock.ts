@@ -22,6 +22,7 @@ export const lockCheck = defineCheck({
     'restore-file',
     'undo-file',
     'run-script',
+    'restart-unit',
   ],
   concerns: (change) => change.kind !== 'ha' || change.how === 'add',
   async inspect(changes, context) {

@@ -22,6 +22,7 @@ export const nodeOnlineCheck = defineCheck({
     'restore-file',
     'undo-file',
     'run-script',
+    'restart-unit',
     'web',
   ],
   // A job is switched off and on in the cluster's configuration, and after a failover that must be possible.

@@ -1,5 +1,6 @@
 import type { CallResult, ProbeAnswer } from './cluster.ts';
 import type { FilePath } from './effects.ts';
+import type { ReportedAllowances, UnitLog, UnitLogArgs } from './node-allowances.ts';
 import type {
   FileFacts,
   FileVersions,
@@ -55,6 +56,8 @@ export interface NodeProgramInfo {
   readonly jump: readonly string[];
   /** The data sets in whose bind mounts it may work. A program from before 1.5.0 knows none. */
   readonly binds?: readonly string[] | undefined;
+  /** The site's scripts and the units that root has listed. A program from before 1.7.0 knows none. */
+  readonly allowances?: ReportedAllowances | undefined;
 }
 
 /**
@@ -139,6 +142,8 @@ export interface NodeReader extends NodeUpdateReader {
   quorumFacts(node: string): Promise<QuorumFacts>;
   /** The TCP ports on which a running container of that node listens, without those that change at each start. */
   ports(node: string, vmid: number): Promise<readonly number[]>;
+  /** The end of the journal of a unit that root has listed, in a running container or VM of that node. */
+  unitLog(node: string, args: UnitLogArgs): Promise<UnitLog>;
   /** Who can log in to that node as root, or can log in with a password and use sudo. */
   logins(node: string): Promise<NodeLogins>;
   /** Returns the answer to each question under its name. */

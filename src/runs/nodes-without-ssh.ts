@@ -19,6 +19,7 @@ export function nodesWithoutSsh(cluster: string): NodeReader {
     quorumFacts: refusing('seeing the votes as a node counts them'),
     ports: refusing('comparing a restored copy with its original'),
     systemFacts: refusing('seeing storage, network and services of the nodes'),
+    unitLog: refusing('reading the log of a service'),
     logins: refusing('seeing who can log in to the nodes'),
     lostGuest: refusing('starting the guests of a node that is off'),
     webSites: refusing('publishing web sites'),

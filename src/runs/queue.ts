@@ -22,6 +22,7 @@ const LONG_CHANGES: ReadonlySet<ChangeKind> = new Set([
   'delete-backup',
   'restore-file',
   'run-script',
+  'node-script',
   'download-template',
   'maintenance',
   'node-off',

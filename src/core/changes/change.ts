@@ -90,6 +90,7 @@ type InsideChange =
   /** `run` is the id of the restore that is undone. */
   | { readonly kind: 'undo-file'; readonly run: string }
   | { readonly kind: 'run-script' }
+  | { readonly kind: 'restart-unit'; readonly unit: string }
   /** As `site`, a domain leads to this guest from now on. As `proxy`, this guest is the proxy and its files change. */
   | { readonly kind: 'web'; readonly as: 'site' | 'proxy' };
 
@@ -115,6 +116,8 @@ export type OtherChange =
       readonly vmids?: readonly number[];
     }
   | { readonly kind: 'ceph-noout'; readonly enable: boolean }
+  /** A script of the site runs as root on the node itself. */
+  | { readonly kind: 'node-script'; readonly node: string }
   | { readonly kind: 'download-template'; readonly node: string }
   /** The keys of the jump account change. The guest that they lead to has a change of its own. */
   | { readonly kind: 'jump-keys'; readonly node: string }

@@ -64,6 +64,7 @@ export function equivalentActionsOf(
       return routine('file.undo');
     case 'create':
     case 'run-script':
+    case 'restart-unit':
       return [];
   }
 }

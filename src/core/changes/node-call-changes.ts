@@ -35,6 +35,11 @@ function haRuleChanges({ args }: NodeCall): readonly PlanChange[] {
 
 const proxyChanges = (call: NodeCall): readonly PlanChange[] => [{ ...guestOf(call), kind: 'web', as: 'proxy' }];
 
+function siteScriptChanges(call: NodeCall): readonly PlanChange[] {
+  if (call.args['vmid'] === undefined) return [{ kind: 'node-script', node: call.node }];
+  return [{ ...guestOf(call), kind: 'run-script' }];
+}
+
 const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effect) => readonly PlanChange[]>> = {
   'ceph.noout': ({ args }) => [{ kind: 'ceph-noout', enable: args['on'] === true }],
   'ct.detach': (call) => [{ ...guestOf(call), kind: 'configure', values: {} }],
@@ -72,6 +77,8 @@ const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effec
     ...proxyChanges(call),
     { cluster: call.cluster, vmid: Number(call.args['guest']), kind: 'web', as: 'site' },
   ],
+  'script.run': siteScriptChanges,
+  'unit.restart': (call) => [{ ...guestOf(call), kind: 'restart-unit', unit: asText(call.args['unit']) }],
   'update.install': ({ node }) => [{ kind: 'node-update', node }],
 };
 

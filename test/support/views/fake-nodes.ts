@@ -19,6 +19,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     jumpKeys: missing('jumpKeys'),
     quorumFacts: missing('quorumFacts'),
     systemFacts: missing('systemFacts'),
+    unitLog: missing('unitLog'),
     logins: missing('logins'),
     ports: missing('ports'),
     lostGuest: missing('lostGuest'),

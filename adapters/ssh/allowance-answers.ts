@@ -1,0 +1,109 @@
+import { z } from 'zod';
+import type { CallResult } from '../../src/core/cluster.ts';
+import { Failed, failure } from '../../src/core/failure.ts';
+import { asText } from '../../src/core/json.ts';
+import type { SiteScriptResult, UnitLog } from '../../src/core/node-allowances.ts';
+import type { Json, NodeCall } from '../../src/core/plan.ts';
+import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
+import { truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
+
+/** Reads the answers of `script.run`, `unit.restart` and `unit.log`, and what `hello` tells of their lists. */
+
+const MAX_LINE_LENGTH = 1000;
+const MAX_LINES = 1000;
+const RESULT_LINES = 20;
+const RESULT_LINE_LENGTH = 200;
+
+const line = z.string().transform((value) => truncate(visibleLine(value), 500));
+const count = z.number().int().nonnegative();
+const output = z.object({ text: z.string(), bytes: count, cut: z.boolean() });
+
+const argumentName = { name: z.string(), optional: z.boolean().optional() };
+const allowedArgument = z.union([
+  z.object({ ...argumentName, choices: z.array(z.string()) }),
+  z.object({ ...argumentName, min: count, max: count }),
+  z.object({ ...argumentName, pattern: z.string(), maxLength: count }),
+]);
+
+/** Every request waits for a `hello`, so lists that cannot be read must not make it fail. */
+export const reportedAllowancesSchema = z
+  .object({
+    siteScripts: z.array(
+      z.object({
+        name: line,
+        sha256: line,
+        guests: z.array(line),
+        node: z.boolean(),
+        seconds: count,
+        args: z.array(allowedArgument),
+      }),
+    ),
+    units: z.array(z.object({ guests: z.array(line), units: z.array(line) })),
+    faults: z.array(line),
+  })
+  .catch({ siteScripts: [], units: [], faults: ['the node tells its lists in a form that cannot be read'] });
+
+/** Secrets are masked here, because the lines go on into the journal, the audit, the card and the thread. */
+function maskedLines({ text, cut }: z.output<typeof output>): string[] {
+  // A cut may go through a secret and leave a rest that is not recognised as one.
+  const whole = cut ? text.slice(text.indexOf('\n') + 1) : text;
+  if (whole.trim() === '') return [];
+  const lines = visibleBlock(new SecretMasker().mask(whole)).trimEnd().split('\n');
+  return lines.map((printed) => truncate(printed, MAX_LINE_LENGTH));
+}
+
+export const unitLogSchema = z
+  .object({ output })
+  .transform((answer): UnitLog => ({ lines: maskedLines(answer.output), cut: answer.output.cut }));
+
+/** A change that the node carried out, and that ended badly. `log` is what it printed. */
+export class EndedBadly extends Failed {
+  readonly log: readonly string[];
+  constructor(what: string, why: string, next: string, log: readonly string[] = []) {
+    super(failure('refused', { what, why, next, sent: 'refused' }));
+    this.log = log;
+  }
+}
+
+const scriptEndSchema = z.object({
+  sha256: line,
+  /** `late`: it was ended at its time limit. `flood`: it was ended for printing too much. */
+  end: z.enum(['exit', 'late', 'flood']),
+  exit: z.number().int().nullable(),
+  seconds: count,
+  output,
+});
+
+function whyScriptFailed({ end, exit }: z.output<typeof scriptEndSchema>, { args }: NodeCall): string {
+  const halfDone = 'and was ended with all that it had started. Its work may be half done';
+  if (end === 'late') return `it still ran after ${asText(args['seconds'])} s, ${halfDone}`;
+  if (end === 'flood') return `it printed more than 4 MiB, ${halfDone}`;
+  return `it ended with exit code ${exit ?? 'unknown'}`;
+}
+
+export function readSiteScriptEnd(answer: Json, call: NodeCall): CallResult {
+  const ended = scriptEndSchema.parse(answer);
+  const { node, args } = call;
+  const printed = maskedLines(ended.output);
+  const log = printed.slice(-MAX_LINES);
+  if (ended.output.cut || printed.length > MAX_LINES) log.unshift(`… only the end of ${ended.output.bytes} bytes`);
+  const lastLines = printed.slice(-RESULT_LINES).map((text) => truncate(text, RESULT_LINE_LENGTH));
+  if (ended.end !== 'exit' || ended.exit !== 0) {
+    const place = args['vmid'] === undefined ? `on ${node}` : `in ${asText(args['vmid'])}`;
+    const why = [whyScriptFailed(ended, call), ...lastLines.slice(-3)].join('\n');
+    throw new EndedBadly(`Script ${asText(args['name'])} FAILED ${place}`, why, 'read its output in the thread', log);
+  }
+  const cut = ended.output.cut || printed.length > RESULT_LINES;
+  const result: SiteScriptResult = { sha256: ended.sha256, seconds: ended.seconds, lastLines, cut };
+  return { says: 'the script ended OK', log, result };
+}
+
+/** `why` is null if the unit is active. It holds nothing of the unit's log, which not everybody may read. */
+const unitRestartSchema = z.object({ unit: line, active: z.boolean(), why: line.nullable() });
+
+export function readUnitRestart(answer: Json, { args }: NodeCall): CallResult {
+  const { unit, active, why } = unitRestartSchema.parse(answer);
+  if (active) return { says: `${unit} is active` };
+  const what = `${unit} in ${asText(args['vmid'])} is NOT active`;
+  throw new EndedBadly(what, `${unit} is not active: ${why ?? 'the cause is unknown'}`, 'read the end of its log');
+}
