@@ -4,18 +4,12 @@ import type { Card, CommandOffer } from './card.ts';
 import type { AlertContext, ControlContext, PlanContext, ReadContext, SwitchContext } from './command-contexts.ts';
 import type { AnyIntent, Intent, Plan, PlanBody } from './plan.ts';
 import type { RunRecord } from './request.ts';
+import type { RiskLevel } from './risk-level.ts';
 
 export type * from './command-contexts.ts';
 export type { BotLocation, ClusterSite } from './locations.ts';
 export type { PlanBody } from './plan.ts';
-
-/**
- * What a command can change.
- * - `read` changes nothing.
- * - `routine`, `disruptive` and `destructive` change a cluster, in order of rising harm.
- * - `control` changes only the bot's own requests, runs and incidents (cancel, acknowledge), and never a cluster.
- */
-export type RiskLevel = 'read' | 'routine' | 'disruptive' | 'destructive' | 'control';
+export type { RiskLevel } from './risk-level.ts';
 
 /** Where the suggested values of an option come from. */
 export type CompletionSource =

@@ -1,9 +1,11 @@
+import type { RiskLevel } from './risk-level.ts';
+
 /** A step of `bascule init` beyond the first, after which the bot only watches. */
 export type SetupStep = 'changes' | 'ssh';
 
 /** These are two fields of a command. Its own type cannot be named here, since that file needs this one. */
 interface CommandNeeds {
-  readonly risk: string;
+  readonly risk: RiskLevel;
   readonly needsSsh?: true | object;
 }
 
