@@ -15,6 +15,7 @@ import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import { openClusterSsh } from '../connect-ssh.ts';
 import { commandReadingBotFile, howToCall } from '../how-to-call.ts';
+import { jumpDestination } from '../setup/root-login.ts';
 import { chooseConfiguredCluster } from './changes.ts';
 import { askForJumpHost, askForPeopleJumpNode, hostKeyIn, type JumpHost } from './jump-hosts.ts';
 import { explainInitError } from './proxmox.ts';
@@ -77,15 +78,9 @@ interface NodeSetup {
   readonly script: string;
 }
 
-function sshJumpOption(jump: JumpHost | undefined): string {
-  if (!jump) return '';
-  const port = jump.port === 22 ? '' : `:${jump.port}`;
-  return `-J ${jump.user}@${jump.host}${port} `;
-}
-
 /** Has the script run on each node, and takes the host keys that it prints. */
 async function askForHostKeys(prompter: Prompter, { addresses, entry, jump, key, script }: NodeSetup): Promise<Nodes> {
-  const jumpOption = sshJumpOption(jump);
+  const jumpOption = jump ? `-J ${jumpDestination(jump)} ` : '';
   const lines = [...addresses.values()].map(
     (host) => `  ${commandReadingBotFile(script, `ssh ${jumpOption}root@${host} sh`)}`,
   );

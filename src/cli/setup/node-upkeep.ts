@@ -6,7 +6,7 @@ import { howToCall } from '../how-to-call.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { namedOrOnlyCluster } from './cluster.ts';
-import { type AdminLogin, EXIT_CODE_NO_LOGIN, runScriptAsRoot } from './root-login.ts';
+import { type AdminLogin, EXIT_CODE_NO_LOGIN, jumpDestination, runScriptAsRoot } from './root-login.ts';
 
 /** `bascule node update` and `bascule node remove` run a script on nodes, by the admin's own root login. */
 
@@ -57,7 +57,7 @@ function readLogins(options: OptionValues): { readonly cluster: string; readonly
     });
   const { nodes, copyHosts, jump } = entry.shell;
   const user = options.login ?? 'root';
-  const via = options.via ?? (jump && `${jump.user}@${jump.host}:${jump.port}`);
+  const via = options.via ?? (jump && jumpDestination(jump));
   const hosts = Object.entries({ ...nodes, ...copyHosts });
   return { cluster, logins: new Map(hosts.map(([node, { host, port }]) => [node, { user, host, port, via }])) };
 }

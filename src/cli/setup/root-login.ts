@@ -18,6 +18,11 @@ export const EXIT_CODE_NO_LOGIN = 255;
 
 const USUAL_SSH_PORT = 22;
 
+/** Writes a jump host as `ssh -J` takes it. */
+export function jumpDestination({ user, host, port }: Omit<AdminLogin, 'via'>): string {
+  return port === USUAL_SSH_PORT ? `${user}@${host}` : `${user}@${host}:${port}`;
+}
+
 /** The usual port is left out, so that the person's own `~/.ssh/config` can name another. */
 export function rootLoginArguments({ user, host, port, via }: AdminLogin): readonly string[] {
   const words: string[] = [];
