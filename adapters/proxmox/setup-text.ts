@@ -90,7 +90,7 @@ function backupRightsText(isWanted: boolean): readonly string[] {
       '#    They allow making and deleting backups, so they are left out. To get them, add --backup-rights.',
     ];
   return [
-    `#    Whoever has this token can then ${BACKUP_RIGHTS_ALLOW}.`,
+    `#    Anybody with this token can then ${BACKUP_RIGHTS_ALLOW}.`,
     '#    Write the storage of your backups instead of NAS. Not one that holds disks of guests: there, this token could',
     '#    also restore a backup over a guest.',
     ...giveBackupRightsLines('bascule@pve!watch', ['NAS']),
@@ -205,7 +205,7 @@ const PRIVILEGE_ALLOWS: Readonly<Record<string, string>> = {
 function allowedLines(roles: readonly PveRole[]): readonly string[] {
   const given = new Set(roles.flatMap(({ privileges }) => privileges));
   const described = Object.entries(PRIVILEGE_ALLOWS).filter(([privilege]) => given.has(privilege));
-  return ['#    Whoever has this token can:', ...described.map(([name, allows]) => `#      ${allows} (${name})`)];
+  return ['#    Anybody with this token can:', ...described.map(([name, allows]) => `#      ${allows} (${name})`)];
 }
 
 function onRequestText(command: CommandWithPrivileges, major: number): readonly string[] {

@@ -32,7 +32,7 @@ export async function offerBackupRights(prompter: Prompter, { tokenId, storages 
   if (storages.length === 0) return;
   const isWanted = await prompter.confirm({
     name: 'backup-rights',
-    asks: `The bot monitors your backups with this token. Wider rights would add ${BACKUP_RIGHTS_SHOW}. But whoever has the token could then ${BACKUP_RIGHTS_ALLOW}. Give it these rights?`,
+    asks: `The bot monitors your backups with this token. Wider rights would add ${BACKUP_RIGHTS_SHOW}. But anybody with the token could then ${BACKUP_RIGHTS_ALLOW}. Give it these rights?`,
     initial: false,
     onlyByFlag: !storages.some(({ type }) => type === 'pbs'),
   });

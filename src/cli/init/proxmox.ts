@@ -178,7 +178,7 @@ ${pveSetupScript(changingCommands, replicates, onSingleNode)}
 
 function describeSetupScript(allowsChanges: boolean): string {
   if (allowsChanges)
-    return 'It makes a user and a token. Whoever has that can create, change and destroy every guest, delete backups and switch nodes off, but not change users or rights:';
+    return 'It makes a user and a token. Anybody with that token can create, change and destroy every guest, delete backups and switch nodes off, but not change users or rights:';
   return 'It makes a user and a token that can read settings, state and task logs. It can change and delete nothing:';
 }
 
