@@ -89,6 +89,8 @@ import { replicationMissingWeekly } from './schedules/replication-missing.ts';
 import { rulesNew } from './schedules/rules-new.ts';
 import { rulesWeekly } from './schedules/rules-weekly.ts';
 import { snapshots } from './schedules/snapshots.ts';
+import { serviceLog } from './service/log.ts';
+import { serviceRestart } from './service/restart.ts';
 import { snapshotCreate } from './snapshot/create.ts';
 import { snapshotDelete } from './snapshot/delete.ts';
 import { snapshotList } from './snapshot/list.ts';
@@ -202,6 +204,8 @@ export const commands: readonly Command[] = [
   rulesFix,
   runCancel,
   runShow,
+  serviceLog,
+  serviceRestart,
   snapshotCreate,
   snapshotDelete,
   snapshotList,

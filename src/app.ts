@@ -18,16 +18,19 @@ import { Bot } from './bot.ts';
 import { readDefaults } from './config/defaults.ts';
 import { readCaCertificate } from './config/file-permissions.ts';
 import type { ClusterConfig, Config } from './config/schema.ts';
+import { readSiteScripts } from './config/site-scripts.ts';
 import { createAuditSealer } from './core/audit-chain.ts';
 import type { Chat } from './core/chat.ts';
 import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster.ts';
+import type { Command } from './core/command.ts';
 import type { KubernetesConnection } from './core/kubernetes.ts';
 import type { Log } from './core/log.ts';
 import type { SshConnection } from './core/nodes.ts';
 import type { PbsConnection } from './core/pbs.ts';
 import type { PolicyJudge } from './core/policy.ts';
 import type { Schedule } from './core/schedule.ts';
+import { SCRIPT_LIST_COMMAND, SCRIPT_OUTPUT_COMMAND, scriptAsCommand } from './core/site-scripts.ts';
 import type { Store } from './core/store.ts';
 import { withKnownBackups } from './monitoring/known-backups/index.ts';
 
@@ -36,16 +39,34 @@ import { withKnownBackups } from './monitoring/known-backups/index.ts';
 // The bot writes English. To find the language of the machine, luxon would load megabytes of calendars.
 Settings.defaultLocale = 'en-US';
 
+/** The commands of the bot, and those of the site's own scripts. Nothing of these is loaded for a site without any. */
+export async function loadCommands(config: Pick<Config, 'clusters' | 'scripts'>): Promise<readonly Command[]> {
+  if (Object.keys(config.scripts).length === 0) return commands;
+  const { commandsOfScripts } = await import('../handlers/script/declared/commands.ts');
+  return [...commands, ...commandsOfScripts(readSiteScripts(config))];
+}
+
+type PolicySettings = Pick<Config, 'policy' | 'roles'> & Partial<Pick<Config, 'scripts'>>;
+
+/** What the policies need to know of each command. No script is read for it. */
+export function commandsForPolicies({
+  scripts = {},
+}: PolicySettings): readonly Pick<Command, 'name' | 'action' | 'risk'>[] {
+  const declared = Object.entries(scripts).map(([name, { risk }]) => scriptAsCommand(name, risk));
+  if (declared.length === 0) return commands;
+  return [...commands, ...declared, SCRIPT_LIST_COMMAND, SCRIPT_OUTPUT_COMMAND];
+}
+
 /** Loads the policies for the actions of all commands. Throws Failed when one does not validate. */
-export function loadJudge(config: Pick<Config, 'policy' | 'roles'>): PolicyJudge {
+export function loadJudge(config: PolicySettings): PolicyJudge {
   return loadPolicies(policyOptions(config));
 }
 
-export function policyOptions(config: Pick<Config, 'policy' | 'roles'>): PolicyOptions {
+export function policyOptions(config: PolicySettings): PolicyOptions {
   return {
     preset: config.policy.preset,
     roles: roleTable(config as Config),
-    actions: commands.map(({ action, risk }) => ({ action, risk })),
+    actions: commandsForPolicies(config).map(({ action, risk }) => ({ action, risk })),
     siteDir: config.policy.directory || undefined,
   };
 }
@@ -125,6 +146,8 @@ export interface AssemblyParts {
   readonly clusters: readonly ClusterConnection[];
   /** Without it, no node is asked anything over SSH. */
   readonly ssh?: readonly SshConnection[];
+  /** They come from `loadCommands`. Without them the bot has only its own, and none of the site's scripts. */
+  readonly commands?: readonly Command[];
   /** By default all schedules run. Tests pass their own. */
   readonly automations?: readonly Schedule[];
   readonly clock: Clock;
@@ -186,7 +209,7 @@ export function assembleBot(parts: AssemblyParts): Bot {
     factors: openSecondFactors(config),
     defaults: readDefaults(config),
     judge: loadJudge(config),
-    commands,
+    commands: parts.commands ?? commands,
     checks,
     automations: parts.automations ?? automations,
     sharedOptions,

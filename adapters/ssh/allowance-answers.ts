@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { CallResult } from '../../src/core/cluster.ts';
-import { Failed, failure } from '../../src/core/failure.ts';
+import { FailedWithResult, failure } from '../../src/core/failure.ts';
 import { asText } from '../../src/core/json.ts';
 import type { SiteScriptResult, UnitLog } from '../../src/core/node-allowances.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
@@ -57,10 +57,10 @@ export const unitLogSchema = z
   .transform((answer): UnitLog => ({ lines: maskedLines(answer.output), cut: answer.output.cut }));
 
 /** A change that the node carried out, and that ended badly. `log` is what it printed. */
-export class EndedBadly extends Failed {
+export class EndedBadly extends FailedWithResult {
   readonly log: readonly string[];
-  constructor(what: string, why: string, next: string, log: readonly string[] = []) {
-    super(failure('refused', { what, why, next, sent: 'refused' }));
+  constructor(what: string, why: string, next: string, log: readonly string[] = [], result?: Json) {
+    super(failure('refused', { what, why, next, sent: 'refused' }), result);
     this.log = log;
   }
 }
@@ -85,16 +85,18 @@ export function readSiteScriptEnd(answer: Json, call: NodeCall): CallResult {
   const ended = scriptEndSchema.parse(answer);
   const { node, args } = call;
   const printed = maskedLines(ended.output);
-  const log = printed.slice(-MAX_LINES);
-  if (ended.output.cut || printed.length > MAX_LINES) log.unshift(`… only the end of ${ended.output.bytes} bytes`);
+  const kept = printed.slice(-MAX_LINES);
+  if (ended.output.cut || printed.length > MAX_LINES) kept.unshift(`… only the end of ${ended.output.bytes} bytes`);
   const lastLines = printed.slice(-RESULT_LINES).map((text) => truncate(text, RESULT_LINE_LENGTH));
+  const cut = ended.output.cut || printed.length > RESULT_LINES;
+  const result: SiteScriptResult = { ...ended, output: kept, lastLines, cut };
+  const log = call.isOutputPrivate ? [] : kept;
   if (ended.end !== 'exit' || ended.exit !== 0) {
     const place = args['vmid'] === undefined ? `on ${node}` : `in ${asText(args['vmid'])}`;
-    const why = [whyScriptFailed(ended, call), ...lastLines.slice(-3)].join('\n');
-    throw new EndedBadly(`Script ${asText(args['name'])} FAILED ${place}`, why, 'read its output in the thread', log);
+    const why = [whyScriptFailed(ended, call), ...(call.isOutputPrivate ? [] : lastLines.slice(-3))].join('\n');
+    const next = call.isOutputPrivate ? 'read its output with script output' : 'read its output in the thread';
+    throw new EndedBadly(`Script ${asText(args['name'])} FAILED ${place}`, why, next, log, result);
   }
-  const cut = ended.output.cut || printed.length > RESULT_LINES;
-  const result: SiteScriptResult = { sha256: ended.sha256, seconds: ended.seconds, lastLines, cut };
   return { says: 'the script ended OK', log, result };
 }
 

@@ -25,6 +25,7 @@ export interface ScriptToRun {
   /** One for each argument of the entry, in its order. An optional one that is left out is an empty text. */
   readonly values: readonly string[];
   readonly seconds: number;
+  readonly isOutputPrivate?: boolean;
 }
 
 /** The node needs this long beyond a time limit to reach a VM's agent and to end what hangs. */
@@ -40,7 +41,8 @@ function targetArgs({ vmid, identity }: ScriptTarget): Record<string, Json> {
 }
 
 /** The step fails unless the script ends with exit code 0. Its result is a `SiteScriptResult`. */
-export function siteScriptStep(target: ScriptTarget, { name, text, values, seconds }: ScriptToRun): PlannedStep {
+export function siteScriptStep(target: ScriptTarget, script: ScriptToRun): PlannedStep {
+  const { name, text, values, seconds, isOutputPrivate = false } = script;
   const { cluster, node, vmid } = target;
   const call: NodeCall = {
     cluster,
@@ -49,6 +51,7 @@ export function siteScriptStep(target: ScriptTarget, { name, text, values, secon
     args: { ...targetArgs(target), run: '{run}', name, script: text, values: [...values], seconds },
     seconds: seconds + NODE_MARGIN,
     asIs: ['script', 'values'],
+    isOutputPrivate,
   };
   const place = vmid === undefined ? `on ${node}` : `in ${vmid}`;
   return nodeProgramStep(call, {

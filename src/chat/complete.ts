@@ -72,7 +72,10 @@ export function makeCompleter(parts: ChatParts, contexts: HandlerContexts): Comp
     const reader = viewOfCluster(query, person);
     if (!reader) return [];
     const lookup = { parts, query, person, reader, files };
-    const matches = bestMatches(await choicesFromCluster[source](lookup), query);
+    const found = await choicesFromCluster[source](lookup);
+    const { suggestsOnly } = option;
+    const wanted = suggestsOnly ? found.filter(({ value }) => suggestsOnly.includes(value)) : found;
+    const matches = bestMatches(wanted, query);
     const takesNodeToo = source === 'guest' && command?.shortFor?.some((name) => name.startsWith('node '));
     if (!takesNodeToo) return matches;
     const nodes = (await choicesFromCluster.node(lookup)).map(({ label, value }) => ({
@@ -146,6 +149,14 @@ const choicesFromCluster: Readonly<
     if (typedGuest === undefined) return [];
     const { all } = await reader.snapshots(await reader.findGuest(typedGuest));
     return all.toReversed().map(({ name, usable }) => ({ label: usable ? name : `${name} (not usable)`, value: name }));
+  },
+  async unit({ parts, query, reader }) {
+    const typedGuest = query.options['vmid'];
+    if (typedGuest === undefined) return [];
+    const { vmid } = await reader.findGuest(typedGuest);
+    const rules = parts.planning.defaults(reader.name).units?.filter(({ guests }) => guests.includes(vmid)) ?? [];
+    const units = rules.flatMap((rule) => (query.command === 'service log' ? rule.log : rule.restart));
+    return [...new Set(units)].map(plainChoice);
   },
   // The names in a folder count as its contents for the policies. The versions of a known path do not.
   path: async (lookup) => {

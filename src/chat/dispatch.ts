@@ -128,7 +128,9 @@ export class CommandDispatcher {
     const { judge, planning } = this.#parts;
     const scene = planning.scene(asked.person, asked.ask.place, asked.cluster ?? '');
     const resource = clusterOrBot(command.needsCluster === false ? undefined : asked.cluster);
-    const mayRun = policyQuestion(scene, command.action, command.risk, resource, { early: command.risk !== 'read' });
+    // Somebody may be allowed to read the files of some guests only. Such a command asks again once it knows the guest.
+    const early = command.risk !== 'read' || command.action === 'file.contents';
+    const mayRun = policyQuestion(scene, command.action, command.risk, resource, { early });
     // `allows` is cheaper than `decide`, and a yes needs no reasons.
     if (judge.allows(mayRun)) return undefined;
     const verdict = judge.decide(mayRun);

@@ -119,12 +119,13 @@ export class HandlerContexts {
     const scene = planning.scene(person, place, cluster ?? '');
     const kept = recordsWithCurrentIds(store, people);
     const clusterName = cluster ?? onlyClusterName(clusters);
-    const may = (action: string, guest?: Guest) => {
+    const may = (action: string, on?: Guest | Pick<Guest, 'node'>) => {
       let resource = clusterOrBot(clusterName);
-      if (guest && clusterName !== undefined) resource = guestResource(clusterName, guest);
+      if (on && clusterName !== undefined)
+        resource =
+          'vmid' in on ? guestResource(clusterName, on) : { type: 'Node', cluster: clusterName, node: on.node };
       return (
-        judge.decide(policyQuestion(scene, action, 'read', resource, { early: guest === undefined })).answer !==
-        'denied'
+        judge.decide(policyQuestion(scene, action, 'read', resource, { early: on === undefined })).answer !== 'denied'
       );
     };
     const clusterNames = lazy(() => this.visibleClusters(person, place));

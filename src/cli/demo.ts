@@ -7,7 +7,7 @@ import { openShells } from '../../adapters/simulator/shell/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { createWeb } from '../../adapters/web/index.ts';
-import { assembleBot, connectClusters } from '../app.ts';
+import { assembleBot, connectClusters, loadCommands } from '../app.ts';
 import { type Config, configSchema } from '../config/schema.ts';
 import { systemClock } from '../core/clock.ts';
 import { GUEST_RULES, NODE_RULES } from '../core/defaults.ts';
@@ -74,6 +74,7 @@ export async function startDemo(options: DemoOptions = {}) {
   await saveBackupNights(store, 'demo', pastBackupNights(simulator.world, zone));
   const bot = assembleBot({
     config,
+    commands: await loadCommands(config),
     chats: [web],
     store,
     clusters: connectClusters(config, systemClock, log),

@@ -2,7 +2,7 @@
 import { flushCompileCache } from 'node:module';
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
-import { assembleBot, auditSealer, connectBackupServers, connectClusters } from '../app.ts';
+import { assembleBot, auditSealer, connectBackupServers, connectClusters, loadCommands } from '../app.ts';
 import { STANDBY_LINE } from '../bot.ts';
 import { readConfigWithRemarks } from '../config/read.ts';
 import type { Config } from '../config/schema.ts';
@@ -123,6 +123,7 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   if (!config.policy.directory) disableWasmOptimiser();
   const bot = assembleBot({
     config,
+    commands: await loadCommands(config),
     chats,
     store,
     clusters: connectClusters(config, systemClock, log),

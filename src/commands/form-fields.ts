@@ -1,4 +1,5 @@
 import type { FormField, MenuEntry, MenuOption } from '../core/chat.ts';
+import { SCRIPT_COMMAND_OPTIONS } from '../core/site-scripts.ts';
 import { capitalize } from '../core/text/format.ts';
 
 /** Decides for every form on every platform what its fields are called, and which of them are shown at first. */
@@ -79,6 +80,7 @@ const LABELS = new Map(
     template: 'Template',
     timeout: 'How long to wait',
     vlan: 'VLAN tag',
+    unit: 'Service',
     until: 'Until when',
     user: 'Linux account',
     vmid: 'Guest',
@@ -104,9 +106,15 @@ const MAIN_OPTIONS = new Map<string, readonly string[]>(
 
 const verbOf = (command: string): string => command.replace(/.* /, '');
 
+function listedLabel(command: string, option: string): string | undefined {
+  // A site names its scripts and their options itself, and may mean something else by `name` or `user`.
+  if (command.startsWith('script ')) return SCRIPT_COMMAND_OPTIONS.includes(option) ? LABELS.get(option) : undefined;
+  return LABELS.get(`${command} ${option}`) ?? LABELS.get(`${verbOf(command)} ${option}`) ?? LABELS.get(option);
+}
+
 /** An option that is not listed is called by the beginning of its summary, or by its name where that is too long. */
 export function labelOfOption(command: string, { name, summary }: Pick<MenuOption, 'name' | 'summary'>): string {
-  const listed = LABELS.get(`${command} ${name}`) ?? LABELS.get(`${verbOf(command)} ${name}`) ?? LABELS.get(name);
+  const listed = listedLabel(command, name);
   if (listed !== undefined) return listed;
   const beginning = summary.replace(/(?:[:;,] | \().*/s, '').trim();
   // A summary such as `yes: on no other node` begins with a value, which says nothing as a label.

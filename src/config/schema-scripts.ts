@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { MAX_SCRIPT_SECONDS } from '../core/node-allowances.ts';
 import { SYSTEMD_UNIT_NAME } from '../core/systemd-units.ts';
-import { HOUR } from '../core/time-units.ts';
 import { intervalSetting } from './durations.ts';
 import { alertKindSchema } from './schema-pasted-values.ts';
 
@@ -59,7 +59,7 @@ const script = z
       .enum(['routine', 'disruptive', 'destructive'])
       .default('disruptive')
       .describe('What it can do at worst. Policies ask for approvals by this.'),
-    timeout: intervalSetting('After this long it is stopped. At most 1h.', HOUR).prefault('5min'),
+    timeout: intervalSetting('After this long it is stopped. At most 55min.', MAX_SCRIPT_SECONDS).prefault('5min'),
     alerts: z
       .array(alertKindSchema)
       .default([])

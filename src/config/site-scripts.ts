@@ -1,4 +1,6 @@
+import { isPortablePattern } from '../core/node-allowances.ts';
 import {
+  SCRIPT_COMMAND_OPTIONS,
   type ScriptValueRule,
   type SiteScript,
   type SiteScriptOption,
@@ -54,17 +56,44 @@ function describeRule(rule: ScriptValueRule): string {
 }
 
 /** Finds what is wrong with the declarations. Each line begins with the path of its setting. */
-export function crossCheckScripts(config: Pick<Config, 'scripts' | 'clusters'>): string[] {
-  return Object.entries(config.scripts).flatMap(([name, script]) =>
+export function crossCheckScripts(config: Pick<Config, 'scripts' | 'clusters' | 'discord'>): string[] {
+  const problems = Object.entries(config.scripts).flatMap(([name, script]) =>
     findScriptProblems(name, script, config).map((line) => `scripts.${name}${line}`),
   );
+  return config.discord ? [...problems, ...findDiscordProblems(config)] : problems;
+}
+
+/** On Discord all scripts are verbs of one command. It may have 25 verbs, and 8,000 characters in names and texts. */
+const DISCORD = { verbs: 25, characters: 8000 };
+/** These are upper bounds of what the bot adds: its own verbs, and to each script its own options. */
+const ADDED_CHARACTERS = { once: 400, toEachScript: 130 };
+
+function findDiscordProblems({ scripts }: Pick<Config, 'scripts'>): string[] {
+  const most = DISCORD.verbs - RESERVED_SCRIPTS.length;
+  let characters = ADDED_CHARACTERS.once;
+  for (const [index, [name, { summary, options }]] of Object.entries(scripts).entries()) {
+    if (index >= most)
+      return [`scripts.${name}: Discord takes only ${most} scripts: join some by an option with choices`];
+    characters += ADDED_CHARACTERS.toEachScript + name.length + summary.length;
+    for (const [option, declared] of Object.entries(options)) characters += charactersOnDiscord(option, declared);
+    if (characters > DISCORD.characters)
+      return [`scripts.${name}: Discord takes no more text for all scripts: shorten summaries and lists of choices`];
+  }
+  return [];
+}
+
+/** Discord counts each choice twice, as a name and as a value. */
+function charactersOnDiscord(name: string, declared: DeclaredOption): number {
+  const { summary } = readOption(name, declared);
+  const defaultNote = declared.default === undefined ? '' : `; default: ${declared.default}`;
+  return name.length + summary.length + defaultNote.length + 2 * (declared.choices ?? []).join('').length;
 }
 
 /** These are commands of the bot under the same noun. */
-const RESERVED_SCRIPTS = ['list', 'show', 'output'];
-/** The bot gives these options to the command itself. */
-const RESERVED_OPTIONS = ['vmid', 'node', 'cluster', 'reason'];
+const RESERVED_SCRIPTS = ['list', 'output'];
 const MAX_OPTIONS = 8;
+/** The form of a button has no more fields on Discord. */
+const MAX_ASKED_OPTIONS = 5;
 
 function findScriptProblems(name: string, script: DeclaredScript, config: Pick<Config, 'clusters'>): string[] {
   const problems: string[] = [];
@@ -79,6 +108,9 @@ function findScriptProblems(name: string, script: DeclaredScript, config: Pick<C
   problems.push(...findPlaceProblems(script, config));
   const options = Object.entries(script.options);
   if (options.length > MAX_OPTIONS) problems.push(`.options: a script may have ${MAX_OPTIONS}`);
+  const required = options.filter(([, declared]) => declared.default === undefined);
+  if (script.alerts.length > 0 && required.length > MAX_ASKED_OPTIONS)
+    problems.push(`.alerts: a button can ask for ${MAX_ASKED_OPTIONS} options: give the others a default`);
   for (const [option, declared] of options) {
     const problem = findOptionProblem(option, declared);
     if (problem) problems.push(`.options.${option}${problem}`);
@@ -102,14 +134,14 @@ function findPlaceProblems({ clusters, nodes }: DeclaredScript, config: Pick<Con
 
 function findOptionProblem(name: string, declared: DeclaredOption): string | undefined {
   const { choices, min, max, pattern, maxLength } = declared;
-  if (RESERVED_OPTIONS.includes(name)) return `: the bot has an option ${name} itself: choose another name`;
+  if (SCRIPT_COMMAND_OPTIONS.includes(name)) return `: the bot has an option ${name} itself: choose another name`;
   if ([choices, max, pattern].filter((one) => one !== undefined).length !== 1)
     return ': say which values it takes, with one of choices, max and pattern';
   if (min !== undefined && max === undefined) return '.min: it goes only with max';
   if (min !== undefined && max !== undefined && min > max) return '.min: it is greater than max';
   if (maxLength !== undefined && pattern === undefined) return '.maxLength: it goes only with pattern';
-  const patternProblem = pattern === undefined ? undefined : findPatternProblem(pattern);
-  if (patternProblem) return `.pattern: ${patternProblem}`;
+  if (pattern !== undefined && !isPortablePattern(pattern))
+    return ".pattern: it must be a regular expression of classes, groups, |, repeats, \\d and \\w, such as '[a-z0-9.-]+'";
   const odd = choices?.findIndex((choice) => !/^\w[\w.:/@+=-]{0,63}$/.test(choice)) ?? -1;
   if (odd >= 0)
     return `.choices.${odd}: it must be one word of letters, digits and . _ : / @ + = -, and begin with a letter or digit`;
@@ -117,13 +149,4 @@ function findOptionProblem(name: string, declared: DeclaredOption): string | und
     return '.choices: one is there twice';
   const why = declared.default === undefined ? undefined : whyNotScriptValue(ruleOf(declared), declared.default);
   return why && `.default: it ${why}`;
-}
-
-function findPatternProblem(pattern: string): string | undefined {
-  try {
-    new RegExp(pattern);
-  } catch {
-    return "it is not a regular expression: write for example '[a-z0-9.-]+'";
-  }
-  return undefined;
 }

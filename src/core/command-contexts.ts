@@ -50,10 +50,10 @@ export interface ReadContext extends CommandContext {
   /** Whether the asker may run this command. */
   mayRun(command: string): boolean;
   /**
-   * Whether the asker may take a Cedar action that only reads: on this guest, or else on the cluster regardless of
-   * details.
+   * Whether the asker may take a Cedar action that only reads: on this guest or node, or else on the cluster
+   * regardless of details.
    */
-  readonly may: (action: string, guest?: Guest) => boolean;
+  readonly may: (action: string, on?: Guest | Pick<Guest, 'node'>) => boolean;
   /** What policies would answer if that person typed this command here and now, about this guest or about any. */
   verdictFor(command: string, person: string, guest?: GuestDetail): Promise<PolicyVerdict>;
   readonly records: RequestHistory;

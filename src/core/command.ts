@@ -31,6 +31,8 @@ export type CompletionSource =
   | 'path'
   /** The versions of the file that the options `vmid` and `path` name. */
   | 'version'
+  /** The units that `house.units` lists for the guest in the option `vmid`. */
+  | 'unit'
   | 'command';
 
 /** One `name:value` of a command. The schema reads text, since every platform sends text in the end. */
@@ -38,6 +40,8 @@ export interface CommandOption<T = unknown> {
   readonly schema: z.ZodType<T, string | undefined>;
   readonly summary: string;
   readonly completes?: CompletionSource;
+  /** Of the values that `completes` finds, only these are suggested. */
+  readonly suggestsOnly?: readonly string[];
   /** If the list is there, no other values are allowed. The platforms show it. */
   readonly choices?: readonly string[];
   /**
@@ -151,8 +155,10 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
    * `{run}` with the id of the request.
    */
   preview(plan: Plan<I>): Card;
-  /** The card of a run that succeeded. The bot itself makes those of failures and undos. */
+  /** The card of a run that succeeded. The bot itself makes those of undos, and most of failures. */
   result(plan: Plan<I>, run: RunRecord): CardWithOffers;
+  /** The card of a run that failed, where the command knows more than the bot's own card. Undefined leaves it to that. */
+  failedResult?(plan: Plan<I>, run: RunRecord): CardWithOffers | undefined;
   /**
    * Whether `result` already explains this line of a warning in its own words, so that the card can leave the line out.
    */

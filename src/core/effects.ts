@@ -33,6 +33,8 @@ export interface NodeCall {
   readonly seconds?: number;
   /** The names of the `args` in which no placeholders are filled. A `${run}` in a script belongs to the script. */
   readonly asIs?: readonly string[];
+  /** What the call prints is kept only in the result of its step. It reaches no thread, and no text of a failure. */
+  readonly isOutputPrivate?: boolean;
   /**
    * An archive that is sent after the request. `args` hold its length and SHA-256, so only the approved one is
    * accepted.

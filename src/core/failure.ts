@@ -1,3 +1,5 @@
+import type { Json } from './json.ts';
+
 /**
  * An expected failure is a value that says what failed, why, and what to try next. Code branches on its kind, and never
  * on its text.
@@ -56,6 +58,15 @@ export class Failed extends Error {
     super(`${value.what}: ${value.why}`, options);
     this.name = 'Failed';
     this.failure = value;
+  }
+}
+
+/** A call that was carried out and ended badly. Its step keeps `result` for the card, as it would after a success. */
+export class FailedWithResult extends Failed {
+  readonly result: Json | undefined;
+  constructor(value: Failure, result: Json | undefined) {
+    super(value);
+    this.result = result;
   }
 }
 

@@ -114,10 +114,15 @@ export function unitsAllowedIn({ units }: Pick<NodeAllowances, 'units'>, vmid: n
   return [...new Set(entries.flatMap((entry) => entry.units.map(shortUnitName)))];
 }
 
-/** What the step of a script that ended with exit code 0 keeps as its result. All of its output is in the step's log. */
+/** What the step of a script keeps as its result, also if the script failed. */
 export type SiteScriptResult = {
   readonly sha256: string;
+  /** `late`: it was ended at its time limit. `flood`: it was ended for printing too much. */
+  readonly end: 'exit' | 'late' | 'flood';
+  readonly exit: number | null;
   readonly seconds: number;
+  /** All that the node has kept of its output, with secrets masked. */
+  readonly output: readonly string[];
   /** The last 20 lines of standard output and standard error together, with secrets masked. */
   readonly lastLines: readonly string[];
   /** It printed more than these lines. */

@@ -17,7 +17,7 @@ export interface SiteScript {
   readonly guests?: readonly number[] | 'all';
   readonly nodes?: readonly string[] | 'all';
   readonly risk: 'routine' | 'disruptive' | 'destructive';
-  /** The time limit in seconds, from 2 to 3,600. */
+  /** The time limit in seconds, from 2 to 3,300. */
   readonly timeout: number;
   /** The kinds of alerts on whose cards it is a button, such as `disk-full` or `backup-*`. */
   readonly alerts: readonly string[];
@@ -67,3 +67,16 @@ export function whyNotScriptValue(rule: ScriptValueRule, value: string): string 
 /** Whether a list of targets in a declaration covers this one. */
 export const isScriptTarget = <T>(targets: readonly T[] | 'all' | undefined, target: T): boolean =>
   targets === 'all' || targets?.includes(target) === true;
+
+/** The bot gives these options to a script's command itself. */
+export const SCRIPT_COMMAND_OPTIONS: readonly string[] = ['vmid', 'node', 'cluster', 'reason'];
+
+export const scriptCommandName = (name: string): string => `script ${name}`;
+
+/** What policies know of a script: it is an action of its own, in the group of its risk. */
+export const scriptAsCommand = (name: string, risk: SiteScript['risk']) =>
+  ({ name: scriptCommandName(name), action: `script.${name}`, risk }) as const;
+
+/** These two commands are there only where the site has scripts. What a script printed counts as the text of a file. */
+export const SCRIPT_LIST_COMMAND = { name: 'script list', action: 'script.list', risk: 'read' } as const;
+export const SCRIPT_OUTPUT_COMMAND = { name: 'script output', action: 'file.contents', risk: 'read' } as const;

@@ -35,6 +35,8 @@ export interface AlertCardContext extends LostChangeSafeguards {
   readonly orders?: NodeOrders;
   /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */
   readonly lastBackupAt?: (vmid: number) => number | undefined;
+  /** Returns the buttons that the site's config gives these open problems. */
+  readonly siteOffers?: (open: readonly News[]) => readonly CommandOffer[];
 }
 
 /** A table names this many guests and counts the rest. */
@@ -276,7 +278,7 @@ function footerText(incident: Incident, { now, zone }: AlertCardContext): string
 /** Returns the commands that help, followed by acknowledge and snooze. Commands that this bot lacks are left out. */
 export function incidentOffers(
   incident: Incident,
-  scene: LostChangeSafeguards & Pick<AlertCardContext, 'now'>,
+  scene: LostChangeSafeguards & Pick<AlertCardContext, 'now' | 'siteOffers'>,
   hasCommand: (command: string) => boolean,
 ): readonly CommandOffer[] {
   const isAvailable = ({ command }: CommandOffer) => hasCommand(command);
@@ -288,7 +290,12 @@ export function incidentOffers(
 
   const { id, acknowledged, snoozed } = incident;
   const open = openMembers(incident);
-  const offers = [...offersFromDetectors(open), ...systemOffers(open), ...offersToFix(incident, scene)];
+  const offers = [
+    ...offersFromDetectors(open),
+    ...(scene.siteOffers?.(open) ?? []),
+    ...systemOffers(open),
+    ...offersToFix(incident, scene),
+  ];
   if (!acknowledged) offers.push({ label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id } });
   const isSnoozed = snoozed && snoozed.until > scene.now;
   if (!isSnoozed) {

@@ -26,6 +26,7 @@ import {
   routesForIncident,
   withRouteMentions,
 } from './routes.ts';
+import { offersFromConfig } from './site-offers.ts';
 import { isNetworkFault } from './system-groups.ts';
 import { currentThreadLines, withAdvisingLines } from './thread-lines.ts';
 
@@ -66,6 +67,7 @@ export class IncidentMessages {
       ...(await this.#orders.safeguards(incident)),
       orders: await this.#orders.of(cluster),
       lastBackupAt: (vmid) => lastGood?.(cluster, vmid),
+      siteOffers: (open) => offersFromConfig(open, cluster, this.#parts.config),
     };
   }
 

@@ -11,7 +11,7 @@ import type { GuestRoutingFacts } from './routes.ts';
 /** These types say what the classes of this folder need from the rest of the bot. */
 
 export interface IncidentMessagesParts {
-  readonly config: Pick<Config, 'clusters' | ChatService>;
+  readonly config: Pick<Config, 'clusters' | ChatService> & Partial<Pick<Config, 'scripts'>>;
   readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents'>;
   readonly outbox: Pick<Outbox, 'show' | 'firstTryResult'>;
   readonly clock: { now(): number };

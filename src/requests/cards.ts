@@ -28,7 +28,7 @@ export function requestCard(request: RequestRecord, scene: RequestCardContext): 
     case 'done':
       return doneCard(request, scene);
     case 'failed':
-      return failedRunCard(request, scene);
+      return commandsFailedCard(request, scene) ?? failedRunCard(request, scene);
     case 'in-doubt':
       return unknownResultCard(request, scene);
     default:
@@ -106,6 +106,12 @@ function stopButton(
 function summarizeSteps([first = '', ...others]: readonly string[]): string {
   if (others.length === 0) return first;
   return `${first}, and ${others.length} more`;
+}
+
+function commandsFailedCard(request: RequestRecord, scene: RequestCardContext): CardWithOffers | undefined {
+  const { id, state, left, plan } = request;
+  const card = scene.command?.failedResult?.(plan, { id, state, steps: scene.steps, left });
+  return card && { ...card, footer: requestFooter(request, scene) };
 }
 
 function doneCard(request: RequestRecord, scene: RequestCardContext): CardWithOffers {

@@ -91,8 +91,10 @@ export class LastCheck {
         next: `ask an admin to check {root}audit show id:${request.id}`,
       });
     const command = this.#parts.registry.commands.get(request.command);
-    const isSameCommand = command?.action === request.action && riskOfPlan(command.risk, request.plan) === request.risk;
-    if (!command || !('plan' in command) || !isSameCommand || command.version !== request.plan.version)
+    if (!command)
+      return fail('changed', { what, why: `there is no command ${request.command} any more`, next: 'ask an admin' });
+    const isSameCommand = command.action === request.action && riskOfPlan(command.risk, request.plan) === request.risk;
+    if (!('plan' in command) || !isSameCommand || command.version !== request.plan.version)
       return fail('changed', {
         what,
         why: 'this version of Bascule plans the command differently',

@@ -57,7 +57,10 @@ export function planCard(request: RequestRecord, scene: RequestCardContext): Car
   const reason = requesterReason(request);
   const showsReason = preview.facts?.some(({ value }) => value === reason);
   if (reason !== '' && !showsReason) lines.push(`Reason: ${reason}`);
-  return { ...preview, lines, code: preview.code?.map(withRunId) };
+  const details = preview.details?.map((line) => mapCardTextWords(line, withRunId));
+  // A script is shown as it runs, and a `${run}` in it is its own.
+  const code = preview.code?.map((block) => (block.startsWith('#!') ? block : withRunId(block)));
+  return { ...preview, lines, details, code };
 }
 
 /** Every card of a request ends with its id, its cluster, who asked and who approved. */

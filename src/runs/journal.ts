@@ -1,5 +1,6 @@
 import type { ClusterWriter, ProbeAnswer, StepTrace } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
+import type { Json } from '../core/json.ts';
 import type { PlannedStep } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { NewAuditEntry, StoredStep } from '../core/store.ts';
@@ -95,7 +96,7 @@ export class RunJournal {
   async write(step: StoredStep, auditKind: string): Promise<void> {
     const { name, state, upid, note, result, sent, ours } = step;
     const body: Record<string, unknown> = { step: name, state, upid: upid ?? null, note, sent, ours };
-    if (result !== undefined) body['result'] = result;
+    if (result !== undefined) body['result'] = withoutOutput(result);
     const entry = this.auditEntry(auditKind, body);
     await this.#parts.store.writeStep(step, [entry]);
     this.#rows = [...this.#rows.filter((row) => row.n !== step.n), step];
@@ -117,4 +118,11 @@ export class RunJournal {
   auditEntry(kind: string, body: NewAuditEntry['body']): NewAuditEntry {
     return { at: this.#parts.clock.now(), id: this.#request.id, kind, who: 'bot', body };
   }
+}
+
+/** The audit is exported and never deleted, so it gets how a script ended, but not what it printed. */
+function withoutOutput(result: Json): Json {
+  if (typeof result !== 'object' || result === null || !('lastLines' in result)) return result;
+  const { output: _output, lastLines: _lastLines, ...rest } = result;
+  return rest;
 }

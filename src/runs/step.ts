@@ -1,5 +1,5 @@
 import type { CallResult, ProbeAnswer, TaskResult } from '../core/cluster.ts';
-import { Failed, type Failure } from '../core/failure.ts';
+import { Failed, FailedWithResult, type Failure } from '../core/failure.ts';
 import { isNodeCall, type Probe } from '../core/plan.ts';
 import type { StoredStep } from '../core/store.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
@@ -59,6 +59,7 @@ class StepPerformer implements NormalCourse {
       answer = await this.#call();
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
+      if (error instanceof FailedWithResult && error.result !== undefined) step.update({ result: error.result });
       return this.#afterCallFailed(error.failure);
     }
     for (const line of answer.log ?? []) step.log(line);

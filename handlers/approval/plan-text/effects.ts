@@ -26,7 +26,8 @@ function argumentLines(values: { readonly [name: string]: Json }, indent: string
     if (Array.isArray(value) && value.length > 0)
       return [`${indent}${name}:`, ...value.flatMap((item: Json) => itemLines(item, `${indent}  `))];
     if (isRecord(value)) return [`${indent}${name}:`, ...argumentLines(value, `${indent}  `)];
-    if (typeof value === 'string' && value.length > MAX_INLINE_LENGTH) return longTextLines(name, value, indent);
+    if (typeof value === 'string' && (value.length > MAX_INLINE_LENGTH || value.startsWith('#!')))
+      return longTextLines(name, value, indent);
     return [`${indent}${name}=${inline(value)}`];
   });
 }

@@ -1,6 +1,6 @@
-import { commands } from '../../../handlers/index.ts';
 import { sharedOptions } from '../../../handlers/options/index.ts';
 import { People } from '../../access/people.ts';
+import { loadCommands } from '../../app.ts';
 import { makeRegistry } from '../../commands/registry.ts';
 import type { Config } from '../../config/schema.ts';
 import type { DoctorFinding } from '../../core/doctor-finding.ts';
@@ -47,7 +47,7 @@ const SERVICE_EXAMINERS: Record<ChatService, (config: Config) => Promise<readonl
   async discord(config) {
     if (!config.discord) return [];
     const { examineDiscord } = await import('../../../adapters/discord/doctor.ts');
-    const { menu } = makeRegistry(commands, Object.keys(config.clusters), sharedOptions);
+    const { menu } = makeRegistry(await loadCommands(config), Object.keys(config.clusters), sharedOptions);
     const named = { channels: configuredChannelsOn('discord', config), roles: groupsOn('discord', config) };
     return examineDiscord({ ...config.discord, guildId: config.discord.guild, ...named }, menu);
   },

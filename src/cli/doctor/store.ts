@@ -5,10 +5,9 @@ import { openAudit } from '../../../adapters/store/audit-reader.ts';
 import { checkFileCanBeCreated, examineStore } from '../../../adapters/store/doctor.ts';
 import { enrolmentsFile } from '../../../adapters/store/enrolments.ts';
 import { explainPostgresError } from '../../../adapters/store/postgres-problems.ts';
-import { commands } from '../../../handlers/index.ts';
 import { plainGuestResource } from '../../access/explain-policy.ts';
 import { policyQuestion, requestResource } from '../../access/policy-questions.ts';
-import { auditSealer, loadJudge, openSecondFactors } from '../../app.ts';
+import { auditSealer, commandsForPolicies, loadJudge, openSecondFactors } from '../../app.ts';
 import type { Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { DoctorFinding } from '../../core/doctor-finding.ts';
@@ -132,7 +131,7 @@ function secondFactorUses(config: Config): {
     readonly: config.readonly || Object.values(config.clusters).every(({ readonly }) => readonly),
   });
   const adminRoles = ['admin', 'operator', 'viewer'];
-  const decisions = commands.map(({ name, action, risk }) => ({
+  const decisions = commandsForPolicies(config).map(({ name, action, risk }) => ({
     name,
     needs: judge.decide(policyQuestion(sceneOf(adminRoles), action, risk, plainGuestResource(cluster))).needs,
     request: requestResource({ cluster, id: '', requester: '', command: name, action, risk }),

@@ -34,6 +34,8 @@ export async function setUpDiscordChat(
     prompter.say(
       'The commands are registered. At first only administrators of the server see them: Server Settings, Integrations, then the bot, lets others see them too.',
     );
+    if (draft.get(['scripts']))
+      prompter.say('Your own scripts are not among them. Afterwards run: bascule setup discord');
     const channelSetup = await askForChannel(prompter, bot, server);
     if (!asksPerson) return channelSetup;
     return { ...channelSetup, person: await askForAdmin(prompter, bot, server, self) };

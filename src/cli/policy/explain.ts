@@ -1,8 +1,7 @@
-import { commands } from '../../../handlers/index.ts';
 import { expandRoles } from '../../../policies/index.ts';
 import { policyExplanationLines } from '../../access/explain-policy.ts';
 import { roleTable } from '../../access/people.ts';
-import { loadJudge } from '../../app.ts';
+import { commandsForPolicies, loadJudge } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { OptionValues } from '../option-values.ts';
@@ -11,6 +10,7 @@ import { print } from '../print.ts';
 /** Runs `bascule policy explain`. The command may be typed with quotes or without. */
 export function explainPolicy(words: readonly string[], options: OptionValues): void {
   const config = readConfig(options.config, process.env, 'none');
+  const commands = commandsForPolicies(config);
   const parts = { config, judge: loadJudge(config), roles: expandRoles(roleTable(config)), commands };
   const command = words.join(' ');
   const lines = policyExplanationLines({ ...parts, command, now: systemClock.now(), imagined: options });

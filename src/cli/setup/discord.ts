@@ -1,4 +1,5 @@
 import { describeCommandChanges, inviteUrl, registerCommands } from '../../../adapters/discord/index.ts';
+import { loadCommands } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
 import { fail } from '../../core/failure.ts';
 import type { OptionValues } from '../option-values.ts';
@@ -15,7 +16,8 @@ export async function setupDiscord({ config: file }: OptionValues): Promise<void
       next: 'add discord: with botToken and guild, as bascule.example.yaml shows',
     });
   const { botToken, guild: guildId, apiUrl } = config.discord;
-  const registered = await registerCommands({ botToken, guildId, apiUrl }, commandRegistryFor(config).menu);
+  const { menu } = commandRegistryFor(config, await loadCommands(config));
+  const registered = await registerCommands({ botToken, guildId, apiUrl }, menu);
   print(
     [
       ...describeCommandChanges(registered),

@@ -8,7 +8,7 @@ import { type Simulator, type SimulatorOptions, startSimulator } from '../../../
 import { createSlack } from '../../../adapters/slack/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
-import { assembleBot } from '../../../src/app.ts';
+import { assembleBot, loadCommands } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { connectSsh } from '../../../src/cli/connect-ssh.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
@@ -453,6 +453,7 @@ async function openBot({ config, simulator, slack, logged, clock, options }: Bot
   );
   const bot = assembleBot({
     config,
+    commands: await loadCommands(config),
     chats: options.discord ? [chat, discordOf(options.discord, log)] : [chat],
     store,
     clusters,

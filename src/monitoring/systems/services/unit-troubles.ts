@@ -103,6 +103,7 @@ function unitTrouble(
     means: [result ? `${means} ${result}` : means, `The container runs on ${node}.`],
     next,
     commands: [`pct exec ${vmid} -- ${command} ${argument}`],
+    facts: isMissing || unit.state === 'masked' ? undefined : { restart: name },
     guest,
     seenAt: unit.at,
     after,

@@ -101,7 +101,10 @@ function machineTrouble(key: string, down: DownSites, context: SystemContext): D
   if (down.length > 3) means.push(`Sites: ${listFirstNames(base.parts, 12)}`);
   const trouble = { ...base, ...advice, title: `${noun} DOWN: ${base.subject}`, means };
   if (!guest) return trouble;
-  return { ...trouble, guest, cause: `guest/${guest.vmid}`, explainedBy: [`guest/${guest.vmid}`] };
+  // No restart of a service helps a guest that is stopped, or that the proxy cannot reach.
+  const mayRestartHelp = context.world.guests[guest.vmid]?.status === 'running' && !isUnreachable(first);
+  const facts = mayRestartHelp ? { ...base.facts, restart: true } : base.facts;
+  return { ...trouble, facts, guest, cause: `guest/${guest.vmid}`, explainedBy: [`guest/${guest.vmid}`] };
 }
 
 function proxyCutOffTrouble(down: DownSites, proxy: ProxyStatus | undefined): DetectedTrouble {

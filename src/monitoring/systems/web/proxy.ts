@@ -44,6 +44,8 @@ export function proxyTroubles(
   const down: DetectedTrouble = {
     ...common,
     ...advice,
+    // nginx would not start again with a configuration that it refuses.
+    facts: isStopped || invalid ? undefined : { restart: 'nginx' },
     key: PROXY_DOWN_KEY,
     severity: 'critical',
     title: `Proxy DOWN: ${name}, with all its sites`,

@@ -1,0 +1,72 @@
+import type { Card, CommandOffer } from '../../../src/core/card.ts';
+import type { CardWithOffers } from '../../../src/core/command.ts';
+import type { SiteScriptResult } from '../../../src/core/node-allowances.ts';
+import type { Plan } from '../../../src/core/plan.ts';
+import type { RunRecord } from '../../../src/core/request.ts';
+import { capitalize, countOf, formatDuration, formatWholeDuration } from '../../../src/core/text/format.ts';
+import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { quoteForShell } from '../../cards/shell-word.ts';
+import { lastLinesForCard } from '../../service/units/last-lines.ts';
+import type { ScriptIntent } from './plan.ts';
+
+export function scriptPreviewCard(plan: Plan<ScriptIntent>): Card {
+  const { summary, values, head, moreLines, timeout, sha256, output } = plan.intent;
+  const lines = [summary, `It runs as root, for at most ${formatWholeDuration(timeout)}. This cannot be undone.`];
+  if (output === 'card') lines.push('What it prints is posted here.');
+  const facts = values.map(({ name, value }, index) => ({
+    label: `${name} ($${index + 1})`,
+    value: quoteForShell(value),
+  }));
+  if (moreLines > 0) lines.push(`It has ${countOf(moreLines, 'more line')} than are shown here.`);
+  return {
+    ...previewCard(plan, lines, [...facts, ...plan.observations]),
+    code: [head],
+    details: [`SHA-256 ${sha256}`, 'The whole script: {root}approval show id:{run}'],
+  };
+}
+
+/** The step has none if its script never began, or if its answer was lost. */
+export function scriptResultOf({ steps }: Pick<RunRecord, 'steps'>): SiteScriptResult | undefined {
+  return steps[0]?.result as SiteScriptResult | undefined;
+}
+
+export function scriptResultCard({ intent }: Plan<ScriptIntent>, run: RunRecord): CardWithOffers {
+  const title = `Script OK: ${intent.name} ${intent.place}`;
+  const result = scriptResultOf(run);
+  if (!result)
+    return resultCard(title, run, ['Exit code 0. What it printed was lost with the connection to the node.']);
+  return withOutput(resultCard(title, run, [describeScriptEnd(result)]), intent, result, run);
+}
+
+export function failedScriptCard({ intent }: Plan<ScriptIntent>, run: RunRecord): CardWithOffers | undefined {
+  const title = `Script FAILED: ${intent.name} ${intent.place}`;
+  const halfDone = 'Its work may be half done. Nothing was undone.';
+  const result = scriptResultOf(run);
+  if (result)
+    return withOutput({ title, tone: 'bad', lines: [describeScriptEnd(result), halfDone] }, intent, result, run);
+  const [step] = run.steps;
+  // The node's own refusals end with what to do. Then the script has not begun, and the common card is right.
+  if (step?.state !== 'failed' || step.note.includes('\nNext: ')) return undefined;
+  return { title, tone: 'bad', lines: [...step.note.split('\n').map(capitalize), halfDone] };
+}
+
+export function describeScriptEnd({ end, exit, seconds }: SiteScriptResult): string {
+  const took = seconds < 1 ? 'less than 1 s' : formatDuration(seconds);
+  if (end === 'late') return `It was ended at its time limit, after ${took}.`;
+  if (end === 'flood') return `It was ended after ${took}, because it printed too much.`;
+  return `Exit code ${exit ?? 'unknown'}, after ${took}.`;
+}
+
+function withOutput(card: Card, intent: ScriptIntent, result: SiteScriptResult, { id }: RunRecord): CardWithOffers {
+  const { lines = [] } = card;
+  const details = [`SHA-256 ${intent.sha256}`];
+  if (result.lastLines.length === 0) return { ...card, details, lines: [...lines, 'It printed nothing.'] };
+  if (intent.output === 'private') {
+    const offer: CommandOffer = { label: 'Show output', command: 'script output', options: { id } };
+    return { ...card, details, lines: [...lines, 'Its output is only for those who may read files.'], offers: [offer] };
+  }
+  const shown = lastLinesForCard(result.lastLines);
+  const isCut = result.cut || shown.length < result.lastLines.length;
+  const more = isCut ? ['Only its last lines are shown. More is in the thread.'] : [];
+  return { ...card, details, lines: [...lines, ...more], code: [shown.join('\n')] };
+}

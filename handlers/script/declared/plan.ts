@@ -1,0 +1,120 @@
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { isScriptTarget, type SiteScript } from '../../../src/core/site-scripts.ts';
+import { SecretMasker } from '../../../src/core/text/mask-secrets.ts';
+import { truncate, visibleBlock } from '../../../src/core/text/untrusted.ts';
+import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
+import { requireNodesAllow, type ScriptTarget, siteScriptStep } from '../../operations/script-and-unit-steps.ts';
+import { type PlanInsideGuest, planInsideGuest } from '../../service/units/inside-guest.ts';
+import { onlyTargetOf, targetOptionName } from './options.ts';
+
+/** The cards need nothing but this, so they stay true when the script has changed since. */
+export type ScriptIntent = {
+  readonly name: string;
+  readonly summary: string;
+  readonly sha256: string;
+  /** It is `in CT 103 nutrition` or `on ovh1`. */
+  readonly place: string;
+  readonly values: readonly { readonly name: string; readonly value: string }[];
+  /** The first lines of the script, with secrets masked. */
+  readonly head: string;
+  readonly moreLines: number;
+  readonly timeout: number;
+  readonly output: SiteScript['output'];
+};
+
+type TypedValues = Readonly<Record<string, string | undefined>>;
+
+interface Place {
+  readonly words: string;
+  readonly at: ScriptTarget;
+  readonly parts: PlanInsideGuest['parts'];
+}
+
+export async function planScript(
+  script: SiteScript,
+  typed: TypedValues,
+  context: PlanContext,
+): Promise<PlanBody<ScriptIntent>> {
+  const { name, summary, sha256, text, timeout, output, clusters } = script;
+  const what = `Script ${name} was not run`;
+  if (!clusters.includes(context.reader.name))
+    fail('forbidden', {
+      what,
+      why: `It is not meant for cluster ${context.reader.name}`,
+      next: `ask on a cluster that scripts.${name}.clusters names in the config`,
+    });
+  const wanted = typed[targetOptionName(script)] ?? onlyTargetOf(script) ?? '';
+  const findPlace = script.guests ? findGuestPlace : findNodePlace;
+  const place = await findPlace(script, wanted, what, context);
+  const values = script.options.map((option) => ({
+    name: option.name,
+    value: typed[option.name] ?? option.default ?? '',
+  }));
+  const step = siteScriptStep(place.at, {
+    name,
+    text,
+    values: values.map(({ value }) => value),
+    seconds: timeout,
+    isOutputPrivate: output === 'private',
+  });
+  await requireNodesAllow([step], context.nodes, what);
+  return {
+    ...place.parts,
+    refusal: what,
+    title: `Run script ${name} ${place.words}`,
+    intent: { name, summary, sha256, place: place.words, values, ...headOf(text), timeout, output },
+    observations: [],
+    steps: [step],
+    reserves: [],
+  };
+}
+
+async function findGuestPlace(script: SiteScript, wanted: string, what: string, context: PlanContext): Promise<Place> {
+  const guest = await context.reader.findGuest(wanted);
+  if (!isScriptTarget(script.guests, guest.vmid)) failNotMeantFor(guestLabel(guest), what);
+  return { ...(await planInsideGuest(guest, what, context)), words: `in ${guestLabel(guest)}` };
+}
+
+async function findNodePlace(
+  script: SiteScript,
+  wanted: string,
+  what: string,
+  { reader }: PlanContext,
+): Promise<Place> {
+  const nodes = await reader.nodes();
+  const node = requireNode(nodes, wanted, what);
+  const { name } = node;
+  if (!isScriptTarget(script.nodes, name)) failNotMeantFor(name, what);
+  const targets = nodes.filter((other) => isScriptTarget(script.nodes, other.name));
+  return {
+    words: `on ${name}`,
+    at: { cluster: reader.name, node: name },
+    parts: {
+      target: { kind: 'node', id: name, name, node: name },
+      guards: [requireNodeOnline(node, targets, what)],
+      risks: [
+        { code: 'root-on-node', says: `As root on ${name} it can reach every guest there, and the whole cluster.` },
+      ],
+      locks: [`node/${reader.name}/${name}`],
+    },
+  };
+}
+
+function failNotMeantFor(target: string, what: string): never {
+  return fail('forbidden', {
+    what,
+    why: `The config does not name ${target} for it`,
+    next: '{root}script list shows where it may run',
+  });
+}
+
+/** This much fits a card on every platform, beside the rest of the plan. */
+const HEAD = { lines: 15, lineLength: 100 };
+
+function headOf(text: string): Pick<ScriptIntent, 'head' | 'moreLines'> {
+  const lines = visibleBlock(new SecretMasker().mask(text)).trimEnd().split('\n');
+  const shown = lines.slice(0, HEAD.lines).map((line) => truncate(line, HEAD.lineLength));
+  return { head: shown.join('\n'), moreLines: lines.length - shown.length };
+}

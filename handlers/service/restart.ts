@@ -1,0 +1,59 @@
+import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { capitalize } from '../../src/core/text/format.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { requireNodesAllow, unitRestartStep } from '../operations/script-and-unit-steps.ts';
+import { guestOption } from '../options/index.ts';
+import { restartUnitByHand } from './units/by-hand.ts';
+import { planInsideGuest } from './units/inside-guest.ts';
+import { findListedUnit, unitOption } from './units/unit-option.ts';
+
+/** `guest` is its label. */
+type RestartIntent = { readonly unit: string; readonly guest: string };
+
+export const serviceRestart = defineCommand({
+  name: 'service restart',
+  summary: 'Restart a service in a container or VM, if root has listed it',
+  examples: ['service restart vmid:103 unit:nginx'],
+  options: { vmid: guestOption, unit: unitOption },
+  positional: ['vmid', 'unit'],
+  action: 'service.restart',
+  byHand: restartUnitByHand,
+  risk: 'disruptive',
+  needsSsh: true,
+  version: 1,
+  plan: ({ vmid, unit }, context: PlanContext<RestartIntent>) => plan(vmid, unit, context),
+  preview: (plan) =>
+    previewCard(plan, [`What needs ${plan.intent.unit} is interrupted until it runs again. The guest keeps running.`]),
+  result: ({ intent }, run) =>
+    resultCard(`Service restarted: ${intent.unit} in ${intent.guest}`, run, ['systemd says that it is active.']),
+  failedResult({ intent: { unit, guest }, target }, { steps: [step] }) {
+    if (step?.state !== 'failed') return undefined;
+    const [why = '', ...more] = step.note.split('\n');
+    return {
+      title: `Restart FAILED: ${unit} in ${guest}`,
+      tone: 'bad',
+      lines: [why.startsWith(unit) ? why : capitalize(why), ...more],
+      offers: [{ label: 'Show its log', command: 'service log', options: { vmid: target.id, unit } }],
+    };
+  },
+});
+
+async function plan(wanted: string, typedUnit: string, context: PlanContext): Promise<PlanBody<RestartIntent>> {
+  const guest = await context.reader.findGuest(wanted);
+  const label = guestLabel(guest);
+  const what = `Service ${typedUnit} in ${label} was not restarted`;
+  const unit = findListedUnit(typedUnit, guest, 'restart', context.defaults, what);
+  const { at, parts } = await planInsideGuest(guest, what, context);
+  const steps = [unitRestartStep(at, unit)];
+  await requireNodesAllow(steps, context.nodes, what);
+  return {
+    ...parts,
+    refusal: what,
+    title: `Restart service ${unit} in ${label}`,
+    intent: { unit, guest: label },
+    observations: [],
+    steps,
+    reserves: [],
+  };
+}

@@ -1,0 +1,42 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { guestIdentityOf } from '../../../src/core/pve/guest-config.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { productionTagRisks } from '../../guest/ha-and-tags.ts';
+import { GUEST_NOUN } from '../../guest/type-words.ts';
+import { requireGuestReachable } from '../../operations/preconditions.ts';
+import type { ScriptTarget } from '../../operations/script-and-unit-steps.ts';
+
+/** What the plans have in common that run something inside a guest: a script of the site, or the restart of a unit. */
+export interface PlanInsideGuest {
+  readonly at: ScriptTarget & { readonly vmid: number };
+  readonly parts: Pick<PlanBody, 'target' | 'guards' | 'risks' | 'locks'>;
+}
+
+export async function planInsideGuest(guest: Guest, what: string, context: PlanContext): Promise<PlanInsideGuest> {
+  const { reader } = context;
+  const online = await requireGuestReachable(guest, context, what);
+  const detail = await reader.guestDetail(guest);
+  assertGuestRuns(detail, what);
+  const identity = guestIdentityOf(detail);
+  return {
+    at: { cluster: reader.name, node: guest.node, vmid: guest.vmid, identity },
+    parts: {
+      target: guestTarget(detail, { identity, protected: detail.protection }),
+      guards: [online, { code: 'running', says: 'it runs' }],
+      risks: productionTagRisks(detail),
+      locks: [`guest/${reader.name}/${guest.vmid}`],
+    },
+  };
+}
+
+export function assertGuestRuns(guest: Guest, what: string): void {
+  if (guest.status !== 'stopped') return;
+  fail('conflict', {
+    what,
+    why: `${guestLabel(guest)} is stopped`,
+    next: `{root}${GUEST_NOUN[guest.type]} start vmid:${guest.vmid}`,
+  });
+}
