@@ -27,6 +27,7 @@ import { notificationBody, type PveNotification, postNotification } from './noti
 import type { Simulation } from './simulation.ts';
 import type { SshNodes } from './ssh-nodes.ts';
 import type { SeenSshCall, SshAddress, SshListener } from './ssh-server.ts';
+import { packagesOf } from './systems/packages.ts';
 
 /** A running simulated cluster, with the controls through which tests and the demo inspect and break it. */
 export class Simulator {
@@ -103,7 +104,20 @@ export class Simulator {
     await this.shutDown(node.name, node.lrmMode === 'maintenance' ? 'maintenance' : mode);
     if (command === 'shutdown') return;
     await pause(5 * taskMs);
+    const { rebootFault } = packagesOf(this.world, node.name);
+    if (rebootFault === 'stays-off') return;
+    if (rebootFault === 'no-network') node.side = -node.nodeid - 1;
     await this.plug(node.name);
+    if (rebootFault === 'no-network') await this.#goDark(node.name, 'refuse');
+  }
+
+  /** Brings a node back that has stayed off after a reboot, or has come up without its network. */
+  mendFailedBoot(node: string): void {
+    this.world.node(node).side = 0;
+    this.world.plug(node);
+    this.world.node(node).lost = undefined;
+    this.world.recount();
+    this.#logFailure(this.#comeBack(node));
   }
 
   #every(ms: number, run: () => void): void {

@@ -13,6 +13,7 @@ import { externalCephDemoTrouble } from './troubles/external-ceph.ts';
 import { serviceDemoTroubles } from './troubles/services.ts';
 import { spaceDemoTroubles } from './troubles/space.ts';
 import type { DemoTrouble } from './troubles/trouble.ts';
+import { updateDemoTroubles } from './troubles/updates.ts';
 import { webDemoTroubles } from './troubles/web.ts';
 
 export type { DemoTrouble };
@@ -242,4 +243,5 @@ export const demoTroubles: readonly DemoTrouble[] = [
   ...systemTroubles,
   ...webDemoTroubles,
   ...serviceDemoTroubles,
+  ...updateDemoTroubles,
 ];

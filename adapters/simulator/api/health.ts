@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { drivesOf, readSmartData } from '../systems/drives.ts';
+import { packagesOf } from '../systems/packages.ts';
 import { disksOfNode, poolScanLine } from '../systems/pools.ts';
 import {
   type ApiRoute,
@@ -121,7 +122,6 @@ const MANAGER_VERSIONS = {
   '8.4': { installed: '8.4.21', updated: '8.4.22' },
   '9.2': { installed: '9.2.11', updated: '9.2.12' },
 };
-const RUNNING_KERNELS = { '8.4': '6.8.12-9-pve', '9.2': '6.17.2-1-pve' };
 
 function versionsOf(name: string, { world }: RouteCall): { installed: string; updated: string } {
   if (name === 'pve-manager') return MANAGER_VERSIONS[world.pve];
@@ -160,7 +160,7 @@ function listVersions(call: RouteCall): ApiRow[] {
     const row: ApiRow = { ...packageRow(name, call), CurrentState: 'Installed' };
     if (!call.node.updates?.includes(name)) row.Version = installed;
     if (name === 'pve-manager') row.ManagerVersion = `${installed}/14a22df3`;
-    if (name === 'proxmox-ve') row.RunningKernel = RUNNING_KERNELS[call.world.pve];
+    if (name === 'proxmox-ve') row.RunningKernel = packagesOf(call.world, call.node.name).runningKernel;
     return row;
   });
 }

@@ -1,5 +1,6 @@
 import { toSeconds } from '../../../src/core/time-units.ts';
 import type { NodeState } from '../cluster/state.ts';
+import { packagesOf } from '../systems/packages.ts';
 import { type ApiRow, hasPrivilege, type RouteCall } from './call.ts';
 
 /** How a node appears in lists and in its status. Its load is invented from the guests that run on it. */
@@ -55,7 +56,6 @@ export function nodeRow(call: RouteCall, node: NodeState, list: 'nodes' | 'resou
   };
 }
 
-const KERNELS = { '8.4': '6.8.12-15-pve', '9.2': '6.17.4-2-pve' };
 const MANAGER_VERSIONS = { '8.4': 'pve-manager/8.4.21/2606ac850d46da29', '9.2': 'pve-manager/9.2.11/14a22df3' };
 
 /** GET /nodes/N/status. */
@@ -65,7 +65,7 @@ export function nodeStatusRow(call: RouteCall): Record<string, unknown> {
   const used = nodeMemory(call, node);
   const load = nodeLoad(call, node);
   const root = rootDisk(call, node);
-  const release = KERNELS[world.pve];
+  const release = packagesOf(world, node.name).runningKernel;
   const version = '#1 SMP PREEMPT_DYNAMIC PMX';
   const cpuinfo: ApiRow = {
     cores: node.cores,

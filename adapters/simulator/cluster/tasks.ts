@@ -30,7 +30,7 @@ const rootCaller: ApiCaller = { full: 'root@pam', user: 'root@pam' };
 export class SimulatedTasks {
   readonly #world: World;
   readonly #faults: Faults;
-  readonly #usualMs: number;
+  readonly usualMs: number;
   readonly #byNode = new Map<string, SimulatedTask[]>();
   readonly #running = new Map<string, TaskControls>();
   #pid = 1200;
@@ -38,7 +38,7 @@ export class SimulatedTasks {
   constructor(world: World, faults: Faults, ms: number) {
     this.#world = world;
     this.#faults = faults;
-    this.#usualMs = ms;
+    this.usualMs = ms;
     world.onPowerLoss.push((node) => {
       for (const task of this.of(node.name)) if (task.status === 'running') this.kill(task.upid);
     });
@@ -127,7 +127,7 @@ export class SimulatedTasks {
       return new Promise(() => {});
     }
     if (isFaultStage && fault.fail !== undefined) return Promise.reject(new Error(fault.fail));
-    return this.#sleep(task, controls, share * this.#usualMs);
+    return this.#sleep(task, controls, share * this.usualMs);
   }
 
   #sleep(task: SimulatedTask, controls: TaskControls, ms: number): Promise<void> {

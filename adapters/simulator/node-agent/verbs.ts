@@ -19,6 +19,8 @@ import { setupVerbs } from './setup.ts';
 import { siteVerbs } from './sites.ts';
 import { systemFactsVerbs } from './system-facts.ts';
 import { undoVerbs } from './undo.ts';
+import { updateInstallVerbs } from './update-install.ts';
+import { updateListVerbs } from './update-list.ts';
 import { userVerbs } from './users.ts';
 import { parseVmidRange } from './vmid-ranges.ts';
 
@@ -53,6 +55,8 @@ export const AGENT_VERBS: AgentVerbs = {
   ...loginVerbs,
   ...systemFactsVerbs,
   ...maintenanceVerbs,
+  ...updateListVerbs,
+  ...updateInstallVerbs,
   ...recoverVerbs,
   ...backupJobVerbs,
   ...haVerbs,

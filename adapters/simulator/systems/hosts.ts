@@ -1,5 +1,6 @@
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
 import type { World } from '../cluster/world.ts';
+import { packagesOf } from './packages.ts';
 import type { FactsQuestions } from './question.ts';
 
 export interface SimulatedHost {
@@ -27,5 +28,7 @@ export const hostsQuestions: FactsQuestions = {
       facts: { state: 'synchronised', offset: hostStateOf(world, node).offset },
     }),
   },
-  kernelpin: { answer: () => ({ state: 'ok', facts: { pinned: null } }) },
+  kernelpin: {
+    answer: ({ world, node }) => ({ state: 'ok', facts: { pinned: packagesOf(world, node).pinnedKernel ?? null } }),
+  },
 };

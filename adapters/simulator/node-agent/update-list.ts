@@ -1,0 +1,193 @@
+import { createHash } from 'node:crypto';
+import type {
+  MajorUpgradeCheck,
+  NodeUpdates,
+  RepositoryState,
+  UpdateObstacle,
+} from '../../../src/core/node-updates.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
+import {
+  kernelsIn,
+  kernelThatBoots,
+  packagesOf,
+  SIMULATED_RELEASES,
+  type SimulatedPackages,
+  type SimulatedUpgrade,
+} from '../systems/packages.ts';
+import { compareBytes } from './answer.ts';
+import { type AgentState, type AgentVerbs, defineVerb } from './call.ts';
+
+/** update.list, update.refresh and update.check tell what waits on the node. */
+
+const MiB = 1024 * 1024;
+const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
+const byName = (a: { name: string }, b: { name: string }): number => compareBytes(a.name, b.name);
+
+function digestOf({ install, remove }: SimulatedUpgrade): string {
+  const lines = [
+    ...install.map(({ name, from, to }) => `install ${name} ${from ?? '-'} ${to}\n`),
+    ...remove.map(({ name, version }) => `remove ${name} ${version}\n`),
+  ];
+  return sha256(lines.join(''));
+}
+
+export function bootFactsOf({ world, node }: AgentState) {
+  const packages = packagesOf(world, node);
+  const boots = kernelThatBoots(packages);
+  const rebootDue = boots !== packages.runningKernel;
+  return {
+    rebootDue,
+    rebootFor: rebootDue ? [`kernel ${boots}`] : [],
+    bootId: sha256(`${node} ${packages.bootedAt}`).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5'),
+    uptime: Math.floor(toSeconds(world.clock.now() - packages.bootedAt)),
+  };
+}
+
+const isInstalling = ({ installations }: SimulatedPackages): boolean =>
+  [...installations.values()].some(({ state }) => state === 'running');
+
+function packageObstacles({ install, remove }: SimulatedUpgrade): UpdateObstacle[] {
+  const found: UpdateObstacle[] = [];
+  const lost = remove.find(({ name }) => name === 'proxmox-ve' || name === 'pve-manager');
+  if (lost)
+    found.push({
+      code: 'removes-proxmox',
+      why: `the upgrade would remove ${lost.name}`,
+      next: 'check the repositories of the node: one of Proxmox is missing, or is for another release of Debian',
+    });
+  const major = install.find(
+    ({ name, from, to }) =>
+      ['proxmox-ve', 'pve-manager', 'base-files'].includes(name) &&
+      from !== null &&
+      Number.parseInt(from, 10) !== Number.parseInt(to, 10),
+  );
+  if (major)
+    found.push({
+      code: 'major-version',
+      why: `the upgrade would take ${major.name} from ${major.from ?? ''} to ${major.to}, another major version`,
+      next: 'do that by hand, as the upgrade guide of Proxmox says',
+    });
+  return found;
+}
+
+function dpkgObstacles(packages: SimulatedPackages): UpdateObstacle[] {
+  if (isInstalling(packages))
+    return [{ code: 'installing', why: 'an earlier update still runs', next: 'wait until it has ended' }];
+  if (packages.lockedBy)
+    return [
+      {
+        code: 'locked',
+        why: `apt is in use by ${packages.lockedBy} (process 4711)`,
+        next: 'wait until it has ended; do not kill it',
+      },
+    ];
+  if (packages.unfinished.length === 0) return [];
+  const why = `dpkg has not finished with ${packages.unfinished.join(', ')}`;
+  return [{ code: 'half-configured', why, next: 'on the node: dpkg --configure -a' }];
+}
+
+function listObstacles({ lists }: SimulatedPackages): UpdateObstacle[] {
+  if (!lists) return [{ code: 'no-lists', why: 'the package lists have not been refreshed', next: 'refresh them' }];
+  return lists.repositories.flatMap(({ name, state, why }): UpdateObstacle[] => {
+    if (state === 'ok') return [];
+    if (state === 'down')
+      return [{ code: 'repository', why: `${name} is down: ${why ?? ''}`, next: 'try again later, or disable it' }];
+    const next = 'enter a subscription key, or use the no-subscription repository in its place';
+    return [{ code: 'repository', why: `${name} wants a subscription: ${why ?? ''}`, next }];
+  });
+}
+
+function spaceObstacles(space: NodeUpdates['space']): UpdateObstacle[] {
+  return space
+    .filter(({ free, needed }) => free !== null && free < needed)
+    .map(({ place, free, needed }) => ({
+      code: 'no-space',
+      why: `${place} has ${Math.floor((free ?? 0) / MiB)} MiB free, and the upgrade needs ${Math.ceil(needed / MiB)} MiB`,
+      next: 'make room on the node, as by removing old kernels: apt autoremove',
+    }));
+}
+
+export function listNodeUpdates(agent: AgentState): NodeUpdates {
+  const packages = packagesOf(agent.world, agent.node);
+  const { lists, held, runningKernel } = packages;
+  const waiting = lists?.upgrade.install.toSorted(byName) ?? [];
+  const install = waiting.filter(({ name }) => !held.includes(name));
+  const upgrade = { install, remove: lists?.upgrade.remove.toSorted(byName) ?? [] };
+  const kernels = kernelsIn(upgrade);
+  const downloadBytes = (install.length + 110 * kernels.length) * MiB;
+  const perPackage = Math.min(install.length, 1);
+  const space = [
+    { place: '/', free: 80_000 * MiB, needed: perPackage * (256 * MiB + 5 * downloadBytes) },
+    {
+      place: '/boot',
+      free: (packages.isBootFull ? 12 : 700) * MiB,
+      needed: perPackage * (80 + 95 * kernels.length) * MiB,
+    },
+  ];
+  const boot = bootFactsOf(agent);
+  const bootsAfter = kernelThatBoots(packages, kernels);
+  const rebootAfter = bootsAfter !== runningKernel;
+  const unread = listObstacles(packages);
+  return {
+    ...upgrade,
+    ...boot,
+    keptBack: waiting.map(({ name }) => name).filter((name) => held.includes(name)),
+    held,
+    digest: digestOf(upgrade),
+    complete: unread.length === 0,
+    downloadBytes,
+    refreshedAt: lists?.at ?? null,
+    repositories: lists?.repositories ?? [],
+    obstacles: [...packageObstacles(upgrade), ...dpkgObstacles(packages), ...unread, ...spaceObstacles(space)],
+    space,
+    kernel: {
+      running: runningKernel,
+      boots: kernelThatBoots(packages),
+      bootsAfter,
+      pinned: packages.pinnedKernel ?? null,
+    },
+    rebootAfter,
+    rebootFor: rebootAfter ? [`kernel ${bootsAfter}`] : [],
+  };
+}
+
+function proxmoxRepository({ repositoryFault }: SimulatedPackages, suite: string): RepositoryState {
+  if (repositoryFault === 'subscription')
+    return {
+      name: `https://enterprise.proxmox.com/debian/pve ${suite}`,
+      state: 'subscription',
+      why: '401 Unauthorized',
+    };
+  const name = `http://download.proxmox.com/debian/pve ${suite}`;
+  if (repositoryFault === 'down')
+    return { name, state: 'down', why: "Temporary failure resolving 'download.proxmox.com'" };
+  return { name, state: 'ok', why: null };
+}
+
+function refresh(agent: AgentState): NodeUpdates {
+  const packages = packagesOf(agent.world, agent.node);
+  if (isInstalling(packages)) return listNodeUpdates(agent);
+  const { suite } = SIMULATED_RELEASES[agent.world.pve];
+  const repositories: RepositoryState[] = [
+    { name: `http://deb.debian.org/debian ${suite}`, state: 'ok', why: null },
+    proxmoxRepository(packages, suite),
+    { name: `http://security.debian.org/debian-security ${suite}-security`, state: 'ok', why: null },
+  ];
+  const upgrade = structuredClone(packages.offered);
+  if (packages.repositoryFault)
+    upgrade.install = upgrade.install.filter(({ name }) => !/^(proxmox|pve|qemu)-/.test(name));
+  packages.lists = { at: agent.now(), upgrade, repositories };
+  return listNodeUpdates(agent);
+}
+
+function checkMajorUpgrade({ world, node }: AgentState): MajorUpgradeCheck {
+  if (world.pve !== '8.4')
+    return { checker: null, failures: [], warnings: [], passed: 0, skipped: 0, unfinished: null };
+  return { checker: 'pve8to9', ...packagesOf(world, node).checker, passed: 38, skipped: 5, unfinished: null };
+}
+
+export const updateListVerbs: AgentVerbs = {
+  'update.list': defineVerb({ needs: {}, may: {}, run: (_, { agent }) => listNodeUpdates(agent) }),
+  'update.refresh': defineVerb({ needs: {}, may: {}, run: (_, { agent }) => refresh(agent) }),
+  'update.check': defineVerb({ needs: {}, may: {}, run: (_, { agent }) => checkMajorUpgrade(agent) }),
+};
