@@ -34,15 +34,16 @@ sub read_all {
     return $text;
 }
 
-my %CONFIG_KEYS = map { $_ => 1 } qw(v vmids verbs sudo jump scripts binds);
+my %CONFIG_KEYS = map { $_ => 1 } qw(v vmids verbs sudo jump scripts binds siteScripts units);
 
 # /etc/bascule-node.json: {"v":1, "vmids":["100-199",205], "verbs":["hello",…], "sudo":false, "jump":["name"],
-# "scripts":["sha256 of a script that ct.script may run",…] or left out for any, "binds":["tank/photos"]}
+# "scripts":["sha256 of a script that ct.script may run",…] or left out for any, "binds":["tank/photos"],
+# "siteScripts":[…], "units":[…]}
 sub node_config {
-    my $text = trusted_text($CONFIG, 65_536);
+    my $text = trusted_text($CONFIG, 262_144);
     fault('forbidden', 'nothing was done', "$CONFIG is missing", 'run what bascule setup node --script prints') if !defined $text;
-    my $config = eval { JSON::PP->new->utf8->max_depth(4)->decode($text) };
-    config_fault('is not a JSON object') if ref $config ne 'HASH';
+    my $config = eval { JSON::PP->new->utf8->max_depth(32)->decode($text) };
+    config_fault('is not a JSON object' . ($@ =~ /at[ ]character[ ]offset[ ]([0-9]+)/x ? ": see character $1" : '')) if ref $config ne 'HASH';
     for my $key (sort keys %{$config}) {
         config_fault('has an unknown setting: ' . one_line(bytes_of($key))) if !$CONFIG_KEYS{$key};
     }
@@ -56,6 +57,7 @@ sub node_config {
         scripts => exists $config->{scripts}
           ? { map { $_ => 1 } map { config_name($_, qr/\A([0-9a-f]{64})\z/x, 'scripts') } config_list($config, 'scripts') }
           : undef,
+        unchecked => { %{$config}{qw(siteScripts units)} },
     };
 }
 

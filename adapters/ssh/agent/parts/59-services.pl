@@ -11,7 +11,7 @@ my %UNIT_FACT = (LoadState => 'load', ActiveState => 'active', SubState => 'sub'
 # Patterns, paths, options, job numbers and templates are refused: systemctl would not read them as one unit.
 sub a_unit {
     my ($name, $value) = @_;
-    return a_text($name, $value, qr/\A(?=.{1,100}\z)([A-Za-z][A-Za-z0-9_.:-]*(?:[@][A-Za-z0-9_][A-Za-z0-9_.:-]*)?)\z/x, 'the name of a unit');
+    return a_text($name, $value, $UNIT_NAME, 'the name of a unit');
 }
 
 sub some_units {

@@ -20,6 +20,7 @@ sub hello {
         jump    => [sort keys %{ $config->{jump} }],
         binds   => [sort keys %{ $config->{binds} }],
         scripts => defined $config->{scripts} ? [sort keys %{ $config->{scripts} }] : undef,
+        allowances => allowances($config),
     };
 }
 

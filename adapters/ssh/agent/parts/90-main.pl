@@ -81,6 +81,7 @@ sub authorize_and_run {
     local $DRY_RUN = $mode eq 'dry-run';
     local @WOULD = ();
     my $lock = $entry->{changes} eq 'vmid' ? "ct-$args->{vmid}" : $entry->{changes};
+    $lock = $lock->($args) if ref $lock;
     my $result = with_lock($lock, sub { $entry->{run}->($args, $config) });
     return $DRY_RUN ? { would => [@WOULD] } : $result;
 }

@@ -1,0 +1,166 @@
+
+# ---- running a script in a container, in a VM or on the node, and doing that once for each run ---------------------
+
+our $WATCH = <<'END_OF_WATCH';
+#include watch.sh
+END_OF_WATCH
+
+$PROGRAM{sh} = '/bin/sh';
+
+# watch.sh gets this many seconds beyond a script's limit, to end the script and to answer.
+our $WATCH_MARGIN = 45;
+my $WATCH_OUTPUT = 131_072;
+
+# Returns {kind (ct, vm or node), vmid, name}. Ends the call unless a script could be started there now.
+sub reachable_target {
+    my ($args, $what) = @_;
+    my ($vmid, $mac) = @{$args}{qw(vmid mac)};
+    return { kind => 'node', name => $NODE } if !defined $vmid;
+    if (local_config($vmid)) {
+        must_run($vmid, $mac);
+        return { kind => 'ct', vmid => $vmid, name => "CT $vmid" };
+    }
+    my $config = do { local $GUESTS = "$NODES/$NODE/qemu-server"; local_config($vmid) };
+    fault('not-found', $what, "guest $vmid is not on this node", 'ask the node it is on') if !$config;
+    my ($its) = ($config->{now}{net0} // '') =~ /=((?:[0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2})(?:,|\z)/x;
+    fault('changed', $what, 'its network card net0 is ' . uc($its // 'gone') . ", not $mac: it is another VM", 'check the guest number and ask again')
+      if defined $mac && uc($its // '') ne $mac;
+    # A locked VM may be frozen for its backup, and its agent is needed to thaw it.
+    fault('conflict', $what, "VM $vmid is locked (" . one_line($config->{now}{lock}) . ')', 'wait until the lock is gone') if defined $config->{now}{lock};
+    my $ping = command('qm', ['guest', 'cmd', $vmid, 'ping'], { limit => $WATCH_OUTPUT });
+    fault('conflict', $what, "the guest agent of VM $vmid does not answer: " . failure_reason($ping), 'start the VM, with the option agent set and qemu-guest-agent running in it')
+      if !ok($ping);
+    return { kind => 'vm', vmid => $vmid, name => "VM $vmid" };
+}
+
+sub agent_answer {
+    my ($said) = @_;
+    my $answer = ok($said) ? eval { JSON::PP->new->utf8->max_depth(2)->decode($said->{out}) } : undef;
+    return ref $answer eq 'HASH' ? $answer : {};
+}
+
+# Returns what command does. The agent has no time limit and forgets a result once it has told it. It is asked again
+# after a silence, since a backup may freeze it for a while.
+sub through_agent {
+    my ($vmid, $argv, $opt) = @_;
+    my $end = time + $opt->{wait};
+    my $said = command('qm', ['guest', 'exec', $vmid, '--synchronous', '0', '--pass-stdin', '1', '--', @{$argv}], { stdin => $opt->{stdin}, limit => $WATCH_OUTPUT });
+    my ($pid) = (agent_answer($said)->{pid} // '') =~ /\A([0-9]{1,10})\z/x;
+    if (!defined $pid) {
+        my $is_refused = $said->{err} =~ /\AAgent[ ]error:[ ](?!can't[ ]execute)/x;
+        return $is_refused ? { %{$said}, out => "bascule unstarted $said->{err}" } : $said;
+    }
+    # Each qm loads all of Proxmox, so the pauses grow.
+    for (my $pause = 1; time <= $end; $pause += $pause < 10 ? 1 : 0) {    ## no critic (ProhibitCStyleForLoops)
+        $said = command('qm', ['guest', 'exec-status', $vmid, $pid], { limit => $WATCH_OUTPUT });
+        my $status = agent_answer($said);
+        if ($status->{exited}) {
+            my ($out, $err) = map { bytes_of(ref $_ ? '' : $_ // '') } @{$status}{qw(out-data err-data)};
+            return { code => ($status->{exitcode} // '') =~ /\A([0-9]{1,3})\z/x ? $1 : undef, out => $out, err => $err };
+        }
+        return $said if $said->{cut} || $said->{err} =~ /\AAgent[ ]error:.*\bpid\b|\AVM[ ][0-9]+[ ]is[ ]not[ ]running/ix;
+        sleep $pause;
+    }
+    return { late => 1, out => '', err => '' };
+}
+
+# Returns {end (exit, late or flood), exit, seconds, bytes, tail}. Root in a guest can write all of the answer, so only
+# these few words, numbers and 16 KiB are taken from it, and no file of a guest is opened.
+sub watched_script {
+    my ($target, $script, $values, $seconds, $what) = @_;
+    my ($interpreter, $option) = $script =~ /\A\#!([^ \t\n]+)[ \t]*([^\n]*?)[ \t]*(?:\n|\z)/x;
+    my $input = join '', scalar(@{$values}) . "\n", map { MIME::Base64::encode_base64($_, '') . "\n" } $interpreter, $option, $script, @{$values};
+    my @words = ('-c', $WATCH, 'bascule', $seconds);
+    my $opt   = { stdin => $input, wait => $seconds + $WATCH_MARGIN, limit => $WATCH_OUTPUT };
+    my $began = time;
+    my $said =
+        $target->{kind} eq 'ct' ? inside($target->{vmid}, ['/bin/sh', @words], $opt)
+      : $target->{kind} eq 'vm' ? through_agent($target->{vmid}, ['/bin/sh', @words], $opt)
+      :                           command('sh', \@words, $opt);
+    fault('unavailable', $what, "$target->{name}: " . one_line($1), "check it in $target->{name}") if $said->{out} =~ /\Abascule[ ]unstarted[ ](.*)/xs;
+    my ($end, $exit, $bytes, $encoded) = ok($said) ? $said->{out} =~ m{\Abascule[ ](exit|late|flood)[ ]([0-9]{1,3})[ ]+([0-9]{1,9})\n([A-Za-z0-9+/=\n]*)\z}x : ();
+    fault('in-doubt', "the result in $target->{name} is UNKNOWN", 'no result came back: ' . failure_reason({ %{$said}, out => '' }), "check it in $target->{name}") if !defined $end;
+    my $tail = MIME::Base64::decode_base64($encoded);
+    $tail = substr $tail, -16_384 if length $tail > 16_384;
+    return { end => $end, exit => $end eq 'exit' ? $exit + 0 : undef, seconds => time - $began, bytes => $bytes + 0, tail => $tail };
+}
+
+sub output_of_watched {
+    my ($ran) = @_;
+    my $is_cut = $ran->{bytes} > length $ran->{tail};
+    # Half a character at the cut would make all of the text count as bytes.
+    my $tail = $is_cut ? $ran->{tail} =~ s/\A[\x80-\xbf]{1,3}//rx : $ran->{tail};
+    return { text => visible($tail, 20_000), bytes => $ran->{bytes} + 0, cut => flag($is_cut) };
+}
+
+# Records are kept this many days. Their number is limited, so that no caller can fill the disk with them.
+my $RUN_DAYS  = 30;
+my $MOST_RUNS = 5000;
+
+sub run_file {
+    my ($args, $subject) = @_;
+    return "$STATE/runs/" . join '+', $args->{run}, $args->{vmid} // 'node', $subject;
+}
+
+sub make_room_for_run {
+    my ($what) = @_;
+    own_folder($_) for $STATE, "$STATE/runs";
+    opendir my $folder, "$STATE/runs" or fault('unavailable', $what, "$STATE/runs cannot be read: $!", 'check the disk of the node');
+    my @paths = map { /\A([A-Za-z0-9][A-Za-z0-9._:@+-]*)\z/x ? "$STATE/runs/$1" : () } readdir $folder;
+    my @kept = grep { time - ((lstat)[9] // time) < $RUN_DAYS * 86_400 || !unlink } @paths;
+    fault('unavailable', $what, "this node has made $MOST_RUNS runs within $RUN_DAYS days", "find out why, then delete old files in $STATE/runs")
+      if $MOST_RUNS <= grep { !/[+]end\z/x } @kept;
+    return;
+}
+
+# Does $work in a process that outlives this call, and returns its answer. FILE says that it was begun, is locked while
+# it runs, and FILE+end gets the answer. Both are on the node, where no guest can forge or remove them.
+sub once_for_run {
+    my ($file, $what, $work) = @_;
+    make_room_for_run($what);
+    sysopen my $begun, $file, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, oct 600
+      or fault($!{EEXIST} ? ('conflict', $what, 'it was already started under this id', 'check it, then start a new run') : ('unavailable', $what, "$file cannot be made: $!", 'check the disk of the node'));
+    my ($folder, $reader, $writer);
+    my $child = flock($begun, LOCK_EX) && $begun->sync && sysopen($folder, "$STATE/runs", O_RDONLY) && $folder->sync && pipe($reader, $writer) ? fork : undef;
+    if (!defined $child) {
+        my $why = "it cannot be started: $!";
+        unlink $file;
+        fault('unavailable', $what, $why, 'try again');
+    }
+    POSIX::_exit(close($reader) && eval { work_apart($file, $work, $writer) } ? 0 : 1) if !$child;
+    close $writer or fault('in-doubt', 'the result is UNKNOWN', "a pipe failed: $!", "look at $file+end");
+    my $ended = eval { JSON::PP->new->decode(read_all($reader, 1_048_576, 'the result')) };
+    waitpid $child, 0;
+    fault('in-doubt', 'the result is UNKNOWN', 'the process that watched it was ended', 'check what it has done') if !$ended;
+    return $ended->{answer} // fault(@{ $ended->{error} }{qw(kind what why next)});
+}
+
+sub work_apart {
+    my ($file, $work, $writer) = @_;
+    POSIX::setsid();
+    sysopen my $nothing, '/dev/null', O_RDWR or return 0;
+    POSIX::dup2(fileno $nothing, $_) for 0 .. 2;
+    my $answer = eval { $work->() };
+    my $error = is_fault($@) ? $@ : { kind => 'in-doubt', what => 'the result is UNKNOWN', why => one_line("$@"), next => 'report this' };
+    my $text = encode($answer ? { answer => $answer } : { error => $error });
+    # On a full disk the caller still gets the answer.
+    my $is_kept = eval { replace_file("$file+end", $text, oct 600); 1 };
+    print {$writer} $text or return 0;
+    return close($writer) && $is_kept;
+}
+
+# $succeeded says of an answer whether the change worked. The lock is tried first, since the answer is written under it.
+sub probe_of_run {
+    my ($file, $succeeded) = @_;
+    my $begun;
+    if (!sysopen $begun, $file, O_RDONLY | O_NOFOLLOW) {
+        return { state => 'absent', evidence => 'the node has not begun it' } if $!{ENOENT};
+        fault('unavailable', 'nothing was read', "$file cannot be read: $!", 'check the disk of the node');
+    }
+    my $is_over = flock $begun, LOCK_SH | LOCK_NB;
+    my $ended = eval { JSON::PP->new->decode(trusted_text("$file+end", 1_048_576) // '') };
+    return { state => 'running', evidence => 'it still runs' } if !$ended && !$is_over;
+    return { state => 'unknown', evidence => 'it was begun and left no result: the node may have gone down meanwhile' } if !$ended;
+    return { state => $ended->{error}{kind} eq 'in-doubt' ? 'unknown' : 'partial', evidence => $ended->{error}{why} } if $ended->{error};
+    return { state => $succeeded->($ended->{answer}) ? 'done' : 'partial', evidence => 'the node has its result', answer => $ended->{answer} };
+}
