@@ -1,3 +1,4 @@
+import { allowancesOfNode, type WantedAllowances } from '../../src/core/node-allowances.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { BackupScheduler } from './api/backup-scheduler.ts';
 import type { ApiListener, SeenRequest } from './api-listener.ts';
@@ -231,6 +232,14 @@ export class Simulator {
    */
   agent(node: string): NodeAgent {
     return this.#requireSsh().of(node).agent;
+  }
+
+  /** Lists these scripts and units on every node, as root does with `bascule setup node --allow`. */
+  allowOnNodes(wanted: WantedAllowances): void {
+    for (const node of this.world.nodes.keys()) {
+      const agent = this.agent(node);
+      if (agent.config) agent.config = { ...agent.config, ...allowancesOfNode(wanted, node) };
+    }
   }
 
   /** From now on notifications go to that webhook: of backups, of failed replication and of fencing. */

@@ -38,7 +38,7 @@ export const reportedAllowancesSchema = z
         args: z.array(allowedArgument),
       }),
     ),
-    units: z.array(z.object({ guests: z.array(line), units: z.array(line) })),
+    units: z.array(z.object({ guests: z.array(line), restart: z.array(line), log: z.array(line) })),
     faults: z.array(line),
   })
   .catch({ siteScripts: [], units: [], faults: ['the node tells its lists in a form that cannot be read'] });

@@ -3,9 +3,11 @@
 import { z } from 'zod';
 import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { ALLOWANCE_VERBS, type NodeAllowances } from '../../src/core/node-allowances.ts';
 import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/nodes.ts';
 import { nodeProgramSha256, nodeVerbs } from './agent/program.ts';
 import { releasedAgent } from './agent/released.ts';
+import { checkAllowances } from './doctor-allowances.ts';
 import { FORCED_COMMAND, NODE_PROGRAM_PATH } from './forced-command.ts';
 
 /** What the bot's config expects of a node. */
@@ -15,6 +17,8 @@ export interface ExpectedNode {
   readonly jump?: string;
   /** Whether people may be given sudo in containers. */
   readonly sudo: boolean;
+  /** The scripts and units that the config wants this node to list. Without it, they are not compared. */
+  readonly allowances?: NodeAllowances;
 }
 
 const sshdSettings = z.record(z.string(), z.string());
@@ -59,6 +63,7 @@ export async function checkNodeSetup(
     ...checkJumpAccount(about('jump account'), hello, expected),
     ...checkBindMounts(about('bind mounts'), hello),
   ];
+  if (expected.allowances) findings.push(...checkAllowances(node, hello, expected.allowances));
   if (!hello.verbs.includes('setup.facts')) {
     const says = 'this node does not allow the check (verb setup.facts)';
     return [
@@ -85,7 +90,8 @@ function checkProgram(about: string, node: string, hello: NodeProgramInfo): Doct
 
 function checkVerbs(about: string, hello: NodeProgramInfo): DoctorFinding {
   const knownVerbs = releasedAgent(hello.sha256)?.verbs ?? nodeVerbs();
-  const missing = knownVerbs.filter((verb) => !hello.verbs.includes(verb));
+  // Those for scripts and units are only missed where the config has some.
+  const missing = knownVerbs.filter((verb) => !hello.verbs.includes(verb) && !ALLOWANCE_VERBS.includes(verb));
   const guests = `guests ${hello.vmids.join(', ') || 'none'}`;
   if (missing.length === 0) return { about, state: 'ok', says: `all ${hello.verbs.length} allowed, ${guests}` };
   const remedy = 'add them to verbs in /etc/bascule-node.json, unless this node must refuse them';

@@ -1,8 +1,10 @@
 /** Writes the scripts of `bascule node update` and `bascule node remove`. An admin's own root login runs them. */
 
+import type { WantedAllowances } from '../../src/core/node-allowances.ts';
 import { nodeProgram, nodeProgramSha256, nodeVerbs } from './agent/program.ts';
 import { NODE_PROGRAM_PATH } from './forced-command.ts';
 import { BOT_KEYS_FOLDER, hereDocument, JUMP_KEYS_FOLDER } from './setup.ts';
+import { allowancesCommands } from './setup-allowances.ts';
 
 const NODE_CONFIG = '/etc/bascule-node.json';
 const SSHD_CONFIG = '/etc/ssh/sshd_config.d/50-bascule.conf';
@@ -50,6 +52,12 @@ for verb in ${nodeVerbs().join(' ')}; do
 done
 [ -z "$closed" ] || echo "still not allowed:$closed. To allow one, add it to verbs in ${NODE_CONFIG}"
 `,
+  );
+
+export const nodeAllowancesScript = (wanted: WantedAllowances): string =>
+  rootScript(
+    `Sets the scripts and units that ${NODE_CONFIG} allows. All else stays as it is.`,
+    allowancesCommands(wanted),
   );
 
 /**

@@ -1,8 +1,10 @@
 /** Writes what `bascule setup node` prints: the files for a node, a script that installs them, and an Ansible role. */
 
 import { fail } from '../../src/core/failure.ts';
+import type { WantedAllowances } from '../../src/core/node-allowances.ts';
 import { nodeProgram, nodeProgramSha256 } from './agent/program.ts';
 import { FORCED_COMMAND, NODE_PROGRAM_PATH } from './forced-command.ts';
+import { allowancesCommands, SET_ALLOWANCES_COMMAND, setAllowancesScript } from './setup-allowances.ts';
 import { ADD_BINDS_SCRIPT, DATASET_NAME_PATTERN } from './setup-binds.ts';
 
 /** What one site wants of its nodes. Everything is checked, since it ends in a script that root runs. */
@@ -23,6 +25,8 @@ export interface NodeSetupOptions {
    * ZFS data sets whose bind mounts the file commands may work in. They are added to those that a node allows already.
    */
   readonly binds?: readonly string[];
+  /** The scripts and units to list. They replace those that a node lists already, which otherwise stay. */
+  readonly allowances?: WantedAllowances;
   /** Addresses or networks the bot comes from (`10.0.0.5`, `10.0.0.0/24`). Without them, any address may log in. */
   readonly from?: readonly string[];
   /** Lets the bot's key forward to the node's own API (127.0.0.1:8006), where the API is out of reach. */
@@ -73,7 +77,8 @@ export function nodeSetup(options: NodeSetupOptions): NodeSetup {
   };
 }
 
-type Site = Required<Omit<NodeSetupOptions, 'jump'>> & { readonly jump: string | undefined; readonly keyLine: string };
+type Site = Required<Omit<NodeSetupOptions, 'jump' | 'allowances'>> &
+  Pick<NodeSetupOptions, 'jump' | 'allowances'> & { readonly keyLine: string };
 type NodeFiles = Pick<NodeSetup, 'helper' | 'helperSha256' | 'config' | 'sudoers' | 'sshd'>;
 
 const failBadOption = (why: string): never =>
@@ -104,7 +109,7 @@ function checkOptions(options: NodeSetupOptions): Site {
   if (from.length > 0) keyOptions.push(`from="${from.join(',')}"`);
   if (api) keyOptions.push('port-forwarding,permitopen="127.0.0.1:8006"');
   const keyLine = `${keyOptions.join(',')} ${publicKey}`;
-  return { account, jump, sudo, from, api, binds, vmids, verbs, publicKey, keyLine };
+  return { account, jump, sudo, from, api, binds, vmids, verbs, publicKey, keyLine, allowances: options.allowances };
 }
 
 function nodeConfig({ vmids, verbs, sudo, jump, binds }: Site): string {
@@ -204,11 +209,22 @@ function bindsTask({ binds }: Site): string {
 `;
 }
 
+function allowancesTask({ allowances }: Site): string {
+  if (!allowances) return '';
+  return `- name: The scripts and units that are allowed
+  ansible.builtin.command:
+    argv: ${JSON.stringify(SET_ALLOWANCES_COMMAND)}
+    stdin: "{{ lookup('ansible.builtin.file', 'set-allowances.pl') }}"
+  register: bascule_allowances
+  changed_when: bascule_allowances.stdout != ''
+`;
+}
+
 function installScript(site: Site, { helper, helperSha256, config, sudoers, sshd }: NodeFiles): string {
   return `#!/bin/sh
 # Sets up one Proxmox VE node for Bascule. Run it as root; run again, it changes only what differs.
 # It never replaces /etc/bascule-node.json, which is this node's own word on what Bascule may do.
-# Only data sets given with --binds are added to it.
+# Only data sets given with --binds are added to it, and with --allow its scripts and units are set.
 set -eu
 umask 077
 [ "$(id -u)" = 0 ] || { echo 'run this as root' >&2; exit 1; }
@@ -236,7 +252,7 @@ put ${NODE_PROGRAM_PATH} 0755 < "$work/helper"
 if [ ! -e /etc/bascule-node.json ]; then
 ${hereDocument('put /etc/bascule-node.json 0644', config)}
 fi
-${bindsCommands(site)}
+${bindsCommands(site)}${site.allowances ? allowancesCommands(site.allowances) : ''}
 # 3. the accounts
 ${accountCommands(site)}
 # 4. sudo, only if sudo itself finds it sound
@@ -287,7 +303,7 @@ function ansibleRole(
     that: ansible_check_mode or bascule_helper.stat.checksum == '${helperSha256}'
 - name: What this node allows (never replaced)
   ansible.builtin.copy: { src: bascule-node.json, dest: /etc/bascule-node.json, owner: root, group: root, mode: '0644', force: false }
-${bindsTask(site)}${userTasks}${folderTasks}- name: The bot's key, each can only run bascule-node
+${bindsTask(site)}${allowancesTask(site)}${userTasks}${folderTasks}- name: The bot's key, each can only run bascule-node
   ansible.builtin.copy:
     dest: ${BOT_KEYS_FOLDER}/${account}
     owner: root
@@ -313,6 +329,7 @@ ${indented(`${keyLine}\n`, 6)}- name: The one sudoers line
     'files/bascule-node.json': config,
   };
   if (site.binds.length > 0) role['files/add-binds.pl'] = ADD_BINDS_SCRIPT;
+  if (site.allowances) role['files/set-allowances.pl'] = setAllowancesScript(site.allowances);
   role['files/sudoers'] = sudoers;
   role['files/sshd.conf'] = sshd;
   return role;

@@ -23,6 +23,7 @@ export interface OptionValues extends InitValues {
   readonly via?: string;
   readonly 'public-key'?: string;
   readonly vmids?: string;
+  readonly allow?: boolean;
   readonly binds?: string;
   readonly from?: string;
   readonly for?: readonly string[];

@@ -183,9 +183,16 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
         value: 'LIST',
         says: 'ZFS data sets whose bind mounts the file commands may work in, such as tank/photos. They are added to those that the node allows. Default: none.',
       },
+      allow: {
+        says: 'Prints a script that lists the scripts and units of the config on a node, in place of those that it lists. With --script or --ansible it is added to those.',
+      },
       from: { value: 'LIST', says: 'Addresses the bot may connect from, with commas between them. Default: any.' },
     },
-    examples: ['bascule setup node --script | ssh root@ovh1 sh', 'bascule setup node --ansible roles/bascule'],
+    examples: [
+      'bascule setup node --script | ssh root@ovh1 sh',
+      'bascule setup node --allow | ssh root@ovh1 sh',
+      'bascule setup node --ansible roles/bascule',
+    ],
     run: async (_, options) => (await import('./setup/node.ts')).setupNode(options),
   },
   'node update': {

@@ -6,19 +6,18 @@ import { MINUTE } from './time-units.ts';
  */
 
 /** The verbs that do nothing but what these lists name. */
-export const ALLOWANCE_VERBS = ['script.run', 'unit.log', 'unit.restart'] as const;
+export const ALLOWANCE_VERBS: readonly string[] = ['script.run', 'unit.log', 'unit.restart'];
 
 /** A request to a node ends after an hour, and ending a script that hangs takes a little time too. */
 export const MAX_SCRIPT_SECONDS = 55 * MINUTE;
 export const MAX_SCRIPT_ARGUMENTS = 20;
-export const MAX_ARGUMENT_LENGTH = 256;
 export const MAX_UNIT_LOG_LINES = 200;
 
 /** The name of a script, and of each of its arguments. */
 export const ALLOWANCE_NAME = /^([a-z][a-z0-9_-]{0,63})$/;
 
 /** No value is empty, begins with a dash or holds a control character, whatever an entry says. */
-export const PLAIN_ARGUMENT = /^(?!-)[^\p{Cc}\u2028\u2029]{1,256}$/u;
+const PLAIN_ARGUMENT = /^(?!-)[^\p{Cc}\u2028\u2029]{1,256}$/u;
 
 export interface NodeAllowances {
   readonly siteScripts: readonly AllowedScript[];
@@ -52,10 +51,26 @@ export type AllowedArgument = { readonly name: string; readonly optional?: boole
   | { readonly pattern: string; readonly maxLength: number }
 );
 
-/** One entry of `units`: each of these units may be restarted, and its log read, in each of these guests. */
+/** One entry of `units`: in each of these guests, these units may be restarted, and the log of those may be read. */
 export interface AllowedUnits {
   readonly guests: readonly string[];
-  readonly units: readonly string[];
+  readonly restart: readonly string[];
+  readonly log: readonly string[];
+}
+
+export const UNIT_USES = ['restart', 'log'] as const;
+export type UnitUse = (typeof UNIT_USES)[number];
+
+/** What the bot's config wants of all nodes of a cluster. A script names the nodes on which it may run itself. */
+export interface WantedAllowances {
+  readonly siteScripts: readonly (Omit<AllowedScript, 'node'> & { readonly nodes: readonly string[] })[];
+  readonly units: readonly AllowedUnits[];
+}
+
+/** The lists that one node needs. Guests move, so every node gets their entries. */
+export function allowancesOfNode({ siteScripts, units }: WantedAllowances, name: string): NodeAllowances {
+  const entries = siteScripts.map(({ nodes, ...script }) => ({ ...script, node: nodes.includes(name) }));
+  return { siteScripts: entries.filter(({ node, guests }) => node || guests.length > 0), units };
 }
 
 /** What `hello` tells of the lists. An entry with a fault allows nothing, and is only named in `faults`. */
@@ -108,10 +123,14 @@ export function isAmongGuests(guests: readonly string[], vmid: number): boolean 
 /** systemd takes `nginx` and `nginx.service` for the same unit, and so does the node. */
 export const shortUnitName = (unit: string): string => unit.replace(/\.service$/, '');
 
-/** The units that may be restarted in a guest, by their short names. */
-export function unitsAllowedIn({ units }: Pick<NodeAllowances, 'units'>, vmid: number): readonly string[] {
+/** The units that may be restarted in a guest, or whose log may be read, by their short names. */
+export function unitsAllowedIn(
+  { units }: Pick<NodeAllowances, 'units'>,
+  vmid: number,
+  use: UnitUse,
+): readonly string[] {
   const entries = units.filter(({ guests }) => isAmongGuests(guests, vmid));
-  return [...new Set(entries.flatMap((entry) => entry.units.map(shortUnitName)))];
+  return [...new Set(entries.flatMap((entry) => entry[use].map(shortUnitName)))];
 }
 
 /** What the step of a script keeps as its result, also if the script failed. */

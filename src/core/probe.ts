@@ -228,6 +228,8 @@ export interface ProbeAnswer {
   readonly again?: boolean;
   /** Small facts for the result card. They are stored with the step. */
   readonly result?: Json;
+  /** What the call has printed, where the node has kept that. */
+  readonly log?: readonly string[];
   /** The state is unknown because nothing answered, and not because the answer was unclear. */
   readonly silent?: boolean;
   /** The state is not reached yet, but Proxmox still works on it: HA has the order, or the sync runs. */

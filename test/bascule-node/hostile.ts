@@ -71,6 +71,10 @@ const NORMAL: Record<string, readonly unknown[]> = {
   run: ['run-1'],
   script: ['#!/bin/sh\ntrue\n'],
   minutes: [1],
+  name: ['purge'],
+  values: [['all', '7', 'www'], []],
+  seconds: [5],
+  unit: ['nginx'],
   path: ['/etc/hostname', '/'],
   from: ['before_upgrade', 'live'],
   overwrite: [true, false],
@@ -132,6 +136,9 @@ const FIELDS: Record<string, string> = {
   'ct.detach': 'vmid marker',
   'ct.ports': 'vmid wanted',
   'ct.script': 'vmid run script minutes',
+  'script.run': 'vmid run name script values seconds',
+  'unit.restart': 'vmid run unit',
+  'unit.log': 'vmid unit lines',
   'quorum.facts': '',
   'file.versions': 'vmid path',
   'file.stat': 'vmid path from',
@@ -200,6 +207,7 @@ export function hostileRequests(count: number, seed: number): (string | Uint8Arr
     const names = FIELDS[verb]!.split(' ').filter(Boolean);
     const args: Record<string, unknown> = {};
     for (const name of names) args[name] = one(NORMAL[name]!);
+    if (verb === 'unit.log') args['lines'] = 20;
     const request: Record<string, unknown> = { v: 1, id: 'run-1', verb, mode: one(['run', 'probe', 'dry-run']), args };
     const hits = random() < 0.01 ? 0 : 1 + Math.floor(random() * 2);
     for (let hit = 0; hit < hits; hit++) {

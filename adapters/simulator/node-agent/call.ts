@@ -1,3 +1,4 @@
+import type { NodeAllowances } from '../../../src/core/node-allowances.ts';
 import type { EffectLog } from '../cluster/faults.ts';
 import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
@@ -90,6 +91,9 @@ export interface AgentConfig {
   scripts?: readonly string[];
   /** The file verbs may work in bind mounts on these data sets. */
   binds?: readonly string[];
+  /** These two lists are taken as sound: only the real program looks for faults in them. */
+  siteScripts?: NodeAllowances['siteScripts'];
+  units?: NodeAllowances['units'];
 }
 
 export interface ScriptResult {

@@ -16,9 +16,11 @@ import { recoverVerbs } from './recover.ts';
 import { restoreVerbs } from './restore.ts';
 import { scriptVerbs } from './script.ts';
 import { setupVerbs } from './setup.ts';
+import { siteScriptVerbs } from './site-scripts.ts';
 import { siteVerbs } from './sites.ts';
 import { systemFactsVerbs } from './system-facts.ts';
 import { undoVerbs } from './undo.ts';
+import { unitVerbs } from './units.ts';
 import { updateInstallVerbs } from './update-install.ts';
 import { updateListVerbs } from './update-list.ts';
 import { userVerbs } from './users.ts';
@@ -39,7 +41,13 @@ function hello(_args: object, call: AgentCall): object {
     scripts: config.scripts?.toSorted() ?? null,
   };
   if (isBefore150(call)) return answer;
-  return { ...answer, binds: (config.binds ?? []).toSorted() };
+  const binds = (config.binds ?? []).toSorted();
+  if (/^1\.[56]\./.test(agent.version)) return { ...answer, binds };
+  const siteScripts = (config.siteScripts ?? []).map((entry) => ({
+    ...entry,
+    args: entry.args.map((argument) => ({ optional: false, ...argument })),
+  }));
+  return { ...answer, binds, allowances: { siteScripts, units: config.units ?? [], faults: [] } };
 }
 
 export const AGENT_VERBS: AgentVerbs = {
@@ -50,6 +58,8 @@ export const AGENT_VERBS: AgentVerbs = {
   ...detachVerbs,
   ...portVerbs,
   ...scriptVerbs,
+  ...siteScriptVerbs,
+  ...unitVerbs,
   ...quorumVerbs,
   ...quotaVerbs,
   ...loginVerbs,

@@ -78,6 +78,20 @@ function publishedSites({ disks }: AgentState, proxy: SimulatedGuest): Simulated
 const guestsAt = ({ state }: World, address: string): SimulatedGuest[] =>
   [...state.guests.values()].filter(({ config }) => String(config['net0']).includes(`ip=${address}/`));
 
+/** A restart in a guest ends the hang of its sites. That of nginx in a guest which serves no site is the proxy's. */
+export function reviveSitesOf(agent: AgentState, guest: SimulatedGuest, unit: string): void {
+  const { world } = agent;
+  const containers = [...world.state.guests.values()].filter(({ kind }) => kind === 'lxc');
+  const sites = [...webStateOf(world).byHand];
+  // Reading a container's files makes its disk, so they are only searched for a site that is not known otherwise.
+  const hanging = [...webStateOf(world).states].filter(([, { hangs }]) => hangs);
+  if (hanging.some(([name]) => !sites.some((site) => site.name === name)))
+    sites.push(...containers.flatMap((proxy) => publishedSites(agent, proxy)));
+  const own = sites.filter(({ address }) => guestsAt(world, address).includes(guest));
+  for (const { name } of own) siteState(world, name).hangs = false;
+  if (unit === 'nginx' && own.length === 0) webStateOf(world).nginxRuns = true;
+}
+
 function siteFacts(agent: AgentState, { name, address, port, tls }: SimulatedSite): object {
   const { world } = agent;
   const usualEnd = (Math.floor(agent.now() / (30 * DAY)) + 3) * 30 * DAY;

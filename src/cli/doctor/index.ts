@@ -9,6 +9,7 @@ import { lintPolicies } from '../../../policies/index.ts';
 import { connectBackupServers, namesKnownToPolicies, policyOptions } from '../../app.ts';
 import { type ConfigWithRemarks, readConfigWithRemarks } from '../../config/read.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
+import { wantedAllowances } from '../../config/wanted-allowances.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterReader } from '../../core/cluster.ts';
 import type { DoctorFinding } from '../../core/doctor-finding.ts';
@@ -17,6 +18,7 @@ import { HttpClient } from '../../core/http.ts';
 import { makeLog } from '../../core/log.ts';
 import { isSingleNode } from '../../core/membership.ts';
 import { siteConnector } from '../../core/network/connectors.ts';
+import { allowancesOfNode } from '../../core/node-allowances.ts';
 import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
 import { DAY, toMs } from '../../core/time-units.ts';
 import { webhookRoutesOf, webhooksUrl } from '../../monitoring/webhooks.ts';
@@ -241,7 +243,8 @@ function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): Doct
       const ssh = openClusterSsh(shell, systemClock, makeLog('silent'));
       try {
         const jump = house.ssh.jump?.node === node ? house.ssh.jump.account : undefined;
-        const found = await checkNodeSetup(node, ssh, { account: shell.user, sudo: house.ssh.sudo, jump });
+        const allowances = allowancesOfNode(wantedAllowances(config, cluster), node);
+        const found = await checkNodeSetup(node, ssh, { account: shell.user, sudo: house.ssh.sudo, jump, allowances });
         const nodes = connectNodes(cluster, ssh, systemClock).reader;
         const singleClusterConfig = { ...config, clusters: { [cluster]: entry } };
         return [...found, ...(await withReader(singleClusterConfig, (reader) => volumeFindings(node, reader, nodes)))];

@@ -2,7 +2,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import { nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { describeNodeSetup, publicKeyOf, writeAnsibleRole } from '../../../adapters/ssh/setup-text.ts';
+import { nodeAllowancesScript } from '../../../adapters/ssh/setup-upkeep.ts';
 import { readConfig } from '../../config/read.ts';
+import { wantedAllowances } from '../../config/wanted-allowances.ts';
 import { fail } from '../../core/failure.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
@@ -10,9 +12,11 @@ import { namedOrOnlyCluster } from './cluster.ts';
 
 /** `bascule setup node` prints, or with --ansible writes, what sets up SSH access to a node. It touches no node. */
 export function setupNode(options: OptionValues): void {
+  if (options.allow && !options.script && options.ansible === undefined) return printAllowancesScript(options);
   // Without a file of its own the public key is the other half of the configured one.
   const requiredSecrets = options['public-key'] === undefined ? 'all' : 'none';
-  const { name, entry } = namedOrOnlyCluster(readConfig(options.config, process.env, requiredSecrets), options.cluster);
+  const config = readConfig(options.config, process.env, requiredSecrets);
+  const { name, entry } = namedOrOnlyCluster(config, options.cluster);
   const { shell, house } = entry;
   const setup = nodeSetup({
     publicKey: readPublicKey(name, shell?.key, options['public-key']),
@@ -22,11 +26,25 @@ export function setupNode(options: OptionValues): void {
     verbs: nodeVerbs(),
     sudo: house.ssh.sudo,
     binds: options.binds?.split(','),
+    allowances: options.allow ? wantedAllowances(config, name) : undefined,
     from: options.from?.split(','),
   });
   if (options.script) return void process.stdout.write(setup.script);
   if (options.ansible === undefined) print(describeNodeSetup(setup));
   else for (const path of writeAnsibleRole(setup, options.ansible)) print(`wrote ${path}`);
+}
+
+function printAllowancesScript(options: OptionValues): void {
+  const other = (['vmids', 'binds', 'from', 'public-key'] as const).find((flag) => options[flag] !== undefined);
+  if (other)
+    fail('bad-input', {
+      what: 'Nothing was printed',
+      why: `--allow alone sets only scripts and units, and has no use for --${other}`,
+      next: 'add --script for the whole set-up, or leave it out',
+    });
+  const config = readConfig(options.config, process.env, 'none');
+  const { name } = namedOrOnlyCluster(config, options.cluster);
+  process.stdout.write(nodeAllowancesScript(wantedAllowances(config, name)));
 }
 
 function readPublicKey(cluster: string, key: string | undefined, file: string | undefined): string {

@@ -99,8 +99,12 @@ sub allowed_script {
 
 sub allowed_units {
     my ($entry) = @_;
-    entry_keys($entry, qw(guests units));
-    return { guests => entry_guests($entry->{guests}), units => [map { entry_text('units', $_, $UNIT_NAME) } entry_list('units', $entry->{units}, 1000)] };
+    entry_keys($entry, qw(guests restart log));
+    my %allowed = (guests => entry_guests($entry->{guests}));
+    for my $use (qw(restart log)) {
+        $allowed{$use} = [map { entry_text($use, $_, $UNIT_NAME) } entry_list($use, $entry->{$use}, 1000)];
+    }
+    return \%allowed;
 }
 
 # Returns {siteScripts, units, faults}, as hello tells it.

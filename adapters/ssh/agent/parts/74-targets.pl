@@ -74,7 +74,7 @@ sub watched_script {
     my $opt   = { stdin => $input, wait => $seconds + $WATCH_MARGIN, limit => $WATCH_OUTPUT };
     my $began = time;
     my $said =
-        $target->{kind} eq 'ct' ? inside($target->{vmid}, ['/bin/sh', @words], $opt)
+        $target->{kind} eq 'ct' ? inside($target->{vmid}, ['sh', @words], $opt)
       : $target->{kind} eq 'vm' ? through_agent($target->{vmid}, ['/bin/sh', @words], $opt)
       :                           command('sh', \@words, $opt);
     fault('unavailable', $what, "$target->{name}: " . one_line($1), "check it in $target->{name}") if $said->{out} =~ /\Abascule[ ]unstarted[ ](.*)/xs;

@@ -36,11 +36,11 @@ sub full_unit_name {
 }
 
 sub must_be_listed_unit {
-    my ($args, $config, $what) = @_;
+    my ($args, $use, $config, $what) = @_;
     my $lists = allowances($config);
-    my @units = map { @{ $_->{units} } } grep { is_among_guests($_, $args->{vmid}) } @{ $lists->{units} };
+    my @units = map { @{ $_->{$use} } } grep { is_among_guests($_, $args->{vmid}) } @{ $lists->{units} };
     return if grep { full_unit_name($_) eq full_unit_name($args->{unit}) } @units;
-    return not_listed($what, "this node does not list the unit $args->{unit} for guest $args->{vmid}", grep { /\Aunits/x } @{ $lists->{faults} });
+    return not_listed($what, "this node does not list the unit $args->{unit} under $use for guest $args->{vmid}", grep { /\Aunits/x } @{ $lists->{faults} });
 }
 
 sub must_have_unit {
@@ -72,7 +72,7 @@ sub unit_restart {
     my ($args, $config) = @_;
     my $unit = $args->{unit};
     my $what = "$unit was not restarted";
-    must_be_listed_unit($args, $config, $what);
+    must_be_listed_unit($args, 'restart', $config, $what);
     my $target = reachable_target($args, $what);
     return record_dry_run("$target->{name}:", ['systemctl', 'restart', '--', $unit], {}) if $DRY_RUN;
     return once_for_run(run_file($args, "unit+$unit+run"), $what, sub {
@@ -92,7 +92,7 @@ sub unit_log {
     my ($args, $config) = @_;
     my $unit = $args->{unit};
     my $what = "the log of $unit was not read";
-    must_be_listed_unit($args, $config, $what);
+    must_be_listed_unit($args, 'log', $config, $what);
     my $target = reachable_target($args, $what);
     my $ran = watched_script($target, $UNIT_LOG, [$unit, $args->{lines}], $COMMAND_WAIT, $what);
     must_have_unit($ran, $target, $unit, $what);

@@ -9,7 +9,7 @@ refuse() { echo "bascule unstarted $1"; exit 0; }
 for tool in base64 mktemp mkfifo setsid tail wc grep; do
   command -v "$tool" >/dev/null || refuse "it has no $tool"
 done
-work=$(mktemp -d /run/bascule.XXXXXXXX) || refuse 'no folder can be made in its /run'
+work=$(mktemp -d /run/bascule.XXXXXXXX 2>/dev/null || mktemp -d /dev/shm/bascule.XXXXXXXX) || refuse 'no folder can be made in its /run'
 trap 'rm -rf "$work"' EXIT
 decode() { printf %s "$1" | base64 -d; }
 read -r count && read -r interpreter && read -r option && read -r text || refuse 'the script did not arrive'

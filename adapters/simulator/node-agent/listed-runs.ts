@@ -1,0 +1,107 @@
+import { cachePerObject } from '../../../src/core/cache-per-object.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
+import { badInput, fault, visibleBytes } from './answer.ts';
+import type { AgentCall, AgentState } from './call.ts';
+import type { FieldCheck } from './fields.ts';
+import { localConfig, mustRun } from './guest.ts';
+
+/** What `script.run` and the verbs for units share: where they run, and that they run once. */
+
+export interface RunTarget {
+  /** `CT 103`, `VM 200`, or the name of the node. */
+  readonly name: string;
+  readonly guest?: SimulatedGuest;
+}
+
+export const aCountUpTo =
+  (most: number): FieldCheck<number> =>
+  (name, value) => {
+    if (typeof value !== 'number') return badInput(`${name} is not a number`);
+    if (!Number.isInteger(value) || value < 1 || value > most) return badInput(`${name} is not between 1 and ${most}`);
+    return value;
+  };
+
+export function failNotListed({ agent }: AgentCall, what: string, why: string): never {
+  return fault('forbidden', what, why, `an admin runs: bascule setup node --allow | ssh root@${agent.node} sh`);
+}
+
+/** Ends the call unless a script could be started there now. */
+export function reachableTarget(
+  call: AgentCall,
+  { vmid, mac }: { vmid?: number; mac?: string },
+  what: string,
+): RunTarget {
+  const { world, node } = call.agent;
+  if (vmid === undefined) return { name: node };
+  if (localConfig(call, vmid)) return { name: `CT ${vmid}`, guest: mustRun(call, vmid, mac).guest };
+  const guest = world.guest(vmid);
+  if (guest?.node !== node)
+    return fault('not-found', what, `guest ${vmid} is not on this node`, 'ask the node it is on');
+  const its = /=((?:[0-9A-F]{2}:){5}[0-9A-F]{2})(?:,|$)/i.exec(String(guest.config['net0']))?.[1]?.toUpperCase();
+  if (mac !== undefined && its !== mac) {
+    const why = `its network card net0 is ${its ?? 'GONE'}, not ${mac}: it is another VM`;
+    fault('changed', what, why, 'check the guest number and ask again');
+  }
+  if (guest.lock !== undefined)
+    fault('conflict', what, `VM ${vmid} is locked (${guest.lock})`, 'wait until the lock is gone');
+  const silence = whyAgentIsSilent(guest);
+  if (silence !== undefined)
+    fault(
+      'conflict',
+      what,
+      `the guest agent of VM ${vmid} does not answer: ${silence} (exit code 255)`,
+      'start the VM, with the option agent set and qemu-guest-agent running in it',
+    );
+  return { name: `VM ${vmid}`, guest };
+}
+
+function whyAgentIsSilent(guest: SimulatedGuest): string | undefined {
+  if (guest.config.agent === undefined) return 'No QEMU guest agent configured';
+  if (!guest.running) return `VM ${guest.vmid} is not running`;
+  return guest.isAgentSilent ? 'QEMU guest agent is not running' : undefined;
+}
+
+/** Keeps the last 16 KiB. */
+export function lastOutput(text: string): object {
+  const bytes = Buffer.from(text).toString('latin1');
+  const cut = bytes.length > 16_384;
+  const tail = cut ? bytes.slice(-16_384).replace(/^[\x80-\xbf]{1,3}/, '') : bytes;
+  return { text: visibleBytes(tail, 20_000), bytes: bytes.length, cut };
+}
+
+/** What the probe says of each run that a node has begun. */
+const runsOf = cachePerObject((_: AgentState) => new Map<string, object>());
+
+interface RunKey {
+  readonly run: string;
+  readonly vmid?: number;
+}
+
+const keyOf = ({ run, vmid }: RunKey, subject: string): string => `${run}+${vmid ?? 'node'}+${subject}`;
+
+export function onceForRun(
+  { agent }: AgentCall,
+  args: RunKey,
+  subject: string,
+  what: string,
+  work: () => { readonly worked: boolean; readonly answer: object } | { readonly refusal: Parameters<typeof fault> },
+): object {
+  const runs = runsOf(agent);
+  const key = keyOf(args, subject);
+  if (runs.has(key)) fault('conflict', what, 'it was already started under this id', 'check it, then start a new run');
+  const ended = work();
+  if ('refusal' in ended) {
+    runs.set(key, { state: 'partial', evidence: ended.refusal[2] });
+    return fault(...ended.refusal);
+  }
+  runs.set(key, {
+    state: ended.worked ? 'done' : 'partial',
+    evidence: 'the node has its result',
+    answer: ended.answer,
+  });
+  return ended.answer;
+}
+
+export function probeOfRun({ agent }: AgentCall, args: RunKey, subject: string): object {
+  return runsOf(agent).get(keyOf(args, subject)) ?? { state: 'absent', evidence: 'the node has not begun it' };
+}

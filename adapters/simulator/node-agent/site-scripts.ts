@@ -1,0 +1,117 @@
+import { createHash } from 'node:crypto';
+import { cachePerObject } from '../../../src/core/cache-per-object.ts';
+import {
+  ALLOWANCE_NAME,
+  isAmongGuests,
+  MAX_SCRIPT_ARGUMENTS,
+  MAX_SCRIPT_SECONDS,
+  whyValueIsRefused,
+} from '../../../src/core/node-allowances.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
+import type { World } from '../cluster/world.ts';
+import { badInput, fault, utf8Bytes } from './answer.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
+import * as field from './fields.ts';
+import { runOrRecord } from './guest.ts';
+import { aCountUpTo, failNotListed, lastOutput, onceForRun, probeOfRun, reachableTarget } from './listed-runs.ts';
+import { simulateScript } from './script.ts';
+
+/** `script.run` runs a script of the site, as its entry in `siteScripts` allows it. */
+
+export interface SimulatedScriptRun {
+  readonly world: World;
+  readonly node: string;
+  /** It is undefined when the script runs on the node itself. */
+  readonly guest: SimulatedGuest | undefined;
+  readonly values: readonly string[];
+}
+
+export interface SimulatedScriptEnd {
+  readonly output: string;
+  /** The default is 0. */
+  readonly exit?: number;
+  /** `late` is a script that hangs until its time limit, and `flood` one that prints without end. */
+  readonly end?: 'exit' | 'late' | 'flood';
+}
+
+/**
+ * What each script prints and does in a world, by its name. A script that is not here does what its `echo` and `exit`
+ * say, with `$1` to `$9` filled in. None is ever really run.
+ */
+export const simulatedScriptsOf = cachePerObject(
+  (_: World) => new Map<string, (run: SimulatedScriptRun) => SimulatedScriptEnd>(),
+);
+
+function playText(text: string, values: readonly string[]): SimulatedScriptEnd {
+  const { exit, stdout, stderr } = simulateScript(text);
+  const printed = stdout + stderr.replace(/^\+ .*\n/gm, '');
+  return { exit, output: printed.replace(/\$([1-9])/g, (_, place: string) => values[Number(place) - 1] ?? '') };
+}
+
+const someValues: field.FieldCheck<readonly string[]> = (name, value) => {
+  if (Array.isArray(value) && value.length <= MAX_SCRIPT_ARGUMENTS && value.every((one) => typeof one === 'string'))
+    return value;
+  return badInput(`${name} is not a list of at most ${MAX_SCRIPT_ARGUMENTS} texts`);
+};
+
+const needs = {
+  run: field.anId,
+  name: field.aText(ALLOWANCE_NAME, 'the name of a script'),
+  script: field.aScript,
+  values: someValues,
+  seconds: aCountUpTo(MAX_SCRIPT_SECONDS),
+};
+const may = { vmid: field.aVmid, mac: field.aMac };
+type RunArgs = field.ArgsOf<typeof needs, typeof may>;
+
+function mustBeListed({ name, vmid, seconds, values }: RunArgs, sha256: string, call: AgentCall, what: string): void {
+  const refuse = (why: string) => failNotListed(call, what, why);
+  const entry =
+    call.config.siteScripts?.find((one) => one.name === name) ?? refuse(`this node does not list the script ${name}`);
+  if (entry.sha256 !== sha256)
+    refuse(`the script ${name} has changed since this node listed it: its SHA-256 is ${sha256}, not ${entry.sha256}`);
+  if (vmid === undefined && !entry.node) refuse(`this node does not allow ${name} on the node itself`);
+  if (vmid !== undefined && !isAmongGuests(entry.guests, vmid))
+    refuse(`this node does not allow ${name} in guest ${vmid}`);
+  if (seconds > entry.seconds) refuse(`this node allows ${name} ${entry.seconds} s, not ${seconds}`);
+  if (entry.args.length !== values.length)
+    refuse(`this node lists ${name} with ${entry.args.length} values, not ${values.length}`);
+  for (const [place, argument] of entry.args.entries()) {
+    const why = whyValueIsRefused(argument, values[place] ?? '');
+    const next = 'give another, or an admin changes siteScripts in /etc/bascule-node.json';
+    if (why !== undefined) fault('forbidden', what, `the value of ${argument.name} ${why}`, next);
+  }
+}
+
+function runScript(args: RunArgs, call: AgentCall): object {
+  const { name, values } = args;
+  const { agent } = call;
+  const what = `the script ${name} was not run`;
+  const text = Buffer.from(args.script, 'latin1');
+  const sha256 = createHash('sha256').update(text).digest('hex');
+  mustBeListed(args, sha256, call, what);
+  const target = reachableTarget(call, args, what);
+  let answer = {};
+  runOrRecord(call, `${target.name}:`, [name, ...values.map(utf8Bytes)], args.script, () => {
+    answer = onceForRun(call, args, `script+${name}`, what, () => {
+      agent.happened('script.run', `${args.vmid ?? agent.node}/${name}/${args.run}`);
+      const run = { world: agent.world, node: agent.node, guest: target.guest, values };
+      const ended = simulatedScriptsOf(agent.world).get(name)?.(run) ?? playText(text.toString(), values);
+      const { end = 'exit', output } = ended;
+      const exit = end === 'exit' ? (ended.exit ?? 0) : null;
+      const seconds = end === 'late' ? args.seconds : 0;
+      return { worked: exit === 0, answer: { sha256, end, exit, seconds, output: lastOutput(output) } };
+    });
+  });
+  return answer;
+}
+
+export const siteScriptVerbs: AgentVerbs = {
+  'script.run': defineVerb({
+    needs,
+    may,
+    changes: true,
+    run: runScript,
+    probe: (args, call) => probeOfRun(call, args, `script+${args.name}`),
+  }),
+};
