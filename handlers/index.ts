@@ -27,6 +27,7 @@ import { ctCreate } from './ct/create.ts';
 import { ctDestroy } from './ct/destroy.ts';
 import { ctList } from './ct/list.ts';
 import { ctMigrate } from './ct/migrate.ts';
+import { ctProtect } from './ct/protect.ts';
 import { ctReboot } from './ct/reboot.ts';
 import { ctRecover } from './ct/recover.ts';
 import { ctRename } from './ct/rename.ts';
@@ -37,7 +38,11 @@ import { ctShutdown } from './ct/shutdown.ts';
 import { ctStart } from './ct/start.ts';
 import { ctStop } from './ct/stop.ts';
 import { ctUnlock } from './ct/unlock.ts';
+import { ctUnprotect } from './ct/unprotect.ts';
 import { deny } from './deny.ts';
+import { diskAdd } from './disk/add.ts';
+import { diskMove } from './disk/move.ts';
+import { diskRemove } from './disk/remove.ts';
 import { fileRestore } from './file/restore.ts';
 import { fileShow } from './file/show.ts';
 import { fileUndo } from './file/undo.ts';
@@ -110,6 +115,7 @@ import { systemShow } from './system/show.ts';
 import { vmDestroy } from './vm/destroy.ts';
 import { vmList } from './vm/list.ts';
 import { vmMigrate } from './vm/migrate.ts';
+import { vmProtect } from './vm/protect.ts';
 import { vmReboot } from './vm/reboot.ts';
 import { vmRecover } from './vm/recover.ts';
 import { vmRename } from './vm/rename.ts';
@@ -119,6 +125,7 @@ import { vmShow } from './vm/show.ts';
 import { vmShutdown } from './vm/shutdown.ts';
 import { vmStart } from './vm/start.ts';
 import { vmStop } from './vm/stop.ts';
+import { vmUnprotect } from './vm/unprotect.ts';
 import { whoami } from './whoami.ts';
 
 // Written by `npm run docs` from the files beside it.
@@ -152,6 +159,7 @@ export const commands: readonly Command[] = [
   ctDestroy,
   ctList,
   ctMigrate,
+  ctProtect,
   ctReboot,
   ctRecover,
   ctRename,
@@ -162,7 +170,11 @@ export const commands: readonly Command[] = [
   ctStart,
   ctStop,
   ctUnlock,
+  ctUnprotect,
   deny,
+  diskAdd,
+  diskMove,
+  diskRemove,
   fileRestore,
   fileShow,
   fileUndo,
@@ -225,6 +237,7 @@ export const commands: readonly Command[] = [
   vmDestroy,
   vmList,
   vmMigrate,
+  vmProtect,
   vmReboot,
   vmRecover,
   vmRename,
@@ -234,6 +247,7 @@ export const commands: readonly Command[] = [
   vmShutdown,
   vmStart,
   vmStop,
+  vmUnprotect,
   whoami,
 ];
 

@@ -4,6 +4,7 @@ import { backupJobRoutes } from './api/backup.ts';
 import type { ApiRoute } from './api/call.ts';
 import { cephRoutes } from './api/ceph.ts';
 import { clusterRoutes } from './api/cluster.ts';
+import { diskRoutes } from './api/disks.ts';
 import { fileRestoreRoutes } from './api/file-restore.ts';
 import { guestRoutes } from './api/guest.ts';
 import { guestAgentRoutes } from './api/guest-agent.ts';
@@ -122,6 +123,7 @@ export const simulatorRoutes = (certificates?: ClusterCertificates): ApiRoute[] 
   ...qemuRoutes,
   ...guestAgentRoutes,
   ...resizeRoutes,
+  ...diskRoutes,
   ...qemuRestoreRoutes,
   ...fileRestoreRoutes,
   ...cephRoutes,

@@ -13,7 +13,7 @@ const FEW_GUESTS = 50;
 /** Proxmox deletes a disk with the guest whose vmid it has, and does not check who else uses it (pve-container 6.1, source). */
 export const disksOfOthersCheck = defineCheck({
   name: 'disks-of-others',
-  kinds: ['destroy', 'replace'],
+  kinds: ['destroy', 'replace', 'remove-disk'],
   async inspect(changes, context) {
     const details = guestsOfChanges(changes, context).flatMap(({ vmid }) => context.configured(vmid) ?? []);
     const risks = await Promise.all(details.map((guest) => checkOtherUsers(guest, context)));
@@ -55,7 +55,9 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
 }
 
 /** A create that was cut off leaves a configuration without disks, and then all that has its number goes with it. */
-async function disksToDelete(guest: GuestDetail, { everything }: CheckContext): Promise<readonly string[]> {
+async function disksToDelete(guest: GuestDetail, { changes, everything }: CheckContext): Promise<readonly string[]> {
+  const single = changes.filter((change) => change.kind === 'remove-disk').filter(({ vmid }) => vmid === guest.vmid);
+  if (single.length > 0) return single.map(({ volid }) => volid);
   if (guest.volumes.length > 0) return volumesDeletedWithGuest(guest).map(({ volid }) => volid);
   return answerOf(await attempt(() => everything.disksOf(guest))) ?? [];
 }

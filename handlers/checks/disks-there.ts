@@ -6,7 +6,21 @@ import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
 /** HA may have put a guest on a node without its disks. Its copies on other nodes are then all there is of it. */
 export const disksThereCheck = defineCheck({
   name: 'disks-there',
-  kinds: ['replace', 'destroy', 'start', 'move', 'rollback', 'snapshot', 'back-up', 'resize-disk', 'replication', 'ha'],
+  kinds: [
+    'replace',
+    'destroy',
+    'start',
+    'move',
+    'rollback',
+    'snapshot',
+    'back-up',
+    'resize-disk',
+    'add-disk',
+    'move-disk',
+    'remove-disk',
+    'replication',
+    'ha',
+  ],
   concerns(change) {
     if (change.kind === 'replication') return change.how !== 'disable';
     return change.kind !== 'ha' || change.how === 'add';

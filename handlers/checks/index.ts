@@ -3,6 +3,8 @@ import { backupsEndCheck } from './backups-end.ts';
 import { bindMountsCheck } from './bind-mounts.ts';
 import { canRunThereCheck } from './can-run-there.ts';
 import { diskLimitCheck } from './disk-limit.ts';
+import { diskSnapshotsCheck } from './disk-snapshots.ts';
+import { diskStorageCheck } from './disk-storage.ts';
 import { disksOfOthersCheck } from './disks-of-others.ts';
 import { disksThereCheck } from './disks-there.ts';
 import { emptiedNodeCheck } from './emptied-node.ts';
@@ -16,6 +18,7 @@ import { haStateCheck } from './ha-state.ts';
 import { keptOffCheck } from './kept-off.ts';
 import { leavesGatewayCheck } from './leaves-gateway.ts';
 import { lockCheck } from './lock.ts';
+import { mountPointCheck } from './mount-point.ts';
 import { newerDataCheck } from './newer-data.ts';
 import { nodeBusyCheck } from './node-busy.ts';
 import { nodeMissedCheck } from './node-missed.ts';
@@ -23,6 +26,7 @@ import { nodeOnlineCheck } from './node-online.ts';
 import { nodeSpareCheck } from './node-spare.ts';
 import { oldDisksCheck } from './old-disks.ts';
 import { productionCheck } from './production.ts';
+import { protectedDiskCheck } from './protected-disk.ts';
 import { prunedBackupsCheck } from './pruned-backups.ts';
 import { quorumCheck } from './quorum.ts';
 import { quorumMarginCheck } from './quorum-margin.ts';
@@ -57,6 +61,7 @@ export const checks: readonly PlanCheck[] = [
   vmLayoutCheck,
   sizesForHaCheck,
   diskLimitCheck,
+  diskStorageCheck,
 
   // Whether a guest can run where it is put.
   emptiedNodeCheck,
@@ -74,6 +79,9 @@ export const checks: readonly PlanCheck[] = [
   newerDataCheck,
   oldDisksCheck,
   disksOfOthersCheck,
+  diskSnapshotsCheck,
+  protectedDiskCheck,
+  mountPointCheck,
   usedNumberCheck,
   prunedBackupsCheck,
   failoverPrunesCheck,

@@ -14,6 +14,8 @@ export const productionCheck = defineCheck({
     'rollback',
     'delete-backup',
     'resize-disk',
+    'move-disk',
+    'remove-disk',
     'ha',
     'replication',
   ],

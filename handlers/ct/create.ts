@@ -9,6 +9,7 @@ import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../guest/h
 import { readUsedVmids } from '../guest/used-vmids.ts';
 import { inProxmox } from '../operations/by-hand/guests.ts';
 import { createCtStep } from '../operations/create-destroy-steps.ts';
+import { newDiskLine } from '../operations/disk-steps.ts';
 import { startStep } from '../operations/guest-power-steps.ts';
 import {
   DISK_SPACE_PRIVILEGE,
@@ -19,6 +20,7 @@ import {
 import { addReplicationStep } from '../operations/replication-steps.ts';
 import { downloadTemplateStep } from '../operations/template-step.ts';
 import { checkReplicationRight } from '../operations/token-rights.ts';
+import { containerDisksOption } from '../options/disks.ts';
 import {
   accessExpiresOption,
   backupJobOrNoneOption,
@@ -30,7 +32,6 @@ import {
   optional,
   peopleOption,
   replicateOption,
-  rootDiskOption,
   setupScriptOption,
   storageOption,
   tagsOption,
@@ -77,7 +78,7 @@ const options = {
   vmid: optional(newVmidOption),
   template: optional(templateOption),
   storage: optional(storageOption),
-  disk: optional(rootDiskOption),
+  disk: optional(containerDisksOption),
   cores: optional(coresOption),
   memory: optional(memoryOption),
   start: optional(yesNoOption('start', 'Start it once it is created; default: yes')),
@@ -264,6 +265,7 @@ function createIntent(container: ResolvedContainer, { defaults: { ct }, zone }: 
     ...(place.download ? { downloadFrom: place.download.from } : {}),
     storage: place.storage.id,
     diskGiB: place.disk,
+    mounts: place.mounts.length > 0 ? place.mounts : undefined,
     cores,
     memoryMiB,
     swapMiB: ct.swap,
@@ -306,6 +308,8 @@ function createParameters(container: ResolvedContainer, { defaults, asker }: Pla
     swap: ct.swap,
     net0: networkCardLine(network, mac),
   };
+  for (const [index, mount] of place.mounts.entries())
+    params[`mp${index}`] = newDiskLine({ ...mount, storage: place.storage.id, backup: true, replicate: true });
   if (ct.nameserver) params['nameserver'] = ct.nameserver;
   if (ct.searchdomain) params['searchdomain'] = ct.searchdomain;
   params['unprivileged'] = ct.unprivileged ? 1 : 0;

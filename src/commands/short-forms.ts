@@ -16,6 +16,8 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   restore: 'Restore a container or VM from a backup',
   recover: 'Start a container or VM on another node, from its replica, while its own node is off',
   rename: 'Give a container another name',
+  protect: 'Protect a container or VM against being destroyed or replaced',
+  unprotect: 'Lift the protection of a container or VM',
   destroy: 'Destroy a stopped container with its disks; this cannot be undone',
 };
 

@@ -195,6 +195,11 @@ export interface PlannedStep<E extends Effect = Effect> {
    * says it made. It is not part of the fingerprint.
    */
   readonly stays?: string;
+  /**
+   * What the step changes must not outlast the run, as a protection that it lifts. So its undo is also sent where others
+   * are not: after a lost answer, when a later result is unknown, and after a long absence of the bot.
+   */
+  readonly temporary?: true;
   /** What to type on a node when neither the bot nor the API can clean up, for example `pct unlock 112`. */
   readonly byHand?: readonly string[];
   /**

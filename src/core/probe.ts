@@ -80,6 +80,34 @@ export type Probe =
       readonly vmid: number;
       readonly values: { readonly [key: string]: string };
     }
+  /** The guest has a disk on this storage under a key that was free, now or from its next start on. */
+  | {
+      readonly kind: 'disk-added';
+      readonly node: string;
+      readonly type: GuestType;
+      readonly vmid: number;
+      readonly key: string;
+      readonly storage: string;
+    }
+  /** The disk that was `volid` is on this storage. */
+  | {
+      readonly kind: 'disk-moved';
+      readonly node: string;
+      readonly type: GuestType;
+      readonly vmid: number;
+      readonly key: string;
+      readonly volid: string;
+      readonly storage: string;
+    }
+  /** The configuration no longer names this unused disk. */
+  | {
+      readonly kind: 'disk-removed';
+      readonly node: string;
+      readonly type: GuestType;
+      readonly vmid: number;
+      readonly key: string;
+      readonly volid: string;
+    }
   /** The disk has at least this size. */
   | {
       readonly kind: 'disk-size';

@@ -136,6 +136,11 @@ export class PlanRun {
     return this.#afterStep(planned, row);
   }
 
+  /** Such a step does the same as the undo of the temporary one, which is sent in its place. */
+  #endsTemporaryStep({ goesWith }: PlannedStep): boolean {
+    return this.#request.plan.steps.some(({ name, temporary }) => temporary && name === goesWith);
+  }
+
   #lacksEarlierStep({ needs = [] }: PlannedStep): boolean {
     return needs.some((name) => !this.#journal.isDone(name) && !this.#unfinished.has(name));
   }
@@ -185,7 +190,10 @@ export class PlanRun {
       if (state === 'done') return `${says}: done`;
       return `${says}: ${note.replaceAll('\n', '; ')}`;
     });
-    const notBegun = this.#request.plan.steps.filter((_, n) => !this.#journal.hasBegun(n)).map(({ says }) => says);
+    const notBegun = this.#request.plan.steps
+      .filter((step, n) => !this.#journal.hasBegun(n) && !this.#endsTemporaryStep(step))
+      .map(({ says }) => says);
+    results.push(...(await this.#undoing.undoTemporarySteps()));
     const left = [...results, ...(await this.#undoing.leftByIndependentSteps()), `Not begun: ${notBegun.join('; ')}`];
     await this.#end('failed', `${why}, so the rest was not begun: ask for it again if it is still wanted`, left);
   }
@@ -235,7 +243,11 @@ export class PlanRun {
   async #endInDoubt(planned: PlannedStep, row: StoredStep): Promise<void> {
     const left = [`${planned.says}: ${row.note}`, ...manualCleanupLines(planned, this.#request.id)];
     left.push(...describeWhatStepsMade(this.#request.plan.steps.slice(0, row.n), this.#journal.rows));
-    const later = this.#request.plan.steps.slice(row.n + 1).map((step) => step.says);
+    left.push(...(await this.#undoing.undoTemporarySteps()));
+    const later = this.#request.plan.steps
+      .slice(row.n + 1)
+      .filter((step) => !this.#endsTemporaryStep(step))
+      .map((step) => step.says);
     if (later.length > 0) left.push(`Not begun: ${later.join('; ')}`);
     await this.#end('in-doubt', `it is unknown whether "${planned.name}" took effect`, left);
   }

@@ -80,6 +80,18 @@ export class RunUndo {
     return left;
   }
 
+  /** Undoes the temporary steps of a run that is not undone as a whole. Resolves lines about what became of each. */
+  async undoTemporarySteps(): Promise<readonly string[]> {
+    const lines: string[] = [];
+    for (const [n, planned] of this.#request.plan.steps.entries()) {
+      const { temporary, undo = [] } = planned;
+      if (!temporary || !this.#journal.hasBegun(n)) continue;
+      const remains = await this.#sendUndoCalls(n, planned, undo);
+      lines.push(...(remains.length > 0 ? remains : undo.map(({ says }) => `${says}: done`)));
+    }
+    return lines;
+  }
+
   #markUndone(row: StoredStep): Promise<void> {
     return this.#journal.write({ ...row, state: 'undone' }, 'undone');
   }
@@ -142,7 +154,7 @@ export class RunUndo {
     if (state === 'absent' && row.ours && undo.length === 0)
       return { state: 'unclear', evidence: `${row.note}; it may still take effect` };
     if (state === 'absent') return { state: 'no', evidence };
-    if (state === 'done' || (state === 'already' && row.ours)) return { state: 'yes', evidence };
+    if (state === 'done' || (state === 'already' && (row.ours || planned.temporary))) return { state: 'yes', evidence };
     // What is there was there before, or belongs to somebody else.
     if (state === 'already') return { state: 'no', evidence };
     // What was killed half way can be undone like a finished step, if it carries this run's marker.
@@ -154,7 +166,7 @@ export class RunUndo {
 
   async #leftoverOfDoneStep(planned: PlannedStep, row: StoredStep): Promise<Leftover> {
     if (row.ours && planned.probe.kind === 'book') return this.#leftoverOfRecord(planned, row);
-    if (row.ours) return { state: 'yes', evidence: row.note };
+    if (row.ours || planned.temporary) return { state: 'yes', evidence: row.note };
     // An answer was lost, and the repeat found nothing to do. That may be due to the first try, or to somebody else.
     if (row.sent > 1 && isNodeCall(planned.call))
       return { state: 'unclear', evidence: `${row.note}; it may have been this run, and was not undone` };
@@ -201,7 +213,7 @@ export class RunUndo {
         return [line, ...byHand];
       }
       if (!begun) {
-        if (this.#cutOff) return [`${undo.says}: not done, since ${this.#cutOff}`, ...byHand];
+        if (this.#cutOff && !planned.temporary) return [`${undo.says}: not done, since ${this.#cutOff}`, ...byHand];
         const objection = await againstRepeat();
         if (objection !== undefined) return [`${undo.says}: not done, ${objection}`];
       }

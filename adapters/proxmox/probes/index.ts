@@ -6,6 +6,7 @@ import type { ReadOnlyClient } from '../client.ts';
 import { probeCtAddressed } from './addresses.ts';
 import { probeBackupGone, probeBackupJobKeeps, probeBackupJobTakes, probeBackupMade } from './backup.ts';
 import { probeCephNoout } from './ceph.ts';
+import { probeDiskAdded, probeDiskMoved, probeDiskRemoved } from './disks.ts';
 import {
   probeCtCreated,
   probeGuestConfig,
@@ -75,6 +76,12 @@ function runProbe(client: ReadOnlyClient, clock: Clock, wanted: Probe, trace: Ti
       return probeGuestMoved(client, wanted, trace);
     case 'guest-settings':
       return probeGuestSettings(client, wanted);
+    case 'disk-added':
+      return probeDiskAdded(client, wanted, trace);
+    case 'disk-moved':
+      return probeDiskMoved(client, wanted, trace);
+    case 'disk-removed':
+      return probeDiskRemoved(client, wanted, trace);
     case 'disk-size':
       return probeDiskSize(client, wanted, trace);
     case 'template-there':

@@ -19,6 +19,7 @@ import {
   serverError,
   taskSpec,
 } from './call.ts';
+import { asksForNewDisk, attachNewDisk, isInSnapshot } from './disks.ts';
 import { splitList, volidIn } from './formats.ts';
 import { listContainerInterfaces } from './guest-interfaces.ts';
 import { guestConfigRow, guestListRow, guestStatusRow, maySeeGuest, pendingSettingRows } from './guest-rows.ts';
@@ -77,8 +78,13 @@ function updateContainerConfig(call: RouteCall): null {
   checkDigest(call, guest);
   if (guest.lock !== undefined) throw serverError(`CT is locked (${guest.lock})`);
   requireWritableConfig(call, 'lxc', guest.vmid);
-  for (const key of keys)
-    setGuestSetting(guest, key, storedConfigValue(key, call.params[key] as string, guest.config[key]));
+  const drive = keys.find((key) => /^(mp\d+|rootfs)$/.test(key));
+  if (drive !== undefined && guest.config.protection === 1)
+    throw serverError(`can't update CT ${guest.vmid} drive '${drive}' - protection mode enabled`);
+  for (const key of keys) {
+    if (asksForNewDisk(key, call.params[key])) attachNewDisk(call, guest, key);
+    else setGuestSetting(guest, key, storedConfigValue(key, call.params[key] as string, guest.config[key]));
+  }
   for (const key of removals) deleteSetting(call, guest, key);
   recordEffect(call, 'config', guest.vmid, { node: guest.node });
   return null;
@@ -88,7 +94,7 @@ function updateContainerConfig(call: RouteCall): null {
 function deleteSetting(call: RouteCall, guest: SimulatedGuest, key: string): void {
   const volid = volidIn(guest.config[key] ?? '');
   delete guest.config[key];
-  if (/^unused\d+$/.test(key)) call.world.dropVolume(volid, guest.node);
+  if (/^unused\d+$/.test(key) && !isInSnapshot(guest, volid)) call.world.dropVolume(volid, guest.node);
   if (!/^mp\d+$/.test(key) || volid.startsWith('/') || volid === '') return;
   let freeIndex = 0;
   while (guest.config[`unused${freeIndex}`] !== undefined) freeIndex++;

@@ -165,7 +165,7 @@ export const containerUpdateRules: ParamRules = {
 
 /** Which privilege on the guest a configuration key needs. */
 export function privilegeForSetting(key: string): string {
-  if (key === 'rootfs' || /^mp\d+$/.test(key)) return 'VM.Config.Disk';
+  if (key === 'rootfs' || /^(mp|unused)\d+$/.test(key)) return 'VM.Config.Disk';
   if (/^(cores|cpulimit|cpuunits)$/.test(key)) return 'VM.Config.CPU';
   if (/^(memory|swap)$/.test(key)) return 'VM.Config.Memory';
   if (/^(net\d+|nameserver|searchdomain|hostname)$/.test(key)) return 'VM.Config.Network';

@@ -13,6 +13,7 @@ import {
   serverError,
   taskSpec,
 } from './call.ts';
+import { asksForNewDisk, attachNewDisk, deleteUnusedVmDisk } from './disks.ts';
 import { splitList } from './formats.ts';
 import { requireWritableConfig } from './guest.ts';
 import { storedConfigValue } from './lxc-create.ts';
@@ -39,6 +40,9 @@ const settings: ParamRules = {
   name: optionalParam(formatParam('dns-name')),
   onboot: flagParam,
   protection: flagParam,
+  'sata[n]': optionalParam(textParam()),
+  'scsi[n]': optionalParam(textParam()),
+  'virtio[n]': optionalParam(textParam()),
   sockets: optionalParam(integerParam(1)),
   tags: optionalParam(formatParam('pve-tag-list')),
   delete: optionalParam(formatParam('pve-configid-list')),
@@ -67,9 +71,14 @@ function checkUpdate(call: RouteCall): SimulatedGuest {
 function applyUpdate(call: RouteCall, guest: SimulatedGuest): void {
   for (const key of splitList(call.params.revert ?? '')) setGuestSetting(guest, key, guest.config[key] ?? null);
   const hotplugsMemory = guest.running && hasMemoryHotplug(guest) && hasParam(call, 'memory');
-  for (const key of settingNames(call).filter((name) => !(hotplugsMemory && name === 'memory')))
-    setGuestSetting(guest, key, storedConfigValue(key, call.params[key] as string));
-  for (const key of splitList(call.params.delete ?? '')) setGuestSetting(guest, key, null);
+  for (const key of settingNames(call).filter((name) => !(hotplugsMemory && name === 'memory'))) {
+    if (asksForNewDisk(key, call.params[key])) attachNewDisk(call, guest, key);
+    else setGuestSetting(guest, key, storedConfigValue(key, call.params[key] as string));
+  }
+  for (const key of splitList(call.params.delete ?? '')) {
+    if (/^unused\d+$/.test(key)) deleteUnusedVmDisk(call, guest, key);
+    else setGuestSetting(guest, key, null);
+  }
   recordEffect(call, 'config', guest.vmid, { node: guest.node });
   if (hotplugsMemory) hotplugMemory(guest, mebibytesIn(call.params.memory));
 }

@@ -22,7 +22,8 @@ type CreatePlan = Plan<CtCreateIntent>;
 
 export function ctCreatePreview(plan: CreatePlan): Card {
   const { intent, observations, risks } = plan;
-  const sizes = `${countOf(intent.cores, 'core')}, ${formatMiB(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
+  let sizes = `${countOf(intent.cores, 'core')}, ${formatMiB(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
+  for (const { gib, path } of intent.mounts ?? []) sizes += `, ${gib} GiB at ${path}`;
   let summary = `${sizes}, ${describePlannedAddresses(intent)}`;
   if (!intent.start) summary += '. It is not started';
   const { lines, details } = describeAccess(plan);

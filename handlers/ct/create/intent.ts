@@ -13,6 +13,8 @@ export type CtCreateIntent = ThroughNodeIntent &
     readonly downloadFrom?: string;
     readonly storage: string;
     readonly diskGiB: number;
+    /** Further disks, if it has any. */
+    readonly mounts?: readonly { readonly path: string; readonly gib: number }[];
     readonly cores: number;
     readonly memoryMiB: number;
     readonly swapMiB: number;

@@ -7,6 +7,7 @@ import { type NodeRefusal, nodeRefusalLines } from '../../cards/node-refusals.ts
 import { freeMemoryOf } from '../../guest/placement/hardware.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
 import { requireNode, requireNodeOnline, requireRootDiskSpace } from '../../operations/preconditions.ts';
+import type { ContainerDisks } from '../../options/disks.ts';
 import { requireReplicableStorage, requireReplicationTarget } from '../../replication/safeguards/new-job.ts';
 import type { CtCreateIntent } from './intent.ts';
 import { type CheckedLink, requireLinkOn } from './link.ts';
@@ -20,7 +21,7 @@ export interface ContainerPlacementRequest {
   readonly node?: string;
   readonly template?: string;
   readonly storage?: string;
-  readonly disk?: number;
+  readonly disk?: ContainerDisks;
   readonly replicate?: boolean | string;
   readonly network: NetworkRequest;
   /** The given options that need SSH access to the node, such as `docker:`. The refusal of a node names them. */
@@ -35,6 +36,8 @@ export interface ContainerPlacement {
   readonly storage: Storage;
   /** The size of the root disk in GiB. */
   readonly disk: number;
+  /** Further disks, on the same storage. */
+  readonly mounts: ContainerDisks['mounts'];
   readonly link: CheckedLink;
   readonly replicaOn?: string;
   readonly isOnlyNode: boolean;
@@ -98,9 +101,11 @@ async function requirePlacementOn(
   let choosing = chooseTemplate(wanted, where, mayDownload, context, what);
   if (request.template === undefined) choosing = withTemplateAdvice(choosing, node.name, context);
   const { template, download, guard: templateGuard } = await choosing;
-  const disk = request.disk ?? defaults.ct.disk;
+  const disk = request.disk?.root ?? defaults.ct.disk;
+  const mounts = request.disk?.mounts ?? [];
+  const totalGiB = mounts.reduce((sum, { gib }) => sum + gib, disk);
   if (request.storage === undefined) assertDefaultStorageExists(storages, node.name, context, what);
-  const room = requireRootDiskSpace(storages, request.storage ?? defaults.ct.storage, node.name, disk, what);
+  const room = requireRootDiskSpace(storages, request.storage ?? defaults.ct.storage, node.name, totalGiB, what);
   const link = await checkedLink;
   const { bridge } = link;
   const replica = await chooseReplica(request.replicate, { node, nodes, storages }, room.storage, context, what);
@@ -110,6 +115,7 @@ async function requirePlacementOn(
     download,
     storage: room.storage,
     disk,
+    mounts,
     link,
     replicaOn: replica?.name,
     isOnlyNode: nodes.length === 1,

@@ -22,7 +22,7 @@ import { newestUsableBackup, volumesNotBackedUp } from '../backups.ts';
 import { readHaService } from '../ha-and-tags.ts';
 import { describeLastBackup } from '../list-and-show.ts';
 import { volumesDeletedWithGuest } from '../own-disks.ts';
-import { GUEST_NOUN, GUEST_TOOL } from '../type-words.ts';
+import { GUEST_NOUN } from '../type-words.ts';
 
 /** This file defines `ct destroy` and `vm destroy`. */
 
@@ -194,7 +194,7 @@ function assertStoppedAndUnprotected(detail: GuestDetail, context: PlanContext, 
     fail('conflict', {
       what,
       why: 'Its protection is on',
-      next: `if you are sure, on ${detail.node}: ${GUEST_TOOL[detail.type]} set ${detail.vmid} --protection 0`,
+      next: `if you are sure, lift it first: {root}${GUEST_NOUN[detail.type]} unprotect vmid:${detail.vmid}`,
     });
   }
 }

@@ -105,6 +105,16 @@ function partitionLines(plan: Plan<ResizeIntent>): readonly string[] {
   return ['Inside the VM, somebody must then grow the partition and its file system.'];
 }
 
+function insideVmLines(plan: Plan<ResizeIntent>): readonly string[] {
+  const lines = partitionLines(plan);
+  if (lines.length === 0) return [];
+  return [
+    ...lines,
+    'Linux: find it with lsblk, then growpart, then resize2fs (ext4) or xfs_growfs; with LVM, pvresize and lvextend -r.',
+    'Windows: Disk Management → Extend Volume.',
+  ];
+}
+
 /** The pending sizes are those that Proxmox reported after the change, not those that the plan expected. */
 function pendingKeys({ intent, steps }: Plan<ResizeIntent>, run: RunRecord): readonly SizeKey[] {
   const step = steps.find(({ probe }) => probe.kind === 'guest-settings');
@@ -123,11 +133,11 @@ export function resizeResult(plan: Plan<ResizeIntent>, run: RunRecord): CardWith
   if (intent.bytes !== undefined) applied.push(`${intent.disk ?? 'disk'} ${formatBytes(intent.bytes)}`);
   const done = applied.join(', ');
   const label = guestLabel({ type: isVm(plan) ? 'qemu' : 'lxc', vmid: Number(target.id), name: target.name });
-  if (waits.length === 0) return resultCard(`Resized: ${label} has ${done}`, run, partitionLines(plan));
+  if (waits.length === 0) return resultCard(`Resized: ${label} has ${done}`, run, insideVmLines(plan));
   const lines = [
     'Until then it runs as before. A reboot from inside the VM is not enough.',
     `Next: {root}vm reboot vmid:${target.id}`,
-    ...partitionLines(plan),
+    ...insideVmLines(plan),
   ];
   if (done) lines.unshift(`It has ${done} already.`);
   return {

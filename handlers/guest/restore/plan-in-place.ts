@@ -22,7 +22,7 @@ import { haSid, readHaService } from '../ha-and-tags.ts';
 import { assertHostnameFree } from '../hostname-and-vmid.ts';
 import { prefetchEquipment } from '../placement/new-guest.ts';
 import { readTakenAddresses, type TakenAddresses } from '../taken-addresses.ts';
-import { GUEST_NOUN, GUEST_TOOL } from '../type-words.ts';
+import { GUEST_NOUN } from '../type-words.ts';
 import { assertBackupIsOfGuest, readArchivedGuest } from './archive.ts';
 import { disksOnStorages, restoredDiskSetting } from './copy-parameters.ts';
 import type { BaseRestoreIntent, GuestRestoreIntent, InPlaceIntent } from './intent.ts';
@@ -263,16 +263,15 @@ async function requireReplaceable(
   context: PlanContext,
   what: string,
 ): Promise<readonly PlanGuard[]> {
-  const { node, type, vmid, status } = detail;
+  const { type, vmid, status } = detail;
   const noun = GUEST_NOUN[type];
-  const tool = GUEST_TOOL[type];
   if (status !== 'stopped')
     fail('conflict', { what, why: `It is ${status}`, next: `shut it down first: {root}${noun} shutdown ${vmid}` });
   if (detail.protection)
     fail('conflict', {
       what,
       why: 'Its protection is on',
-      next: `if you are sure, on ${node}: ${tool} set ${vmid} --protection 0`,
+      next: `if you are sure, lift it first: {root}${noun} unprotect vmid:${vmid}`,
     });
   const service = await readHaService(context, detail);
   if (service && (service.requested ?? 'started') === 'started')

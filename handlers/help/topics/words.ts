@@ -15,8 +15,10 @@ const topic = (words: string, commands: string, elsewhere?: string): Topic => ({
 
 // biome-ignore format: a table reads best with one row on each line
 export const TOPICS: readonly Topic[] = [
-  topic('disk space full free storage usage quota grow', 'storage space, ct resize, vm resize, snapshot delete, backup retention, backup delete, node show'),
+  topic('disk space full free storage usage quota grow', 'storage space, ct resize, vm resize, disk add, disk move, disk remove, snapshot delete, backup retention, backup delete, node show'),
   topic('smart drive zfs pool raid ceph osd san nfs vpn kubernetes', 'system list, system show, alert list, storage space'),
+  topic('mount volume unused', 'disk add, disk move, disk remove'),
+  topic('protection', 'ct protect, vm protect, ct unprotect, vm unprotect'),
   topic('memory ram cpu core swap bigger smaller', 'ct resize, vm resize, ct show, vm show, node show'),
   topic('slow load graph performance busy', 'ct show, vm show, node show, node list'),
   topic('reboot restart', 'ct reboot, vm reboot, node reboot, node drain, node return'),

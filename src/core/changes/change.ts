@@ -65,6 +65,18 @@ type SettingsChange =
   | { readonly kind: 'configure'; readonly values: Readonly<Record<string, string>> }
   /** `disk` is the key in the configuration: `rootfs`, `scsi0`. */
   | { readonly kind: 'resize-disk'; readonly disk: string; readonly bytes: number }
+  /** `path` is the mount point in a container. */
+  | {
+      readonly kind: 'add-disk';
+      readonly disk: string;
+      readonly storage: string;
+      readonly bytes: number;
+      readonly path?: string;
+      readonly replicate: boolean;
+    }
+  /** The old volume, `volid`, stays as an unused disk. */
+  | { readonly kind: 'move-disk'; readonly disk: string; readonly volid: string; readonly storage: string }
+  | { readonly kind: 'remove-disk'; readonly disk: string; readonly volid: string }
   | { readonly kind: 'unlock' }
   /** A setting is present only if it changes. `state` is the requested state, and an empty `group` means none. */
   | {

@@ -42,8 +42,14 @@ export function equivalentActionsOf(
     case 'replication':
       if (change.how === 'remove') return disruptive('replication.remove');
       return routine(`replication.${change.how}`);
+    // A site that limits how guests grow means new disks too.
+    case 'add-disk':
     case 'resize-disk':
       return routine(`${noun}.resize`);
+    case 'move-disk':
+      return disruptive('disk.move');
+    case 'remove-disk':
+      return destructive('disk.remove');
     case 'configure':
       return actionsOfSettings(change, noun);
     case 'ha':

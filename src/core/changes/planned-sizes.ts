@@ -25,7 +25,8 @@ export async function readPlannedSizes(
   const sizesByChange = changes.map((change) => {
     if (change.kind === 'create' || change.kind === 'replace') return sizesOfCreation(change, reader);
     if (change.kind === 'configure') return sizesOfSettings(change.values, current);
-    if (change.kind === 'resize-disk') return { diskGiB: Math.ceil(change.bytes / GIB) || UNLIMITED_SIZE };
+    if (change.kind === 'resize-disk' || change.kind === 'add-disk')
+      return { diskGiB: Math.ceil(change.bytes / GIB) || UNLIMITED_SIZE };
     return {};
   });
   return largestSizes(await Promise.all(sizesByChange));

@@ -5,6 +5,7 @@ import type { Plan, PlannedStep } from '../plan.ts';
 import type { Probe } from '../probe.ts';
 import { accessChangeByRecord } from './access-changes.ts';
 import type { PlanChange } from './change.ts';
+import { newDiskChange } from './disk-changes.ts';
 import { haRuleChange } from './ha-rule-change.ts';
 import { changesOfNodeCall } from './node-call-changes.ts';
 
@@ -49,6 +50,12 @@ function changesOfProbe(probe: Probe, call: ApiCall | undefined, undoCall: Effec
       return [{ kind: 'configure', vmid: probe.vmid, values: probe.values }];
     case 'disk-size':
       return [{ kind: 'resize-disk', vmid: probe.vmid, disk: String(params['disk']), bytes: probe.bytes }];
+    case 'disk-added':
+      return [newDiskChange(probe, params)];
+    case 'disk-moved':
+      return [{ kind: 'move-disk', vmid: probe.vmid, disk: probe.key, volid: probe.volid, storage: probe.storage }];
+    case 'disk-removed':
+      return [{ kind: 'remove-disk', vmid: probe.vmid, disk: probe.key, volid: probe.volid }];
     case 'snapshot-exists':
       return [{ kind: 'snapshot', how: 'create', vmid: probe.vmid, snapshot: probe.snapshot }];
     case 'snapshot-gone':

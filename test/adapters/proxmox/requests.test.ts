@@ -2,7 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { type ApiRead, apiReads } from '../../../adapters/proxmox/endpoints.ts';
 import * as backupStepModule from '../../../handlers/operations/backup-step.ts';
 import * as createDestroyStepsModule from '../../../handlers/operations/create-destroy-steps.ts';
+import * as disks from '../../../handlers/operations/disk-steps.ts';
 import * as guestPowerStepsModule from '../../../handlers/operations/guest-power-steps.ts';
+import * as protection from '../../../handlers/operations/protection-steps.ts';
 import * as replicationStepsModule from '../../../handlers/operations/replication-steps.ts';
 import * as sizes from '../../../handlers/operations/resize-steps.ts';
 import * as restoring from '../../../handlers/operations/restore-steps.ts';
@@ -145,7 +147,7 @@ const create = {
   'ssh-public-keys': 'ssh-ed25519 AAAA bob',
 };
 
-const steps = { ...operations, ...restoring, ...sizes, ...templates };
+const steps = { ...operations, ...disks, ...protection, ...restoring, ...sizes, ...templates };
 
 /** Every builder of a step; a new one fails the test below until it is listed here. */
 const built: { readonly [name: string]: readonly PlannedStep[] } = {
@@ -216,6 +218,18 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
     steps.sizesStep(ct, { cores: 2, memory: 512, swap: 0 }, { cores: null, memory: 256, swap: 512 }),
     steps.sizesStep(vm, { cores: 2, memory: 4096 }, { cores: null, memory: 2048 }),
   ],
+  protectionStep: [steps.protectionStep(ct, false), steps.protectionStep(vm, true)],
+  addDiskStep: [
+    steps.addDiskStep(ct, { key: 'mp0', storage: 'tank', gib: 5, path: '/srv', backup: true, replicate: false }),
+    steps.addDiskStep(vm, { key: 'scsi1', storage: 'tank', gib: 5, backup: false, replicate: true }),
+  ],
+  moveDiskStep: [
+    steps.moveDiskStep(ct, { key: 'rootfs', volid: 'a:subvol-103-disk-0', replicate: true }, 'tank'),
+    steps.moveDiskStep(vm, { key: 'scsi0', volid: 'a:vm-200-disk-0', replicate: true }, 'tank'),
+  ],
+  removeDiskStep: [ct, vm].map((guest) =>
+    steps.removeDiskStep(guest, { key: 'unused0', volid: 'a:b', replicate: true }),
+  ),
   growDiskStep: [
     steps.growDiskStep(ct, 'rootfs', 'local-zfs:subvol-103-disk-0', 1536 * 1024 ** 2),
     steps.growDiskStep(vm, 'scsi0', 'local-zfs:vm-200-disk-0', 1024 ** 4),

@@ -66,7 +66,7 @@ test('is refused while it runs, is protected, or HA could start it', async () =>
     return world;
   };
   expect(await refusal(set({ status: 'running' }))).toMatchObject({ why: 'It is running' });
-  expect((await refusal(set({ protection: true }))).next).toContain('pct set 110 --protection 0');
+  expect((await refusal(set({ protection: true }))).next).toContain('ct unprotect vmid:110');
   const managed = backedUp();
   managed.services = [{ sid: 'ct:110', node: 'ovh1', state: 'error', requested: 'started' }];
   expect((await refusal(managed)).next).toContain('ha set vmid:110 state:stopped');

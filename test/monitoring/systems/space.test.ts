@@ -277,7 +277,10 @@ describe('a VM', () => {
     expect(watch.sees(AGENT, { result })).toEqual([
       'opens warning: Disk 96 % full: /srv of 200 erp, 96 GiB of 100 GiB',
     ]);
-    expect(watch.last.offers).toMatchObject([{ command: 'vm resize', options: { volume: 'scsi1' } }]);
+    expect(watch.last.offers).toMatchObject([
+      { command: 'vm resize', options: { volume: 'scsi1' } },
+      { command: 'disk add' },
+    ]);
     expect(watch.last.text).toContain('The bot cannot see what takes the space inside a VM.');
     expect(watch.last.facts?.['commands']).toEqual(['du -xh -d 2 /srv | sort -h | tail  # in VM 200']);
   });

@@ -128,7 +128,7 @@ export function fullGuestDiskTrouble(
     means,
     next: `delete files on it, or ${remedyFor(disk, fullStorage)}.`,
     commands: holders.commands,
-    offers: [fullStorage ? spaceOffer(fullStorage) : resizeOffer(disk, addedGib)],
+    offers: fullStorage ? [spaceOffer(fullStorage)] : [resizeOffer(disk, addedGib), ...newDiskOffers(disk, addedGib)],
     parts: spaceAlarmParts(alarm),
     cause: squeezer?.key,
     guest: bareGuestName(guest),
@@ -153,6 +153,13 @@ const spaceOffer = ({ name, node }: SpaceMember): CommandOffer => ({
   command: 'storage space',
   options: node ? { storage: name, node } : { storage: name },
 });
+
+/** A partition of a VM cannot always grow. The disk of a container always can, so it needs no other. */
+function newDiskOffers({ guest }: MeasuredGuestDisk, addedGib: number): readonly CommandOffer[] {
+  if (guest.type !== 'qemu') return [];
+  const options = { vmid: String(guest.vmid), size: String(addedGib) };
+  return [{ label: `Give ${guest.vmid} another disk`, command: 'disk add', options }];
+}
 
 function resizeOffer({ guest, id, gauge }: MeasuredGuestDisk, addedGib: number): CommandOffer {
   const isVm = guest.type === 'qemu';

@@ -1,0 +1,104 @@
+import type { ProbeAnswer } from '../../../src/core/cluster.ts';
+import { parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import { taskWasKilled } from '../../../src/core/pve/upid.ts';
+import type { ReadOnlyClient } from '../client.ts';
+import { guestTypeAndVmid } from '../endpoints.ts';
+import { type ProbeOfKind, stillRunning, withTaskEnd } from './evidence.ts';
+import {
+  fetchGuestConfig,
+  fetchGuestSettings,
+  findOurTask,
+  type ProbedGuest,
+  probeAnswer,
+  readWhereGuestIs,
+  storageOfVolume,
+  type TimedTrace,
+} from './lookups.ts';
+
+/** The key was free, or the disk was there, just before the call. So the change in the configuration is the proof. */
+
+const TOOL = { lxc: 'pct', qemu: 'qm' } as const;
+
+function volidOfLine(line: string): string {
+  const properties = parsePropertyString(line);
+  return properties['volume'] ?? properties['file'] ?? properties[''] ?? '';
+}
+
+/** The settings of a container change without a task. */
+async function findConfigTask(client: ReadOnlyClient, spot: ProbedGuest, trace: TimedTrace) {
+  return spot.type === 'qemu' ? findOurTask(client, spot, ['qmconfig'], trace) : undefined;
+}
+
+/** Proxmox keeps a change that it has refused, and tries it again at the guest's next start. */
+function leftPending({ node, type, vmid }: ProbedGuest, key: string): ProbeAnswer {
+  return {
+    ...probeAnswer('partial', `the change of ${key} is still pending, and is tried again at the next start`),
+    next: `to drop it, on ${node}: ${TOOL[type]} set ${vmid} --revert ${key}`,
+  };
+}
+
+/** `result` is `pending` where the disk exists, and a running VM gets it only at its next start. */
+export async function probeDiskAdded(
+  client: ReadOnlyClient,
+  wanted: ProbeOfKind<'disk-added'>,
+  trace: TimedTrace,
+): Promise<ProbeAnswer> {
+  const task = await findConfigTask(client, wanted, trace);
+  if (task?.running) return stillRunning(task);
+  const guest = guestTypeAndVmid(wanted.type, wanted.vmid);
+  const found = await readWhereGuestIs(client, wanted, fetchGuestSettings);
+  if (!found) return probeAnswer('unknown', `${guest} is not there`);
+  const { key, storage } = wanted;
+  const { now, next } = found.seen.get(key) ?? {};
+  const line = now ?? next;
+  if (!line) return probeAnswer('absent', withTaskEnd(`${guest} has no ${key}`, task), task?.upid);
+  const volid = volidOfLine(line);
+  if (storageOfVolume(volid) !== storage) return probeAnswer('already', `${guest} has another ${key}: ${volid}`);
+  // Until the volume is made, the line has its size in place of a name.
+  if (/:[\d.]+$/.test(volid)) return leftPending(found.spot, key);
+  const added = probeAnswer('done', `${guest} has ${key}: ${volid}`, task?.upid);
+  return now === undefined ? { ...added, result: 'pending' } : added;
+}
+
+export async function probeDiskMoved(
+  client: ReadOnlyClient,
+  wanted: ProbeOfKind<'disk-moved'>,
+  trace: TimedTrace,
+): Promise<ProbeAnswer> {
+  const { key, node, storage, type, vmid } = wanted;
+  const task = await findOurTask(client, wanted, [type === 'lxc' ? 'move_volume' : 'qmmove'], trace);
+  if (task?.running) return stillRunning(task);
+  const found = await readWhereGuestIs(client, wanted, fetchGuestConfig);
+  const line = found?.seen[key];
+  if (line === undefined) return probeAnswer('unknown', `${guestTypeAndVmid(type, vmid)} has no ${key}`, task?.upid);
+  const volid = volidOfLine(line);
+  const evidence = withTaskEnd(`${key} is ${volid}`, task);
+  if (found?.seen['lock'] === 'disk')
+    return {
+      ...probeAnswer(task ? 'partial' : 'unknown', `${evidence}; the guest is still locked (disk)`, task?.upid),
+      next: `on ${node}: ${TOOL[type]} unlock ${vmid}. A half copy may be left: pvesm list ${storage} --vmid ${vmid}`,
+    };
+  if (storageOfVolume(volid) === storage) return probeAnswer(task ? 'done' : 'already', evidence, task?.upid);
+  if (!task || !taskWasKilled(task.exit)) return probeAnswer('absent', evidence, task?.upid);
+  return {
+    ...probeAnswer('partial', evidence, task.upid),
+    next: `a half copy may be left. On ${node}: pvesm list ${storage} --vmid ${vmid}`,
+  };
+}
+
+export async function probeDiskRemoved(
+  client: ReadOnlyClient,
+  wanted: ProbeOfKind<'disk-removed'>,
+  trace: TimedTrace,
+): Promise<ProbeAnswer> {
+  const task = await findConfigTask(client, wanted, trace);
+  if (task?.running) return stillRunning(task);
+  const guest = guestTypeAndVmid(wanted.type, wanted.vmid);
+  const found = await readWhereGuestIs(client, wanted, fetchGuestSettings);
+  if (!found) return probeAnswer('unknown', `${guest} is not there`);
+  const current = Object.fromEntries([...found.seen].flatMap(([key, { now }]) => (now ? [[key, now]] : [])));
+  const disk = parseGuestSetup(current).volumes.find(({ volid }) => volid === wanted.volid);
+  if (!disk) return probeAnswer('done', `${guest} no longer has ${wanted.volid}`, task?.upid);
+  if (found.seen.get(disk.key)?.next === null) return leftPending(found.spot, disk.key);
+  return probeAnswer('absent', withTaskEnd(`${guest} still has ${wanted.volid} as ${disk.key}`, task), task?.upid);
+}

@@ -1,0 +1,174 @@
+import { randomUUID } from 'node:crypto';
+import { nowInSeconds } from '../cluster/clock.ts';
+import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
+import {
+  type ApiRoute,
+  badParameters,
+  guestKindLabel,
+  guestPrivilegeCheck,
+  isParamOn,
+  type RouteCall,
+  recordEffect,
+  requireGuestOnNode,
+  requirePrivileges,
+  requireQuorumToWrite,
+  requireStorageOnNode,
+  serverError,
+  taskSpec,
+} from './call.ts';
+import { volidIn } from './formats.ts';
+import { configuredDiskBytes } from './guest-rows.ts';
+import { allocateContainerVolume } from './lxc-create.ts';
+import { flagParam, formatParam, nodeParam, type ParamRules, textParam, vmidParam } from './param-rules.ts';
+
+/** New, moved and deleted disks of guests that exist (pve-container 5 and 6, qemu-server 8 and 9, source). */
+
+const GIB = 1024 ** 3;
+const DISK_KEY = /^(mp|scsi|virtio|sata|ide)\d+$/;
+const NEW_DISK = /^([^/:\s]+):(\d+(?:\.\d+)?)$/;
+
+/** Whether a setting asks for a new volume, as `local-zfs:50` does. */
+export const asksForNewDisk = (key: string, line = ''): boolean => DISK_KEY.test(key) && NEW_DISK.test(volidIn(line));
+
+function requireDiskStorage(call: RouteCall, { kind }: SimulatedGuest, id: string): SimulatedStorage {
+  requirePrivileges(call, `/storage/${id}`, 'Datastore.AllocateSpace');
+  const storage = requireStorageOnNode(call, id);
+  if (kind === 'qemu' && !storage.content.includes('images'))
+    throw badParameters({ storage: `storage '${id}' does not support vm images` });
+  if (kind === 'lxc' && !storage.content.includes('rootdir'))
+    throw serverError(`storage '${id}' does not allow content type 'rootdir' (Container)`);
+  return storage;
+}
+
+function allocateVolume(call: RouteCall, guest: SimulatedGuest, storage: SimulatedStorage, gib: number) {
+  const { vmid } = guest;
+  if (guest.kind === 'lxc') return allocateContainerVolume(call, vmid, { key: '', storage, gib, options: [] });
+  const isFile = ['dir', 'nfs', 'btrfs'].includes(storage.type);
+  const nameOf = (n: number) => (isFile ? `${vmid}/vm-${vmid}-disk-${n}.raw` : `vm-${vmid}-disk-${n}`);
+  const taken = new Set(call.world.volumesOn(guest.node, storage.id).map(({ volid }) => volid));
+  let number = 0;
+  while (taken.has(`${storage.id}:${nameOf(number)}`)) number++;
+  const volume: SimulatedVolume = {
+    volid: `${storage.id}:${nameOf(number)}`,
+    format: 'raw',
+    storage: storage.id,
+    node: storage.shared ? undefined : guest.node,
+    vmid,
+    content: 'images',
+    size: Math.round(gib * GIB),
+    used: 0,
+    made: randomUUID(),
+    ctime: nowInSeconds(call.world.clock),
+  };
+  call.world.volumes.push(volume);
+  return volume;
+}
+
+function keepAsUnused({ config }: SimulatedGuest, volid: string): void {
+  let index = 0;
+  while (config[`unused${index}`] !== undefined) index++;
+  config[`unused${index}`] = volid;
+}
+
+/** Makes the volume that the setting asks for. A disk that had the key becomes an unused one, so a repeat makes two. */
+export function attachNewDisk(call: RouteCall, guest: SimulatedGuest, key: string): void {
+  const [first = '', ...options] = String(call.params[key]).split(',');
+  const [, id = '', gib = ''] = NEW_DISK.exec(volidIn(first)) ?? [];
+  const storage = requireDiskStorage(call, guest, id);
+  const isReplicated = [...call.state.jobs.values()].some((job) => job.guest === guest.vmid);
+  if (isReplicated && !options.includes('replicate=0') && storage.type !== 'zfspool' && !storage.shared)
+    throw serverError('cannot add non-replicatable volume to a replicated VM');
+  const { volid } = allocateVolume(call, guest, storage, Number(gib));
+  const line = [volid, ...[...options, `size=${gib}G`].sort()].join(',');
+  if (guest.running && !canPlugIn(guest, key)) {
+    guest.pending = { ...guest.pending, [key]: line };
+    return;
+  }
+  const replaced = guest.config[key];
+  if (replaced !== undefined) keepAsUnused(guest, volidIn(replaced));
+  guest.config[key] = line;
+}
+
+function canPlugIn({ config, kind }: SimulatedGuest, key: string): boolean {
+  if (kind === 'lxc') return config[key] === undefined;
+  return /^(scsi|virtio)/.test(key) && /disk|^1$/.test(String(config.hotplug ?? 1));
+}
+
+export const isInSnapshot = ({ snapshots }: SimulatedGuest, volid: string): boolean =>
+  snapshots.some(({ config }) => Object.values(config).some((line) => volidIn(line) === volid));
+
+/** Unlike a container, a VM refuses this while a snapshot needs the disk. */
+export function deleteUnusedVmDisk(call: RouteCall, guest: SimulatedGuest, key: string): void {
+  const line = guest.config[key];
+  if (line === undefined) return;
+  const volid = volidIn(line);
+  if (guest.config.protection === 1) throw serverError(`can't remove unused disk '${volid}' - protection mode enabled`);
+  if (isInSnapshot(guest, volid)) throw serverError(`unable to delete '${volid}' - volume is still in use (snapshot?)`);
+  call.world.dropVolume(volid, guest.node);
+  delete guest.config[key];
+}
+
+function assertMovable(call: RouteCall, guest: SimulatedGuest, key: string): void {
+  const { kind, lock } = guest;
+  const line = guest.config[key];
+  if (lock !== undefined) throw serverError(`${guestKindLabel(kind)} is locked (${lock})`);
+  if (kind === 'lxc' && guest.running) throw serverError('cannot move volumes of a running container');
+  if (line === undefined) throw serverError(`disk '${key}' does not exist`);
+  if (kind === 'qemu' && volidIn(line).startsWith(`${call.params.storage}:`))
+    throw serverError("you can't move to the same storage with same format");
+  if (isParamOn(call, 'delete') && isInSnapshot(guest, volidIn(line)))
+    throw serverError(`you can't move a ${kind === 'lxc' ? 'volume' : 'disk'} with snapshots and delete the source`);
+}
+
+/** Neither protection nor replication is asked. A container is locked meanwhile, and a VM is not. */
+function moveDisk(call: RouteCall, kind: SimulatedGuest['kind']): string {
+  const guest = requireGuestOnNode(call, kind);
+  const key = String(kind === 'lxc' ? call.params.volume : call.params.disk);
+  const storage = requireDiskStorage(call, guest, String(call.params.storage));
+  assertMovable(call, guest, key);
+  requireQuorumToWrite(call);
+  const line = String(guest.config[key]);
+  const oldVolid = volidIn(line);
+  if (kind === 'lxc') guest.lock = 'disk';
+  const spec = taskSpec(call, kind === 'lxc' ? 'move_volume' : 'qmmove', guest.vmid);
+  return call.tasks.start(spec, async (run) => {
+    try {
+      await run.pass(0.8, 'copying');
+      const old = call.world.volumesOn(guest.node, oldVolid.replace(/:.*/, '')).find(({ volid }) => volid === oldVolid);
+      if (!old) throw new Error(`volume '${oldVolid}' does not exist`);
+      if (old.used > storage.total - call.world.used(guest.node, storage)) throw new Error('No space left on device');
+      const copy = allocateVolume(call, guest, storage, configuredDiskBytes(guest, key) / GIB);
+      copy.used = old.used;
+      guest.config[key] = line.replace(oldVolid, copy.volid);
+      if (isParamOn(call, 'delete')) call.world.dropVolume(oldVolid, guest.node);
+      else keepAsUnused(guest, oldVolid);
+      recordEffect(call, 'config', guest.vmid, { node: guest.node, upid: run.upid });
+    } finally {
+      if (kind === 'lxc') guest.lock = undefined;
+    }
+  });
+}
+
+const moveRules: ParamRules = {
+  node: nodeParam,
+  vmid: vmidParam,
+  storage: formatParam('pve-storage-id'),
+  delete: flagParam,
+};
+
+export const diskRoutes: ApiRoute[] = [
+  {
+    method: 'POST',
+    path: '/nodes/{node}/lxc/{vmid}/move_volume',
+    rules: { ...moveRules, volume: textParam({ pattern: /^(?:rootfs|mp\d{1,3})$/ }) },
+    checkRights: guestPrivilegeCheck('VM.Config.Disk'),
+    run: (call) => moveDisk(call, 'lxc'),
+  },
+  {
+    method: 'POST',
+    path: '/nodes/{node}/qemu/{vmid}/move_disk',
+    rules: { ...moveRules, disk: textParam({ pattern: /^(?:ide|sata|scsi|virtio|efidisk|tpmstate)\d{1,2}$/ }) },
+    checkRights: guestPrivilegeCheck('VM.Config.Disk'),
+    run: (call) => moveDisk(call, 'qemu'),
+  },
+];

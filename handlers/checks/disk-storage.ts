@@ -1,0 +1,160 @@
+import type { ChangeOf } from '../../src/core/changes/change.ts';
+import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
+import type { GuestDetail, Storage } from '../../src/core/cluster.ts';
+import { fail } from '../../src/core/failure.ts';
+import { haServiceFor } from '../../src/core/ha.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { diskContentType } from '../../src/core/pve/volumes.ts';
+import { formatBytes } from '../../src/core/text/format.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { bytesToCopy } from '../guest/disk-contents.ts';
+import { refusalTitleFor } from './changes/guests.ts';
+
+/** A disk that comes onto a storage must fit there, and must reach the nodes that replication and HA count on. */
+export const diskStorageCheck = defineCheck({
+  name: 'disk-storage',
+  kinds: ['add-disk', 'move-disk'],
+  async inspect(changes, context) {
+    const found = await Promise.all(changes.map((change) => inspectArrival(change, context)));
+    return {
+      risks: found.flatMap(({ risks = [] }) => risks),
+      observations: found.flatMap(({ observations = [] }) => observations),
+      notes: found.flatMap(({ notes = [] }) => notes),
+    };
+  },
+});
+
+interface ArrivingDisk {
+  readonly guest: GuestDetail;
+  readonly storage: Storage;
+  readonly bytes: number | undefined;
+  readonly replicate: boolean;
+  /** The storage that a moved disk comes from, and stays on as an unused one. */
+  readonly source?: Storage | undefined;
+  readonly what: string;
+}
+
+async function inspectArrival(
+  change: ChangeOf<'add-disk' | 'move-disk'>,
+  context: CheckContext,
+): Promise<CheckFindings> {
+  const { everything } = context;
+  const guest = context.configured(change.vmid);
+  if (!guest) return {};
+  const what = refusalTitleFor(guest, context);
+  const [storages, jobs] = await Promise.all([everything.storages(guest.node), everything.replicationJobs()]);
+  const storage = storages.find(({ id, active }) => id === change.storage && active);
+  if (!storage)
+    return fail('unavailable', {
+      what,
+      why: `Storage ${change.storage} is not active on ${guest.node}`,
+      next: 'check the storage in Proxmox',
+    });
+  const old = guest.volumes.find(({ key }) => key === change.disk);
+  const disk: ArrivingDisk = {
+    guest,
+    storage,
+    what,
+    bytes: change.kind === 'add-disk' ? change.bytes : old && bytesToCopy(guest, old),
+    replicate: change.kind === 'add-disk' ? change.replicate : (old?.replicate ?? true),
+    source: storages.find(({ id }) => id === old?.storage),
+  };
+  assertRoom(disk, storage, guest.node);
+  const targets = jobs.filter((job) => job.guest === guest.vmid && !job.removing).map(({ target }) => target);
+  const isCopied = targets.length > 0 && disk.replicate && !storage.shared;
+  const risks = [...(await replicationRisks(disk, targets, context)), ...(await haRisks(disk, isCopied, context))];
+  if (disk.bytes === undefined || storage.free === undefined)
+    risks.push({ code: 'room-unknown', says: `Whether it fits on ${storage.id} is not known.` });
+  const free = storage.free === undefined ? 'unknown' : formatBytes(storage.free);
+  return {
+    risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })),
+    observations: [{ label: `Free on ${storage.id}`, value: free }],
+    notes: isCopied ? [`The next replication copies the whole disk to ${targets.join(' and ')}.`] : [],
+  };
+}
+
+function assertRoom({ bytes, guest, what }: ArrivingDisk, { free, id }: Storage, node: string): void {
+  if (bytes === undefined || free === undefined || bytes <= free) return;
+  let why = `${formatBytes(bytes)} do not fit: ${formatBytes(free)} free on ${id} of ${node}`;
+  if (node !== guest.node) why += ', where it is replicated to';
+  fail('conflict', { what, why, next: `free space there: {root}storage space node:${node} storage:${id}` });
+}
+
+const canReplicate = ({ type }: Storage): boolean => type === 'zfspool';
+
+/** One disk that cannot be replicated ends the replication of the whole guest, and a move does not check that. */
+async function replicationRisks(
+  disk: ArrivingDisk,
+  targets: readonly string[],
+  context: CheckContext,
+): Promise<PlanRisk[]> {
+  const { guest, source, storage, what } = disk;
+  if (targets.length === 0) return [];
+  const risks: PlanRisk[] = [];
+  if (source && !source.shared && !canReplicate(source)) {
+    const says = `Its replication FAILS until the old disk is removed: an unused disk on ${source.id} cannot be left out.`;
+    risks.push({ code: 'old-disk-stops-replication', says });
+  }
+  if (storage.shared) return risks;
+  if (!disk.replicate) {
+    const says = `This disk is NOT replicated: after a failover to ${targets.join(' or ')}, the guest cannot start with it.`;
+    return [...risks, { code: 'disk-not-replicated', says }];
+  }
+  if (!canReplicate(storage))
+    fail('conflict', {
+      what,
+      why: `It is replicated to ${targets.join(' and ')}, and disks on ${storage.id} (${storage.type}) cannot be`,
+      next: source ? 'choose a ZFS or a shared storage' : 'choose a ZFS or a shared storage, or add replicate:no',
+    });
+  for (const [node, storages] of await readStoragesOf(targets, context)) {
+    const there = storages && findUsable(storages, disk);
+    if (there) assertRoom(disk, there, node);
+    else if (!storages) risks.push({ code: `storage-unknown:${node}`, says: describeUnread(node, storage) });
+    else
+      fail('conflict', {
+        what,
+        why: `It is replicated to ${node}, which has no active storage ${storage.id}`,
+        next: `choose a storage that ${guest.node} and ${node} both have`,
+      });
+  }
+  return risks;
+}
+
+const describeUnread = (node: string, { id }: Storage): string =>
+  `Whether ${node} has storage ${id} cannot be read. Without it, the whole replication of the guest fails.`;
+
+const findUsable = (storages: readonly Storage[], { guest, storage }: ArrivingDisk): Storage | undefined =>
+  storages.find(
+    ({ active, content, id }) => id === storage.id && active && content.includes(diskContentType(guest.type)),
+  );
+
+/** The list of a node is undefined if it is off or does not answer. */
+async function readStoragesOf(names: readonly string[], { everything }: CheckContext) {
+  const nodes = await everything.nodes();
+  return Promise.all(
+    names.map(async (name) => {
+      if (!nodes.some((node) => node.name === name && node.online)) return [name, undefined] as const;
+      return [name, answerOf(await attempt(() => everything.storages(name)))] as const;
+    }),
+  );
+}
+
+/** HA chooses a node without looking at storages. */
+async function haRisks(disk: ArrivingDisk, isCopied: boolean, context: CheckContext): Promise<PlanRisk[]> {
+  const { everything } = context;
+  const { guest, storage } = disk;
+  const service = haServiceFor(guest, await everything.haServices());
+  if (!service || isCopied) return [];
+  const [nodes, placements] = await Promise.all([everything.nodes(), everything.haPlacements()]);
+  const home = placements.find(({ sid }) => sid === service.sid);
+  const allowed = home?.strict ? home.nodes : nodes;
+  const others = allowed.map(({ name }) => name).filter((name) => name !== guest.node);
+  let without = others;
+  if (storage.shared) {
+    const lists = await readStoragesOf(others, context);
+    without = lists.filter(([, storages = []]) => !findUsable(storages, disk)).map(([name]) => name);
+  }
+  if (without.length === 0) return [];
+  const says = `HA may move it to ${without.join(', ')}, where this disk is not known to be: it would NOT start there.`;
+  return [{ code: 'ha-without-disk', says, items: without }];
+}

@@ -1,0 +1,61 @@
+import type { ChangeOf } from '../../src/core/changes/change.ts';
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import type { GuestDetail } from '../../src/core/cluster.ts';
+import { Failed, fail } from '../../src/core/failure.ts';
+import type { FileFacts } from '../../src/core/nodes.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import type { Attempt } from '../cluster/reading/attempt.ts';
+import { refusalTitleFor } from './changes/guests.ts';
+
+/** Proxmox mounts a new disk over whatever is at its path, at once and without a word (pve-container 6.1, source). */
+export const mountPointCheck = defineCheck({
+  name: 'mount-point',
+  kinds: ['add-disk'],
+  concerns: ({ path }) => path !== undefined,
+  async inspect(changes, context) {
+    return { risks: (await Promise.all(changes.map((change) => checkPath(change, context)))).flat() };
+  },
+});
+
+/** Every container has files in these, so they need no look. */
+const SYSTEM_FOLDER = /^\/(bin|etc|lib|lib64|sbin|usr|usr\/(bin|lib|sbin|share)|var|var\/lib|var\/log)$/;
+
+const CHOOSE_ANOTHER = 'choose a new folder as path:, and move the data there afterwards';
+
+async function checkPath({ path, vmid }: ChangeOf<'add-disk'>, context: CheckContext): Promise<readonly PlanRisk[]> {
+  const guest = context.configured(vmid);
+  if (!guest || path === undefined) return [];
+  const refuse = (why: string) =>
+    fail('conflict', { what: refusalTitleFor(guest, context), why, next: CHOOSE_ANOTHER });
+  const mounts = [...guest.volumes, ...(guest.next?.volumes ?? [])];
+  const hidden = mounts.find(({ mountpoint = '' }) => `/${mountpoint}/`.replace(/\/+/g, '/').startsWith(`${path}/`));
+  if (hidden) refuse(`Its ${hidden.key} is mounted at ${hidden.mountpoint ?? path}, and the new disk would hide it`);
+  if (SYSTEM_FOLDER.test(path)) refuse(`${path} holds its system, and the new disk would hide that`);
+  const seen = await lookAtPath(guest, path, context);
+  if ('failed' in seen) {
+    const says = `Whether ${path} is empty is NOT known: ${seen.failed}. The new disk hides all that is there, also from backups.`;
+    return [{ code: 'mount-point-unknown', says, vmid }];
+  }
+  if (!seen.value) return [];
+  if (seen.value.type !== 'directory') refuse(`${path} exists, and is not a folder`);
+  if (seen.value.entries !== 0) refuse(`${path} is not empty, and the new disk would hide what is in it`);
+  return [];
+}
+
+/** The value is undefined where the node saw that nothing is at the path. */
+async function lookAtPath(
+  { node, vmid }: GuestDetail,
+  path: string,
+  { nodes }: CheckContext,
+): Promise<Attempt<FileFacts | undefined>> {
+  if (!nodes.has(node)) return { failed: `the bot has no SSH access to ${node}` };
+  try {
+    return { value: await nodes.stat(node, vmid, { path }, 'live') };
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    const { kind, why } = error.failure;
+    // A container or a volume that is not found says nothing about the path.
+    const isMissing = kind === 'not-found' && why.startsWith('there is no /');
+    return isMissing ? { value: undefined } : { failed: why };
+  }
+}

@@ -1,0 +1,143 @@
+import type { GuestDetail, Volume } from '../../src/core/cluster.ts';
+import {
+  type CardWithOffers,
+  defineCommand,
+  type ParsedOptions,
+  type PlanBody,
+  type PlanContext,
+} from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { describeNodePathKind, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
+import type { RunRecord } from '../../src/core/request.ts';
+import { formatBytes, formatWholeDuration } from '../../src/core/text/format.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { bytesToCopy } from '../guest/disk-contents.ts';
+import { diskByHand } from '../operations/by-hand/disks.ts';
+import { moveDiskStep } from '../operations/disk-steps.ts';
+import { shutdownStep, startStep } from '../operations/guest-power-steps.ts';
+import { DISK_SPACE_PRIVILEGE, guestPrivileges, POWER_PRIVILEGES } from '../operations/privileges.ts';
+import { guestOption, optional, storageOption, timeoutOption, volumeOption } from '../options/index.ts';
+import {
+  describeDiskChoices,
+  findDisk,
+  findGuestWithDisks,
+  isUnusedDisk,
+  requireDiskStorage,
+} from './changes/guest.ts';
+
+const options = {
+  vmid: guestOption,
+  storage: { ...storageOption, summary: 'Storage to move it to' },
+  volume: optional(volumeOption),
+  timeout: optional(timeoutOption, 'How long a container may take to shut down; default: 1 min'),
+};
+
+type DiskMoveIntent = {
+  readonly type: GuestType;
+  readonly key: string;
+  /** The volume id of the old disk. */
+  readonly from: string;
+  readonly storage: string;
+  readonly running: boolean;
+};
+
+export const diskMove = defineCommand({
+  name: 'disk move',
+  summary: 'Move a disk to another storage and keep the old one; a container is off meanwhile',
+  examples: ['disk move 103 storage:tank', 'disk move 200 storage:tank volume:scsi1'],
+  options,
+  positional: ['vmid', 'storage'],
+  aliases: ['pct move-volume {vmid} {volume} {storage}', 'qm disk move {vmid} {volume} {storage}'],
+  action: 'disk.move',
+  byHand: diskByHand('move a disk', 'Move Storage'),
+  privileges: [guestPrivileges('VM.Config.Disk'), DISK_SPACE_PRIVILEGE, ...POWER_PRIVILEGES],
+  risk: 'disruptive',
+  version: 1,
+  plan,
+  preview: (plan) =>
+    previewCard(plan, [
+      describeInterruption(plan.intent),
+      `The old disk ${plan.intent.from} stays as an unused one, until somebody removes it.`,
+    ]),
+  result,
+});
+
+function describeInterruption({ running, type }: DiskMoveIntent): string {
+  if (!running) return 'It stays off, and cannot be started until the copy is done.';
+  if (type === 'qemu') return 'It goes on running, and its disk is slower during the copy.';
+  return 'It is shut down, is DOWN for the whole copy, and is then started again.';
+}
+
+async function plan(
+  wanted: ParsedOptions<typeof options>,
+  context: PlanContext<DiskMoveIntent>,
+): Promise<PlanBody<DiskMoveIntent>> {
+  const { guest, what, planBasics } = await findGuestWithDisks(wanted.vmid, 'No disk was moved for', context);
+  const disk = chooseDiskToMove(guest, wanted.volume, what);
+  const storage = requireDiskStorage(guest, await context.reader.storages(guest.node), wanted.storage, what).id;
+  if (disk.storage === storage)
+    fail('conflict', { what, why: `Its ${disk.key} is on ${storage} already`, next: 'nothing to do' });
+  const running = guest.status !== 'stopped';
+  const move = moveDiskStep(guest, disk, storage);
+  // Proxmox moves no disk of a running container. Protection forbids no move (pve-container 6.1, source).
+  const goesDown = running && guest.type === 'lxc';
+  return {
+    ...planBasics,
+    title: `Move ${disk.key} of ${guestLabel(guest)} to ${storage}`,
+    intent: { type: guest.type, key: disk.key, from: disk.volid, storage, running },
+    observations: [{ label: goesDown ? 'Down for' : 'Takes', value: describeCopyTime(bytesToCopy(guest, disk)) }],
+    risks: [],
+    steps: goesDown ? whileShutDown(guest, move, wanted.timeout ?? MINUTE) : [move],
+  };
+}
+
+function whileShutDown(guest: GuestDetail, step: PlannedStep, seconds: number): readonly PlannedStep[] {
+  const start = startStep(guest);
+  const { call, probe, says, settle } = start;
+  return [
+    { ...shutdownStep(guest, seconds), undo: [{ says, call, probe, settle, needsMarker: false }] },
+    step,
+    { ...start, goesWith: 'shutdown' },
+  ];
+}
+
+/** Proxmox does not know how fast a storage is, so the card names what it assumes. */
+const ASSUMED_MIB_PER_SECOND = 50;
+
+function describeCopyTime(bytes: number | undefined): string {
+  if (bytes === undefined) return 'unknown, since the size of the disk is not known';
+  const minutes = Math.ceil(bytes / (ASSUMED_MIB_PER_SECOND * 1024 ** 2) / MINUTE);
+  const time = formatWholeDuration(minutes * MINUTE);
+  return `about ${time}, if up to ${formatBytes(bytes)} are copied at ${ASSUMED_MIB_PER_SECOND} MiB/s`;
+}
+
+function chooseDiskToMove(guest: GuestDetail, wanted: string | undefined, what: string): Volume {
+  const movable = guest.volumes.filter((disk) => disk.storage && !isUnusedDisk(disk) && !isCdOrCloudInit(disk.volid));
+  const [only] = movable.length === 1 ? movable : [];
+  const disk = wanted === undefined ? only : findDisk(guest, wanted);
+  if (disk && movable.includes(disk)) return disk;
+  if (movable.length === 0)
+    fail('not-found', { what, why: 'It has no disk that can be moved', next: 'check its disks in Proxmox' });
+  let why = wanted === undefined ? `It has ${movable.length} disks` : `It has no disk ${wanted}`;
+  if (disk) why = `Its ${disk.key} is not a disk in use`;
+  if (disk?.volid.startsWith('/'))
+    why = `Its ${disk.key} is a ${describeNodePathKind(guest.type, disk.volid)}, which Proxmox does not move`;
+  return fail('bad-input', { what, why, next: `say which one: ${describeDiskChoices(movable)}` });
+}
+
+function result({ intent, target }: Plan<DiskMoveIntent>, run: RunRecord): CardWithOffers {
+  const { from, key, storage, type } = intent;
+  const label = guestLabel({ type, vmid: Number(target.id), name: target.name });
+  const lines = [
+    `The old disk ${from} still takes its space. It has the data of before the move.`,
+    'Next: check that the guest works, then remove the old disk.',
+  ];
+  return {
+    ...resultCard(`Disk moved: ${key} of ${label} is on ${storage}`, run, lines),
+    // The key of an unused disk may later belong to another one, so the button names the volume.
+    offers: [{ label: 'Remove the old disk', command: 'disk remove', options: { vmid: target.id, volume: from } }],
+  };
+}

@@ -1,0 +1,71 @@
+import { defineOption, type OptionReading, quoteTyped, sizeReader } from './define.ts';
+
+/** These options describe new disks. */
+
+const readGib = sizeReader('GiB', 1, 65_536);
+const readRootGib = sizeReader('GiB', 1, 16_384);
+
+/** A comma or `=` would end the path in Proxmox's line, and begin another setting. */
+function readMountPoint(text: string): OptionReading<string> {
+  const names = text.split('/').filter(Boolean);
+  const isPlain = names.every((name) => /^[\w.@+-]+$/.test(name) && !/^\.+$/.test(name));
+  if (!text.startsWith('/') || !isPlain)
+    return { problem: `${quoteTyped(text)} is not a mount point: a whole path of letters, digits and . _ - @ +` };
+  const [top] = names;
+  if (top === undefined || ['dev', 'proc', 'run', 'sys'].includes(top))
+    return { problem: `${quoteTyped(text)} belongs to the system of the container, and takes no disk` };
+  return { value: `/${names.join('/')}` };
+}
+
+export const newDiskSizeOption = defineOption({
+  summary: 'Size of the new disk in GiB, or with T for TiB',
+  example: 'size:50',
+  takes: 'words',
+  read: readGib,
+});
+
+export const mountPointOption = defineOption({
+  summary: 'Where a container sees it: an empty or new folder',
+  example: 'path:/srv/data',
+  longest: 200,
+  read: readMountPoint,
+});
+
+export interface ContainerDisks {
+  /** GiB. Without it the root disk has the size that the config names. */
+  readonly root?: number;
+  readonly mounts: readonly { readonly path: string; readonly gib: number }[];
+}
+
+/** Proxmox takes 256 mount points. This many keep the card readable. */
+const MAX_NEW_MOUNTS = 8;
+
+/** One option holds all disks, since Discord takes no further option for `ct create`. */
+export const containerDisksOption = defineOption<ContainerDisks>({
+  summary: 'Root disk in GiB; with a second disk: 20,/srv/data=100',
+  example: 'disk:20',
+  takes: 'words',
+  read: readContainerDisks,
+});
+
+function readContainerDisks(text: string): OptionReading<ContainerDisks> {
+  const parts = text.split(/[,\s]+(?=\/)/);
+  const rootText = text.startsWith('/') ? undefined : parts.shift();
+  const root = rootText === undefined ? { value: undefined } : readRootGib(rootText);
+  if ('problem' in root) return root;
+  if (parts.length > MAX_NEW_MOUNTS) return { problem: `disk names more than ${MAX_NEW_MOUNTS} further disks` };
+  const mounts: ContainerDisks['mounts'][number][] = [];
+  for (const part of parts) {
+    const [, pathText, sizeText] = /^([^=:]+)[=:](.+)$/.exec(part) ?? [];
+    if (pathText === undefined || sizeText === undefined)
+      return { problem: `${quoteTyped(part)} has no size: write a further disk as /srv/data=100 after the first` };
+    const path = readMountPoint(pathText.trim());
+    if ('problem' in path) return path;
+    const gib = readGib(sizeText.trim());
+    if ('problem' in gib) return gib;
+    if (mounts.some((mount) => mount.path === path.value)) return { problem: `disk names ${path.value} twice` };
+    mounts.push({ path: path.value, gib: gib.value });
+  }
+  // Proxmox mounts them in the order of their keys, so a folder must come before what lies in it.
+  return { value: { root: root.value, mounts: mounts.toSorted((a, b) => a.path.length - b.path.length) } };
+}

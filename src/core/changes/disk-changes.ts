@@ -1,0 +1,14 @@
+import type { ApiCall } from '../effects.ts';
+import type { Probe } from '../probe.ts';
+import { parsePropertyString } from '../pve/guest-config.ts';
+import type { PlanChange } from './change.ts';
+
+/** The size and the path of a new disk are read from the call itself: `local-zfs:50,mp=/srv/data,backup=1`. */
+export function newDiskChange(
+  { key, storage, vmid }: Extract<Probe, { readonly kind: 'disk-added' }>,
+  params: ApiCall['params'],
+): PlanChange {
+  const { '': volume = '', mp: path, replicate } = parsePropertyString(String(params[key]));
+  const bytes = Number(volume.split(':')[1]) * 1024 ** 3;
+  return { kind: 'add-disk', vmid, disk: key, storage, bytes, path, replicate: replicate !== '0' };
+}

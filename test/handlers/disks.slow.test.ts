@@ -1,0 +1,149 @@
+import { afterEach, describe, expect, test } from 'vitest';
+import { demoWorld } from '../../adapters/simulator/index.ts';
+import { openWorld, TWO_OTHERS, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+
+let world: World;
+afterEach(() => world.close());
+
+/** `tank` is on every node, `fast` cannot be replicated, and only ovh2 has `solo`. */
+async function openWithStorages(pve: '8.4' | '9.2', options: WorldOptions = {}) {
+  const demo = demoWorld(pve);
+  const content = ['images', 'rootdir'];
+  const total = 500 * 1024 ** 3;
+  const storages = [
+    ...demo.storages,
+    { id: 'tank', type: 'zfspool', content, total } as const,
+    { id: 'fast', type: 'lvmthin', content, total } as const,
+    { id: 'solo', type: 'zfspool', content, total, nodes: ['ovh2'] } satisfies (typeof demo.storages)[number],
+  ];
+  world = await openWorld({ ...options, simulator: { pve, world: { ...demo, storages } } });
+}
+
+const config = (vmid: number) => world.guest(vmid)!.config;
+
+async function run(line: string, title: string, end: 'done' | 'failed' = 'done') {
+  await world.oscar.says(line);
+  const asked = await world.oscar.reads(title);
+  await world.oscar.clicks('Run it', title);
+  await world.becomes(end, line.split(' ', 2).join(' '));
+  return asked;
+}
+
+describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
+  test('a protected container gets a disk that is backed up, and is protected afterwards', async () => {
+    await openWithStorages(pve, { ssh: true });
+    const asked = await run('disk add 117 50G /srv/new', 'add a disk to CT 117');
+    console.log(asked, await world.oscar.reads('Disk added: CT 117 wiki has mp0, 50 GiB on local-zfs'));
+    expect(asked).toContain('The plan sets it again');
+    expect(asked).not.toContain('NOT known');
+    expect(config(117)).toMatchObject({
+      protection: 1,
+      mp0: 'local-zfs:subvol-117-disk-1,backup=1,mp=/srv/new,size=50G',
+    });
+  });
+
+  test('a protected VM gets a disk without its protection being touched', async () => {
+    await openWithStorages(pve);
+    await run('disk add 201 size:20', 'add a disk to VM 201');
+    expect(await world.oscar.reads('Disk added')).toContain('lsblk');
+    expect(config(201)['scsi1']).toBe('local-zfs:vm-201-disk-1,backup=1,size=20G');
+    expect(world.writes()).toEqual(['POST /nodes/ovh1/qemu/201/config']);
+  });
+});
+
+test('a VM without hotplug is said to need a restart', async () => {
+  await openWithStorages('9.2');
+  config(200)['hotplug'] = '0';
+  await run('disk add 200 size:20', 'add a disk to VM 200');
+  await world.oscar.reads('Restart needed: VM 200 docker-staging gets scsi1 at its next start');
+});
+
+test('protection is set again when the disk is refused, even if the answer to lifting it was lost', async () => {
+  await openWithStorages('9.2');
+  await world.oscar.says('disk add 117 size:5 path:/srv/new');
+  expect(await world.oscar.reads('add a disk to CT 117')).toContain('Whether /srv/new is empty is NOT known');
+  world.simulator.loseAnswer({ method: 'PUT', path: '/nodes/ovh1/lxc/117/config' });
+  await world.oscar.clicks('Run it', 'add a disk to CT 117');
+  await expect.poll(() => config(117)['protection'], { interval: 1 }).toBe(0);
+  world.simulator.world.state.storages.get('local-zfs')!.content = ['images'];
+  await world.becomes('failed', 'disk add');
+  console.log(await world.oscar.reads('FAILED'));
+  expect(config(117)['protection']).toBe(1);
+  expect(config(117)['mp0']).toBeUndefined();
+});
+
+test('what would hide data, break replication or not fit is refused before anybody is asked', async () => {
+  await openWithStorages('9.2', { ssh: true });
+  const refusals = {
+    'disk add 103 size:5 path:/etc/nginx': '/etc/nginx is not empty',
+    'disk add 103 size:5 path:/etc/hosts': 'is not a folder',
+    'disk add 103 size:5 path:/srv,backup=0': 'is not a mount point',
+    'disk add 103 size:5': 'needs a mount point',
+    'disk add 200 size:5 path:/srv': 'takes no path',
+    'disk add 200 size:5T': 'do not fit',
+    'disk add 103 size:5 path:/new storage:fast': 'or add replicate:no',
+    'disk move 103 solo': 'which has no active storage solo',
+    'disk move 103 backups': 'takes no disks of containers',
+    'disk remove 103 rootfs': 'only unused disks are deleted',
+  };
+  for (const [line, refusal] of Object.entries(refusals)) {
+    await world.oscar.says(line);
+    await world.oscar.reads(refusal);
+  }
+  expect(world.writes()).toEqual([]);
+});
+
+test('a container is off for its move, and runs again on the new disk or, after a failure, on the old', async () => {
+  await openWithStorages('9.2');
+  world.simulator.onTask({ type: 'move_volume' }, { fail: 'rsync failed' });
+  await world.oscar.says('disk move 120 tank');
+  console.log(await world.oscar.reads('move rootfs of CT 120'));
+  await world.nina.clicks('Approve', 'move rootfs of CT 120');
+  await world.becomes('failed', 'disk move');
+  expect(world.guest(120)).toMatchObject({ running: true, lock: undefined });
+  await world.oscar.says('disk move 117 tank');
+  expect(await world.oscar.reads('move rootfs of CT 117')).toMatch(/Down for.*about 1 min/s);
+  await world.nina.clicks('Approve', 'move rootfs of CT 117');
+  console.log(await world.oscar.reads('Disk moved'));
+  expect(world.guest(117)).toMatchObject({ running: true, config: { unused0: 'local-zfs:subvol-117-disk-0' } });
+  expect(config(117)['rootfs']).toContain('tank:subvol-117-disk-0');
+});
+
+async function approveDestruction(title: string) {
+  await world.oscar.clicks('Approve', title);
+  await world.nina.clicks('Approve', title);
+}
+
+test('a VM moves its disk while it runs, and the button of the result deletes the old one', async () => {
+  await openWithStorages('9.2', { config: { policy: TWO_OTHERS } });
+  await world.alice.says('disk move 201 tank');
+  await world.nina.clicks('Approve', 'move scsi0 of VM 201');
+  await world.alice.clicks('Remove the old disk', 'Disk moved');
+  console.log(await world.alice.reads('elete unused disk'));
+  await approveDestruction('elete unused disk');
+  await world.becomes('done', 'disk remove');
+  expect(world.guest(201)).toMatchObject({ running: true, config: { protection: 1 } });
+  expect(config(201)['unused0']).toBeUndefined();
+  expect(world.simulator.world.volumesOn('ovh1', 'local-zfs').map(({ vmid }) => vmid)).not.toContain(201);
+});
+
+test('protection is lifted for good only with approvals, and a button sets it again', async () => {
+  await openWithStorages('9.2', { config: { policy: TWO_OTHERS } });
+  await world.alice.says('ct unprotect 117');
+  await approveDestruction('nprotect CT 117');
+  await world.alice.reads('Protection lifted: CT 117 wiki');
+  expect(config(117)['protection']).toBe(0);
+  await world.alice.clicks('Protect 117 again', 'Protection lifted');
+  await world.alice.clicks('Run it', ' protect CT 117');
+  await world.becomes('done', 'ct protect');
+  expect(config(117)['protection']).toBe(1);
+});
+
+test('a new container takes further disks, which are backed up', async () => {
+  await openWithStorages('9.2');
+  await world.oscar.says('ct create hostname:files node:ovh1 vmid:150 disk:20,/srv/data=100');
+  expect(await world.oscar.reads('CT 150 files')).toContain('20 GiB disk, 100 GiB at /srv/data');
+  await world.nina.clicks('Approve', 'CT 150 files');
+  await world.becomes('done', 'ct create');
+  expect(config(150)['mp0']).toBe('local-zfs:subvol-150-disk-1,backup=1,mp=/srv/data,size=100G');
+});
