@@ -4,7 +4,6 @@ import type { Card, CommandOffer } from './card.ts';
 import type { AlertContext, ControlContext, PlanContext, ReadContext, SwitchContext } from './command-contexts.ts';
 import type { AnyIntent, Intent, Plan, PlanBody } from './plan.ts';
 import type { RunRecord } from './request.ts';
-import type { RiskLevel } from './risk-level.ts';
 
 export type * from './command-contexts.ts';
 export type { BotLocation, ClusterSite } from './locations.ts';
