@@ -183,8 +183,8 @@ const NO_SHELL = 'guests have no shell here: use your own ssh, {root}ssh grant g
 const NO_MOVE = 'disks stay on their storage here; {root}ct migrate and {root}vm migrate move whole guests';
 
 const GUEST_HINTS: Readonly<Record<string, string | undefined>> = Object.assign(Object.create(null), {
-  clone: 'guests cannot be cloned here; {root}ct create makes a container',
-  set: 'name and sizes can be changed here: {root}ct rename, {root}ct resize, {root}vm resize',
+  clone: '{root}vm create clones a VM template that the config names, {root}ct create makes a container',
+  set: 'name and sizes can be changed here: {root}ct rename, {root}vm rename, {root}ct resize, {root}vm resize',
   enter: NO_SHELL,
   exec: NO_SHELL,
   push: NO_SHELL,
@@ -207,7 +207,7 @@ const HINTS: Readonly<Record<string, string | undefined>> = Object.assign(Object
   qm: '{root}help vm lists what can be done with VMs',
   'pct create': '{root}ct create hostname:robotoff node:ovh1; number, address and the rest follow the defaults',
   'pct unlock': '{root}ct unlock removes only the lock of an interrupted create; others: root, on the node',
-  'qm create': 'VMs cannot be created here; {root}ct create makes containers',
+  'qm create': '{root}vm create hostname:builder; image, number, address and the rest follow the config',
   pvecm: '{root}quorum shows votes and nodes; change them on a node',
   'pvecm expected': 'this can split a cluster in two, so it cannot be done here; {root}quorum shows the votes',
   pvesr: '{root}help replication lists what can be done with replication',

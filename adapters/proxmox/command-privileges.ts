@@ -33,7 +33,8 @@ export function privilegesForCommands(
 ): readonly RequiredPrivileges[] {
   const supportedMajor = major >= 9 ? 9 : 8;
   const paths = new Map<RequiredPrivileges['path'], Set<string>>();
-  for (const { path, privileges, only, replicated } of commands.flatMap((command) => command.privileges ?? [])) {
+  const needs = commands.flatMap((command) => command.privileges ?? []).filter(({ ifConfigured }) => !ifConfigured);
+  for (const { path, privileges, only, replicated } of needs) {
     if (replicated && !replicates) continue;
     if (only !== undefined && only !== supportedMajor) continue;
     paths.set(path, new Set([...(paths.get(path) ?? []), ...privileges]));

@@ -1,8 +1,6 @@
 import { isFixedAddressRule } from '../../src/core/address-rule.ts';
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/command.ts';
-import { fail } from '../../src/core/failure.ts';
 import { type ApiCall, type Plan, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../src/core/plan.ts';
-import { checkCalendarEvent } from '../../src/core/pve/calendar-event.ts';
 import { formatBytes, formatMiB, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { addressReservation } from '../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../guest/hostname-and-vmid.ts';
@@ -19,7 +17,6 @@ import {
 } from '../operations/privileges.ts';
 import { addReplicationStep } from '../operations/replication-steps.ts';
 import { downloadTemplateStep } from '../operations/template-step.ts';
-import { checkReplicationRight } from '../operations/token-rights.ts';
 import { containerDisksOption } from '../options/disks.ts';
 import {
   accessExpiresOption,
@@ -46,7 +43,6 @@ import {
   gatewayOption,
   vlanOption,
 } from '../options/networks.ts';
-import { freeReplicationJobId } from '../replication/safeguards/new-job.ts';
 import { initialAccessIntent, type PlannedContainer, resolveInitialAccess } from './create/access.ts';
 import { planInitialBackupJob } from './create/backup-job.ts';
 import { ctCreatePreview, ctCreateResult } from './create/cards.ts';
@@ -63,6 +59,7 @@ import {
 import { resolveNetworkRequest } from './create/network-request.ts';
 import { findNetworkRisks } from './create/network-risks.ts';
 import { chooseContainerPlacement } from './create/placement.ts';
+import { planReplicationJob, whyNoReplicaIsNeeded } from './create/replication.ts';
 import {
   containerSetupSteps,
   createLockHint,
@@ -287,14 +284,6 @@ function createIntent(container: ResolvedContainer, { defaults: { ct }, zone }: 
   };
 }
 
-function whyNoReplicaIsNeeded({
-  isOnlyNode,
-  storage,
-}: ResolvedContainer['place']): Pick<CtCreateIntent, 'needsNoReplica'> {
-  if (isOnlyNode) return { needsNoReplica: 'single-node' };
-  return storage.shared ? { needsNoReplica: 'shared-storage' } : {};
-}
-
 /** No password is sent, since people log in with SSH keys. Proxmox takes switches as 1 and 0 only. */
 function createParameters(container: ResolvedContainer, { defaults, asker }: PlanContext): ApiCall['params'] {
   const { cores, hostname, mac, memoryMiB, network, place, protection, tags } = container;
@@ -321,26 +310,6 @@ function createParameters(container: ResolvedContainer, { defaults, asker }: Pla
 }
 
 type PlannedJob = Awaited<ReturnType<typeof planReplicationJob>>;
-
-async function planReplicationJob(vmid: number, target: string, context: PlanContext, what: string) {
-  const { defaults, reader, everything, reserved } = context;
-  const schedule = checkCalendarEvent(defaults.ct.replicateSchedule);
-  if ('problem' in schedule) {
-    return fail('bad-input', {
-      what,
-      why: `house.ct.replicateSchedule in the config: ${schedule.problem}`,
-      next: 'an admin corrects the config',
-    });
-  }
-  const unchecked = await checkReplicationRight(context, { vmid, pool: defaults.ct.pool }, what);
-  const jobs = await everything.replicationJobs();
-  return {
-    id: freeReplicationJobId(vmid, jobs, reserved, reader.name),
-    target,
-    schedule: schedule.value,
-    unchecked: unchecked && `right to replicate not checked: ${unchecked}`,
-  };
-}
 
 /** Proxmox creates a container with more memory than its node has. What it then takes, the other guests lose. */
 function memoryRisks({ memoryMiB, place }: ResolvedContainer): readonly PlanRisk[] {

@@ -153,7 +153,7 @@ async function requireFreeVmid(
 export function chooseMacAddress(
   vmid: number,
   hostname: string,
-  { previous, reader, clock }: PlanContext<CtCreateIntent>,
+  { previous, reader, clock }: PlanContext<Pick<CtCreateIntent, 'mac'>>,
 ): string {
   const before = previous?.intent.mac;
   if (before && previous?.target.vmid === vmid) return before;

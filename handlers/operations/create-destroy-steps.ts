@@ -1,4 +1,4 @@
-import { type ApiCall, type PlannedStep, RUN_MARKER } from '../../src/core/plan.ts';
+import { type ApiCall, type PlannedStep, RUN_MARKER, type UndoCall } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/api-path.ts';
 import { type GuestRef, guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GUEST_TOOL } from '../guest/type-words.ts';
@@ -33,26 +33,28 @@ export function createCtStep(
     call: { method: 'POST', path: apiPath('nodes', node, 'lxc'), params: { vmid, ...params } },
     probe: { kind: 'ct-created', node, vmid },
     repeat: 'refused',
-    undo: [
-      {
-        says: `Clearing the protection of CT ${vmid}`,
-        call: { method: 'PUT', path: apiPath('nodes', node, 'lxc', vmid, 'config'), params: { protection: 0 } },
-        probe: { kind: 'guest-config', node, type: 'lxc', vmid, key: 'protection', value: '0' },
-        needsMarker: true,
-      },
-      {
-        says: `Destroying CT ${vmid}`,
-        call: {
-          method: 'DELETE',
-          path: apiPath('nodes', node, 'lxc', vmid),
-          params: { purge: 1 },
-        },
-        probe: { kind: 'guest-gone', node, type: 'lxc', vmid, identity: RUN_MARKER },
-        needsMarker: true,
-      },
-    ],
+    undo: removeCreatedGuest({ node, type: 'lxc', vmid }),
     byHand,
   };
+}
+
+/** These calls remove a guest that this run has made. A clone may be protected although its plan never said so. */
+export function removeCreatedGuest({ node, type, vmid }: Omit<GuestRef, 'name'>): readonly UndoCall[] {
+  const label = `${type === 'lxc' ? 'CT' : 'VM'} ${vmid}`;
+  return [
+    {
+      says: `Clearing the protection of ${label}`,
+      call: { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params: { protection: 0 } },
+      probe: { kind: 'guest-config', node, type, vmid, key: 'protection', value: '0' },
+      needsMarker: true,
+    },
+    {
+      says: `Destroying ${label}`,
+      call: { method: 'DELETE', path: apiPath('nodes', node, type, vmid), params: { purge: 1 } },
+      probe: { kind: 'guest-gone', node, type, vmid, identity: RUN_MARKER },
+      needsMarker: true,
+    },
+  ];
 }
 
 /**

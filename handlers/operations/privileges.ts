@@ -1,4 +1,5 @@
 import type { RequiredPrivileges } from '../../src/core/command.ts';
+import type { VmRules } from '../../src/core/vm-rules.ts';
 
 /** Several commands need these privileges in Proxmox, beyond those for reading. */
 
@@ -38,3 +39,31 @@ export function withoutReplicationPrivileges<T extends { readonly privileges?: r
 
 /** Proxmox shows backups only to a user who may also make some, which takes both rights (PVE 8.4 and 9.2, source). */
 export const SEE_BACKUPS_PRIVILEGES = [guestPrivileges('VM.Backup'), DISK_SPACE_PRIVILEGE];
+
+/** A token that may create containers has these. Cloud-init's settings are covered by VM.Config.Network. */
+export const CREATE_GUEST_PRIVILEGES: readonly RequiredPrivileges[] = [
+  guestPrivileges('VM.Allocate', 'VM.Config.CPU', 'VM.Config.Disk', 'VM.Config.Memory', 'VM.Config.Network', 'VM.Config.Options'),
+  ...POWER_PRIVILEGES,
+  ...PRIVILEGES_IF_REPLICATED,
+  DISK_SPACE_PRIVILEGE,
+  { path: '/sdn/zones/localnetwork', privileges: ['SDN.Use'] },
+];
+
+export const NEW_VM_PRIVILEGES: readonly RequiredPrivileges[] = [
+  { path: '/vms', privileges: ['VM.Config.HWType'], ifConfigured: 'images' },
+  { path: '/nodes', privileges: ['Sys.AccessNetwork'], ifConfigured: 'images' },
+  { path: '/storage', privileges: ['Datastore.AllocateTemplate'], ifConfigured: 'images' },
+  { path: '/vms', privileges: ['VM.Clone'], ifConfigured: 'templates' },
+];
+
+/** Makes the privileges count that the site's `house.vm` calls for. Without this, no role and no finding has them. */
+export function withPrivilegesOfSite<T extends { readonly privileges?: readonly RequiredPrivileges[] }>(
+  command: T,
+  vm: VmRules | undefined,
+): T {
+  const privileges = command.privileges?.map((need) => {
+    const { ifConfigured, ...unconditional } = need;
+    return ifConfigured && Object.keys(vm?.[ifConfigured] ?? {}).length > 0 ? unconditional : need;
+  });
+  return { ...command, privileges };
+}

@@ -115,3 +115,15 @@ export const setupScriptOption = defineOption<string>({
   example: 'setup:base',
   read: patternReader(/^[a-z0-9][a-z0-9_-]{0,39}$/i, 'the name of a script: letters, digits, - and _'),
 });
+
+/** The value is a name under `house.vm` in the config, or its beginning. */
+export const vmImageOption = defineOption<string>({
+  summary: 'Cloud image or template, as the config names it',
+  example: 'image:debian-13',
+  completes: 'image',
+  takes: 'words',
+  read: (text) => {
+    if (/^[a-z0-9][a-z0-9._-]{0,39}(?: \d[\d.]{0,9})?$/i.test(text)) return { value: text.replace(' ', '-') };
+    return { problem: `${quoteTyped(text)} is not the name of an image: only those of the config can be used` };
+  },
+});

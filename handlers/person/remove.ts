@@ -30,6 +30,7 @@ import {
   revocationLines,
 } from '../ssh/grants/revoke-lines.ts';
 import { removeUnrecordedKeysStep, type UnrecordedKeys } from '../ssh/grants/steps.ts';
+import { findKeysInVms } from './leaving/keys-in-vms.ts';
 import { findUnmanagedKeys } from './leaving/unmanaged-keys.ts';
 
 const MAX_CONTAINERS_SHOWN = 4;
@@ -100,7 +101,9 @@ async function plan(
   ];
   const elsewhere = await countAccessElsewhere(id, new Set(clusters.map((place) => place.name)), context.kept);
   const sources = await context.rolesOf(id);
+  const vms = await findKeysInVms({ id, login }, context);
   const left = [
+    ...keysInVmsLines(vms.found),
     ...perCluster.flatMap(notRemovedOnCluster),
     ...unmanaged.flatMap((found) =>
       found.left.map((line) => `${NOT_REMOVED}${line}. Next: {root}ssh import, then run this again`),
@@ -128,7 +131,7 @@ async function plan(
     intent: { person: id, name, ends, left },
     guards: [],
     observations: uncheckedFacts(
-      unmanaged.flatMap((found) => found.unseen),
+      [...unmanaged.flatMap((found) => found.unseen), ...vms.unseen],
       sources,
     ),
     risks: [
@@ -139,6 +142,12 @@ async function plan(
     reserves: [],
     locks: removalLocks(id, perCluster, strays),
   };
+}
+
+function keysInVmsLines(vms: readonly string[]): readonly string[] {
+  if (vms.length === 0) return [];
+  const next = 'remove their account inside, and their keys under Cloud-Init in Proxmox';
+  return [`${NOT_REMOVED}their keys in ${vms.join(', ')}. Next: ${next}`];
 }
 
 /** A line names its cluster only when grants end on several. */

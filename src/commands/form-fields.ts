@@ -42,6 +42,7 @@ const LABELS = new Map(
     hostname: 'Name',
     'rename hostname': 'New name',
     'restore hostname': 'Name of the copy',
+    image: 'Image or template',
     job: 'Job',
     jump: 'Via the jump host',
     keep: 'What to keep',
@@ -55,6 +56,7 @@ const LABELS = new Map(
     path: 'File or folder',
     person: 'Person',
     'create person': 'SSH access for',
+    'vm create person': 'Owner',
     'create expires': 'SSH access for how long',
     port: 'Port in the container',
     protection: 'Protect against removal',
@@ -97,6 +99,7 @@ const LABELS = new Map(
 /** Beside the required and the positional options, these matter enough to be shown at first. A key is a command or verb. */
 const MAIN_OPTIONS = new Map<string, readonly string[]>(
   Object.entries({
+    'vm create': ['image', 'disk', 'memory'],
     'ct create': ['template', 'disk', 'memory'],
     resize: ['cores', 'memory', 'disk'],
     'disk move': ['volume'],

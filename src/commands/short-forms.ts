@@ -15,10 +15,10 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   resize: 'Change cores, memory or the size of a disk of a container or VM',
   restore: 'Restore a container or VM from a backup',
   recover: 'Start a container or VM on another node, from its replica, while its own node is off',
-  rename: 'Give a container another name',
+  rename: 'Give a container or VM another name',
   protect: 'Protect a container or VM against being destroyed or replaced',
   unprotect: 'Lift the protection of a container or VM',
-  destroy: 'Destroy a stopped container with its disks; this cannot be undone',
+  destroy: 'Destroy a stopped container or VM with its disks; this cannot be undone',
 };
 
 const NOUNS = ['ct', 'vm', 'node'];

@@ -17,6 +17,7 @@ import { unitRulesSchema } from './schema-scripts.ts';
 import { secretSetting } from './schema-secret.ts';
 import { systemsSchema } from './schema-systems.ts';
 import { viaProxySetting } from './schema-via-proxy.ts';
+import { vmDefaultsSchema } from './schema-vms.ts';
 
 /** The settings of one entry of `clusters:`, and the kinds of values that other settings share with them. */
 
@@ -254,6 +255,7 @@ const monitoringRules = z
 
 const house = z.strictObject({
   ct: containerDefaults.prefault({}),
+  vm: vmDefaultsSchema.optional(),
   rules: houseRulesSchema.prefault({}),
   ssh: sshAccess.prefault({}),
   scripts: z

@@ -18,6 +18,8 @@ export type CompletionSource =
   | 'ct'
   | 'vm'
   | 'template'
+  /** The images and templates for VMs that the config names. */
+  | 'image'
   | 'storage'
   | 'replication'
   /** The snapshots of the guest in the option `vmid`. */
@@ -74,6 +76,8 @@ export interface RequiredPrivileges {
   readonly without?: string;
   /** No role gets them unless an admin asks for it, because what they allow loses work by its nature. */
   readonly onRequest?: true;
+  /** Only a site whose `house.vm` names one of these is asked for them: see `withPrivilegesOfSite`. */
+  readonly ifConfigured?: 'images' | 'templates';
 }
 
 /**

@@ -1,9 +1,12 @@
 import type { GatewayRule } from './address-rule.ts';
+import type { VmRules } from './vm-rules.ts';
 import type { UnitRule } from './site-scripts.ts';
 
 /** The house rules of a cluster. Every value comes from the config, which also has the defaults. */
 export interface Defaults {
   readonly ct: CtRules;
+  /** Without it, no VMs are made. */
+  readonly vm?: VmRules;
   /** It says which house rules the site has chosen. One that the site has neither chosen nor switched off is missing. */
   readonly rules: { readonly [Rule in GuestRule | NodeRule]?: boolean | undefined };
   readonly ssh: SshRules;

@@ -9,6 +9,36 @@ import type { PlaceholderValues } from './placeholders.ts';
  */
 export type Probe =
   | { readonly kind: 'ct-created'; readonly node: string; readonly vmid: number }
+  /**
+   * A VM was made, from nothing or as a clone of `template`. Its call does not show what the VM will be, so `settings`
+   * holds those that it has once the plan is through, with each new disk as `storage:GiB`.
+   */
+  | {
+      readonly kind: 'vm-created';
+      readonly node: string;
+      readonly vmid: number;
+      readonly settings: { readonly [key: string]: string };
+      readonly template?: { readonly node: string; readonly vmid: number };
+    }
+  /** The task of this step has found the checksum of the file right. */
+  | { readonly kind: 'image-verified'; readonly node: string; readonly volid: string }
+  /** The disk with the key `disk` of a guest that this run has made has this size. */
+  | {
+      readonly kind: 'new-disk-size';
+      readonly node: string;
+      readonly type: GuestType;
+      readonly vmid: number;
+      readonly disk: string;
+      readonly bytes: number;
+    }
+  /** The VM runs, and answers a ping of its node or has had `seconds` for that. The result is a {@link VmPingResult}. */
+  | {
+      readonly kind: 'vm-answers';
+      readonly node: string;
+      readonly vmid: number;
+      readonly address: string;
+      readonly seconds: number;
+    }
   /** A new guest was restored from a backup. */
   | { readonly kind: 'guest-restored'; readonly node: string; readonly type: GuestType; readonly vmid: number }
   /** A guest was restored over itself. `identity` means the same as in `guest-gone`. */
@@ -228,6 +258,8 @@ export type Probe =
   | { readonly kind: 'node-verb'; readonly call: NodeCall }
   /** The kept record is as this run wrote it, or is gone if the run removed it. */
   | { readonly kind: 'book'; readonly call: RecordWrite };
+
+export type VmPingResult = { readonly ping: 'answered' | 'silent' } | { readonly ping: 'not-asked'; readonly why: string };
 
 /** What a probe needs to know about its step. */
 export interface StepTrace extends PlaceholderValues {

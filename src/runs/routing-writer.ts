@@ -5,6 +5,7 @@ import type { NodeWriter, SshConnection } from '../core/nodes.ts';
 import { canonicalJson, isApiCall, isNodeCall, type NodeCall, type RecordWrite } from '../core/plan.ts';
 import type { Store } from '../core/store.ts';
 import { nodesWithoutSsh } from './nodes-without-ssh.ts';
+import { probeVmAnswers } from './vm-answers.ts';
 
 export interface RoutingWriterParts {
   readonly store: Pick<Store, 'keptRecord' | 'writeRecord'>;
@@ -37,6 +38,10 @@ export function routingWriter(
     async probe(probe, trace) {
       if (probe.kind === 'node-verb') return nodeWriterFor(probe.call).probe(probe.call, run);
       if (probe.kind === 'book') return probeRecord(probe.call, run, parts);
+      if (probe.kind === 'vm-answers') {
+        const nodes = parts.ssh.get(writer.name)?.reader ?? nodesWithoutSsh(writer.name);
+        return probeVmAnswers(probe, trace, { writer, nodes, clock: parts.clock });
+      }
       return writer.probe(probe, trace);
     },
   };

@@ -39,7 +39,7 @@ export const probeGuestRestored = (
   trace: TimedTrace,
 ): Promise<ProbeAnswer> => probeCreation(client, wanted, guestTaskType(wanted.type, 'restore'), trace);
 
-async function probeCreation(
+export async function probeCreation(
   client: ReadOnlyClient,
   spot: ProbedGuest,
   taskType: string,
@@ -49,11 +49,11 @@ async function probeCreation(
   const task = await findOurTask(client, spot, [taskType], trace);
   if (task?.running) return stillRunning(task);
   const config = await fetchGuestConfig(client, spot);
-  if (config) return judgeExisting(spot, config, task, trace);
-  return judgeMissing(client, spot, task, trace);
+  if (config) return judgeExistingCreation(spot, config, task, trace);
+  return judgeMissingCreation(client, spot, task, trace);
 }
 
-function judgeExisting(
+export function judgeExistingCreation(
   spot: ProbedGuest,
   config: GuestConfig,
   task: OurTask | undefined,
@@ -76,7 +76,7 @@ function judgeExisting(
   return probeAnswer('partial', `${name} carries our mark, but ${describeTaskEnd(task)}`, task.upid);
 }
 
-async function judgeMissing(
+export async function judgeMissingCreation(
   client: ReadOnlyClient,
   spot: ProbedGuest,
   task: OurTask | undefined,

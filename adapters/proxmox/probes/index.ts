@@ -18,6 +18,7 @@ import {
 import { probeHaEntry } from './ha.ts';
 import type { TimedTrace } from './lookups.ts';
 import { probeGuestMoved } from './migration.ts';
+import { probeImageVerified, probeNewDiskSize, probeVmCreated } from './new-vm.ts';
 import { probeNodePower } from './node.ts';
 import { probeNodeEmpty } from './node-empty.ts';
 import { probeGuestReplaced, probeGuestUnused } from './replaced.ts';
@@ -56,6 +57,12 @@ function runProbe(client: ReadOnlyClient, clock: Clock, wanted: Probe, trace: Ti
   switch (wanted.kind) {
     case 'ct-created':
       return probeCtCreated(client, wanted, trace);
+    case 'vm-created':
+      return probeVmCreated(client, wanted, trace);
+    case 'image-verified':
+      return probeImageVerified(client, wanted, trace);
+    case 'new-disk-size':
+      return probeNewDiskSize(client, wanted, trace);
     case 'guest-restored':
       return probeGuestRestored(client, wanted, trace);
     case 'guest-replaced':
@@ -120,6 +127,7 @@ function runProbe(client: ReadOnlyClient, clock: Clock, wanted: Probe, trace: Ti
       return probeHaEntry(client, wanted, trace);
     case 'ceph-noout':
       return probeCephNoout(client, wanted.want);
+    case 'vm-answers':
     case 'node-verb':
     case 'book':
       return fail('internal', {

@@ -131,7 +131,8 @@ export async function judgeCreatedGuest(
   const archived = await archivedSetup(change, context);
   // A new container uses next to no memory, and a guest that is replaced gives its own back first.
   const isAdded = change.kind === 'create' && archived !== undefined;
-  const toCreate: GuestToCreate = { type, given, archived, starts: starts && isAdded };
+  const isNewVm = change.kind === 'create' && type === 'qemu';
+  const toCreate: GuestToCreate = { type, given, archived, starts: starts && (isAdded || isNewVm) };
   const verdict = (await checkCanBeCreatedOn([node], toCreate, everything)).get(node) ?? NO_OBJECTION;
   const { against, risks } = verdict;
   if (!isAdded || starts || against.length === 0 || against.some((obstacle) => obstacleKind(obstacle) === 'right'))

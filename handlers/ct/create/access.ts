@@ -81,7 +81,7 @@ export async function resolveInitialAccess(
   const people: InitialUser[] = [];
   const risks: PlanRisk[] = [];
   for (const typed of request.person) {
-    const { newcomer, risks: risksOfKeys } = await resolvePerson(typed, context, what);
+    const { newcomer, risks: risksOfKeys } = await resolveInitialUser(typed, context, what);
     const duplicate = people.find((other) => other.id === newcomer.id || other.user === newcomer.user);
     if (duplicate?.id === newcomer.id) continue;
     if (duplicate) {
@@ -104,7 +104,7 @@ export async function resolveInitialAccess(
   return { people, sudo, timeLimit, jump, oldGrants, risks };
 }
 
-async function resolvePerson(
+export async function resolveInitialUser(
   typed: string,
   context: PlanContext,
   what: string,

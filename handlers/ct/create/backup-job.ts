@@ -3,7 +3,7 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type PlannedStep } from '../../../src/core/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
-import { findBackupJob, joinBackupJobStep } from '../../backup/job-changes/steps.ts';
+import { findBackupJob, joinBackupJobStep, type ThroughNodeIntent } from '../../backup/job-changes/steps.ts';
 import { backupJobsIfPermitted } from '../../guest/backups.ts';
 import type { CtCreateIntent } from './intent.ts';
 
@@ -28,7 +28,7 @@ interface NewContainer {
 export async function planInitialBackupJob(
   wanted: string | false | undefined,
   guest: NewContainer,
-  context: PlanContext<CtCreateIntent>,
+  context: PlanContext<ThroughNodeIntent>,
   what: string,
 ): Promise<InitialBackupPlan> {
   const readJobs = () => context.reader.backupJobs();
@@ -68,7 +68,7 @@ function whyJobCannotTake(job: BackupJob, { node }: NewContainer): string | unde
 async function planJoining(
   job: BackupJob,
   { vmid }: NewContainer,
-  context: PlanContext<CtCreateIntent>,
+  context: PlanContext<ThroughNodeIntent>,
   what: string,
 ): Promise<InitialBackupPlan> {
   const { undo: _, ...step } = await joinBackupJobStep(job, [vmid], context, what);

@@ -8,7 +8,7 @@ import { toMs } from '../../../src/core/time-units.ts';
 import { resultCard } from '../../cards/change-cards.ts';
 import { durationAsTyped, fullDateMoment } from '../../options/time-limits.ts';
 import { JUMP_LATER } from './access.ts';
-import type { CtCreateIntent, InitialAccessIntent } from './intent.ts';
+import type { CtCreateIntent, InitialAccessIntent, RedundancyIntent } from './intent.ts';
 import {
   addressInTitle,
   describeAddressOutcome,
@@ -47,7 +47,7 @@ function downloadLines({ intent }: CreatePlan): readonly string[] {
 }
 
 /** Says what is left if its node fails: `Replicated to ovh3 every 5 min. No backup job, no HA.` */
-function redundancyLine({ intent }: CreatePlan): string {
+export function redundancyLine({ intent }: Plan<RedundancyIntent>): string {
   const { backupJobs, replicateTo, schedule } = intent;
   if (intent.needsNoReplica === 'single-node') {
     if (backupJobs === undefined) return 'Whether a job backs it up is unknown.';

@@ -81,3 +81,6 @@ export type SetupScriptIntent = {
   /** How long the script may run. */
   readonly minutes: number;
 };
+
+/** What is left of a new guest if its node fails. */
+export type RedundancyIntent = Pick<CtCreateIntent, 'backupJobs' | 'needsNoReplica' | 'replicateTo' | 'schedule'>;

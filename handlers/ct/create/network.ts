@@ -7,7 +7,7 @@ import { deriveAddress, type GuestAddress, isInSameNetwork } from '../../guest/a
 import { assertAddressFree, findFreeAddressInRange } from '../../guest/free-address.ts';
 import { readRoutedAddresses } from '../../guest/routed-addresses.ts';
 import { NO_TAKEN_ADDRESSES, readTakenAddresses, type TakenAddresses } from '../../guest/taken-addresses.ts';
-import type { CtCreateIntent, NetworkIntent } from './intent.ts';
+import type { NetworkIntent } from './intent.ts';
 import { ADDRESS_KEYS, type AddressRequest, type NetworkRequest } from './network-request.ts';
 
 /** This file gives a new container its addresses, and writes its network card. */
@@ -50,7 +50,7 @@ export async function chooseContainerNetwork(
   request: NetworkRequest,
   place: { readonly vmid: number; readonly node: string; readonly bridge: string },
   taken: TakenAddresses,
-  context: PlanContext<CtCreateIntent>,
+  context: PlanContext<NetworkIntent>,
   what: string,
 ): Promise<ContainerNetwork> {
   const choose = async (wanted: AddressRequest): Promise<ChosenAddress> => {
@@ -69,7 +69,7 @@ async function chooseFixedAddress(
   { family, rule, gateway, isTyped }: Omit<ChosenAddress, 'setting'>,
   vmid: number,
   taken: TakenAddresses,
-  context: PlanContext<CtCreateIntent>,
+  context: PlanContext<NetworkIntent>,
   what: string,
 ): Promise<GuestAddress> {
   const key = ADDRESS_KEYS[family].address;

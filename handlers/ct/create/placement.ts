@@ -146,7 +146,7 @@ interface Source {
 }
 
 /** Returns the node that gets the replica, or undefined where the container is not replicated. */
-async function chooseReplica(
+export async function chooseReplica(
   request: boolean | string | undefined,
   source: Source,
   storage: Storage,

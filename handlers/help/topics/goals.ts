@@ -44,5 +44,6 @@ export const GOALS: readonly Goal[] = [
   goal('Start a guest of a failed node elsewhere', 'recover GUEST', 'ct recover'),
   goal('Give somebody SSH access', 'ssh grant @PERSON GUEST', 'ssh grant'),
   goal('Publish a web site of a container', 'proxy add wiki.example.org GUEST port:80', 'proxy add'),
+  goal('Create a VM', 'vm create NAME', 'vm create'),
   goal('See who changed what', 'audit show'),
 ];

@@ -29,8 +29,8 @@ export const TOPICS: readonly Topic[] = [
   topic('down dead crash outage failover offline unreachable fence', 'alert list, quorum, recovery plan, ct recover, vm recover, ha list, node return'),
   topic('move migrate migration evacuate maintenance', 'ct migrate, vm migrate, node drain, node return, alert silence, ceph noout'),
   topic('mute quiet silence noise notification pager', 'alert silence, alert snooze, alert ack, alert unsilence, alert test'),
-  topic('new create', 'ct create, snapshot create'),
-  topic('delete remove destroy', 'ct destroy, snapshot delete, backup delete, replication remove, person remove'),
+  topic('new create', 'ct create, vm create, snapshot create'),
+  topic('delete remove destroy', 'ct destroy, vm destroy, snapshot delete, backup delete, replication remove, person remove'),
   topic('guest container lxc', 'ct list, vm list, ct show, vm show, ct start, vm start, ct create'),
   topic('backup vzdump pbs', 'backup list, backup run, ct restore, vm restore, backup test, backup jobs'),
   topic('access login key sudo user account colleague', 'ssh grant, ssh who, ssh revoke, person add, person remove, person list'),
@@ -45,8 +45,9 @@ export const TOPICS: readonly Topic[] = [
   topic('update upgrade apt patch package kernel', 'node show, node drain, node reboot, node return, snapshot create', 'The bot installs no updates. In Proxmox: the node → Updates.'),
   topic('console shell terminal vnc password', 'ssh grant, ssh who', 'The bot has no console. In Proxmox: the guest → Console.'),
   topic('firewall', 'ct show, vm show', 'The bot does not change firewalls. In Proxmox: Datacenter, the node or the guest → Firewall.'),
-  topic('clone', 'ct restore, vm restore, ct create', 'The bot does not clone, but it restores a backup as a copy. In Proxmox: the guest → More → Clone.'),
-  topic('iso', 'ct create', 'The bot creates no VMs. In Proxmox: the storage → ISO Images, then Create VM.'),
+  topic('clone', 'vm create, ct restore, vm restore, ct create', 'The bot clones the VM templates of its config, and restores a backup as a copy. Other clones, in Proxmox: the guest → More → Clone.'),
+  topic('cloud cloud-init image qcow2 template', 'vm create, ct create'),
+  topic('iso', 'vm create, ct create', 'The bot installs from no ISO. In Proxmox: the storage → ISO Images, then Create VM.'),
 ];
 
 /** `logs` and `log` are the same word. */

@@ -4,7 +4,7 @@ import { isBackupPrivilege } from '../../../adapters/proxmox/reading-token.ts';
 import { connectNodes } from '../../../adapters/ssh/cluster.ts';
 import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
 import { automations, commands } from '../../../handlers/index.ts';
-import { withoutReplicationPrivileges } from '../../../handlers/operations/privileges.ts';
+import { withoutReplicationPrivileges, withPrivilegesOfSite } from '../../../handlers/operations/privileges.ts';
 import { lintPolicies } from '../../../policies/index.ts';
 import { connectBackupServers, namesKnownToPolicies, policyOptions } from '../../app.ts';
 import { type ConfigWithRemarks, readConfigWithRemarks } from '../../config/read.ts';
@@ -213,7 +213,8 @@ function privilegeFindings(
 ): DoctorFinding[] {
   const about = `${name}: token`;
   if (permissions.size === 0) return [failedFinding(about, 'it has no rights', 'run what bascule setup pve prints')];
-  const possible = isAlone ? commands.map(withoutReplicationPrivileges) : commands;
+  const ofSite = commands.map((command) => withPrivilegesOfSite(command, house.vm));
+  const possible = isAlone ? ofSite.map(withoutReplicationPrivileges) : ofSite;
   const wanted = possible.filter(
     (command) => !hasPrivilegesOnRequest(command) && (command.risk === 'read' || !readonly),
   );

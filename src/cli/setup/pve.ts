@@ -1,6 +1,7 @@
 import { privilegesForCommands } from '../../../adapters/proxmox/command-privileges.ts';
 import { pveSetupText } from '../../../adapters/proxmox/setup-text.ts';
 import { commands } from '../../../handlers/index.ts';
+import { withPrivilegesOfSite } from '../../../handlers/operations/privileges.ts';
 import { readConfig } from '../../config/read.ts';
 import { type Command, shownCommandName } from '../../core/command.ts';
 import { fail } from '../../core/failure.ts';
@@ -20,7 +21,8 @@ export function setupPve(options: OptionValues): void {
   const reachable = publicUrl !== undefined || !/^(127\.|0\.0\.0\.0$|::1?$|localhost$)/.test(host);
   const major = Number(readPveOption(options.pve).split('.')[0]);
   const hasSecret = entry.watch.hookSecret !== undefined;
-  const changes = config.readonly && !options.for ? [] : commandsNeedingPrivileges(options.for);
+  const wanted = config.readonly && !options.for ? [] : commandsNeedingPrivileges(options.for);
+  const changes = wanted.map((command) => withPrivilegesOfSite(command, entry.house.vm));
   const replicates = entry.house.ct.replicateTo.length > 0;
   const backupRights = options['backup-rights'] === true;
   print(pveSetupText({ cluster: name, url, hasSecret, reachable, changes, major, replicates, backupRights }));

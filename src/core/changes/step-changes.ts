@@ -29,6 +29,8 @@ function changesOfProbe(probe: Probe, call: ApiCall | undefined, undoCall: Effec
   switch (probe.kind) {
     case 'ct-created':
       return [{ kind: 'create', vmid: probe.vmid, node: probe.node, type: 'lxc', given }];
+    case 'vm-created':
+      return [{ kind: 'create', vmid: probe.vmid, node: probe.node, type: 'qemu', given: probe.settings }];
     case 'guest-restored':
       return [{ kind: 'create', vmid: probe.vmid, node: probe.node, type: probe.type, backup, given }];
     case 'guest-replaced':
@@ -49,6 +51,7 @@ function changesOfProbe(probe: Probe, call: ApiCall | undefined, undoCall: Effec
     case 'guest-settings':
       return [{ kind: 'configure', vmid: probe.vmid, values: probe.values }];
     case 'disk-size':
+    case 'new-disk-size':
       return [{ kind: 'resize-disk', vmid: probe.vmid, disk: String(params['disk']), bytes: probe.bytes }];
     case 'disk-added':
       return [newDiskChange(probe, params)];
@@ -93,6 +96,7 @@ function changesOfProbe(probe: Probe, call: ApiCall | undefined, undoCall: Effec
     case 'ceph-noout':
       return [{ kind: 'ceph-noout', enable: probe.want }];
     case 'template-there':
+    case 'image-verified':
       return [{ kind: 'download-template', node: probe.node }];
     case 'node-verb':
       return changesOfNodeCall(probe.call, undoCall);
@@ -100,6 +104,7 @@ function changesOfProbe(probe: Probe, call: ApiCall | undefined, undoCall: Effec
       return [recordChange(probe.call, undoCall)];
     // These probes only wait for something else to settle, and say nothing about what a call does.
     case 'ct-addressed':
+    case 'vm-answers':
     case 'guest-unused':
     case 'node-empty':
       return failAsUnlisted(`a call that is probed by ${probe.kind}`);

@@ -1,0 +1,227 @@
+import { randomUUID } from 'node:crypto';
+import { nowInSeconds } from '../cluster/clock.ts';
+import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
+import type { TaskRun } from '../cluster/tasks.ts';
+import {
+  type ApiRoute,
+  badParameters,
+  guestKindLabel,
+  guestPrivilegeCheck,
+  hasPrivilege,
+  isParamOn,
+  permissionDenied,
+  type RouteCall,
+  recordEffect,
+  requireGuestOnNode,
+  requirePrivileges,
+  requireQuorumToWrite,
+  requireStorageOnNode,
+  serverError,
+  taskSpec,
+} from './call.ts';
+import { propertyValue, volidIn } from './formats.ts';
+import { configuredDiskBytes } from './guest-rows.ts';
+import { randomMacAddress, storedConfigValue } from './lxc-create.ts';
+import { requireBridgeUse } from './networks.ts';
+import { flagParam, formatParam, nodeParam, optionalParam, textParam, vmidParam } from './param-rules.ts';
+import { storedVmValue } from './qemu-settings.ts';
+import { diskSizeText } from './resize.ts';
+
+/** A new VM, with imported disks or as a full clone (qemu-server 8.4 and 9.2, source). */
+
+const GIB = 1024 ** 3;
+/** An imported disk has the size of the one in its image. */
+const IMPORTED_BYTES = 3 * GIB;
+const CLOUD_INIT_BYTES = 4 * 1024 ** 2;
+const DRIVE_KEY = /^(ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/;
+const NOT_SETTINGS = new Set(['node', 'vmid', 'pool']);
+
+const PRIVILEGE_BY_KEY: readonly (readonly [RegExp, string])[] = [
+  [/^(cores|cpu|sockets)$/, 'VM.Config.CPU'],
+  [/^memory$/, 'VM.Config.Memory'],
+  [/^(scsihw|serial\d)$/, 'VM.Config.HWType'],
+  [/^boot$/, 'VM.Config.Disk'],
+  [/^(net\d+|ipconfig\d+|ci\w+|sshkeys|nameserver|searchdomain)$/, 'VM.Config.Network'],
+  [/^(agent|description|name|onboot|ostype|protection|tags)$/, 'VM.Config.Options'],
+];
+
+/** The rights on a pool count for a VM that is made into it. */
+function requireOnNewVm(call: RouteCall, vmid: number, privilege: string): void {
+  const { pool } = call.params;
+  if (pool !== undefined && !call.state.pools.has(pool)) throw permissionDenied(`pool '${pool}' does not exist`);
+  if (pool !== undefined && hasPrivilege(call, `/pool/${pool}`, privilege)) return;
+  requirePrivileges(call, `/vms/${vmid}`, privilege);
+}
+
+function requireImageStorage(call: RouteCall, id: string): SimulatedStorage {
+  const storage = requireStorageOnNode(call, id);
+  requirePrivileges(call, `/storage/${id}`, 'Datastore.AllocateSpace');
+  if (!storage.content.includes('images')) throw badParameters({ storage: `storage '${id}' does not support vm images` });
+  return storage;
+}
+
+const storageIdIn = (line: string | number): string => String(line).split(':')[0] ?? '';
+const isCloudInit = (line: string | number): boolean => /[:-]cloudinit\b/.test(volidIn(line));
+
+function addLockedVm(call: RouteCall, vmid: number, lock: string): SimulatedGuest {
+  const node = call.node.name;
+  const vm: SimulatedGuest = { vmid, kind: 'qemu', node, config: {}, lock, running: false, snapshots: [], template: false };
+  call.state.guests.set(vmid, vm);
+  return vm;
+}
+
+/** Allocates the next disk of the VM, or its cloud-init drive, and returns the line of the configuration. */
+function allocateDrive(call: RouteCall, vmid: number, storage: SimulatedStorage, line: string, bytes: number): string {
+  const { world } = call;
+  const isFile = storage.path !== undefined;
+  const volidOf = (name: string) => `${storage.id}:${isFile ? `${vmid}/vm-${vmid}-${name}.raw` : `vm-${vmid}-${name}`}`;
+  const taken = new Set(world.volumesOn(call.node.name, storage.id).map(({ volid }) => volid));
+  let index = 0;
+  while (taken.has(volidOf(`disk-${index}`))) index++;
+  const size = isCloudInit(line) ? CLOUD_INIT_BYTES : bytes;
+  if (storage.total - world.used(call.node.name, storage) < size) throw new Error('out of space');
+  const volume: SimulatedVolume = {
+    volid: volidOf(isCloudInit(line) ? 'cloudinit' : `disk-${index}`),
+    storage: storage.id,
+    node: storage.shared ? undefined : call.node.name,
+    vmid,
+    content: 'images',
+    format: 'raw',
+    size,
+    used: Math.min(size, GIB),
+    made: randomUUID(),
+    ctime: nowInSeconds(world.clock),
+  };
+  world.volumes.push(volume);
+  if (isCloudInit(line)) return `${volume.volid},media=cdrom`;
+  const options = line.split(',').filter((part, at) => at > 0 && !/^(size|import-from)=/.test(part));
+  return [volume.volid, ...options, `size=${diskSizeText(size)}`].join(',');
+}
+
+/** A failure removes the VM and the disks that it got. A kill leaves both, and the lock. */
+async function buildOrRemove(call: RouteCall, vm: SimulatedGuest, errorPrefix: string, build: () => Promise<void>) {
+  const { state, world } = call;
+  const before = new Set(world.volumes);
+  try {
+    await build();
+  } catch (error) {
+    const made = world.volumes.filter((volume) => volume.vmid === vm.vmid && !before.has(volume));
+    for (const { volid, node } of made) world.dropVolume(volid, node);
+    state.guests.delete(vm.vmid);
+    throw new Error(`${errorPrefix} ${(error as Error).message}`);
+  }
+  Object.assign(vm.config, { smbios1: `uuid=${randomUUID()}`, vmgenid: randomUUID() });
+  vm.lock = undefined;
+  state.pools.get(call.params.pool ?? '')?.vms.push(vm.vmid);
+}
+
+/** This is POST /nodes/N/qemu without an archive. */
+export function startVmCreation(call: RouteCall): string {
+  const vmid = Number(call.params.vmid);
+  const given = Object.entries(call.params).filter(([key]) => !NOT_SETTINGS.has(key));
+  requireQuorumToWrite(call);
+  requireOnNewVm(call, vmid, 'VM.Allocate');
+  for (const [key, value] of given) {
+    const privilege = PRIVILEGE_BY_KEY.find(([keys]) => keys.test(key))?.[1];
+    if (privilege) requireOnNewVm(call, vmid, privilege);
+    if (/^net\d+$/.test(key)) requireBridgeUse(call, value);
+    if (DRIVE_KEY.test(key)) requireImageStorage(call, storageIdIn(value));
+    if (value.includes('import-from=') && !volidIn(value).endsWith(':0'))
+      throw badParameters({ [key]: "'import-from' requires special syntax - use <storage ID>:0,import-from=<source>" });
+  }
+  const errorPrefix = `unable to create VM ${vmid} -`;
+  const existing = call.state.guests.get(vmid);
+  if (existing)
+    throw serverError(`${errorPrefix} ${guestKindLabel(existing.kind)} ${vmid} already exists on node '${existing.node}'`);
+  const vm = addLockedVm(call, vmid, 'create');
+  const upid = call.tasks.start(taskSpec(call, 'qmcreate', vmid), (run) =>
+    buildOrRemove(call, vm, errorPrefix, async () => {
+      await run.pass(0.1, 'locked');
+      const config = given.map(([key, value]) => [
+        key,
+        DRIVE_KEY.test(key) ? createDrive(call, vmid, value) : storedVmValue(key, value),
+      ]);
+      await run.pass(0.9, 'importing');
+      vm.config = Object.fromEntries(config);
+    }),
+  );
+  recordEffect(call, 'create', vmid, { upid });
+  return upid;
+}
+
+function createDrive(call: RouteCall, vmid: number, line: string): string {
+  const image = propertyValue(line, 'import-from');
+  if (image && !call.world.volumesOn(call.node.name, storageIdIn(image)).some(({ volid }) => volid === image))
+    throw new Error(`could not get size of ${image}`);
+  const bytes = image ? IMPORTED_BYTES : Number(volidIn(line).split(':')[1]) * GIB;
+  return allocateDrive(call, vmid, requireStorageOnNode(call, storageIdIn(line)), line, bytes);
+}
+
+/** The task is filed under the number of the original. */
+function startClone(call: RouteCall): string {
+  const original = requireGuestOnNode(call, 'qemu');
+  const { storage, target = call.node.name } = call.params;
+  const vmid = Number(call.params.newid);
+  requireOnNewVm(call, vmid, 'VM.Allocate');
+  requireQuorumToWrite(call);
+  if (original.lock !== undefined) throw serverError(`VM is locked (${original.lock})`);
+  if (original.template && !isParamOn(call, 'full')) throw serverError('the simulator makes only full clones');
+  const isElsewhere = target !== call.node.name;
+  if (storage !== undefined && !requireImageStorage(call, storage).shared && isElsewhere)
+    throw serverError(`can't clone to non-shared storage '${storage}'`);
+  for (const [key, line] of Object.entries(original.config)) {
+    if (/^net\d+$/.test(key)) requireBridgeUse(call, String(line));
+    if (isElsewhere && DRIVE_KEY.test(key) && call.state.storages.get(storageIdIn(line))?.shared === false)
+      throw serverError(`can't clone VM to node '${target}' (VM uses local storage)`);
+  }
+  if (call.state.guests.has(vmid)) throw serverError(`unable to create VM ${vmid}: config file already exists`);
+  const vm = addLockedVm(call, vmid, 'clone');
+  const upid = call.tasks.start(taskSpec(call, 'qmclone', original.vmid), (run) =>
+    buildOrRemove(call, vm, 'clone failed:', async () => {
+      await copyVm(call, original, vm, run);
+      vm.node = target;
+    }),
+  );
+  recordEffect(call, 'create', vmid, { upid });
+  return upid;
+}
+
+/** A clone inherits everything but its MAC addresses. Its configuration is empty until the disks are copied. */
+async function copyVm(call: RouteCall, original: SimulatedGuest, vm: SimulatedGuest, run: TaskRun): Promise<void> {
+  const { description, name, storage } = call.params;
+  await run.pass(0.1, 'locked');
+  const config: SimulatedGuest['config'] = {};
+  for (const [key, value] of Object.entries(original.config)) {
+    if (/^(template|unused\d+)$/.test(key)) continue;
+    const line = String(value);
+    config[key] = /^net\d+$/.test(key) ? line.replace(/(?:[0-9A-F]{2}:){5}[0-9A-F]{2}/i, randomMacAddress()) : value;
+    if (!DRIVE_KEY.test(key) || (line.includes('media=cdrom') && !isCloudInit(line))) continue;
+    const onStorage = requireStorageOnNode(call, storage ?? storageIdIn(line));
+    config[key] = allocateDrive(call, vm.vmid, onStorage, line, configuredDiskBytes(original, key));
+  }
+  await run.pass(0.8, 'copying');
+  config.name = name ?? `Copy-of-VM-${original.config.name ?? original.vmid}`;
+  if (description !== undefined) config.description = storedConfigValue('description', description);
+  vm.config = config;
+  await run.pass(0.1, 'complete');
+}
+
+export const qemuCloneRoutes: ApiRoute[] = [
+  {
+    method: 'POST',
+    path: '/nodes/{node}/qemu/{vmid}/clone',
+    rules: {
+      node: nodeParam,
+      vmid: vmidParam,
+      newid: vmidParam,
+      description: optionalParam(textParam()),
+      full: flagParam,
+      name: optionalParam(formatParam('dns-name')),
+      pool: optionalParam(formatParam('pve-poolid')),
+      storage: optionalParam(formatParam('pve-storage-id')),
+      target: optionalParam(nodeParam),
+    },
+    checkRights: guestPrivilegeCheck('VM.Clone'),
+    run: startClone,
+  },
+];

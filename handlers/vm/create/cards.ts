@@ -1,0 +1,91 @@
+import { z } from 'zod';
+import type { Card } from '../../../src/core/card.ts';
+import { canonicalIp } from '../../../src/core/ip-addresses.ts';
+import type { Plan } from '../../../src/core/plan.ts';
+import type { RunRecord } from '../../../src/core/request.ts';
+import { countOf, formatMiB } from '../../../src/core/text/format.ts';
+import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { redundancyLine } from '../../ct/create/cards.ts';
+import { describePlannedAddresses, networkDetailLines } from '../../ct/create/network-lines.ts';
+import type { VmCreateIntent } from './intent.ts';
+
+/** These are the cards of `vm create`: the plan that people approve, and the result. */
+
+type CreatePlan = Plan<VmCreateIntent>;
+
+export function vmCreatePreview(plan: CreatePlan): Card {
+  const { intent } = plan;
+  const { owner } = intent;
+  const sizes = `${countOf(intent.cores, 'core')}, ${formatMiB(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
+  let summary = `${sizes}, ${describePlannedAddresses(intent)}`;
+  if (!intent.start) summary += '. It is not started';
+  const access = `SSH access for ${owner.user}, with their GitHub keys.`;
+  const lines = [summary, redundancyLine(plan), sourceLine(intent), access];
+  const keys = owner.keys.map((key) => `Key of ${owner.user}: ${key}`);
+  return { ...previewCard(plan, lines), details: [...keys, ...configurationLines(intent)] };
+}
+
+function sourceLine({ source }: VmCreateIntent): string {
+  if (source.kind === 'template') return `A full copy of template ${source.vmid} ${source.name}.`;
+  return `From image ${source.name}. If the node lacks it, it is downloaded from ${new URL(source.url).host} first.`;
+}
+
+function configurationLines(intent: VmCreateIntent): readonly string[] {
+  const { source, tags } = intent;
+  const settings = [`on ${intent.storage}`, intent.protection ? 'protected' : 'NOT protected'];
+  if (intent.onboot) settings.push('starts with its node');
+  if (tags.length > 0) settings.push(`tags ${tags.join(' ')}`);
+  if (intent.pool) settings.push(`pool ${intent.pool}`);
+  const origin =
+    source.kind === 'image'
+      ? `${source.url} must have the checksum ${source.checksum}`
+      : 'It keeps the template’s firewall rules and all that is on its disks, accounts and keys too';
+  return [...networkDetailLines(intent), settings.join(', '), origin];
+}
+
+const pingSchema = z.object({ ping: z.enum(['answered', 'silent', 'not-asked']), why: z.string().optional() });
+
+export function vmCreateResult(plan: CreatePlan, run: RunRecord): Card {
+  const { intent } = plan;
+  const { hostname, node, owner, vmid } = intent;
+  const ip = canonicalIp(intent.address) ?? canonicalIp(intent.address6);
+  const seen = pingSchema.safeParse(run.steps.find(({ name }) => name === 'start')?.result).data;
+  const isSilent = seen?.ping === 'silent';
+  const where = `${node}, ${ip ?? describePlannedAddresses(intent)}`;
+  let title = `Created: VM ${vmid} ${hostname} runs on ${where}`;
+  if (isSilent) title = `Created, NO answer yet: VM ${vmid} ${hostname} runs on ${where}`;
+  if (!intent.start) title = `Created, not started: VM ${vmid} ${hostname} on ${where}`;
+  const misfits = plan.risks.filter(({ code }) => code.endsWith('-fits-no-network')).map(({ says }) => says);
+  const card = resultCard(title, run, [answerLine(intent, ip, seen), ...misfits, ...aftercareLines(intent, ip)]);
+  return {
+    ...card,
+    tone: isSilent || misfits.length > 0 ? 'warning' : card.tone,
+    code: [`ssh ${owner.user}@${ip ?? 'ADDRESS'}`],
+    details: [...networkDetailLines(intent), redundancyLine(plan)],
+  };
+}
+
+function answerLine(
+  { node, start, vmid }: VmCreateIntent,
+  ip: string | undefined,
+  seen: z.infer<typeof pingSchema> | undefined,
+): string {
+  if (!start) return `To start it: {root}vm start ${vmid}`;
+  if (seen?.ping === 'answered') return `It answers a ping from ${node}. The login was not tried, and may need a minute more.`;
+  if (seen?.ping === 'silent')
+    return `It did not answer pings from ${node}. It may still boot, or a firewall drops them. If the login fails, open its console in Proxmox.`;
+  let why = seen?.why ?? `the bot has no SSH access to ${node}`;
+  if (ip === undefined) why = 'its address is not known';
+  return `Whether it has booted was NOT checked: ${why}.`;
+}
+
+function aftercareLines(intent: VmCreateIntent, ip: string | undefined): readonly string[] {
+  const { backupJobs, mac, node, owner, vmid } = intent;
+  const lines = [`${owner.user} has its keys in it with no end, and sudo.`];
+  if (ip === undefined) lines.push(`Your DHCP server or router shows its address, under ${mac}.`);
+  if (intent.hasJumpHost) lines.push('The jump host does not lead to VMs: log in from a network that reaches it.');
+  if (intent.upgrade) lines.push('Its first boot installs updates, so its package manager is locked for some minutes.');
+  if (!intent.replicateTo && !intent.needsNoReplica) lines.push(`It is not replicated: only ${node} has it.`);
+  if (backupJobs?.length === 0) lines.push(`No job backs it up: {root}backup cover vmid:${vmid} adds it to one.`);
+  return lines;
+}

@@ -1,0 +1,64 @@
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { type PlanRisk, RUN_MARKER } from '../../../src/core/plan.ts';
+import { formatWholeDuration } from '../../../src/core/text/format.ts';
+import type { VmRules } from '../../../src/core/vm-rules.ts';
+import { type InitialUser, resolveInitialUser } from '../../ct/create/access.ts';
+
+/**
+ * The owner's keys go into a VM by cloud-init. Nothing takes them out again: other keys in Proxmox only make cloud-init
+ * take the VM for a new machine. So they are access without an end, with sudo, and are judged as that.
+ */
+
+export interface VmOwner extends InitialUser {
+  readonly risks: readonly PlanRisk[];
+}
+
+export async function resolveVmOwner(
+  typed: string | undefined,
+  { keysWithoutEnd }: VmRules,
+  context: PlanContext,
+  what: string,
+): Promise<VmOwner> {
+  const { longest, sudo } = context.defaults.ssh;
+  if (Number.isFinite(longest) && !keysWithoutEnd) {
+    fail('forbidden', {
+      what,
+      why: `The owner’s keys stay in a VM with no end, and the config allows at most ${formatWholeDuration(longest)} (house.ssh.longest)`,
+      next: 'an admin allows that for VMs alone: keysWithoutEnd: true under house.vm',
+    });
+  }
+  if (!sudo) {
+    fail('forbidden', {
+      what,
+      why: 'The owner of a VM may become root in it, and the config allows no sudo (house.ssh.sudo)',
+      next: 'create it in Proxmox, or an admin allows sudo there',
+    });
+  }
+  const { newcomer, risks } = await resolveInitialUser(typed ?? context.asker.id, context, what);
+  const noEnd = 'This access has NO END, and the bot cannot remove it: somebody has to do that inside the VM.';
+  return {
+    ...newcomer,
+    risks: [
+      ...risks,
+      { code: 'sudo', says: `${newcomer.user} may do everything in it, as root.` },
+      { code: 'no-expiry', says: noEnd },
+    ],
+  };
+}
+
+/** Proxmox wants the keys percent-encoded inside the form. The id of the run is filled in later, and needs no encoding. */
+export function encodeCloudInitKeys({ lines }: Pick<InitialUser, 'lines'>): string {
+  const text = lines.map((line) => `${line} ${RUN_MARKER}\n`).join('');
+  return encodeURIComponent(text).replaceAll('%7Brun%7D', '{run}');
+}
+
+/** The notes name the owner, so that `person remove` finds the VM also after their keys have changed on GitHub. */
+export const vmOwnerNote = ({ id, login }: Pick<InitialUser, 'id' | 'login'>): string =>
+  `SSH keys of ${id} (GitHub ${login})`;
+
+export function readVmOwnerNote(notes: string): Pick<InitialUser, 'id' | 'login'> | undefined {
+  const [, id, login] = /^SSH keys of (.+) \(GitHub (\S+)\)\s*$/m.exec(notes) ?? [];
+  if (id === undefined || login === undefined) return undefined;
+  return { id, login };
+}

@@ -1,0 +1,138 @@
+import type { Node, Storage } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
+import type { PlanGuard } from '../../../src/core/plan.ts';
+import { findByName } from '../../../src/core/text/find-by-name.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import type { VmRules } from '../../../src/core/vm-rules.ts';
+import { type NodeRefusal, nodeRefusalLines } from '../../cards/node-refusals.ts';
+import { requireLinkOn } from '../../ct/create/link.ts';
+import type { NetworkRequest } from '../../ct/create/network-request.ts';
+import { chooseReplica } from '../../ct/create/placement.ts';
+import { freeMemoryOf } from '../../guest/placement/hardware.ts';
+import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
+import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
+import type { TemplateSource, VmSource } from './source.ts';
+
+/** This file chooses where a new VM goes. Whether memory and disks fit there is for the check `can-run-there` to say. */
+
+export interface VmPlacementRequest {
+  readonly node?: string;
+  readonly storage?: string;
+  readonly replicate?: boolean | string;
+  readonly network: NetworkRequest;
+  readonly source: VmSource;
+  readonly rules: VmRules;
+  readonly cores: number;
+  readonly diskGiB: number;
+}
+
+export interface VmPlacement {
+  readonly node: Node;
+  readonly storage: Storage;
+  readonly bridge: string;
+  readonly replicaOn?: string;
+  readonly isOnlyNode: boolean;
+  readonly guards: readonly PlanGuard[];
+}
+
+/** Takes the node that was asked for, else the one planned before, else the one with most free memory where all fits. */
+export async function chooseVmPlacement(
+  request: VmPlacementRequest,
+  context: PlanContext,
+  what: string,
+): Promise<VmPlacement> {
+  const nodes = await context.reader.nodes();
+  if (request.node !== undefined)
+    return requirePlacementOn(requireNode(nodes, request.node, what), nodes, request, context, what);
+  const emptied = await readEmptiedNodes(context);
+  const rank = (node: Node) =>
+    node.name === context.previous?.target.node ? Number.POSITIVE_INFINITY : freeMemoryOf(node);
+  const candidates = nodes.filter(({ online }) => online).sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
+  const refusals: NodeRefusal[] = candidates.flatMap(({ name }) => emptied.get(name) ?? []);
+  const failures: Failed[] = [];
+  for (const candidate of candidates.filter(({ name }) => !emptied.has(name))) {
+    try {
+      return await requirePlacementOn(candidate, nodes, request, context, what);
+    } catch (error) {
+      if (!(error instanceof Failed)) throw error;
+      refusals.push({ node: candidate.name, why: error.failure.why });
+      failures.push(error);
+    }
+  }
+  const why = ['No node can take it:', ...nodeRefusalLines(refusals)].join('\n');
+  return fail('conflict', { what, why, next: failures[0]?.failure.next ?? 'wait until a node is back' });
+}
+
+async function requirePlacementOn(
+  node: Node,
+  nodes: readonly Node[],
+  request: VmPlacementRequest,
+  context: PlanContext,
+  what: string,
+): Promise<VmPlacement> {
+  const { cores, rules, source } = request;
+  const guards = [requireNodeOnline(node, nodes, what)];
+  if (node.cores !== undefined && cores > node.cores) {
+    const why = `${node.name} has ${countOf(node.cores, 'core')}, so a VM with ${cores} would not start`;
+    fail('conflict', { what, why, next: `choose at most cores:${node.cores}` });
+  }
+  const storages = await context.reader.storages(node.name);
+  const wanted = request.storage ?? rules.storage ?? context.defaults.ct.storage;
+  const storage = requireVmStorage(storages, wanted, node.name, request.diskGiB, what);
+  guards.push({ code: `storage:${node.name}/${storage.id}`, says: `${storage.id} of ${node.name} takes disks of VMs` });
+  if (source.kind === 'image') assertImportStorage(storages, rules.importStorage, node.name, what);
+  else await assertCloneReaches(node.name, storage, source, context, what);
+  const { bridge } = await requireLinkOn(node.name, request.network, context, what);
+  guards.push({ code: `bridge:${node.name}/${bridge}`, says: `${node.name} has bridge ${bridge}` });
+  const replica = await chooseReplica(request.replicate, { node, nodes, storages }, storage, context, what);
+  guards.push(...(replica?.guards ?? []));
+  return { node, storage, bridge, replicaOn: replica?.name, isOnlyNode: nodes.length === 1, guards };
+}
+
+function requireVmStorage(storages: readonly Storage[], id: string, node: string, gib: number, what: string): Storage {
+  const suitable = storages.filter(({ active, content }) => active && content.includes('images'));
+  const storage = findByName(suitable, id, (candidate) => candidate.id);
+  if (!storage) {
+    let next = `check which storages of ${node} may hold disk images`;
+    if (suitable.length > 0) next = `choose one of ${suitable.map((other) => `storage:${other.id}`).join(', ')}`;
+    return fail('not-found', { what, why: `${node} has no active storage ${id} that takes disks of VMs`, next });
+  }
+  if (storage.free === undefined || storage.free >= gib * 1024 ** 3) return storage;
+  const next = 'choose a smaller disk, another storage or another node';
+  return fail('conflict', { what, why: `${gib} GiB do not fit on ${storage.id} of ${node}`, next });
+}
+
+function assertImportStorage(storages: readonly Storage[], id: string, node: string, what: string): void {
+  const storage = storages.find((candidate) => candidate.id === id);
+  if (!storage?.active) {
+    const why = `${node} has no active storage ${id} for the image`;
+    fail('not-found', { what, why, next: 'an admin corrects house.vm.importStorage in the config' });
+  }
+  if (storage.content.includes('import')) return;
+  const content = [...storage.content, 'import'].join(',');
+  fail('conflict', {
+    what,
+    why: `Storage ${id} takes no images to import`,
+    next: `an admin runs on a node: pvesm set ${id} --content ${content}`,
+  });
+}
+
+/** Proxmox clones to another node only from shared storages, CD drives included, and only to a shared one. */
+async function assertCloneReaches(
+  node: string,
+  storage: Storage,
+  { template }: TemplateSource,
+  { everything }: PlanContext,
+  what: string,
+): Promise<void> {
+  if (node === template.node) return;
+  const shared = (await everything.storages(template.node)).filter((each) => each.shared).map(({ id }) => id);
+  const used = template.volumes.filter(({ key }) => !key.startsWith('unused')).flatMap((disk) => disk.storage ?? []);
+  if ([storage.id, ...used].every((id) => shared.includes(id))) return;
+  fail('conflict', {
+    what,
+    why: `Template ${template.vmid} is on ${template.node}, and Proxmox clones to another node only on shared storages`,
+    next: `create it with node:${template.node}, then move it with {root}vm migrate`,
+  });
+}

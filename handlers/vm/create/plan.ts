@@ -1,0 +1,149 @@
+import type { ParsedOptions, PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { PlannedStep } from '../../../src/core/plan.ts';
+import { formatBytes, formatUsedOfTotal } from '../../../src/core/text/format.ts';
+import type { VmRules } from '../../../src/core/vm-rules.ts';
+import { planInitialBackupJob } from '../../ct/create/backup-job.ts';
+import {
+  chooseContainerNetwork,
+  fixedAddressesOf,
+  networkIntent,
+  readAddressesFor,
+  vmidPatterns,
+} from '../../ct/create/network.ts';
+import { resolveNetworkRequest } from '../../ct/create/network-request.ts';
+import { findNetworkRisks } from '../../ct/create/network-risks.ts';
+import { planReplicationJob, whyNoReplicaIsNeeded } from '../../ct/create/replication.ts';
+import { addressReservation } from '../../guest/free-address.ts';
+import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../../guest/hostname-and-vmid.ts';
+import { readUsedVmids } from '../../guest/used-vmids.ts';
+import { addReplicationStep } from '../../operations/replication-steps.ts';
+import type { VmCreateIntent } from './intent.ts';
+import type { VM_CREATE_OPTIONS } from './options.ts';
+import { resolveVmOwner } from './owner.ts';
+import { chooseVmPlacement } from './placement.ts';
+import { assertMayCreateVm } from './rights.ts';
+import { requireVmRules, resolveVmSource, type VmSource } from './source.ts';
+import { vmCreationSteps } from './steps.ts';
+
+type CreateRequest = ParsedOptions<typeof VM_CREATE_OPTIONS>;
+type CreateContext = PlanContext<VmCreateIntent>;
+
+export async function planVmCreate(wanted: CreateRequest, context: CreateContext): Promise<PlanBody<VmCreateIntent>> {
+  const cluster = context.reader.name;
+  const { hostname } = wanted;
+  const what = `${hostname} was not created`;
+  const vm = await resolveVm(wanted, context, what);
+  await assertMayCreateVm(vm, context, what);
+  const { intent, job, network, owner, place, source, taken } = vm;
+  const { node, tags, vmid } = intent;
+  const pool = intent.pool ?? undefined;
+  const backup = await planInitialBackupJob(wanted.backup, { vmid, node, pool }, context, what);
+  const ofNetwork = await findNetworkRisks(network, node, taken, context);
+  const ips = fixedAddressesOf(network).map(({ ip }) => ip);
+  const steps: PlannedStep[] = [...vmCreationSteps(vm, context)];
+  const reserves = [`vmid/${cluster}/${vmid}`, `hostname/${cluster}/${hostname}`];
+  reserves.push(...ips.map((ip) => addressReservation(cluster, ip)));
+  const { free, id: storage } = place.storage;
+  const facts = [
+    { label: `Free on ${storage}`, value: free === undefined ? 'unknown' : formatBytes(free) },
+    { label: `Memory of ${node}`, value: `${formatUsedOfTotal(place.node.memoryUsed, place.node.memoryTotal)} used` },
+  ];
+  if (job) {
+    steps.push(addReplicationStep(job.id, job.target, job.schedule, `Replicating to ${job.target}`));
+    reserves.push(`replication/${cluster}/${job.id}`);
+    if (job.unchecked) facts.push({ label: 'Token rights', value: job.unchecked });
+  }
+  // Nobody gets access here while another run removes all of theirs.
+  const locks = [`guest/${cluster}/${vmid}`, `link/${owner.id}`];
+  // Clones of one template wait for each other: they would time out on the storage's lock, and their tasks look alike.
+  if (source.kind === 'template') locks.push(`guest/${cluster}/${source.template.vmid}`);
+  return {
+    refusal: what,
+    target: { kind: 'guest', id: String(vmid), name: hostname, node, vmid, tags, pool, protected: intent.protection },
+    title: `Create VM ${vmid} ${hostname} on ${node}`,
+    intent: { ...intent, ...backup.intent },
+    guards: [
+      ...place.guards,
+      { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` },
+      { code: `hostname-free:${hostname}`, says: `the name ${hostname} is free` },
+      ...ips.map((ip) => ({ code: `address-free:${ip}`, says: `no guest has ${ip}` })),
+    ],
+    observations: [...facts, ...ofNetwork.observations],
+    risks: [...ofNetwork.risks, ...owner.risks],
+    steps: [...steps, ...backup.steps],
+    reserves,
+    locks,
+  };
+}
+
+/** Fills in from the config what was not asked for, and refuses the plan if anything is taken or impossible. */
+async function resolveVm(wanted: CreateRequest, context: CreateContext, what: string) {
+  const { ct, ssh } = context.defaults;
+  const { hostname } = wanted;
+  const rules = requireVmRules(context, what);
+  const request = resolveNetworkRequest(wanted, ct, what);
+  await assertHostnameFree(hostname, context, what);
+  const source = await resolveVmSource(wanted.image, rules, context, what);
+  const owner = await resolveVmOwner(wanted.person, rules, context, what);
+  const sizes = { cores: wanted.cores ?? rules.cores, diskGiB: chooseDiskGiB(wanted.disk, source, rules, what) };
+  const [place, taken] = await Promise.all([
+    chooseVmPlacement({ ...wanted, ...sizes, network: request, source, rules }, context, what),
+    readAddressesFor(request, context),
+  ]);
+  const node = place.node.name;
+  const used = await readUsedVmids(context, place.replicaOn ? [node, place.replicaOn] : [node]);
+  const addresses = { patterns: vmidPatterns(request), taken };
+  const vmid = await chooseFreeVmid(wanted.vmid, addresses, withVmRange(wanted.vmid, rules, context, what), what, used);
+  const network = await chooseContainerNetwork(request, { vmid, node, bridge: place.bridge }, taken, context, what);
+  const job = place.replicaOn ? await planReplicationJob(vmid, place.replicaOn, context, what) : undefined;
+  const intent: VmCreateIntent = {
+    node,
+    vmid,
+    hostname,
+    ...networkIntent(network),
+    source: sourceIntent(source),
+    storage: place.storage.id,
+    ...sizes,
+    memoryMiB: wanted.memory ?? rules.memory,
+    onboot: ct.onboot,
+    protection: wanted.protection ?? ct.protection,
+    tags: [...new Set([...ct.tags, ...(wanted.tags ?? [])])],
+    pool: ct.pool ?? null,
+    start: wanted.start ?? true,
+    upgrade: rules.upgrade,
+    replicateTo: job?.target ?? null,
+    schedule: job?.schedule ?? null,
+    ...whyNoReplicaIsNeeded(place),
+    mac: chooseMacAddress(vmid, hostname, context),
+    owner: { id: owner.id, user: owner.user, keys: owner.keys },
+    hasJumpHost: ssh.jump !== undefined,
+  };
+  return { intent, job, network, owner, place, rules, source, taken };
+}
+
+/** The number of a VM is chosen as that of a container, but from the range for VMs where the config has one. */
+function withVmRange(vmid: number | undefined, rules: VmRules, context: PlanContext, what: string): PlanContext {
+  const { defaults } = context;
+  const range = rules.range ?? defaults.ct.range;
+  if (range && vmid !== undefined && (vmid < range[0] || vmid > range[1])) {
+    const setting = rules.range ? 'house.vm.range' : 'house.ct.range';
+    const why = `New VMs get a number from ${range[0]} to ${range[1]}, not ${vmid} (${setting} in the config)`;
+    fail('bad-input', { what, why, next: 'leave vmid: out to get the next free one' });
+  }
+  return { ...context, defaults: { ...defaults, ct: { ...defaults.ct, range } } };
+}
+
+function chooseDiskGiB(typed: number | undefined, source: VmSource, rules: VmRules, what: string): number {
+  const least = source.kind === 'template' ? Math.ceil((source.bootDisk.bytes ?? 0) / 1024 ** 3) : 0;
+  if (typed === undefined) return Math.max(least, rules.disk);
+  if (typed >= least) return typed;
+  const why = `The disk of template ${source.name} has ${least} GiB, and Proxmox cannot make it smaller`;
+  return fail('bad-input', { what, why, next: `choose at least disk:${least}` });
+}
+
+function sourceIntent(source: VmSource): VmCreateIntent['source'] {
+  const { name } = source;
+  if (source.kind === 'image') return { kind: 'image', name, url: source.image.url, checksum: source.image.checksum };
+  return { kind: 'template', name, vmid: source.template.vmid, digest: source.template.digest };
+}

@@ -1,0 +1,132 @@
+import type { GuestDetail, Volume } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { type GuestConfig, parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import type { CloudImage, VmRules } from '../../../src/core/vm-rules.ts';
+import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
+
+/** This file finds the image or template of a new VM. People choose among those of the config, and name no address. */
+
+export interface ImageSource {
+  readonly kind: 'image';
+  readonly name: string;
+  readonly image: CloudImage;
+  /** The name of its file on the storage. */
+  readonly file: string;
+}
+
+export interface TemplateSource {
+  readonly kind: 'template';
+  readonly name: string;
+  readonly template: GuestDetail;
+  /** Its settings without the pending ones, which a clone does not get. */
+  readonly config: GuestConfig;
+  /** The disks that a clone copies, without the cloud-init drive. */
+  readonly disks: readonly Volume[];
+  readonly bootDisk: Volume;
+}
+
+export type VmSource = ImageSource | TemplateSource;
+
+export function requireVmRules({ defaults }: PlanContext, what: string): VmRules {
+  if (defaults.vm) return defaults.vm;
+  return fail('not-found', {
+    what,
+    why: 'The config names no cloud image and no template for VMs',
+    next: 'an admin adds house.vm to the config, as docs/new-vms.md shows; {root}ct create makes a container',
+  });
+}
+
+export async function resolveVmSource(
+  typed: string | undefined,
+  rules: VmRules,
+  context: PlanContext,
+  what: string,
+): Promise<VmSource> {
+  const name = findSourceName(typed, rules, what);
+  const image = Object.hasOwn(rules.images, name) ? rules.images[name] : undefined;
+  if (image) return { kind: 'image', name, image, file: imageFileName(name, image) };
+  return readTemplate(name, rules.templates[name], context, what);
+}
+
+/** The beginning of a name is enough where only one begins so, and a template may be named by its number. */
+function findSourceName(typed: string | undefined, { images, templates, image }: VmRules, what: string): string {
+  const names = [...Object.keys(images), ...Object.keys(templates)];
+  const wanted = (typed ?? image ?? names[0] ?? '').toLowerCase();
+  const exact = names.find((name) => name === wanted) ?? names.find((name) => String(templates[name]) === wanted);
+  if (exact !== undefined) return exact;
+  const near = names.filter((name) => name.startsWith(wanted));
+  const [only] = near;
+  if (only !== undefined && near.length === 1) return only;
+  const next = `choose one of ${(only === undefined ? names : near).map((name) => `image:${name}`).join(', ')}`;
+  if (only !== undefined) return fail('bad-input', { what, why: `Several names begin with ${wanted}`, next });
+  return fail('not-found', { what, why: `The config names no image or template ${wanted} (house.vm)`, next });
+}
+
+/**
+ * Proxmox takes the format from the ending, and refuses `.img`, which is qcow2 at Ubuntu. With a part of the checksum in
+ * the name, a newer build does not meet the file of the older one.
+ */
+function imageFileName(name: string, { url, checksum, format }: CloudImage): string {
+  const ending = /\.(raw|vmdk)$/i.exec(new URL(url).pathname)?.[1]?.toLowerCase();
+  return `${name}-${checksum.slice(0, 12)}.${format ?? ending ?? 'qcow2'}`;
+}
+
+async function readTemplate(
+  name: string,
+  vmid: number | undefined,
+  context: PlanContext,
+  what: string,
+): Promise<TemplateSource> {
+  const { everything } = context;
+  const found = (await everything.guestTemplates()).find((guest) => guest.vmid === vmid && guest.type === 'qemu');
+  if (!found) {
+    return fail('not-found', {
+      what,
+      why: `The config names ${vmid ?? 'nothing'} as template ${name}, and the bot sees no VM template with that number`,
+      next: 'an admin corrects house.vm.templates in the config',
+    });
+  }
+  const ofTemplate = `${what} from template ${found.vmid}`;
+  await requireGuestReachable(found, context, ofTemplate);
+  const [template, settings] = await Promise.all([everything.guestDetail(found), everything.settings(found)]);
+  requireUnlocked(template, ofTemplate);
+  const config = Object.fromEntries([...settings].flatMap(([key, { now }]) => (now === undefined ? [] : [[key, now]])));
+  const refuse = (why: string, remedy: string) =>
+    fail('conflict', { what: ofTemplate, why, next: `choose another image:, or an admin ${remedy}` });
+  const flaw = findTemplateFlaw(config);
+  if (flaw) refuse(flaw.why, flaw.remedy);
+  const disks = template.volumes.filter(
+    ({ key, storage }) => storage !== undefined && !key.startsWith('unused') && !isMedium(config[key]),
+  );
+  const bootDisk = findBootDisk(config, disks) ?? refuse('It has no disk to boot from', 'sets its boot order');
+  return { kind: 'template', name, template, config, disks, bootDisk };
+}
+
+const isMedium = (line = ''): boolean => parsePropertyString(line)['media'] === 'cdrom';
+
+/** Each of these would give the new VM something else than people approve. */
+function findTemplateFlaw(config: GuestConfig): { readonly why: string; readonly remedy: string } | undefined {
+  const { devices = [], networks, volumes } = parseGuestSetup(config);
+  if (!volumes.some(({ volid }) => /[:-]cloudinit(\.\w+)?$/.test(volid)))
+    return { why: 'It has no cloud-init drive, so it would get neither address nor keys', remedy: 'adds one' };
+  const custom = parsePropertyString(config['cicustom'] ?? '');
+  if (custom['user'] !== undefined || custom['network'] !== undefined) {
+    const why = 'Its own cloud-init files (cicustom) would take the place of the owner’s keys or of the address';
+    return { why, remedy: 'makes them vendor data: cicustom vendor=…' };
+  }
+  const otherCard = networks.find(({ name }) => name !== 'net0');
+  if (otherCard) {
+    const why = `Its ${otherCard.name} would put the VM into a network that nobody has checked`;
+    return { why, remedy: 'leaves it only net0' };
+  }
+  const [device] = devices;
+  return device && { why: `Its ${device.key} is a device of its node`, remedy: `removes ${device.key} from it` };
+}
+
+function findBootDisk(config: GuestConfig, disks: readonly Volume[]): Volume | undefined {
+  const bootable = disks.filter(({ key }) => /^(scsi|virtio|sata|ide)\d/.test(key));
+  const order = parsePropertyString(config['boot'] ?? '')['order']?.split(';') ?? [config['bootdisk']];
+  const [first] = order.flatMap((key) => bootable.filter((disk) => disk.key === key));
+  return first ?? (bootable.length === 1 ? bootable[0] : undefined);
+}

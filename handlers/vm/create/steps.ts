@@ -1,0 +1,145 @@
+import type { PlanContext } from '../../../src/core/command.ts';
+import { type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
+import { parseGuestSetup, parsePropertyString, VOLUME_KEY } from '../../../src/core/pve/guest-config.ts';
+import { type ContainerNetwork, fixedAddressesOf } from '../../ct/create/network.ts';
+import { startStep } from '../../operations/guest-power-steps.ts';
+import {
+  cloneVmStep,
+  configureCloneStep,
+  createVmStep,
+  growNewDiskStep,
+  verifyImageStep,
+} from '../../operations/new-vm-steps.ts';
+import type { VmRules } from '../../../src/core/vm-rules.ts';
+import type { VmCreateIntent } from './intent.ts';
+import { encodeCloudInitKeys, type VmOwner, vmOwnerNote } from './owner.ts';
+import type { ImageSource, TemplateSource, VmSource } from './source.ts';
+
+/** This file writes the settings of a new VM, and the steps that make and start it. */
+
+export interface NewVm {
+  readonly intent: VmCreateIntent;
+  readonly source: VmSource;
+  readonly owner: VmOwner;
+  readonly network: ContainerNetwork;
+  readonly rules: VmRules;
+}
+
+type Settings = Record<string, string>;
+
+const GIB = 1024 ** 3;
+/** The start waits this long for the VM to answer a ping. One that does not is started all the same. */
+const ANSWER_WAIT = 90;
+/** A clone must not keep these: a password would be a way in that nobody approved, and the rest go with other sizes. */
+const NOT_INHERITED = ['cipassword', 'tags', 'nameserver', 'searchdomain', 'vcpus', 'balloon', 'numa0', 'numa1'];
+
+const refOf = ({ node, vmid, hostname }: VmCreateIntent) => ({ node, type: 'qemu', vmid, name: hostname }) as const;
+
+export function vmCreationSteps(vm: NewVm, context: PlanContext): readonly PlannedStep[] {
+  const { source, intent } = vm;
+  const steps = source.kind === 'image' ? imageSteps(vm, source, context) : cloneSteps(vm, source, context);
+  return intent.start ? [...steps, startAndPingStep(vm, context)] : steps;
+}
+
+function imageSteps(vm: NewVm, { file, image }: ImageSource, context: PlanContext): readonly PlannedStep[] {
+  const { intent, rules } = vm;
+  const { storage } = intent;
+  const settings = {
+    ...ownSettings(vm, context),
+    ...identitySettings(vm, context),
+    ostype: 'l26',
+    cpu: rules.cpu,
+    scsihw: 'virtio-scsi-single',
+    boot: 'order=scsi0',
+    // Images of Debian and Ubuntu panic at their first boot on a grown disk unless there is a serial port.
+    serial0: 'socket',
+    // Not every kernel for the cloud has a driver for IDE.
+    scsi1: `${storage}:cloudinit`,
+    agent: '1',
+  };
+  const scsi0 = `${storage}:0,import-from=${rules.importStorage}:import/${file},discard=on,iothread=1`;
+  const whenGrown = { ...settings, scsi0: `${storage}:${intent.diskGiB}` };
+  return [
+    verifyImageStep(intent.node, rules.importStorage, file, image),
+    withAccess(createVmStep(refOf(intent), { ...settings, scsi0 }, whenGrown), intent),
+    growNewDiskStep(refOf(intent), 'scsi0', intent.diskGiB),
+  ];
+}
+
+function cloneSteps(vm: NewVm, source: TemplateSource, context: PlanContext): readonly PlannedStep[] {
+  const { intent } = vm;
+  const { bootDisk, config, disks, template } = source;
+  const own = { ...ownSettings(vm, context, config['net0']), sockets: '1' };
+  const removed = NOT_INHERITED.filter((key) => key in config && !(key in own));
+  const identity = identitySettings(vm, context);
+  const inherited = Object.entries(config).filter(
+    ([key]) => !VOLUME_KEY.test(key) && ![...removed, 'template', 'digest'].includes(key),
+  );
+  const copies = disks.map(({ key, bytes = 0 }) => {
+    const gib = key === bootDisk.key ? intent.diskGiB : bytes / GIB;
+    return [key, `${intent.storage}:${gib}`];
+  });
+  const settings = { ...Object.fromEntries([...inherited, ...copies]), ...own, ...identity };
+  const steps = [
+    withAccess(cloneVmStep(refOf(intent), template, { ...identity, storage: intent.storage }, settings), intent),
+    configureCloneStep(refOf(intent), own, removed),
+  ];
+  if (bootDisk.bytes === intent.diskGiB * GIB) return steps;
+  return [...steps, growNewDiskStep(refOf(intent), bootDisk.key, intent.diskGiB)];
+}
+
+/** Policies are asked about the owner's keys as about `ssh grant`. */
+const withAccess = (step: PlannedStep, { vmid }: VmCreateIntent): PlannedStep => ({
+  ...step,
+  causes: [{ kind: 'access', how: 'give', vmid }],
+});
+
+/** These are the only settings that a clone takes in its own call. */
+function identitySettings({ intent, owner }: NewVm, { asker }: PlanContext): Settings {
+  const description = `Made for ${asker.id} by Bascule\n${vmOwnerNote(owner)}\n${RUN_MARKER}`;
+  const settings = { name: intent.hostname, description };
+  return intent.pool ? { ...settings, pool: intent.pool } : settings;
+}
+
+function ownSettings({ intent, network, owner }: NewVm, { defaults: { ct } }: PlanContext, oldCard?: string): Settings {
+  const { ipv4, ipv6 } = network;
+  const settings: Settings = {
+    cores: String(intent.cores),
+    memory: String(intent.memoryMiB),
+    net0: networkCard(intent, oldCard),
+    ipconfig0: joinProperties({ ip: ipv4.setting, gw: ipv4.gateway, ip6: ipv6.setting, gw6: ipv6.gateway }),
+    ciuser: owner.user,
+    sshkeys: encodeCloudInitKeys(owner),
+    ciupgrade: intent.upgrade ? '1' : '0',
+    onboot: intent.onboot ? '1' : '0',
+    protection: intent.protection ? '1' : '0',
+  };
+  if (ct.nameserver) settings['nameserver'] = ct.nameserver;
+  if (ct.searchdomain) settings['searchdomain'] = ct.searchdomain;
+  if (intent.tags.length > 0) settings['tags'] = intent.tags.join(';');
+  return settings;
+}
+
+/** Of a template's card, model, firewall and tuning stay. Where it is plugged in is decided anew. */
+function networkCard({ bridge, mac, vlan }: VmCreateIntent, oldCard = ''): string {
+  const old = parsePropertyString(oldCard);
+  const oldMac = parseGuestSetup({ net0: oldCard }).mac;
+  const modelKey = Object.keys(old).find((key) => key !== 'macaddr' && old[key]?.toUpperCase() === oldMac);
+  const model = old['model'] ?? modelKey ?? 'virtio';
+  const { firewall, mtu, queues, rate } = old;
+  return joinProperties({ [model]: mac, bridge, tag: vlan, firewall, mtu, queues, rate });
+}
+
+const joinProperties = (properties: Readonly<Record<string, string | number | undefined>>): string =>
+  Object.entries(properties)
+    .flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`))
+    .join(',');
+
+function startAndPingStep({ intent, network }: NewVm, { nodes }: PlanContext): PlannedStep {
+  const { node, vmid } = intent;
+  const start = startStep(refOf(intent), { undo: true });
+  const address = fixedAddressesOf(network)[0]?.ip;
+  if (address === undefined || !nodes.has(node)) return start;
+  const probe = { kind: 'vm-answers', node, vmid, address, seconds: ANSWER_WAIT } as const;
+  return { ...start, says: `${start.says} and waiting until it answers`, settle: { probe, seconds: 2 * ANSWER_WAIT } };
+}
