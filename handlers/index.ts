@@ -112,6 +112,7 @@ import { sshWho } from './ssh/who.ts';
 import { storageSpace } from './storage/space.ts';
 import { systemList } from './system/list.ts';
 import { systemShow } from './system/show.ts';
+import { vmCreate } from './vm/create.ts';
 import { vmDestroy } from './vm/destroy.ts';
 import { vmList } from './vm/list.ts';
 import { vmMigrate } from './vm/migrate.ts';
@@ -234,6 +235,7 @@ export const commands: readonly Command[] = [
   storageSpace,
   systemList,
   systemShow,
+  vmCreate,
   vmDestroy,
   vmList,
   vmMigrate,

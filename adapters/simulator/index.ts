@@ -5,6 +5,7 @@ import type { ApiRoute } from './api/call.ts';
 import { cephRoutes } from './api/ceph.ts';
 import { clusterRoutes } from './api/cluster.ts';
 import { diskRoutes } from './api/disks.ts';
+import { downloadUrlRoutes } from './api/download-url.ts';
 import { fileRestoreRoutes } from './api/file-restore.ts';
 import { guestRoutes } from './api/guest.ts';
 import { guestAgentRoutes } from './api/guest-agent.ts';
@@ -16,6 +17,7 @@ import { nodeRoutes } from './api/node.ts';
 import { poolRoutes } from './api/pool.ts';
 import { powerRoutes } from './api/power.ts';
 import { qemuRoutes } from './api/qemu-config.ts';
+import { qemuCloneRoutes } from './api/qemu-create.ts';
 import { qemuRestoreRoutes } from './api/qemu-restore.ts';
 import { replicationRoutes } from './api/replication.ts';
 import { resizeRoutes } from './api/resize.ts';
@@ -49,6 +51,7 @@ import { addSites } from './systems/web.ts';
 
 export type { SeenRequest } from './api-listener.ts';
 export { ManualClock } from './cluster/clock.ts';
+export { DEMO_VM_SETTINGS, withVmSources } from './cluster/cloud-images.ts';
 export { basculeRights, demoWorld } from './cluster/demo-world.ts';
 export type {
   RequestFault,
@@ -125,6 +128,8 @@ export const simulatorRoutes = (certificates?: ClusterCertificates): ApiRoute[] 
   ...resizeRoutes,
   ...diskRoutes,
   ...qemuRestoreRoutes,
+  ...qemuCloneRoutes,
+  ...downloadUrlRoutes,
   ...fileRestoreRoutes,
   ...cephRoutes,
   ...healthRoutes(() => (certificates ? [certificates.authority, certificates.node.cert] : [])),

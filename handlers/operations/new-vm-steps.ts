@@ -71,7 +71,11 @@ export function cloneVmStep(
   return {
     name: 'create',
     says: `Cloning template ${template.vmid} to ${guestLabel(vm)} on ${node}`,
-    call: { method: 'POST', path: apiPath('nodes', template.node, 'qemu', template.vmid, 'clone'), params: cloneParams },
+    call: {
+      method: 'POST',
+      path: apiPath('nodes', template.node, 'qemu', template.vmid, 'clone'),
+      params: cloneParams,
+    },
     probe: { kind: 'vm-created', node, vmid, settings, template: { node: template.node, vmid: template.vmid } },
     repeat: 'refused',
     undo: removeCreatedGuest(vm),

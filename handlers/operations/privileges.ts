@@ -42,7 +42,14 @@ export const SEE_BACKUPS_PRIVILEGES = [guestPrivileges('VM.Backup'), DISK_SPACE_
 
 /** A token that may create containers has these. Cloud-init's settings are covered by VM.Config.Network. */
 export const CREATE_GUEST_PRIVILEGES: readonly RequiredPrivileges[] = [
-  guestPrivileges('VM.Allocate', 'VM.Config.CPU', 'VM.Config.Disk', 'VM.Config.Memory', 'VM.Config.Network', 'VM.Config.Options'),
+  guestPrivileges(
+    'VM.Allocate',
+    'VM.Config.CPU',
+    'VM.Config.Disk',
+    'VM.Config.Memory',
+    'VM.Config.Network',
+    'VM.Config.Options',
+  ),
   ...POWER_PRIVILEGES,
   ...PRIVILEGES_IF_REPLICATED,
   DISK_SPACE_PRIVILEGE,

@@ -130,10 +130,7 @@ async function plan(
     title: `Remove all access: ${name}, ${countOf(revocations.length, 'container')}${andLink}`,
     intent: { person: id, name, ends, left },
     guards: [],
-    observations: uncheckedFacts(
-      [...unmanaged.flatMap((found) => found.unseen), ...vms.unseen],
-      sources,
-    ),
+    observations: uncheckedFacts([...unmanaged.flatMap((found) => found.unseen), ...vms.unseen], sources),
     risks: [
       ...revocations.filter(({ when }) => when === 'later').map(deferredRevocationRisk),
       ...revocations.flatMap(({ risks }) => risks),

@@ -174,9 +174,14 @@ const choicesFromCluster: Readonly<
   async storage({ query, reader }) {
     const node = await chosenNode(query, reader);
     if (node === undefined) return [];
+    const wanted = query.command.startsWith('vm ') ? 'images' : 'rootdir';
     return (await reader.storages(node))
-      .filter(({ content }) => content.includes('rootdir'))
+      .filter(({ content }) => content.includes(wanted))
       .map(({ id }) => plainChoice(id));
+  },
+  async image({ parts, reader }) {
+    const vm = parts.defaults.get(reader.name)?.vm;
+    return Object.keys({ ...vm?.images, ...vm?.templates }).map(plainChoice);
   },
   async template({ query, reader }) {
     const node = await chosenNode(query, reader);

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { pastBackupNights } from '../../adapters/simulator/cluster/demo-past.ts';
-import { startSimulator } from '../../adapters/simulator/index.ts';
+import { DEMO_VM_SETTINGS, demoWorld, startSimulator, withVmSources } from '../../adapters/simulator/index.ts';
 import { openShells } from '../../adapters/simulator/shell/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openStore } from '../../adapters/store/index.ts';
@@ -107,6 +107,7 @@ type Simulator = Awaited<ReturnType<typeof startSimulator>>;
 export async function startDemoCluster(options: DemoOptions): Promise<Simulator> {
   const simulator = await startSimulator({
     pve: options.pve ?? '9.2',
+    world: withVmSources(demoWorld(options.pve ?? '9.2')),
     taskMs: options.taskMs ?? 1200,
     unreachableMs: 300,
     // HA runs in real time, because how long a node was unreachable tells a failover from a move.
@@ -174,6 +175,7 @@ function demoClusterSettings(simulator: Simulator, hookSecret: string) {
     shell: { user: simulator.sshUser, key: simulator.sshKey, nodes: Object.fromEntries(sshHosts) },
     house: {
       ct: { replicateTo: ['ovh3', 'ovh1'] },
+      vm: DEMO_VM_SETTINGS,
       rules: Object.fromEntries([...GUEST_RULES, ...NODE_RULES].map((rule) => [rule, true])),
       scripts: { base: join(import.meta.dirname, '../../adapters/simulator/demo-setup.sh') },
       // In the simulator, every name below example.org leads to this address.

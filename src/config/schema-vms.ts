@@ -17,7 +17,12 @@ const image = z.strictObject({
   url: imageUrl.describe('Address from which the node downloads it. Take one that names a build, and not latest.'),
   checksum: z
     .string(CHECKSUM_PROBLEM)
-    .overwrite((text) => text.trim().toLowerCase().replace(/^sha(256|512):/, ''))
+    .overwrite((text) =>
+      text
+        .trim()
+        .toLowerCase()
+        .replace(/^sha(256|512):/, ''),
+    )
     .regex(/^([0-9a-f]{64}){1,2}$/, CHECKSUM_PROBLEM)
     .describe('SHA-256 or SHA-512 of the file, as its makers publish it.'),
   format: z

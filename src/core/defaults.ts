@@ -1,6 +1,6 @@
 import type { GatewayRule } from './address-rule.ts';
-import type { VmRules } from './vm-rules.ts';
 import type { UnitRule } from './site-scripts.ts';
+import type { VmRules } from './vm-rules.ts';
 
 /** The house rules of a cluster. Every value comes from the config, which also has the defaults. */
 export interface Defaults {

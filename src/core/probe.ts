@@ -259,7 +259,9 @@ export type Probe =
   /** The kept record is as this run wrote it, or is gone if the run removed it. */
   | { readonly kind: 'book'; readonly call: RecordWrite };
 
-export type VmPingResult = { readonly ping: 'answered' | 'silent' } | { readonly ping: 'not-asked'; readonly why: string };
+export type VmPingResult =
+  | { readonly ping: 'answered' | 'silent' }
+  | { readonly ping: 'not-asked'; readonly why: string };
 
 /** What a probe needs to know about its step. */
 export interface StepTrace extends PlaceholderValues {

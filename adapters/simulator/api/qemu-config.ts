@@ -16,7 +16,6 @@ import {
 import { asksForNewDisk, attachNewDisk, deleteUnusedVmDisk } from './disks.ts';
 import { splitList } from './formats.ts';
 import { requireWritableConfig } from './guest.ts';
-import { storedConfigValue } from './lxc-create.ts';
 import {
   flagParam,
   formatParam,
@@ -28,12 +27,14 @@ import {
   textParam,
   vmidParam,
 } from './param-rules.ts';
+import { cloudInitRules, storedVmValue } from './qemu-settings.ts';
 
 /** Changing a VM's settings. Only those that the commands use are imitated. */
 
 const settings: ParamRules = {
   node: nodeParam,
   vmid: vmidParam,
+  ...cloudInitRules,
   cores: optionalParam(integerParam(1)),
   description: optionalParam(textParam({ maxLength: 8192 })),
   memory: optionalParam(propertyStringParam({ current: integerParam(16) }, { defaultKey: 'current' })),
@@ -73,7 +74,7 @@ function applyUpdate(call: RouteCall, guest: SimulatedGuest): void {
   const hotplugsMemory = guest.running && hasMemoryHotplug(guest) && hasParam(call, 'memory');
   for (const key of settingNames(call).filter((name) => !(hotplugsMemory && name === 'memory'))) {
     if (asksForNewDisk(key, call.params[key])) attachNewDisk(call, guest, key);
-    else setGuestSetting(guest, key, storedConfigValue(key, call.params[key] as string));
+    else setGuestSetting(guest, key, storedVmValue(key, call.params[key] as string));
   }
   for (const key of splitList(call.params.delete ?? '')) {
     if (/^unused\d+$/.test(key)) deleteUnusedVmDisk(call, guest, key);

@@ -56,7 +56,8 @@ function requireOnNewVm(call: RouteCall, vmid: number, privilege: string): void 
 function requireImageStorage(call: RouteCall, id: string): SimulatedStorage {
   const storage = requireStorageOnNode(call, id);
   requirePrivileges(call, `/storage/${id}`, 'Datastore.AllocateSpace');
-  if (!storage.content.includes('images')) throw badParameters({ storage: `storage '${id}' does not support vm images` });
+  if (!storage.content.includes('images'))
+    throw badParameters({ storage: `storage '${id}' does not support vm images` });
   return storage;
 }
 
@@ -65,7 +66,16 @@ const isCloudInit = (line: string | number): boolean => /[:-]cloudinit\b/.test(v
 
 function addLockedVm(call: RouteCall, vmid: number, lock: string): SimulatedGuest {
   const node = call.node.name;
-  const vm: SimulatedGuest = { vmid, kind: 'qemu', node, config: {}, lock, running: false, snapshots: [], template: false };
+  const vm: SimulatedGuest = {
+    vmid,
+    kind: 'qemu',
+    node,
+    config: {},
+    lock,
+    running: false,
+    snapshots: [],
+    template: false,
+  };
   call.state.guests.set(vmid, vm);
   return vm;
 }
@@ -132,7 +142,9 @@ export function startVmCreation(call: RouteCall): string {
   const errorPrefix = `unable to create VM ${vmid} -`;
   const existing = call.state.guests.get(vmid);
   if (existing)
-    throw serverError(`${errorPrefix} ${guestKindLabel(existing.kind)} ${vmid} already exists on node '${existing.node}'`);
+    throw serverError(
+      `${errorPrefix} ${guestKindLabel(existing.kind)} ${vmid} already exists on node '${existing.node}'`,
+    );
   const vm = addLockedVm(call, vmid, 'create');
   const upid = call.tasks.start(taskSpec(call, 'qmcreate', vmid), (run) =>
     buildOrRemove(call, vm, errorPrefix, async () => {

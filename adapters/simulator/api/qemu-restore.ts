@@ -4,7 +4,6 @@ import { hostDevicesOf } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import {
-  ApiError,
   type ApiRoute,
   badParameters,
   guestKindLabel,
@@ -32,6 +31,8 @@ import {
   vmidParam,
 } from './param-rules.ts';
 import { startGuestAsCaller } from './power.ts';
+import { startVmCreation } from './qemu-create.ts';
+import { cloudInitRules } from './qemu-settings.ts';
 import {
   diskBytesInOptions,
   findArchive,
@@ -54,7 +55,15 @@ const rules: ParamRules = {
   bwlimit: optionalParam(integerParam(0)),
   name: optionalParam(formatParam('dns-name')),
   description: optionalParam(textParam({ maxLength: 8192 })),
-  'net[n]': optionalParam(textParam()),
+  ...cloudInitRules,
+  agent: optionalParam(textParam()),
+  boot: optionalParam(textParam()),
+  cores: optionalParam(integerParam(1)),
+  cpu: optionalParam(textParam()),
+  memory: optionalParam(textParam()),
+  ostype: optionalParam(textParam()),
+  scsihw: optionalParam(textParam()),
+  'serial[n]': optionalParam(textParam()),
   'scsi[n]': optionalParam(textParam()),
   'virtio[n]': optionalParam(textParam()),
   onboot: flagParam,
@@ -65,10 +74,10 @@ const rules: ParamRules = {
 const NOT_SETTINGS = new Set(['node', 'vmid', 'archive', 'force', 'unique', 'start', 'storage', 'pool', 'bwlimit']);
 const DISK_KEY = /^(ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/;
 
-function restoreVm(call: RouteCall): string {
+function createOrRestoreVm(call: RouteCall): string {
   const { archive, pool, storage } = call.params;
   const id = Number(call.params.vmid);
-  if (archive === undefined) throw new ApiError(501, 'the simulator makes VMs out of backups only');
+  if (archive === undefined) return startVmCreation(call);
   requireQuorumToWrite(call);
   if (storage !== undefined) requirePrivileges(call, `/storage/${storage}`, 'Datastore.AllocateSpace');
   const mayAllocateInPool = pool !== undefined && hasPrivilege(call, `/pool/${pool}`, 'VM.Allocate');
@@ -218,4 +227,6 @@ function mergeConfig(call: RouteCall, archived: Record<string, string>): Simulat
   return config;
 }
 
-export const qemuRestoreRoutes: ApiRoute[] = [{ method: 'POST', path: '/nodes/{node}/qemu', rules, run: restoreVm }];
+export const qemuRestoreRoutes: ApiRoute[] = [
+  { method: 'POST', path: '/nodes/{node}/qemu', rules, run: createOrRestoreVm },
+];

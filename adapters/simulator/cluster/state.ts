@@ -45,6 +45,8 @@ export interface SimulatedGuest {
   filled?: Record<string, number>;
   /** Its guest agent is configured, and does not answer. */
   isAgentSilent?: boolean;
+  /** It runs, and answers no ping. */
+  dropsPings?: boolean;
 }
 
 export interface SimulatedReplicationJob {
@@ -228,7 +230,7 @@ export interface SimulatedVolume {
   storage: string;
   node?: string;
   vmid?: number;
-  content: 'rootdir' | 'images' | 'vztmpl' | 'iso' | 'snippets' | 'backup';
+  content: 'rootdir' | 'images' | 'vztmpl' | 'iso' | 'snippets' | 'backup' | 'import';
   format: string;
   /** Bytes. */
   size: number;

@@ -64,6 +64,10 @@ export const networkQuestions: FactsQuestions = {
     needs: { to: checkPingTargets },
     answer: networkAnswer((world, node, { to }) =>
       checkPingTargets('to', to).map((target) => {
+        const vm = [...world.state.guests.values()].find(
+          ({ config, template }) => !template && String(config.ipconfig0).includes(`=${target.address}/`),
+        );
+        if (vm) return { ...target, result: vm.running && !vm.dropsPings ? 'ok' : 'silent' };
         const owner = [...world.nodes.values()].find((entry) =>
           [entry.ip, storageAddress(entry)].includes(target.address),
         );

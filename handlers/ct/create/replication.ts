@@ -35,4 +35,3 @@ export function whyNoReplicaIsNeeded({
   if (isOnlyNode) return { needsNoReplica: 'single-node' };
   return storage.shared ? { needsNoReplica: 'shared-storage' } : {};
 }
-

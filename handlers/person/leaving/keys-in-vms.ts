@@ -43,7 +43,10 @@ export async function findKeysInVms(person: Leaver, context: PlanContext): Promi
     };
     const read = await mapWithLimit(
       all.filter(({ type }) => type === 'qemu'),
-      async (vm) => ({ vm, settings: vm.status === 'unknown' ? undefined : answerOf(await attempt(() => whole.settings(vm))) }),
+      async (vm) => ({
+        vm,
+        settings: vm.status === 'unknown' ? undefined : answerOf(await attempt(() => whole.settings(vm))),
+      }),
     );
     for (const { vm, settings } of read) {
       if (!settings) unseen.push(`${label(vm)} (not readable)`);

@@ -71,7 +71,8 @@ function answerLine(
   seen: z.infer<typeof pingSchema> | undefined,
 ): string {
   if (!start) return `To start it: {root}vm start ${vmid}`;
-  if (seen?.ping === 'answered') return `It answers a ping from ${node}. The login was not tried, and may need a minute more.`;
+  if (seen?.ping === 'answered')
+    return `It answers a ping from ${node}. The login was not tried, and may need a minute more.`;
   if (seen?.ping === 'silent')
     return `It did not answer pings from ${node}. It may still boot, or a firewall drops them. If the login fails, open its console in Proxmox.`;
   let why = seen?.why ?? `the bot has no SSH access to ${node}`;

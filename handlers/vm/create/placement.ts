@@ -48,7 +48,9 @@ export async function chooseVmPlacement(
   const emptied = await readEmptiedNodes(context);
   const rank = (node: Node) =>
     node.name === context.previous?.target.node ? Number.POSITIVE_INFINITY : freeMemoryOf(node);
-  const candidates = nodes.filter(({ online }) => online).sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
+  const candidates = nodes
+    .filter(({ online }) => online)
+    .sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
   const refusals: NodeRefusal[] = candidates.flatMap(({ name }) => emptied.get(name) ?? []);
   const failures: Failed[] = [];
   for (const candidate of candidates.filter(({ name }) => !emptied.has(name))) {

@@ -1,6 +1,7 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
 import { parseGuestSetup, parsePropertyString, VOLUME_KEY } from '../../../src/core/pve/guest-config.ts';
+import type { VmRules } from '../../../src/core/vm-rules.ts';
 import { type ContainerNetwork, fixedAddressesOf } from '../../ct/create/network.ts';
 import { startStep } from '../../operations/guest-power-steps.ts';
 import {
@@ -10,7 +11,6 @@ import {
   growNewDiskStep,
   verifyImageStep,
 } from '../../operations/new-vm-steps.ts';
-import type { VmRules } from '../../../src/core/vm-rules.ts';
 import type { VmCreateIntent } from './intent.ts';
 import { encodeCloudInitKeys, type VmOwner, vmOwnerNote } from './owner.ts';
 import type { ImageSource, TemplateSource, VmSource } from './source.ts';
