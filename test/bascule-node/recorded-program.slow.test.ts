@@ -11,7 +11,7 @@ import { run } from './world.ts';
 const recordings = recordingNames().map((name) => ({ name, ...recording(name) }));
 
 /** These also look at files, sockets and mounts directly, which no recording holds. */
-const NOT_REPLAYED = /^(hello|file\..*|setup\.facts|openvpn|holders)$/;
+const NOT_REPLAYED = /^(hello|file\..*|setup\.facts|script\.run|unit\.restart|openvpn|holders)$/;
 
 /** The replay has other inodes, is over in no time, and waits for nothing that hangs. */
 function steady(answer: unknown): unknown {

@@ -12,7 +12,10 @@ import { namedOrOnlyCluster } from './cluster.ts';
 
 /** `bascule setup node` prints, or with --ansible writes, what sets up SSH access to a node. It touches no node. */
 export function setupNode(options: OptionValues): void {
-  if (options.allow && !options.script && options.ansible === undefined) return printAllowancesScript(options);
+  if (options.allow && !options.script && options.ansible === undefined) {
+    printAllowancesScript(options);
+    return;
+  }
   // Without a file of its own the public key is the other half of the configured one.
   const requiredSecrets = options['public-key'] === undefined ? 'all' : 'none';
   const config = readConfig(options.config, process.env, requiredSecrets);
