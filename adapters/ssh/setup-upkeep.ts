@@ -99,7 +99,7 @@ for account in $accounts; do
   echo "removed the account $account"
 done
 
-remove ${NODE_PROGRAM_PATH} ${NODE_CONFIG} /var/lib/bascule-node ${LOCKS} ${SSHD_CONFIG}
+remove ${NODE_PROGRAM_PATH} ${NODE_CONFIG} /var/lib/bascule-node /var/lib/bascule-updates ${LOCKS} ${SSHD_CONFIG}
 if [ "$changed" = 0 ]; then
   echo 'nothing of Bascule is on this node'
 elif [ -d /run/systemd/system ]; then

@@ -102,7 +102,7 @@ export interface UpdateStatus {
   readonly removes: number;
   /** The config files that stay as they were although their package brought a new version. */
   readonly keptConfigs: readonly string[];
-  /** The packages that `dpkg --audit` named at the end. */
+  /** The packages that dpkg has left half installed or half configured. */
   readonly unfinished: readonly string[];
   /** The path of the whole log on the node, and its last lines. */
   readonly logFile: string | null;

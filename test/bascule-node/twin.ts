@@ -17,10 +17,11 @@ const blurred = (value: unknown, fields: readonly string[]): unknown =>
   );
 
 export async function openTwin(...guests: (Partial<GuestSpec> & { vmid: number })[]) {
+  const clock = new ManualClock();
   const simulator = await startSimulator({
     pve: '9.2',
     speed: 0,
-    clock: new ManualClock(),
+    clock,
     ssh: { programSha256: nodeProgramSha256() },
     world: {
       cluster: 'off',
@@ -51,6 +52,7 @@ export async function openTwin(...guests: (Partial<GuestSpec> & { vmid: number }
     simulator,
     world: simulator.world,
     agent,
+    clock,
     both,
     /** The twin answers as in that recording. The fields named may differ, but not in their type. */
     async says(name: string, ...differing: string[]) {

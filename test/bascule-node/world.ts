@@ -87,6 +87,11 @@ export const ALL_VERBS = [
   'proxy.site',
   'proxy.certificate',
   'proxy.remove',
+  'update.list',
+  'update.refresh',
+  'update.install',
+  'update.status',
+  'update.check',
 ];
 
 export const OPEN_CONFIG = { v: 1, vmids: ['100-199'], verbs: ALL_VERBS, sudo: true, jump: ['bascule-jump'] };

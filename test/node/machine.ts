@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { aroundAll, inject } from 'vitest';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openSsh } from '../../adapters/ssh/index.ts';
@@ -11,7 +12,7 @@ import { makeLog } from '../../src/core/log.ts';
 import type { NodeRequestMode } from '../../src/core/nodes.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { RootShell } from './root-shell.ts';
-import { addressOf } from './start.ts';
+import { addressOf, guestFile } from './start.ts';
 
 /** The machine's name, which a node of the simulated cluster has too. */
 export const NODE = 'ovh2';
@@ -64,6 +65,26 @@ class Machine extends RootShell {
     } finally {
       await this.put(CONFIG, before);
     }
+  }
+
+  /** Reboots the machine, logs in again, and prepares it as after its first boot, so that other tests can go on. */
+  async reboot(): Promise<void> {
+    const bootId = () => this.sh('cat /proc/sys/kernel/random/boot_id');
+    if ((await this.sh('cat /proc/cmdline')).includes('panic=-1'))
+      throw new Error('This machine was started by an older checkout, and a reboot would end it. Start it again.');
+    const before = await bootId();
+    const closed = this.untilClosed();
+    await this.tries('systemctl reboot');
+    await closed;
+    const end = performance.now() + 10 * 60_000;
+    while (performance.now() < end) {
+      const now = await this.logIn(port, join(folder, 'root'))
+        .then(bootId)
+        .catch(() => before);
+      if (now !== before) return void (await this.sh(guestFile('prepare.sh'), { seconds: 900 }));
+      await sleep(1000);
+    }
+    throw new Error(`The machine did not come back. See ${join(folder, 'console.log')}`);
   }
 
   override async close(): Promise<void> {

@@ -73,16 +73,17 @@ function accelerators(): string[] {
   return [...(capable ? ['-accel', 'kvm'] : []), '-accel', 'tcg'];
 }
 
+/** A reboot starts the same kernel again, and the disks keep what was written. A panic stays on the console. */
 function computer({ system }: Hardware, key: string, log: string): string[] {
   const commandLine = [
-    'console=ttyS0 panic=-1 net.ifnames=0',
+    'console=ttyS0 net.ifnames=0',
     // These only cost time in a machine that is thrown away.
     'quiet mitigations=off norandmaps apparmor=0 init_on_alloc=0 cryptomgr.notests zfs.zfs_arc_max=536870912',
     `root_key=${key}`,
   ];
   return [
     ...accelerators(),
-    ...['-nodefaults', '-no-reboot', '-display', 'none', '-serial', `file:${log}`],
+    ...['-nodefaults', '-display', 'none', '-serial', `file:${log}`],
     // QEMU's plainest CPU, as many virtual machines have it: the bot must run without SSE4.1.
     ...['-cpu', 'qemu64', '-smp', '2', '-m', '3072', '-device', 'virtio-rng-pci'],
     ...['-kernel', join(system, 'vmlinuz'), '-initrd', join(system, 'initrd'), '-append', commandLine.join(' ')],

@@ -20,7 +20,7 @@ export interface ScriptOptions {
 
 /** Root on the machine, over one SSH connection, since logging in is slow where the CPU is emulated. */
 export class RootShell {
-  readonly #client = new ssh2.Client();
+  #client = new ssh2.Client();
 
   static async open(port: number, keyFile: string): Promise<RootShell> {
     const shell = new RootShell();
@@ -30,11 +30,17 @@ export class RootShell {
 
   protected async logIn(port: number, keyFile: string): Promise<void> {
     const privateKey = readFileSync(keyFile);
+    this.#client = new ssh2.Client();
     // A lost connection shows in the scripts that were under way: they end without an exit code.
     this.#client.on('error', () => undefined);
     this.#client.connect({ host: '127.0.0.1', port, username: 'root', privateKey, readyTimeout: 30_000 });
     await once(this.#client, 'ready');
     this.#client.setNoDelay(true);
+  }
+
+  /** Resolves when the connection has ended. */
+  protected untilClosed(): Promise<void> {
+    return new Promise((resolve) => this.#client.once('close', () => resolve()));
   }
 
   /** Runs a script of bash that stops at its first failure, and tells how it went. */

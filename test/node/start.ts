@@ -14,7 +14,7 @@ export interface Address {
 
 export const addressOf = (folder: string): Address => JSON.parse(readFileSync(join(folder, 'address.json'), 'utf8'));
 
-const guestFile = (name: string): string => readFileSync(join(import.meta.dirname, 'guest', name), 'utf8');
+export const guestFile = (name: string): string => readFileSync(join(import.meta.dirname, 'guest', name), 'utf8');
 
 /** Builds and boots a machine, whose keys and address go into an empty folder. Resolves what ends it. */
 export async function start(folder: string): Promise<() => Promise<void>> {

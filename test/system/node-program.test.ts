@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
 import { nodeRemovalScript, nodeUpdateScript } from '../../adapters/ssh/setup-upkeep.ts';
+import { ALL_VERBS } from '../bascule-node/world.ts';
 import { useRealTime } from '../setup/time.ts';
 import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VERBS, VMID } from './node/real-node.ts';
 
@@ -37,7 +38,7 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
       const hello = await stage.ask('hello', {});
       expect(hello).toMatchObject({ ok: true, id: 'run-1' });
       expect(hello.result.sha256).toBe(nodeProgramSha256());
-      expect(hello.result.known).toEqual([...VERBS].sort());
+      expect(hello.result.known).toEqual([...ALL_VERBS].sort());
     });
 
     test('with a request of nearly 256 KiB, whose bytes arrive as they were sent', async () => {

@@ -10,8 +10,8 @@ ip link add vmbr0 up type bridge
 ip address add 10.10.0.1/24 dev vmbr0
 
 mkdir -p /etc/pve/nodes/ovh{1,2,3}/{lxc,qemu-server}
-ln -s nodes/ovh2 /etc/pve/local
-ln -s nodes/ovh2/lxc nodes/ovh2/qemu-server /etc/pve/
+ln -sfn nodes/ovh2 /etc/pve/local
+ln -sf nodes/ovh2/lxc nodes/ovh2/qemu-server /etc/pve/
 cat > /etc/pve/storage.cfg <<'END'
 dir: local
 	path /var/lib/vz

@@ -97,7 +97,8 @@ export interface Stage {
   close(): Promise<void>;
 }
 
-export const VERBS = ALL_VERBS;
+/** The stage is this very machine, whose packages and sources no test may touch. test/node tries those verbs. */
+export const VERBS = ALL_VERBS.filter((verb) => !verb.startsWith('update.'));
 
 const LOCK = '/run/bascule-test.pid';
 

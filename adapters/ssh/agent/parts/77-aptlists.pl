@@ -1,0 +1,136 @@
+
+# ---- update.refresh: package lists of the program's own ----------------------------------------------------------------
+# apt's own lists are never touched. So a refresh changes nothing that Proxmox or a person sees, and Proxmox's nightly
+# refresh changes no digest that somebody has approved.
+
+$PROGRAM{$_} = "/usr/bin/$_" for qw(apt-get apt-cache dpkg-query);
+
+# This is not below $STATE, because apt downloads as the user _apt, who must get to the lists.
+my $UPDATES = '/var/lib/bascule-updates';
+our $REFRESH_WAIT = 180;
+
+sub apt_options {
+    return map { ('-o', $_) } "Dir::State::Lists=$ROOT$UPDATES/lists", "Dir::Cache::pkgcache=$ROOT$UPDATES/pkgcache.bin",
+      "Dir::Cache::srcpkgcache=$ROOT$UPDATES/srcpkgcache.bin", 'APT::Color=0';
+}
+
+sub apt_get {
+    my ($arguments, $seconds) = @_;
+    return command('apt-get', ['-q', apt_options(), @{$arguments}], { wait => $seconds || 45 });
+}
+
+sub make_update_folders {
+    my %modes = ('' => 755, '/lists' => 755, '/lists/partial' => 700, '/runs' => 700);
+    for my $name (sort keys %modes) {
+        my $folder = "$ROOT$UPDATES$name";
+        chmod oct $modes{$name}, $folder if mkdir $folder;
+        my @stat = lstat $folder;
+        fault('unavailable', 'nothing was done', "$folder cannot be made", 'is the disk full?') if !@stat;
+        # apt gives that one to _apt.
+        next if $name eq '/lists/partial';
+        fault('forbidden', 'nothing was done', "$folder is not a folder of root's own", "remove $folder") if !S_ISDIR($stat[2]) || $stat[4] != $OWNER || $stat[2] & oct 22;
+    }
+    return;
+}
+
+# Returns undef when there is no such record.
+sub read_update_record {
+    my ($name) = @_;
+    my $text = file_text("$UPDATES/$name.json") // return;
+    my $record = eval { JSON::PP->new->utf8->decode($text) };
+    return ref $record eq 'HASH' ? $record : unreadable("$UPDATES/$name.json is damaged");
+}
+
+sub write_update_record {
+    my ($name, $record) = @_;
+    return replace_file("$ROOT$UPDATES/$name.json", encode($record), oct 600);
+}
+
+# The address of a repository may hold a password.
+sub without_logins {
+    my ($text) = @_;
+    return $text =~ s{://[^/\s]*@}{://}grx;
+}
+
+sub apt_error {
+    my ($said) = @_;
+    my ($error) = "$said->{err}\n$said->{out}" =~ /^E:[ ](.+)$/mx;
+    return without_logins(defined $error && !$said->{late} ? one_line($error) : failure_reason($said));
+}
+
+# apt passes over a source that has no list, so lists count only for the sources that they were fetched for.
+sub apt_sources_digest {
+    my @files = ('/etc/apt/sources.list', map { "/etc/apt/sources.list.d/$_" } grep { /[.](?:list|sources)\z/x } folder_names('/etc/apt/sources.list.d'));
+    return Digest::SHA::sha256_hex(join "\0", map { file_text($_) // '' } @files);
+}
+
+# Returns {name => folder}. The name is as apt prints it: the address, and the suite or the path of a flat repository.
+sub apt_repositories {
+    my ($uris) = @_;
+    my %folders;
+    for my $folder (without_logins($uris) =~ m{^'(\S+)/InRelease'[ ]}mgx) {
+        my $name = $folder =~ s{/dists/}{ }rx;
+        $folders{ $name =~ s{/[.]\z}{ ./}rx } = $folder;
+    }
+    return \%folders;
+}
+
+# Returns what apt had against that repository, or undef.
+sub repository_complaint {
+    my ($name, $folder, $said) = @_;
+    my $text = without_logins("$said->{out}\n$said->{err}");
+    return $1 if $text =~ m{^E:[ ]Failed[ ]to[ ]fetch[ ]\Q$folder\E/\S*[ ]+(.+)$}mx;
+    return $1 if $text =~ m{^Err:\d+[ ]\Q$name\E[ /].*\n[ ]+(.+)$}mx;
+    return $1 if $text =~ m{^E:[ ](.*(?:\Q$name\E[ ]|\Q$folder\E/).*)$}mx;
+    return "no answer within $REFRESH_WAIT s" if $said->{late} && $text !~ /^(?:Hit|Get):\d+[ ]\Q$name\E[ ]/mx;
+    return;
+}
+
+sub repository_state {
+    my ($name, $complaint) = @_;
+    return { name => one_line($name), state => 'ok', why => undef } if !defined $complaint;
+    my $state = 'broken';
+    $state = 'down' if $complaint =~ /connect|resolv|timed[ ]out|no[ ]answer|unreachable|\A5\d\d[ ]/ix;
+    $state = 'subscription' if $complaint =~ /\A401[ ]/x && $name =~ /enterprise/x;
+    return { name => one_line($name), state => $state, why => one_line($complaint =~ s/[ ]*\[IP:[^\]]*\]//rx) };
+}
+
+sub installed_proxmox_version {
+    my $said = command('dpkg-query', ['-W', '-f', '${Version}', 'pve-manager']);
+    unreadable('dpkg-query said: ' . failure_reason($said)) if ($said->{code} // 2) > 1;
+    return $said->{out} =~ /\A([0-9]\S*)\z/x ? $1 : undef;
+}
+
+sub fetch_package_lists {
+    my $uris = apt_get(['update', '--print-uris']);
+    return [repository_state('the sources of apt', apt_error($uris))] if !ok($uris);
+    my $folders = apt_repositories($uris->{out});
+    return [repository_state('the sources of apt', 'they name no repository')] if !%{$folders};
+    # Without --error-on=any apt ends with 0 although a repository is out of reach.
+    my $said = apt_get([qw(update --error-on=any -o Acquire::Retries=1 -o Acquire::http::Timeout=20 -o Acquire::Languages=none)], $REFRESH_WAIT);
+    my @states = map { repository_state($_, scalar repository_complaint($_, $folders->{$_}, $said)) } sort keys %{$folders};
+    return \@states if grep { $_->{state} ne 'ok' } @states;
+    return [@states, repository_state('the sources of apt', apt_error($said))] if !ok($said);
+    # A node whose enterprise repository was only switched off would look up to date for ever.
+    return \@states if !defined installed_proxmox_version();
+    my $offers = command('apt-cache', [apt_options(), 'madison', 'pve-manager']);
+    return \@states if $offers->{out} =~ /[|]/x;
+    return [@states, repository_state('the sources of apt', 'none of them offers Proxmox VE')];
+}
+
+sub update_refresh {
+    make_update_folders();
+    sysopen my $lock, "$ROOT$UPDATES/refresh.lock", O_RDWR | O_CREAT | O_NOFOLLOW, oct 600 or unreadable("no lock in $UPDATES: $!");
+    if (!flock $lock, LOCK_EX | LOCK_NB) {
+        # Another refresh is under way, and has its time limit. Its result serves both.
+        flock $lock, LOCK_EX or unreadable("no lock in $UPDATES: $!");
+    }
+    elsif (!running_update_units()) {
+        my $sources = apt_sources_digest();
+        write_update_record('refresh', { sources => $sources, repositories => fetch_package_lists(), at => time });
+    }
+    close $lock or unreadable("the lock in $UPDATES: $!");
+    return update_list();
+}
+
+$VERB{'update.refresh'} = { args => {}, run => \&update_refresh };

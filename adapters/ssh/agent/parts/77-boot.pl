@@ -1,0 +1,116 @@
+
+# ---- what an upgrade means for the next boot: kernels, and the room for them ---------------------------------------------
+
+my $MEBIBYTE = 1_048_576;
+# The packages that an update of this boot has installed, and that take effect only at the next one.
+my $REBOOT_NOTE = '/run/bascule-update-reboot';
+
+sub first_line_of {
+    my ($path) = @_;
+    my ($line) = (file_text($path) // '') =~ /\A\s*(\S+)/x;
+    return defined $line ? one_line($line) : undef;
+}
+
+sub running_kernel { return first_line_of('/proc/sys/kernel/osrelease') // unreadable('the running kernel is unknown') }
+
+# Returns the release of the kernel in that package, or nothing for any other package.
+sub kernel_in_package {
+    my ($name) = @_;
+    return if $name =~ /-(?:dbg|dbgsym|template)\z/x;
+    return $name =~ /\A(?:proxmox-kernel|pve-kernel|linux-image)-(\d+[.]\d+[.]\d.*?)(?:-signed|-unsigned)?\z/x;
+}
+
+sub installed_kernels { return map { /\Avmlinuz-(\d[\w.+~-]*)\z/x } folder_names('/boot') }
+
+# A pin for the next boot wins over one for good.
+sub pinned_kernel { return first_line_of('/etc/kernel/next-boot-pin') // first_line_of('/etc/kernel/proxmox-boot-pin') }
+
+sub kernel_that_boots {
+    my (@releases) = @_;
+    my $pinned = pinned_kernel();
+    return $pinned if defined $pinned && grep { $_ eq $pinned } @releases;
+    my %padded = map { $_ => s/(\d+)/sprintf '%09d', $1/gerx } @releases;
+    my ($newest) = sort { $padded{$b} cmp $padded{$a} } @releases;
+    return $newest;
+}
+
+# A new build of the running kernel has the same release, so comparing releases would miss it.
+sub packages_needing_reboot {
+    my (@names) = @_;
+    my $running = running_kernel();
+    return grep { /\A(?:intel-microcode|amd64-microcode|dbus|dbus-broker)\z/x || grep { $_ eq $running } kernel_in_package($_) } @names;
+}
+
+# Kernels are left out of what packages have asked for, since a new one is no reason while another is pinned.
+sub packages_asking_for_reboot {
+    my @noted = split ' ', file_text($REBOOT_NOTE) // '';
+    return @noted if !defined file_text('/run/reboot-required');
+    my @asking = split ' ', file_text('/run/reboot-required.pkgs') // '';
+    return (@noted, '/run/reboot-required') if !@asking;
+    return (@noted, grep { !kernel_in_package($_) } @asking);
+}
+
+# Returns whether a reboot is due (undef if that is unknown), and the reasons.
+sub reboot_verdict {
+    my ($boots, @packages) = @_;
+    my %reasons = map { one_line($_) => 1 } @packages, packages_asking_for_reboot();
+    $reasons{"kernel $boots"} = 1 if defined $boots && $boots ne running_kernel();
+    return (defined $boots || %reasons ? flag(scalar keys %reasons) : undef, [sort keys %reasons]);
+}
+
+sub boot_facts {
+    my ($due, $reasons) = reboot_verdict(kernel_that_boots(installed_kernels()));
+    my $uptime = first_line_of('/proc/uptime') // unreadable('the uptime is unknown');
+    return (rebootDue => $due, rebootFor => $reasons, bootId => boot_id(), uptime => int $uptime);
+}
+
+sub boot_id { return first_line_of('/proc/sys/kernel/random/boot_id') // unreadable('the id of this boot is unknown') }
+
+sub free_bytes_at {
+    my ($path) = @_;
+    my $said = command('stat', ['-f', '-c', '%a %S', "$ROOT$path"]);
+    return ok($said) && $said->{out} =~ /\A(\d+)[ ](\d+)$/x ? $1 * $2 : undef;
+}
+
+# proxmox-boot-tool leaves its ESPs unmounted, and a mount of ours could make its own fail. So this reads the count of free
+# clusters that FAT32 keeps in its information sector.
+sub free_bytes_on_esp {
+    my ($uuid) = @_;
+    sysopen my $disk, "$ROOT/dev/disk/by-uuid/$uuid", O_RDONLY or return;
+    (sysread($disk, my $start, 65_536) // 0) == 65_536 or return;
+    my ($sector, $per_cluster, $info_sector, $type) = unpack '@11 v C @48 v @82 a5', $start;
+    my $info = $info_sector * $sector;
+    return if $type ne 'FAT32' || $info + 512 > length $start;
+    my ($signature, $free) = unpack '@484 a4 V', substr $start, $info, 512;
+    return $signature eq 'rrAa' && $free != 0xFFFF_FFFF ? $free * $per_cluster * $sector : undef;
+}
+
+# The largest of that kind in /boot is the guess for a new one.
+sub largest_in_boot {
+    my ($kind, $otherwise) = @_;
+    my @files = map { /\A(\Q$kind\E-[\w.+~-]+)\z/x ? "$ROOT/boot/$1" : () } folder_names('/boot');
+    return $otherwise if !@files;
+    my ($largest) = sort { $b <=> $a } command('stat', ['-c', '%s', @files])->{out} =~ /^(\d+)$/mgx;
+    return $largest // $otherwise;
+}
+
+# Many packages build the initrd anew, which is written beside the old one. So /boot needs room even without a new kernel.
+sub upgrade_space {
+    my ($has_work, $new_kernels, $bytes) = @_;
+    my $initrd = largest_in_boot('initrd.img', 80 * $MEBIBYTE);
+    my $kernels = $new_kernels * ($initrd + largest_in_boot('vmlinuz', 15 * $MEBIBYTE));
+    my @esps = (file_text('/etc/kernel/proxmox-boot-uuids') // '') =~ /^([0-9A-Fa-f]{4}-[0-9A-Fa-f]{4})\s*$/mgx;
+    return [
+        { place => '/', free => free_bytes_at('/'), needed => $has_work ? 256 * $MEBIBYTE + $bytes : 0 },
+        { place => '/boot', free => free_bytes_at('/boot'), needed => $has_work ? $initrd + $kernels : 0 },
+        map { { place => "ESP $_", free => scalar free_bytes_on_esp($_), needed => $kernels } } @esps,
+    ];
+}
+
+sub space_obstacles {
+    my ($space) = @_;
+    return map {
+        obstacle('no-space', sprintf('%s has %d MiB free, and the upgrade needs %d MiB', $_->{place}, $_->{free} / $MEBIBYTE, POSIX::ceil($_->{needed} / $MEBIBYTE)),
+            'make room on the node, as by removing old kernels: apt autoremove')
+    } grep { defined $_->{free} && $_->{free} < $_->{needed} } @{$space};
+}
