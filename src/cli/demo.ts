@@ -104,10 +104,19 @@ export async function startDemo(options: DemoOptions = {}) {
 
 type Simulator = Awaited<ReturnType<typeof startSimulator>>;
 
+/** `disk move` needs a storage to move to. */
+function withSecondPool(world: ReturnType<typeof demoWorld>): typeof world {
+  const total = 4000 * 1024 ** 3;
+  return {
+    ...world,
+    storages: [...world.storages, { id: 'tank', type: 'zfspool', content: ['images', 'rootdir'], total }],
+  };
+}
+
 export async function startDemoCluster(options: DemoOptions): Promise<Simulator> {
   const simulator = await startSimulator({
     pve: options.pve ?? '9.2',
-    world: withVmSources(demoWorld(options.pve ?? '9.2')),
+    world: withSecondPool(withVmSources(demoWorld(options.pve ?? '9.2'))),
     taskMs: options.taskMs ?? 1200,
     unreachableMs: 300,
     // HA runs in real time, because how long a node was unreachable tells a failover from a move.

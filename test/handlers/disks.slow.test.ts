@@ -33,7 +33,7 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
   test('a protected container gets a disk that is backed up, and is protected afterwards', async () => {
     await openWithStorages(pve, { ssh: true });
     const asked = await run('disk add 117 50G /srv/new', 'add a disk to CT 117');
-    console.log(asked, await world.oscar.reads('Disk added: CT 117 wiki has mp0, 50 GiB on local-zfs'));
+    await world.oscar.reads('Disk added: CT 117 wiki has mp0, 50 GiB on local-zfs');
     expect(asked).toContain('The plan sets it again');
     expect(asked).not.toContain('NOT known');
     expect(config(117)).toMatchObject({
@@ -67,7 +67,7 @@ test('protection is set again when the disk is refused, even if the answer to li
   await expect.poll(() => config(117)['protection'], { interval: 1 }).toBe(0);
   world.simulator.world.state.storages.get('local-zfs')!.content = ['images'];
   await world.becomes('failed', 'disk add');
-  console.log(await world.oscar.reads('FAILED'));
+  await world.oscar.reads('FAILED, undone');
   expect(config(117)['protection']).toBe(1);
   expect(config(117)['mp0']).toBeUndefined();
 });
@@ -87,31 +87,33 @@ test('what would hide data, break replication or not fit is refused before anybo
     'disk remove 103 rootfs': 'only unused disks are deleted',
   };
   for (const [line, refusal] of Object.entries(refusals)) {
-    await world.oscar.says(line);
-    await world.oscar.reads(refusal);
+    await world.alice.says(line);
+    await world.alice.reads(refusal);
   }
   expect(world.writes()).toEqual([]);
 });
 
 test('a container is off for its move, and runs again on the new disk or, after a failure, on the old', async () => {
   await openWithStorages('9.2');
-  world.simulator.onTask({ type: 'move_volume' }, { fail: 'rsync failed' });
+  world.simulator.onTask({ type: 'move_volume' }, { fail: 'rsync failed', stage: 'copying' });
   await world.oscar.says('disk move 120 tank');
-  console.log(await world.oscar.reads('move rootfs of CT 120'));
+
   await world.nina.clicks('Approve', 'move rootfs of CT 120');
   await world.becomes('failed', 'disk move');
   expect(world.guest(120)).toMatchObject({ running: true, lock: undefined });
   await world.oscar.says('disk move 117 tank');
   expect(await world.oscar.reads('move rootfs of CT 117')).toMatch(/Down for.*about 1 min/s);
   await world.nina.clicks('Approve', 'move rootfs of CT 117');
-  console.log(await world.oscar.reads('Disk moved'));
+  await world.oscar.reads('Disk moved');
   expect(world.guest(117)).toMatchObject({ running: true, config: { unused0: 'local-zfs:subvol-117-disk-0' } });
   expect(config(117)['rootfs']).toContain('tank:subvol-117-disk-0');
 });
 
-async function approveDestruction(title: string) {
+async function approveDestruction(title: string, vmid: number) {
   await world.oscar.clicks('Approve', title);
   await world.nina.clicks('Approve', title);
+  await world.alice.reads(title, 'nina approved');
+  await world.alice.confirms(String(vmid));
 }
 
 test('a VM moves its disk while it runs, and the button of the result deletes the old one', async () => {
@@ -119,8 +121,7 @@ test('a VM moves its disk while it runs, and the button of the result deletes th
   await world.alice.says('disk move 201 tank');
   await world.nina.clicks('Approve', 'move scsi0 of VM 201');
   await world.alice.clicks('Remove the old disk', 'Disk moved');
-  console.log(await world.alice.reads('elete unused disk'));
-  await approveDestruction('elete unused disk');
+  await approveDestruction('delete unused disk', 201);
   await world.becomes('done', 'disk remove');
   expect(world.guest(201)).toMatchObject({ running: true, config: { protection: 1 } });
   expect(config(201)['unused0']).toBeUndefined();
@@ -130,7 +131,7 @@ test('a VM moves its disk while it runs, and the button of the result deletes th
 test('protection is lifted for good only with approvals, and a button sets it again', async () => {
   await openWithStorages('9.2', { config: { policy: TWO_OTHERS } });
   await world.alice.says('ct unprotect 117');
-  await approveDestruction('nprotect CT 117');
+  await approveDestruction('unprotect CT 117', 117);
   await world.alice.reads('Protection lifted: CT 117 wiki');
   expect(config(117)['protection']).toBe(0);
   await world.alice.clicks('Protect 117 again', 'Protection lifted');
@@ -146,4 +147,33 @@ test('a new container takes further disks, which are backed up', async () => {
   await world.nina.clicks('Approve', 'CT 150 files');
   await world.becomes('done', 'ct create');
   expect(config(150)['mp0']).toBe('local-zfs:subvol-150-disk-1,backup=1,mp=/srv/data,size=100G');
+});
+
+test('a disk whose call is lost on the way is not asked for twice, and protection does not wait for a person', async () => {
+  await openWithStorages('9.2');
+  const put = { method: 'PUT', path: '/nodes/ovh1/lxc/117/config' };
+  world.simulator.faults.onRequest(put, { kind: 'delay', ms: 1 });
+  world.simulator.faults.onRequest(put, { kind: 'drop' });
+  await world.oscar.says('disk add 117 size:5 path:/srv/new');
+  await world.oscar.clicks('Run it', 'add a disk to CT 117');
+  await world.becomes('in-doubt', 'disk add');
+  await world.oscar.reads('UNKNOWN', 'Setting the protection of CT 117 wiki: done');
+  expect(config(117)['protection']).toBe(1);
+  expect(config(117)['mp0']).toBeUndefined();
+});
+
+test('a bot that is stopped while it deletes a disk sets the protection again, even after a day away', async () => {
+  await openWithStorages('9.2', { config: { policy: TWO_OTHERS } });
+  config(201)['unused0'] = 'local-zfs:vm-201-disk-7';
+  world.tasks.hold(() => config(201)['protection'] === 0);
+  await world.alice.says('disk remove 201');
+  await approveDestruction('delete unused disk', 201);
+  await expect.poll(() => world.writes()).toContain('POST /nodes/ovh1/qemu/201/config');
+  await world.restart(() => {
+    world.clock.passes(24 * 3600 * 1000);
+    world.tasks.release();
+  });
+  await expect.poll(() => config(201)['protection']).toBe(1);
+  expect(config(201)['unused0']).toBeUndefined();
+  expect(world.writes().filter((write) => write.startsWith('POST'))).toHaveLength(1);
 });

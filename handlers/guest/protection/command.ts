@@ -28,7 +28,7 @@ const VERBS = {
     summary: (word: string) => `Lift the protection of a ${word}, so that it can be destroyed or replaced`,
     order: 'Unprotect',
     done: 'Protection lifted',
-    means: 'It can be destroyed, replaced by a backup and have its disks deleted, also outside chat.',
+    means: 'it can be destroyed, replaced by a backup and have its disks deleted, also outside chat.',
   },
 } as const;
 
@@ -52,9 +52,9 @@ export function protectionCommand(type: GuestType, verb: Verb) {
     risk,
     version: 1,
     plan: ({ vmid }, context: PlanContext<ProtectionIntent>) => planProtection(type, verb, vmid, context),
-    preview: (plan) => previewCard(plan, [`From then on: ${means}`, POWER_UNCHANGED_LINE]),
+    preview: (plan) => previewCard(plan, [`From then on ${means}`, POWER_UNCHANGED_LINE]),
     result(plan, run) {
-      const card = resultCard(`${done}: ${label(plan)}`, run, [means]);
+      const card = resultCard(`${done}: ${label(plan)}`, run, [`From now on ${means}`]);
       if (isOn) return card;
       const vmid = plan.target.id;
       return { ...card, offers: [{ label: `Protect ${vmid} again`, command: `${noun} protect`, options: { vmid } }] };
