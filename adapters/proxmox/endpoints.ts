@@ -1,6 +1,7 @@
 import type { HistoryPeriod } from '../../src/core/load-history.ts';
 import type { GuestType } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/api-path.ts';
+import type { TaskFilter } from '../../src/core/tasks.ts';
 
 /**
  * This file lists every read that commands make. A test holds each of them against the API description of 8.4 and of
@@ -151,6 +152,13 @@ export const apiReads = {
       since,
       limit: 500,
     }),
+  taskHistory: (node: string, { since, until, vmid, failed }: TaskFilter, limit: number) => {
+    const query: Record<string, string | number> = { source: 'all', since, limit };
+    if (until !== undefined) query['until'] = until;
+    if (vmid !== undefined) query['vmid'] = vmid;
+    if (failed) query['statusfilter'] = 'error,unknown';
+    return read(`the tasks of ${node}`, ['nodes', node, 'tasks'], query);
+  },
   taskStatus: (node: string, upid: string) => read('the task', ['nodes', node, 'tasks', upid, 'status']),
   taskLog: (node: string, upid: string, start: number, limit: number) =>
     read('the log of the task', ['nodes', node, 'tasks', upid, 'log'], { start, limit }),

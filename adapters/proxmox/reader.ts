@@ -27,6 +27,7 @@ import type { HistoryPeriod, LoadSample } from '../../src/core/load-history.ts';
 import type { ContainerInterface, NodeInterface, Subnet } from '../../src/core/networks.ts';
 import { parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
+import type { NodeTasks, TaskFilter, TaskWithLog } from '../../src/core/tasks.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
@@ -46,6 +47,7 @@ import { guestSettingsFrom } from './settings.ts';
 import { snapshotsFrom } from './snapshots.ts';
 import { nodeStillAnswers } from './still-answers.ts';
 import { StorageReader } from './storage-reader.ts';
+import { fetchNodeTasks, fetchTaskWithLog } from './task-history.ts';
 import { listGuestTasks } from './tasks.ts';
 import { findFreeVmid } from './vmids.ts';
 
@@ -128,6 +130,14 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
     if ((await this.version()).major < 9) return false;
     const { name } = await this.findNode(node);
     return (await this.get(apiReads.migrationAbilities(name), schema.MigrationAbilitiesAnswer))['has-dbus-vmstate'];
+  }
+
+  async tasks(node: string, filter: TaskFilter): Promise<NodeTasks> {
+    return fetchNodeTasks(this.client, (await this.findNode(node)).name, filter);
+  }
+
+  taskWithLog(upid: string): Promise<TaskWithLog> {
+    return fetchTaskWithLog(this.client, upid);
   }
 
   async maxWorkers(): Promise<number> {

@@ -3,6 +3,7 @@ import type { TaskResult } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { num } from '../../src/core/pve/answers/fields.ts';
 import { maskRawLxcLineInLog } from '../../src/core/pve/raw-lxc-lines.ts';
+import { TaskFindings } from '../../src/core/pve/task-findings.ts';
 import { readUpid, taskSucceeded, taskWasKilled, type Upid } from '../../src/core/pve/upid.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import type { ReadOnlyClient } from './client.ts';
@@ -10,7 +11,6 @@ import { apiReads } from './endpoints.ts';
 import { fetchAnswer } from './fetch-answer.ts';
 import { MigrationLog } from './migration-log.ts';
 import { parseProxmoxAnswer, TaskLogAnswer, TaskStatus, TasksAnswer } from './schema.ts';
-import { TaskFindings } from './task-findings.ts';
 
 /** These times, in milliseconds, set how a task is followed. */
 export interface TaskPolling {

@@ -125,6 +125,12 @@ const readers: Readonly<Record<string, Reader>> = {
     if (!changed) return unchanged(`backup job ${job} was so already`);
     return { says: `backup job ${job} changed` };
   }),
+  'backup.add': reader(z.object({ job: text, changed }), ({ job }) => ({ says: `backup job ${job} exists` })),
+  'backup.remove': reader(z.object({ job: text, changed }), ({ job }) => ({ says: `backup job ${job} is gone` })),
+  'backup.schedule': reader(z.object({ job: text, changed }), ({ job, changed }) => {
+    if (!changed) return unchanged(`backup job ${job} had that schedule already`);
+    return { says: `backup job ${job} has its new schedule` };
+  }),
   'backup.retention': reader(z.object({ job: text, keep: text, changed }), ({ job, keep, changed }) => {
     if (!changed) return unchanged(`backup job ${job} already kept ${keep}`);
     return { says: `backup job ${job} now keeps ${keep}` };
@@ -179,6 +185,9 @@ const REPEATABLE: ReadonlySet<string> = new Set([
   'guest.return',
   'backup.cover',
   'backup.retention',
+  'backup.add',
+  'backup.remove',
+  'backup.schedule',
   'proxy.site',
   'proxy.certificate',
   'proxy.remove',

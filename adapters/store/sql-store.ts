@@ -221,6 +221,10 @@ export class SqlStore implements Store {
     return journal.readSteps(this.#db, request);
   }
 
+  requestsOfTasks(upids: readonly string[]) {
+    return journal.requestsOfTasks(this.#db, upids);
+  }
+
   hasTask(upid: string) {
     return journal.hasTask(this.#db, upid);
   }

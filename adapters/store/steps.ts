@@ -15,6 +15,12 @@ export async function hasTask(db: Kysely<Tables>, upid: string): Promise<boolean
   return step !== undefined;
 }
 
+export async function requestsOfTasks(db: Kysely<Tables>, upids: readonly string[]): Promise<Map<string, string>> {
+  if (upids.length === 0) return new Map();
+  const steps = await db.selectFrom('steps').select(['upid', 'request']).where('upid', 'in', upids).execute();
+  return new Map(steps.map(({ upid, request }) => [upid ?? '', request]));
+}
+
 export async function writeStep(tx: Transaction<Tables>, step: StoredStep): Promise<void> {
   const row = fromStep(step);
   await tx

@@ -1,3 +1,4 @@
+import type { ServerPruneJob } from '../../src/core/backups.ts';
 import type { Table } from '../../src/core/card.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
@@ -7,6 +8,8 @@ import { describeBackupRetention } from '../../src/core/pve/retention.ts';
 import { countOf, formatDayNear } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
+import { deletesOnStorage, describeServerPruning, readServerPruning } from './inventory/server-pruning.ts';
+import { backupJobStorage } from './inventory/storages.ts';
 
 export const backupJobs = defineCommand({
   name: 'backup jobs',
@@ -20,21 +23,54 @@ export const backupJobs = defineCommand({
     const { reader, root } = context;
     const [jobs, guests] = await Promise.all([reader.backupJobs(), reader.guests()]);
     const jobless = guests.filter((guest) => !jobs.some((job) => job.enabled && backupJobIncludes(job, guest)));
-    const outside = await readBindMountWarning(guests, 'backup', reader);
+    const [mounts, server] = await Promise.all([
+      readBindMountWarning(guests, 'backup', reader),
+      readServerJobs(jobs, context),
+    ]);
+    const outside = [...mounts, ...server.lines];
+    const details = server.details.length > 0 ? server.details : undefined;
     const table = jobsTable(jobs, guests, context);
     if (jobless.length > 0) {
       const verb = jobless.length === 1 ? 'has' : 'have';
       const title = `${jobless.length} of ${countOf(guests.length, 'guest')} ${verb} NO backup job: cluster ${reader.name}`;
       const lines = [`Nothing backs up ${nameGuests(jobless)}.`, ...outside];
       if (jobs.some(({ enabled }) => enabled)) lines.push(`Next: ${root}backup cover`);
-      return { title, tone: 'warning', lines, table };
+      if (jobs.some(({ enabled }) => enabled)) return { title, tone: 'warning', lines, table, details };
+      lines.push(`Next: ${root}backup add`);
+      const offers = [{ label: 'Create a backup job', command: 'backup add', options: {} }];
+      return { title, tone: 'warning', lines, table, details, offers };
     }
     if (jobs.length === 0)
       return { title: `There is no backup job: cluster ${reader.name}`, tone: 'plain', lines: outside };
     const title = `${countOf(jobs.length, 'backup job')}, every guest is in one: cluster ${reader.name}`;
-    return { title, tone: 'good', lines: outside, table };
+    return { title, tone: 'good', lines: outside, table, details };
   },
 });
+
+/** The lines say what the Backup Server deletes, and the details list all its jobs on the same datastore. */
+async function readServerJobs(jobs: readonly BackupJob[], { reader }: ReadContext) {
+  const storages = [...new Set(jobs.map(backupJobStorage))];
+  const read = await Promise.all(storages.map(async (id) => [id, await readServerPruning(reader, id)] as const));
+  const lines: string[] = [];
+  const details: string[] = [];
+  for (const [storage, pruning] of read) {
+    if (!pruning) continue;
+    lines.push(describeServerPruning(storage, pruning));
+    if ('value' in pruning) details.push(...pruning.value.map((job) => describeServerJob(job, storage)));
+  }
+  return { lines, details };
+}
+
+function describeServerJob(job: ServerPruneJob, storage: string): string {
+  let where = job.namespace === '' ? 'the root namespace' : `namespace ${job.namespace}`;
+  if (job.depth === undefined) where += ' and all below';
+  else if (job.depth > 0) where += ` and ${countOf(job.depth, 'level')} below`;
+  else where += ' only';
+  let effect = `deletes nothing on ${storage}`;
+  if (!job.enabled) effect = 'DISABLED';
+  else if (deletesOnStorage(job)) effect = `prunes ${storage}`;
+  return `Prune job ${job.id}, ${effect}: ${where}, keeps ${describeBackupRetention(job.keep)}, ${describeSchedule(job.schedule)}`;
+}
 
 function jobsTable(jobs: readonly BackupJob[], guests: readonly Guest[], context: ReadContext): Table | undefined {
   if (jobs.length === 0) return undefined;

@@ -1,8 +1,7 @@
-import type { BackupJob, Guest } from '../../src/core/cluster.ts';
+import type { BackupJob } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { isNodeCall, type Plan, type PlannedStep } from '../../src/core/plan.ts';
-import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { type BackupRetention, describeBackupRetention, retentionParameter } from '../../src/core/pve/retention.ts';
 import { countOf } from '../../src/core/text/format.ts';
@@ -10,14 +9,16 @@ import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { inProxmox } from '../operations/by-hand/guests.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { backupJobOption, retentionOption } from '../options/index.ts';
+import { serverPruningLines } from './inventory/server-pruning.ts';
 import {
+  assertSeesGuestsOfJob,
   backupJobPath,
   findBackupJob,
   findNodeForCall,
   type ThroughNodeIntent,
   tokenMayChangeJob,
 } from './job-changes/steps.ts';
-import { guestJobsWithRetention, predictLostBackups } from './losses/lost-backups.ts';
+import { guestJobsAfterEdit, predictLostBackups } from './losses/lost-backups.ts';
 
 /** `was` is the old rule as Proxmox writes it, `before` and `after` are for people. */
 type RetentionIntent = ThroughNodeIntent & {
@@ -53,6 +54,7 @@ export const backupRetention = defineCommand({
   result(plan, run) {
     const { job, after, schedule, was } = plan.intent;
     const lines = plan.risks.filter(({ code }) => code.startsWith('other-job-prunes:')).map(({ says }) => says);
+    lines.push(...serverPruningLines(plan.observations));
     if (deletesBackups(plan)) {
       lines.push(`It deletes backups from its next run on (${schedule}).`);
       lines.push(`If that is a mistake, before then: {root}backup retention job:${job} keep:${was}`);
@@ -71,10 +73,7 @@ async function plan(
   const { reader, everything } = context;
   const what = `Backup job ${wanted} was not changed`;
   const job = findBackupJob(await everything.backupJobs(), wanted, what);
-  const guests = (await withTemplates(everything)).filter((guest) => backupJobIncludes(job, guest));
-  const visible = new Set((await withTemplates(reader)).map(({ vmid }) => vmid));
-  if (guests.some(({ vmid }) => !visible.has(vmid)))
-    fail('forbidden', { what, why: 'It also takes guests that you may not see', next: 'ask an admin' });
+  await assertSeesGuestsOfJob(job, context, what);
   const before = job.keep ?? (await readStorageRule(job, context));
   const was = retentionParameter(before);
   if (job.keep !== undefined && was === retentionParameter(keep))
@@ -84,7 +83,7 @@ async function plan(
       next: 'nothing to do',
     });
   const [{ known }, step] = await Promise.all([
-    guestJobsWithRetention(job, keep, context).then((changes) => predictLostBackups(changes, context)),
+    guestJobsAfterEdit(job, { keep }, context).then((changes) => predictLostBackups(changes, context)),
     retentionStep(job, keep, context, what),
   ]);
   const deletedAtOnce = known.reduce((sum, { first }) => sum + first.length, 0);
@@ -109,11 +108,6 @@ async function plan(
     locks: [`backup-job/${reader.name}/${job.id}`],
   };
 }
-
-const withTemplates = async (reader: PlanContext['everything']): Promise<readonly Guest[]> => [
-  ...(await reader.guests()),
-  ...(await reader.guestTemplates()),
-];
 
 async function readStorageRule(
   { storage = 'local' }: BackupJob,

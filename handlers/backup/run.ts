@@ -21,6 +21,7 @@ import {
   listStoredBackups,
   pickBackupStorage,
 } from './destination/storage.ts';
+import { readServerPruningFacts } from './inventory/server-pruning.ts';
 
 interface Wanted {
   readonly vmid: string;
@@ -119,6 +120,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
       { label: 'Last backup', value: describeLastBackup(last, chosen, context) },
       { label: 'Free', value: free },
       { label: 'Job', value: describeJobs(jobs, allJobs !== undefined) },
+      ...(await readServerPruningFacts(everything, [chosen.id])),
     ],
     risks: suspensionRisks(detail, canSnapshot, storages),
     steps: [backupStep(found, chosen.id, jobs.find((job) => job.storage === chosen.id)?.compress ?? 'zstd')],

@@ -1,4 +1,4 @@
-import type { ChangeOf } from '../../src/core/changes/change.ts';
+import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
 import type { Backup, BackupJob, Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -6,9 +6,10 @@ import type { PlanRisk } from '../../src/core/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { retentionFromProxmox } from '../../src/core/pve/retention.ts';
 import { countOf } from '../../src/core/text/format.ts';
+import { readServerPruningFacts } from '../backup/inventory/server-pruning.ts';
 import {
   backupsLostBy,
-  guestJobsWithRetention,
+  guestJobsAfterEdit,
   type JobsOfGuest,
   type PruneRule,
   type Pruning,
@@ -36,38 +37,75 @@ const HIDDEN_GUEST_LINE = 'A backup job DELETES backups of a guest that you may 
  */
 export const prunedBackupsCheck = defineCheck({
   name: 'pruned-backups',
-  kinds: ['join-backup-job', 'set-retention', 'create', 'move', 'recover'],
+  kinds: ['join-backup-job', 'set-retention', 'set-backup-schedule', 'create', 'move', 'recover'],
   async inspect(changes, context) {
     const read = await attempt(() => context.everything.backupJobs());
     // The check backups-end reports that, and a command that changes a job has read the jobs already.
     if ('failed' in read) return {};
-    const jobs = read.value;
+    const jobs = [...read.value, ...jobsMadeBy(changes)];
     const byGuest = Map.groupBy(
-      changes.filter((change) => change.kind !== 'set-retention'),
+      changes.filter((change) => change.kind !== 'set-retention' && change.kind !== 'set-backup-schedule'),
       ({ vmid }) => vmid,
     );
     const retentionChanges = changes.filter((change) => change.kind === 'set-retention');
-    const [byRetention, byGuestChange] = await Promise.all([
-      Promise.all(retentionChanges.map((change) => jobsAfterNewRetention(change, jobs, context))),
+    const scheduleChanges = changes.filter((change) => change.kind === 'set-backup-schedule');
+    const [byRetention, bySchedule, byGuestChange] = await Promise.all([
+      Promise.all(retentionChanges.map((change) => jobsAfterJobChange(change, jobs, context))),
+      Promise.all(scheduleChanges.map((change) => jobsAfterJobChange(change, jobs, context))),
       Promise.all([...byGuest].map(([vmid, ofVmid]) => jobsAfterGuestChanges(vmid, ofVmid, jobs, context))),
     ]);
-    const { known, unknown } = await predictLostBackups([...byRetention, ...byGuestChange].flat(), context);
+    const { known, unknown } = await predictLostBackups(
+      [...byRetention, ...bySchedule, ...byGuestChange].flat(),
+      context,
+    );
     const ofChangedJob = byRetention.flat().map(({ guest }) => guest);
     if (ofChangedJob.length > 0 && unknown[0]) refuseUnknown(unknown[0], context);
     const damaged = known.find(({ leavesOnlyDamaged }) => leavesOnlyDamaged);
     if (damaged && changes.every(({ kind }) => kind !== 'recover')) refuseLastGood(damaged, context);
-    return pruningFindings(known, unknown, ofChangedJob, context);
+    const { risks, observations = [], actions = [] } = pruningFindings(known, unknown, ofChangedJob, context);
+    // A move says nothing of what is kept unless it loses something.
+    const isMove = changes.some(({ kind }) => kind === 'move' || kind === 'recover');
+    const spokenOf = [...known.filter((pruning) => !isMove || backupsLostBy(pruning).length > 0), ...unknown];
+    const storages = spokenOf.map(({ storage }) => storage);
+    const rescheduled = bySchedule
+      .flat()
+      .map(({ guest }) => ({ guest, action: 'backup.schedule', risk: 'disruptive' }) as const);
+    return {
+      risks,
+      observations: [...observations, ...(await readServerPruningFacts(context.everything, storages))],
+      actions: [...actions, ...rescheduled],
+    };
   },
 });
 
-async function jobsAfterNewRetention(
-  change: ChangeOf<'set-retention'>,
+/** A job that the plan creates takes nobody yet: each of its guests joins it by a change of its own. */
+function jobsMadeBy(changes: readonly PlanChange[]): readonly BackupJob[] {
+  const made = new Map<string, BackupJob>();
+  for (const change of changes) {
+    if (change.kind !== 'join-backup-job' || !change.newJob) continue;
+    const { schedule, storage, keep } = change.newJob;
+    const nobody = { all: false, vmids: [], exclude: [] };
+    made.set(change.job, {
+      id: change.job,
+      enabled: true,
+      schedule,
+      storage,
+      keep: retentionFromProxmox(keep),
+      ...nobody,
+    });
+  }
+  return [...made.values()];
+}
+
+async function jobsAfterJobChange(
+  change: ChangeOf<'set-retention' | 'set-backup-schedule'>,
   jobs: readonly BackupJob[],
   context: CheckContext,
 ) {
   const job = jobs.find(({ id }) => id === change.job);
   if (!job) return [];
-  return guestJobsWithRetention(job, retentionFromProxmox(change.keep) ?? 'all', context);
+  if (change.kind === 'set-backup-schedule') return guestJobsAfterEdit(job, { schedule: change.schedule }, context);
+  return guestJobsAfterEdit(job, { keep: retentionFromProxmox(change.keep) ?? 'all' }, context);
 }
 
 /** Returns one entry for each node on which the guest may be afterwards. */
@@ -156,7 +194,8 @@ const riskItemOf = ({ storage, at }: Backup): string => `${storage}@${at}`;
 /** A job goes on while its new rule waits for approval. What it has added since then only expires by that rule. */
 function backupsToApprove(loss: Pruning, { changes, previous }: CheckContext): readonly Backup[] {
   const approved = previous?.risks.find(({ code, vmid }) => code === 'deletes-backups' && vmid === loss.guest.vmid);
-  if (!approved?.items || changes.every(({ kind }) => kind !== 'set-retention')) return backupsLostBy(loss);
+  if (!approved?.items || changes.every(({ kind }) => kind !== 'set-retention' && kind !== 'set-backup-schedule'))
+    return backupsLostBy(loss);
   const newest = Math.max(...approved.items.map((item) => Number(item.split('@')[1])));
   return [...loss.first, ...loss.later.filter(({ at }) => at <= newest)];
 }

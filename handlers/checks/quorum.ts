@@ -18,6 +18,7 @@ const KINDS = [
   'delete-backup',
   'join-backup-job',
   'set-retention',
+  'set-backup-schedule',
   'replication',
   'configure',
   'resize-disk',

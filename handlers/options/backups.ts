@@ -1,4 +1,5 @@
-import { checkTimeText, defineOption, type OptionReading, quoteTyped } from './define.ts';
+import { checkTimeText, defineOption, type OptionReading, patternReader, quoteTyped } from './define.ts';
+import { readTypedSchedule } from './read-schedule.ts';
 
 const VOLUME_ID = /^[a-z][\w.-]*:backup\/[\w.:+/-]{1,200}$/i;
 
@@ -23,4 +24,21 @@ export const backupVolumeOption = defineOption<string>({
     if (VOLUME_ID.test(text)) return { value: text };
     return { problem: `${quoteTyped(text)} is not the volume id of a backup: write it as STORAGE:backup/NAME` };
   },
+});
+
+export const newBackupJobOption = defineOption<string>({
+  summary: 'Name of the new backup job',
+  example: 'job:nightly',
+  read: patternReader(
+    /^[a-z][\w-]{1,49}$/i,
+    'a name for a job: a letter, then letters, digits, - or _, 2 to 50 in all',
+  ),
+});
+
+/** The value is a calendar event, as it is sent to Proxmox. */
+export const backupScheduleOption = defineOption({
+  summary: 'When it runs: 02:30, sat 03:00, weekdays at 11pm, every 6 hours',
+  example: 'schedule:02:30',
+  takes: 'words',
+  read: readTypedSchedule,
 });

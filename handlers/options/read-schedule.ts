@@ -15,7 +15,10 @@ export function readTypedSchedule(text: string): ScheduleResult {
     .replace(/ utc$/, ' UTC')
     .replace(/\b(1[0-2]|0?[1-9])(?::([0-5]\d))? ?([ap])m\b/g, to24Hours)
     .replace(/^(?:on )?(?:every )?(?:weekdays?|workdays?)\b/, 'mon..fri')
-    .replace(/^(?:(?:daily|nightly) )?at (?=\d{1,2}:)/, '')
+    .replace(/^(?:on )?(?:every )?weekends?\b/, 'sat,sun')
+    .replace(/^(?:on )?((?:mon|tues|wednes|thurs|fri|satur|sun)day)s?\b/, '$1')
+    .replace(/^nightly$/, 'daily')
+    .replace(/^(?:(?:daily|nightly) )?(?:at )?(?=\d{1,2}:)/, '')
     .replace(/ at (?=\d{1,2}:)/, ' ');
   if (/^[\d*/,-]+( [\w*/,-]+){4}$/.test(typed)) return readCronLine(typed);
   const every = /^(?:every|each) (.+)$/.exec(typed)?.[1];

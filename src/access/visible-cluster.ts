@@ -7,6 +7,7 @@ import { readStorageUse } from '../core/pve/volume-use.ts';
 import { inSlices } from '../core/slices.ts';
 import { type FormerLocations, findDestroyedGuests } from './destroyed-guests.ts';
 import { failAsAmbiguous, pickGuest } from './pick-guest.ts';
+import { visibleTaskReads } from './visible-tasks.ts';
 
 type SeesDestroyed = (guest: Guest, where: Pick<FormerLocations, 'nodes' | 'pools'>) => boolean;
 type AddFacts = (guests: readonly Guest[]) => Promise<readonly Guest[]>;
@@ -44,6 +45,7 @@ export function visibleClusterOf(
     ...haAndReplicationReads(reader, scope),
     ...backupListReads(reader, scope),
     ...backupContentReads(reader, scope),
+    ...visibleTaskReads(reader, { filterGuests: scope.filterGuests, seesGuest, seesNode }),
   };
 }
 
@@ -238,6 +240,7 @@ function backupListReads(reader: ClusterReader, scope: Scope) {
         const known = await knownBackups(await scope.nodeName(node), storage);
         return { ...known, backups: await onlyVisibleBackups(known.backups) };
       }),
+    serverPruneJobs: reader.serverPruneJobs,
     storageRetention: async (node, storage) => reader.storageRetention(await scope.nodeName(node), storage),
     backupLimit: async (node, storage) => reader.backupLimit(await scope.nodeName(node), storage),
     async backups(guest) {

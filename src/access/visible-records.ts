@@ -24,6 +24,7 @@ export function visibleRecords(
   return {
     requests: async (filter) => (await store.requests(filter)).filter(sees),
     request,
+    requestsOfTasks: (upids) => store.requestsOfTasks(upids),
     async run(id): Promise<RunRecord> {
       const found = await request(id);
       const rows = await store.steps(found.id);

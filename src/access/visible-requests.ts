@@ -76,6 +76,7 @@ export function redactedRecords(
     return { ...entry, body: sights.reduce((body, sight) => redactHiddenGuestsInJson(body, sight), entry.body) };
   };
   return {
+    requestsOfTasks: all.requestsOfTasks,
     request: async (id) => redact(await records.request(id)),
     requests: async (filter) => Promise.all((await records.requests(filter)).map(redact)),
     async run(id) {

@@ -100,6 +100,7 @@ const LABELS = new Map(
 const MAIN_OPTIONS = new Map<string, readonly string[]>(
   Object.entries({
     'vm create': ['image', 'disk', 'memory'],
+    'backup add': ['schedule', 'storage', 'keep'],
     'ct create': ['template', 'disk', 'memory'],
     resize: ['cores', 'memory', 'disk'],
     'disk move': ['volume'],
@@ -109,6 +110,7 @@ const MAIN_OPTIONS = new Map<string, readonly string[]>(
     'node drain': ['for'],
     'readonly on': ['for'],
     'ssh grant': ['expires', 'sudo'],
+    'task list': ['node', 'failed', 'since'],
   }),
 );
 

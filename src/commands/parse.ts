@@ -1,5 +1,6 @@
 import { type Command, shownCommandName } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
+import { findPastedUpid } from '../core/pve/task-handle.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
 import { stripCommandSurroundings } from '../core/text/command-surroundings.ts';
 import { formatCommandLine } from './format-command-line.ts';
@@ -30,6 +31,14 @@ export function parseCommandText(
   root: string,
 ): ParsedCommand {
   const text = stripCommandSurroundings(typed, root);
+  // A UPID that is pasted by itself, or as a bare word after `task show`, would be read as an option named `upid`.
+  const pastedTask = /^(?:task +(?:show +)?|pvenode task (?:log|status) )?`?UPID:/i.test(text)
+    ? findPastedUpid(text)
+    : undefined;
+  if (pastedTask !== undefined && registry.commands.has('task show')) {
+    const cluster = /\scluster:\S+/.exec(text)?.[0] ?? '';
+    return parseCommandText(`task show id:"${pastedTask}"${cluster}`, registry, aliases, root);
+  }
   const tokens = tokenizeCommand(text);
   if (tokens.length === 0) return helpCommand('', registry);
   const bareWords = tokens.filter(isBare).map(({ value }) => withPlainDashes(value));

@@ -1,34 +1,24 @@
 import { fail } from '../core/failure.ts';
-import { readUpid, type Upid } from '../core/pve/upid.ts';
+import { findPastedUpid, handleOfTask } from '../core/pve/task-handle.ts';
+import { readUpid } from '../core/pve/upid.ts';
+import { vmidOfTask } from '../core/tasks.ts';
 
-/** People paste the id of a Proxmox task, often without its last colon. Throws Failed with the way on if the text has one. */
+/** People paste the id of a Proxmox task where it does not belong. Throws Failed with the way on if the text has one. */
 export function assertNoPastedTask(text: string, root: string): void {
-  const pasted = /UPID:[^\s"'`“”]+/.exec(text)?.[0];
-  if (pasted === undefined) return;
-  const task = readUpid(pasted.replace(/[:.,;)]*$/, ':'));
-  if (!task) {
+  if (!/UPID:[^\s"'`“”]/.test(text)) return;
+  const upid = findPastedUpid(text);
+  const task = readUpid(upid);
+  if (upid === undefined || !task) {
     fail('bad-input', {
       what: 'Not run: that is a part of the id of a Proxmox task',
-      why: 'The log of a task is in Proxmox: choose the node, then Task History',
-      next: `${root}alert list shows what is broken now`,
+      why: 'A whole one ends with who started the task, such as root@pam:',
+      next: `find it with ${root}task list`,
     });
   }
-  const subject = isVmid(task.id) ? `${task.type} of ${task.id}` : task.type;
+  const subject = vmidOfTask(task) === undefined ? task.type : `${task.type} of ${task.id}`;
   fail('bad-input', {
     what: 'Not run: that is the id of a Proxmox task',
-    why: `It is ${subject} on ${task.node}, started by ${task.who}.\nIts log is in Proxmox: ${task.node} → Task History.`,
-    next: commandAbout(task, root),
+    why: `It is ${subject} on ${task.node}, started by ${task.who}.`,
+    next: `${root}task show id:${handleOfTask({ upid, start: task.start })}`,
   });
-}
-
-const isVmid = (id: string): boolean => /^\d{3,9}$/.test(id);
-
-/** The command that shows what came of a task. */
-function commandAbout({ id, node, type }: Upid, root: string): string {
-  if (type === 'vzdump') return isVmid(id) ? `${root}backup list vmid:${id}` : `${root}backup list`;
-  if (type.startsWith('ha')) return `${root}ha list`;
-  if (type.startsWith('ceph')) return `${root}system show system:ceph`;
-  if (!isVmid(id)) return `${root}node show node:${node}`;
-  if (/snapshot|rollback/.test(type)) return `${root}snapshot list vmid:${id}`;
-  return `${root}show vmid:${id}`;
 }

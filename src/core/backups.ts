@@ -64,6 +64,21 @@ export interface BackupJob {
   readonly nextRun?: number;
 }
 
+/** A job by which a Backup Server itself deletes backups of one datastore. */
+export interface ServerPruneJob {
+  readonly id: string;
+  readonly enabled: boolean;
+  /** A calendar event, in the time zone of that server. */
+  readonly schedule: string;
+  readonly keep: BackupRetention;
+  /** It is empty for the root of the datastore. */
+  readonly namespace: string;
+  /** How many levels of namespaces below that one it prunes too. Undefined means all. */
+  readonly depth?: number | undefined;
+  /** The namespace of the storage that was asked about is among those that it prunes. */
+  readonly reachesStorage: boolean;
+}
+
 export interface RunningBackup {
   readonly upid: string;
   /** It is undefined when the task backs up several guests. */

@@ -7,6 +7,7 @@ import type {
   BackupStorage,
   KnownBackups,
   RunningBackup,
+  ServerPruneJob,
 } from './backups.ts';
 import type { CephSummary } from './ceph.ts';
 import type { BackupSource, Effect } from './effects.ts';
@@ -21,6 +22,7 @@ import type { ContainerInterface, NodeInterface, Subnet } from './networks.ts';
 import type { Observation } from './news.ts';
 import type { Probe, ProbeAnswer, StepTrace } from './probe.ts';
 import type { BackupRetention } from './pve/retention.ts';
+import type { NodeTasks, TaskFilter, TaskWithLog } from './tasks.ts';
 
 export type { Backup, BackupArchiveSummary, BackupFile, BackupJob, BackupStorage, RunningBackup } from './backups.ts';
 export type {
@@ -140,6 +142,8 @@ export interface ClusterReader {
    * have it, since it takes backup servers and SSH.
    */
   knownBackups?: ((node: string, storage: string) => Promise<KnownBackups>) | undefined;
+  /** The prune jobs of the datastore behind a PBS storage. Only the readers of a running bot can ask its server. */
+  serverPruneJobs?: ((storage: BackupStorage) => Promise<readonly ServerPruneJob[]>) | undefined;
   /** The backup storages that the bot's token may see. */
   backupStorages(): Promise<readonly BackupStorage[]>;
   /** For each ZFS storage that the bot's token may see, the data set that holds its volumes: `rpool/data`. */
@@ -197,6 +201,9 @@ export interface ClusterReader {
    * Reads that archive through once to describe it. It stops when the archive is too long to travel through the bot.
    */
   summarizeBackupArchive(source: BackupSource): Promise<BackupArchiveSummary>;
+  /** The newest tasks of a node, running ones included. Without Sys.Audit there, they are only the bot's own. */
+  tasks(node: string, filter: TaskFilter): Promise<NodeTasks>;
+  taskWithLog(upid: string): Promise<TaskWithLog>;
   /** The privileges of the bot's own token, by path. */
   permissions(): Promise<ReadonlyMap<string, ReadonlySet<string>>>;
 }

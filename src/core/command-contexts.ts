@@ -205,6 +205,8 @@ export interface RequestHistory {
   /** It throws `not-found` with a hint. */
   request(id: string): Promise<RequestRecord>;
   run(id: string): Promise<RunRecord>;
+  /** By UPID, the id of the request whose run started that task. `request` decides who may see more of it. */
+  requestsOfTasks?: ((upids: readonly string[]) => Promise<ReadonlyMap<string, string>>) | undefined;
   /**
    * All audit records that share one id, oldest first. `id` names a request, a message that never became one, or the
    * number of a record.

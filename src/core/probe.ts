@@ -243,6 +243,17 @@ export type Probe =
     }
   /** `keep` is the retention as Proxmox writes it: `keep-daily=7`. If it is empty, that of the storage applies. */
   | { readonly kind: 'backup-job-keeps'; readonly job: string; readonly keep: string }
+  /** The backup job exists, and its comment has the marker of this run. The settings are those that it is made with. */
+  | {
+      readonly kind: 'backup-job-made';
+      readonly job: string;
+      readonly schedule: string;
+      readonly storage: string;
+      readonly keep: string;
+      readonly vmids: readonly number[];
+    }
+  | { readonly kind: 'backup-job-gone'; readonly job: string }
+  | { readonly kind: 'backup-job-runs'; readonly job: string; readonly schedule: string }
   /** Only a sync that began after the step did counts. `node` is the source. */
   | { readonly kind: 'replication-ran'; readonly node: string; readonly id: string }
   /** An entry of HA's configuration has at least the settings in `want`, or is gone if that is null. */

@@ -91,6 +91,8 @@ export interface Store extends IncidentStore, MonitoringStore {
   steps(request: string): Promise<readonly StoredStep[]>;
   /** Whether a step of any run has started that task. */
   hasTask(upid: string): Promise<boolean>;
+  /** By UPID, the id of the request with a step that started that task. */
+  requestsOfTasks(upids: readonly string[]): Promise<ReadonlyMap<string, string>>;
   /** (leader) Replaces the whole row of a step. */
   writeStep(step: StoredStep, audit: readonly NewAuditEntry[]): Promise<void>;
   /** If the request is not running, it does nothing and returns false. */

@@ -53,6 +53,7 @@ export const STATE_PROBES: readonly Probe['kind'][] = [
   'replication-disabled',
   'backup-job-takes',
   'backup-job-keeps',
+  'backup-job-runs',
   'replication-gone',
   'replication-stays',
   'ha-entry',

@@ -5,7 +5,15 @@ import { recording, recordingNames, subjectsOf } from './recordings.ts';
 /** By the program of Proxmox that it needs, what cannot run on a plain Debian. */
 const NEEDS_PROXMOX: Readonly<Record<string, readonly string[]>> = {
   pct: ['ct.features', 'ct.unlock', 'ct.detach'],
-  pvesh: ['ceph.noout', 'backup.cover', 'backup.retention', 'backups'],
+  pvesh: [
+    'ceph.noout',
+    'backup.cover',
+    'backup.retention',
+    'backup.add',
+    'backup.remove',
+    'backup.schedule',
+    'backups',
+  ],
   'ha-manager': ['node.maintenance', 'ha.add', 'ha.set', 'ha.remove', 'ha.rule', 'ha.group'],
   qm: ['filesystems'],
 };

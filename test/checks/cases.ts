@@ -88,9 +88,11 @@ function withProxy(published: boolean): Around {
 
 /** Commands whose example needs another world, and further plans of one command: the part behind the comma says which. */
 const more: Readonly<Record<string, Normal>> = {
+  'backup add': [{ vmid: '110', storage: 'backups', keep: 'last 1' }, mayAll],
   'backup cover': [{ vmid: '110' }, mayAll],
   'backup cover, of several guests': [{}, mayAll],
   'backup retention': [{ job: 'nightly', keep: '3 daily' }, mayAll],
+  'backup schedule': [{ job: 'nightly', schedule: '04:00' }, mayAll],
   'backup test': [{ vmid: '103' }, backedUp(103)],
   'ceph noout': [{ for: '2h' }, ceph(false)],
   'ceph unset': [{}, ceph(true)],

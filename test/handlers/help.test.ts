@@ -66,7 +66,6 @@ describe('help', () => {
 
   test.each([
     ['logs', 'System Log'],
-    ['tasks', 'Task History'],
     ['updates', '→ Updates'],
   ])('%s, typed as a command, says where Proxmox has it and what is nearest', async (word, place) => {
     const { command, options } = parse(`${word} wiki`);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { TaskFindings } from '../../adapters/proxmox/task-findings.ts';
+import { TaskFindings } from '../../src/core/pve/task-findings.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
 import { addToDailyNotes, emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
 import { Living } from './detector-driver.ts';

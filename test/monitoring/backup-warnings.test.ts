@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { readVzdumpLog } from '../../src/core/pve/vzdump-log.ts';
 import { backupRunNews, classifyBackupRun } from '../../src/monitoring/detectors/backups/news.ts';
-import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';
 import { Living } from './detector-driver.ts';
 import { bad, command, good, lines } from './vzdump-lines.ts';
 

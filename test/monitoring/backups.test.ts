@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { readVzdumpLog } from '../../src/core/pve/vzdump-log.ts';
 import { findBackupJobId, readMonitoredBackupJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
-import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { answers, gistOf, Living, recordings } from './detector-driver.ts';
 import { bad, command, good, lines } from './vzdump-lines.ts';
@@ -75,7 +75,7 @@ describe('a backup run', () => {
       'job errors',
       {
         kind: 'backup-failed',
-        text: 'Backup FAILED on ovh1\nIts log could not be read.\nNext: open its log in Proxmox, ovh1 → Task History.',
+        text: 'Backup FAILED on ovh1\nIts log could not be read.\nNext: {root}task list node:ovh1 type:backup',
       },
     ],
     ['OK', { kind: 'backup-succeeded', text: 'Backup OK on ovh1, in 5 min\nIts log could not be read.' }],

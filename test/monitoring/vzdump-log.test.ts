@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { readVzdumpLog } from '../../src/core/pve/vzdump-log.ts';
 import { classifyBackupRun } from '../../src/monitoring/detectors/backups/news.ts';
-import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';
 import { bad, command, good } from './vzdump-lines.ts';
 
 describe('the log of a backup', () => {

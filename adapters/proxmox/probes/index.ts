@@ -5,6 +5,7 @@ import type { Probe } from '../../../src/core/plan.ts';
 import type { ReadOnlyClient } from '../client.ts';
 import { probeCtAddressed } from './addresses.ts';
 import { probeBackupGone, probeBackupJobKeeps, probeBackupJobTakes, probeBackupMade } from './backup.ts';
+import { probeBackupJobGone, probeBackupJobMade, probeBackupJobRuns } from './backup-job.ts';
 import { probeCephNoout } from './ceph.ts';
 import { probeDiskAdded, probeDiskMoved, probeDiskRemoved } from './disks.ts';
 import {
@@ -115,6 +116,12 @@ function runProbe(client: ReadOnlyClient, clock: Clock, wanted: Probe, trace: Ti
       return probeBackupGone(client, wanted);
     case 'backup-job-takes':
       return probeBackupJobTakes(client, wanted);
+    case 'backup-job-made':
+      return probeBackupJobMade(client, wanted, trace);
+    case 'backup-job-gone':
+      return probeBackupJobGone(client, wanted);
+    case 'backup-job-runs':
+      return probeBackupJobRuns(client, wanted);
     case 'backup-job-keeps':
       return probeBackupJobKeeps(client, wanted);
     case 'snapshot-exists':

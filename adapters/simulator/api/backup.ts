@@ -160,6 +160,7 @@ const settings: ParamRules = {
   mode: optionalParam(enumParam('snapshot', 'suspend', 'stop')),
   compress: optionalParam(enumParam('0', '1', 'gzip', 'lzo', 'zstd')),
   enabled: flagParam,
+  'notes-template': optionalParam(textParam({ maxLength: 1024 })),
   'prune-backups': optionalParam(formatParam('prune-backups')),
   all: flagParam,
 };

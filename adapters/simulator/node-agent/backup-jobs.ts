@@ -8,13 +8,13 @@ import { mayTouch } from './vmid-ranges.ts';
 
 /** backup.cover and backup.retention change backup jobs, which belong to the whole cluster. */
 
-const aBackupJob = field.aText(/^([A-Za-z0-9][A-Za-z0-9_.:-]{0,49})$/, 'the id of a backup job');
+export const aBackupJob = field.aText(/^([A-Za-z0-9][A-Za-z0-9_.:-]{0,49})$/, 'the id of a backup job');
 const KINDS = '(?:last|hourly|daily|weekly|monthly|yearly)';
-const aRetention = field.aText(
+export const aRetention = field.aText(
   new RegExp(`^(keep-(?:all=1|${KINDS}=[0-9]{1,4}(?:,keep-${KINDS}=[0-9]{1,4}){0,5}))$`),
   'a retention (keep-daily=7,keep-weekly=4)',
 );
-const someVmids = (name: string, value: unknown): readonly number[] => {
+export const someVmids = (name: string, value: unknown): readonly number[] => {
   if (!Array.isArray(value)) return badInput(`${name} is not a list`);
   if (value.length === 0 || value.length > 500) return badInput(`${name} names no guest, or more than 500`);
   return value.map((item, index) => field.aVmid(`${name}[${index}]`, item));

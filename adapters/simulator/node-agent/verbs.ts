@@ -1,5 +1,6 @@
 import { archiveVerbs } from './archive.ts';
 import { backupJobVerbs } from './backup-jobs.ts';
+import { backupScheduleVerbs } from './backup-schedules.ts';
 import { type AgentCall, type AgentVerbs, defineVerb, isBefore150 } from './call.ts';
 import { cephVerbs } from './ceph.ts';
 import { detachVerbs } from './detach.ts';
@@ -69,6 +70,7 @@ export const AGENT_VERBS: AgentVerbs = {
   ...updateInstallVerbs,
   ...recoverVerbs,
   ...backupJobVerbs,
+  ...backupScheduleVerbs,
   ...haVerbs,
   ...cephVerbs,
   ...setupVerbs,

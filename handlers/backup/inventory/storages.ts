@@ -1,7 +1,9 @@
+import type { ServerPruneJob } from '../../../src/core/backups.ts';
 import type { Backup, BackupJob, ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { BackupRetention } from '../../../src/core/pve/retention.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { deletesOnStorage, readServerPruning, type ServerPruning } from './server-pruning.ts';
 import { tokenCannotSeeBackups } from './token-rights.ts';
 
 export const backupJobStorage = ({ storage = 'local' }: BackupJob): string => storage;
@@ -12,6 +14,7 @@ export class BackupStorages {
   readonly #online: ReadonlySet<string>;
   readonly #shared: ReadonlySet<string>;
   readonly #lists = new Map<string, Promise<ReadonlyMap<number, readonly Backup[]>>>();
+  readonly #serverPruning = new Map<string, Promise<ServerPruning | undefined>>();
 
   static async open(reader: ClusterReader): Promise<BackupStorages> {
     const [nodes, places] = await Promise.all([reader.nodes(), attempt(() => reader.backupStorages())]);
@@ -34,6 +37,15 @@ export class BackupStorages {
   async ruleOf(job: BackupJob, node: string): Promise<BackupRetention> {
     if (job.neverPrunes) return 'all';
     return job.keep ?? this.#reader.storageRetention(this.#onlineNode(node), backupJobStorage(job));
+  }
+
+  /** Where the jobs of a Backup Server cannot be read, none is counted with, and the plan says so. */
+  async serverJobsOn(storage: string): Promise<readonly ServerPruneJob[]> {
+    const pruning = this.#serverPruning.get(storage) ?? readServerPruning(this.#reader, storage);
+    this.#serverPruning.set(storage, pruning);
+    const read = await pruning;
+    if (!read || 'failed' in read) return [];
+    return read.value.filter(deletesOnStorage);
   }
 
   /** The key is the vmid. A job counts only what it sees from the guest's node, not what lies on the local storage of another. */

@@ -76,7 +76,7 @@ export async function planBackupCover(
 }
 
 /** Where no guest is named, all guests without an enabled job are meant. */
-async function findWantedGuests(
+export async function findWantedGuests(
   wanted: WantedCover,
   jobs: readonly BackupJob[],
   { reader }: PlanContext<BackupJobChoice>,
@@ -106,11 +106,11 @@ function defaultJob(jobs: readonly BackupJob[], { previous }: PlanContext<Backup
   const chosen = approved ?? largest;
   if (chosen) return chosen;
   if (jobs.length === 0)
-    fail('not-found', { what, why: 'There is no backup job', next: 'make one in Proxmox, Datacenter → Backup' });
+    fail('not-found', { what, why: 'There is no backup job', next: 'create one: {root}backup add' });
   return fail('not-found', {
     what,
     why: 'No enabled backup job takes guests of every node',
-    next: `name one: ${jobs.map(({ id }) => `job:${id}`).join(', ')}`,
+    next: `name one: ${jobs.map(({ id }) => `job:${id}`).join(', ')}; or create one: {root}backup add`,
   });
 }
 

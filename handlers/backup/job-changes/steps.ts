@@ -1,9 +1,9 @@
-import type { BackupJob } from '../../../src/core/cluster.ts';
+import type { BackupJob, ClusterReader } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { ApiCall, BackupJobMembers, NodeCall, PlannedStep, Probe, UndoCall } from '../../../src/core/plan.ts';
 import { apiPath } from '../../../src/core/pve/api-path.ts';
-import { backupJobMemberParams } from '../../../src/core/pve/backup-jobs.ts';
+import { backupJobIncludes, backupJobMemberParams } from '../../../src/core/pve/backup-jobs.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 
@@ -15,9 +15,22 @@ import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 export function findBackupJob(jobs: readonly BackupJob[], wanted: string, what: string): BackupJob {
   const found = findByName(jobs, wanted, ({ id }) => id);
   if (found) return found;
-  let next = 'make one in Proxmox, Datacenter → Backup';
+  let next = 'create one: {root}backup add';
   if (jobs.length > 0) next = `choose one of ${jobs.map(({ id }) => `job:${id}`).join(', ')}`;
   return fail('not-found', { what, why: `There is no backup job ${wanted}`, next });
+}
+
+/** Whoever changes a job changes the backups of all its guests, templates included. */
+export async function assertSeesGuestsOfJob(
+  job: BackupJob,
+  { reader, everything }: Pick<PlanContext, 'reader' | 'everything'>,
+  what: string,
+): Promise<void> {
+  const withTemplates = async (of: ClusterReader) => [...(await of.guests()), ...(await of.guestTemplates())];
+  const guests = (await withTemplates(everything)).filter((guest) => backupJobIncludes(job, guest));
+  const visible = new Set((await withTemplates(reader)).map(({ vmid }) => vmid));
+  if (guests.some(({ vmid }) => !visible.has(vmid)))
+    fail('forbidden', { what, why: 'It also takes guests that you may not see', next: 'ask an admin' });
 }
 
 export const backupJobPath = ({ id }: Pick<BackupJob, 'id'>): string => apiPath('cluster', 'backup', id);
@@ -26,7 +39,10 @@ export const backupJobPath = ({ id }: Pick<BackupJob, 'id'>): string => apiPath(
 export type ThroughNodeIntent = { readonly through?: string | null };
 
 /** Says whether the bot's token may change this job without a node. */
-export const tokenMayChangeJob = async (context: Pick<PlanContext, 'everything'>, { storage = 'local' }: BackupJob) =>
+export const tokenMayChangeJob = async (
+  context: Pick<PlanContext, 'everything'>,
+  { storage = 'local' }: Pick<BackupJob, 'storage'>,
+) =>
   (await tokenHasPrivilege(context, 'Sys.Modify', '/')) &&
   (await tokenHasPrivilege(context, 'Datastore.Allocate', `/storage/${storage}`));
 

@@ -13,6 +13,8 @@ import { DAY } from '../../../src/core/time-units.ts';
 export interface PruningJob {
   readonly schedule: string;
   readonly keep: BackupRetention;
+  /** It is a job of the Backup Server, whose runs add no backup. */
+  readonly onlyPrunes?: true;
 }
 
 const DAYS_AHEAD = 400;
@@ -45,7 +47,9 @@ export class BackupExpiry {
     if (pruners.every(({ keep }) => keep === 'all')) return backups.map(() => NEVER);
     const finestPeriod = pruners.some(({ keep }) => keep !== 'all' && keep.hourly) ? 'hourly' : 'daily';
     const key = [
-      ...pruners.map(({ schedule, keep }) => `${schedule} ${retentionParameter(keep)}`),
+      ...pruners.map(
+        ({ schedule, keep, onlyPrunes = false }) => `${schedule} ${retentionParameter(keep)} ${onlyPrunes}`,
+      ),
       ...backups.map(({ at }) => this.#periods(at, finestPeriod)),
     ].join('|');
     const times = this.#simulated.get(key) ?? this.#simulate(backups, pruners);
@@ -58,7 +62,9 @@ export class BackupExpiry {
     const since = backups[0]?.at ?? this.#now;
     const days = Math.ceil((this.#now - since) / DAY);
     if (days > DAYS_AHEAD) return false;
-    const runs = pruners.flatMap(({ schedule }) => scheduledRunsWithin(schedule, since - DAY, days + 1, this.#zone));
+    const runs = pruners
+      .filter(({ onlyPrunes }) => !onlyPrunes)
+      .flatMap(({ schedule }) => scheduledRunsWithin(schedule, since - DAY, days + 1, this.#zone));
     const pastRuns = new Set(runs.filter((at) => at <= this.#now).map((at) => ({ at, protected: false })));
     for (const { at } of backups) {
       const sameDay = [...pastRuns].filter((run) => this.#periods(run.at, 'daily') === this.#periods(at, 'daily'));
@@ -71,11 +77,11 @@ export class BackupExpiry {
   }
 
   #simulate(backups: readonly Backup[], pruners: readonly PruningJob[]): readonly number[] {
-    const runs = pruners.flatMap(({ schedule, keep }) => this.#runsOf(schedule).map((at) => ({ at, keep })));
+    const runs = pruners.flatMap((job) => this.#runsOf(job.schedule).map((at) => ({ at, ...job })));
     const stored = new Set<Pick<Backup, 'at' | 'protected'>>(backups);
     const deletedAt = new Map<object, number>();
-    for (const { at, keep } of runs.sort((a, b) => a.at - b.at)) {
-      stored.add({ at, protected: false });
+    for (const { at, keep, onlyPrunes } of runs.sort((a, b) => a.at - b.at)) {
+      if (!onlyPrunes) stored.add({ at, protected: false });
       for (const deleted of backupsToPrune([...stored], keep, this.#periods)) {
         stored.delete(deleted);
         deletedAt.set(deleted, at);

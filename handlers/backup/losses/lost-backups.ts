@@ -32,6 +32,8 @@ export interface Pruning {
   readonly rules: readonly PruneRule[];
   /** Other jobs that prune the same backups. */
   readonly others: readonly PruneRule[];
+  /** The jobs by which the Backup Server prunes them. Each new backup makes these delete an old one too. */
+  readonly ofServer: readonly PruneRule[];
   /** All its backups there, also those that stay. */
   readonly all: readonly Backup[];
   /** The next run deletes these. Here and below, the oldest comes first. */
@@ -93,18 +95,24 @@ async function pruningOn(
   // A job of the node that the guest leaves has never touched a local storage of the new one.
   const isSameStorage = from === guest.node || stores.isShared(storage);
   const earlierJobs = isSameStorage ? jobs.before : staying;
-  const [before, rules, stayingRules] = await Promise.all([
+  const [earlierRules, rules, stayingRules, serverJobs] = await Promise.all([
     rulesOf(earlierJobs),
     rulesOf(newJobs(jobs)),
     rulesOf(staying),
+    stores.serverJobsOn(storage),
   ]);
-  const after = [...rules, ...stayingRules];
+  const ofServer = serverJobs.map(
+    ({ id, schedule, keep }): PruneRule => ({ job: id, schedule, keep, onlyPrunes: true }),
+  );
+  const before = [...earlierRules, ...ofServer];
+  const after = [...rules, ...stayingRules, ...ofServer];
   const others = stayingRules.filter(prunes);
   const harmless = {
     guest,
     storage,
     rules,
     others,
+    ofServer,
     all: [],
     first: [],
     later: [],
@@ -119,14 +127,14 @@ async function pruningOn(
   const expiryBefore = expiry.deletionTimes(atStake, before);
   const expiryAfter = expiry.deletionTimes(atStake, after);
   const nextRun = Math.min(...rules.map(({ schedule }) => expiry.nextRun(schedule)));
-  const threshold = smallestRealLoss(rules, before);
+  const threshold = smallestRealLoss(rules, earlierRules);
   // Both lists of times have one entry for each backup at stake.
   const lost = atStake.filter((_, index) => expiryBefore[index]! - expiryAfter[index]! >= threshold);
   const atOnce = new Set(atStake.filter((_, index) => expiryAfter[index]! <= nextRun));
   const first = lost.filter((backup) => atOnce.has(backup));
   const left = own.filter((backup) => !atOnce.has(backup));
   const areYoung =
-    lost.length > 0 && atOnce.size === 0 && !isSameJob(rules, before) && expiry.wouldKeep(atStake, after);
+    lost.length > 0 && atOnce.size === 0 && !isSameJob(rules, earlierRules) && expiry.wouldKeep(atStake, after);
   return {
     ...harmless,
     all: own,
@@ -151,7 +159,7 @@ const prunes = ({ keep }: PruneRule): boolean => keep !== 'all';
 /** Many clusters have the same job once for each node, and a guest that moves loses nothing by that. */
 const pruningSignature = (rules: readonly PruneRule[]): string =>
   rules
-    .map(({ keep, schedule }) => `${retentionParameter(keep)} ${schedule.replace(/\b\d\d?:\d\d$/, '')}`)
+    .map(({ keep, schedule }) => `${retentionParameter(keep)} ${schedule.replace(/(?<=^| )\d\d?:\d\d$/, '')}`)
     .sort()
     .join('|');
 
@@ -160,14 +168,16 @@ const isSameJob = (rules: readonly PruneRule[], before: readonly PruneRule[]): b
 
 /** The result is in seconds. Another job runs at another hour or on another day, and that alone loses nothing. */
 function smallestRealLoss(rules: readonly PruneRule[], before: readonly PruneRule[]): number {
-  if (isSameJob(rules, before)) return 1;
+  const keepsItsTime = ({ job, schedule }: PruneRule) =>
+    before.some((old) => old.job === job && old.schedule === schedule);
+  if (rules.every(keepsItsTime)) return 1;
   return Math.min(...rules.map(({ schedule }) => longestGapBetweenRuns(schedule)));
 }
 
-/** Returns the jobs of every guest of a job whose rule changes, templates included. A disabled job counts as if it ran again. */
-export async function guestJobsWithRetention(
+/** Returns the jobs of every guest of a job whose rule or schedule changes, templates included. A disabled job counts as if it ran again. */
+export async function guestJobsAfterEdit(
   job: BackupJob,
-  keep: BackupRetention,
+  edit: { readonly keep: BackupRetention } | { readonly schedule: string },
   { everything }: Context,
 ): Promise<readonly JobsOfGuest[]> {
   const [jobs, guests, templates] = await Promise.all([
@@ -177,7 +187,7 @@ export async function guestJobsWithRetention(
   ]);
   const listed = [...guests, ...templates];
   const taken = listed.filter((guest) => backupJobIncludes(job, guest));
-  const changed = { ...job, keep };
+  const changed = { ...job, ...edit };
   return [...taken, ...(await findHiddenGuests(job, taken, listed, everything))].map((guest) => {
     const others = jobs.filter((other) => other.id !== job.id && other.enabled && backupJobIncludes(other, guest));
     return { guest, from: guest.node, before: [job, ...others], after: [changed, ...others] };

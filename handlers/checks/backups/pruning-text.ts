@@ -18,8 +18,8 @@ const LONGEST_LIST = 10;
 const SHORTEST_STRETCH = 4;
 const ENTRIES_OF_FACT = 6;
 
-export const describePruneRule = ({ job, keep }: PruneRule): string =>
-  `job ${job} (keeps ${describeBackupRetention(keep)})`;
+export const describePruneRule = ({ job, keep, onlyPrunes }: PruneRule): string =>
+  `${onlyPrunes ? "the Backup Server's job" : 'job'} ${job} (keeps ${describeBackupRetention(keep)})`;
 
 export function describePrunedBackups(
   losses: readonly Pruning[],
@@ -29,7 +29,9 @@ export function describePrunedBackups(
   const lines = losses.map((loss) => `${summarizePruning(loss, context)} ${listText(loss, context)}`);
   const whole = [...lines, HOW_TO_KEEP].join(' ');
   if (whole.length <= LONGEST_LINE) return { says: whole, facts: [] };
-  const jobs = [...new Set(losses.flatMap(({ rules }) => rules.map(describePruneRule)))].join(' with ');
+  const jobs = [
+    ...new Set(losses.flatMap(({ rules, ofServer }) => [...rules, ...ofServer].map(describePruneRule))),
+  ].join(' with ');
   const owners = [...new Map(losses.map(({ guest }) => [guest.vmid, guest])).values()];
   const [firstLoss] = losses;
   let whose = countOf(owners.length, 'guest');
@@ -49,7 +51,7 @@ export function describePrunedBackups(
 /** Says how many backups are deleted, without their days. */
 export function summarizePruning(loss: Pruning, context: CheckContext): string {
   const backups = `${countOf(backupsLostBy(loss).length, 'backup')} of ${describeBackupOwner(loss.guest, context)} on ${loss.storage}`;
-  const jobs = `Backup ${loss.rules.map(describePruneRule).join(' with ')}`;
+  const jobs = `Backup ${[...loss.rules, ...loss.ofServer].map(describePruneRule).join(' with ')}`;
   if (loss.onlyRotates) return `${jobs} in time deletes ${backups}, as it does its own.`;
   return `${jobs} DELETES ${backups}.`;
 }

@@ -45,5 +45,6 @@ export const GOALS: readonly Goal[] = [
   goal('Give somebody SSH access', 'ssh grant @PERSON GUEST', 'ssh grant'),
   goal('Publish a web site of a container', 'proxy add wiki.example.org GUEST port:80', 'proxy add'),
   goal('Create a VM', 'vm create NAME', 'vm create'),
+  goal('See why a task of Proxmox failed', 'task list failed:yes', 'task list'),
   goal('See who changed what', 'audit show'),
 ];

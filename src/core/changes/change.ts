@@ -48,7 +48,13 @@ type DataChange =
   | { readonly kind: 'back-up'; readonly storage: string }
   | { readonly kind: 'delete-backup'; readonly backup: string }
   /** From its next run on, the job also prunes the backups that the guest has on its storage. */
-  | { readonly kind: 'join-backup-job'; readonly job: string; readonly pool?: string }
+  | {
+      readonly kind: 'join-backup-job';
+      readonly job: string;
+      readonly pool?: string;
+      /** The plan creates the job, with these settings as Proxmox writes them. */
+      readonly newJob?: { readonly schedule: string; readonly storage: string; readonly keep: string };
+    }
   /**
    * `add`, `enable` and `run` overwrite the replica on the target, and `remove` deletes it. `target` is known only for
    * a new job.
@@ -109,6 +115,8 @@ type InsideChange =
 export type OtherChange =
   /** Every guest of the job may lose backups through this. `keep` is written as Proxmox writes it. */
   | { readonly kind: 'set-retention'; readonly job: string; readonly keep: string }
+  /** Each run prunes, so a job that runs more often can delete backups sooner. */
+  | { readonly kind: 'set-backup-schedule'; readonly job: string; readonly schedule: string }
   | { readonly kind: 'node-off'; readonly node: string; readonly reboot: boolean }
   /** The node's packages are upgraded. That restarts Proxmox's services there, also HA's, but no guest. */
   | { readonly kind: 'node-update'; readonly node: string }

@@ -74,6 +74,14 @@ function changesOfProbe(probe: Probe, call: ApiCall | undefined, undoCall: Effec
       const pool = params['poolid'] === undefined ? undefined : String(params['poolid']);
       return probe.vmids.map((vmid) => ({ kind: 'join-backup-job', vmid, job: probe.job, pool }));
     }
+    case 'backup-job-made': {
+      const { job, schedule, storage, keep } = probe;
+      return probe.vmids.map((vmid) => ({ kind: 'join-backup-job', vmid, job, newJob: { schedule, storage, keep } }));
+    }
+    case 'backup-job-gone':
+      return failAsUnlisted('removing a backup job');
+    case 'backup-job-runs':
+      return [{ kind: 'set-backup-schedule', job: probe.job, schedule: probe.schedule }];
     case 'backup-job-keeps':
       return [{ kind: 'set-retention', job: probe.job, keep: probe.keep }];
     case 'replication-exists':

@@ -156,7 +156,7 @@ function parseTime(time: string): Parsed<Pick<CalendarEvent, 'hours' | 'minutes'
   const [first = '', second, third, ...surplus] = time.split(':');
   if (surplus.length > 0) return { problem: `${quoted(time)} is not a time` };
   if (third !== undefined && !/^0?0$/.test(third))
-    return { problem: 'replication cannot be timed to the second, write HH:MM' };
+    return { problem: 'a job cannot be timed to the second, write HH:MM' };
 
   let hours: ReadonlySet<number> | undefined;
   if (second !== undefined) {

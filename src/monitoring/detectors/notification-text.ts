@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
+import { type GuestBackup, parseVzdumpSize, readVzdumpLog, type VzdumpLog } from '../../core/pve/vzdump-log.ts';
 import { DAY, HOUR, MINUTE, toSeconds } from '../../core/time-units.ts';
-import { type GuestBackup, parseVzdumpSize, readVzdumpLog, type VzdumpLog } from './backups/vzdump-log.ts';
 
 /** Reads the notifications of PVE and PBS as a webhook brings them. They are written for people, so their words are parsed. */
 

@@ -1,4 +1,4 @@
-import type { KnownBackups } from '../../core/backups.ts';
+import type { BackupStorage, KnownBackups, ServerPruneJob } from '../../core/backups.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster.ts';
 import { Failed } from '../../core/failure.ts';
 import type { Observation } from '../../core/news.ts';
@@ -6,6 +6,7 @@ import { backupsFrom } from '../../core/pve/answers/storage.ts';
 import { mayListBackups } from '../../core/pve/token-privileges.ts';
 import { MINUTE, toMs } from '../../core/time-units.ts';
 import { ARCHIVE_LIST_PATH } from '../systems/backups/memory.ts';
+import { readServerPruneJobs } from './prune-jobs.ts';
 import { type BackupSources, type FoundRows, listFromBestSource } from './sources.ts';
 import { BackupTaskLogs } from './task-logs.ts';
 
@@ -57,6 +58,7 @@ export function withKnownBackups(connection: ClusterConnection, sources: BackupS
     reader() {
       const reader = connection.reader();
       reader.knownBackups = (node, storage) => knownBackups(reader, node, storage);
+      reader.serverPruneJobs = serverPruneJobsOnce(sources);
       return reader;
     },
   };
@@ -72,5 +74,15 @@ function readerKeptForAMinute(connection: ClusterConnection, { clock }: BackupSo
     const reader = connection.reader();
     kept = { reader: new WeakRef(reader), at: clock.now() };
     return reader;
+  };
+}
+
+/** A plan asks for each of its guests. */
+function serverPruneJobsOnce({ servers }: BackupSources) {
+  const answers = new Map<string, Promise<readonly ServerPruneJob[]>>();
+  return (storage: BackupStorage) => {
+    const answer = answers.get(storage.id) ?? readServerPruneJobs(servers, storage);
+    answers.set(storage.id, answer);
+    return answer;
   };
 }

@@ -5,9 +5,9 @@ import { fail } from '../../core/failure.ts';
 import type { StorageContentRow } from '../../core/pve/answers/storage.ts';
 import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
 import { readUpid } from '../../core/pve/upid.ts';
+import { readVzdumpLog } from '../../core/pve/vzdump-log.ts';
 import { mapWithLimit } from '../../core/slices.ts';
 import { DAY, toSeconds } from '../../core/time-units.ts';
-import { readVzdumpLog } from '../detectors/backups/vzdump-log.ts';
 import { listFirstNames } from '../detectors/guest-names.ts';
 import { logTexts, tasksWithUpid } from '../detectors/task-rows.ts';
 

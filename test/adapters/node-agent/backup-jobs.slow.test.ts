@@ -64,6 +64,51 @@ test('what is kept changes only from what people saw', async () => {
   expect(await both('backup.retention', { job: 'all', keep: 'keep-last=x' })).toMatchObject({ kind: 'bad-input' });
 });
 
+const NEW_JOB = { job: 'web2', schedule: 'sat 03:00', storage: 'backups', keep: 'keep-last=2', vmids: [103, 101] };
+
+test('a job is created once, and only its own marker removes it', async () => {
+  const asked = { ...NEW_JOB, marker: 'bascule:r-1' };
+  expect(await modes('backup.add', asked, 'probe', 'dry-run', 'run', 'probe', 'run')).toMatchObject([
+    { state: 'absent' },
+    { would: [{ command: expect.arrayContaining(['create', '--schedule', 'sat 03:00']) }] },
+    { changed: true },
+    { state: 'done' },
+    { changed: false },
+  ]);
+  expect(jobs().web2).toMatchObject({ vmid: '101,103', schedule: 'sat 03:00', comment: 'bascule:r-1' });
+  expect(await both('backup.add', { ...asked, marker: 'bascule:r-2' })).toMatchObject({ kind: 'conflict' });
+  expect(await both('backup.remove', { job: 'nightly', marker: 'bascule:r-1' })).toMatchObject({ kind: 'forbidden' });
+  expect(await modes('backup.remove', { job: 'web2', marker: 'bascule:r-1' }, 'run', 'probe', 'run')).toMatchObject([
+    { changed: true },
+    { state: 'done' },
+    { changed: false },
+  ]);
+  expect(Object.keys(jobs())).toEqual(['all', 'nightly', 'web']);
+});
+
+test('a new job gets no guest that the node does not allow, no hook script and no dump folder', async () => {
+  const ask = (more: object) => both('backup.add', { ...NEW_JOB, marker: 'bascule:r-1', ...more });
+  expect(await ask({ vmids: [103, 104] })).toMatchObject({ kind: 'forbidden' });
+  for (const more of [{ script: '/x' }, { dumpdir: '/x' }, { schedule: '--script' }, { schedule: '2:00\n\tscript /x' }])
+    expect(await ask(more)).toMatchObject({ kind: 'bad-input' });
+});
+
+test('a schedule changes only from what people saw, and only where the node allows every guest of the job', async () => {
+  real.write('jobs', JSON.stringify({ ...jobs(), nightly: { vmid: '101,102', schedule: '02:30' } }));
+  const asked = { job: 'nightly', schedule: '04:00', was: '02:30' };
+  expect(await both('backup.schedule', { ...asked, was: '01:00' })).toMatchObject({ kind: 'changed' });
+  expect(await modes('backup.schedule', asked, 'probe', 'run', 'probe', 'run')).toMatchObject([
+    { state: 'absent' },
+    { changed: true },
+    { state: 'already' },
+    { changed: false },
+  ]);
+  expect(jobs().nightly.schedule).toBe('04:00');
+  for (const job of ['all', 'web'])
+    expect(await both('backup.schedule', { ...asked, job })).toMatchObject({ kind: 'forbidden' });
+  expect(await both('backup.schedule', { ...asked, job: 'gone' })).toMatchObject({ kind: 'not-found' });
+});
+
 test('the backups of a storage are listed without those of guests that the node does not allow', async () => {
   const ask = (storage: string) => both('system.facts', { ask: { backups: { storage } } });
   const backupOf = (vmid: number) => ({ volid: `local-zfs:backup/ct/${vmid}/x`, vmid, ctime: 1_795_000_000, size: 9 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { TaskFindings } from '../../../adapters/proxmox/task-findings.ts';
 import { maskRawLxcLineInLog } from '../../../src/core/pve/raw-lxc-lines.ts';
+import { TaskFindings } from '../../../src/core/pve/task-findings.ts';
 
 function heard(log: readonly string[]): TaskFindings {
   const findings = new TaskFindings();

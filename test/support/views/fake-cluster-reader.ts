@@ -492,6 +492,8 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     storageRetention: async () => world.backupRule ?? 'all',
     backupLimit: async () => world.backupLimit,
     guestCreatedAt: async ({ vmid }) => world.madeAt?.[vmid],
+    tasks: async () => ({ tasks: [] }),
+    taskWithLog: (upid) => Promise.reject(new Error(`this view has no task ${upid}`)),
     async runningBackups(name) {
       nodeUp(name);
       return world.runningBackups[name] ?? [];

@@ -1,4 +1,5 @@
 import type { DetectorWorld, News } from '../../../core/news.ts';
+import type { VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { listVmidsAndNames } from '../guest-names.ts';
 import type { DetectedNews } from '../step.ts';
 import {
@@ -11,7 +12,6 @@ import {
   takeEndedBackupAlerts,
 } from './awaited-backups.ts';
 import type { backupRunNews } from './news.ts';
-import type { VzdumpLog } from './vzdump-log.ts';
 
 /** Decides which alert the news of a backup run open, go on with or end. */
 

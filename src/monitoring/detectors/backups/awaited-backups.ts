@@ -1,8 +1,8 @@
 import type { DetectorWorld } from '../../../core/news.ts';
 import { backupJobIncludes } from '../../../core/pve/backup-jobs.ts';
+import type { VzdumpCommand, VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { WEEK } from '../../../core/time-units.ts';
 import { isNearTimeOfDay, type MonitoredBackupJob } from './jobs.ts';
-import type { VzdumpCommand, VzdumpLog } from './vzdump-log.ts';
 
 /**
  * Keeps what each alert of a failed backup waits for: a later backup of those guests to that storage. Times are epoch

@@ -1,8 +1,8 @@
 import type { DetectorWorld } from '../../../core/news.ts';
+import type { GuestBackup } from '../../../core/pve/vzdump-log.ts';
 import { capitalize } from '../../../core/text/format.ts';
 import { vmidAndName } from '../guest-names.ts';
 import type { DetectedNews } from '../step.ts';
-import type { GuestBackup } from './vzdump-log.ts';
 
 /**
  * Detects guests whose file systems a backup froze and could not thaw. Programs that write in them hang, while Proxmox

@@ -1,5 +1,6 @@
 import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
+import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { isWebhookEndpoint, readBackupNotification, readNotification } from '../notification-text.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
@@ -26,7 +27,6 @@ import {
   isBackupTaskEndpoint,
   markBackupTaskReported,
 } from './tasks.ts';
-import { readVzdumpLog, type VzdumpLog } from './vzdump-log.ts';
 
 /**
  * Reports each backup run once, when it has ended and its log is read. The report comes from its task, or from its

@@ -1,8 +1,8 @@
 import { BackupJobRow, isVzdumpJob } from '../../../core/pve/answers/backup-jobs.ts';
 import { taskWasKilled } from '../../../core/pve/upid.ts';
+import type { VzdumpCommand } from '../../../core/pve/vzdump-log.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
 import { readableRows } from '../read-answers.ts';
-import type { VzdumpCommand } from './vzdump-log.ts';
 
 /** This is what monitoring stores of a row of `/cluster/backup`. */
 export interface MonitoredBackupJob {

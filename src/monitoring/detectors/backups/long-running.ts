@@ -1,12 +1,12 @@
 import type { DetectorWorld, GuestName } from '../../../core/news.ts';
 import { taskSucceeded } from '../../../core/pve/upid.ts';
+import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { DAY, HOUR } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
 import type { DetectedNews, NewsFacts } from '../step.ts';
 import { vzdumpLockCause } from './diagnosis.ts';
 import { type BackupTask, type BackupTasksMemory, backupTaskLogLines } from './tasks.ts';
-import { readVzdumpLog, type VzdumpLog } from './vzdump-log.ts';
 
 /**
  * Detects a backup that does not end, mostly because its storage went away. Only one vzdump runs at a time on a node, so

@@ -1,12 +1,16 @@
 import type { DetectorWorld, News, NewsKind, Severity } from '../../../core/news.ts';
 import type { Json } from '../../../core/plan.ts';
 import { taskSucceeded, taskWasKilled } from '../../../core/pve/upid.ts';
+import {
+  describeHookFailure,
+  failedStepAfterArchive,
+  type StepAfterArchive,
+} from '../../../core/pve/vzdump-failure-cause.ts';
+import type { GuestBackup, VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { capitalize, countOf, formatDuration } from '../../../core/text/format.ts';
 import { listVmidsAndNames, vmidAndName } from '../guest-names.ts';
 import type { NewsFacts } from '../step.ts';
 import { type BackupDiagnosis, type BackupErrorContext, diagnoseBackupError, VZDUMP_LOCK_ERROR } from './diagnosis.ts';
-import { describeHookFailure, failedStepAfterArchive, type StepAfterArchive } from './failure-cause.ts';
-import type { GuestBackup, VzdumpLog } from './vzdump-log.ts';
 
 /** Decides how a backup run has ended, and writes its news. */
 
@@ -282,7 +286,7 @@ function nextStep(
   const fault = faults.find(({ step, blames }) => step && (failed.length <= 1 || blames !== 'guest'));
   if (fault?.step) return fault.isLast ? fault.step : `${fault.step}, then ${retry}`;
   if (allGuestsMissed) return retry;
-  if (failed.length === 0 && reason === undefined) return `open its log in Proxmox, ${node} → Task History.`;
+  if (failed.length === 0 && reason === undefined) return `{root}task list node:${node} type:backup`;
   return undefined;
 }
 

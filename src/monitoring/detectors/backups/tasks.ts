@@ -1,10 +1,10 @@
 import type { Observation } from '../../../core/news.ts';
 import { TaskStatus } from '../../../core/pve/answers/tasks.ts';
 import { readUpid, type Upid } from '../../../core/pve/upid.ts';
+import { isVzdumpNoise } from '../../../core/pve/vzdump-log.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
 import { decodePathPart, pathWithoutQuery } from '../read-answers.ts';
 import { numberedLogLines, tasksWithUpid } from '../task-rows.ts';
-import { isVzdumpNoise } from './vzdump-log.ts';
 
 /** Collects what is known of each backup task, from lists of tasks, its status and the pages of its log. */
 

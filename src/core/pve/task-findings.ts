@@ -1,4 +1,4 @@
-import { explainIdMapError } from '../../src/core/pve/id-map.ts';
+import { explainIdMapError } from './id-map.ts';
 
 /** Migrations put the node's time in front of each line, and backups a level (PVE 8.4 and 9.2). */
 const PREFIX = /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?(?:INFO: )?/;

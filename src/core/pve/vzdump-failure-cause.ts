@@ -1,4 +1,4 @@
-import { explainIdMapError } from '../../../core/pve/id-map.ts';
+import { explainIdMapError } from './id-map.ts';
 
 /** Says in a few words why a backup failed. The error of vzdump itself often only repeats a long command. */
 

@@ -1,10 +1,10 @@
-import { HOUR, MINUTE, toSeconds } from '../../../core/time-units.ts';
+import { HOUR, MINUTE, toSeconds } from '../time-units.ts';
 import {
   failedStepAfterArchive,
   findCauseInLinesAbove,
   hookOutputInLine,
   type StepAfterArchive,
-} from './failure-cause.ts';
+} from './vzdump-failure-cause.ts';
 
 /**
  * Reads the log of a vzdump task, and the same lines as a notification repeats them: `103: 2026-11-14 02:00:03 INFO: …`.

@@ -1,0 +1,62 @@
+import { Failed, fail } from '../../src/core/failure.ts';
+import { num } from '../../src/core/pve/answers/fields.ts';
+import { readUpid } from '../../src/core/pve/upid.ts';
+import { type NodeTasks, type TaskFilter, type TaskWithLog, UNREAD_LINES } from '../../src/core/tasks.ts';
+import type { ReadOnlyClient } from './client.ts';
+import { apiReads } from './endpoints.ts';
+import { fetchAnswer } from './fetch-answer.ts';
+import { parseProxmoxAnswer, TaskLogAnswer, TasksAnswer } from './schema.ts';
+import { fetchTaskState } from './tasks.ts';
+
+/** These functions read the tasks of anybody, for people who look something up. */
+
+const MAX_TASKS = 500;
+/** Of a longer log, so many lines are read from its beginning, and one page from its end. */
+const MAX_FIRST_LINES = 20_000;
+const PAGE_LINES = 2_000;
+const MAX_LINE_LENGTH = 1_000;
+
+export async function fetchNodeTasks(client: ReadOnlyClient, node: string, filter: TaskFilter): Promise<NodeTasks> {
+  const rows = await fetchAnswer(client, apiReads.taskHistory(node, filter, MAX_TASKS), TasksAnswer);
+  const tasks = rows.flatMap(({ upid, status, endtime }) => {
+    const task = readUpid(upid);
+    if (upid === undefined || !task) return [];
+    const isRunning = endtime === undefined && (status === undefined || status === 'RUNNING');
+    return [{ ...task, upid, end: endtime, exit: isRunning ? undefined : (status ?? 'unexpected status') }];
+  });
+  return { tasks, cutAt: rows.length < MAX_TASKS ? undefined : tasks.at(-1)?.start };
+}
+
+/** A log that cannot be read costs only the log. */
+export async function fetchTaskWithLog(client: ReadOnlyClient, upid: string): Promise<TaskWithLog> {
+  const task = readUpid(upid);
+  if (!task)
+    return fail('bad-input', { what: 'The task was not read', why: 'That is no UPID', next: 'see {root}task list' });
+  const state = await fetchTaskState(client, upid, task.node);
+  const known = { ...task, upid, exit: state.running ? undefined : state.exit };
+  try {
+    return { ...known, ...(await fetchLog(client, task.node, upid)) };
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return { ...known, lines: [], gap: `Its log could not be read: ${error.failure.why}.` };
+  }
+}
+
+async function fetchLog(client: ReadOnlyClient, node: string, upid: string) {
+  const fetchPage = async (start: number) => {
+    const read = apiReads.taskLog(node, upid, start, PAGE_LINES);
+    const { data, total } = await client.get(read);
+    const rows = parseProxmoxAnswer(TaskLogAnswer, data, client.attempt(read));
+    return { page: rows.map(({ t = '' }) => t.slice(0, MAX_LINE_LENGTH)), total: num.safeParse(total).data ?? 0 };
+  };
+  const { page: lines, total } = await fetchPage(0);
+  if (lines.length === 1 && lines[0] === 'no content') return { lines: [] };
+  for (let start = PAGE_LINES; start < Math.min(total, MAX_FIRST_LINES); start += PAGE_LINES)
+    lines.push(...(await fetchPage(start)).page);
+  if (total <= MAX_FIRST_LINES) return { lines };
+  const unread = Math.max(0, total - PAGE_LINES - MAX_FIRST_LINES);
+  const { page: last } = await fetchPage(MAX_FIRST_LINES + unread);
+  if (unread === 0) return { lines: [...lines, ...last] };
+  const gap = `Its log has ${total} lines, and ${unread} in the middle were not read.`;
+  return { lines: [...lines, UNREAD_LINES, ...last], gap };
+}

@@ -1,0 +1,48 @@
+import { defineCommand, type PlanContext } from '../../src/core/command.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { inProxmox } from '../operations/by-hand/guests.ts';
+import {
+  backupScheduleOption,
+  guestsOption,
+  newBackupJobOption,
+  optional,
+  retentionOption,
+  storageOption,
+} from '../options/index.ts';
+import { serverPruningLines } from './inventory/server-pruning.ts';
+import { type NewJobIntent, planNewBackupJob } from './job-changes/new-job.ts';
+
+export const backupAdd = defineCommand({
+  name: 'backup add',
+  summary: 'Create a backup job; by default each night, for all guests that have none',
+  examples: ['backup add', 'backup add weekly schedule:"sat 03:00" vmid:110,115 storage:backups keep:"4 weekly"'],
+  options: {
+    job: optional(newBackupJobOption, 'Name of the new job; default: backup'),
+    schedule: optional(backupScheduleOption, 'When it runs: 02:30, sat 03:00, every 6 hours; default: daily at 00:30'),
+    storage: optional(
+      { ...storageOption, example: 'storage:backups' },
+      'Where the backups go; default: the only shared storage for backups',
+    ),
+    keep: optional(retentionOption, 'How many of each guest; default: as the storage says, or else 7 daily, 4 weekly'),
+    vmid: optional(guestsOption, 'Numbers or names, with commas; default: all guests without a backup job'),
+  },
+  positional: ['job'],
+  action: 'backup.add',
+  byHand: inProxmox('create a backup job', 'Datacenter → Backup'),
+  risk: 'disruptive',
+  needsSsh: { unless: 'Sys.Modify' },
+  version: 1,
+  plan: (wanted, context: PlanContext<NewJobIntent>) => planNewBackupJob(wanted, context),
+  preview: (plan) =>
+    previewCard(plan, [
+      `It runs ${plan.intent.schedule}, to ${plan.intent.storage}. Kept of each: ${plan.intent.keep}.`,
+    ]),
+  result({ intent: { job, guests, schedule, storage, keep }, observations }, run) {
+    return resultCard(`Backup job ${job} created for ${countOf(guests.length, 'guest')}`, run, [
+      `It runs ${schedule}, to ${storage}, and keeps ${keep} of each guest. Until then there is no new backup.`,
+      ...serverPruningLines(observations),
+      'Guests that are made later in Proxmox join it with {root}backup cover',
+    ]);
+  },
+});

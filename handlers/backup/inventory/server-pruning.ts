@@ -1,0 +1,48 @@
+import type { ServerPruneJob } from '../../../src/core/backups.ts';
+import type { Fact } from '../../../src/core/card.ts';
+import type { ClusterReader } from '../../../src/core/cluster.ts';
+import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
+import { describeBackupRetention } from '../../../src/core/pve/retention.ts';
+import { type Attempt, attempt } from '../../cluster/reading/attempt.ts';
+
+/** A Backup Server deletes backups by its own prune jobs, whatever a job of Proxmox VE is told to keep. */
+
+export type ServerPruning = Attempt<readonly ServerPruneJob[]>;
+
+export const SERVER_PRUNING_LABEL = 'Backup Server';
+
+/** The result is undefined for a storage that is not on a Backup Server. */
+export async function readServerPruning(reader: ClusterReader, storage: string): Promise<ServerPruning | undefined> {
+  const storages = await attempt(() => reader.backupStorages());
+  if ('failed' in storages) return storages;
+  const found = storages.value.find(({ id }) => id === storage);
+  if (found?.type !== 'pbs') return undefined;
+  const { serverPruneJobs } = reader;
+  if (!serverPruneJobs) return { failed: 'no Backup Server was asked' };
+  return attempt(() => serverPruneJobs(found));
+}
+
+export const deletesOnStorage = ({ enabled, reachesStorage, keep }: ServerPruneJob): boolean =>
+  enabled && reachesStorage && keep !== 'all';
+
+export function describeServerPruning(storage: string, pruning: ServerPruning): string {
+  if ('failed' in pruning) return `What a Backup Server prunes on ${storage} is unknown: ${pruning.failed}.`;
+  const jobs = pruning.value
+    .filter(deletesOnStorage)
+    .map(({ id, keep, schedule }) => `${id} keeps ${describeBackupRetention(keep)} (${describeSchedule(schedule)})`);
+  if (jobs.length === 0) return `The Backup Server prunes nothing on ${storage} by itself.`;
+  return `The Backup Server prunes on ${storage} by itself: its job ${jobs.join(', its job ')}. Only what every job keeps stays.`;
+}
+
+export async function readServerPruningFacts(reader: ClusterReader, storages: readonly string[]): Promise<Fact[]> {
+  const facts = [...new Set(storages)].map(async (storage) => {
+    const pruning = await readServerPruning(reader, storage);
+    if (!pruning) return [];
+    return [{ label: SERVER_PRUNING_LABEL, value: describeServerPruning(storage, pruning) }];
+  });
+  return (await Promise.all(facts)).flat();
+}
+
+/** Gives a result card what its plan found out about the Backup Server. */
+export const serverPruningLines = (observations: readonly Fact[]): readonly string[] =>
+  observations.filter(({ label }) => label === SERVER_PRUNING_LABEL).map(({ value }) => value);

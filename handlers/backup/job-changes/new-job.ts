@@ -1,0 +1,160 @@
+import type { BackupJob, Guest } from '../../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { isNodeCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
+import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
+import { type BackupRetention, describeBackupRetention, retentionParameter } from '../../../src/core/pve/retention.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { quoteForShell } from '../../cards/shell-word.ts';
+import { findWantedGuests } from './add-guests.ts';
+import { chooseJobStorage } from './new-job-storage.ts';
+import { forecastJobRuns } from './run-times.ts';
+import { backupJobPath, findNodeForCall, type ThroughNodeIntent, tokenMayChangeJob } from './steps.ts';
+
+export interface WantedBackupJob {
+  readonly job?: string | undefined;
+  readonly schedule?: string | undefined;
+  readonly storage?: string | undefined;
+  readonly keep?: BackupRetention | undefined;
+  readonly vmid?: readonly string[] | undefined;
+}
+
+/** The schedule and the retention are written for people, and each guest as `110 metabase`. */
+export type NewJobIntent = ThroughNodeIntent & {
+  readonly job: string;
+  readonly guests: readonly string[];
+  readonly schedule: string;
+  readonly storage: string;
+  readonly keep: string;
+};
+
+/** No change of the clocks in Europe or America skips or repeats this time. */
+const DEFAULT_SCHEDULE = '00:30';
+const MAX_GUESTS = 500;
+
+export async function planNewBackupJob(
+  wanted: WantedBackupJob,
+  context: PlanContext<NewJobIntent>,
+): Promise<PlanBody<NewJobIntent>> {
+  const { reader, everything } = context;
+  const what = 'No backup job was created';
+  const jobs = await everything.backupJobs();
+  const job = chooseName(wanted, jobs, context, what);
+  const guests = await chooseGuests(wanted, jobs, context, what);
+  const schedule = wanted.schedule ?? DEFAULT_SCHEDULE;
+  const runs = forecastJobRuns(schedule, context, what);
+  const { storage, keep, facts, risks } = await chooseJobStorage(wanted, guests, context, what);
+  const vmids = guests.map(({ vmid }) => vmid);
+  const step = await createJobStep({ job, schedule, storage, keep: retentionParameter(keep), vmids }, context, what);
+  const names = guests.map(({ vmid, name }) => `${vmid} ${name}`);
+  return {
+    refusal: what,
+    target: { kind: 'cluster', id: reader.name, name: reader.name },
+    title: `Create backup job ${job} for ${countOf(guests.length, 'guest')}`,
+    intent: {
+      job,
+      guests: names,
+      schedule: describeSchedule(schedule),
+      storage,
+      keep: describeBackupRetention(keep),
+      through: isNodeCall(step.call) ? step.call.node : null,
+    },
+    guards: [{ code: `no-backup-job:${job}`, says: `there is no backup job ${job}` }],
+    observations: [{ label: 'Guests', value: names.join(', ') }, runs.fact, ...facts],
+    risks: [...runs.risks, ...risks],
+    steps: [step],
+    reserves: [],
+    locks: [`backup-job/${reader.name}/${job}`],
+  };
+}
+
+function chooseName(
+  wanted: WantedBackupJob,
+  jobs: readonly BackupJob[],
+  { previous }: PlanContext<NewJobIntent>,
+  what: string,
+): string {
+  const isTaken = (name: string) => jobs.some(({ id }) => id.toLowerCase() === name.toLowerCase());
+  const named = wanted.job ?? previous?.intent.job;
+  if (named !== undefined && isTaken(named)) {
+    const next = `choose another name, or add guests to it: {root}backup cover job:${named}`;
+    fail('conflict', { what, why: `There is a backup job ${named} already`, next });
+  }
+  if (named !== undefined) return named;
+  let name = 'backup';
+  for (let number = 2; isTaken(name); number += 1) name = `backup-${number}`;
+  return name;
+}
+
+/** The job lists its guests: one for all would also prune the backups of guests that nobody was asked about. */
+async function chooseGuests(
+  wanted: WantedBackupJob,
+  jobs: readonly BackupJob[],
+  context: PlanContext<NewJobIntent>,
+  what: string,
+): Promise<readonly Guest[]> {
+  const asked = await findWantedGuests(wanted, jobs, context);
+  const guests = [...new Map(asked.map((guest) => [guest.vmid, guest])).values()].sort((a, b) => a.vmid - b.vmid);
+  if (guests.length === 0) {
+    const next = 'for a second job, name its guests with vmid:';
+    fail('conflict', { what, why: 'Every guest that you may see has a backup job', next });
+  }
+  if (guests.length > MAX_GUESTS) {
+    const why = `It would take ${guests.length} guests, and the bot adds at most ${MAX_GUESTS} at once`;
+    fail('bad-input', { what, why, next: 'name some with vmid:' });
+  }
+  return guests;
+}
+
+type JobSettings = {
+  readonly job: string;
+  readonly schedule: string;
+  readonly storage: string;
+  readonly keep: string;
+  readonly vmids: readonly number[];
+};
+
+async function createJobStep(
+  settings: JobSettings,
+  context: PlanContext<NewJobIntent>,
+  what: string,
+): Promise<PlannedStep> {
+  const { job, schedule, storage, keep, vmids } = settings;
+  const params = {
+    id: job,
+    schedule,
+    storage,
+    vmid: vmids.join(','),
+    'prune-backups': keep,
+    mode: 'snapshot',
+    compress: 'zstd',
+    // A destroyed guest is found again by the name in the notes of its backups.
+    'notes-template': '{{guestname}}',
+  };
+  const options = Object.entries(params).map(([name, value]) => `--${name} ${quoteForShell(value)}`);
+  const byHand = `pvesh create /cluster/backup ${options.join(' ')}`;
+  let call: PlannedStep['call'] = {
+    method: 'POST',
+    path: '/cluster/backup',
+    params: { ...params, comment: RUN_MARKER },
+  };
+  let undoCall: PlannedStep['call'] = { method: 'DELETE', path: backupJobPath({ id: job }), params: {} };
+  if (!(await tokenMayChangeJob(context, { storage }))) {
+    const rehearsal = { verb: 'backup.add', args: { ...settings, marker: 'bascule:rehearsal' } };
+    const onNode = await findNodeForCall(rehearsal, context, what, byHand);
+    call = { ...onNode, args: { ...settings, marker: RUN_MARKER } };
+    undoCall = { ...onNode, verb: 'backup.remove', args: { job, marker: RUN_MARKER } };
+  }
+  const probe = { kind: 'backup-job-made', ...settings } as const;
+  const gone = { kind: 'backup-job-gone', job } as const;
+  return {
+    name: 'backup-job',
+    says: `Creating backup job ${job}`,
+    call,
+    probe,
+    repeat: 'refused',
+    settle: { probe, seconds: 30 },
+    undo: [{ says: `Removing backup job ${job} again`, call: undoCall, probe: gone, needsMarker: false }],
+    byHand: [byHand],
+  };
+}

@@ -1,0 +1,37 @@
+import type { Fact } from '../../../src/core/card.ts';
+import type { CommandContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { longestGapBetweenRuns, scheduledRunsWithin } from '../../../src/core/pve/calendar-event.ts';
+import { formatDateAndTime, formatWholeDuration } from '../../../src/core/text/format.ts';
+import { DAY, HOUR, toMs, toSeconds } from '../../../src/core/time-units.ts';
+
+const RUNS_SHOWN = 3;
+const DAYS_AHEAD = 366;
+
+/** People see from the next runs whether Proxmox understands a schedule as they meant it. */
+export function forecastJobRuns(
+  schedule: string,
+  { clock, zone }: Pick<CommandContext, 'clock' | 'zone'>,
+  what: string,
+): { readonly fact: Fact; readonly risks: readonly PlanRisk[] } {
+  const next = 'give one that repeats, such as schedule:02:30 or schedule:"sat 02:30"';
+  if (/\b\d{4}\b/.test(schedule))
+    fail('bad-input', { what, why: `${schedule} names a year, and after it no backup would be made`, next });
+  const days = Math.min(DAYS_AHEAD, (RUNS_SHOWN * longestGapBetweenRuns(schedule)) / DAY);
+  const runs = scheduledRunsWithin(schedule, toSeconds(clock.now()), days, zone).slice(0, RUNS_SHOWN);
+  if (runs.length === 0) fail('bad-input', { what, why: `${schedule} does not run within a year`, next });
+  const times = runs.map((at) => formatDateAndTime(toMs(at), zone));
+  const fact = { label: 'Next runs', value: `${times.join(', ')} (${zone})` };
+  const isOften = runs.some((at, index) => (runs[index + 1] ?? Infinity) - at < HOUR);
+  if (!isOften) return { fact, risks: [] };
+  const says = 'It runs several times an hour. A node makes one backup at a time, so other backups may have to wait.';
+  return { fact, risks: [{ code: 'runs-often', says }] };
+}
+
+export function rarerRunsRisks(before: string, after: string): readonly PlanRisk[] {
+  const [oldGap, newGap] = [longestGapBetweenRuns(before), longestGapBetweenRuns(after)];
+  if (newGap <= oldGap) return [];
+  const says = `Up to ${formatWholeDuration(newGap)} can pass without a backup, instead of ${formatWholeDuration(oldGap)}.`;
+  return [{ code: 'runs-less-often', says }];
+}

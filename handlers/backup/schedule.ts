@@ -1,0 +1,106 @@
+import type { BackupJob } from '../../src/core/cluster.ts';
+import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import { isNodeCall, type PlannedStep } from '../../src/core/plan.ts';
+import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { quoteForShell } from '../cards/shell-word.ts';
+import { inProxmox } from '../operations/by-hand/guests.ts';
+import { backupJobOption, backupScheduleOption } from '../options/index.ts';
+import { forecastJobRuns, rarerRunsRisks } from './job-changes/run-times.ts';
+import {
+  assertSeesGuestsOfJob,
+  backupJobPath,
+  findBackupJob,
+  findNodeForCall,
+  type ThroughNodeIntent,
+  tokenMayChangeJob,
+} from './job-changes/steps.ts';
+
+/** Both schedules are written as Proxmox has them. */
+type JobScheduleIntent = ThroughNodeIntent & { readonly job: string; readonly was: string; readonly schedule: string };
+
+export const backupSchedule = defineCommand({
+  name: 'backup schedule',
+  summary: 'Change when a backup job runs',
+  examples: ['backup schedule nightly schedule:04:00', 'backup schedule job:nightly schedule:"weekdays at 11pm"'],
+  options: { job: backupJobOption, schedule: backupScheduleOption },
+  positional: ['job', 'schedule'],
+  action: 'backup.schedule',
+  byHand: inProxmox('change the schedule of the job', 'Datacenter → Backup'),
+  risk: 'disruptive',
+  needsSsh: { unless: 'Sys.Modify' },
+  version: 1,
+  plan,
+  preview: (plan) =>
+    previewCard(plan, [`Now it runs ${describeSchedule(plan.intent.was)}. Its guests and its retention stay.`]),
+  result: ({ intent: { job, was, schedule } }, run) =>
+    resultCard(`Backup job ${job} now runs ${describeSchedule(schedule)}`, run, [
+      `To undo it: {root}backup schedule job:${job} schedule:"${was}"`,
+    ]),
+});
+
+async function plan(
+  { job: wanted, schedule }: { readonly job: string; readonly schedule: string },
+  context: PlanContext<JobScheduleIntent>,
+): Promise<PlanBody<JobScheduleIntent>> {
+  const { reader, everything } = context;
+  const what = `Backup job ${wanted} was not changed`;
+  const job = findBackupJob(await everything.backupJobs(), wanted, what);
+  await assertSeesGuestsOfJob(job, context, what);
+  if (withoutLeadingZero(job.schedule) === withoutLeadingZero(schedule))
+    fail('conflict', { what, why: `It already runs ${describeSchedule(schedule)}`, next: 'nothing to do' });
+  const runs = forecastJobRuns(schedule, context, what);
+  const step = await scheduleStep(job, schedule, context, what);
+  const risks = [...runs.risks, ...rarerRunsRisks(job.schedule, schedule)];
+  if (!job.enabled) risks.push({ code: 'job-disabled', says: 'The job stays DISABLED: it does not run at all.' });
+  return {
+    refusal: what,
+    target: { kind: 'cluster', id: reader.name, name: reader.name },
+    title: `Run backup job ${job.id} ${describeSchedule(schedule)}`,
+    intent: { job: job.id, was: job.schedule, schedule, through: isNodeCall(step.call) ? step.call.node : null },
+    guards: [{ code: `backup-job:${job.id}`, says: `backup job ${job.id} runs ${describeSchedule(job.schedule)}` }],
+    observations: job.enabled ? [runs.fact] : [],
+    risks,
+    steps: [step],
+    reserves: [],
+    locks: [`backup-job/${reader.name}/${job.id}`],
+  };
+}
+
+const withoutLeadingZero = (schedule: string): string => schedule.replace(/\b0(?=\d:)/, '');
+
+async function scheduleStep(
+  job: BackupJob,
+  schedule: string,
+  context: PlanContext<ThroughNodeIntent>,
+  what: string,
+): Promise<PlannedStep> {
+  const path = backupJobPath(job);
+  const byHand = `pvesh set ${path} --schedule ${quoteForShell(schedule)}`;
+  let call: PlannedStep['call'] = { method: 'PUT', path, params: { schedule } };
+  let undoCall: PlannedStep['call'] = { method: 'PUT', path, params: { schedule: job.schedule } };
+  if (!(await tokenMayChangeJob(context, job))) {
+    const args = { job: job.id, schedule, was: job.schedule };
+    const onNode = await findNodeForCall({ verb: 'backup.schedule', args }, context, what, byHand);
+    call = onNode;
+    undoCall = { ...onNode, args: { job: job.id, schedule: job.schedule, was: schedule } };
+  }
+  const probe = { kind: 'backup-job-runs', job: job.id, schedule } as const;
+  const undo = {
+    says: `Giving backup job ${job.id} its old schedule again`,
+    call: undoCall,
+    probe: { ...probe, schedule: job.schedule },
+    needsMarker: false,
+  };
+  return {
+    name: 'schedule',
+    says: `Changing when backup job ${job.id} runs`,
+    call,
+    probe,
+    repeat: 'refused',
+    settle: { probe, seconds: 30 },
+    undo: [undo],
+    byHand: [byHand],
+  };
+}

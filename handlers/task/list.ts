@@ -1,0 +1,168 @@
+import type { CommandOffer, Tone } from '../../src/core/card.ts';
+import type { Guest } from '../../src/core/cluster.ts';
+import { defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import { handleOfTask } from '../../src/core/pve/task-handle.ts';
+import { type ProxmoxTask, type TaskFilter, vmidOfTask } from '../../src/core/tasks.ts';
+import { countOf, formatDayNear, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { truncate } from '../../src/core/text/untrusted.ts';
+import { DAY, toMs, toSeconds } from '../../src/core/time-units.ts';
+import {
+  defineOption,
+  guestOption,
+  nodeOption,
+  optional,
+  pastTimeOption,
+  patternReader,
+  yesNoOption,
+} from '../options/index.ts';
+import { requirePastTime } from '../options/past-time.ts';
+import { maskTaskText } from './reading/causes.ts';
+import { findTaskStarters, findTasks, nodesWithTasks } from './reading/find-tasks.ts';
+import { describeTaskSubject, describeTaskType, outcomeOfTask, taskWentWrong } from './reading/words.ts';
+
+const PAGE_SIZE = 15;
+const MAX_BUTTONS = 4;
+const DEFAULT_AGE = 7 * DAY;
+const NOT_LISTED = 'No tasks were listed';
+
+const taskTypeOption = defineOption<string>({
+  summary: 'Only this kind of task: backup, migration, start, or as Proxmox calls it',
+  example: 'type:backup',
+  read: patternReader(/^[a-z][\w-]{1,40}$/i, 'a kind of task'),
+});
+
+export const taskList = defineCommand({
+  name: 'task list',
+  summary: 'What Proxmox did lately, who started it, and what failed',
+  examples: ['task list', 'task list 103', 'task list failed:yes since:2d', 'task list node:ovh1 type:backup'],
+  options: {
+    vmid: optional(guestOption, 'Only tasks of this guest; one that is destroyed by its number'),
+    node: optional(nodeOption, 'Only tasks on this node'),
+    failed: optional(yesNoOption('failed', 'Only tasks that failed or were killed')),
+    type: optional(taskTypeOption),
+    since: optional(pastTimeOption('since', 'From then on: a date, or an age such as 2h; default: 7 days')),
+    until: optional(pastTimeOption('until', 'Up to then: a date, or an age such as 1h')),
+  },
+  positional: ['vmid'],
+  action: 'task.list',
+  aliases: [
+    'pvenode task list',
+    'pvesh get /cluster/tasks',
+    { typed: 'pvenode task list --errors', sets: { failed: 'yes' } },
+  ],
+  risk: 'read',
+  async answer(wanted, context) {
+    const { reader, root, clock, zone } = context;
+    const filter = await readFilter(wanted, context);
+    const [guests, nodes] = await Promise.all([reader.guests(), chooseNodes(wanted.node, context)]);
+    const { tasks: all, gaps } = await findTasks(nodes, filter, context);
+    const tasks = all.filter((task) => matches(task, filter, wanted.type));
+    const shown = tasks.slice(0, PAGE_SIZE);
+    const failed = tasks.filter(taskWentWrong);
+    const when = (at: number) => formatDayNear(toMs(at), clock.now(), zone);
+
+    const lines = [...gaps];
+    if (filter.vmid !== undefined)
+      lines.push(`A backup of several guests is filed under none of them: ${root}task list type:backup`);
+    const starterOf = await findTaskStarters(shown, context);
+    const rows = shown.map((task) => [
+      when(task.start),
+      nameTask(task, guests),
+      describeResult(task),
+      starterOf(task).name,
+      task.node,
+      handleOfTask(task),
+    ]);
+    let tone: Tone = 'plain';
+    if (failed.length > 0 || gaps.length > 0) tone = 'warning';
+    return {
+      title: `${countTasks(tasks.length, failed.length, filter, gaps)} since ${when(filter.since)}: cluster ${reader.name}`,
+      tone,
+      lines,
+      table: rows.length > 0 ? { columns: ['When', 'Task', 'Result', 'Who', 'Node', 'Id'], rows } : undefined,
+      offers: [...showOffers([...failed, ...shown], when), ...olderOffers(wanted, filter, tasks, zone)],
+      footer: rows.length > 0 ? `Newest ${rows.length}. Cause and log of one: ${root}task show ID` : undefined,
+    };
+  },
+});
+
+type WantedTasks = Readonly<Partial<Record<'vmid' | 'node' | 'type' | 'since' | 'until', string | undefined>>> & {
+  readonly failed?: boolean | undefined;
+};
+
+async function readFilter(wanted: WantedTasks, context: ReadContext): Promise<TaskFilter> {
+  const read = (name: string, text: string) => Math.floor(toSeconds(requirePastTime(name, text, NOT_LISTED, context)));
+  const until = wanted.until === undefined ? undefined : read('until', wanted.until);
+  let since = (until ?? Math.floor(toSeconds(context.clock.now()))) - DEFAULT_AGE;
+  if (wanted.since !== undefined) since = read('since', wanted.since);
+  if (until !== undefined && until < since)
+    fail('bad-input', { what: NOT_LISTED, why: 'until is before since', next: 'swap them' });
+  return { since: Math.max(0, since), until, failed: wanted.failed, vmid: await readVmid(wanted.vmid, context) };
+}
+
+/** A number need not belong to a guest: people look up who destroyed it. */
+async function readVmid(typed: string | undefined, { reader }: ReadContext): Promise<number | undefined> {
+  if (typed === undefined) return undefined;
+  if (/^[1-9]\d{2,8}$/.test(typed)) return Number(typed);
+  return (await reader.findGuest(typed)).vmid;
+}
+
+async function chooseNodes(wanted: string | undefined, context: ReadContext): Promise<readonly string[]> {
+  const nodes = await nodesWithTasks(context);
+  if (wanted === undefined) return nodes;
+  const node = nodes.find((name) => name.toLowerCase() === wanted.toLowerCase());
+  if (node !== undefined) return [node];
+  return fail('not-found', {
+    what: NOT_LISTED,
+    why: `There is no node ${wanted}`,
+    next: `name one of ${nodes.join(', ')}`,
+  });
+}
+
+function matches(task: ProxmoxTask, { failed, vmid }: TaskFilter, type = ''): boolean {
+  if (failed && !taskWentWrong(task)) return false;
+  if (vmid !== undefined && vmidOfTask(task) !== vmid) return false;
+  return `${task.type} ${describeTaskType(task.type)}`.toLowerCase().includes(type.toLowerCase().replace(/s$/, ''));
+}
+
+function countTasks(all: number, failed: number, filter: TaskFilter, gaps: readonly string[]): string {
+  let count = countOf(all, 'task');
+  if (all === 0) count = filter.failed ? 'No failed task found' : 'No task found';
+  else if (failed === all) count += ' FAILED';
+  else if (failed > 0) count = `${failed} of ${count} FAILED`;
+  return gaps.length > 0 ? `${count} (list INCOMPLETE)` : count;
+}
+
+const nameTask = (task: ProxmoxTask, guests: readonly Guest[]): string =>
+  [describeTaskType(task.type), describeTaskSubject(task, guests)].filter(Boolean).join(': ');
+
+function describeResult(task: ProxmoxTask): string {
+  const outcome = outcomeOfTask(task);
+  return outcome === 'FAILED' ? `FAILED: ${truncate(maskTaskText(task.exit ?? ''), 60)}` : outcome;
+}
+
+function showOffers(tasks: readonly ProxmoxTask[], when: (at: number) => string): readonly CommandOffer[] {
+  const byLabel = new Map<string, CommandOffer>();
+  for (const task of tasks) {
+    if (byLabel.size === MAX_BUTTONS) break;
+    const what = `${describeTaskType(task.type)} ${vmidOfTask(task) ?? task.node}, ${when(task.start)}`;
+    const label = taskWentWrong(task) ? `Why? ${what}` : what;
+    if (!byLabel.has(label)) byLabel.set(label, { label, command: 'task show', options: { id: task.upid } });
+  }
+  return [...byLabel.values()];
+}
+
+/** The next page begins with the second of the first task that is not shown, so none is lost between two pages. */
+function olderOffers(wanted: WantedTasks, filter: TaskFilter, tasks: readonly ProxmoxTask[], zone: string) {
+  const next = tasks[PAGE_SIZE];
+  if (!next) return [];
+  const until = next.start === tasks[0]?.start ? next.start - 1 : next.start;
+  const options: Record<string, string> = {
+    since: formatIsoDateTime(toMs(filter.since), zone),
+    until: formatIsoDateTime(toMs(until), zone),
+  };
+  for (const name of ['vmid', 'node', 'type'] as const) if (wanted[name]) options[name] = wanted[name];
+  if (wanted.failed) options['failed'] = 'yes';
+  return [{ label: 'Older', command: 'task list', options }];
+}

@@ -1,0 +1,62 @@
+import { maskRawLxcLineInLog } from '../../../src/core/pve/raw-lxc-lines.ts';
+import { TaskFindings } from '../../../src/core/pve/task-findings.ts';
+import { readVzdumpLog } from '../../../src/core/pve/vzdump-log.ts';
+import type { TaskWithLog } from '../../../src/core/tasks.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { SecretMasker } from '../../../src/core/text/mask-secrets.ts';
+import { truncate } from '../../../src/core/text/untrusted.ts';
+import { outcomeOfTask } from './words.ts';
+
+const MAX_LINE_LENGTH = 400;
+const MAX_CAUSES = 6;
+const TAIL_LINES = 25;
+const MAX_TAIL_LENGTH = 1_600;
+/** A private key is recognised by its first line, which may stand far above the lines that are shown. */
+const MASKED_TAIL_LINES = 150;
+
+/** Hook scripts print what they like into a log. A text is cut only after masking, since half a secret is not recognised. */
+export const maskTaskText = (text: string): string => truncate(new SecretMasker().mask(text), MAX_LINE_LENGTH);
+
+/** Says why a task failed or what it warned of, the cause first. */
+export function explainTask(task: TaskWithLog): readonly string[] {
+  const lines = task.lines.map(maskRawLxcLineInLog);
+  const findings = new TaskFindings();
+  for (const line of lines) findings.readLine(line);
+  const { exit = '' } = task;
+  const outcome = outcomeOfTask(task);
+  const said = task.type === 'vzdump' ? explainBackups(lines) : [];
+  if (outcome === 'result UNKNOWN')
+    said.unshift('It ended without a result: it was killed, or its node went down. What it did is unknown.');
+  if (outcome === 'FAILED' && said.length === 0) said.push(...findings.cause(exit), exit);
+  else if (outcome === 'FAILED') said.push(`Proxmox says: ${exit}`);
+  said.push(...findings.warnings.map((warning) => `Warning: ${warning}`));
+  const shown = said.slice(0, MAX_CAUSES).map(maskTaskText);
+  if (said.length > MAX_CAUSES) shown.push(`And ${said.length - MAX_CAUSES} more, in its log.`);
+  return shown;
+}
+
+/** The exit status of a backup says only `job errors`. Guests that failed for the same cause share a line. */
+function explainBackups(lines: readonly string[]): string[] {
+  const { guests } = readVzdumpLog(lines);
+  const failed = guests.filter(({ error, after }) => error !== undefined || after !== undefined);
+  const byCause = Map.groupBy(failed, ({ error, after }) =>
+    after ? `backed up, but then: ${after.error}` : (error ?? ''),
+  );
+  const said = [...byCause].map(([cause, same]) => {
+    const names = same.slice(0, 5).map(({ vmid, name = '' }) => `${vmid} ${name}`.trim());
+    if (same.length > names.length) names.push(`${same.length - names.length} more`);
+    return `${names.join(', ')}: ${cause}`;
+  });
+  const done = guests.filter(({ result }) => result === 'ok').length;
+  if (guests.length > 1 && done > 0) said.push(`${done} of ${countOf(guests.length, 'guest')} backed up.`);
+  return said;
+}
+
+/** Platforms cut a block at its end, where the error stands, so it is cut here at its beginning. */
+export function maskedLogTail({ lines }: TaskWithLog): readonly string[] {
+  const text = lines.slice(-MASKED_TAIL_LINES).map(maskRawLxcLineInLog).join('\n');
+  const masked = new SecretMasker().mask(text).split('\n');
+  const tail = masked.slice(-TAIL_LINES).map((line) => truncate(line, MAX_LINE_LENGTH));
+  while (tail.join('\n').length > MAX_TAIL_LENGTH) tail.shift();
+  return tail;
+}

@@ -1,0 +1,70 @@
+import type { ReadContext } from '../../../src/core/command.ts';
+import { allInSlices } from '../../../src/core/slices.ts';
+import type { ProxmoxTask, TaskFilter } from '../../../src/core/tasks.ts';
+import { formatDayNear } from '../../../src/core/text/format.ts';
+import { toMs } from '../../../src/core/time-units.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { tokenHasPrivilege } from '../../operations/token-rights.ts';
+
+export interface FoundTasks {
+  /** The newest comes first. */
+  readonly tasks: readonly ProxmoxTask[];
+  /** Each is a sentence that says whose tasks may be missing, and why. */
+  readonly gaps: readonly string[];
+}
+
+/** Each node keeps its own tasks. Somebody who sees only a guest also sees its tasks on the node where it is. */
+export async function nodesWithTasks({ reader }: ReadContext): Promise<readonly string[]> {
+  const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);
+  return [...new Set([...nodes.map(({ name }) => name), ...guests.map(({ node }) => node)])];
+}
+
+export async function findTasks(
+  nodes: readonly string[],
+  filter: TaskFilter,
+  { reader, clock, zone }: ReadContext,
+): Promise<FoundTasks> {
+  const offline = new Set((await reader.nodes()).filter(({ online }) => !online).map(({ name }) => name));
+  const nodesByGap = new Map<string, string[]>();
+  const noteGap = (node: string, why: string) => nodesByGap.set(why, [...(nodesByGap.get(why) ?? []), node]);
+  const lists = await allInSlices(nodes, async (node) => {
+    const read = offline.has(node) ? { failed: 'unreachable' } : await attempt(() => reader.tasks(node, filter));
+    if ('failed' in read) {
+      noteGap(node, read.failed);
+      return [];
+    }
+    const { tasks, cutAt } = read.value;
+    if (!(await tokenHasPrivilege({ everything: reader }, 'Sys.Audit', `/nodes/${node}`)))
+      noteGap(node, "without Sys.Audit the bot's token sees only its own");
+    if (cutAt !== undefined)
+      noteGap(node, `there are too many to read those before ${formatDayNear(toMs(cutAt), clock.now(), zone)}`);
+    return tasks;
+  });
+  return {
+    tasks: lists.flat().sort((a, b) => b.start - a.start || b.upid.localeCompare(a.upid, 'en')),
+    gaps: [...nodesByGap].map(([why, names]) => `Tasks of ${names.sort().join(', ')} may be MISSING: ${why}.`).sort(),
+  };
+}
+
+export interface TaskStarter {
+  readonly name: string;
+  /** The id of the request, where the bot started the task and the asker may see that request. */
+  readonly request?: string;
+}
+
+/** Proxmox knows only the bot's token. The bot's own records know which person asked. */
+export async function findTaskStarters(
+  tasks: readonly ProxmoxTask[],
+  context: ReadContext,
+): Promise<(task: ProxmoxTask) => TaskStarter> {
+  const { records, reader } = context;
+  const requestIds = (await records.requestsOfTasks?.(tasks.map(({ upid }) => upid))) ?? new Map<string, string>();
+  const starters = new Map<string, TaskStarter>();
+  for (const [upid, id] of requestIds) {
+    const request = answerOf(await attempt(() => records.request(id)));
+    if (!request) continue;
+    const person = (await context.findPerson(request.requester))?.name ?? request.requester;
+    starters.set(upid, { name: `${person.replace(/^automation:/, 'schedule ')}, via the bot`, request: id });
+  }
+  return ({ upid, who }) => starters.get(upid) ?? { name: who === reader.tokenId ? `the bot (${who})` : who };
+}

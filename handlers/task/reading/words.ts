@@ -1,0 +1,77 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import { taskSucceeded, taskWasKilled } from '../../../src/core/pve/upid.ts';
+import { type ProxmoxTask, vmidOfTask } from '../../../src/core/tasks.ts';
+
+/** Containers (`vzstart`), VMs (`qmstart`) and HA (`hastart`) have the same verbs. */
+const GUEST_DEEDS = new Map(
+  Object.entries({
+    start: 'Start',
+    stop: 'Stop',
+    shutdown: 'Shutdown',
+    reboot: 'Reboot',
+    reset: 'Reset',
+    suspend: 'Suspend',
+    resume: 'Resume',
+    create: 'Create',
+    destroy: 'Destroy',
+    restore: 'Restore',
+    clone: 'Clone',
+    config: 'Configure',
+    template: 'Convert to template',
+    migrate: 'Migration',
+    snapshot: 'Snapshot',
+    delsnapshot: 'Delete snapshot',
+    rollback: 'Rollback',
+  }),
+);
+
+const OTHER_DEEDS = new Map(
+  Object.entries({
+    vzdump: 'Backup',
+    qmigrate: 'Migration',
+    qmmove: 'Move disk',
+    move_volume: 'Move disk',
+    resize: 'Resize disk',
+    imgdel: 'Delete volume',
+    imgcopy: 'Upload',
+    download: 'Download',
+    aptupdate: 'Refresh of the package lists',
+    startall: 'Bulk start',
+    stopall: 'Bulk shutdown',
+    migrateall: 'Bulk migration',
+    vncproxy: 'Console',
+    termproxy: 'Console',
+    spiceproxy: 'Console',
+    vncshell: 'Shell',
+    srvreload: 'Service reload',
+    srvrestart: 'Service restart',
+    acmerenew: 'Certificate renewal',
+  }),
+);
+
+/** A type that is not listed stays as Proxmox writes it. */
+export function describeTaskType(type: string): string {
+  const [, family, verb = ''] = /^(vz|qm|ha)(.+)$/.exec(type) ?? [];
+  const deed = OTHER_DEEDS.get(type) ?? GUEST_DEEDS.get(verb);
+  if (deed === undefined) return type;
+  return family === 'ha' ? `${deed} by HA` : deed;
+}
+
+/** It is empty for a task of the node as a whole. */
+export function describeTaskSubject(task: ProxmoxTask, guests: readonly Guest[]): string {
+  const vmid = vmidOfTask(task);
+  if (vmid === undefined) return task.type === 'vzdump' ? 'several guests' : task.id;
+  const guest = guests.find((candidate) => candidate.vmid === vmid);
+  return guest ? `${vmid} ${guest.name}` : String(vmid);
+}
+
+export type TaskOutcome = 'running' | 'OK' | 'OK with warnings' | 'result UNKNOWN' | 'FAILED';
+
+export function outcomeOfTask({ exit }: ProxmoxTask): TaskOutcome {
+  if (exit === undefined) return 'running';
+  if (exit === 'OK') return 'OK';
+  if (taskSucceeded(exit)) return 'OK with warnings';
+  return taskWasKilled(exit) ? 'result UNKNOWN' : 'FAILED';
+}
+
+export const taskWentWrong = ({ exit }: ProxmoxTask): boolean => exit !== undefined && !taskSucceeded(exit);

@@ -1,0 +1,41 @@
+import type { Upid } from './pve/upid.ts';
+
+/** Something that Proxmox did or does, whoever asked for it. */
+export interface ProxmoxTask extends Upid {
+  readonly upid: string;
+  /** How it ended, in Proxmox's words. It is undefined while the task runs. */
+  readonly exit?: string | undefined;
+  /** When it ended, in epoch seconds. */
+  readonly end?: number | undefined;
+}
+
+/** Both times are epoch seconds, and include tasks that began exactly then. */
+export interface TaskFilter {
+  readonly since: number;
+  readonly until?: number | undefined;
+  readonly vmid?: number | undefined;
+  /** Proxmox may then leave out the tasks that succeeded. */
+  readonly failed?: boolean | undefined;
+}
+
+export interface NodeTasks {
+  readonly tasks: readonly ProxmoxTask[];
+  /** The node has more. Those that began before this time, in epoch seconds, were not all read. */
+  readonly cutAt?: number | undefined;
+}
+
+/** The lines are as Proxmox has them, so they may hold secrets. */
+export interface TaskWithLog extends ProxmoxTask {
+  readonly lines: readonly string[];
+  /** It says why lines are missing. */
+  readonly gap?: string | undefined;
+}
+
+/** This line stands in a long log where its middle was not read. */
+export const UNREAD_LINES = '[…]';
+
+/** A task names its guest as `103`, `ct:103`, `103-0` or `103@local`. */
+export function vmidOfTask({ id }: Pick<Upid, 'id'>): number | undefined {
+  const digits = /^(?:ct:|vm:)?(\d{3,9})(?:-\d+|@.*)?$/.exec(id)?.[1];
+  return digits === undefined ? undefined : Number(digits);
+}
