@@ -11,6 +11,7 @@ import { alertUnsilence } from './alert/unsilence.ts';
 import { approvalList } from './approval/list.ts';
 import { approvalShow } from './approval/show.ts';
 import { auditShow } from './audit/show.ts';
+import { backupAdd } from './backup/add.ts';
 import { backupCalendar } from './backup/calendar.ts';
 import { backupCover } from './backup/cover.ts';
 import { backupDelete } from './backup/delete.ts';
@@ -18,6 +19,7 @@ import { backupJobs } from './backup/jobs.ts';
 import { backupList } from './backup/list.ts';
 import { backupRetention } from './backup/retention.ts';
 import { backupRun } from './backup/run.ts';
+import { backupSchedule } from './backup/schedule.ts';
 import { backupTest } from './backup/test.ts';
 import { can } from './can.ts';
 import { cephNoout } from './ceph/noout.ts';
@@ -112,6 +114,8 @@ import { sshWho } from './ssh/who.ts';
 import { storageSpace } from './storage/space.ts';
 import { systemList } from './system/list.ts';
 import { systemShow } from './system/show.ts';
+import { taskList } from './task/list.ts';
+import { taskShow } from './task/show.ts';
 import { vmCreate } from './vm/create.ts';
 import { vmDestroy } from './vm/destroy.ts';
 import { vmList } from './vm/list.ts';
@@ -144,6 +148,7 @@ export const commands: readonly Command[] = [
   approvalList,
   approvalShow,
   auditShow,
+  backupAdd,
   backupCalendar,
   backupCover,
   backupDelete,
@@ -151,6 +156,7 @@ export const commands: readonly Command[] = [
   backupList,
   backupRetention,
   backupRun,
+  backupSchedule,
   backupTest,
   can,
   cephNoout,
@@ -235,6 +241,8 @@ export const commands: readonly Command[] = [
   storageSpace,
   systemList,
   systemShow,
+  taskList,
+  taskShow,
   vmCreate,
   vmDestroy,
   vmList,

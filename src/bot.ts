@@ -22,6 +22,7 @@ import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
 import type { Notices } from './messages/notices.ts';
 import { Outbox } from './messages/outbox.ts';
+import { monitoredBackupJobs } from './monitoring/detectors/backups/index.ts';
 import { Poller } from './monitoring/poller.ts';
 import { serveWebhooks, type Webhooks } from './monitoring/webhooks.ts';
 import type { EmergencyOverride } from './requests/emergency-override.ts';
@@ -153,6 +154,7 @@ export class Bot {
       });
     const seen = spread?.summaries.seen ?? monitoringFactsFrom(this.poller);
     side.setups.seenGuest = seen.marks;
+    side.setups.seenBackupJobs = (cluster) => monitoredBackupJobs(this.poller.memory(cluster));
     const incidents = this.#makeIncidents(side, seen);
     this.incidents = incidents;
     const [firstChat] = chats;

@@ -35,6 +35,9 @@ export interface ByHandFacts {
   /** The guest that the option `vmid` or `job` names. */
   readonly guest?: ByHandGuest;
   readonly replicationJobs?: readonly ReplicationJob[];
-  readonly backupJobs?: readonly BackupJob[];
+  readonly backupJobs?: readonly Pick<
+    BackupJob,
+    'enabled' | 'storage' | 'all' | 'exclude' | 'pool' | 'vmids' | 'node'
+  >[];
   readonly haSetup?: HaSetup;
 }

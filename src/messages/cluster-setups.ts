@@ -53,6 +53,8 @@ export class ClusterSetups {
   readonly #readings = new Map<string, { dueAt: number; readonly waited: Promise<unknown> }>();
   /** Gives a guest as monitoring last saw it. */
   seenGuest: (cluster: string, vmid: number) => Omit<ByHandGuest, 'vmid'> | undefined = () => undefined;
+  /** Gives the backup jobs as monitoring last saw them. Proxmox is asked only where it has seen none. */
+  seenBackupJobs: (cluster: string) => ByHandFacts['backupJobs'] = () => undefined;
 
   constructor(parts: ClusterSetupsParts) {
     this.#parts = parts;
@@ -117,7 +119,9 @@ export class ClusterSetups {
       name,
       options[name] ? schema.safeParse(options[name]).data : undefined,
     ]);
-    return { obstacle, byHand: command.byHand?.(Object.fromEntries(values), { ...this.#facts.get(cluster), guest }) };
+    const facts = this.#facts.get(cluster);
+    const backupJobs = this.seenBackupJobs(cluster) ?? facts?.backupJobs;
+    return { obstacle, byHand: command.byHand?.(Object.fromEntries(values), { ...facts, backupJobs, guest }) };
   }
 
   #guestOf(cluster: string, { options }: CommandUse): ByHandGuest | undefined {
@@ -128,7 +132,8 @@ export class ClusterSetups {
   }
 
   async #readForLines(cluster: string): Promise<void> {
-    await Promise.all(FOR_LINES.map((fact) => this.#read(cluster, fact)));
+    const unseen = FOR_LINES.filter((fact) => fact !== 'backupJobs' || !this.seenBackupJobs(cluster));
+    await Promise.all(unseen.map((fact) => this.#read(cluster, fact)));
   }
 
   /** Reads a fact again if that is due. While Proxmox does not answer, the last answer stays. */

@@ -18,9 +18,11 @@ const ANSWER_MS = 200;
 
 /** A line for each kind of plan that the demo's cluster allows as it starts. Lists are taken from their examples. */
 const PLANS = [
+  'backup add',
   'backup cover',
   'backup retention backup-nightly keep:keep-last=1',
   'backup run 103',
+  'backup schedule backup-nightly schedule:04:00',
   'backup test 102',
   'ceph noout for:2h',
   'ct create shop',

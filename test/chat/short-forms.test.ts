@@ -108,9 +108,9 @@ test.each([
   ['ct create notes node:ovh1 template:debian1', 'no template that begins with debian1'],
   ['ct create notes node:ovh1 template:debian-1.2', 'no template that begins with debian-1.2'],
   ['resize 200 swap:1G', 'vm resize was not run: it has no option swap:'],
-  ['UPID:ovh1:000A1B2C:0123ABCD:67890ABC:vzdump:115:root@pam:', 'Next: /pve backup list vmid:115'],
-  ['run show UPID:ovh1:000A1B2C:0123ABCD:67890ABC:qmstart:200:root@pam', 'Next: /pve show vmid:200'],
-  ['run show id:UPID:ovh1:000A1B2C:0123ABCD:67890ABC:aptupdate::root@pam:', 'ovh1 → Task History'],
+  ['UPID:ovh1:000A1B2C:0123ABCD:67890ABC:vzdump:115:root@pam:', 'The task was not shown'],
+  ['run show UPID:ovh1:000A1B2C:0123ABCD:67890ABC:qmstart:200:root@pam', 'Next: /pve task show id:'],
+  ['run show id:UPID:ovh1:000A1B2C:0123ABCD:67890ABC:aptupdate::root@pam:', 'It is aptupdate on ovh1'],
   ['pvesr run', 'replication run job:…'],
 ])('%s runs nothing and says: %s', async (typed, says) => {
   const before = await world.asItStands();

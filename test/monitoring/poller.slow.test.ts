@@ -56,8 +56,7 @@ describe('the poller', () => {
     await goesOn(world, 60);
     const count = (path: string) => asked(world).filter((one) => one === path).length;
     expect(count('/nodes/ovh3/replication')).toBe(2);
-    // The first card asks once more, for the lines that it gives to type by hand.
-    expect(count('/cluster/backup')).toBeLessThanOrEqual(2);
+    expect(count('/cluster/backup')).toBe(1);
     expect(asked(world).every((path) => !path.includes('undefined'))).toBe(true);
   });
 

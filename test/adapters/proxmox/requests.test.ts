@@ -122,6 +122,10 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   tasks: [['ovh1', 103, 1_795_220_989]],
   shutdowns: [['ovh1', 1, 'vzshutdown']],
   taskStatus: [['ovh1', upid]],
+  taskHistory: [
+    ['ovh1', { since: 0 }, 500],
+    ['ovh1', { since: 1, until: 2, vmid: 103, failed: true }, 500],
+  ],
   taskLog: [['ovh1', upid, 0, 500]],
 };
 

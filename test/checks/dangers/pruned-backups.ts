@@ -12,6 +12,10 @@ export const danger: Danger = {
         world.backupJobs = world.backupJobs.map((job) => ({ ...job, keep: 'all' }));
         for (const { vmid } of world.guests) addBackups(vmid);
         return;
+      case 'set-backup-schedule':
+        world.backupJobs = world.backupJobs.map((job) => ({ ...job, keep, schedule: 'yearly' }));
+        for (const { vmid } of world.guests) addBackups(vmid);
+        return;
       case 'join-backup-job':
         world.backupJobs = world.backupJobs.map((job) => (job.id === change.job ? { ...job, keep } : job));
         addBackups(change.vmid);

@@ -1,4 +1,4 @@
-import type { ArchivedGuest } from '../../../src/core/backups.ts';
+import type { ArchivedGuest, ServerPruneJob } from '../../../src/core/backups.ts';
 import type { CephSummary } from '../../../src/core/ceph.ts';
 import type {
   Backup,
@@ -71,6 +71,8 @@ export interface FakeWorld {
   runningBackups: Record<string, RunningBackup[]>;
   /** By vmid, in epoch seconds. */
   madeAt?: Record<number, number>;
+  /** With it, the storage `backups` is on a Backup Server. */
+  serverPruneJobs?: readonly ServerPruneJob[] | 'unread';
   backupLimit?: number;
   /** Of the storages; undefined: all are kept. */
   backupRule?: BackupRetention;
@@ -482,7 +484,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     backupStorages: async () => [
       {
         id: 'backups',
-        type: 'nfs',
+        type: world.serverPruneJobs ? 'pbs' : 'nfs',
         settings: { server: '10.0.0.9', export: '/export/backups' },
         shared: true,
         encrypted: false,
@@ -492,6 +494,9 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     storageRetention: async () => world.backupRule ?? 'all',
     backupLimit: async () => world.backupLimit,
     guestCreatedAt: async ({ vmid }) => world.madeAt?.[vmid],
+    serverPruneJobs: Array.isArray(world.serverPruneJobs)
+      ? async () => world.serverPruneJobs as ServerPruneJob[]
+      : undefined,
     tasks: async () => ({ tasks: [] }),
     taskWithLog: (upid) => Promise.reject(new Error(`this view has no task ${upid}`)),
     async runningBackups(name) {

@@ -1,0 +1,73 @@
+import { afterEach, expect, test } from 'vitest';
+import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+
+let world: World;
+afterEach(() => world.close());
+const jobs = () => world.simulator.world.state.backupJobs;
+
+async function openWithoutJobs(options: WorldOptions): Promise<void> {
+  world = await openWorld(options);
+  jobs().clear();
+}
+
+async function runs(command: string, card: string): Promise<void> {
+  await world.alice.clicks('Approve', card);
+  await world.becomes('done', command);
+}
+
+const WAYS = [
+  ['through a node', { ssh: true }],
+  ['by a token that may, on 8.4', { token: 'root@pam!root', pve: '8.4' }],
+] as const;
+
+test.each(WAYS)('a cluster without a job is covered, and the job gets another time, %s', async (_way, options) => {
+  await openWithoutJobs(options);
+  await world.oscar.says('backup cover');
+  await world.oscar.reads('There is no backup job', '/pve backup add');
+  await world.oscar.says('backup jobs');
+  await world.oscar.clicks('Create a backup job', 'NO backup job');
+  console.log(
+    await world.oscar.reads('backup job backup for 10 guests', 'Thu 14 Jan 00:30, Fri 15 Jan 00:30', 'Europe/Paris'),
+  );
+  await runs('backup add', 'backup job backup for');
+  expect(jobs().get('backup')).toMatchObject({ schedule: '00:30', storage: 'backups', mode: 'snapshot' });
+  await world.oscar.says('backup jobs');
+  await world.oscar.reads('every guest is in one');
+
+  await world.oscar.says('backup schedule backup weekdays at 11pm');
+  await world.oscar.reads('Wed 13 Jan 23:00, Thu 14 Jan 23:00', 'can pass without a backup');
+  await runs('backup schedule', 'Its guests and its retention stay');
+  expect(jobs().get('backup')?.schedule).toBe('mon..fri 23:00');
+  await world.oscar.reads('To undo it: /pve backup schedule job:backup schedule:"00:30"');
+});
+
+test.each(WAYS)('the job is created once although the answer is lost, %s', async (_way, options) => {
+  await openWithoutJobs(options);
+  world.simulator.onRequest({ method: 'POST', path: '/cluster/backup' }, { kind: 'lose-answer' });
+  if ('ssh' in options) world.simulator.onSsh({ verb: 'backup.add', mode: 'run' }, { kind: 'lose-answer' });
+  await world.oscar.says('backup add nightly vmid:110');
+  await runs('backup add', 'backup job nightly for');
+  expect([...jobs().values()]).toMatchObject([{ id: 'nightly', vmid: '110' }]);
+});
+
+test('a bot that ends while the node works finds its job when it is back', async () => {
+  await openWithoutJobs({ ssh: true });
+  world.simulator.onSsh({ verb: 'backup.add', mode: 'run' }, { kind: 'hang', execute: true });
+  await world.oscar.says('backup add nightly vmid:110');
+  await world.alice.clicks('Approve', 'backup job nightly for');
+  await expect.poll(() => jobs().size, { timeout: 10_000 }).toBe(1);
+  await world.restart();
+  await world.becomes('done', 'backup add');
+  expect(jobs().size).toBe(1);
+});
+
+test('a node that does not allow the verb refuses before anybody approves, with the line to type', async () => {
+  await openWithoutJobs({ ssh: true });
+  for (const node of ['ovh1', 'ovh2', 'ovh3', 'ovh4']) {
+    const config = world.simulator.agent(node).config!;
+    config.verbs = config.verbs.filter((verb) => verb !== 'backup.add');
+  }
+  await world.oscar.says('backup add vmid:110');
+  await world.oscar.reads('No backup job was created', 'pvesh create /cluster/backup --id backup');
+  expect(jobs().size).toBe(0);
+});

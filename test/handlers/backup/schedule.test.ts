@@ -1,0 +1,116 @@
+import { describe, expect, test } from 'vitest';
+import type { ServerPruneJob } from '../../../src/core/backups.ts';
+import type { Plan } from '../../../src/core/plan.ts';
+import { answerOf, goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { backupJob, fourNodes, prunable } from '../../support/views/fake-cluster-reader.ts';
+
+function cluster(daysOf110: readonly number[] = []) {
+  const world = fourNodes();
+  world.permissions['/']!.push('Sys.Modify');
+  world.backups = daysOf110.map((ago) => prunable(110, ago * 24));
+  return world;
+}
+
+const said = ({ risks, observations }: Plan) =>
+  [...risks.map(({ says }) => says), ...observations.map(({ value }) => value)].join('\n');
+const actionsOf = ({ guests = [] }: Plan) => guests.flatMap(({ actions }) => actions.map(({ action }) => action));
+
+describe('backup add', () => {
+  test('takes the guests without a job', async () => {
+    const plan = await planOf('backup add', { storage: 'backups' }, cluster());
+    expect(plan.intent).toMatchObject({ guests: ['110 metabase', '200 win'], keep: '7 daily, 4 weekly' });
+    const { text, file } = goldenPlan('backup add', plan);
+    await expect(text).toMatchFileSnapshot(file);
+  });
+
+  test('counts as a change of retention where it would delete backups that exist', async () => {
+    const plan = await planOf('backup add', { storage: 'backups', keep: 'last 1' }, cluster([300, 200]));
+    expect(said(plan)).toContain('Backup job backup (keeps the last 1) DELETES 2 backups of CT 110');
+    expect(actionsOf(plan)).toContain('backup.retention');
+  });
+
+  test.each([
+    [{ job: 'Nightly' }, 'There is a backup job Nightly already'],
+    [{ schedule: '2020-1-1 03:00' }, 'names a year'],
+    [{ storage: 'local-zfs' }, 'takes no backups'],
+  ])('refuses %o', async (options, why) => {
+    expect((await refusalOf('backup add', options, cluster())).why).toContain(why);
+  });
+});
+
+describe('backup schedule', () => {
+  const twice = (schedule: string) => {
+    const world = cluster([1, 2, 3, 4, 5, 6, 7]);
+    world.backupJobs = [backupJob('nightly', [110], { keep: { last: 7 } })];
+    return planOf('backup schedule', { job: 'nightly', schedule }, world);
+  };
+
+  test.each([
+    ['4am', '4:00'],
+    ['daily 04:00', '04:00'],
+    ['on sundays at 3am', 'sunday 3:00'],
+    ['weekends at 1:30', 'sat,sun 1:30'],
+    ['nightly', 'daily'],
+  ])('reads %s as %s, which deletes nothing', async (typed, schedule) => {
+    const plan = await twice(typed);
+    expect(plan.intent['schedule']).toBe(schedule);
+    expect(actionsOf(plan)).toEqual(['backup.schedule']);
+  });
+
+  test('a job that runs more often pushes out its old backups, and says so', async () => {
+    const plan = await twice('every 2 hours');
+    expect(said(plan)).toMatch(/DELETES \d backups of CT 110/);
+    expect(actionsOf(plan)).toContain('backup.retention');
+  });
+
+  test('keeps the old schedule as its undo', async () => {
+    const { text, file } = goldenPlan('backup schedule', await twice('sat 03:00'));
+    await expect(text).toMatchFileSnapshot(file);
+  });
+
+  test('refuses the same time, and a job with hidden guests', async () => {
+    const ask = (schedule: string, around = {}) =>
+      refusalOf('backup schedule', { job: 'nightly', schedule }, cluster(), around);
+    expect((await ask('2:30')).why).toContain('It already runs');
+    expect((await ask('4:00', { sees: (vmid: number) => vmid === 103 })).why).toContain('guests that you may not see');
+  });
+});
+
+describe('a Backup Server that prunes by itself', () => {
+  const trim: ServerPruneJob = {
+    id: 'trim',
+    enabled: true,
+    schedule: 'daily',
+    keep: { last: 2 },
+    namespace: 'prod',
+    depth: 0,
+    reachesStorage: true,
+  };
+  const onServer = (serverPruneJobs: readonly ServerPruneJob[] | 'unread') => ({
+    ...cluster([300, 200]),
+    backupJobs: [backupJob('nightly', [103], { keep: 'all' })],
+    serverPruneJobs,
+  });
+
+  test('is shown with the backup jobs, disabled ones included', async () => {
+    const card = await answerOf('backup jobs', {}, onServer([trim, { ...trim, id: 'old', enabled: false, depth: 2 }]));
+    expect(card.lines?.join()).toContain('prunes on backups by itself: its job trim keeps the last 2 (daily).');
+    expect(card.details).toEqual([
+      'Prune job trim, prunes backups: namespace prod only, keeps the last 2, daily',
+      'Prune job old, DISABLED: namespace prod and 2 levels below, keeps the last 2, daily',
+    ]);
+  });
+
+  test('deletes the old backups of a guest that joins a job which keeps all', async () => {
+    const plan = await planOf('backup cover', { vmid: '110' }, onServer([trim]));
+    expect(said(plan)).toContain("with the Backup Server's job trim (keeps the last 2) DELETES 2 backups of CT 110");
+    const harmless = await planOf('backup cover', { vmid: '110' }, onServer([{ ...trim, reachesStorage: false }]));
+    expect(said(harmless)).toContain('prunes nothing on backups');
+    expect(actionsOf(harmless)).not.toContain('backup.retention');
+  });
+
+  test('is unknown where it cannot be asked', async () => {
+    const plan = await planOf('backup retention', { job: 'nightly', keep: '30 daily' }, onServer('unread'));
+    expect(said(plan)).toContain('What a Backup Server prunes on backups is unknown');
+  });
+});
