@@ -57,6 +57,8 @@ export function moveHomeOffers(
 function addToBackupJobOffers(open: readonly News[]): readonly CommandOffer[] {
   const vmids = [...new Set(open.flatMap(guestsWithProblem).map(({ vmid }) => vmid))];
   if (vmids.length === 0) return [];
+  if (open.some(({ facts }) => facts?.['noJobToJoin'] === true))
+    return [{ label: 'Create a backup job', style: 'primary', command: 'backup add', options: {} }];
   const vmid = vmids.join(',');
   const guests = vmids.length === 1 ? vmid : `all ${vmids.length}`;
   return [{ label: `Add ${guests} to a backup job`, style: 'primary', command: 'backup cover', options: { vmid } }];

@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
+import { MINUTE, toMs } from '../../../src/core/time-units.ts';
 import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 
 let world: World;
@@ -26,9 +27,7 @@ test.each(WAYS)('a cluster without a job is covered, and the job gets another ti
   await world.oscar.reads('There is no backup job', '/pve backup add');
   await world.oscar.says('backup jobs');
   await world.oscar.clicks('Create a backup job', 'NO backup job');
-  console.log(
-    await world.oscar.reads('backup job backup for 10 guests', 'Thu 14 Jan 00:30, Fri 15 Jan 00:30', 'Europe/Paris'),
-  );
+  await world.oscar.reads('backup job backup for 10 guests', 'Thu 14 Jan 00:30, Fri 15 Jan 00:30', 'Europe/Paris');
   await runs('backup add', 'backup job backup for');
   expect(jobs().get('backup')).toMatchObject({ schedule: '00:30', storage: 'backups', mode: 'snapshot' });
   await world.oscar.says('backup jobs');
@@ -70,4 +69,14 @@ test('a node that does not allow the verb refuses before anybody approves, with 
   await world.oscar.says('backup add vmid:110');
   await world.oscar.reads('No backup job was created', 'pvesh create /cluster/backup --id backup');
   expect(jobs().size).toBe(0);
+});
+
+test('the alert of a cluster without any job has the button that creates one', async () => {
+  await openWithoutJobs({ ssh: true });
+  for (let round = 0; round < 2; round += 1) {
+    await world.polls();
+    world.clock.passes(toMs(10 * MINUTE));
+  }
+  await world.oscar.clicks('Create a backup job', 'no backup job');
+  await world.oscar.reads('create backup job backup for 10 guests');
 });

@@ -49,7 +49,7 @@ describe.each(['8.4', '9.2'] as const)('the tasks of Proxmox VE %s', (pve) => {
 
   beforeAll(async () => {
     writeFileSync(join(directory, 'site.cedar'), POLICY);
-    world = await openWorld({ pve, config: { policy: { files: [join(directory, 'site.cedar')] } } });
+    world = await openWorld({ pve, config: { policy: { directory } } });
     backup = await pastTask('vzdump', '', BACKUP_LOG, 'job errors');
     const flood = Array.from({ length: 25_000 }, (_, index) => `line ${index}`);
     const cause = 'run_buffer: 571 Script exited: Permission denied';

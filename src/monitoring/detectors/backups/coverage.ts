@@ -157,6 +157,8 @@ function checkCoverage(
   memory.toldNone = uncovered.map(({ vmid }) => vmid);
   if (areSameVmids(reported, memory.toldNone)) return [];
   if (uncovered.length === 0) return [{ ...endNews(memory, reported, world), incident: INCIDENT }];
+  const hasJobToJoin = jobs.some(({ enabled }) => enabled);
+  const count = uncovered.length;
   return [
     {
       kind: 'backup-not-covered',
@@ -164,13 +166,13 @@ function checkCoverage(
       incident: INCIDENT,
       phase: reported.length > 0 ? 'goes-on' : 'opens',
       guests: uncovered.map(({ disabledJob: _, ...guest }) => guest),
-      text: alertText(uncovered),
-      facts: { count: uncovered.length },
+      text: alertText(uncovered, hasJobToJoin),
+      facts: hasJobToJoin ? { count } : { count, noJobToJoin: true },
     },
   ];
 }
 
-function alertText(guests: readonly GuestWithoutBackupJob[]): string {
+function alertText(guests: readonly GuestWithoutBackupJob[], hasJobToJoin: boolean): string {
   const verb = guests.length === 1 ? 'has' : 'have';
   const title = `${countOf(guests.length, 'guest')} ${verb} no backup job`;
   const lines: string[] = [];
@@ -180,7 +182,8 @@ function alertText(guests: readonly GuestWithoutBackupJob[]): string {
   for (const guest of guests) {
     if (guest.disabledJob) disabledLines.push(`${vmidAndName(guest)}: its job ${guest.disabledJob} is disabled`);
   }
-  return [...lines, ...disabledLines.slice(0, 10), 'Next: {root}backup cover'].join('\n');
+  const next = hasJobToJoin ? 'Next: {root}backup cover' : 'Next: {root}backup add';
+  return [...lines, ...disabledLines.slice(0, 10), next].join('\n');
 }
 
 /** `reported` are the last guests that were without a job. */
