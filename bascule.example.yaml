@@ -107,6 +107,22 @@ readonly: true
 #         - { tags: [prod], keep: { hourly: 36h, daily: 5d, monthly: 2mo } }
 #       proxy: { vmid: 101, template: site.conf, addresses: [203.0.113.10] }  # for proxy add: docs/web-sites.md
 #       scripts: { base: scripts/base.sh }       # run once in new containers by name: ct create … setup:base
+#       units:                                   # for service restart and service log, and their buttons on alerts
+#         - { guests: [101], restart: [nginx], log: [nginx] }
+
+# Your own scripts. Each is a command, here `script prune-logs`. Root of each node must allow it too: docs/scripts.md.
+#
+# scripts:
+#   prune-logs:
+#     summary: Delete old compressed logs
+#     file: scripts/prune-logs.sh                # it runs as root, and gets its options as $1, $2 …
+#     guests: [102, 103]                         # or nodes: [ovh1], or all
+#     options:
+#       days: { min: 1, max: 365, default: 14 }  # or choices: [a, b], or pattern: '[a-z]+'
+#     risk: disruptive
+#     timeout: 2min
+#     alerts: [disk-full]                        # it is a button on these
+#     output: card                               # the channel sees what it prints; default: private
 
 # Who is who. One person has one line, however many accounts: votes count per person.
 #

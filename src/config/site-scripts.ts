@@ -126,8 +126,8 @@ function findPlaceProblems({ clusters, nodes }: DeclaredScript, config: Pick<Con
   const unknown = clusters?.find((cluster) => !all.includes(cluster));
   if (unknown !== undefined) return [`.clusters: there is no cluster ${unknown}`];
   const shells = (clusters ?? all).map((cluster) => config.clusters[cluster]?.shell);
-  if (shells.includes(undefined)) return [': scripts run over SSH, so its cluster needs shell: (bascule init adds it)'];
-  if (nodes === undefined || nodes === 'all') return [];
+  // Without SSH access the command itself says how to get it.
+  if (nodes === undefined || nodes === 'all' || shells.includes(undefined)) return [];
   const reached = shells.flatMap((shell) => Object.keys(shell?.nodes ?? {}));
   return nodes.filter((node) => !reached.includes(node)).map((node) => `.nodes: ${node} is not in shell.nodes`);
 }

@@ -206,7 +206,10 @@ export class RequestMessages {
   async #readScene(request: RequestRecord, steps: readonly StepRecord[], log?: string): Promise<SharedScene> {
     const { clock, people, planning, registry, config, store } = this.#parts;
     const command = registry.commands.get(request.command);
-    const verdict = await planning.currentNeeds(request);
+    let verdict = await planning.currentNeeds(request);
+    // A site may take a script out of its config while a request for it waits.
+    if (!command && request.state === 'waiting')
+      verdict = { needs: [], why: `There is no command ${request.command} any more.` };
     if (verdict.doubt) this.withUnknownRoles.add(request.id);
     else this.withUnknownRoles.delete(request.id);
     const needsApproval = verdict.needs.some(({ kind }) => kind === 'approvals');

@@ -26,6 +26,7 @@ const NO_CHAT = new Set([
   'src/cli/policy/cases.ts',
   'src/cli/verbs.ts',
   'src/config/schema.ts',
+  'src/config/schema-scripts.ts',
   'adapters/proxmox/setup-text.ts',
 ]);
 

@@ -63,6 +63,7 @@ describe('bascule.example.yaml', () => {
   mkdirSync(join(folder, 'scripts'));
   writeFileSync(join(folder, 'site.conf'), 'server { server_name {domain}; proxy_pass http://{address}:{port}; }\n');
   writeFileSync(join(folder, 'scripts', 'base.sh'), '#!/bin/sh\napt-get update\n');
+  writeFileSync(join(folder, 'scripts', 'prune-logs.sh'), '#!/bin/sh\ndf -h\n');
   afterAll(() => rmSync(folder, { recursive: true }));
 
   test('starts with a watch-only config of at most 15 lines', () => {

@@ -84,6 +84,8 @@ test.each([
   ['ct migrate 103 b', 'a', 'pct migrate 103 b --restart'],
   ['snapshot delete 200 snapshot:old', 'a', 'qm delsnapshot 200 old'],
   ['ct unlock 103', 'a', 'pct unlock 103'],
+  ['service restart 103 nginx', 'a', 'pct exec 103 -- systemctl restart nginx'],
+  ['service restart 200 nginx', 'a', 'qm guest exec 200 -- systemctl restart nginx'],
 ])('%s is typed on %s as %s', async (command, node, line) => {
   const lines = (await fit({ offers: [buttonFor(command)] })).code![0]!.split('\n');
   expect(lines[0]).toContain(`as root on ${node}:`);

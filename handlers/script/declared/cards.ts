@@ -17,6 +17,8 @@ export function scriptPreviewCard(plan: Plan<ScriptIntent>): Card {
     label: `${name} ($${index + 1})`,
     value: quoteForShell(value),
   }));
+  // When the script changes while a request waits, the next card names this as the difference.
+  facts.push({ label: 'Version of the script', value: sha256.slice(0, 12) });
   if (moreLines > 0) lines.push(`It has ${countOf(moreLines, 'more line')} than are shown here.`);
   return {
     ...previewCard(plan, lines, [...facts, ...plan.observations]),
@@ -61,12 +63,11 @@ function withOutput(card: Card, intent: ScriptIntent, result: SiteScriptResult, 
   const { lines = [] } = card;
   const details = [`SHA-256 ${intent.sha256}`];
   if (result.lastLines.length === 0) return { ...card, details, lines: [...lines, 'It printed nothing.'] };
-  if (intent.output === 'private') {
-    const offer: CommandOffer = { label: 'Show output', command: 'script output', options: { id } };
-    return { ...card, details, lines: [...lines, 'Its output is only for those who may read files.'], offers: [offer] };
-  }
+  const offers: CommandOffer[] = [{ label: 'Show output', command: 'script output', options: { id } }];
+  if (intent.output === 'private')
+    return { ...card, details, offers, lines: [...lines, 'Its output is only for those who may read files.'] };
   const shown = lastLinesForCard(result.lastLines);
-  const isCut = result.cut || shown.length < result.lastLines.length;
-  const more = isCut ? ['Only its last lines are shown. More is in the thread.'] : [];
-  return { ...card, details, lines: [...lines, ...more], code: [shown.join('\n')] };
+  const code = [shown.join('\n')];
+  if (!result.cut && shown.length === result.lastLines.length) return { ...card, details, code };
+  return { ...card, details, code, offers, lines: [...lines, 'Only its last lines are shown.'] };
 }

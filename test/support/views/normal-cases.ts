@@ -49,6 +49,14 @@ const drains: KeptRecords = (() => {
   };
 })();
 
+const nodesThatRestart = fakeNodes(['ovh1'], {
+  hello: async () => {
+    const verbs = ['unit.restart'];
+    return { version: '1.7.0', sha256: '', known: verbs, verbs, vmids: [], sudo: false, jump: [] };
+  },
+  dryRun: async () => ({ would: [] }),
+});
+
 const OLD_BACKUP = 'backups:backup/vzdump-lxc-103-2026_11_14-02_30_00.tar.zst';
 
 /** Each changing command in a normal case: its plan and both cards are golden files. */
@@ -60,6 +68,7 @@ export const normal: Readonly<Record<string, Normal>> = {
   'ct shutdown': [{ vmid: 'robotoff' }, () => {}],
   'alert silence': [{ node: 'OVH2', for: '4h', reason: 'new RAM' }, () => {}],
   'alert unsilence': [{ id: 's7f3k2' }, () => {}, { kept: silences }],
+  'service restart': [{ vmid: '103', unit: 'nginx.service' }, () => {}, { nodes: nodesThatRestart }],
   'ct stop': [{ vmid: '117' }, () => {}],
   'ct reboot': [{ vmid: '103', timeout: '2m' }, () => {}],
   'ct migrate': [{ vmid: '103' }, () => {}],
