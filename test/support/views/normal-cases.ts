@@ -12,6 +12,7 @@ import {
 import { backup, type FakeWorld, fourNodes, job, NOW, snapshot } from './fake-cluster-reader.ts';
 import { filesOn, fileVersion, restoredBefore } from './fake-files.ts';
 import { fakeGrant, handKey, handUser, NEW_KEY, OLD_KEY, withGrants } from './fake-grants.ts';
+import { fakeNodes } from './fake-nodes.ts';
 import { killed } from './killed-create.ts';
 
 const scheduled = [
