@@ -68,7 +68,8 @@ function probeByKeptAnswer(answer: Json, call: NodeCall): ProbeAnswer {
     const { says = 'OK', log, result } = readChangeAnswer(answer, call);
     return { state: 'done', evidence: says, log, result };
   } catch (error) {
-    if (error instanceof EndedBadly) return { state: 'partial', evidence: error.failure.why, log: error.log };
+    if (error instanceof EndedBadly)
+      return { state: 'partial', evidence: error.failure.why, log: error.log, result: error.result };
     if (error instanceof Failed) return { state: 'unknown', evidence: error.failure.why };
     throw error;
   }

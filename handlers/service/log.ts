@@ -9,7 +9,7 @@ import { defineOption, guestOption, integerReader, optional } from '../options/i
 import { readUnitLogByHand } from './units/by-hand.ts';
 import { assertGuestRuns } from './units/inside-guest.ts';
 import { lastLinesForCard } from './units/last-lines.ts';
-import { findListedUnit, unitOption } from './units/unit-option.ts';
+import { spellUnit, unitOption } from './units/unit-option.ts';
 
 const DEFAULT_LINES = 20;
 
@@ -36,7 +36,7 @@ export const serviceLog = defineCommand({
     const what = `The log of ${typedUnit} in ${guestLabel(guest)} is not shown`;
     if (!may('file.contents', guest))
       fail('forbidden', { what, why: 'You may not read files there (file.contents)', next: 'ask an operator' });
-    const unit = findListedUnit(typedUnit, guest, 'log', defaults, what);
+    const unit = spellUnit(typedUnit, guest, defaults);
     const log = await withRefusalTitle(what, async () => {
       await requireListedVerb(nodes, guest.node, 'unit.log', what);
       assertGuestRuns(await reader.guestDetail(guest), what);

@@ -6,7 +6,7 @@ import { requireNodesAllow, unitRestartStep } from '../operations/script-and-uni
 import { guestOption } from '../options/index.ts';
 import { restartUnitByHand } from './units/by-hand.ts';
 import { planInsideGuest } from './units/inside-guest.ts';
-import { findListedUnit, unitOption } from './units/unit-option.ts';
+import { spellUnit, unitOption } from './units/unit-option.ts';
 
 /** `guest` is its label. */
 type RestartIntent = { readonly unit: string; readonly guest: string };
@@ -43,7 +43,7 @@ async function plan(wanted: string, typedUnit: string, context: PlanContext): Pr
   const guest = await context.reader.findGuest(wanted);
   const label = guestLabel(guest);
   const what = `Service ${typedUnit} in ${label} was not restarted`;
-  const unit = findListedUnit(typedUnit, guest, 'restart', context.defaults, what);
+  const unit = spellUnit(typedUnit, guest, context.defaults);
   const { at, parts } = await planInsideGuest(guest, what, context);
   const steps = [unitRestartStep(at, unit)];
   await requireNodesAllow(steps, context.nodes, what);

@@ -12,6 +12,7 @@ export function demoGuide(simulator: Simulator, store: Pick<Store, 'auditFrom'>)
       ...failedBackupSteps(simulator),
       ...newContainerSteps(audit),
       ...brokenFileSteps(audit),
+      ...ownScriptSteps(simulator, audit),
       ...failedNodeSteps(simulator, audit),
     ],
     afterwards: howToCall('init'),
@@ -85,6 +86,33 @@ function brokenFileSteps(audit: Audit): readonly GuideStep[] {
       // Scheduled snapshots are named after their time, but every container of the demo has this one.
       fill: `file restore ${file} from:manual-by-admin`,
       happened: () => audit.has('done', 'file restore'),
+    },
+  ];
+}
+
+function ownScriptSteps({ world }: Simulator, audit: Audit): readonly GuideStep[] {
+  const command = 'script prune-logs';
+  return [
+    {
+      part: 'A recipe of your own',
+      title: 'Let a log fill the disk of container 102',
+      about: 'The config of this site names a script for such an alert.',
+      flip: { id: 'container-disk', on: false },
+      happened: async () => world.guest(102)?.filled?.['rootfs'] !== undefined || audit.has('request', command),
+    },
+    {
+      title: 'Press Run prune-logs in 102',
+      about: 'The plan shows the script, its hash and its arguments.',
+      person: 'alice',
+      press: 'Run prune-logs',
+      happened: () => audit.has('request', command),
+    },
+    {
+      title: 'Approve the script as Oscar',
+      about: 'Its output is on the card, and the alert is resolved.',
+      person: 'oscar',
+      press: 'Approve',
+      happened: () => audit.has('done', command),
     },
   ];
 }

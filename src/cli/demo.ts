@@ -3,12 +3,14 @@ import { join } from 'node:path';
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { pastBackupNights } from '../../adapters/simulator/cluster/demo-past.ts';
 import { DEMO_VM_SETTINGS, demoWorld, startSimulator, withVmSources } from '../../adapters/simulator/index.ts';
+import { DEMO_SCRIPTS, simulateDemoScripts } from '../../adapters/simulator/demo-scripts.ts';
 import { openShells } from '../../adapters/simulator/shell/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { createWeb } from '../../adapters/web/index.ts';
 import { assembleBot, connectClusters, loadCommands } from '../app.ts';
 import { type Config, configSchema } from '../config/schema.ts';
+import { wantedAllowances } from '../config/wanted-allowances.ts';
 import { systemClock } from '../core/clock.ts';
 import { GUEST_RULES, NODE_RULES } from '../core/defaults.ts';
 import { type Log, makeLog } from '../core/log.ts';
@@ -71,6 +73,8 @@ export async function startDemo(options: DemoOptions = {}) {
   const shells = await openShells(simulator);
   const hookSecret = randomBytes(16).toString('hex');
   const config = demoConfig(simulator, hookSecret);
+  simulator.allowOnNodes(wantedAllowances(config, 'demo'));
+  simulateDemoScripts(simulator.world);
   await saveBackupNights(store, 'demo', pastBackupNights(simulator.world, zone));
   const bot = assembleBot({
     config,
@@ -136,6 +140,7 @@ export function demoConfig(simulator: Simulator, hookSecret: string): Config {
   return configSchema.parse({
     hooks: { port: 0 },
     clusters: { demo: demoClusterSettings(simulator, hookSecret) },
+    scripts: DEMO_SCRIPTS,
     github: { apiUrl: simulator.github.apiUrl },
     // Somebody who removes a key in the demo should not wait an hour.
     automations: { 'key-drift': { schedule: '* * * * *' }, 'queued-grants': { schedule: '* * * * *' } },
@@ -187,6 +192,11 @@ function demoClusterSettings(simulator: Simulator, hookSecret: string) {
       vm: DEMO_VM_SETTINGS,
       rules: Object.fromEntries([...GUEST_RULES, ...NODE_RULES].map((rule) => [rule, true])),
       scripts: { base: join(import.meta.dirname, '../../adapters/simulator/demo-setup.sh') },
+      units: [
+        { guests: [101, 103], restart: ['nginx'], log: ['nginx'] },
+        { guests: [102], restart: ['query'], log: ['query'] },
+        { guests: [104], restart: ['mongod'], log: ['mongod'] },
+      ],
       // In the simulator, every name below example.org leads to this address.
       proxy: {
         vmid: 101,

@@ -3,7 +3,7 @@ import type { CardWithOffers } from '../../../src/core/command.ts';
 import type { SiteScriptResult } from '../../../src/core/node-allowances.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
-import { capitalize, countOf, formatDuration, formatWholeDuration } from '../../../src/core/text/format.ts';
+import { countOf, formatDuration, formatWholeDuration } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { quoteForShell } from '../../cards/shell-word.ts';
 import { lastLinesForCard } from '../../service/units/last-lines.ts';
@@ -27,7 +27,7 @@ export function scriptPreviewCard(plan: Plan<ScriptIntent>): Card {
   };
 }
 
-/** The step has none if its script never began, or if its answer was lost. */
+/** The step has none if its script never began, or if the node could not say how it ended. */
 export function scriptResultOf({ steps }: Pick<RunRecord, 'steps'>): SiteScriptResult | undefined {
   return steps[0]?.result as SiteScriptResult | undefined;
 }
@@ -40,16 +40,17 @@ export function scriptResultCard({ intent }: Plan<ScriptIntent>, run: RunRecord)
   return withOutput(resultCard(title, run, [describeScriptEnd(result)]), intent, result, run);
 }
 
+/** A script without a result has not begun, and the bot's own card says why. */
 export function failedScriptCard({ intent }: Plan<ScriptIntent>, run: RunRecord): CardWithOffers | undefined {
-  const title = `Script FAILED: ${intent.name} ${intent.place}`;
-  const halfDone = 'Its work may be half done. Nothing was undone.';
   const result = scriptResultOf(run);
-  if (result)
-    return withOutput({ title, tone: 'bad', lines: [describeScriptEnd(result), halfDone] }, intent, result, run);
-  const [step] = run.steps;
-  // The node's own refusals end with what to do. Then the script has not begun, and the common card is right.
-  if (step?.state !== 'failed' || step.note.includes('\nNext: ')) return undefined;
-  return { title, tone: 'bad', lines: [...step.note.split('\n').map(capitalize), halfDone] };
+  if (!result) return undefined;
+  const lines = [describeScriptEnd(result), 'Its work may be half done. Nothing was undone.'];
+  return withOutput(
+    { title: `Script FAILED: ${intent.name} ${intent.place}`, tone: 'bad', lines },
+    intent,
+    result,
+    run,
+  );
 }
 
 export function describeScriptEnd({ end, exit, seconds }: SiteScriptResult): string {
