@@ -19,7 +19,6 @@ afterEach(() => {
 });
 
 const file = join(folder, 'tidy.sh');
-// biome-ignore lint/suspicious/noTemplateCurlyInString: it is a variable of the shell
 const TEXT = '#!/bin/sh\n# ${run} belongs to the script\necho "tidied $1 of $2"\n';
 const SECRET = 'hunter2hunter2';
 const options = {
