@@ -13,10 +13,7 @@ import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../suppor
 const folder = mkdtempSync(join(tmpdir(), 'bascule-scripts-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 let world: World;
-afterEach(() => {
-  if (process.env['SHOW']) console.log(world.oscar.sees().join('\n-----\n'));
-  return world?.close();
-});
+afterEach(() => world?.close());
 
 const file = join(folder, 'tidy.sh');
 const TEXT = '#!/bin/sh\n# ${run} belongs to the script\necho "tidied $1 of $2"\n';
@@ -161,6 +158,21 @@ describe('a script of the site', () => {
     await oscar.reads('Script FAILED: tidy', why, 'the end');
   });
 
+  test.each([
+    [0, 'Script OK: tidy'],
+    [4, 'Script FAILED: tidy'],
+  ])('that ends with %i while the bot is gone runs once, and the next bot shows its output', async (exit, title) => {
+    const { oscar, nina } = await open();
+    simulatedScriptsOf(world.simulator.world).set('tidy', () => ({ output: 'last words\n', exit }));
+    world.simulator.onSsh({ verb: 'script.run', mode: 'run' }, { kind: 'hang', execute: true });
+    await oscar.says('script tidy 103 site:a');
+    await nina.clicks('Approve');
+    await expect.poll(runs).toHaveLength(1);
+    await world.restart();
+    await oscar.reads(title, `Exit code ${exit}`, 'last words');
+    expect(runs()).toHaveLength(1);
+  });
+
   test('does not run once its text has changed, even where root has allowed the new one', async () => {
     const { oscar, nina } = await open();
     await oscar.says('script tidy 103 site:a');
@@ -168,7 +180,7 @@ describe('a script of the site', () => {
     await world.restart(() => writeFileSync(file, '#!/bin/sh\necho something else\n'));
     allowOnNodes();
     await nina.clicks('Approve');
-    await oscar.reads('Approval needed', 'echo something else');
+    await oscar.reads('Approval needed', 'Version of the script', 'instead of', 'echo something else');
     expect((await world.store.request(id))?.state).toBe('superseded');
     expect(runs()).toEqual([]);
   });
@@ -180,6 +192,7 @@ describe('a script of the site', () => {
     const done = await world.becomes('done');
     await oscar.says('script tidy 102 site:a');
     const waiting = await world.becomes('waiting');
+    const oldCard = nina.screen('Approval needed', '102');
     await world.restart(() => void delete world.config.scripts['tidy']);
     await oscar.says(`run show ${done.id}`);
     await oscar.reads('Done: run script tidy in CT 103');
@@ -187,9 +200,10 @@ describe('a script of the site', () => {
     await oscar.reads(`Output of ${done.id}`, 'tidied pages of a');
     await oscar.says(`approval show ${waiting.id}`);
     await oscar.reads(`${waiting.id}: run script tidy`, 'belongs to the script');
-    await nina.clicks('Approve');
-    await expect.poll(async () => (await world.store.request(waiting.id))?.state).toMatch(/failed|denied/);
-    await world.settled();
+    await oscar.reads('On hold: run script tidy in CT 102', 'There is no command script tidy any more');
+    await nina.clicks('Approve', oldCard);
+    await oscar.clicks('Cancel request');
+    await world.becomes('withdrawn');
     expect(runs()).toHaveLength(1);
   });
 
@@ -218,7 +232,7 @@ describe('a unit that root has listed', () => {
     const systems = { services: [{ guests: [104], units: ['mongod.service'] }] };
     const { oscar, nina } = await open({ simulator: { speed: 1 }, cluster: { systems } });
     await minutesPass(4);
-    containerServicesOf(world.guest(104)!).units.set('mongod.service', 'failed');
+    containerServicesOf(world.guest(104)!).units.set('mongod', 'failed');
     await minutesPass(3);
     await oscar.clicks('Log of mongod in 104');
     await oscar.reads('Log of mongod in CT 104', "Failed with result 'exit-code'");
@@ -226,7 +240,7 @@ describe('a unit that root has listed', () => {
     await nina.clicks('Approve');
     await oscar.reads('Service restarted: mongod in CT 104 mongodb');
     await minutesPass(2);
-    await oscar.reads('Resolved: mongod.service in 104 mongodb runs again');
+    await oscar.reads('Resolved: mongod in 104 mongodb runs again');
   });
 
   test('is restarted from the alert of a dead site', async () => {
