@@ -1,6 +1,8 @@
 import { chmodSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
+import { simulatedScriptsOf } from '../../adapters/simulator/node-agent/site-scripts.ts';
+import { containerServicesOf } from '../../adapters/simulator/systems/services.ts';
 import { webStateOf } from '../../adapters/simulator/systems/web.ts';
 import { recording } from './recordings.ts';
 import { openTwin } from './twin.ts';
@@ -34,6 +36,18 @@ test('a script and the ports of a container', async () => {
   for (const call of ['run', 'again', 'probe']) await says(`script/${call}`);
   agent.listens = () => [22];
   for (const call of ['open', 'missing']) await says(`ports/${call}`);
+});
+
+test('a script of the site, and units', async () => {
+  const vmid = 712;
+  const { says, saysOf, world } = await openTwin({ vmid });
+  const output = recording('site-script/run').answer.result.output.text;
+  simulatedScriptsOf(world).set('greet', () => ({ output }));
+  for (const call of ['run', 'probe', 'again']) await says(`site-script/${call}`, 'seconds');
+  containerServicesOf(world.guest(vmid)!).units.set('dying', 'looping').set('missing', 'missing');
+  for (const call of ['restart-steady', 'restart-missing']) await says(`unit/${call}`);
+  await saysOf('unit/restart-dying', ({ active }) => active);
+  await says('unit/log', 'text', 'bytes');
 });
 
 test('the jump account, the set-up and the logins of the node', async () => {

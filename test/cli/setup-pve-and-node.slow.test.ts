@@ -152,3 +152,19 @@ test('doctor finds a sound cluster sound, and misses nothing but a chat', async 
     await simulator.close();
   }
 });
+
+test('setup node lists the scripts of the config only with --allow, which alone installs nothing', () => {
+  writeFileSync(join(folder, 'trim.sh'), '#!/bin/sh\nfstrim -a\n');
+  written(`scripts:
+  trim: { summary: Trims the disks, file: trim.sh, nodes: all, options: { days: { max: 9 } } }
+`);
+  const { stdout } = bascule('setup', 'node', '--allow');
+  execFileSync('sh', ['-n'], { input: stdout });
+  const [, lists = ''] = /<<'END_OF_LISTS'\);\n(.*)\nEND_OF_LISTS/s.exec(stdout) ?? [];
+  expect(JSON.parse(lists).siteScripts).toMatchObject([
+    { name: 'trim', guests: [], nodes: ['ovh1'], seconds: 300, args: [{ name: 'days', min: 0, max: 9 }] },
+  ]);
+  expect(stdout).not.toContain('sudoers');
+  expect(bascule('setup', 'node', '--script').stdout).not.toContain('"trim"');
+  expect(bascule('setup', 'node', '--script', '--allow').stdout).toContain('"trim"');
+});

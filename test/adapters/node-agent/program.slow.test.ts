@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nodeProgram, nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { hostileRequests } from '../../bascule-node/hostile.ts';
+import { EVERY_KIND_OF_ARGUMENT, listedScript } from '../../bascule-node/listed-scripts.ts';
 import { ALL_VERBS, type NodeWorld, OPEN_CONFIG, openNode } from '../../bascule-node/world.ts';
 
 /** What the node's own program takes, refuses and tells, before any verb does anything. */
@@ -179,6 +180,9 @@ describe("the node's own config", () => {
 
 test('hostile requests get an answer each, never reach a shell, and leave nothing behind', async () => {
   node.guest(103, 'hostname: x\nrootfs: local-zfs:subvol-103-disk-0\nunprivileged: 1\n');
+  const { entry } = listedScript('purge', 'true', { args: EVERY_KIND_OF_ARGUMENT });
+  const units = [{ guests: ['104'], restart: ['nginx'], log: ['nginx'] }];
+  node.allow({ ...OPEN_CONFIG, siteScripts: [entry], units });
   const requests = hostileRequests(4000, 1);
   const answers = await node.many(requests);
   expect(answers).toHaveLength(requests.length);

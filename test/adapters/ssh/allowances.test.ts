@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest';
+import { unitLogSchema } from '../../../adapters/ssh/allowance-answers.ts';
+import { checkAllowances } from '../../../adapters/ssh/doctor-allowances.ts';
+import { nodeWriter } from '../../../adapters/ssh/writer.ts';
+import { systemClock } from '../../../src/core/clock.ts';
+import { isPortablePattern, type ReportedAllowances } from '../../../src/core/node-allowances.ts';
+import type { NodeProgramTransport } from '../../../src/core/nodes.ts';
+import type { Json } from '../../../src/core/plan.ts';
+import { EVERY_KIND_OF_ARGUMENT, listedScript } from '../../bascule-node/listed-scripts.ts';
+
+const { entry } = listedScript('purge', 'true', { args: EVERY_KIND_OF_ARGUMENT });
+const wanted = { siteScripts: [entry], units: [{ guests: ['103'], restart: ['nginx'], log: [] }] };
+const program = { version: '1.7.0', sha256: '', known: [], vmids: ['100-199'], sudo: false, jump: [] };
+const verbs = ['script.run', 'unit.restart'];
+const doctorSays = (listed: Partial<ReportedAllowances>, more = {}) =>
+  checkAllowances('ovh1', { ...program, verbs, allowances: { ...wanted, faults: [], ...listed }, ...more }, wanted).map(
+    ({ state, says }) => `${state}: ${says}`,
+  );
+
+test('doctor names each entry that is missing, stale, faulty or left over', () => {
+  expect(doctorSays({})).toEqual(['ok: listed as in the config']);
+  expect(doctorSays({ siteScripts: [], units: [] }, { verbs: ['script.run'] })).toEqual([
+    'warning: script purge is missing; restart of nginx in 103 is missing; the verb unit.restart is not allowed',
+  ]);
+  expect(
+    doctorSays({
+      siteScripts: [
+        { ...entry, sha256: '0', args: [] },
+        { ...entry, name: 'old' },
+      ],
+    }),
+  ).toEqual([
+    'warning: script purge is listed with another text and other options; script old is still allowed, but not in the config',
+  ]);
+  expect(doctorSays({ faults: ['units[1] is not an object'] })[0]).toContain('units[1] is not an object');
+  expect(doctorSays({}, { vmids: ['200'] })).toEqual(['warning: the node allows nothing in 103']);
+  expect(doctorSays({}, { version: '1.6.0', allowances: undefined })[0]).toContain('they need 1.7.0');
+});
+
+test('doctor says nothing of them where there are none', () => {
+  expect(checkAllowances('ovh1', { ...program, verbs: [] }, { siteScripts: [], units: [] })).toEqual([]);
+});
+
+test('a probe tells what the lost answer would have told', async () => {
+  const call = { cluster: 'off', node: 'ovh1', verb: 'script.run', args: { name: 'purge', seconds: 5 } };
+  const probe = (told: Json) => {
+    const ssh = { ask: async () => told } as unknown as NodeProgramTransport;
+    return nodeWriter(ssh, 'off', systemClock).probe(call, 'run-1');
+  };
+  const output = { text: 'password=hunter2hunter2\nfreed\n', bytes: 30, cut: false };
+  const answer = { sha256: 'ab', end: 'exit', exit: 0, seconds: 1, output };
+  const done = await probe({ state: 'done', evidence: '', answer });
+  expect(done).toMatchObject({ state: 'done', log: [expect.stringContaining('password='), 'freed'] });
+  expect(JSON.stringify(done)).not.toContain('hunter2');
+  const late = await probe({ state: 'partial', evidence: '', answer: { ...answer, end: 'late', exit: null } });
+  expect(late).toMatchObject({ state: 'partial', evidence: expect.stringContaining('it still ran after 5 s') });
+  expect((await probe({ state: 'running', evidence: 'it still runs' })).state).toBe('unknown');
+  expect((await probe({ state: 'done', evidence: '', answer: {} })).state).toBe('unknown');
+});
+
+test('the line through which a log was cut is left out, since it may hold the rest of a secret', () => {
+  const output = { text: 'ter2hunter2\nready\n', bytes: 20_000, cut: true };
+  expect(unitLogSchema.parse({ output })).toEqual({ lines: ['ready'], cut: true });
+});
+
+test('only patterns that Perl reads in the same way are portable', () => {
+  const portable = ['[a-z0-9.-]+', '^(?:www|api)\\.\\w{1,9}$', '[*+?]+', '[^/]+'];
+  expect(portable.filter((pattern) => !isPortablePattern(pattern))).toEqual([]);
+  const others = ['a)|(b', '(?=a)a', '\\p{L}', '[[:alpha:]]', '[^]', 'a{,3}', '\\1', 'é', '[\\s]'];
+  expect(others.filter(isPortablePattern)).toEqual([]);
+});
