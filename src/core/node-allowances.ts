@@ -86,12 +86,10 @@ export interface ReportedAllowances extends NodeAllowances {
 export function isPortablePattern(pattern: string): boolean {
   if (!/^[\x20-\x7e]{1,200}$/.test(pattern)) return false;
   const withoutEscapes = pattern.replace(/\\[^A-Za-z0-9]|\\[dw]/g, 'x');
-  if (
-    /\\|\(\?(?!:)|\(\*|\[[:=.][a-z^]+[:=.]\]|\[\^?\]|\{,|[*+?}]\+/.test(
-      withoutEscapes.replace(/\[\^?[^\][\\]+\]/g, 'x'),
-    )
-  )
-    return false;
+  // Perl reads on where a class seems empty, and knows classes such as [:alpha:] inside one.
+  if (/\\|\[\^?\]|\[[^\]]*\[/.test(withoutEscapes)) return false;
+  const withoutClasses = withoutEscapes.replace(/\[[^\]]+\]/g, 'x');
+  if (/\(\?(?!:)|\{(?!\d+(?:,\d*)?\})/.test(withoutClasses)) return false;
   try {
     new RegExp(pattern);
     return true;

@@ -82,6 +82,7 @@ describe('an answer', () => {
       'system.facts',
       'proxy.sites',
       'proxy.reach',
+      'unit.log',
     ];
     expect(ALL_VERBS.filter(isChangingVerb).sort()).toEqual(ALL_VERBS.filter((verb) => !looks.includes(verb)).sort());
     expect(isChangingVerb('toString')).toBe(false);
