@@ -71,12 +71,11 @@ test('a node that does not allow the verb refuses before anybody approves, with 
   expect(jobs().size).toBe(0);
 });
 
-test('the alert of a cluster without any job has the button that creates one', async () => {
+test('monitoring names the command for a cluster without any job', async () => {
   await openWithoutJobs({ ssh: true });
   for (let round = 0; round < 2; round += 1) {
     await world.polls();
     world.clock.passes(toMs(10 * MINUTE));
   }
-  await world.oscar.clicks('Create a backup job', 'no backup job');
-  await world.oscar.reads('create backup job backup for 10 guests');
+  await world.oscar.reads('10 guests have no backup job', 'Next: /pve backup add');
 });

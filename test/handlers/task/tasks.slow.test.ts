@@ -91,7 +91,7 @@ describe.each(['8.4', '9.2'] as const)('the tasks of Proxmox VE %s', (pve) => {
     await world.alice.says('ct start 115');
     await world.alice.clicks('Run it', 'matomo');
     await world.becomes('done', 'ct start');
-    await answer('alice', 'task list 115', 'Start: 115 matomo', 'Alice, via the bot');
+    await answer('alice', 'task list 115', 'Start: 115 matomo', 'alice, via the bot');
   });
 
   test('the button Older shows what the first page left out', async () => {
