@@ -22,7 +22,7 @@ import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
 import type { Notices } from './messages/notices.ts';
 import { Outbox } from './messages/outbox.ts';
-import { monitoredBackupJobs } from './monitoring/detectors/backups/index.ts';
+import { monitoredBackupJobs } from './monitoring/detectors/backups/last-backups.ts';
 import { Poller } from './monitoring/poller.ts';
 import { serveWebhooks, type Webhooks } from './monitoring/webhooks.ts';
 import type { EmergencyOverride } from './requests/emergency-override.ts';

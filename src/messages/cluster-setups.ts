@@ -53,7 +53,7 @@ export class ClusterSetups {
   readonly #readings = new Map<string, { dueAt: number; readonly waited: Promise<unknown> }>();
   /** Gives a guest as monitoring last saw it. */
   seenGuest: (cluster: string, vmid: number) => Omit<ByHandGuest, 'vmid'> | undefined = () => undefined;
-  /** Gives the backup jobs as monitoring last saw them. Proxmox is asked only where it has seen none. */
+  /** Gives the backup jobs as monitoring last saw them. Proxmox is asked only where it has not read them. */
   seenBackupJobs: (cluster: string) => ByHandFacts['backupJobs'] = () => undefined;
 
   constructor(parts: ClusterSetupsParts) {

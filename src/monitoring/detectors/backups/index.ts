@@ -2,7 +2,6 @@ import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts
 import { readUpid } from '../../../core/pve/upid.ts';
 import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import type { DetectorMemory } from '../index.ts';
 import { isWebhookEndpoint, readBackupNotification, readNotification } from '../notification-text.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
 import { type DetectedNews, type NewsFacts, stepInPlace } from '../step.ts';
@@ -205,10 +204,4 @@ function rememberIfNew(memory: BackupRunsMemory, node: string, at: number, kind:
   const recent = memory.heard.filter((run, index) => index > memory.heard.length - REPORTED_RUNS_KEPT || isClose(run));
   memory.heard = [...recent.slice(1 - MAX_REPORTED_RUNS), { node, at, kind, vmid }];
   return true;
-}
-
-/** The result is undefined until a job was seen. */
-export function monitoredBackupJobs(memory: DetectorMemory | undefined): BackupRunsMemory['jobs'] | undefined {
-  const { jobs = [] } = (memory?.parts[backupRunsDetector.name] ?? {}) as Partial<BackupRunsMemory>;
-  return jobs.length > 0 ? jobs : undefined;
 }

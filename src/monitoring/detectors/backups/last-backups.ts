@@ -14,6 +14,9 @@ export function guestsToBackUp(memory: DetectorMemory | undefined): readonly Gue
   return Object.values(memory.world.guests).filter(({ vmid }) => !templates.includes(vmid));
 }
 
+/** The result is undefined until the list of jobs was read. */
+export const monitoredBackupJobs = (memory: DetectorMemory | undefined) => memory && coverageMemory(memory).jobs;
+
 /** Returns the time of a guest's last successful backup, in epoch seconds. */
 export const lastBackupTime = (memory: DetectorMemory | undefined, vmid: number): number | undefined =>
   memory && coverageMemory(memory).good[vmid];
