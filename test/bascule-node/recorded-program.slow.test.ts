@@ -16,7 +16,7 @@ const NOT_REPLAYED = /^(hello|file\..*|setup\.facts|script\.run|unit\.restart|op
 /** The replay has other inodes, is over in no time, and waits for nothing that hangs. */
 function steady(answer: unknown): unknown {
   return JSON.parse(JSON.stringify(answer), (key, value) => {
-    if (key === 'cgroup' || key === 'silent') return typeof value;
+    if (key === 'cgroup' || key === 'silent' || key === 'refreshedAt') return typeof value;
     return value?.state === 'hangs' ? { ...value, why: undefined } : value;
   });
 }

@@ -1,45 +1,33 @@
-import { readFileSync } from 'node:fs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { nodeWriter } from '../../adapters/ssh/writer.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { afterwards, told } from './asking.ts';
 import { machine, NODE } from './machine.ts';
+import { PREPARE_PACKAGES, removePackagesAfterAll, withRepository } from './repository.ts';
 
 /** Real apt, dpkg and systemd, with packages that are made here. Each test goes on where the one before has ended. */
 
-const functions = readFileSync(new URL('guest/repository.sh', import.meta.url), 'utf8');
-const withRepository = (script: string) => `${functions}\n${script}`;
 const sh = (script: string) => machine.sh(withRepository(script));
 
 const SOURCES = `sources '127.0.0.1:8099 stable' '127.0.0.1:8099 stable-security'`;
 const KERNEL = 'proxmox-kernel-99.1.0-1-pve-signed';
-const PACKAGES = 'proxmox-ve pve-manager app frozen intel-microcode';
 
 beforeAll(async () => {
   await sh(`
-    mv /etc/apt/sources.list /etc/apt/sources.list.before
-    head -c 1M /dev/zero | tee /boot/vmlinuz-$(uname -r) > /boot/initrd.img-$(uname -r)
-    pack proxmox-ve 8.4.0; pack pve-manager 8.4.21; pack frozen 1; pack intel-microcode 1; pack_app 1
+    ${PREPARE_PACKAGES}
+    pack proxmox-ve 8.4.0; pack pve-manager 8.4.21; pack frozen 1; pack_app 1
     dpkg -i $REPO/pool/*.deb
     echo frozen hold | dpkg --set-selections
     echo edited >> /etc/app.conf
     pack pve-manager 9.0.3 'Conflicts: proxmox-ve'
     pack pve-manager 8.4.22 'Depends: ${KERNEL}'
-    pack ${KERNEL} 99.1.0-1; pack frozen 2; pack intel-microcode 2; pack_app 2; pack_app 3; pack_app 4
+    pack ${KERNEL} 99.1.0-1; pack frozen 2; pack_app 2; pack_app 3
     publish stable pve-manager_8.4.22 ${KERNEL}_99.1.0-1 frozen_2
     publish stable-security app_2
     ${SOURCES}; serve`);
 });
 
-afterAll(async () => {
-  await sh(`
-    rm -f /run/app-waits /run/app-fails
-    while systemctl list-units --no-legend 'bascule-update-*' | grep -q .; do sleep 1; done
-    systemctl stop repository || true
-    mv /etc/apt/sources.list.before /etc/apt/sources.list
-    dpkg --force-all --purge ${PACKAGES}
-    rm -rf $REPO /var/lib/bascule-updates /run/bascule-update-reboot /boot/* /etc/app.conf* /var/log/app-installs /var/cache/apt/archives/*.deb`);
-});
+removePackagesAfterAll('proxmox-ve pve-manager app frozen');
 
 const writer = nodeWriter(machine.ssh, 'off', systemClock);
 const installCall = (digest: string, run: string) => ({
@@ -83,7 +71,8 @@ test('a pinned kernel needs no reboot; a full /boot, a full ESP and a lock stand
     head -c 1M /dev/zero | tee /boot/vmlinuz-$(uname -r) > /boot/initrd.img-$(uname -r)
     mkdir -p /etc/kernel /dev/disk/by-uuid
     uname -r > /etc/kernel/proxmox-boot-pin
-    busybox mkdosfs -i AB12CD34 $(truncate -s 40M /dev/disk/by-uuid/AB12-CD34; echo /dev/disk/by-uuid/AB12-CD34)
+    truncate -s 40M /dev/disk/by-uuid/AB12-CD34
+    busybox mkdosfs -i AB12CD34 /dev/disk/by-uuid/AB12-CD34
     echo AB12-CD34 > /etc/kernel/proxmox-boot-uuids
     systemd-run --quiet --collect --unit=holder python3 -c 'import fcntl, time; f = open("/var/lib/dpkg/lock-frontend", "w"); fcntl.lockf(f, fcntl.LOCK_EX); time.sleep(900)'`);
   await machine.until('grep -q ":$(stat -c %i /var/lib/dpkg/lock-frontend) " /proc/locks');
