@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { packagesOf } from '../../../adapters/simulator/systems/packages.ts';
+import { interpretInstallProbe } from '../../../adapters/ssh/update-probe.ts';
+import { NODE, openTwin } from '../../bascule-node/twin.ts';
+
+/** An update of a simulated node, as the bot's step sees it. */
+
+async function beginUpdate() {
+  const twin = await openTwin();
+  const packages = packagesOf(twin.world, NODE);
+  packages.installMs = 1000;
+  async function ask(verb: string, args: object = {}, mode = 'run') {
+    const { stdout } = await twin.agent.answer(Buffer.from(JSON.stringify({ v: 1, id: 'run-1', verb, mode, args })));
+    return JSON.parse(stdout).result;
+  }
+  const args = { digest: (await ask('update.refresh')).digest, run: 'run-1' };
+  await ask('update.install', args);
+  const probe = async () => interpretInstallProbe(NODE, await ask('update.install', args, 'probe'));
+  const reboot = async () => {
+    await twin.simulator.unplug(NODE);
+    await twin.clock.advance(5000);
+    await twin.simulator.plug(NODE);
+  };
+  return { ...twin, packages, ask, probe, reboot };
+}
+
+test('the step waits for apt and names a kept config file, and the new kernel runs after the reboot', async () => {
+  const { packages, ask, probe, reboot, clock } = await beginUpdate();
+  packages.editedConfigs = ['/etc/issue'];
+  expect(await probe()).toMatchObject({ state: 'running', underWay: true });
+  await clock.advance(1000);
+  expect(await probe()).toMatchObject({
+    state: 'done',
+    result: { rebootDue: true },
+    warning: expect.stringContaining('keeps its own version of /etc/issue'),
+  });
+  const { bootId, kernel } = await ask('update.list');
+  await reboot();
+  const after = await ask('update.list');
+  expect(after).toMatchObject({ install: [], rebootDue: false, kernel: { running: kernel.boots } });
+  expect(after.bootId).not.toBe(bootId);
+});
+
+test('an update that loses its power has failed, and stands in the way of the next', async () => {
+  const { ask, probe, reboot } = await beginUpdate();
+  await reboot();
+  expect((await probe()).gaveUp).toContain('cut off: the node has rebooted. dpkg has not finished with openssl');
+  expect((await ask('update.list')).obstacles).toMatchObject([{ code: 'half-configured' }]);
+});
+
+test('an answer that cannot be read is no result', () => {
+  expect(interpretInstallProbe(NODE, { state: 'done' }).state).toBe('unknown');
+});
