@@ -50,7 +50,7 @@ export const diskMove = defineCommand({
   examples: ['disk move 103 storage:tank', 'disk move 200 storage:tank volume:scsi1'],
   options,
   positional: ['vmid', 'storage'],
-  aliases: ['pct move-volume {vmid} {volume} {storage}', 'qm disk move {vmid} {volume} {storage}'],
+  aliases: ['pct move-volume {vmid} {volume} {storage}', 'qm move-disk {vmid} {volume} {storage}'],
   action: 'disk.move',
   byHand: diskByHand('move a disk', 'Move Storage'),
   privileges: [guestPrivileges('VM.Config.Disk'), DISK_SPACE_PRIVILEGE, ...POWER_PRIVILEGES],

@@ -40,15 +40,16 @@ export interface ContainerDisks {
 /** Proxmox takes 256 mount points. This many keep the card readable. */
 const MAX_NEW_MOUNTS = 8;
 
-/** One option holds all disks, since Discord takes no further option for `ct create`. */
-export const containerDisksOption = defineOption<ContainerDisks>({
+/** One option holds all disks, since Discord takes no further one for `ct create`. A number is the root disk alone. */
+export const containerDisksOption = defineOption<ContainerDisks | number>({
   summary: 'Root disk in GiB; with a second disk: 20,/srv/data=100',
   example: 'disk:20',
   takes: 'words',
   read: readContainerDisks,
 });
 
-function readContainerDisks(text: string): OptionReading<ContainerDisks> {
+function readContainerDisks(text: string): OptionReading<ContainerDisks | number> {
+  if (!text.includes('/')) return readRootGib(text);
   const parts = text.split(/[,\s]+(?=\/)/);
   const rootText = text.startsWith('/') ? undefined : parts.shift();
   const root = rootText === undefined ? { value: undefined } : readRootGib(rootText);

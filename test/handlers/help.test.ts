@@ -51,7 +51,7 @@ describe('help', () => {
   });
 
   test.each([
-    ['disk', ['storage space', 'resize']],
+    ['disk', ['disk add', 'disk move']],
     ['the disk is FULL', ['storage space', 'resize']],
     ['space', ['storage space']],
     ['show', ['show']],

@@ -19,7 +19,15 @@ import {
 import { volidIn } from './formats.ts';
 import { configuredDiskBytes } from './guest-rows.ts';
 import { allocateContainerVolume } from './lxc-create.ts';
-import { flagParam, formatParam, nodeParam, type ParamRules, textParam, vmidParam } from './param-rules.ts';
+import {
+  flagParam,
+  formatParam,
+  nodeParam,
+  optionalParam,
+  type ParamRules,
+  textParam,
+  vmidParam,
+} from './param-rules.ts';
 
 /** New, moved and deleted disks of guests that exist (pve-container 5 and 6, qemu-server 8 and 9, source). */
 
@@ -124,7 +132,9 @@ function assertMovable(call: RouteCall, guest: SimulatedGuest, key: string): voi
 function moveDisk(call: RouteCall, kind: SimulatedGuest['kind']): string {
   const guest = requireGuestOnNode(call, kind);
   const key = String(kind === 'lxc' ? call.params.volume : call.params.disk);
-  const storage = requireDiskStorage(call, guest, String(call.params.storage));
+  if (call.params.storage === undefined)
+    throw badParameters({ storage: "both 'storage' and 'target-vmid' missing, either needs to be set" });
+  const storage = requireDiskStorage(call, guest, call.params.storage);
   assertMovable(call, guest, key);
   requireQuorumToWrite(call);
   const line = String(guest.config[key]);
@@ -152,7 +162,7 @@ function moveDisk(call: RouteCall, kind: SimulatedGuest['kind']): string {
 const moveRules: ParamRules = {
   node: nodeParam,
   vmid: vmidParam,
-  storage: formatParam('pve-storage-id'),
+  storage: optionalParam(formatParam('pve-storage-id')),
   delete: flagParam,
 };
 

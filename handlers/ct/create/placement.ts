@@ -21,7 +21,7 @@ export interface ContainerPlacementRequest {
   readonly node?: string;
   readonly template?: string;
   readonly storage?: string;
-  readonly disk?: ContainerDisks;
+  readonly disk?: ContainerDisks | number;
   readonly replicate?: boolean | string;
   readonly network: NetworkRequest;
   /** The given options that need SSH access to the node, such as `docker:`. The refusal of a node names them. */
@@ -101,8 +101,8 @@ async function requirePlacementOn(
   let choosing = chooseTemplate(wanted, where, mayDownload, context, what);
   if (request.template === undefined) choosing = withTemplateAdvice(choosing, node.name, context);
   const { template, download, guard: templateGuard } = await choosing;
-  const disk = request.disk?.root ?? defaults.ct.disk;
-  const mounts = request.disk?.mounts ?? [];
+  const disks = typeof request.disk === 'object' ? request.disk : { root: request.disk, mounts: [] };
+  const { mounts, root: disk = defaults.ct.disk } = disks;
   const totalGiB = mounts.reduce((sum, { gib }) => sum + gib, disk);
   if (request.storage === undefined) assertDefaultStorageExists(storages, node.name, context, what);
   const room = requireRootDiskSpace(storages, request.storage ?? defaults.ct.storage, node.name, totalGiB, what);

@@ -33,6 +33,8 @@ const partly: Record<string, string> = {
   'POST /nodes/{node}/qemu/{vmid}/status/start': 'the rest is for migrations',
   'POST /nodes/{node}/vzdump': 'one guest at a time is backed up on request; the rest is for jobs',
   'GET /nodes/{node}/storage/{storage}/prunebackups': 'it is asked for the backups of all guests at once',
+  'POST /nodes/{node}/lxc/{vmid}/move_volume': 'disks move to another storage, never to another guest',
+  'POST /nodes/{node}/qemu/{vmid}/move_disk': 'as above',
   'PUT /pools': 'storages in pools are not imitated',
   'POST /cluster/backup': 'jobs are only ever read by the commands',
   'PUT /cluster/backup/{id}': 'as above',
@@ -40,7 +42,7 @@ const partly: Record<string, string> = {
   'PUT /access/users/{userid}/token/{tokenid}': 'tokens are managed elsewhere',
 };
 /** Cards and disks of VMs are kept as the text that was given: what Proxmox refuses inside them is not imitated. */
-const keptAsText = /^POST \/nodes\/\{node\}\/qemu (net|scsi|virtio)\[n\]\./;
+const keptAsText = /^\w+ \/nodes\/\{node\}\/qemu\S* (net|scsi|virtio|sata|ide)\[n\]\./;
 /** Formats that had another name in 8.4. */
 const renamed: Record<string, string> = { 'pve-ha-group-node-list': 'pve-ha-node-list' };
 /** Parameters of containers that no token may set at all, and which are refused as unknown. */
@@ -57,7 +59,7 @@ function ruleProblems(name: string, rule: ParamRule, fact: Fact, pve: SimulatedP
   differ('maximum', rule.max, fact.maximum);
   differ('maxLength', rule.maxLength, fact.maxLength);
   differ('minLength', rule.minLength, fact.minLength);
-  if (!(name.endsWith('disk') && fact.enum))
+  if (!(/(disk|volume)$/.test(name) && fact.enum))
     differ('values', (rule.valuesIn?.[pve] ?? rule.values)?.join(), fact.enum?.join());
   if (typeof fact.format === 'string') differ('format', rule.format, renamed[fact.format] ?? fact.format);
   if (fact.format && typeof fact.format === 'object') out.push(...keyProblems(name, rule, fact.format, pve));
