@@ -95,7 +95,7 @@ function requireUpid(upid: string): Upid {
   return fail('internal', {
     what: 'the task cannot be followed',
     why: `${JSON.stringify(upid.slice(0, 100))} is not a UPID`,
-    next: 'look at the task list of the node',
+    next: 'see what became of it: {root}task list',
     sent: 'unknown',
   });
 }

@@ -40,7 +40,7 @@ export class ProxmoxWriter implements ClusterWriter {
       fail('in-doubt', {
         what: `${this.name}: ${call.method} ${call.path} was accepted`,
         why: 'the answer does not name the task that does it',
-        next: 'look at the task list of the node',
+        next: 'see what became of it: {root}task list',
         sent: 'unknown',
       });
     }

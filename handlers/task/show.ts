@@ -29,7 +29,7 @@ const taskIdOption = defineOption<string>({
     const upid = findPastedUpid(text);
     if (upid !== undefined) return { value: upid };
     if (startInTaskHandle(text.toLowerCase()) !== undefined) return { value: text.toLowerCase() };
-    return { problem: `${quoteTyped(text)} is neither an id from task list nor a whole UPID` };
+    return { problem: `${quoteTyped(text)} is neither the short id of a task nor a whole UPID` };
   },
 });
 

@@ -37,7 +37,7 @@ export function parseCommandText(
     : undefined;
   if (pastedTask !== undefined && registry.commands.has('task show')) {
     const cluster = /\scluster:\S+/.exec(text)?.[0] ?? '';
-    return parseCommandText(`task show id:"${pastedTask}"${cluster}`, registry, aliases, root);
+    return parseCommandText(formatCommandLine('task show', { id: pastedTask }) + cluster, registry, aliases, root);
   }
   const tokens = tokenizeCommand(text);
   if (tokens.length === 0) return helpCommand('', registry);

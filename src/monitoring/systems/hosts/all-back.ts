@@ -74,7 +74,7 @@ export function missingAfterReboot(reboot: NodeReboot, { node, troubles }: NodeC
       system: 'guests',
       key: 'guests',
       title: 'Guests that should run are DOWN',
-      next: `read why in the task list of ${node} in Proxmox, then start ${pronoun}.`,
+      next: `read why with {root}task list node:${node} failed:yes, then start ${pronoun}.`,
     });
   }
   // What breaks later has an alert of its own.
