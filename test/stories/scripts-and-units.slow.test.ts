@@ -192,7 +192,8 @@ describe('a script of the site', () => {
     const done = await world.becomes('done');
     await oscar.says('script tidy 102 site:a');
     const waiting = await world.becomes('waiting');
-    const oldCard = nina.screen('Approval needed', '102');
+    await nina.reads('Approval needed', 'in CT 102');
+    const oldCard = nina.screen('Approval needed', 'in CT 102');
     await world.restart(() => void delete world.config.scripts['tidy']);
     await oscar.says(`run show ${done.id}`);
     await oscar.reads('Done: run script tidy in CT 103');
