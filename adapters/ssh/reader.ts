@@ -120,6 +120,7 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     systemFacts: askQuestions,
     lostGuest: (node, guest) => read(node, 'guest.lost', { ...guest }, lostGuestSchema),
     webSites: (node, vmid) => read(node, 'proxy.sites', { vmid }, webSitesSchema),
+    takesAnySite: (node) => versions.isAtLeast(node, '1.7'),
     checkReach: (node, asked) => read(node, 'proxy.reach', { ...asked }, domainReachSchema),
     async versions(node, vmid, path, volume) {
       const found = await read(node, 'file.versions', fileArgs(vmid, path, volume), fileVersionsSchema);

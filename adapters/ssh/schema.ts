@@ -78,8 +78,10 @@ export const webSitesSchema: z.ZodType<WebSites> = z.object({
   sites: list(
     z.object({
       domain: name,
-      guest: count,
-      owner: text(40),
+      aliases: list(text(300)).optional(),
+      guest: count.optional(),
+      owner: text(40).optional(),
+      password: z.boolean().optional(),
       address: text(40),
       port: count,
       marker: text(100),

@@ -8,9 +8,9 @@ import { renameByHand } from '../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestPrivileges } from '../operations/privileges.ts';
 import { ctOption, hostnameOption, vmOption } from '../options/index.ts';
-import { assertHostnameFree } from './hostname-and-vmid.ts';
-
 /** This file defines `ct rename` and `vm rename`. */
+import { publishedSitesFacts } from '../proxy/sites/published.ts';
+import { assertHostnameFree } from './hostname-and-vmid.ts';
 
 type RenameIntent = { readonly node: string; readonly vmid: number; readonly from: string; readonly hostname: string };
 
@@ -99,7 +99,7 @@ async function planRename(
     title: `Rename ${vmid} ${name} to ${hostname}`,
     intent: { node, vmid, from: name, hostname },
     guards: [],
-    observations: [{ label: 'State', value: guest.status }],
+    observations: [{ label: 'State', value: guest.status }, ...(await publishedSitesFacts(guest, context, 'rename'))],
     risks: await cloudInitRisks(guest, context),
     steps: [
       {

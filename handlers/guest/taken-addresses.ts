@@ -109,7 +109,7 @@ export async function readLeasedAddresses(
   );
 }
 
-async function readAddressesOfNodes(
+export async function readAddressesOfNodes(
   nodes: readonly { readonly name: string; readonly online: boolean }[],
   everything: ClusterReader,
 ) {

@@ -1,4 +1,5 @@
 import { domainToASCII } from 'node:url';
+import { parseIpAddress } from '../../src/core/ip-addresses.ts';
 import { defineOption, integerReader, type OptionReading, quoteTyped } from './define.ts';
 
 /** These options describe a web site behind the reverse proxy. */
@@ -8,7 +9,7 @@ const DOMAIN = /^(?=.{4,253}$)([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[a-z])[a
 /** The value is as DNS has it: in lower case, and `münchen.example.org` as `xn--mnchen-3ya.example.org`. */
 function readDomain(text: string): OptionReading<string> {
   const typed = text.replace(/^https?:\/\//i, '').replace(/\.?\/?$/, '');
-  if (typed.includes('*')) return { problem: `${quoteTyped(text)} has a wildcard: name one domain` };
+  if (typed.includes('*')) return { problem: `${quoteTyped(text)} has a wildcard: name the site by its first domain` };
   if (/[/?#]/.test(typed))
     return { problem: `${quoteTyped(text)} has a path: a whole domain is published, without one` };
   if (/:\d*$/.test(typed)) return { problem: `${quoteTyped(text)} has a port: give the domain alone` };
@@ -24,8 +25,66 @@ export const domainOption = defineOption({
   read: readDomain,
 });
 
+/** The node program takes this many. */
+const MAX_NAMES = 20;
+
+function readDomainOrWildcard(text: string): OptionReading<string> {
+  const [, star = '', rest = ''] = /^(?:https?:\/\/)?(\*\.)?(.*)$/is.exec(text) ?? [];
+  if (rest.includes('*')) return { problem: `${quoteTyped(text)} has a wildcard that is not its whole first part` };
+  const reading = readDomain(star ? rest : text);
+  return 'value' in reading ? { value: star + reading.value } : reading;
+}
+
+export interface SiteNames {
+  /** It is the first name without a wildcard. The site's file and its certificate are called after it. */
+  readonly domain: string;
+  readonly aliases: readonly string[];
+}
+
+function readSiteNames(text: string): OptionReading<SiteNames> {
+  const names = new Set<string>();
+  for (const typed of text.split(/[\s,]+/).filter(Boolean)) {
+    const reading = readDomainOrWildcard(typed);
+    if ('problem' in reading) return reading;
+    names.add(reading.value);
+  }
+  if (names.size === 0) return { problem: `${quoteTyped(text)} is not a domain` };
+  if (names.size > MAX_NAMES) return { problem: `these are ${names.size} names, and a site may have ${MAX_NAMES}` };
+  const domain = [...names].find((name) => !name.startsWith('*'));
+  if (domain === undefined)
+    return { problem: `${quoteTyped(text)} has a wildcard alone: add a name without one, after a comma` };
+  return { value: { domain, aliases: [...names].filter((name) => name !== domain) } };
+}
+
+export const siteNamesOption = defineOption({
+  summary: 'Domain of the web site, or several with commas between them',
+  example: 'domain:wiki.example.org',
+  longest: 2000,
+  read: readSiteNames,
+});
+
+/** Only one spelling is taken, since nginx would read `010.0.0.1` or `0x0a000001` as another address than people do. */
+export function readUpstreamAddress(text: string): OptionReading<string> {
+  const address = parseIpAddress(text);
+  if (address?.family === 4) return { value: text };
+  if (address) return { problem: `${quoteTyped(text)} is an IPv6 address, and a site leads to IPv4` };
+  return { problem: `${quoteTyped(text)} is not an IPv4 address: four numbers, without a leading 0, port or prefix` };
+}
+
+export const upstreamAddressOption = defineOption({
+  summary: 'IPv4 address of the web site, if it is in no guest or its guest does not tell it',
+  example: 'address:10.1.0.50',
+  read: readUpstreamAddress,
+});
+
+export const siteTemplateOption = defineOption({
+  summary: 'Name of a template in the config, such as one with a password',
+  example: 'template:password',
+  read: (text) => ({ value: text.toLowerCase() }),
+});
+
 export const portOption = defineOption({
-  summary: 'Port that the web site has in its container',
+  summary: 'Port that the web site has in its guest, or at its address',
   example: 'port:8080',
   read: integerReader('a port', 1, 65_535),
 });

@@ -1,16 +1,19 @@
 import type { Card } from '../../src/core/card.ts';
-import type { Guest } from '../../src/core/cluster.ts';
+import type { Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { WebSite } from '../../src/core/nodes.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { attempt } from '../cluster/reading/attempt.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { bareIp } from '../guest/address.ts';
 import { readAllAddresses } from '../guest/current-address.ts';
-import { readWebProxy } from './sites/web-proxy.ts';
+import { GUEST_NOUN } from '../guest/type-words.ts';
+import { doAllTemplatesUseHttps, siteTemplateNames } from './sites/template.ts';
+import { readAgentAddresses } from './sites/vm-addresses.ts';
+import { allNamesOfSite, readWebProxy } from './sites/web-proxy.ts';
 
 export const proxyList = defineCommand({
   name: 'proxy list',
-  summary: 'The web sites on the reverse proxy: the container of each, and which may not work',
+  summary: 'The web sites on the reverse proxy: the guest of each, and which may not work',
   examples: ['proxy list'],
   options: {},
   action: 'proxy.list',
@@ -22,7 +25,7 @@ export const proxyList = defineCommand({
     const guests = await context.reader.guests();
     const shown = await Promise.all(nginx.sites.map((site) => isShown(site, guests, context)));
     const sites = nginx.sites.filter((_, index) => shown[index]);
-    const rows = await Promise.all(sites.map((site) => siteRow(site, guests, rules.template.https, context)));
+    const rows = await Promise.all(sites.map((site) => siteRow(site, guests, doAllTemplatesUseHttps(rules), context)));
     const troubled = rows.filter(({ remedy }) => remedy !== undefined);
     const working = rows.filter(({ remedy }) => remedy === undefined);
     const others = [...Map.groupBy(nginx.names, ({ file }) => file)].map(
@@ -39,7 +42,9 @@ export const proxyList = defineCommand({
       card = { ...card, table: { columns: ['Domain', 'State', 'Guest', 'Port'], rows: cells } };
     }
     if (others.length > 0) card = { ...card, details: ['Made by others, and never changed by Bascule:', ...others] };
-    return { ...card, footer: `${context.root}proxy add publishes another one` };
+    const templates = siteTemplateNames(rules);
+    const choice = templates.length > 1 ? `. Templates: ${templates.join(', ')}` : '';
+    return { ...card, footer: `${context.root}proxy add publishes another one${choice}` };
   },
 });
 
@@ -51,7 +56,7 @@ function countSites(total: number, troubled: number): string {
 
 /** The sites of hidden guests are hidden too. Only a free number surely has no guest, and its site needs removing. */
 const isShown = async ({ guest }: WebSite, guests: readonly Guest[], { reader }: ReadContext): Promise<boolean> =>
-  guests.some(({ vmid }) => vmid === guest) || reader.vmidFree(guest);
+  guest === undefined || guests.some(({ vmid }) => vmid === guest) || reader.vmidFree(guest);
 
 interface Row {
   readonly cells: readonly string[];
@@ -60,26 +65,43 @@ interface Row {
 }
 
 async function siteRow(
-  { domain, guest: vmid, owner, port, address, https }: WebSite,
+  site: WebSite,
   guests: readonly Guest[],
   wantsHttps: boolean,
-  { reader, root }: ReadContext,
+  context: ReadContext,
 ): Promise<Row> {
+  const { reader, root } = context;
+  const { domain, guest: vmid, owner, port, address, https, password } = site;
   const guest = guests.find((candidate) => candidate.vmid === vmid);
+  const behind = vmid === undefined ? address : `${vmid} ${guest?.name ?? '?'}`;
   const row = (state: string, remedy?: string): Row => ({
-    cells: [domain, state, `${vmid} ${guest?.name ?? '?'}`, String(port)],
+    cells: [allNamesOfSite(site).join(', '), state, behind, String(port)],
     remedy,
   });
   const republish = `${root}proxy remove domain:${domain}, then publish it again`;
   const remove = `${root}proxy remove domain:${domain}`;
+  let served = row(`${https ? 'https' : 'http'}${password ? ', password' : ''}`);
+  if (wantsHttps && !https) served = row('without https', republish);
+  if (vmid === undefined) return served;
   if (!guest) return row('its guest is not found', `if ${vmid} is gone: ${remove}`);
   const detail = await attempt(() => reader.guestDetail(guest));
   // Numbers and addresses are given again: the domain would show somebody else's work.
   if ('value' in detail && detail.value.mac !== owner) return row('ANOTHER guest has this number now', remove);
-  if (guest.status !== 'running') return row(`guest ${guest.status}`, `${root}ct start vmid:${vmid}`);
-  const now = 'value' in detail ? await readAllAddresses(detail.value, reader) : undefined;
+  if (guest.status !== 'running')
+    return row(`guest ${guest.status}`, `${root}${GUEST_NOUN[guest.type]} start vmid:${vmid}`);
+  const now = 'value' in detail ? await readAddressesNow(detail.value, address, context) : undefined;
   if (now?.isWhole && !now.ips.includes(address))
     return row(`leads to ${address}, but the guest has ${now.ips.find(bareIp) ?? 'no IPv4 address'}`, republish);
-  if (wantsHttps && !https) return row('without https', republish);
-  return row(https ? 'https' : 'http');
+  return served;
+}
+
+/** The settings of a guest may say nothing of its addresses. Only the agent knows all that a VM has. */
+async function readAddressesNow(guest: GuestDetail, expected: string, { reader, nodes }: ReadContext) {
+  const known = await readAllAddresses(guest, reader);
+  if (guest.type === 'lxc')
+    return { ...known, isWhole: known.isWhole && guest.networks.every(({ ip }) => ip !== 'manual') };
+  if (known.ips.includes(expected)) return known;
+  const reported = answerOf(await readAgentAddresses(guest, nodes));
+  if (reported) return { ips: reported, isWhole: true };
+  return { ips: known.ips, isWhole: guest.networks.every(({ ip }) => bareIp(ip) !== undefined) };
 }

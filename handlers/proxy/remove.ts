@@ -8,11 +8,13 @@ import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { nodeProgramStep } from '../operations/node-and-record-steps.ts';
 import { domainOption } from '../options/index.ts';
 import { removeSiteCall } from './sites/steps.ts';
-import { readWebProxy, type WebProxy } from './sites/web-proxy.ts';
+import { allNamesOfSite, readWebProxy, type WebProxy } from './sites/web-proxy.ts';
 
 type RemoveIntent = {
   readonly domain: string;
-  readonly vmid: number;
+  readonly aliases?: string[];
+  /** It is null for a site that leads to a plain address. */
+  readonly vmid: number | null;
   readonly port: number;
   readonly proxy: string;
   readonly node: string;
@@ -20,7 +22,7 @@ type RemoveIntent = {
 
 export const proxyRemove = defineCommand({
   name: 'proxy remove',
-  summary: 'Remove a web site from the reverse proxy; its container goes on running',
+  summary: 'Remove a web site from the reverse proxy; its guest goes on running',
   examples: ['proxy remove wiki.example.org'],
   options: { domain: domainOption },
   positional: ['domain'],
@@ -31,14 +33,16 @@ export const proxyRemove = defineCommand({
   plan,
   preview: (plan) =>
     previewCard(plan, [
-      `${plan.intent.domain} can no longer be opened. Guest ${plan.intent.vmid} is not changed.`,
-      'Its certificate is deleted. To have it back, publish it again.',
+      `${allNamesOfSite(plan.intent).join(', ')} can no longer be opened. ${upstreamOf(plan.intent)} is not changed.`,
+      'A certificate that Bascule got for it is deleted. To have it back, publish it again.',
     ]),
   result: (plan, run) =>
     resultCard(`Removed from the proxy: ${plan.intent.domain}`, run, [
-      `Guest ${plan.intent.vmid} was not changed. The DNS records of the domain still lead to the proxy.`,
+      `${upstreamOf(plan.intent)} was not changed. The DNS records of the domain still lead to the proxy.`,
     ]),
 });
+
+const upstreamOf = ({ vmid }: RemoveIntent): string => (vmid === null ? 'The machine behind it' : `Guest ${vmid}`);
 
 async function plan(
   { domain: name }: { readonly domain: string },
@@ -47,30 +51,36 @@ async function plan(
   const { reader, nodes } = context;
   const what = `${name} was not removed`;
   const proxy = await readWebProxy(context, what);
-  const site = proxy.nginx.sites.find((candidate) => candidate.domain === name) ?? refuseUnknownSite(name, proxy, what);
+  const site =
+    proxy.nginx.sites.find((candidate) => allNamesOfSite(candidate).includes(name)) ??
+    refuseUnknownSite(name, proxy, what);
   const guest = await findSiteGuest(site, proxy, context, what);
+  const { domain, aliases, port, address } = site;
   const { mac } = await reader.guestDetail(proxy.guest);
   const place = { cluster: reader.name, node: proxy.guest.node, vmid: proxy.guest.vmid, mac };
-  const call = removeSiteCall(place, name, site.marker);
+  const call = removeSiteCall(place, domain, site.marker);
   await withRefusalTitle(what, () => nodes.dryRun(call));
   const risks: PlanRisk[] = [];
   if (site.edited)
     risks.push({ code: 'edited-by-hand', says: 'Somebody has changed its file by hand. That change is lost.' });
+  let intent: RemoveIntent = { domain, vmid: site.guest ?? null, port, proxy: proxy.label, node: proxy.guest.node };
+  if (aliases) intent = { ...intent, aliases: [...aliases] };
+  const behind = site.guest === undefined ? address : `guest ${site.guest}, ${address}`;
   return {
     target: guestTarget(guest),
-    title: `Remove ${name} from the proxy`,
-    intent: { domain: name, vmid: site.guest, port: site.port, proxy: proxy.label, node: proxy.guest.node },
-    guards: [{ code: `site:${name}`, says: `${name} is published` }],
-    observations: [{ label: 'Leads to', value: `port ${site.port} of guest ${site.guest}, ${site.address}` }],
+    title: `Remove ${allNamesOfSite(site).join(', ')} from the proxy`,
+    intent,
+    guards: [{ code: `site:${domain}`, says: `${domain} is published` }],
+    observations: [{ label: 'Leads to', value: `port ${port} of ${behind}` }],
     risks,
-    steps: [nodeProgramStep(call, { name: 'remove', says: `Removing ${name} from the proxy` })],
+    steps: [nodeProgramStep(call, { name: 'remove', says: `Removing ${domain} from the proxy` })],
     reserves: [],
     locks: [`guest/${reader.name}/${proxy.guest.vmid}`],
   };
 }
 
 /**
- * Finds the guest of a site, or the proxy when that guest is gone. Nobody removes the site of a guest that is hidden
+ * Finds the guest of a site, or the proxy when it has none or that is gone. Nobody removes the site of a guest that is hidden
  * from them.
  */
 async function findSiteGuest(

@@ -201,6 +201,8 @@ function demoClusterSettings(simulator: Simulator, hookSecret: string) {
       proxy: {
         vmid: 101,
         template: join(import.meta.dirname, '../../adapters/simulator/demo-site.conf'),
+        templates: { password: join(import.meta.dirname, '../../adapters/simulator/demo-site-password.conf') },
+        upstreams: ['10.1.0.0/24'],
         addresses: ['203.0.113.10'],
       },
       ssh: { jump: { node: 'ovh1', host: 'ovh1.example.org' } },

@@ -58,7 +58,7 @@ const LABELS = new Map(
     'create person': 'SSH access for',
     'vm create person': 'Owner',
     'create expires': 'SSH access for how long',
-    port: 'Port in the container',
+    port: 'Port of the web site',
     protection: 'Protect against removal',
     overwrite: 'Replace the current one',
     reason: 'Reason',

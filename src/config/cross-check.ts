@@ -88,10 +88,13 @@ function crossCheckCluster(config: Config, { alerts, channels, house, shell }: C
     }
   }
   if (house.proxy) {
-    try {
-      readSiteTemplate(house.proxy.template);
-    } catch (error) {
-      problems.push(`house.proxy.template: ${(error as Error).message}`);
+    const named = Object.entries(house.proxy.templates).map(([name, path]) => [`templates.${name}`, path] as const);
+    for (const [setting, path] of [['template', house.proxy.template] as const, ...named]) {
+      try {
+        readSiteTemplate(path);
+      } catch (error) {
+        problems.push(`house.proxy.${setting}: ${(error as Error).message}`);
+      }
     }
   }
   for (const [index, rule] of house.snapshots.entries()) {

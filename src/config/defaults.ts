@@ -1,5 +1,5 @@
-import type { Defaults } from '../core/defaults.ts';
-import type { Config } from './schema.ts';
+import type { Defaults, ProxyRules } from '../core/defaults.ts';
+import type { ClusterConfig, Config } from './schema.ts';
 import { readSiteTemplate } from './site-template.ts';
 import { readTextFile, type TextFile } from './text-file.ts';
 
@@ -18,9 +18,14 @@ export function readDefaults(config: Pick<Config, 'clusters'>): ReadonlyMap<stri
     Object.entries(config.clusters).map(([name, { house, shell }]) => {
       const { proxy, ...rules } = house;
       const scripts = Object.entries(house.scripts).map(([script, path]) => [script, readScript(path)] as const);
-      const proxyRule = proxy && { proxy: { ...proxy, template: readSiteTemplate(proxy.template) } };
+      const proxyRule = proxy && { proxy: readProxyRules(proxy) };
       const jumpHost = shell?.jump && { botJumpHost: shell.jump.host };
       return [name, { ...rules, ...proxyRule, ...jumpHost, scripts: Object.fromEntries(scripts) }];
     }),
   );
+}
+
+function readProxyRules(proxy: NonNullable<ClusterConfig['house']['proxy']>): ProxyRules {
+  const templates = Object.entries(proxy.templates).map(([name, path]) => [name, readSiteTemplate(path)] as const);
+  return { ...proxy, template: readSiteTemplate(proxy.template), templates: Object.fromEntries(templates) };
 }

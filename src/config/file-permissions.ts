@@ -120,6 +120,7 @@ function pathsNamedIn({ clusters, github, pagers, pbs, policy, scripts }: Config
   const { directory } = policy;
   const paths = [
     ...Object.values(clusters).flatMap(({ ca, house }) => [ca, house.proxy?.template, ...Object.values(house.scripts)]),
+    ...Object.values(clusters).flatMap(({ house }) => Object.values(house.proxy?.templates ?? {})),
     ...Object.values(clusters).map(({ systems }) => systems.kubernetes?.ca),
     ...[...Object.values(pbs), ...Object.values(pagers), github].map(({ ca }) => ca),
     ...Object.values(scripts).map(({ file }) => file),

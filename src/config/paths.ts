@@ -21,7 +21,10 @@ function resolveClusterPaths(cluster: ClusterConfig, folder: string): ClusterCon
   const systems = { ...cluster.systems };
   if (systems.kubernetes) systems.kubernetes = resolveSetting(systems.kubernetes, 'ca', folder);
   const house = { ...cluster.house, scripts: mapValues(cluster.house.scripts, (path) => resolve(folder, path)) };
-  if (house.proxy) house.proxy = { ...house.proxy, template: resolve(folder, house.proxy.template) };
+  if (house.proxy) {
+    const templates = mapValues(house.proxy.templates, (path) => resolve(folder, path));
+    house.proxy = { ...house.proxy, template: resolve(folder, house.proxy.template), templates };
+  }
   return { ...resolveSetting(cluster, 'ca', folder), systems, house };
 }
 

@@ -142,6 +142,17 @@ const proxy = z
     template: z
       .string()
       .describe('Path of the file that each site is made from; docs/web-sites.md explains its placeholders.'),
+    templates: z
+      .record(
+        z.string().regex(/^(?!default$)[a-z][a-z0-9-]{0,31}$/, 'must be a name in lower case, other than default'),
+        z.string(),
+      )
+      .default({})
+      .describe('Further templates that `proxy add` can choose, such as one with a password: a name and the path.'),
+    upstreams: z
+      .array(z.cidrv4({ error: 'must be an IPv4 network such as 10.1.0.0/24, or one address with /32' }))
+      .default([])
+      .describe('Networks to which a site may lead by a typed address. Never a node’s own. Empty: only guests.'),
     addresses: z
       .array(z.union([z.ipv4(), z.ipv6()]))
       .default([])

@@ -22,11 +22,21 @@ export interface Defaults {
   readonly botJumpHost?: string;
 }
 
-/** The container whose nginx serves the web sites of the other containers. */
+export interface SiteTemplate {
+  readonly text: string;
+  readonly sha256: string;
+  readonly https: boolean;
+}
+
+/** The container whose nginx serves the web sites of the other guests. */
 export interface ProxyRules {
   readonly vmid: number;
   /** The template of each site's file, with placeholders such as `{domain}`. With `https`, sites get a certificate. */
-  readonly template: { readonly text: string; readonly sha256: string; readonly https: boolean };
+  readonly template: SiteTemplate;
+  /** Further templates, by the name that people type. */
+  readonly templates?: Readonly<Record<string, SiteTemplate>>;
+  /** The IPv4 networks to which a site may lead by a typed address. */
+  readonly upstreams?: readonly string[];
   /** The proxy's public addresses, to which a domain must lead. If the list is empty, that is not checked. */
   readonly addresses: readonly string[];
 }

@@ -155,6 +155,11 @@ export interface NodeReader extends NodeUpdateReader {
   lostGuest(node: string, guest: LostGuestArgs): Promise<LostGuest>;
   /** What the nginx of a container serves. */
   webSites(node: string, vmid: number): Promise<WebSites>;
+  /**
+   * Whether the node's program takes sites with several names or without a guest, and keeps new sites from becoming
+   * nginx's default, as it does since 1.7.0.
+   */
+  takesAnySite(node: string): Promise<boolean>;
   /** Where a domain leads and whether a port is open, as seen from inside container `vmid`. */
   checkReach(node: string, args: DomainReachArgs): Promise<DomainReach>;
   /**
@@ -202,10 +207,14 @@ export interface WebSites {
 
 export interface WebSite {
   readonly domain: string;
-  /** The vmid of the guest that serves the site. */
-  readonly guest: number;
+  /** Its further names, which may be wildcards. */
+  readonly aliases?: readonly string[] | undefined;
+  /** The vmid of the guest that serves the site. A site that leads to a plain address has none. */
+  readonly guest?: number | undefined;
   /** The MAC address of that guest. */
-  readonly owner: string;
+  readonly owner?: string | undefined;
+  /** nginx asks visitors for a password. */
+  readonly password?: boolean | undefined;
   /** The guest's address when the site was published. */
   readonly address: string;
   readonly port: number;

@@ -73,7 +73,7 @@ const proxySite = visit.extend({
   tls: z.boolean(),
   /** When the certificate ends that is in the file which nginx would read now. */
   fileEnds: time.optional().catch(undefined),
-  /** `reach` says how a connection from inside the proxy fared. It is tried only when the site fails. */
+  /** `reach` says how a connection from inside the proxy fared. It is tried only when the site fails or asks for a password. */
   upstream: z
     .object({ address: siteName, port: z.int(), reach: z.enum(['open', 'refused', 'unreachable']).optional() })
     .optional(),

@@ -24,6 +24,7 @@ export function nodesWithoutSsh(cluster: string): NodeReader {
     lostGuest: refusing('starting the guests of a node that is off'),
     webSites: refusing('publishing web sites'),
     checkReach: refusing('publishing web sites'),
+    takesAnySite: refusing('publishing web sites'),
     versions: refusing('finding a file in snapshots'),
     stat: refusing('finding a file in snapshots'),
     show: refusing('reading a file of a container'),

@@ -103,6 +103,7 @@ const NORMAL: Record<string, readonly unknown[]> = {
   schedule: ['mon..fri 02:30'],
   storage: ['backups'],
   domain: ['wiki.example.org'],
+  aliases: [['www.example.org']],
   guest: [117],
   owner: ['BC:24:11:00:01:17'],
   address: ['10.1.0.117'],
@@ -175,8 +176,8 @@ const FIELDS: Record<string, string> = {
   'ha.group': 'group nodes strict failback',
   'proxy.sites': 'vmid',
   'proxy.reach': 'vmid domain address port',
-  'proxy.site': 'vmid domain marker guest owner address port template https',
-  'proxy.certificate': 'vmid domain',
+  'proxy.site': 'vmid domain aliases marker guest owner address port template https',
+  'proxy.certificate': 'vmid domain aliases',
   'proxy.remove': 'vmid domain marker',
 };
 

@@ -67,7 +67,7 @@ test('the jump account, the set-up and the logins of the node', async () => {
 test('a web site, from its name to its removal', async () => {
   const vmid = 701;
   const live = 'etc/letsencrypt/live/bascule-wiki.example.org';
-  const config = { net0: 'name=eth0,bridge=vmbr0,ip=127.0.0.1/8' };
+  const config = { net0: 'name=eth0,bridge=vmbr0,ip=10.1.0.117/24' };
   const { says, put, simulator, agent, world } = await openTwin({ vmid, config });
   const remove = (path: string) => rmSync(join(simulator.files(vmid), path), { recursive: true, force: true });
   for (const path of ['etc/nginx', 'usr/bin/certbot', 'usr/local/bin/certbot']) remove(path);
@@ -75,7 +75,15 @@ test('a web site, from its name to its removal', async () => {
   put(vmid, 'etc/nginx/conf.d/behind.conf', 'server { listen 8080; }\n');
   agent.outside.open = (_address, port) => port === 8080;
 
-  for (const call of ['reach', 'reach-nothing', 'site', 'site-no-certificate', 'certificate-no-certbot'])
+  world.node(agent.node).ip = '10.0.2.15';
+  for (const call of [
+    'reach',
+    'reach-nothing',
+    'site-of-node',
+    'site',
+    'site-no-certificate',
+    'certificate-no-certbot',
+  ])
     await says(`proxy/${call}`);
   put(vmid, `${live}/fullchain.pem`, '');
   for (const call of ['site-https', 'sites']) await says(`proxy/${call}`);

@@ -132,3 +132,26 @@ test('on a mount point only folders with known names are measured, and none on a
     { volume: 'mp1', folders: measured('/var/lib/log', '/var/lib/mysql', '/var/lib/tmp') },
   ]);
 });
+
+test('of the addresses that an agent reports, only those of IPv4 on the cards of the VM are handed on', async () => {
+  const card = (name: string, mac: string, ...ips: string[]) => ({
+    name,
+    'hardware-address': mac,
+    'ip-addresses': ips.map((ip) => ({ 'ip-address': ip, prefix: 24 })),
+  });
+  const said = [
+    card('lo', '00:00:00:00:00:00', '127.0.0.1'),
+    card('docker0', '02:42:ac:11:00:01', '172.17.0.1'),
+    card('ens18', 'bc:24:11:00:00:64', 'fe80::1', '10.1.0.100', '10.1.0.1; }'),
+    { name: 'ens19' },
+  ];
+  const { ask } = nodeWith({
+    qm: `[ "$*" = 'guest cmd 100 network-get-interfaces' ] && echo '${JSON.stringify(said)}'`,
+    '/etc/pve/qemu-server/100.conf': 'agent: 1\nnet0: virtio=BC:24:11:00:00:64,bridge=vmbr0\n',
+    '/etc/pve/qemu-server/102.conf': 'cores: 1\n',
+    '/etc/pve/qemu-server/300.conf': 'agent: 1\n',
+  });
+  expect((await ask('vmaddresses', { vmid: 100 })).facts).toEqual({ addresses: ['10.1.0.100'] });
+  expect(await ask('vmaddresses', { vmid: 102 })).toEqual({ state: 'absent', why: 'it has no guest agent' });
+  expect((await ask('vmaddresses', { vmid: 300 })).why).toContain('does not allow guest 300');
+});

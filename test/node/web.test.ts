@@ -8,15 +8,17 @@ import { type Container, container } from './container.ts';
 const vmid = 701;
 const domain = 'wiki.example.org';
 const about = { vmid, domain };
-const upstream = { address: '127.0.0.1', port: 8080 };
+const upstream = { address: '10.1.0.117', port: 8080 };
 const template = readFileSync(new URL('../../adapters/simulator/demo-site.conf', import.meta.url), 'utf8');
-const site = { ...about, ...upstream, marker: 'bascule:run-1', guest: 117, owner: 'BC:24:11:00:01:17', template };
+const aliases = ['www.example.org'];
+const guest = { guest: 117, owner: 'BC:24:11:00:01:17' };
+const site = { ...about, ...upstream, ...guest, aliases, marker: 'bascule:run-1', template };
 const LIVE = `/etc/letsencrypt/live/bascule-${domain}`;
 const BEHIND = '/etc/nginx/conf.d/behind.conf';
 
 let ct: Container;
-const get = (scheme: string, port: number) =>
-  ct.sh(`curl -sk -w '%{http_code}' --resolve ${domain}:${port}:127.0.0.1 ${scheme}://${domain}/ || true`);
+const get = (scheme: string, port: number, name = domain) =>
+  ct.sh(`curl -sk -w '%{http_code}' --resolve ${name}:${port}:127.0.0.1 ${scheme}://${name}/ || true`);
 const sites = (name: string, facts: object) => expectFacts(name, 'sites', { vmid }, facts);
 
 beforeAll(async () => {
@@ -24,6 +26,7 @@ beforeAll(async () => {
   await ct.start();
   await ct.sh(`echo '203.0.113.10 ${domain}.' >> /etc/hosts
     echo 'nameserver 127.0.0.1' > /etc/resolv.conf
+    ip address add ${upstream.address}/32 dev lo
     rm /etc/nginx/sites-enabled/default
     echo 'server { listen 8080; return 200 "the wiki "; }' > ${BEHIND}
     nginx > /dev/null 2>&1`);
@@ -35,6 +38,11 @@ test('the proxy tells where a name leads and whether a port is open', async () =
   expect(reached).toEqual({ vmid, addresses: ['203.0.113.10'], open: true });
   const nowhere = { vmid, domain: 'wiki.example.net', address: '127.0.0.1', port: 81 };
   expect(await told('proxy/reach-nothing', 'proxy.reach', nowhere)).toEqual({ vmid, addresses: [], open: false });
+});
+
+test('no site leads to an address that the node has', async () => {
+  const refused = await told('proxy/site-of-node', 'proxy.site', { ...site, address: '10.0.2.15', https: false });
+  expect(refused).toMatchObject({ kind: 'forbidden', why: '10.0.2.15 belongs to a node' });
 });
 
 test('a site is served without https; with it but without a certificate, what stood there is back', async () => {
@@ -57,8 +65,14 @@ test('with a certificate it is served over https, and is seen with the end of th
   const ends = new Date(printed.split('=')[1]!).toISOString().replace('.000', '');
   await told('proxy/site-https', 'proxy.site', { ...site, https: true });
   await expect.poll(() => get('https', 443), { timeout: 60_000 }).toBe('the wiki 200');
+  expect(await get('https', 443, 'www.example.org')).toBe('the wiki 200');
+  // It is the only site on both ports, and still answers no other name.
+  expect([await get('http', 80, 'other.example.org'), await get('https', 443, 'other.example.org')]).toEqual([
+    '000',
+    '000',
+  ]);
   const listed = await told('proxy/sites', 'proxy.sites', { vmid });
-  expect(listed).toMatchObject({ sites: [{ domain, https: true, edited: false }], names: [] });
+  expect(listed).toMatchObject({ sites: [{ domain, aliases, https: true, edited: false }], names: [] });
   const seen = { name: domain, tls: true, status: 200, certificate: { ends }, fileEnds: ends, upstream };
   await sites('sites/served', { valid: true, runs: true, sites: [seen] });
 });
@@ -80,7 +94,7 @@ test('a configuration that nginx refuses is told, and nothing is removed from it
 test('without nginx running a site is refused, and can be removed all the same', async () => {
   await ct.sh(`nginx -s stop; ${until('[ ! -e /run/nginx.pid ]')}`);
   await sites('sites/stopped', { valid: true, runs: false, sites: [{ failure: 'refused' }] });
-  await ct.sh(`mv ${LIVE} /root/certificate; sed -i 's|${LIVE}|/root/certificate|' /etc/nginx/conf.d/*.conf`);
+  await ct.sh(`mv ${LIVE} /root/certificate; sed -i 's|${LIVE}|/root/certificate|g' /etc/nginx/conf.d/*.conf`);
   expect(await told('proxy/remove', 'proxy.remove', about)).toEqual({ ...about, changed: true });
   expect(await ct.sh('ls /etc/nginx/conf.d')).toBe('');
 });

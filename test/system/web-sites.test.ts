@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, get as httpGet, type Server } from 'node:http';
 import { get as httpsGet } from 'node:https';
@@ -76,6 +76,7 @@ describe.skipIf(unfit() !== undefined)('a web site behind nginx', () => {
     node?.remove();
   });
 
+  // The node takes no loopback address, so the template has it, and nothing connects to the address of the site.
   const template = (more = '') => `server {
     listen 127.0.0.1:${http};
     server_name {domain};
@@ -88,7 +89,7 @@ server {
     server_name {domain};
     ssl_certificate {certificate};
     ssl_certificate_key {key};
-    location / { proxy_pass http://{address}:{port}; }
+    location / { proxy_pass http://127.0.0.1:{port}; }
 ${more}}
 `;
   const about = { vmid: 103, domain: 'wiki.example.org' };
@@ -98,7 +99,7 @@ ${more}}
       marker: 'bascule:run-1',
       guest: 117,
       owner: 'BC:24:11:00:01:17',
-      address: '127.0.0.1',
+      address: '192.0.2.117',
       port: listening(backend),
       https: false,
     },
@@ -114,9 +115,15 @@ ${more}}
   const file = () => join(node.folder, 'etc/nginx/conf.d/bascule-wiki.example.org.conf');
 
   /** What a browser gets. */
-  const opens = (host: string, secure = false): Promise<string> =>
+  const opens = (host: string, secure = false, auth?: string): Promise<string> =>
     new Promise((resolve, reject) => {
-      const options = { host: '127.0.0.1', port: secure ? https : http, headers: { host }, agent: false } as const;
+      const options = {
+        host: '127.0.0.1',
+        port: secure ? https : http,
+        headers: { host },
+        auth,
+        agent: false,
+      } as const;
       const tls = { servername: host, rejectUnauthorized: false };
       (secure ? httpsGet({ ...options, ...tls }) : httpGet(options))
         .on('response', (response) => {
@@ -176,6 +183,46 @@ ${more}}
     await done('proxy.site', site());
     await expect.poll(() => opens('wiki.example.org'), { timeout: 10_000 }).toMatch(/^301/);
     expect(await opens('example.org')).toBe('200 the shop');
+    await done('proxy.remove', about);
+  });
+
+  test('answers no other name on a port that it has alone, nor does the one that is left when the first has gone', async () => {
+    const second = { ...about, domain: 'zoo.example.org' };
+    for (const each of [about, second]) {
+      await done('proxy.site', site(each));
+      await done('proxy.certificate', each);
+      await done('proxy.site', site({ ...each, https: true }));
+    }
+    expect(await opens('zoo.example.org', true)).toBe('200 the wiki');
+    await expect(opens('other.example.org', true)).rejects.toThrow('socket hang up');
+    await done('proxy.remove', about);
+    await expect.poll(() => opens('wiki.example.org', true).catch(String), { timeout: 10_000 }).toContain('hang up');
+    expect(await opens('zoo.example.org', true)).toBe('200 the wiki');
+    await done('proxy.remove', second);
+  });
+
+  test('with a wildcard and a password is served with the certificate of its template, if that has all names', async () => {
+    const inProxy = (name: string) => join(node.folder, 'etc/nginx', name);
+    const request = '-x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=wiki'.split(' ');
+    const names = ['-addext', 'subjectAltName=DNS:*.example.org,DNS:*.wiki.example.org'];
+    const files = ['-keyout', inProxy('own.key'), '-out', inProxy('own.pem')];
+    execFileSync('openssl', ['req', ...request, ...names, ...files], { stdio: 'ignore' });
+    const own = template('auth_basic wiki; auth_basic_user_file /etc/nginx/people;\n')
+      .replace('# https\n', '')
+      .replace('{certificate}', '/etc/nginx/own.pem')
+      .replace('{key}', '/etc/nginx/own.key');
+    const wildcard = site({ template: own, aliases: ['*.wiki.example.org'] });
+    expect(await why('proxy.site', { ...wildcard, aliases: ['*.example.net'] })).toBe(
+      'the certificate of its template, /etc/nginx/own.pem, is not for *.example.net',
+    );
+    expect(await why('proxy.site', wildcard)).toContain('the file /etc/nginx/people is missing');
+    writeFileSync(inProxy('people'), 'olga:{PLAIN}sesame\n', { mode: 0o644 });
+    await done('proxy.site', wildcard);
+    await expect.poll(() => opens('fr.wiki.example.org', true), { timeout: 10_000 }).toMatch(/^401/);
+    expect(await opens('fr.wiki.example.org', true, 'olga:sesame')).toBe('200 the wiki');
+    const { answers } = await done('system.facts', { ask: { sites: { vmid: 103 } } });
+    expect(answers.sites.facts).toMatchObject({ skipped: [] });
+    expect(answers.sites.facts.sites[0]).toMatchObject({ status: 401, upstream: { reach: 'open' } });
     await done('proxy.remove', about);
   });
 

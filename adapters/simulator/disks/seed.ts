@@ -119,6 +119,7 @@ function proxyEntries(nginxText: string, changedAt: number, born: number): Entry
     folder('etc/letsencrypt'),
     folder('etc/letsencrypt/accounts'),
     file('etc/letsencrypt/accounts/regr.json', '{}\n'),
+    file('etc/nginx/team.htpasswd', 'team:!\n'),
     file('usr/bin/certbot', '#!/usr/bin/python3\n'),
     file(
       'etc/nginx/nginx.conf',

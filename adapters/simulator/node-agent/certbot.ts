@@ -1,7 +1,10 @@
 import { type FaultKind, oneLine } from './answer.ts';
 
 /** Turns certbot's output (bytes) into the failure that the node program reports. */
-export function certbotTrouble(output: string): {
+export function certbotTrouble(
+  output: string,
+  hasSeveralNames: boolean,
+): {
   readonly kind: FaultKind;
   readonly why: string;
   readonly next: string;
@@ -21,11 +24,13 @@ export function certbotTrouble(output: string): {
     return { kind: 'refused', why: `Let's Encrypt gives no certificate for it now: ${rateLimitLine}`, next };
   }
   const [, type, detail] =
-    /^\s*Type:\s+([a-z]+)\s*\n\s*Detail:\s+([\s\S]+?)(?:\n\s*\n|$(?![\s\S]))/m.exec(output) ?? [];
+    /^\s*Type:\s+([A-Za-z]+)\s*\n\s*Detail:\s+([\s\S]+?)(?:\n\s*\n|$(?![\s\S]))/m.exec(output) ?? [];
+  const failed = [...output.matchAll(/^\s*(?:Domain|Identifier):\s+([a-z0-9.-]{1,253})$/gm)].map(([, name]) => name);
+  const which = hasSeveralNames && failed.length > 0 ? oneLine(failed.join(', ')) : 'the domain';
   if (detail !== undefined)
     return {
       kind: 'refused',
-      why: `Let's Encrypt could not check the domain: ${oneLine(detail)}`,
+      why: `Let's Encrypt could not check ${which}: ${oneLine(detail)}`,
       next: REMEDY_BY_ERROR_TYPE[type ?? ''] ?? 'check that its DNS records, A and AAAA, lead to this proxy',
     };
   const noise = /^\s*(?:$|Saving debug log|Ask for help|See the log|An unexpected error|Requesting a)/;
@@ -40,4 +45,5 @@ export function certbotTrouble(output: string): {
 const REMEDY_BY_ERROR_TYPE: Readonly<Record<string, string>> = {
   dns: 'correct its DNS records, A and AAAA',
   connection: 'port 80 of the proxy must be open from the internet',
+  caa: 'allow letsencrypt.org in the CAA records of the domain',
 };

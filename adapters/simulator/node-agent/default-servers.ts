@@ -26,7 +26,8 @@ export function defaultServers(files: ReadonlyMap<string, string>): ReadonlyMap<
 
 function serverBlocks(text: string): ServerBlock[] {
   const servers: ServerBlock[] = [];
-  for (const [directive, ...values] of nginxStatements(text)) {
+  for (const { words } of nginxStatements(text)) {
+    const [directive, ...values] = words;
     // A `server` with values is a member of an upstream.
     if (directive === 'server' && values.length === 0) servers.push({ listens: [] });
     const server = servers.at(-1);
@@ -40,4 +41,37 @@ function listenSocket(where: string): string {
   if (/^\d+$/.test(where)) return `*:${where}`;
   const socket = /:\d+$/.test(where) ? where : `${where}:80`;
   return socket.toLowerCase().replace(/^0\.0\.0\.0:/, '*:');
+}
+
+/** This pattern matches no name. */
+export const NO_SERVER_NAME = '~^(?!)';
+
+export function hasMatchingBraces(text: string): boolean {
+  const count = (brace: string) => nginxStatements(text).filter(({ end }) => end === brace).length;
+  return count('{') === count('}');
+}
+
+function sharedWithCatchAll([name = '', ...values]: readonly string[]): string {
+  const [first] = values;
+  if (first === undefined || values.some((value) => !/^[^\s"';{}#\\]+$/.test(value))) return '';
+  const flags = values.filter((value) => ['ssl', 'quic', 'http2', 'proxy_protocol'].includes(value));
+  if (name === 'listen') return `${[name, first, ...flags].join(' ')}; `;
+  const isAboutTls = name.startsWith('ssl_') || (name === 'include' && /(?:ssl|tls)[^/]*$/.test(first));
+  return isAboutTls ? `${[name, ...values].join(' ')}; ` : '';
+}
+
+/** Returns, for each server of a site, one that stands before it and closes the connection. */
+export function catchAllServers(text: string): string {
+  if (!hasMatchingBraces(text)) return '';
+  const servers: string[][] = [];
+  const open: string[] = [];
+  for (const { end, words } of nginxStatements(text)) {
+    if (end === '}') open.pop();
+    else if (open.join() === 'server') servers.at(-1)?.push(sharedWithCatchAll(words));
+    if (end === '{') open.push(words[0] ?? '');
+    if (end === '{' && open.join() === 'server') servers.push([]);
+  }
+  if (servers.length === 0) return '';
+  const lines = servers.map((shared) => `server { ${shared.join('')}server_name "${NO_SERVER_NAME}"; return 444; }\n`);
+  return `# Requests for names that no site lists end here, unless another server is the default.\n${lines.join('')}`;
 }

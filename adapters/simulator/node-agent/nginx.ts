@@ -61,22 +61,24 @@ export function mustReadNginxConfig(inside: RunningContainer, what: string): Rea
 /** Words end at blanks, `;` and `{`, unless they are quoted. */
 const WORD = /(?:\s+|#[^\n]*|"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([;{}])|((?:\\.|\$\{|[^\s;{\\])+))/gsy;
 
-/** Lists the statements of a file, each as its words. */
-export function nginxStatements(text: string): string[][] {
-  const statements: string[][] = [];
+/** Lists the statements of a file, each as what ends it (`;`, `{` or `}`) and its words. */
+export function nginxStatements(text: string): { readonly end: string; readonly words: string[] }[] {
+  const statements = [];
   let words: string[] = [];
   for (const [, doubleQuoted, singleQuoted, terminator, unquoted] of text.matchAll(WORD)) {
     const word = unquoted ?? doubleQuoted ?? singleQuoted;
     if (word !== undefined) words.push(word);
     if (terminator === undefined) continue;
-    statements.push(words);
+    statements.push({ end: terminator, words });
     words = [];
   }
   return statements;
 }
 
+/** Lists the values of all directives of that name in a file. */
+export const directiveValues = (text: string, directive: string): string[] =>
+  nginxStatements(text).flatMap(({ words: [name, ...values] }) => (name === directive ? values : []));
+
 /** Lists every `server_name` of a file. */
 export const serverNames = (text: string): string[] =>
-  nginxStatements(text)
-    .filter(([directive]) => directive === 'server_name')
-    .flatMap(([, ...names]) => names.map((name) => name.toLowerCase()));
+  directiveValues(text, 'server_name').map((name) => name.toLowerCase());

@@ -1,4 +1,4 @@
-import { addressesInside } from '../cluster/leases.ts';
+import { ipv4OfGuest } from '../cluster/guest-ipv4.ts';
 import type { World } from '../cluster/world.ts';
 
 /** This is the network as a container sees it. A test changes it by replacing one of these functions. */
@@ -19,10 +19,6 @@ export const defaultOutsideNetwork = (world: World): OutsideNetwork => ({
   addresses: (domain) => (domain.endsWith('.example.org') ? [PUBLIC_ADDRESS] : []),
   open: (address, port) =>
     OPEN_PORTS.includes(port) &&
-    [...world.state.guests.values()].some(
-      (guest) =>
-        guest.running &&
-        addressesInside(world, guest, String(guest.config['net0'])).some((cidr) => cidr.startsWith(`${address}/`)),
-    ),
+    [...world.state.guests.values()].some((guest) => guest.running && ipv4OfGuest(world, guest).includes(address)),
   certbot: () => undefined,
 });

@@ -1,24 +1,29 @@
-import { createHash } from 'node:crypto';
 import { webStateOf } from '../systems/web.ts';
-import { compareBytes, fault, oneLine, utf8Bytes, visibleBytes } from './answer.ts';
+import { badInput, compareBytes, fault, oneLine, utf8Bytes, visibleBytes } from './answer.ts';
 import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import { certbotTrouble } from './certbot.ts';
-import { defaultServers } from './default-servers.ts';
+import { defaultServers, hasMatchingBraces, NO_SERVER_NAME } from './default-servers.ts';
 import * as field from './fields.ts';
 import { mustRun } from './guest.ts';
-import { mustReadNginxConfig, nginxConfig, serverNames } from './nginx.ts';
+import { directiveValues, mustReadNginxConfig, nginxConfig, serverNames } from './nginx.ts';
 import { RunningContainer } from './running-container.ts';
 import { mustAllowHash } from './script.ts';
+import {
+  certificateName,
+  type DomainArgs,
+  hashOfSiteText,
+  LIVE,
+  namesOfSite,
+  SITES,
+  type SiteArgs,
+  siteFacts,
+  siteFile,
+  siteText,
+  WEBROOT,
+} from './site-file.ts';
+import { mustBeUpstream, mustHavePasswordFiles, mustServeAllNames } from './site-needs.ts';
 
 /** The proxy.* verbs manage web sites behind the nginx of a container. */
-
-const SITES = '/etc/nginx/conf.d';
-const WEBROOT = '/var/lib/bascule-acme';
-const LIVE = '/etc/letsencrypt/live';
-
-const siteFile = (domain: string): string => `${SITES}/bascule-${domain}.conf`;
-const certificateName = (domain: string): string => `bascule-${domain}`;
-const sha256 = (bytes: string): string => createHash('sha256').update(Buffer.from(bytes, 'latin1')).digest('hex');
 
 const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
 const OCTET = '(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])';
@@ -26,6 +31,15 @@ const aDomain = field.aText(
   new RegExp(`^(?=.{4,253}$)((?:${LABEL}\\.)+(?=[a-z])${LABEL})$`),
   'a domain (wiki.example.org)',
 );
+const someAliases: field.FieldCheck<string[]> = (name, value) => {
+  if (!Array.isArray(value) || value.length === 0 || value.length > 19)
+    return badInput(`${name} is not a list of 1 to 19 names`);
+  return value.map((given, place) => {
+    const alias = field.aText(/^([\s\S]{1,253})$/, 'a domain (wiki.example.org)')(`${name}[${place}]`, given);
+    aDomain(`${name}[${place}]`, alias.replace(/^\*\./, ''));
+    return alias;
+  });
+};
 const anIpv4 = field.aText(new RegExp(`^(${OCTET}(?:\\.${OCTET}){3})$`), 'an IPv4 address');
 const aSiteText: field.FieldCheck<string> = (name, value) =>
   utf8Bytes(
@@ -34,62 +48,6 @@ const aSiteText: field.FieldCheck<string> = (name, value) =>
       'the template of a site (at most 16384 characters, no control characters)',
     )(name, value),
   );
-
-interface DomainArgs {
-  readonly vmid: number;
-  readonly domain: string;
-  readonly mac?: string;
-}
-
-interface SiteArgs extends DomainArgs {
-  readonly marker: string;
-  readonly guest: number;
-  /** This is the MAC address of that guest. */
-  readonly owner: string;
-  readonly address: string;
-  readonly port: number;
-  /** The template is bytes. */
-  readonly template: string;
-  readonly https: boolean;
-}
-
-function siteText(args: SiteArgs): string {
-  const live = `${LIVE}/${certificateName(args.domain)}`;
-  const values = {
-    domain: args.domain,
-    address: args.address,
-    port: String(args.port),
-    certificate: `${live}/fullchain.pem`,
-    key: `${live}/privkey.pem`,
-    challenge: `location ^~ /.well-known/acme-challenge/ { root ${WEBROOT}; default_type text/plain; }`,
-  };
-  let template = args.template;
-  // The part that needs the certificate comes last, and is left out until there is one.
-  if (!args.https) template = template.replace(/^#[ \t]*https[ \t]*\n[\s\S]*/im, '');
-  const placeholder = /(?<!\$)\{(domain|address|port|certificate|key|challenge)\}/g;
-  const filled = template.replace(placeholder, (_, name: keyof typeof values) => values[name]);
-  const text = filled.endsWith('\n') ? filled : `${filled}\n`;
-  const header = `# Made by Bascule for guest ${args.guest} (${args.owner}) at ${args.address}:${args.port}, ${args.marker}`;
-  return `${header}, ${sha256(text).slice(0, 16)}\n${text}`;
-}
-
-const SITE_HEADER =
-  /^# Made by Bascule for guest ([0-9]{3,9}) \(([0-9A-F:]{17})\) at ([0-9.]{7,15}):([0-9]{1,5}), (bascule:[A-Za-z0-9._:-]{1,64}), ([0-9a-f]{16})\n([\s\S]*)$/;
-
-/** Parses the first line of a site's file. Returns undefined if Bascule did not make the file. */
-function siteFacts(text: string | undefined) {
-  const [, guest, owner, address, port, marker, sum, rest = ''] = SITE_HEADER.exec(text ?? '') ?? [];
-  if (guest === undefined) return undefined;
-  return {
-    guest: Number(guest),
-    owner,
-    address,
-    port: Number(port),
-    marker,
-    https: /^\s*ssl_certificate\s/m.test(rest),
-    edited: sha256(rest).slice(0, 16) !== sum,
-  };
-}
 
 const sortedByPath = (files: ReadonlyMap<string, string>) => [...files].sort(([a], [b]) => compareBytes(a, b));
 
@@ -102,7 +60,9 @@ function proxySites({ vmid }: { readonly vmid: number }, call: AgentCall): objec
     const domainInPath = /^\/etc\/nginx\/conf\.d\/bascule-([a-z0-9.-]+)\.conf$/.exec(path)?.[1];
     const facts = siteFacts(text);
     if (domainInPath !== undefined && facts) {
-      ownSites.push({ domain: domainInPath, ...facts });
+      // The program leaves out what a site does not have.
+      const given = Object.entries(facts).filter(([, value]) => value !== undefined);
+      ownSites.push({ domain: domainInPath, ...Object.fromEntries(given) });
       continue;
     }
     for (const name of serverNames(text)) {
@@ -141,27 +101,37 @@ function mustBeFreeDomain(args: SiteArgs, inside: RunningContainer, what: string
       `${file} is there and was not made by Bascule`,
       'choose another domain, or move that file away',
     );
-  if (facts && facts.marker !== args.marker)
-    fault('conflict', what, `it is published already, for guest ${facts.guest}`, 'remove that first: proxy remove');
-  const isThisDomain = (name: string) => name === args.domain || name === `.${args.domain}`;
-  const files = sortedByPath(mustReadNginxConfig(inside, what));
-  const other = files.find(([path, text]) => path !== file && serverNames(text).some(isThisDomain));
-  if (other)
-    fault(
-      'conflict',
-      what,
-      `another site has this name: ${visibleBytes(other[0], 300)}`,
-      'choose another domain, or remove the name there',
-    );
+  if (facts && facts.marker !== args.marker) {
+    const behind = facts.guest === undefined ? facts.address : `guest ${facts.guest}`;
+    fault('conflict', what, `it is published already, for ${behind}`, 'remove that first: proxy remove');
+  }
+  const wanted = new Map<string, string>();
+  for (const name of namesOfSite(args)) wanted.set(name, name).set(`.${name.replace(/^\*\./, '')}`, name);
+  for (const [path, text] of sortedByPath(mustReadNginxConfig(inside, what))) {
+    const [taken] = serverNames(text).flatMap((name) => wanted.get(name) ?? []);
+    if (path === file || taken === undefined) continue;
+    const name = taken === args.domain ? 'this name' : `the name ${taken}`;
+    const why = `another site has ${name}: ${visibleBytes(path, 300)}`;
+    fault('conflict', what, why, 'choose another domain, or remove the name there');
+  }
 }
 
 /** Ends the call if the site would take the requests for unlisted names from a server that somebody else made. */
 function mustKeepDefaultServers(args: SiteArgs, inside: RunningContainer, what: string): void {
   const files = mustReadNginxConfig(inside, what);
+  const text = siteText({ ...args, https: true });
+  if (!hasMatchingBraces(text)) return;
+  if (directiveValues(text, 'listen').some((word) => word === 'default_server' || word === 'default'))
+    fault(
+      'refused',
+      what,
+      'its template has default_server, so it would get all requests for names that no site lists',
+      'take default_server out of the template',
+    );
   const before = defaultServers(files);
-  const after = defaultServers(new Map(files).set(siteFile(args.domain), siteText({ ...args, https: true })));
+  const after = defaultServers(new Map(files).set(siteFile(args.domain), text));
   const taken = sortedByPath(before).filter(
-    ([socket, name]) => after.get(socket) !== name && !files.has(siteFile(name)),
+    ([socket, name]) => after.get(socket) !== name && name !== NO_SERVER_NAME && !files.has(siteFile(name)),
   );
   const name = taken[0]?.[1];
   if (name === undefined) return;
@@ -197,11 +167,15 @@ function proxySite(args: SiteArgs, call: AgentCall): object {
   const { vmid, https } = args;
   const what = `${args.domain} was not published`;
   const file = siteFile(args.domain);
-  const sum = sha256(args.template);
+  if ((args.guest === undefined) !== (args.owner === undefined)) badInput('guest and owner come together');
+  const sum = hashOfSiteText(args.template);
   mustAllowHash(call, 'template', sum, what);
+  mustBeUpstream(args, call, what);
   const inside = new RunningContainer(call, vmid, args.mac);
   mustBeFreeDomain(args, inside, what);
   mustKeepDefaultServers(args, inside, what);
+  mustServeAllNames(args, inside, what);
+  mustHavePasswordFiles(args, inside, what);
   const before = inside.read(file);
   const text = siteText(args);
   writeSite(inside, file, text);
@@ -232,6 +206,14 @@ function proxyCertificate(args: DomainArgs, call: AgentCall): object {
   const what = `${args.domain} got no certificate`;
   const name = certificateName(args.domain);
   const live = `${LIVE}/${name}`;
+  const names = namesOfSite(args);
+  if (names.some((each) => each.includes('*')))
+    fault(
+      'refused',
+      what,
+      "Let's Encrypt checks a wildcard only through DNS, and this certificate comes over port 80",
+      'use a template that names a certificate of its own',
+    );
   const inside = new RunningContainer(call, vmid, args.mac);
   const hadCertificate = inside.stat(`${live}/fullchain.pem`) !== undefined;
   if (!inside.stat('/usr/bin/certbot') && !inside.stat('/usr/local/bin/certbot'))
@@ -241,15 +223,16 @@ function proxyCertificate(args: DomainArgs, call: AgentCall): object {
   inside.run(['mkdir', '-p', '-m', '755', '--', WEBROOT], '', () => inside.makeFolder(WEBROOT, 0o755));
   const webroot = ['--webroot', '--webroot-path', WEBROOT];
   const renewal = ['--keep-until-expiring', '--deploy-hook', 'nginx -s reload'];
-  const request = ['certbot', 'certonly', '--non-interactive', ...webroot, '-d', args.domain, '--cert-name', name];
+  const domains = names.flatMap((each) => ['-d', each]);
+  const request = ['certbot', 'certonly', '--non-interactive', ...webroot, ...domains, '--cert-name', name];
   inside.run([...request, ...renewal], '', () => {
     const errorOutput = call.agent.outside.certbot(args.domain);
     if (errorOutput !== undefined) {
-      const { kind, why, next } = certbotTrouble(utf8Bytes(errorOutput));
+      const { kind, why, next } = certbotTrouble(utf8Bytes(errorOutput), names.length > 1);
       fault(kind, what, why, next);
     }
     inside.makeFolder(live, 0o755);
-    for (const part of ['fullchain', 'privkey']) inside.write(`${live}/${part}.pem`, `${part} of ${args.domain}\n`);
+    for (const part of ['fullchain', 'privkey']) inside.write(`${live}/${part}.pem`, `${part} of ${names.join(' ')}\n`);
     if (!hadCertificate) call.agent.happened('proxy.certificate', args.domain);
   });
   return { vmid, domain: args.domain, changed: !hadCertificate };
@@ -296,7 +279,7 @@ function proxyRemoveProbe(args: DomainArgs, call: AgentCall): object {
 }
 
 const domainFields = { vmid: field.aVmid, domain: aDomain };
-const changing = { may: { mac: field.aMac }, changes: true };
+const siteOptions = { mac: field.aMac, aliases: someAliases };
 
 export const siteVerbs: AgentVerbs = {
   'proxy.sites': defineVerb({ needs: { vmid: field.aVmid }, may: {}, run: proxySites }),
@@ -309,20 +292,20 @@ export const siteVerbs: AgentVerbs = {
     needs: {
       ...domainFields,
       marker: field.aMarker,
-      guest: field.aVmid,
-      owner: field.aMac,
       address: anIpv4,
       port: field.aPort,
       template: aSiteText,
       https: field.aFlag,
     },
-    ...changing,
+    may: { ...siteOptions, guest: field.aVmid, owner: field.aMac },
+    changes: true,
     run: proxySite,
     probe: proxySiteProbe,
   }),
   'proxy.certificate': defineVerb({
     needs: domainFields,
-    ...changing,
+    may: siteOptions,
+    changes: true,
     run: proxyCertificate,
     probe: proxyCertificateProbe,
   }),

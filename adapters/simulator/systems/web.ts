@@ -2,12 +2,13 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
 import type { NodeAnswer } from '../../../src/core/systems.ts';
 import { DAY, toMs } from '../../../src/core/time-units.ts';
+import { ipv4OfGuest } from '../cluster/guest-ipv4.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { hostPath, lstatOf } from '../disks/tree.ts';
 import type { AgentConfig, AgentState } from '../node-agent/call.ts';
 import * as field from '../node-agent/fields.ts';
-import { serverNames } from '../node-agent/nginx.ts';
+import { directiveValues, serverNames } from '../node-agent/nginx.ts';
 import { mayTouch } from '../node-agent/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
 
@@ -21,6 +22,7 @@ export interface SimulatedSite {
   readonly address: string;
   readonly port: number;
   readonly tls: boolean;
+  readonly hasPassword?: boolean;
 }
 
 /** What a test or a switch says of one site. Times are epoch seconds. */
@@ -68,15 +70,20 @@ function publishedSites({ disks }: AgentState, proxy: SimulatedGuest): Simulated
     .filter((file) => file.isFile() && file.name.endsWith('.conf'))
     .flatMap((file) => {
       const text = readFileSync(hostPath(root, `${SITES_FOLDER}/${file.name}`), 'latin1');
-      const [name] = serverNames(text);
+      const name = serverNames(text).find((each) => /^[a-z0-9]/.test(each));
       const [, address, port = 80] = /proxy_pass\s+http:\/\/([\d.]+)(?::(\d+))?/.exec(text) ?? [];
       if (!name || !address) return [];
-      return [{ name, address, port: Number(port), tls: /ssl_certificate\s/.test(text) }];
+      const hasPassword = directiveValues(text, 'auth_basic').some((realm) => realm !== 'off');
+      return [{ name, address, port: Number(port), tls: /ssl_certificate\s/.test(text), hasPassword }];
     });
 }
 
-const guestsAt = ({ state }: World, address: string): SimulatedGuest[] =>
-  [...state.guests.values()].filter(({ config }) => String(config['net0']).includes(`ip=${address}/`));
+const guestsAt = (world: World, address: string): SimulatedGuest[] =>
+  [...world.state.guests.values()].filter((guest) =>
+    guest.kind === 'qemu'
+      ? ipv4OfGuest(world, guest).includes(address)
+      : String(guest.config['net0']).includes(`ip=${address}/`),
+  );
 
 /** A restart in a guest ends the hang of its sites. That of nginx in a guest which serves no site is the proxy's. */
 export function reviveSitesOf(agent: AgentState, guest: SimulatedGuest, unit: string): void {
@@ -92,7 +99,7 @@ export function reviveSitesOf(agent: AgentState, guest: SimulatedGuest, unit: st
   if (unit === 'nginx' && own.length === 0) webStateOf(world).nginxRuns = true;
 }
 
-function siteFacts(agent: AgentState, { name, address, port, tls }: SimulatedSite): object {
+function siteFacts(agent: AgentState, { name, address, port, tls, hasPassword }: SimulatedSite): object {
   const { world } = agent;
   const usualEnd = (Math.floor(agent.now() / (30 * DAY)) + 3) * 30 * DAY;
   const { hangs, servedEnds = usualEnd, fileEnds = servedEnds } = siteState(world, name);
@@ -102,6 +109,7 @@ function siteFacts(agent: AgentState, { name, address, port, tls }: SimulatedSit
   const site = tls ? { name, tls, fileEnds: iso(fileEnds), upstream } : { name, tls, upstream };
   if (!webStateOf(world).nginxRuns) return { ...site, failure: 'refused' };
   const served = tls ? { ...site, certificate } : site;
+  if (hasPassword) return { ...served, status: 401 };
   if (upstream.reach !== 'open') return { ...served, status: 502 };
   // The guest is only tried where the site fails.
   if (hangs) return { ...served, failure: 'silent' };
@@ -111,7 +119,10 @@ function siteFacts(agent: AgentState, { name, address, port, tls }: SimulatedSit
 function reachOf({ world, node, outside }: AgentState, address: string, port: number): string {
   const isReachable = (guest: SimulatedGuest) =>
     world.node(guest.node).powered && world.node(guest.node).side === world.node(node).side;
-  if (!guestsAt(world, address).some((guest) => guest.running && isReachable(guest))) return 'unreachable';
+  const guests = guestsAt(world, address);
+  // A machine outside the cluster.
+  if (guests.length === 0 && outside.open(address, port)) return 'open';
+  if (!guests.some((guest) => guest.running && isReachable(guest))) return 'unreachable';
   return outside.open(address, port) ? 'open' : 'refused';
 }
 
@@ -145,6 +156,25 @@ function answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, co
   return { state: 'ok', facts };
 }
 
+function vmAddresses(
+  { world, node }: AgentState,
+  fields: Readonly<Record<string, unknown>>,
+  config: AgentConfig,
+): NodeAnswer {
+  const vmid = Number(fields['vmid']);
+  if (!mayTouch(config, vmid))
+    return {
+      state: 'failed',
+      why: `this node does not allow guest ${vmid}: add it to vmids in /etc/bascule-node.json`,
+    };
+  const vm = world.guest(vmid);
+  if (vm?.kind !== 'qemu' || vm.node !== node) return { state: 'absent', why: 'it is not on this node' };
+  if (vm.config.agent === undefined) return { state: 'absent', why: 'it has no guest agent' };
+  if (!vm.running || vm.isAgentSilent) return { state: 'failed', why: 'qm failed: QEMU guest agent is not running' };
+  return { state: 'ok', facts: { addresses: ipv4OfGuest(world, vm) } };
+}
+
 export const webQuestions: FactsQuestions = {
+  vmaddresses: { since: '1.7.0', needs: { vmid: field.aVmid }, answer: vmAddresses },
   sites: { since: '1.4.0', needs: { vmid: field.aVmid }, may: { guests: field.aFlag }, answer },
 };

@@ -10,6 +10,7 @@ import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { migrateByHand } from '../../operations/by-hand/guests.ts';
 import { guestPrivileges } from '../../operations/privileges.ts';
 import { ctOption, optional, targetOption, vmOption } from '../../options/index.ts';
+import { publishedSitesFacts } from '../../proxy/sites/published.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../type-words.ts';
 import { type MigrationIntent, planMigration } from './plan.ts';
 
@@ -44,7 +45,11 @@ export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions, Migr
     privileges: [guestPrivileges('VM.Migrate')],
     risk: 'disruptive',
     version: 1,
-    plan: (wanted, context) => planMigration(type, wanted, context),
+    async plan(wanted, context) {
+      const plan = await planMigration(type, wanted, context);
+      const sites = await publishedSitesFacts(await context.reader.findGuest(wanted.vmid, type), context, 'migrate');
+      return { ...plan, observations: [...plan.observations, ...sites] };
+    },
     preview,
     result: (plan, run) => result(type, plan, run),
   });

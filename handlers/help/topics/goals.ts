@@ -44,7 +44,7 @@ export const GOALS: readonly Goal[] = [
   goal('Empty a node before a reboot', 'node drain NODE', 'node drain'),
   goal('Start a guest of a failed node elsewhere', 'recover GUEST', 'ct recover'),
   goal('Give somebody SSH access', 'ssh grant @PERSON GUEST', 'ssh grant'),
-  goal('Publish a web site of a container', 'proxy add wiki.example.org GUEST port:80', 'proxy add'),
+  goal('Publish a web site of a guest', 'proxy add wiki.example.org GUEST port:80', 'proxy add'),
   goal('Create a VM', 'vm create NAME', 'vm create'),
   goal('See why a task of Proxmox failed', 'task list failed:yes', 'task list'),
   goal('See who changed what', 'audit show'),

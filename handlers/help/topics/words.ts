@@ -39,7 +39,7 @@ export const TOPICS: readonly Topic[] = [
   topic('permission right role allowed', 'whoami, can'),
   topic('approve approval pending request waiting', 'approval list, approval show, deny, run cancel'),
   topic('who history audit changed', 'audit show, task list, approval list, ssh who'),
-  topic('domain website https certificate nginx', 'proxy list, proxy add, proxy remove'),
+  topic('domain website https certificate nginx wildcard subdomain htpasswd', 'proxy list, proxy add, proxy remove'),
   topic('freeze lock emergency', 'readonly on, readonly off, readonly show, ct unlock'),
   topic('ip address network', 'ct show, vm show, system list'),
   topic('task upid', 'task list, task show, run show, audit show'),

@@ -1,72 +1,75 @@
-import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { Guest } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader } from '../../../src/core/nodes.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
-import type { CurrentAddress } from '../../guest/current-address.ts';
-import type { WebProxy } from './web-proxy.ts';
+import { allNamesOfSite, type WebProxy } from './web-proxy.ts';
 
 /** What must hold before a web site is published. */
 
 interface WantedSite {
-  readonly domain: string;
+  readonly names: readonly string[];
+  readonly address: string;
   readonly port: number;
-  readonly guest: GuestDetail;
-  readonly current: CurrentAddress;
+  /** The guest that has the site, or else its address. */
+  readonly label: string;
 }
 
-/** Checks that nginx reaches the web site, and that its domain leads to the proxy. Throws when either would fail. */
+/**
+ * Checks that nginx reaches the web site, and that each name leads to the proxy. Throws when either would fail, and
+ * otherwise says where DNS leads.
+ */
 export async function checkSiteReachable(
-  { domain, port, guest, current }: WantedSite,
+  { names, address, port, label }: WantedSite,
   proxy: WebProxy,
   nodes: NodeReader,
   what: string,
-): Promise<{ readonly address: string; readonly owner: string; readonly dnsNote: string }> {
-  const label = `${guest.vmid} ${guest.name}`;
-  const owner = guest.mac;
-  if ('none' in current || owner === undefined)
-    return fail('conflict', {
-      what,
-      why: `${label} ${'none' in current ? current.none : 'has no network card net0'}, so nginx cannot find it`,
-      next: `give it a fixed IPv4 address in Proxmox: ${label}, Network`,
-    });
-  const address = current.ip;
-  const query = { vmid: proxy.guest.vmid, domain, address, port };
-  const { open, addresses } = await withRefusalTitle(what, () => nodes.checkReach(proxy.guest.node, query));
-  if (!open)
-    fail('conflict', {
-      what,
-      why: `Port ${port} of ${label} does not answer the proxy, at ${address}`,
-      next: 'start the web site there, let it listen on all addresses, or give the right port',
-    });
-  return { address, owner, dnsNote: checkDns(domain, addresses, proxy, what) };
+): Promise<string> {
+  const notes = new Set<string>();
+  for (const name of names) {
+    // Only a wildcard in DNS answers for a name that nobody has entered.
+    const query = { vmid: proxy.guest.vmid, domain: name.replace('*', 'bascule-check'), address, port };
+    const { open, addresses } = await withRefusalTitle(what, () => nodes.checkReach(proxy.guest.node, query));
+    if (!open)
+      fail('conflict', {
+        what,
+        why: `Port ${port} of ${label} does not answer the proxy${label === address ? '' : `, at ${address}`}`,
+        next: 'start the web site there, let it listen on all addresses, or give the right port',
+      });
+    notes.add(checkDns(name, addresses, proxy, what));
+  }
+  return [...notes].join('; ');
 }
 
-/** Throws conflict when a site has that domain, whether the bot or somebody else made it. */
+/** Throws conflict when a site has that name, whether the bot or somebody else made it. */
 export function assertDomainIsFree(
   name: string,
   { nginx, label }: WebProxy,
   guests: readonly Guest[],
-  what: string,
+  { domain, what }: { readonly domain: string; readonly what: string },
 ): void {
-  const published = nginx.sites.find((site) => site.domain === name);
-  if (published && !guests.some(({ vmid }) => vmid === published.guest))
+  const subject = name === domain ? 'It' : name;
+  const published = nginx.sites.find((site) => allNamesOfSite(site).includes(name));
+  if (published?.guest !== undefined && !guests.some(({ vmid }) => vmid === published.guest))
     fail('conflict', {
       what,
-      why: 'It is published already, for a guest that is gone or that you may not see',
+      why: `${subject} is published already, for a guest that is gone or that you may not see`,
       next: `choose another domain, or if that guest is gone: {root}proxy remove domain:${name}`,
     });
-  if (published)
+  if (published) {
+    const behind = published.guest === undefined ? published.address : `guest ${published.guest}`;
     fail('conflict', {
       what,
-      why: `It is published already, for port ${published.port} of guest ${published.guest}`,
-      next: `if it shall lead elsewhere, remove it first: {root}proxy remove domain:${name}`,
+      why: `${subject} is published already, for port ${published.port} of ${behind}`,
+      next: `if it shall lead elsewhere, remove it first: {root}proxy remove domain:${published.domain}`,
     });
-  const other = nginx.names.find((serverName) => serverName.name === name || serverName.name === `.${name}`);
+  }
+  // To nginx, .example.org is both example.org and *.example.org.
+  const other = nginx.names.find((served) => [name, `.${name.replace('*.', '')}`].includes(served.name));
   if (other)
     fail('conflict', {
       what,
-      why: `Another site of the proxy has this name, in ${other.file}`,
+      why: `Another site of the proxy has ${name === domain ? 'this name' : name}, in ${other.file}`,
       next: `choose another domain, or remove the name from that file in ${label}`,
     });
 }
@@ -94,19 +97,15 @@ function checkDns(name: string, addresses: readonly string[], { rules }: WebProx
   return `leads to the proxy, ${addresses.join(', ')}`;
 }
 
-/** nginx prefers a whole name to a wildcard, so a site with one loses this name. */
-export function wildcardTakeoverRisks(name: string, { nginx }: WebProxy): readonly PlanRisk[] {
-  const parentDomain = name.slice(name.indexOf('.'));
-  const wildcard = nginx.names.find(
-    (serverName) => /^\*?\./.test(serverName.name) && parentDomain.endsWith(serverName.name.replace('*', '')),
-  );
-  if (!wildcard) return [];
-  const says = `Until now, ${wildcard.name} in ${wildcard.file} answers for ${name}. The new site takes over.`;
-  return [{ code: 'takes-over-site', says }];
-}
-
-export function leasedAddressRisks(domain: string, current: CurrentAddress): readonly PlanRisk[] {
-  if (!('ip' in current) || !current.isLeased) return [];
-  const says = `${current.ip} is from DHCP. Reserve it on that server: otherwise ${domain} leads to whoever gets it next.`;
-  return [{ code: 'leased-address', says }];
+/** nginx prefers a whole name to a wildcard, and a longer wildcard to a shorter one. So a site with one loses names. */
+export function wildcardTakeoverRisks(names: readonly string[], { nginx }: WebProxy): readonly PlanRisk[] {
+  const published = nginx.sites.flatMap(({ aliases = [] }) => aliases.map((name) => ({ name, file: 'another site' })));
+  const wildcards = [...nginx.names, ...published].filter(({ name }) => /^\*?\./.test(name));
+  const losses = names.flatMap((name) => {
+    const parentDomain = name.slice(name.indexOf('.'));
+    const wildcard = wildcards.find((served) => parentDomain.endsWith(served.name.replace('*', '')));
+    return wildcard ? [`${wildcard.name} in ${wildcard.file} answers for ${name}`] : [];
+  });
+  if (losses.length === 0) return [];
+  return [{ code: 'takes-over-site', says: `Until now, ${losses.join(', and ')}. The new site takes over.` }];
 }

@@ -2,19 +2,26 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
-import { readWebProxy } from './web-proxy.ts';
+import { allNamesOfSite, readWebProxy } from './web-proxy.ts';
 
-/**
- * Names the domains that lead to a guest that is to be destroyed. They would fail, and one day show another guest with
- * its vmid.
- */
-export async function publishedSitesFacts({ vmid }: Guest, context: PlanContext): Promise<readonly Fact[]> {
+/** The sites of a destroyed guest would fail, and one day show another guest with its address. */
+const FATES = {
+  destroy: (domain: string) => `still published after that. To remove it: {root}proxy remove domain:${domain}`,
+  rename: () => 'not changed by this, since the proxy finds the guest by its address',
+  migrate: () => 'down for as long as the guest is. The proxy must reach its address on the new node too',
+};
+
+/** Names the domains that lead to a guest, and says what a change of that guest means for them. */
+export async function publishedSitesFacts(
+  { vmid }: Guest,
+  context: Pick<PlanContext, 'defaults' | 'nodes' | 'reader'>,
+  change: keyof typeof FATES = 'destroy',
+): Promise<readonly Fact[]> {
   if (!context.defaults.proxy) return [];
   const proxy = await attempt(() => readWebProxy(context, 'The web sites were not read'));
   if ('failed' in proxy) return [{ label: 'Web sites', value: `cannot be read: ${proxy.failed}` }];
-  const domains = proxy.value.nginx.sites.filter(({ guest }) => guest === vmid).map(({ domain }) => domain);
-  const [first] = domains;
+  const sites = proxy.value.nginx.sites.filter(({ guest }) => guest === vmid);
+  const [first] = sites;
   if (first === undefined) return [];
-  const value = `${domains.join(', ')}: still published after that. To remove it: {root}proxy remove domain:${first}`;
-  return [{ label: 'Web sites', value }];
+  return [{ label: 'Web sites', value: `${sites.flatMap(allNamesOfSite).join(', ')}: ${FATES[change](first.domain)}` }];
 }

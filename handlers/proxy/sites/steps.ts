@@ -13,9 +13,9 @@ export interface ProxyLocation {
 
 export interface NewSite {
   readonly domain: string;
-  readonly guest: number;
-  /** The MAC address of the guest. */
-  readonly owner: string;
+  readonly aliases: readonly string[];
+  /** The guest and its MAC address. A site that leads to a plain address has neither. */
+  readonly behind: { readonly guest: number; readonly owner: string } | undefined;
   readonly address: string;
   readonly port: number;
   readonly template: { readonly text: string; readonly https: boolean };
@@ -40,12 +40,14 @@ export const needsCertificate = ({ args }: NodeCall): boolean => args['https'] =
 
 /** The site is published over http first, since that is how the certificate is fetched, and then over https. */
 export function publishSiteSteps(proxy: ProxyLocation, site: NewSite): readonly PlannedStep[] {
-  const { domain, guest, owner, address, port, template } = site;
+  const { domain, aliases, behind, address, port, template } = site;
+  // Programs before 1.7.0 know no aliases, not even an empty list.
+  const names: NodeCall['args'] = aliases.length > 0 ? { domain, aliases: [...aliases] } : { domain };
   const write = (https: boolean): NodeCall => ({
     ...proxyCall(
       proxy,
       'proxy.site',
-      { domain, marker: RUN_MARKER, guest, owner, address, port, template: template.text, https },
+      { ...names, marker: RUN_MARKER, ...behind, address, port, template: template.text, https },
       2 * MINUTE,
     ),
     asIs: ['template'],
@@ -56,7 +58,7 @@ export function publishSiteSteps(proxy: ProxyLocation, site: NewSite): readonly 
     undo: [nodeProgramUndo(removeSiteCall(proxy, domain, RUN_MARKER), `Removing ${domain} from nginx`)],
   });
   if (!template.https) return [http];
-  const certificate = nodeProgramStep(proxyCall(proxy, 'proxy.certificate', { domain }, 5 * MINUTE), {
+  const certificate = nodeProgramStep(proxyCall(proxy, 'proxy.certificate', names, 5 * MINUTE), {
     name: 'certificate',
     says: `Getting a certificate for ${domain}`,
   });

@@ -2,8 +2,9 @@ import type { ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext, ReadContext } from '../../../src/core/command.ts';
 import type { ProxyRules } from '../../../src/core/defaults.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { WebSites } from '../../../src/core/nodes.ts';
+import type { WebSite, WebSites } from '../../../src/core/nodes.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { GUEST_NOUN } from '../../guest/type-words.ts';
 
 /** The container that serves the web sites of the others, as the config names it. */
 export interface WebProxy {
@@ -47,7 +48,16 @@ export async function readWebProxy({ reader, nodes, defaults }: Context, what: s
   return { rules, guest, label, nginx };
 }
 
-export function assertSiteGuestRuns({ status, vmid }: Guest, name: string, what: string): void {
+export function assertSiteGuestRuns({ status, type, vmid }: Guest, name: string, what: string): void {
   if (status !== 'running')
-    fail('conflict', { what, why: `${name} is ${status}`, next: `start it first: {root}ct start vmid:${vmid}` });
+    fail('conflict', {
+      what,
+      why: `${name} is ${status}`,
+      next: `start it first: {root}${GUEST_NOUN[type]} start vmid:${vmid}`,
+    });
 }
+
+export const allNamesOfSite = ({ domain, aliases = [] }: Pick<WebSite, 'domain' | 'aliases'>): readonly string[] => [
+  domain,
+  ...aliases,
+];

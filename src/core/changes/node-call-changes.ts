@@ -75,7 +75,8 @@ const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effec
   'proxy.remove': proxyChanges,
   'proxy.site': (call) => [
     ...proxyChanges(call),
-    { cluster: call.cluster, vmid: Number(call.args['guest']), kind: 'web', as: 'site' },
+    // A site without a guest is the proxy's own matter, so the policies about the proxy decide.
+    { cluster: call.cluster, vmid: Number(call.args['guest'] ?? call.args['vmid']), kind: 'web', as: 'site' },
   ],
   'script.run': siteScriptChanges,
   'unit.restart': (call) => [{ ...guestOf(call), kind: 'restart-unit', unit: asText(call.args['unit']) }],

@@ -259,3 +259,78 @@ test('certbot must be there, with an account', async () => {
     });
   }
 });
+
+test('several names share one file and one certificate, and each must be free', async () => {
+  const aliases = ['www.example.org', 'docs.example.org'];
+  const { guest: _, owner: __, ...ofAddress } = { ...site, aliases };
+  expect(await both('proxy.site', { ...site, aliases: ['*.old.example.org'] })).toMatchObject({
+    why: 'another site has the name *.old.example.org: /etc/nginx/conf.d/other.conf',
+  });
+  await both('proxy.site', ofAddress);
+  expect(text()).toContain('server_name wiki.example.org www.example.org docs.example.org;');
+  const [listed] = (await both('proxy.sites', { vmid: 103 })).sites;
+  expect(listed).toEqual({
+    domain: about.domain,
+    aliases,
+    address: '10.1.0.117',
+    port: 8080,
+    marker,
+    https: false,
+    edited: false,
+  });
+  expect(await both('proxy.site', { ...site, domain: 'docs.example.org' })).toMatchObject({ kind: 'conflict' });
+  const { would } = await both('proxy.certificate', { ...about, aliases }, 'dry-run');
+  expect(would[1].command.join(' ')).toContain('-d wiki.example.org -d www.example.org -d docs.example.org --cert');
+  expect(await both('proxy.certificate', { ...about, aliases: ['*.example.org'] })).toMatchObject({ kind: 'refused' });
+  for (const wrong of [[], ['a.org; }'], ['a.org b.org'], ['*.*.a.org'], ['~^.*$'], ['a.org\n'], 'a.org', [1]])
+    expect(await both('proxy.site', { ...site, aliases: wrong }), String(wrong)).toMatchObject({ kind: 'bad-input' });
+  expect(await both('proxy.site', { ...ofAddress, guest: 117 })).toMatchObject({ kind: 'bad-input' });
+});
+
+test('no site leads to a node, to loopback or to a link-local address, whatever guest is named', async () => {
+  const { ip } = simulator.world.node('ovh1');
+  real.write('machine/etc/pve/.members', `{"nodelist": {"ovh1": { "id": 1, "online": 1, "ip": "${ip}"}}}`);
+  for (const address of [ip, '127.0.0.2', '169.254.0.9', '0.0.0.0', '224.0.0.1'])
+    expect(await both('proxy.site', { ...site, address }, 'dry-run'), address).toMatchObject({ kind: 'forbidden' });
+});
+
+test('each server of a site has one before it for the names that no site lists, with its versions of TLS', async () => {
+  const strict = template.replace('listen 443 ssl;', 'listen 443 ssl reuseport;\n ssl_protocols TLSv1.3;');
+  await both('proxy.certificate', about);
+  await both('proxy.site', { ...site, template: strict, https: true });
+  expect(text()?.split('\n').slice(2, 4)).toEqual([
+    'server { listen 80; server_name "~^(?!)"; return 444; }',
+    expect.stringMatching(/^server \{ listen 443 ssl; ssl_protocols TLSv1.3; ssl_certificate .* return 444; \}$/),
+  ]);
+  expect(await both('proxy.site', { ...site, domain: 'a.example.org' })).toMatchObject({ changed: true });
+  const greedy = { ...site, template: template.replace('443 ssl', '443 ssl default_server') };
+  expect(await both('proxy.site', greedy)).toMatchObject({ next: 'take default_server out of the template' });
+});
+
+test('a template with a password needs its file', async () => {
+  const locked = { ...site, template: `${template}auth_basic_user_file /etc/nginx/{domain}.htpasswd;\n` };
+  expect(await both('proxy.site', locked)).toMatchObject({
+    next: 'make it in CT 103: htpasswd -c /etc/nginx/wiki.example.org.htpasswd USER',
+  });
+});
+
+test('of several names, those are named that Let’s Encrypt could not check', async () => {
+  // certbot 2.1.0 printed this, with Pebble as its authority; the addresses of the challenges are shortened.
+  const words = `Requesting a certificate for d.example.org and 2 more domains
+
+Certbot failed to authenticate some domains (authenticator: webroot). The Certificate Authority reported these problems:
+  Domain: nodns.example.org
+  Type:   connection
+  Detail: Get "http://nodns.example.org/": could not resolve URL "http://nodns.example.org/"
+
+  Domain: closed.example.org
+  Type:   connection
+  Detail: Get "http://closed.example.org/": dial tcp 127.0.0.2:80: connect: connection refused
+`;
+  writeFileSync(real.inside('certbot-says'), words);
+  simulator.agent('ovh1').outside.certbot = () => words;
+  const names = { domain: 'd.example.org', aliases: ['nodns.example.org', 'closed.example.org'] };
+  expect((await both('proxy.certificate', { ...about, ...names })).why).toMatch(
+    /^Let's Encrypt could not check nodns.example.org, closed.example.org: Get .* could not resolve URL/,
+  );
+});

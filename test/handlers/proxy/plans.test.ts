@@ -124,7 +124,8 @@ describe('a domain', () => {
   });
 
   test.each([
-    ['*.example.org', 'has a wildcard'],
+    ['*.example.org', 'has a wildcard alone'],
+    ['a.org,w*.a.org', 'has a wildcard that is not its whole first part'],
     ['example.org/wiki', 'has a path'],
     ['https://example.org/?a', 'has a path'],
     ['example.org:8443', 'has a port'],

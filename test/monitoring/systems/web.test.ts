@@ -118,6 +118,14 @@ describe('a site of the proxy', () => {
     expect(web.minutes(1)).toEqual(['shop answers again']);
   });
 
+  test('that asks for a password is down only if nothing is behind it', () => {
+    const web = new Web().fails('shop', 'open', { status: 401 });
+    expect(web.minutes(4)).toEqual([]);
+    web.fails('shop', 'refused', { status: 401 });
+    expect(web.minutes(4)).toEqual([expect.stringContaining('DOWN')]);
+    expect(JSON.stringify(web.news)).toContain('asks for its password, but nothing answers behind it');
+  });
+
   test('that misses one answer, redirects or has an error of its own is no alert', () => {
     const web = new Web().fails('shop', 'open');
     web.minutes(1);

@@ -25,6 +25,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     lostGuest: missing('lostGuest'),
     hello: missing('hello'),
     webSites: missing('webSites'),
+    takesAnySite: async () => true,
     checkReach: missing('checkReach'),
     versions: missing('versions'),
     stat: missing('stat'),

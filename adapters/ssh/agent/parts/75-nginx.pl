@@ -8,6 +8,19 @@ sub a_domain {
     return a_text($name, $value, qr/\A(?=.{4,253}\z)((?:$label\.)+(?=[a-z])$label)\z/xs, 'a domain (wiki.example.org)');
 }
 
+# These are the further names of a site. Each may begin with `*.`.
+sub some_aliases {
+    my ($name, $value) = @_;
+    bad_input("$name is not a list of 1 to 19 names") if ref $value ne 'ARRAY' || !@{$value} || @{$value} > 19;
+    my @aliases;
+    for my $place (0 .. $#{$value}) {
+        my $alias = a_text("$name\[$place]", $value->[$place], qr/\A(.{1,253})\z/xs, 'a domain (wiki.example.org)');
+        my $star = $alias =~ s/\A[*][.]//x ? '*.' : '';
+        push @aliases, $star . a_domain("$name\[$place]", $alias);
+    }
+    return \@aliases;
+}
+
 sub an_ipv4 {
     my ($name, $value) = @_;
     my $octet = qr/(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])/x;
@@ -69,9 +82,15 @@ sub statements {
     return @statements;
 }
 
+# Lists the values of all directives of that name in a file.
+sub values_in {
+    my ($text, $directive) = @_;
+    return map { @{$_}[2 .. $#{$_}] } grep { ($_->[1] // '') eq $directive } statements($text);
+}
+
 sub server_names {
     my ($text) = @_;
-    return map { lc } map { @{$_}[2 .. $#{$_}] } grep { ($_->[1] // '') eq 'server_name' } statements($text);
+    return map { lc } values_in($text, 'server_name');
 }
 
 # Returns the pids of the workers, which are replaced on each successful reload, or undef when nginx does not run.

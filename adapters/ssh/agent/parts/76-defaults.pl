@@ -12,6 +12,39 @@ sub listen_socket {
     return (grep { $_ eq 'quic' } @flags) ? "$socket quic" : $socket;
 }
 
+# This pattern matches no name. Unlike a plain name, any number of servers may have it.
+my $NO_NAME = '~^(?!)';
+
+sub has_matching_braces {
+    my ($text) = @_;
+    my @ends = map { $_->[0] } statements($text);
+    return (grep { $_ eq '{' } @ends) == (grep { $_ eq '}' } @ends);
+}
+
+# Returns the words of a directive that a catch-all shares with its server. The default server of a socket decides on the
+# versions of TLS for all, so it needs the site's settings. Options of the socket itself may stand only once.
+sub shared_with_catch_all {
+    my ($directive) = @_;
+    my ($name, @words) = ($directive->{name}, @{ $directive->{words} });
+    return if !@words || grep { !/\A[^\s"';{}\#\\]+\z/x } @words;
+    return ($name, $words[0], grep { /\A(?:ssl|quic|http2|proxy_protocol)\z/x } @words) if $name eq 'listen';
+    return ($name, @words) if $name =~ /\Assl_/x || $name eq 'include' && $words[0] =~ m{(?:ssl|tls)[^/]*\z}x;
+    return;
+}
+
+# Returns, for each server of a site, one that stands before it and closes the connection. Each site brings its own, so none
+# is the default when others go. They lack default_server, which stays free for a server that somebody else makes.
+sub catch_all_servers {
+    my ($text) = @_;
+    return '' if !has_matching_braces($text);
+    my $servers = '';
+    for my $server (directives(blocks_of(statements($text)), 'server')) {
+        my @lines = grep { length } map { join ' ', shared_with_catch_all($_) } @{ $server->{inside} };
+        $servers .= 'server { ' . join('', map { "$_; " } @lines) . "server_name \"$NO_NAME\"; return 444; }\n";
+    }
+    return $servers && "# Requests for names that no site lists end here, unless another server is the default.\n$servers";
+}
+
 # Returns the first name of the default server of each socket, by socket. A server without a name gives ''.
 sub default_servers {
     my ($reads) = @_;
@@ -34,11 +67,12 @@ sub must_keep_default_servers {
     my ($args, $reads, $what) = @_;
     my $text = site_text({ %{$args}, https => 1 });
     # Where the braces do not match, the other servers cannot be told apart. nginx refuses such a site in better words.
-    my @ends = map { $_->[0] } statements($text);
-    return if (grep { $_ eq '{' } @ends) != (grep { $_ eq '}' } @ends);
+    return if !has_matching_braces($text);
+    fault('refused', $what, 'its template has default_server, so it would get all requests for names that no site lists', 'take default_server out of the template')
+      if grep { /\Adefault(?:_server)?\z/x } values_in($text, 'listen');
     my %files = (%{ $reads->{files} }, site_file($args->{domain}) => $text);
     my ($before, $after) = (default_servers($reads), default_servers({ %{$reads}, files => \%files }));
-    my @taken = grep { $after->{$_} ne $before->{$_} && !$reads->{files}{ site_file($before->{$_}) } } sort keys %{$before};
+    my @taken = grep { $after->{$_} ne $before->{$_} && $before->{$_} ne $NO_NAME && !$reads->{files}{ site_file($before->{$_}) } } sort keys %{$before};
     return if !@taken;
     my $name = $before->{ $taken[0] };
     my $server = $name =~ /[a-z0-9]/x ? visible($name, 100) : 'the server without a name';

@@ -38,8 +38,13 @@ sub files_matching {
 sub nginx_tree {
     my ($reads) = @_;
     my ($main, $folder) = $reads->{text} =~ m{^\#[ ]configuration[ ]file[ ](([^\n]*)/[^\n/]+):\n}mx or unreadable('nginx printed no configuration');
+    return blocks_of(with_includes({ files => $reads->{files}, folder => $folder }, $main, 0));
+}
+
+sub blocks_of {
+    my (@statements) = @_;
     my @open = ({ inside => [] });
-    for my $statement (with_includes({ files => $reads->{files}, folder => $folder }, $main, 0)) {
+    for my $statement (@statements) {
         my ($end, $name, @words) = @{$statement};
         if ($end eq '}') { pop @open if @open > 1; next }
         my $block = { name => $name // '', words => \@words, inside => [] };

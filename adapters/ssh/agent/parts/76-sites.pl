@@ -8,6 +8,7 @@ my $LIVE    = '/etc/letsencrypt/live';
 
 sub site_file   { my ($domain) = @_; return "$SITES/bascule-$domain.conf" }
 sub certificate { my ($domain) = @_; return "bascule-$domain" }
+sub site_names  { my ($args)   = @_; return ($args->{domain}, @{ $args->{aliases} || [] }) }
 
 sub a_site_text {
     my ($name, $value) = @_;
@@ -23,21 +24,30 @@ sub site_text {
     my $live = "$LIVE/" . certificate($domain);
     my %with = (
         domain => $domain, address => $args->{address}, port => $args->{port}, certificate => "$live/fullchain.pem", key => "$live/privkey.pem",
-        challenge => "location ^~ /.well-known/acme-challenge/ { root $WEBROOT; default_type text/plain; }",
+        challenge => "location ^~ /.well-known/acme-challenge/ { root $WEBROOT; default_type text/plain; auth_basic off; }",
     );
     # The part that needs the certificate comes last, and is left out until there is one.
     $text =~ s/^\#[ \t]*https[ \t]*\n.*//imsx if !$args->{https};
+    my $names = join ' ', site_names($args);
+    $text =~ s/((?<![\w\$])server_name[^;\n]*?[ \t])\{domain\}(?=[\s;])/$1$names/gx;
     $text =~ s/(?<!\$)\{(domain|address|port|certificate|key|challenge)\}/$with{$1}/gx;
     $text .= "\n" if $text !~ /\n\z/x;
-    return "# Made by Bascule for guest $args->{guest} ($args->{owner}) at $args->{address}:$args->{port}, $args->{marker}, " . substr(Digest::SHA::sha256_hex($text), 0, 16) . "\n$text";
+    $text = catch_all_servers($text) . $text;
+    $text = "# Also named @{ $args->{aliases} }\n$text" if $args->{aliases};
+    my $for = defined $args->{guest} ? "guest $args->{guest} ($args->{owner})" : 'an address';
+    return "# Made by Bascule for $for at $args->{address}:$args->{port}, $args->{marker}, " . substr(Digest::SHA::sha256_hex($text), 0, 16) . "\n$text";
 }
 
 # Parses the first line of a site's file. Returns undef if Bascule did not make the file.
 sub site_facts {
     my ($text) = @_;
-    my ($guest, $owner, $address, $port, $marker, $sum, $rest) = $text =~ /\A\#[ ]Made[ ]by[ ]Bascule[ ]for[ ]guest[ ]([0-9]{3,9})[ ]\(([0-9A-F:]{17})\)[ ]at[ ]([0-9.]{7,15}):([0-9]{1,5}),[ ](bascule:[A-Za-z0-9._:-]{1,64}),[ ]([0-9a-f]{16})\n(.*)\z/xs or return;
-    return { guest => $guest + 0, owner => $owner, address => $address, port => $port + 0, marker => $marker, https => flag($rest =~ /^\s*ssl_certificate\s/mx),
-        edited => flag(substr(Digest::SHA::sha256_hex($rest), 0, 16) ne $sum) };
+    my ($guest, $owner, $address, $port, $marker, $sum, $rest) = $text =~ /\A\#[ ]Made[ ]by[ ]Bascule[ ]for[ ](?:guest[ ]([0-9]{3,9})[ ]\(([0-9A-F:]{17})\)|an[ ]address)[ ]at[ ]([0-9.]{7,15}):([0-9]{1,5}),[ ](bascule:[A-Za-z0-9._:-]{1,64}),[ ]([0-9a-f]{16})\n(.*)\z/xs or return;
+    my %facts = (address => $address, port => $port + 0, marker => $marker, https => flag(scalar $rest =~ /^\s*ssl_certificate\s/mx),
+        edited => flag(substr(Digest::SHA::sha256_hex($rest), 0, 16) ne $sum));
+    @facts{qw(guest owner)} = ($guest + 0, $owner) if defined $guest;
+    $facts{aliases}  = [split ' ', $1] if $rest =~ /\A\#[ ]Also[ ]named((?:[ ][a-z0-9*.-]{4,253}){1,19})\n/x;
+    $facts{password} = true() if grep { $_ ne 'off' } values_in($rest, 'auth_basic');
+    return \%facts;
 }
 
 # Reads the site's file. Returns undef when there is none.
@@ -95,11 +105,15 @@ sub must_be_free_domain {
     my $now = site_now($vmid, $domain, $what);
     my $facts = defined $now ? site_facts($now) : undef;
     fault('conflict', $what, site_file($domain) . ' is there and was not made by Bascule', 'choose another domain, or move that file away') if defined $now && !$facts;
-    fault('conflict', $what, "it is published already, for guest $facts->{guest}", 'remove that first: proxy remove') if $facts && $facts->{marker} ne $args->{marker};
+    fault('conflict', $what, "it is published already, for " . ($facts->{guest} ? "guest $facts->{guest}" : $facts->{address}), 'remove that first: proxy remove')
+      if $facts && $facts->{marker} ne $args->{marker};
     my $reads = must_read_nginx_config($vmid, $what);
-    for my $path (sort keys %{ $reads->{files} }) {
-        next if $path eq site_file($domain) || !grep { $_ eq $domain || $_ eq ".$domain" } server_names($reads->{files}{$path});
-        fault('conflict', $what, 'another site has this name: ' . visible($path, 300), 'choose another domain, or remove the name there');
+    # To nginx, .example.org is both example.org and *.example.org.
+    my %wanted = map { ($_ => $_, '.' . s/\A[*][.]//rx => $_) } site_names($args);
+    for my $path (grep { $_ ne site_file($domain) } sort keys %{ $reads->{files} }) {
+        my ($taken) = map { $wanted{$_} // () } server_names($reads->{files}{$path}) or next;
+        my $name = $taken eq $domain ? 'this name' : "the name $taken";
+        fault('conflict', $what, "another site has $name: " . visible($path, 300), 'choose another domain, or remove the name there');
     }
     return ($reads, $now);
 }
@@ -116,11 +130,12 @@ sub write_site {
 
 # Returns why nginx does not serve the site (undef when it does), and whether a reload was tried.
 sub activate_site {
-    my ($vmid, $domain, $before, $what) = @_;
+    my ($args, $before, $what) = @_;
+    my ($vmid, $domain) = @{$args}{qw(vmid domain)};
     my $reads = nginx_config($vmid, $what);
     return 'nginx refuses the site: ' . nginx_failure_reason($reads->{said}) if !$reads->{files};
     return "nginx does not read $SITES/*.conf" if !$reads->{files}{ site_file($domain) };
-    return 'another site has this name too' if $reads->{said}{err} =~ /conflicting\sserver\sname\s"\Q$domain\E"/x;
+    return 'another site has this name too' if grep { $reads->{said}{err} =~ /conflicting\sserver\sname\s"\Q$_\E"/x } site_names($args);
     my $why = reload_nginx($vmid, $before);
     return ($why, 1);
 }
@@ -129,14 +144,18 @@ sub proxy_site {
     my ($args, $config) = @_;
     my ($vmid, $domain) = @{$args}{qw(vmid domain)};
     my ($what, $file) = ("$domain was not published", site_file($domain));
+    bad_input('guest and owner come together') if defined $args->{guest} xor defined $args->{owner};
     my $sum = Digest::SHA::sha256_hex($args->{template});
     fault('forbidden', $what, "this node does not allow the template with SHA-256 $sum", "add it to scripts in $CONFIG") if $config->{scripts} && !$config->{scripts}{$sum};
+    must_be_upstream($args, $what);
     must_run($vmid, $args->{mac});
     my ($before, $now) = must_be_free_domain($args, $what);
     must_keep_default_servers($args, $before, $what);
+    must_serve_all_names($args, $what);
+    must_have_password_files($args, $what);
     fault('conflict', $what, "nginx does not run in CT $vmid", 'start it there: systemctl start nginx') if !nginx_workers($vmid, $before);
     write_site($vmid, $file, site_text($args), $what);
-    my ($why, $told) = $DRY_RUN ? () : activate_site($vmid, $domain, $before, $what);
+    my ($why, $told) = $DRY_RUN ? () : activate_site($args, $before, $what);
     if (defined $why) {
         if   (defined $now) { write_site($vmid, $file, $now, $what) }
         else                { must_inside($vmid, ['rm', '-f', '--', $file], { changes => 1 }, $what) }
@@ -170,7 +189,7 @@ sub proxy_site_probe {
 
 my %SITE = (vmid => [\&a_vmid, 1], domain => [\&a_domain, 1], mac => [\&a_mac, 0]);
 $VERB{'proxy.site'} = {
-    args => { %SITE, marker => [\&a_marker, 1], guest => [\&a_vmid, 1], owner => [\&a_mac, 1], address => [\&an_ipv4, 1], port => [\&a_port, 1], template => [\&a_site_text, 1], https => [\&a_flag, 1] },
+    args => { %SITE, marker => [\&a_marker, 1], aliases => [\&some_aliases, 0], guest => [\&a_vmid, 0], owner => [\&a_mac, 0], address => [\&an_ipv4, 1], port => [\&a_port, 1], template => [\&a_site_text, 1], https => [\&a_flag, 1] },
     changes => 'vmid', run => \&proxy_site, probe => \&proxy_site_probe,
 };
 
@@ -183,21 +202,28 @@ sub refusal_in_certbot_log {
     return defined $detail ? $detail =~ s/\\(["\\\/])/$1/grx : ();
 }
 
+my %CHECK_REMEDY = (
+    dns        => 'correct its DNS records, A and AAAA',
+    connection => 'port 80 of the proxy must be open from the internet',
+    caa        => 'allow letsencrypt.org in the CAA records of the domain',
+);
+
 # Turns certbot's output into (kind, why, next).
 sub certbot_trouble {
-    my ($vmid, $result) = @_;
+    my ($args, $result) = @_;
     my $said = "$result->{err}\n$result->{out}";
-    $said = refusal_in_certbot_log($vmid) // $said if $said =~ /AttributeError:\scan't\sset\sattribute/x;
+    $said = refusal_in_certbot_log($args->{vmid}) // $said if $said =~ /AttributeError:\scan't\sset\sattribute/x;
     return ('conflict', 'certbot is doing something else there', 'try again in a few minutes') if $said =~ /Another\sinstance\sof\sCertbot/x;
     if ($said =~ /(too\smany\s[^\n]+?)(?::\ssee\s[^\n]*)?$/mx) {
         my $why = one_line($1);
         my ($when) = $why =~ /retry\safter\s([0-9][0-9T:+Z.-]+(?:\s[0-9:]+\sUTC)?)/x;
         return ('refused', "Let's Encrypt gives no certificate for it now: $why", defined $when ? "ask again after $when" : 'ask again in a week, or in an hour if the checks failed');
     }
-    if ($said =~ /^\s*Type:\s+([a-z]+)\s*\n\s*Detail:\s+(.+?)(?:\n\s*\n|\z)/mxs) {
+    if ($said =~ /^\s*Type:\s+([A-Za-z]+)\s*\n\s*Detail:\s+(.+?)(?:\n\s*\n|\z)/mxs) {
         my ($type, $detail) = ($1, one_line($2));
-        my $next = $type eq 'dns' ? 'correct its DNS records, A and AAAA' : $type eq 'connection' ? 'port 80 of the proxy must be open from the internet' : 'check that its DNS records, A and AAAA, lead to this proxy';
-        return ('refused', "Let's Encrypt could not check the domain: $detail", $next);
+        my @failed = $said =~ /^\s*(?:Domain|Identifier):\s+([a-z0-9.-]{1,253})$/gmx;
+        my $which = $args->{aliases} && @failed ? one_line(join ', ', @failed) : 'the domain';
+        return ('refused', "Let's Encrypt could not check $which: $detail", $CHECK_REMEDY{$type} // 'check that its DNS records, A and AAAA, lead to this proxy');
     }
     my @lines = grep { !/\A\s*(?:\z|Saving\sdebug\slog|Ask\sfor\shelp|See\sthe\slog|An\sunexpected\serror|Requesting\sa)/x } split /\n/x, $said;
     return ('refused', 'certbot said: ' . one_line(@lines ? join ' ', @lines : failure_reason($result)), 'check /var/log/letsencrypt/letsencrypt.log in the container');
@@ -207,17 +233,19 @@ sub proxy_certificate {
     my ($args) = @_;
     my ($vmid, $domain) = @{$args}{qw(vmid domain)};
     my ($what, $live) = ("$domain got no certificate", "$LIVE/" . certificate($domain) . '/fullchain.pem');
+    fault('refused', $what, "Let's Encrypt checks a wildcard only through DNS, and this certificate comes over port 80", 'use a template that names a certificate of its own')
+      if grep { /[*]/x } site_names($args);
     must_run($vmid, $args->{mac});
     my $there = stat_inside($vmid, $live, '/usr/bin/certbot', '/usr/local/bin/certbot');
     fault('unavailable', $what, "CT $vmid has no certbot", 'install certbot in it') if !$there->{'/usr/bin/certbot'} && !$there->{'/usr/local/bin/certbot'};
     my $account = inside($vmid, ['find', '/etc/letsencrypt/accounts', '-name', 'regr.json'], {});
     fault('conflict', $what, "certbot in CT $vmid has no account yet", 'there, once: certbot register') if $account->{out} !~ /regr/x;
     must_inside($vmid, ['mkdir', '-p', '-m', '755', '--', $WEBROOT], { changes => 1 }, $what);
-    my @call = ('certbot', 'certonly', '--non-interactive', '--webroot', '--webroot-path', $WEBROOT, '-d', $domain, '--cert-name', certificate($domain), '--keep-until-expiring', '--deploy-hook', 'nginx -s reload');
+    my @call = ('certbot', 'certonly', '--non-interactive', '--webroot', '--webroot-path', $WEBROOT, (map { ('-d', $_) } site_names($args)), '--cert-name', certificate($domain), '--keep-until-expiring', '--deploy-hook', 'nginx -s reload');
     my $result = $DRY_RUN ? record_dry_run("CT $vmid:", \@call) : inside($vmid, \@call, { wait => 240 });
     fault('in-doubt', $what, 'certbot took too long and was ended', "check it in CT $vmid: certbot certificates") if $result->{late};
     if (!ok($result)) {
-        my ($kind, $why, $next) = certbot_trouble($vmid, $result);
+        my ($kind, $why, $next) = certbot_trouble($args, $result);
         fault($kind, $what, $why, $next);
     }
     return { vmid => $vmid, domain => $domain, changed => flag(!$there->{$live}) };
@@ -233,7 +261,7 @@ sub proxy_certificate_probe {
     return stat_inside($vmid, $live)->{$live} ? { state => 'already', evidence => 'its certificate is there' } : { state => 'absent', evidence => 'it has no certificate' };
 }
 
-$VERB{'proxy.certificate'} = { args => {%SITE}, changes => 'vmid', run => \&proxy_certificate, probe => \&proxy_certificate_probe };
+$VERB{'proxy.certificate'} = { args => { %SITE, aliases => [\&some_aliases, 0] }, changes => 'vmid', run => \&proxy_certificate, probe => \&proxy_certificate_probe };
 
 # With a marker, only a site of that run is removed. The file is renamed first, so it can be put back if nginx needs it.
 sub proxy_remove {

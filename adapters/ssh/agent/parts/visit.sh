@@ -48,7 +48,8 @@ visit() {
     wait "$client"
     case $? in 124) result=silent ;; 126 | 127) result=unasked ;; *) result=closed ;; esac
   fi
-  [[ -z $6 || $result == [1-4]?? ]] || reached=$(reach "$6" "$7")
+  # nginx asks for a password by itself, also while nothing is behind it.
+  [[ -z $6 || ($result == [1-4]?? && $result != 401) ]] || reached=$(reach "$6" "$7")
   echo "$2 $result $reached $certificate"
 }
 

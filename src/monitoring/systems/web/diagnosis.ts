@@ -2,7 +2,7 @@ import type { CommandOffer } from '../../../core/card.ts';
 import type { GuestName } from '../../../core/news.ts';
 import { vmidAndName } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
-import type { MonitoredSite } from './memory.ts';
+import { isDownBehindPassword, type MonitoredSite } from './memory.ts';
 import type { SiteStatus } from './status.ts';
 
 /** Says whether the proxy, the network or the guest fails, as far as the answers show it. */
@@ -19,11 +19,13 @@ const FAILURES: Readonly<Record<NonNullable<MonitoredSite['failure']>, string>> 
 };
 
 export function describeSiteSymptom(
-  { name, address, status = 0, failure }: MonitoredSite,
+  { name, address, status = 0, failure, upstream }: MonitoredSite,
   isOneOfMany: boolean,
 ): string {
   const subject = address ?? (isOneOfMany ? name : 'It');
   if (failure) return `${subject} ${FAILURES[failure]}.`;
+  if (isDownBehindPassword({ status, upstream }))
+    return `${subject} asks for its password, but nothing answers behind it.`;
   return `${subject} answers with error ${status}.`;
 }
 

@@ -177,8 +177,12 @@ function recordOwners(site: MonitoredSite, guests: NonNullable<ProxyAnswer['gues
 /** 520 to 524 are what Cloudflare says for 502 to 504. */
 const GATEWAY_ERRORS = /^5(0[2-4]|2[0-4])$/;
 
-export const hasVisitFailed = ({ status = 0, failure }: WebVisit): boolean =>
-  failure !== undefined || GATEWAY_ERRORS.test(String(status));
+export const hasVisitFailed = (visit: WebVisit & Pick<ProxySite, 'upstream'>): boolean =>
+  visit.failure !== undefined || GATEWAY_ERRORS.test(String(visit.status)) || isDownBehindPassword(visit);
+
+/** nginx asks for a password by itself, also while nothing is behind it. */
+export const isDownBehindPassword = ({ status, upstream }: Pick<ProxySite, 'status' | 'upstream'>): boolean =>
+  status === 401 && (upstream?.reach ?? 'open') !== 'open';
 
 /** Another error of the server opens no alert. But it does not end one either, unless the site always answered so. */
 function isDown(site: MonitoredSite, visit: WebVisit): boolean {

@@ -1,0 +1,175 @@
+import { domainToUnicode } from 'node:url';
+import type { Fact } from '../../../src/core/card.ts';
+import type { GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import type { SiteTemplate } from '../../../src/core/defaults.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { isNodeCall, type PlanGuard } from '../../../src/core/plan.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { assertNotReserved, requireGuestReachable } from '../../operations/preconditions.ts';
+import { readUpstreamAddress, type SiteNames } from '../../options/index.ts';
+import { assertDomainIsFree, checkSiteReachable, wildcardTakeoverRisks } from './preconditions.ts';
+import { needsCertificate, publishSiteSteps } from './steps.ts';
+import { asksForPassword, chooseSiteTemplate, namesOwnCertificate } from './template.ts';
+import { assertUpstreamAllowed, findGuestUpstream, type SiteUpstream, upstreamRisks } from './upstream.ts';
+import { allNamesOfSite, assertSiteGuestRuns, readWebProxy, type WebProxy } from './web-proxy.ts';
+
+export type PublishIntent = {
+  readonly domain: string;
+  readonly aliases?: string[];
+  /** It is null for a site that leads to a plain address. */
+  readonly vmid: number | null;
+  readonly address: string;
+  readonly port: number;
+  readonly proxy: string;
+  readonly node: string;
+  /** It gets a certificate from Let's Encrypt. */
+  readonly https: boolean;
+  readonly ownCertificate?: true;
+  readonly password?: true;
+  /** The SHA-256 of the nginx template. */
+  readonly template: string;
+};
+
+interface PublishOptions {
+  readonly domain: SiteNames;
+  readonly vmid?: string | undefined;
+  readonly port: number;
+  readonly address?: string | undefined;
+  readonly template?: string | undefined;
+}
+
+export async function planPublishing(options: PublishOptions, context: PlanContext): Promise<PlanBody<PublishIntent>> {
+  const { reader, nodes } = context;
+  const { port, template: templateName = 'default' } = options;
+  const { domain, aliases } = options.domain;
+  const names = allNamesOfSite(options.domain);
+  const what = `${domain} was not published`;
+  const wanted = await findGuestOrAddress(options, context, what);
+  const proxy = await readWebProxy(context, what);
+  const template = chooseSiteTemplate(proxy.rules, templateName, aliases, what);
+  const reservationOf = (name: string) => `site/${reader.name}/${name}`;
+  for (const name of names) {
+    assertDomainIsFree(name, proxy, await reader.guests(), { domain, what });
+    const next = 'choose another domain, or wait until that request is closed';
+    assertNotReserved(context, reservationOf(name), name, what, next);
+  }
+  const { guest, behind, upstream, guards } = await findUpstream(wanted, proxy, context, what);
+  await assertUpstreamAllowed(upstream, guest, proxy.rules, context, what);
+  const programFacts = await checkNodeProgram(aliases.length > 0 || !guest, proxy, context, what);
+  const { address } = upstream;
+  const label = guest ? `${guest.vmid} ${guest.name}` : address;
+  const dnsNote = await checkSiteReachable({ names, address, port, label }, proxy, nodes, what);
+  const proxyDetail = await reader.guestDetail(proxy.guest);
+  const place = { cluster: reader.name, node: proxy.guest.node, vmid: proxy.guest.vmid, mac: proxyDetail.mac };
+  const steps = publishSiteSteps(place, { domain, aliases, behind, address, port, template });
+  for (const { call } of steps)
+    if (isNodeCall(call) && !needsCertificate(call)) await withRefusalTitle(what, () => nodes.dryRun(call));
+
+  const observations: Fact[] = [];
+  const inUnicode = names.map((name) => domainToUnicode(name)).join(', ');
+  if (inUnicode !== names.join(', ')) observations.push({ label: 'Domain', value: inUnicode });
+  observations.push(
+    { label: 'DNS', value: dnsNote },
+    { label: 'Web site', value: `${address}:${port}` },
+    { label: 'Certificate', value: describeCertificate(template) },
+    ...programFacts,
+  );
+  if (templateName !== 'default') observations.push({ label: 'Template', value: templateName });
+
+  let intent: PublishIntent = {
+    domain,
+    vmid: guest?.vmid ?? null,
+    address,
+    port,
+    proxy: proxy.label,
+    node: proxy.guest.node,
+    https: template.https,
+    template: template.sha256,
+  };
+  if (aliases.length > 0) intent = { ...intent, aliases: [...aliases] };
+  if (namesOwnCertificate(template)) intent = { ...intent, ownCertificate: true };
+  if (asksForPassword(template)) intent = { ...intent, password: true };
+  // Whoever may publish the proxy itself may publish an address.
+  const target = guest ?? proxyDetail;
+  const kind = guest ? { lxc: 'CT ', qemu: 'VM ' }[guest.type] : '';
+  return {
+    target: guestTarget(target, { identity: target.mac, protected: target.protection }),
+    title: `Publish ${names.join(', ')}: port ${port} of ${kind}${label}`,
+    intent,
+    guards: [
+      ...guards,
+      { code: `open:${address}:${port}`, says: `port ${port} of ${label} answers` },
+      ...names.map((name) => ({ code: `site-free:${name}`, says: `no other site has the name ${name}` })),
+    ],
+    observations,
+    risks: [...wildcardTakeoverRisks(names, proxy), ...upstreamRisks(domain, upstream, guest)],
+    steps,
+    reserves: names.map(reservationOf),
+    locks: [`guest/${reader.name}/${proxy.guest.vmid}`],
+  };
+}
+
+/** An address may stand in the place of the guest. No guest has a name of digits and dots alone. */
+async function findGuestOrAddress({ vmid, address }: PublishOptions, { reader }: PlanContext, what: string) {
+  const next = 'name a guest or an IPv4 address, as in: {root}proxy add wiki.example.org GUEST 8080';
+  if (vmid !== undefined && !/^\d+\.[\d.]+$/.test(vmid)) return { guest: await reader.findGuest(vmid), address };
+  const typed = vmid ?? address;
+  if (typed === undefined) return fail('bad-input', { what, why: 'It names neither a guest nor an address', next });
+  if (address !== undefined && address !== typed)
+    fail('bad-input', { what, why: `It names two addresses, ${typed} and ${address}`, next });
+  const reading = readUpstreamAddress(typed);
+  if ('problem' in reading) return fail('bad-input', { what, why: reading.problem, next });
+  return { guest: undefined, address: reading.value };
+}
+
+interface FoundUpstream {
+  readonly guest?: GuestDetail;
+  readonly behind?: { readonly guest: number; readonly owner: string };
+  readonly upstream: SiteUpstream;
+  readonly guards: readonly PlanGuard[];
+}
+
+async function findUpstream(
+  wanted: Awaited<ReturnType<typeof findGuestOrAddress>>,
+  proxy: WebProxy,
+  context: PlanContext,
+  what: string,
+): Promise<FoundUpstream> {
+  if (!wanted.guest) return { upstream: { address: wanted.address, source: 'typed' }, guards: [] };
+  const label = `${wanted.guest.vmid} ${wanted.guest.name}`;
+  if (wanted.guest.vmid === proxy.guest.vmid)
+    fail('bad-input', { what, why: `${label} is the proxy itself`, next: 'name the guest that has the web site' });
+  const guards = [await requireGuestReachable(wanted.guest, context, what)];
+  assertSiteGuestRuns(wanted.guest, label, what);
+  const guest = await context.reader.guestDetail(wanted.guest);
+  if (guest.mac === undefined)
+    return fail('conflict', {
+      what,
+      why: `${label} has no network card net0, so nginx cannot find it`,
+      next: `give it one in Proxmox, with a fixed IPv4 address`,
+    });
+  const upstream = await findGuestUpstream(guest, wanted.address, context, what);
+  return { guest, behind: { guest: guest.vmid, owner: guest.mac }, upstream, guards };
+}
+
+/** An older program still publishes one name of a guest, and the plan says what it lacks. */
+async function checkNodeProgram(
+  needsNewProgram: boolean,
+  { guest: { node } }: WebProxy,
+  { nodes }: PlanContext,
+  what: string,
+): Promise<readonly Fact[]> {
+  if (await withRefusalTitle(what, () => nodes.takesAnySite(node))) return [];
+  const next = 'update it where the bot runs: bascule node update';
+  if (needsNewProgram)
+    fail('unavailable', { what, why: `The program on ${node} is too old for several names or a plain address`, next });
+  const value = `the program on ${node} is old, so nginx may show this site for names that no site lists. To prevent that, first ${next}`;
+  return [{ label: 'Other names', value }];
+}
+
+function describeCertificate(template: SiteTemplate): string {
+  if (template.https) return "from Let's Encrypt";
+  return namesOwnCertificate(template) ? 'the one that the template names' : 'none, as the template says';
+}

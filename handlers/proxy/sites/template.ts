@@ -1,0 +1,48 @@
+import type { ProxyRules, SiteTemplate } from '../../../src/core/defaults.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { quoteTyped } from '../../options/index.ts';
+
+/** Chooses among the templates of the config. */
+
+const templatesOf = ({ template, templates }: ProxyRules): ReadonlyMap<string, SiteTemplate> =>
+  new Map(Object.entries({ default: template, ...templates }));
+
+export const siteTemplateNames = (rules: ProxyRules): readonly string[] => [...templatesOf(rules).keys()];
+
+const withoutComments = (text: string): string => text.replace(/(^|\s)#.*/g, '');
+
+/** Such a template names a certificate that somebody else gets and renews, as one with a wildcard must. */
+export const namesOwnCertificate = ({ text, https }: SiteTemplate): boolean =>
+  !https && /\bssl_certificate\s/.test(withoutComments(text));
+
+export const asksForPassword = ({ text }: SiteTemplate): boolean =>
+  /\bauth_basic\s+(?!\s|off\s*;)/.test(withoutComments(text));
+
+export const doAllTemplatesUseHttps = (rules: ProxyRules): boolean =>
+  [...templatesOf(rules).values()].every((template) => template.https || namesOwnCertificate(template));
+
+export function chooseSiteTemplate(
+  rules: ProxyRules,
+  name: string,
+  aliases: readonly string[],
+  what: string,
+): SiteTemplate {
+  const all = templatesOf(rules);
+  const template = all.get(name);
+  if (!template)
+    return fail('not-found', {
+      what,
+      why: `The config has no template ${quoteTyped(name)} for web sites`,
+      next: `choose one of these: ${[...all.keys()].join(', ')}`,
+    });
+  const wildcard = aliases.find((alias) => alias.startsWith('*'));
+  if (wildcard === undefined || !template.https) return template;
+  const fitting = [...all].filter(([, other]) => namesOwnCertificate(other)).map(([name]) => `template:${name}`);
+  let next = 'list the names one by one, or ask an admin for a template that names a wildcard certificate';
+  if (fitting.length > 0) next = `list the names one by one, or ask again with ${fitting.join(' or ')}`;
+  return fail('bad-input', {
+    what,
+    why: `${wildcard} gets no certificate: Let's Encrypt checks a wildcard only through DNS, which Bascule cannot change`,
+    next,
+  });
+}
