@@ -11,8 +11,7 @@ type Settings = Readonly<Record<string, string>>;
 
 const SHA256_LENGTH = 64;
 
-export const checksumAlgorithmOf = ({ checksum }: CloudImage) =>
-  checksum.length === SHA256_LENGTH ? 'sha256' : 'sha512';
+const checksumAlgorithmOf = ({ checksum }: CloudImage) => (checksum.length === SHA256_LENGTH ? 'sha256' : 'sha512');
 
 /**
  * This step is in every plan, also where the file is there: Proxmox then compares the checksum of that file, and

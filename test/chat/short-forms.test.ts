@@ -100,7 +100,6 @@ test.each([
   ['poweroff 115', 'shutdown 115'],
   ['stop ovh2', 'did you mean /pve node shutdown node:ovh2?'],
   ['migrate ovh2', 'did you mean /pve node drain node:ovh2?'],
-  ['destroy 200', '200 docker-staging is a VM'],
   ['reboot vm 115', '115 matomo is a CT'],
   ['reboot vm vmid:115', '115 matomo is a CT'],
   ['stop ovh2 cluster:off', 'did you mean /pve node shutdown node:ovh2 cluster:off?'],

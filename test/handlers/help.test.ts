@@ -82,8 +82,8 @@ describe('help', () => {
     await expect(help('dsik')).rejects.toMatchObject({ failure: { next: 'did you mean /pve help disk?' } });
   });
 
-  test.each(['vm destroy', 'how do I create a VM'])('says for "%s" that only Proxmox does it', async (words) => {
-    expect((await help(words)).lines).toEqual([expect.stringContaining('neither creates nor destroys VMs')]);
+  test('finds the command that creates a VM', async () => {
+    expect(await found('how do I create a VM')).toContain('vm create');
   });
 
   test('tells one noun and one command', async () => {

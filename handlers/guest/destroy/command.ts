@@ -204,7 +204,9 @@ function diskFacts(detail: GuestDetail, strays: StrayDisks): readonly Fact[] {
   const facts = [{ label: 'Disks', value: [...deleted.map(diskText), ...strays.deleted].join(', ') || 'none' }];
   if (strays.kept.length > 0)
     facts.push({ label: 'NOT deleted', value: `${strays.kept.join(', ')}: not in its configuration` });
-  const foreign = detail.volumes.filter((volume) => volume.storage !== undefined && !deleted.includes(volume));
+  const foreign = detail.volumes.filter(
+    (volume) => volume.storage !== undefined && !volume.volid.includes(':iso/') && !deleted.includes(volume),
+  );
   for (const { key, volid } of foreign)
     facts.push({ label: `${key} is NOT deleted`, value: `${volid} has another number` });
   return facts;

@@ -14,10 +14,6 @@ const FILLERS = new Set(
   'a an and are can do does for from how i in is it me my of on the this to want what why with'.split(' '),
 );
 
-const ASKS_TO_CREATE_OR_DESTROY_VM =
-  /^(?:vm (?:create|destroy|delete|remove)|(?:new|create|destroy|delete|remove) vm)$/;
-const VMS_ELSEWHERE = 'The bot neither creates nor destroys VMs. In Proxmox: Create VM, or the VM → More → Remove.';
-
 const wordsOf = (text: string): readonly string[] => text.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? [];
 
 /** Finds the commands that fit all words. A word that nothing knows, such as the name of a guest, is left aside. */
@@ -30,7 +26,6 @@ export function searchHelp(query: string, menu: readonly MenuEntry[]): HelpMatch
     .map(({ entries }) => entries);
   const fitting = (lists[0] ?? []).filter((entry) => lists.every((list) => list.includes(entry)));
   const elsewhere = words.flatMap(topicsOfWord).flatMap((topic) => topic.elsewhere ?? []);
-  if (ASKS_TO_CREATE_OR_DESTROY_VM.test(words.join(' '))) elsewhere.push(VMS_ELSEWHERE);
   const isAsked = ({ name }: MenuEntry) => Number(name === words.join(' '));
   const entries = withShortForms(fitting, menu).toSorted((a, b) => isAsked(b) - isAsked(a));
   return { entries, elsewhere: [...new Set(elsewhere)] };

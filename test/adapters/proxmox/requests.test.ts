@@ -4,6 +4,7 @@ import * as backupStepModule from '../../../handlers/operations/backup-step.ts';
 import * as createDestroyStepsModule from '../../../handlers/operations/create-destroy-steps.ts';
 import * as disks from '../../../handlers/operations/disk-steps.ts';
 import * as guestPowerStepsModule from '../../../handlers/operations/guest-power-steps.ts';
+import * as newVms from '../../../handlers/operations/new-vm-steps.ts';
 import * as protection from '../../../handlers/operations/protection-steps.ts';
 import * as replicationStepsModule from '../../../handlers/operations/replication-steps.ts';
 import * as sizes from '../../../handlers/operations/resize-steps.ts';
@@ -151,7 +152,7 @@ const create = {
   'ssh-public-keys': 'ssh-ed25519 AAAA bob',
 };
 
-const steps = { ...operations, ...disks, ...protection, ...restoring, ...sizes, ...templates };
+const steps = { ...operations, ...disks, ...newVms, ...protection, ...restoring, ...sizes, ...templates };
 
 /** Every builder of a step; a new one fails the test below until it is listed here. */
 const built: { readonly [name: string]: readonly PlannedStep[] } = {
@@ -160,6 +161,13 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
   shutdownStep: [steps.shutdownStep(ct, 60), steps.shutdownStep(vm, 60)],
   rebootStep: [steps.rebootStep(ct, 60), steps.rebootStep(vm, 60)],
   createCtStep: [steps.createCtStep('ovh1', 103, 'robotoff', create)],
+  verifyImageStep: [64, 128].map((length) =>
+    steps.verifyImageStep('ovh1', 'local', 'a.qcow2', { url: 'https://example.org/a', checksum: 'a'.repeat(length) }),
+  ),
+  createVmStep: [steps.createVmStep(vm, { name: 'win', scsi0: 'tank:0,import-from=local:import/a.qcow2' }, {})],
+  cloneVmStep: [steps.cloneVmStep(vm, { node: 'ovh2', vmid: 9000 }, { storage: 'ceph', pool: 'web' }, {})],
+  configureCloneStep: [steps.configureCloneStep(vm, { ciuser: 'alice', ipconfig0: 'ip=dhcp' }, ['cipassword'])],
+  growNewDiskStep: [steps.growNewDiskStep(vm, 'scsi0', 20)],
   downloadTemplateStep: [
     steps.downloadTemplateStep('ovh1', 'local', { file: 'debian-13.tar.zst', name: 'debian-13', from: 'example.org' }),
   ],

@@ -1,5 +1,6 @@
+import { vmDefaultsSchema } from '../../../src/config/schema-vms.ts';
 import type { KeptRecords } from '../../../src/core/kept-records.ts';
-import { type Around, planOf } from './call-command.ts';
+import { type Around, defaults, planOf } from './call-command.ts';
 import {
   access,
   accessGranted,
@@ -57,6 +58,16 @@ const nodesThatRestart = fakeNodes(['ovh1'], {
   },
   dryRun: async () => ({ would: [] }),
 });
+const debian = { url: 'https://cloud.example.org/debian-13.qcow2', checksum: 'c0ffee00'.repeat(8) };
+const vm = vmDefaultsSchema.parse({ images: { 'debian-13': debian }, keysWithoutEnd: true });
+const withImage = { defaults: { ...defaults, vm } };
+function allowImages(world: FakeWorld): void {
+  const more = ['VM.Config.HWType', 'Sys.AccessNetwork', 'Datastore.AllocateTemplate'];
+  world.permissions = { '/': [...world.permissions['/']!, ...more] };
+  world.storages['ovh1'] = world.storages['ovh1']!.map((storage) =>
+    storage.id === 'local' ? { ...storage, content: [...storage.content, 'import'] } : storage,
+  );
+}
 
 const OLD_BACKUP = 'backups:backup/vzdump-lxc-103-2026_11_14-02_30_00.tar.zst';
 
@@ -83,6 +94,9 @@ export const normal: Readonly<Record<string, Normal>> = {
   'file restore': [file, () => {}, { nodes }],
   'file undo': [{ run: 'r-7' }, () => {}, { nodes, records: restored }],
   'vm start': [{ vmid: '200' }, (world) => (world.guests[3] = { ...world.guests[3]!, status: 'stopped' })],
+  'vm create': [{ hostname: 'builder', node: 'ovh1', person: '@alice' }, allowImages, inside(access(), withImage)],
+  'vm destroy': [{ vmid: '200' }, (world) => (world.guests[3] = { ...world.guests[3]!, status: 'stopped' })],
+  'vm rename': [{ vmid: '200', hostname: 'builder' }, () => {}],
   'vm shutdown': [{ vmid: '200' }, () => {}],
   'vm stop': [{ vmid: '200' }, () => {}],
   'vm reboot': [{ vmid: 'win' }, () => {}],
