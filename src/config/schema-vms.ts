@@ -10,7 +10,7 @@ const CHECKSUM_PROBLEM = 'must be the SHA-256 or SHA-512 of the file: 64 or 128 
 
 const imageUrl = z
   .url({ protocol: /^https?$/, error: 'must be an address that begins with https://' })
-  .refine((url) => !/^[^/]*\/\/[^/]*@/.test(url), 'must not hold a password: plans and the audit show the address')
+  .refine((url) => !/^[^/]*\/\/[^/]*@/.test(url), 'must not hold a password: people see the address on cards')
   .refine((url) => !/\.(xz|gz|bz2|zst|zip|tar|ova|iso)$/i.test(url), 'must be a disk image that is not packed');
 
 const image = z.strictObject({

@@ -18,7 +18,7 @@ export const danger: Danger = {
         return;
       case 'join-backup-job':
         world.backupJobs = world.backupJobs.map((job) => (job.id === change.job ? { ...job, keep } : job));
-        addBackups(change.vmid);
+        addBackups(change.vmid, plan.guests?.find(({ vmid }) => vmid === change.vmid)?.type);
         return;
       case 'create':
         if (plan.steps.some(({ probe }) => probe.kind === 'guest-gone')) return false;
