@@ -60,6 +60,7 @@ import { nodeReboot } from './node/reboot.ts';
 import { nodeReturn } from './node/return.ts';
 import { nodeShow } from './node/show.ts';
 import { nodeShutdown } from './node/shutdown.ts';
+import { nodeUpdate } from './node/update.ts';
 import { personAdd } from './person/add.ts';
 import { personList } from './person/list.ts';
 import { personProve } from './person/prove.ts';
@@ -116,6 +117,8 @@ import { systemList } from './system/list.ts';
 import { systemShow } from './system/show.ts';
 import { taskList } from './task/list.ts';
 import { taskShow } from './task/show.ts';
+import { updateCheck } from './update/check.ts';
+import { updateList } from './update/list.ts';
 import { vmCreate } from './vm/create.ts';
 import { vmDestroy } from './vm/destroy.ts';
 import { vmList } from './vm/list.ts';
@@ -197,6 +200,7 @@ export const commands: readonly Command[] = [
   nodeReturn,
   nodeShow,
   nodeShutdown,
+  nodeUpdate,
   personAdd,
   personList,
   personProve,
@@ -243,6 +247,8 @@ export const commands: readonly Command[] = [
   systemShow,
   taskList,
   taskShow,
+  updateCheck,
+  updateList,
   vmCreate,
   vmDestroy,
   vmList,

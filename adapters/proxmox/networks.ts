@@ -14,6 +14,7 @@ export function nodeInterfaceFrom(row: InterfaceRow): NodeInterface {
   return {
     name: row.iface,
     type: row.type,
+    active: row.active,
     subnets,
     // A Linux bridge has the key only when it is on.
     vlanAware: row.type === 'bridge' ? (row.bridge_vlan_aware ?? false) : row.vlanaware,

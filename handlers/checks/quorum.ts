@@ -31,6 +31,7 @@ const KINDS = [
   'restore-file',
   'undo-file',
   'node-off',
+  'node-update',
   'node-emptied',
   'node-returned',
   'maintenance',

@@ -1,5 +1,4 @@
 import type { Fact } from '../../src/core/card.ts';
-import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
@@ -8,7 +7,6 @@ import type { Plan, PlannedStep } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { mapWithLimit } from '../../src/core/slices.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
-import { HOUR, MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
 import { describeConcurrency } from '../guest/migration/downtime.ts';
@@ -25,6 +23,7 @@ import { planHaMaintenanceStep } from './maintenance/ha-mode.ts';
 import { planMoveHome } from './return/move-home.ts';
 import { guestsHaMovesHome } from './return/moved-by-ha.ts';
 import { assertReturnKeepsNewerData } from './return/newer-data.ts';
+import { waitUntilReady, withWaitForHa } from './return/wait-for-ha.ts';
 
 export const nodeReturn = defineCommand({
   name: 'node return',
@@ -149,24 +148,6 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
 const withoutRepeats = (facts: readonly Fact[]): readonly Fact[] => [
   ...new Map(facts.map((fact) => [`${fact.label}: ${fact.value}`, fact])).values(),
 ];
-
-/** How long HA may need is not known, since it may have to copy whole disks. */
-function waitUntilReady(node: string, returningByHa: readonly Guest[]): NonNullable<PlannedStep['settle']> {
-  const probe = { kind: 'node-power', node, want: 'ready', starts: [] } as const;
-  if (returningByHa.length === 0) return { probe, seconds: 2 * MINUTE };
-  const arrive = returningByHa.map(({ vmid }) => vmid);
-  return { probe: { ...probe, arrive }, seconds: HOUR + 5 * MINUTE * arrive.length };
-}
-
-function withWaitForHa(step: PlannedStep, node: string, returningByHa: readonly Guest[]): PlannedStep {
-  if (returningByHa.length === 0) return step;
-  return {
-    ...step,
-    says: `${step.says}, and waiting for the guests that HA brings home`,
-    settle: waitUntilReady(node, returningByHa),
-    otherwise: 'see what HA does: {root}ha list',
-  };
-}
 
 /** These steps delete the record of the drain and its silences, so that the node's next absence raises an alarm. */
 async function forgetDrainSteps(name: string, { kept, reader, clock }: PlanContext): Promise<readonly PlannedStep[]> {

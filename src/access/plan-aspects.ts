@@ -1,6 +1,7 @@
-import type { ChangedGuest, PlannedSizes } from '../core/changes/change.ts';
+import type { ChangedGuest, ChangeKind, PlannedSizes } from '../core/changes/change.ts';
 import { largestSizes } from '../core/changes/planned-sizes.ts';
 import { highestRisk, isRiskAbove, riskOfPlan } from '../core/changes/risk.ts';
+import { changesOfPlan } from '../core/changes/step-changes.ts';
 import { type Plan, type PlanRisk, riskKey } from '../core/plan.ts';
 import type { PolicyAspect, PolicyResource } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
@@ -48,8 +49,26 @@ export function planAspects(
   const ofGuests = (plan.guests ?? []).flatMap((guest) =>
     aspectsOfGuest(guest, codesOf(guest.vmid), { plan, own, ownContext, isSchedule, accessMinutes }),
   );
-  return [whole, ...otherActions, ...ofGuests, ...atRaisedRisk(whole, planRisk)];
+  return [whole, ...otherActions, ...aspectsOfStages(plan, whole), ...ofGuests, ...atRaisedRisk(whole, planRisk)];
 }
+
+/** A plan in stages is asked about for each node, also under the commands that empty, reboot and return one. */
+function aspectsOfStages({ cluster, steps = [] }: JudgedPlan, whole: PlanAspect): readonly PlanAspect[] {
+  const aspects: PlanAspect[] = [];
+  for (const [node, ofStage] of Map.groupBy(steps, ({ stage }) => stage)) {
+    if (node === undefined) continue;
+    const resource = { type: 'Node', cluster, node } as const;
+    const actions = changesOfPlan({ steps: ofStage }).flatMap(({ kind }) => NODE_ACTIONS[kind] ?? []);
+    for (const action of new Set([whole.action, ...actions])) aspects.push({ ...whole, action, resource });
+  }
+  return aspects;
+}
+
+const NODE_ACTIONS: Partial<Record<ChangeKind, string>> = {
+  'node-emptied': 'node.drain',
+  'node-off': 'node.reboot',
+  'node-returned': 'node.return',
+};
 
 interface WholePlan {
   readonly plan: JudgedPlan;
@@ -112,7 +131,10 @@ export function decisionAspects(
   const aspects: [PolicyAspect, ...PolicyAspect[]] = [about(whole)];
   for (const otherAction of plan.also ?? []) aspects.push(about({ ...whole, ...otherAction }));
   const effects = planAspects(plan, own, false)
-    .filter((aspect) => aspect.guest && !aspect.permitted && aspect.action !== own.action)
+    .filter(
+      (aspect) =>
+        (aspect.guest || aspect.resource.type === 'Node') && !aspect.permitted && aspect.action !== own.action,
+    )
     .map((aspect) => aspect.action);
   for (const effect of new Set(effects)) aspects.push(about({ ...whole, action: effect }));
   // A rule about the risk that the command has by itself still holds when its effects raise that risk.

@@ -245,8 +245,15 @@ export class CommandDispatcher {
         if (exceeded) throw new Failed(exceeded.failure);
       }
       return requests.submit(command, options, plan, submitter);
-    });
-    if (submitted.refused) await this.#replyNotAllowed(asked, submitted.refused);
+    }).catch((error: unknown) => this.#replyWithOffers(error, asked));
+    if (submitted?.refused) await this.#replyNotAllowed(asked, submitted.refused);
+  }
+
+  /** Any other failure becomes a card where all errors do. */
+  async #replyWithOffers(error: unknown, asked: CommandInvocation): Promise<undefined> {
+    if (!(error instanceof Failed) || error.offers.length === 0) throw error;
+    await asked.ask.reply(await this.#withOfferButtons({ ...failureCard(error.failure), offers: error.offers }, asked));
+    return undefined;
   }
 
   /** Waiting requests reserve vmids and addresses that others may want. */

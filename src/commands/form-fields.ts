@@ -108,6 +108,7 @@ const MAIN_OPTIONS = new Map<string, readonly string[]>(
     'file restore': ['overwrite'],
     'ha set': ['nodes', 'state'],
     'node drain': ['for'],
+    'node update': ['reboot', 'down'],
     'readonly on': ['for'],
     'ssh grant': ['expires', 'sudo'],
     'task list': ['node', 'failed', 'since'],

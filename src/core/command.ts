@@ -163,6 +163,11 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
   /** The card of a run that failed, where the command knows more than the bot's own card. Undefined leaves it to that. */
   failedResult?(plan: Plan<I>, run: RunRecord): CardWithOffers | undefined;
   /**
+   * For a plan in stages: how far each node has come, and how to go on. The bot puts it on the card of a run that is
+   * under way, has failed or was stopped.
+   */
+  progress?(plan: Plan<I>, run: RunRecord): Pick<CardWithOffers, 'lines' | 'offers'>;
+  /**
    * Whether `result` already explains this line of a warning in its own words, so that the card can leave the line out.
    */
   explainsWarning?(plan: Plan<I>, warning: string): boolean;

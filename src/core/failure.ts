@@ -1,3 +1,4 @@
+import type { CommandOffer } from './card.ts';
 import type { Json } from './json.ts';
 
 /**
@@ -54,10 +55,13 @@ export function failure(kind: FailureKind, text: FailureText): Failure {
 /** Carries a {@link Failure} through code that cannot return one. It is caught once, where the answer is made. */
 export class Failed extends Error {
   readonly failure: Failure;
-  constructor(value: Failure, options?: { cause?: unknown }) {
+  /** The refusal of a plan shows these as buttons. */
+  readonly offers: readonly CommandOffer[];
+  constructor(value: Failure, options?: { cause?: unknown; offers?: readonly CommandOffer[] }) {
     super(`${value.what}: ${value.why}`, options);
     this.name = 'Failed';
     this.failure = value;
+    this.offers = options?.offers ?? [];
   }
 }
 

@@ -5,6 +5,8 @@ export interface NodeInterface {
   readonly name: string;
   /** Proxmox's type: `bridge`, `OVSBridge`, `vnet`, `vlan`, `eth` … */
   readonly type?: string | undefined;
+  /** It is up. Proxmox leaves this out for one that is down or missing. */
+  readonly active?: boolean | undefined;
   /** The node's own addresses on it. */
   readonly subnets: readonly Subnet[];
   /** It is undefined where Proxmox does not say. */

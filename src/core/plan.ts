@@ -232,6 +232,15 @@ export interface PlannedStep<E extends Effect = Effect> {
   readonly whileOff?: OffNode;
   /** What Proxmox does by itself because of this call, such as the moves of HA when a maintenance begins. */
   readonly causes?: readonly PlanChange[];
+  /**
+   * The node whose turn it is, in a plan that takes nodes one after the other (changes/stages.ts). No stage begins after
+   * any step has failed, and nothing of a stage is undone.
+   */
+  readonly stage?: string;
+  /** The step begins only once all these probes are true. If they are not within that time, the run ends. */
+  readonly gate?: { readonly probes: readonly Probe[]; readonly seconds: number };
+  /** The step is left out if the result of that earlier step has `false` under the key `reports`. */
+  readonly onlyIf?: { readonly step: string; readonly reports: string };
 }
 
 /** A node that somebody saw to be off, or that HA fenced, at the time `since` in epoch seconds. */
@@ -272,20 +281,29 @@ export function planFingerprint(plan: Plan, risks: readonly string[] = plan.risk
     guests: plan.guests,
     guards: plan.guards.map((guard) => guard.code).sort(),
     risks: [...risks].sort(),
-    steps: plan.steps.map(({ name, call, probe, repeat, settle, undo, alone, goesWith, needs, whileOff, causes }) => ({
-      name,
-      call,
-      probe,
-      repeat,
-      settle: settle ?? null,
-      alone,
-      goesWith,
-      needs,
-      whileOff,
-      causes,
-      undo: (undo ?? []).map(({ call, probe, needsMarker, settle }) => ({ call, probe, needsMarker, settle })),
-    })),
+    steps: plan.steps.map(approvedPartOfStep),
     locks: [...plan.locks].sort(),
   };
   return createHash('sha256').update(canonicalJson(hashed)).digest('hex');
+}
+
+function approvedPartOfStep(step: PlannedStep) {
+  const { name, call, probe, repeat, settle, undo, alone, goesWith, needs, whileOff, causes } = step;
+  const { stage, gate, onlyIf } = step;
+  return {
+    name,
+    call,
+    probe,
+    repeat,
+    settle: settle ?? null,
+    alone,
+    goesWith,
+    needs,
+    whileOff,
+    causes,
+    stage,
+    gate,
+    onlyIf,
+    undo: (undo ?? []).map(({ call, probe, needsMarker, settle }) => ({ call, probe, needsMarker, settle })),
+  };
 }

@@ -174,7 +174,25 @@ export type Probe =
    * the node in maintenance and has moved its own guests away. `arrive` lists the guests that HA moves, which must run
    * again elsewhere.
    */
-  | { readonly kind: 'node-empty'; readonly node: string; readonly spare: boolean; readonly arrive?: readonly number[] }
+  | {
+      readonly kind: 'node-empty';
+      readonly node: string;
+      readonly spare: boolean;
+      readonly arrive?: readonly number[];
+      /** These guests may still run there. */
+      readonly except?: readonly number[];
+      /** People have approved that the cluster has no quorum without the node. */
+      readonly losesQuorum?: true;
+    }
+  /** The node has these interfaces up and these storages active, as before its reboot. */
+  | {
+      readonly kind: 'node-back';
+      readonly node: string;
+      readonly interfaces: readonly string[];
+      readonly storages: readonly string[];
+    }
+  /** There is quorum, these nodes are online, HA and Ceph are at rest, and none of these replication jobs fails. */
+  | { readonly kind: 'cluster-settled'; readonly nodes: readonly string[]; readonly jobs: readonly string[] }
   /** The complete file exists. One that is still being downloaded has another name. */
   | { readonly kind: 'template-there'; readonly node: string; readonly volid: string }
   | { readonly kind: 'replication-exists'; readonly id: string; readonly target: string }
@@ -303,7 +321,7 @@ export interface ProbeAnswer {
   readonly result?: Json;
   /** What the call has printed, where the node has kept that. */
   readonly log?: readonly string[];
-  /** The state is unknown because nothing answered, and not because the answer was unclear. */
+  /** The state is unknown, or not reached, because nothing answered, and not because the answer was unclear. */
   readonly silent?: boolean;
   /** The state is not reached yet, but Proxmox still works on it: HA has the order, or the sync runs. */
   readonly underWay?: boolean;

@@ -26,6 +26,7 @@ import { heldAsExistingReason, isHeldAsExisting, MonitoringStarted, type StartUp
 import { postNodeFullyBack } from './node-fully-back.ts';
 import type { Pagers } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
+import { overdueRebootNews, type PlannedDowntime, plannedReason, readPlannedDowntimes } from './planned-downtime.ts';
 import { QuietSummary } from './quiet-hours-summary.ts';
 import { isReminderDue } from './reminders.ts';
 import { type GuestRoutingFacts, routeQuietUntil, withRouteMentions } from './routes.ts';
@@ -91,13 +92,15 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const { changed, newsById, notes } = await groupNewsInSlices(known, news, at);
 
     const silences = changed.length > 0 ? await this.silences(cluster) : [];
+    const downtimes = changed.length > 0 ? await readPlannedDowntimes(store, cluster) : [];
     for await (const incident of eachInSlices(changed)) {
       const before = known.find(({ id }) => id === incident.id);
       const change = before && findNotifiableChange(before, incident, at);
       const hasChangedSinceStart = change !== undefined && at >= baseline.until;
       const heldAsExisting = hasChangedSinceStart ? undefined : heldAsExistingReason(incident, before, baseline, at);
       const withAdvice = this.#messages.withThreadAdvice(incident, newsById.get(incident.id) ?? []);
-      let next = withHeldReason(withAdvice, heldAsExisting ?? silencedReason(incident, silences));
+      const held = heldAsExisting ?? silencedReason(incident, silences) ?? plannedReason(incident, downtimes, at);
+      let next = withHeldReason(withAdvice, held);
       if (change) next = addEscalation(before, next, change, await this.#messages.postedPlaceKeys(incident), at);
       await this.#save(next);
     }
@@ -143,9 +146,14 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
     await this.#orders.update(cluster, open);
     const silences = open.length > 0 ? await this.silences(cluster) : [];
-    for await (const incident of eachInSlices(open)) {
-      await this.#runIsolated(incident.id, () => this.#tickIncident(incident, silences, at));
+    const downtimes = open.length > 0 ? await readPlannedDowntimes(store, cluster) : [];
+    const overdue = overdueRebootNews(cluster, open, downtimes, at);
+    const others = open.filter(({ key }) => !overdue.some(({ incident }) => incident === key));
+    for await (const incident of eachInSlices(others)) {
+      await this.#runIsolated(incident.id, () => this.#tickIncident(incident, silences, downtimes, at));
     }
+    if (overdue.length > 0)
+      await this.#handleNews(cluster, overdue, await this.#monitoringStarted.baseline(cluster, at), at);
     for await (const id of eachInSlices(this.#messages.resolvedWithWorkLeft)) {
       await this.#runIsolated(id, () => this.#showResolved(id, cluster));
     }
@@ -158,8 +166,14 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     }
   }
 
-  async #tickIncident(before: Incident, silences: readonly Silence[], at: number): Promise<void> {
-    const held = isHeldAsExisting(before) ? before.held : silencedReason(before, silences);
+  async #tickIncident(
+    before: Incident,
+    silences: readonly Silence[],
+    downtimes: readonly PlannedDowntime[],
+    at: number,
+  ): Promise<void> {
+    const silenced = silencedReason(before, silences) ?? plannedReason(before, downtimes, at);
+    const held = isHeldAsExisting(before) ? before.held : silenced;
     let incident = withHeldReason(resolveIfExpired(before, at), held);
     if (incident.state !== before.state || incident.held !== before.held) await this.#save(incident);
     incident = await this.#remindIfDue(incident, at);

@@ -24,16 +24,26 @@ export function requestCard(request: RequestRecord, scene: RequestCardContext): 
       return approvedCard(request, scene);
     case 'running':
     case 'undoing':
-      return runningCard(request, scene);
+      return withProgress(runningCard(request, scene), request, scene);
     case 'done':
       return doneCard(request, scene);
     case 'failed':
-      return commandsFailedCard(request, scene) ?? failedRunCard(request, scene);
+      return commandsFailedCard(request, scene) ?? withProgress(failedRunCard(request, scene), request, scene);
     case 'in-doubt':
-      return unknownResultCard(request, scene);
+      return withProgress(unknownResultCard(request, scene), request, scene);
     default:
       return neverRanCard(request, scene);
   }
+}
+
+function withProgress(
+  card: Card,
+  { id, state, left, plan, startedAt }: RequestRecord,
+  scene: RequestCardContext,
+): CardWithOffers {
+  const progress = scene.command?.progress?.(plan, { id, state, steps: scene.steps, left, startedAt });
+  if (!progress) return card;
+  return { ...card, lines: [...(card.lines ?? []), ...(progress.lines ?? [])], offers: progress.offers };
 }
 
 function approvedCard(request: RequestRecord, scene: RequestCardContext): Card {

@@ -1,4 +1,5 @@
 import type { Card } from '../core/card.ts';
+import { hasStages } from '../core/changes/stages.ts';
 import { titleInSentence } from '../core/plan-title.ts';
 import { type RequestRecord, STOPPED_ON_REQUEST, type StepRecord } from '../core/request.ts';
 import { capitalizeUnlessName } from './failures.ts';
@@ -26,10 +27,11 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   const noteLines = request.note.split('\n').filter((line) => !stillThere.some((left) => left.endsWith(`: ${line}`)));
   const lines = [
     ...noteLines.map(capitalizeUnlessName),
-    ...aftermathLines(aftermath),
+    // The command of a plan in stages says itself what stays.
+    ...(hasStages(request.plan) ? stillThere : aftermathLines(aftermath)),
     ...stepWarningLines(request, scene.steps),
   ];
-  if (isStopped && aftermath.keepsIndependentSteps) {
+  if (isStopped && aftermath.keepsIndependentSteps && !hasStages(request.plan)) {
     const begun = new Set(scene.steps.filter(({ state }) => state !== 'pending').map(({ name }) => name));
     const notBegun = request.plan.steps.filter(({ name }) => !begun.has(name));
     if (notBegun.length > 0) lines.push(`Not begun: ${notBegun.map(({ says }) => says).join('; ')}`);
@@ -53,7 +55,9 @@ function aftermathOf({ plan }: RequestRecord, steps: readonly StepRecord[], stil
   return {
     isClosed: steps.some((step) => step.state === 'in-doubt' && !isUndoStep(step)),
     isUntouched: steps.length === 0,
-    keepsIndependentSteps: plan.steps.some(({ alone, name }) => alone && notUndone.includes(name)),
+    keepsIndependentSteps:
+      plan.steps.some(({ alone, name }) => alone && notUndone.includes(name)) ||
+      (hasStages(plan) && steps.some(({ state }) => state === 'done')),
     isUndone: steps.some((step) => step.state === 'undone' || (step.state === 'done' && isUndoStep(step))),
     stillThere,
   };

@@ -24,6 +24,8 @@ export function describeRefusedPart({
   label,
 }: Refusal): Omit<RefusedPart, 'why'> | undefined {
   const { guest } = refused;
+  if (refused.resource.type === 'Node' && (refused.action !== action || plan.target.kind !== 'node'))
+    return { lines: [`For ${refused.resource.node} it counts as ${refused.action.replace('.', ' ')}.`] };
   if (!guest) return undefined;
   if (refused.action === action) {
     if (isPlanTarget(plan, guest)) return undefined;

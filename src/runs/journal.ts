@@ -89,6 +89,12 @@ export class RunJournal {
     await this.write({ ...this.#pendingRow(n, name, says), state: 'failed', note, endedAt }, 'result');
   }
 
+  /** Ends a step that turned out not to be needed. Its row says that no call was sent. */
+  async skip(n: number, { name, says }: PlannedStep): Promise<void> {
+    const row = this.#pendingRow(n, name, `${says}: not needed`);
+    await this.write({ ...row, state: 'done', note: 'not needed', endedAt: this.#parts.clock.now() }, 'result');
+  }
+
   #pendingRow(n: number, name: string, says: string): StoredStep {
     return { request: this.#request.id, n, name, says, state: 'pending', note: '', sent: 0, ours: false };
   }

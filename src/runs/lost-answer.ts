@@ -42,10 +42,12 @@ export class LostAnswer {
     let absentInARow = 0;
     let lastEvidence = '';
     let objection: string | undefined;
-    for (const pauseMs of this.#pausesMs()) {
+    let wasSilent = false;
+    for (const pauseMs of this.#pausesMs(() => wasSilent)) {
       await step.wait(pauseMs);
       const seen = await step.probe();
       lastEvidence = seen.evidence;
+      wasSilent ||= seen.silent === true;
       step.tools.onLog(`checking the result: ${seen.evidence}`);
       const isUnfinished = seen.state === 'absent' || seen.again === true;
       absentInARow = isUnfinished ? absentInARow + 1 : 0;
@@ -88,11 +90,14 @@ export class LostAnswer {
     return step.end('failed', `${why}\n${seen.evidence}`);
   }
 
-  *#pausesMs(): Generator<number> {
+  *#pausesMs(wasSilent: () => boolean): Generator<number> {
     yield* PAUSES_MS;
-    const { call } = this.#step.work;
-    if (!isNodeCall(call)) return;
-    const remainingMs = toMs(call.seconds ?? MINUTE) - this.#step.elapsedMs;
+    const { call, probe, settle } = this.#step.work;
+    let seconds = 0;
+    if (isNodeCall(call)) seconds = call.seconds ?? MINUTE;
+    // A node that was seen to be away has got its order, and a server takes longer to boot than the pauses last.
+    if (probe.kind === 'node-power' && probe.want === 'rebooted' && wasSilent()) seconds = settle?.seconds ?? 0;
+    const remainingMs = toMs(seconds) - this.#step.elapsedMs;
     for (let leftMs = remainingMs; leftMs > 0; leftMs -= LATE_PAUSE_MS) yield LATE_PAUSE_MS;
   }
 

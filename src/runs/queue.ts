@@ -26,6 +26,7 @@ const LONG_CHANGES: ReadonlySet<ChangeKind> = new Set([
   'download-template',
   'maintenance',
   'node-off',
+  'node-update',
 ]);
 
 /** In these states a request has begun and holds its locks. */

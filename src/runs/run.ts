@@ -2,6 +2,7 @@ import { canUndoAfterLastStep, type PlannedStep } from '../core/plan.ts';
 import { type RequestRecord, STOPPED_ON_REQUEST } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
 import { restrictToApprovedPlan } from './approved-writer.ts';
+import { isStepNeedless, waitAtGate } from './gate.ts';
 import { throwIfInterrupted } from './interrupted.ts';
 import { FIRST_UNDO_ROW, RunJournal } from './journal.ts';
 import { describeWhatStepsMade, manualCleanupLines } from './leftover-lines.ts';
@@ -71,6 +72,7 @@ export class PlanRun {
     this.#unattendedSeconds = secondsSinceLastStep(this.#journal.rows, this.#parts.clock.now());
     if (this.#request.state === 'undoing') return this.#undo(this.#whyUndoing());
     for (const group of groupParallelSteps(plan.steps)) {
+      if (this.#beginsStageAfterFailure(group)) break;
       const endRun = await this.#performGroup(group);
       if (endRun) return endRun();
     }
@@ -81,6 +83,12 @@ export class PlanRun {
     const summary = `${this.#failureLines.length} of ${plan.steps.length} steps did not work`;
     const note = [summary, ...this.#failureLines].join('\n');
     await this.#end('failed', note, await this.#undoing.leftByIndependentSteps());
+  }
+
+  /** Independent steps may fail while their stage goes on, so that the other guests still come home. */
+  #beginsStageAfterFailure([first]: readonly NumberedStep[]): boolean {
+    if (!first || this.#failureLines.length + this.#stepsInDoubt.length === 0) return false;
+    return first.planned.stage !== this.#request.plan.steps[first.n - 1]?.stage;
   }
 
   #isCancelled(): Promise<boolean> {
@@ -113,8 +121,12 @@ export class PlanRun {
       this.#failureLines.push(`${planned.says}: not tried, since an earlier step did not work`);
       return undefined;
     }
+    if (isNew && isStepNeedless(planned, this.#journal)) {
+      await this.#journal.skip(n, planned);
+      return undefined;
+    }
     if (isNew) {
-      const endRun = await this.#checkBeforeStep(n, planned);
+      const endRun = (await this.#checkBeforeStep(n, planned)) ?? (await this.#passGate(n, planned));
       if (endRun) return endRun;
     }
     const danger = await this.#whyGuestMayRunTwice(n, planned);
@@ -139,6 +151,19 @@ export class PlanRun {
   /** Such a step does the same as the undo of the temporary one, which is sent in its place. */
   #endsTemporaryStep({ goesWith }: PlannedStep): boolean {
     return this.#request.plan.steps.some(({ name, temporary }) => temporary && name === goesWith);
+  }
+
+  async #passGate(n: number, planned: PlannedStep): Promise<EndRun | undefined> {
+    const objection = await waitAtGate(planned, {
+      journal: this.#journal,
+      clock: this.#parts.clock,
+      signal: this.#signal,
+      isCancelled: () => this.#isCancelled(),
+      onWait: (line) => this.#parts.side.changed(this.#request.id, line),
+    });
+    if (objection === undefined) return undefined;
+    await this.#journal.refuse(n, planned, objection);
+    return () => this.#startUndo(`${planned.says}: not done, ${objection}`);
   }
 
   #lacksEarlierStep({ needs = [] }: PlannedStep): boolean {

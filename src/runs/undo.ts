@@ -61,6 +61,8 @@ export class RunUndo {
     for (const [n, planned] of [...this.#request.plan.steps.entries()].reverse()) {
       const row = this.#journal.row(n);
       if (!row || row.state === 'pending' || planned.alone || planned.goesWith !== undefined) continue;
+      // What a stage has done stays on purpose, and its command says in what state that leaves each node.
+      if (planned.stage !== undefined && (row.state === 'done' || planned.probe.kind === 'book')) continue;
       const leftover = await this.#findLeftover(planned, row);
       if (leftover.state === 'no') continue;
       if (leftover.state === 'unclear') {

@@ -4,6 +4,7 @@ import { checks } from '../../handlers/checks/index.ts';
 import { isGuestChange, type PlanChange } from '../../src/core/changes/change.ts';
 import type { PlanCheck } from '../../src/core/changes/check.ts';
 import { changesForCheck, makeCheckedPlan } from '../../src/core/changes/checked-plan.ts';
+import { stagesOfPlan } from '../../src/core/changes/stages.ts';
 import { changesOfPlan, changesOfStep } from '../../src/core/changes/step-changes.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { canonicalJson, type Plan } from '../../src/core/plan.ts';
@@ -74,9 +75,10 @@ for (const { one, plan } of planned) {
     if (typeof plan === 'string') return;
 
     for (const [check, danger] of dangers) {
-      const worlds = changesForCheck(check, changesOfPlan(plan)).flatMap((change) =>
-        endangered(one, plan, danger, change),
-      );
+      const worlds = changesForCheck(
+        check,
+        stagesOfPlan(plan).flatMap(({ changes }) => changes),
+      ).flatMap((change) => endangered(one, plan, danger, change));
       if (worlds.length === 0) continue;
       tried.add(check.name);
       test(`does not pass the danger of the check ${check.name} in silence`, async () => {

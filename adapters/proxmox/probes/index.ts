@@ -31,6 +31,7 @@ import {
   probeReplicationRan,
   probeReplicationStays,
 } from './replication.ts';
+import { probeClusterSettled, probeNodeBack } from './settled.ts';
 import { probeDiskSize, probeGuestSettings } from './size.ts';
 import { probeSnapshotExists, probeSnapshotGone, probeSnapshotRolledBack } from './snapshot.ts';
 import { probeTemplateThere } from './template.ts';
@@ -98,6 +99,10 @@ function runProbe(client: ReadOnlyClient, clock: Clock, wanted: Probe, trace: Ti
       return probeNodePower(client, clock, wanted, trace);
     case 'node-empty':
       return probeNodeEmpty(client, clock, wanted, trace);
+    case 'node-back':
+      return probeNodeBack(client, clock, wanted);
+    case 'cluster-settled':
+      return probeClusterSettled(client, clock, wanted);
     case 'replication-exists':
       return probeReplicationExists(client, wanted, trace);
     case 'replication-gone':

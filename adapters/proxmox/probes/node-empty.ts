@@ -21,21 +21,24 @@ export async function probeNodeEmpty(
   wanted: ProbeOfKind<'node-empty'>,
   trace: TimedTrace,
 ): Promise<ProbeAnswer> {
-  const { node, spare, arrive = [] } = wanted;
+  const { node, spare, arrive = [], except = [] } = wanted;
   const reader = new ProxmoxReader(client, clock, new Map());
   const [guests, services, guestsAsNodeSays] = await Promise.all([
     reader.guests(),
     reader.haServices(),
     unlessUnreachable(reader.guestsOf(node)),
   ]);
-  const remaining = remainingGuests(guestsAsNodeSays ?? guests.filter((guest) => guest.node === node), services);
+  const there = guestsAsNodeSays ?? guests.filter((guest) => guest.node === node);
+  const remaining = remainingGuests(there, services).filter(
+    ({ guest, because }) => because !== 'runs' || !except.includes(guest.vmid),
+  );
   // The maintenance moves only HA's guests. Waiting for any other would take hours, so the last check names it.
   const awaited = spare ? remaining : remaining.filter(({ guest }) => isMovedByHa(guest, services));
   if (awaited.length > 0) return probeAnswer('absent', await explainRemaining(client, node, awaited, trace));
   const expected = guests.filter(({ vmid }) => arrive.includes(vmid));
   const missing = await reportGuestsNotArrived(expected, services, reader);
   if (missing) return missing;
-  if (spare) return checkMayGoOff(node, reader);
+  if (spare) return checkMayGoOff(wanted, reader);
   return checkMaintenance(node, reader);
 }
 
@@ -76,7 +79,10 @@ async function checkMaintenance(node: string, reader: ClusterReader): Promise<Pr
   return probeAnswer('absent', `HA has not begun the maintenance of ${node} (state "${hastate}")`);
 }
 
-async function checkMayGoOff(node: string, reader: ClusterReader): Promise<ProbeAnswer> {
+async function checkMayGoOff(
+  { node, losesQuorum }: ProbeOfKind<'node-empty'>,
+  reader: ClusterReader,
+): Promise<ProbeAnswer> {
   const [guests, services, nodes, membership, ceph] = await Promise.all([
     reader.guests(),
     reader.haServices(),
@@ -90,7 +96,9 @@ async function checkMayGoOff(node: string, reader: ClusterReader): Promise<Probe
       'absent',
       `${node} must NOT go off yet: ${joinVmidsAndNames(moving)} is being moved, perhaps to it`,
     );
-  const needs = reasonsNodeIsNeeded(node, { nodes, membership, ceph });
+  const needs = reasonsNodeIsNeeded(node, { nodes, membership, ceph }).filter(
+    ({ code }) => code !== 'quorum' || !losesQuorum,
+  );
   if (needs.length === 0) return probeAnswer('done', `no guest runs on ${node}`);
   return probeAnswer('absent', `${node} is empty, but must NOT go off: ${needs.map(({ why }) => why).join('; ')}`);
 }

@@ -30,7 +30,8 @@ export async function probeNodePower(
   const nodes = takesApiAlong ? await nodesUnlessGone(client, clock) : await freshReader(client, clock).nodes();
   if (nodes === undefined) return probeAnswer('done', `${node} no longer answers`);
   const found = nodes.find(({ name }) => name === node);
-  if (!found?.online) return probeAnswer(want === 'off' ? 'done' : 'absent', `${node} is unreachable`);
+  if (!found?.online && want === 'off') return probeAnswer('done', `${node} is unreachable`);
+  if (!found?.online) return { ...probeAnswer('absent', `${node} is unreachable`), silent: true };
   const judged = await judgePower(found, freshReader(client, clock), probe, trace);
   const also = goes && (await unlessUnreachable(countUnplannedShutdowns(client, node, goes, trace)));
   if (!also) return judged;

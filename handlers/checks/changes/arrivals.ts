@@ -26,7 +26,7 @@ export async function judgeMovedGuest(change: ChangeOf<'move'>, context: CheckCo
     context.everything.guestDetail(listed),
     readMigrationFacts(listed, context),
   ]);
-  const facts = afterMaintenance(factsNow, context);
+  const facts = afterMaintenance(factsNow, change.target, context);
   const node = facts.nodes.find(({ name }) => name === change.target);
   if (!node) return NO_OBJECTION;
   const place = judgeMigrationTarget(node, guest, facts);
@@ -53,7 +53,12 @@ export async function judgeMovedGuest(change: ChangeOf<'move'>, context: CheckCo
 /** With these obstacles Proxmox moves the guest all the same, and it is down afterwards. */
 const LEAVES_GUEST_DOWN = new Set(['bridge', 'vlan', 'snippet', 'cores', 'processor']);
 
-function afterMaintenance(factsNow: MigrationFacts, { changes }: CheckContext): MigrationFacts {
+/** A guest that leaves a node does so before that returns, also where one plan does both. */
+function afterMaintenance(
+  factsNow: MigrationFacts,
+  target: string | undefined,
+  { changes }: CheckContext,
+): MigrationFacts {
   let facts = factsNow;
   for (const change of changes) {
     switch (change.kind) {
@@ -62,10 +67,11 @@ function afterMaintenance(factsNow: MigrationFacts, { changes }: CheckContext): 
         facts = assumeNodeEmptied(facts, change.node);
         break;
       case 'node-returned':
-        facts = assumeNodeReturned(facts, change.node);
+        if (change.node === target) facts = assumeNodeReturned(facts, change.node);
         break;
       case 'maintenance':
-        facts = change.enable ? assumeNodeEmptied(facts, change.node) : assumeNodeReturned(facts, change.node);
+        if (change.enable) facts = assumeNodeEmptied(facts, change.node);
+        else if (change.node === target) facts = assumeNodeReturned(facts, change.node);
         break;
       default:
         break;

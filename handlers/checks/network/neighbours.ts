@@ -17,7 +17,7 @@ export interface Neighbours {
 export async function readNeighbours(
   guests: readonly Guest[],
   most: number,
-  { everything }: CheckContext,
+  { everything }: Pick<CheckContext, 'everything'>,
 ): Promise<Neighbours> {
   const online = new Set((await everything.nodes()).filter((node) => node.online).map(({ name }) => name));
   const reachable = guests.filter(({ node }) => online.has(node));
@@ -40,7 +40,7 @@ export async function readNeighbours(
  */
 export async function readNodeAddresses(
   node: string,
-  { everything }: CheckContext,
+  { everything }: Pick<CheckContext, 'everything'>,
 ): Promise<{ readonly addresses: readonly string[]; readonly whole: boolean }> {
   const [interfaces, { members }] = await Promise.all([
     attempt(() => everything.nodeAddresses(node)),

@@ -41,6 +41,7 @@ export const GOALS: readonly Goal[] = [
   goal('Take a snapshot', 'snapshot create GUEST NAME', 'snapshot create'),
   goal('Prove that a backup can be restored', 'backup test GUEST', 'backup test'),
   goal('Move a guest to another node', 'migrate GUEST NODE', 'ct migrate'),
+  goal('Update all nodes with one approval', 'node update all', 'node update'),
   goal('Empty a node before a reboot', 'node drain NODE', 'node drain'),
   goal('Start a guest of a failed node elsewhere', 'recover GUEST', 'ct recover'),
   goal('Give somebody SSH access', 'ssh grant @PERSON GUEST', 'ssh grant'),

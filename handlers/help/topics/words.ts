@@ -44,7 +44,7 @@ export const TOPICS: readonly Topic[] = [
   topic('ip address network', 'ct show, vm show, system list'),
   topic('task upid', 'task list, task show, run show, audit show'),
   topic('log syslog journal journalctl dmesg', 'service log, alert show, run show, file show, audit show', 'The bot shows no logs of nodes. In Proxmox: the node → System → System Log.'),
-  topic('update upgrade apt patch package kernel', 'node show, node drain, node reboot, node return, snapshot create', 'The bot installs no updates. In Proxmox: the node → Updates.'),
+  topic('update upgrade apt patch package kernel', 'update list, node update, update check, node reboot', 'These update the nodes, not what is inside guests. bascule node update, in a terminal, replaces only the program of Bascule on the nodes.'),
   topic('console shell terminal vnc password', 'ssh grant, ssh who', 'The bot has no console. In Proxmox: the guest → Console.'),
   topic('systemctl systemd unit daemon', 'service restart, service log, system list'),
   topic('firewall', 'ct show, vm show', 'The bot does not change firewalls. In Proxmox: Datacenter, the node or the guest → Firewall.'),

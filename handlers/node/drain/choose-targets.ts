@@ -4,7 +4,6 @@ import { mapWithLimit } from '../../../src/core/slices.ts';
 import { scoreBackupHarm } from '../../backup/losses/harm-by-node.ts';
 import { readMigrationFacts } from '../../guest/migration/read-facts.ts';
 import type { NodeGuests } from '../maintenance/guests.ts';
-import type { DrainIntent } from './cards.ts';
 import {
   type DrainMove,
   type LeavingGuest,
@@ -27,10 +26,11 @@ interface DrainTargets {
 export async function chooseDrainTargets(
   name: string,
   { running, stopped, services }: NodeGuests,
-  context: PlanContext<DrainIntent>,
+  approvedMoves: readonly { readonly vmid: number; readonly to: string }[],
+  context: PlanContext,
 ): Promise<DrainTargets> {
-  const { everything, previous } = context;
-  const approvedTargets = new Map(previous?.intent.moves.map(({ vmid, to }) => [vmid, to]));
+  const { everything } = context;
+  const approvedTargets = new Map(approvedMoves.map(({ vmid, to }) => [vmid, to]));
   const read = async (listed: Guest): Promise<LeavingGuest> => {
     const [guest, facts] = await Promise.all([everything.guestDetail(listed), readMigrationFacts(listed, context)]);
     return { guest, facts, managed: services.has(guest.vmid), approvedTarget: approvedTargets.get(guest.vmid) };

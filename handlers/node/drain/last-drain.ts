@@ -1,6 +1,8 @@
 import type { CommandOffer } from '../../../src/core/card.ts';
-import { changesOfStep } from '../../../src/core/changes/step-changes.ts';
+import type { ChangeKind } from '../../../src/core/changes/change.ts';
+import { changesOfPlan, changesOfStep } from '../../../src/core/changes/step-changes.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
+import type { PlannedStep } from '../../../src/core/plan.ts';
 import type { RequestRecord, StepRecord } from '../../../src/core/request.ts';
 import { DAY, toMs } from '../../../src/core/time-units.ts';
 
@@ -33,11 +35,20 @@ const SAME_WORK_MS = toMs(DAY);
 export async function readLastDrain(node: string, { reader, records }: PlanContext): Promise<LastDrain> {
   const ended = await records.requests({ states: ['done', 'failed', 'in-doubt'], limit: 500 });
   const newestFirst = ended
-    .filter(({ cluster, plan, startedAt }) => cluster === reader.name && plan.target.id === node && startedAt)
+    .filter(({ cluster, startedAt }) => cluster === reader.name && startedAt)
+    .map((request) => narrowToStage(request, node))
+    .filter(({ plan }) => plan.target.id === node)
     .toSorted((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0))
-    .filter(({ command, state }) => command === 'node drain' || (command === 'node return' && state === 'done'));
+    .filter(
+      ({ command, state }) => EMPTYING_COMMANDS.includes(command) || (command === 'node return' && state === 'done'),
+    );
   const drains: RequestRecord[] = [];
   for (const request of newestFirst) {
+    if (request.command === 'node update') {
+      const ending = await endOfStage(request, records);
+      if (ending === 'untouched') continue;
+      if (ending === 'returned') break;
+    }
     const later = drains.at(-1);
     if (request.command === 'node return' || (later && !isSameWork(request, later))) break;
     drains.push(request);
@@ -56,6 +67,29 @@ export async function readLastDrain(node: string, { reader, records }: PlanConte
   };
 }
 
+const EMPTYING_COMMANDS = ['node drain', 'node update'];
+
+/** Of a plan in stages, only the stage of this node counts. */
+function narrowToStage(request: RequestRecord, node: string): RequestRecord {
+  const steps = request.plan.steps.filter(({ stage }) => stage === node);
+  if (steps.length === 0) return request;
+  return { ...request, plan: { ...request.plan, steps, target: { kind: 'node', id: node, name: node } } };
+}
+
+/** An update may have ended before it emptied the node, or after all its guests came home. */
+async function endOfStage({ id, plan }: RequestRecord, records: PlanContext['records']) {
+  const { steps: rows } = await records.run(id);
+  const rowOf = ({ name }: PlannedStep) => rows.find((row) => row.name === name);
+  const emptying = plan.steps.filter((step) =>
+    changesOfStep({ ...step, causes: [] }).some(({ kind }) => LEAVING_KINDS.includes(kind)),
+  );
+  if (!emptying.some((step) => (rowOf(step)?.sent ?? 0) > 0)) return 'untouched';
+  if (!emptying.every((step) => rowOf(step)?.state === 'done')) return 'away';
+  return changesOfPlan(plan).some(({ kind }) => kind === 'node-returned') ? 'returned' : 'untouched';
+}
+
+const LEAVING_KINDS: readonly ChangeKind[] = ['move', 'stop', 'start', 'maintenance', 'node-emptied', 'node-returned'];
+
 const isSameWork = ({ state, startedAt = 0 }: RequestRecord, later: RequestRecord): boolean =>
   state !== 'done' && (later.startedAt ?? 0) - startedAt < SAME_WORK_MS;
 
@@ -67,7 +101,8 @@ function effectsOfDrain({ plan }: RequestRecord, stepRecords: readonly StepRecor
     .flatMap(({ call, probe }) => changesOfStep({ call, probe }));
   const moved: { vmid: number; to: string }[] = [];
   for (const change of changes) {
-    if (change.kind === 'move' && change.target) moved.push({ vmid: change.vmid, to: change.target });
+    if (change.kind === 'move' && change.target && change.target !== plan.target.id)
+      moved.push({ vmid: change.vmid, to: change.target });
   }
   return {
     moved,

@@ -10,16 +10,13 @@ import {
 } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
-import type { Plan, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import type { Plan, PlanRisk } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
-import { mapWithLimit } from '../../../src/core/slices.ts';
 import { countOf, formatAge, formatDuration } from '../../../src/core/text/format.ts';
-import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { nodePowerByHand } from '../../operations/by-hand/cluster.ts';
-import { startStep } from '../../operations/guest-power-steps.ts';
-import { countUnplannedStops, nodePowerStep } from '../../operations/node-power-step.ts';
+import { countUnplannedStops } from '../../operations/node-power-step.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
 import { POWER_PRIVILEGES } from '../../operations/privileges.ts';
 import { nodeOption, optional } from '../../options/index.ts';
@@ -32,6 +29,7 @@ import {
   pausedReplicationFacts,
   readNodeGuests,
 } from './guests.ts';
+import { planPowerSteps } from './power-steps.ts';
 import { prefetchForNodeChecks } from './prefetch.ts';
 
 /** `node reboot` and `node shutdown` are one command here. They differ in whether the node and its guests come back. */
@@ -107,19 +105,10 @@ async function planNodePower(
   assertGuestsMayGoDown(guests, wanted.down ?? false, drainCommand, what);
   const { running, stopped, named } = guests;
   const vmids = running.map(({ vmid }) => vmid);
-  const reboots = verb === 'reboot';
-  const onboot = reboots ? await readOnbootGuests(guests, context) : [];
-  const stoppedOnboot = onboot.filter(({ status }) => status === 'stopped');
-  const runningOnboot = onboot.filter(({ status }) => status !== 'stopped');
   let intent: NodePowerIntent = { node: name, guests: vmids };
   if (isOnlyNode) intent = { ...intent, sole: true };
   if (await context.kept.entry(DRAIN_RECORDS, `${reader.name}/${name}`)) intent = { ...intent, emptied: true };
-  const starts = runningOnboot.map(({ vmid }) => vmid);
-  let powerStep: PlannedStep = nodePowerStep(name, verb, { goes: vmids, starts, sole: intent.sole });
-  if (stoppedOnboot.length > 0)
-    powerStep = { ...powerStep, causes: stoppedOnboot.map(({ vmid }) => ({ kind: 'start', vmid, node: name })) };
-  const steps = [powerStep];
-  if (reboots) steps.push(...running.map(startAgainStep));
+  const { steps, stoppedOnboot } = await planPowerSteps(name, verb, guests, intent.sole, context);
   const whatRuns = running.length === 0 ? 'no guest runs there' : `nothing else runs there than ${named(running)}`;
   return {
     refusal: what,
@@ -154,15 +143,6 @@ function downtimeRisks({ running, named }: NodeGuests, verb: NodePowerVerb): rea
   return [{ code: 'guests-down', says: `DOWN ${WORDS[verb].until}: ${named(running)}.` }];
 }
 
-/** Starts a guest unless the node has done so. One that does not start is named, and holds up no other. */
-const startAgainStep = (guest: Guest): PlannedStep => ({
-  ...startStep(guest, { seconds: 3 * MINUTE }),
-  name: `start-${guest.vmid}`,
-  says: `Starting ${guestLabel(guest)}, unless it runs`,
-  alone: true,
-  needs: ['reboot'],
-});
-
 /** `drainCommand` moves the guests away. There is none where the cluster has no other node. */
 function assertGuestsMayGoDown(
   { running, services, named }: NodeGuests,
@@ -177,16 +157,6 @@ function assertGuestsMayGoDown(
   let next = 'add down:yes: then they are shut down first';
   if (drainCommand) next = `${remedy}; or add down:yes, and they go down with it`;
   fail('conflict', { what, why: `Guests would go down: ${named(running)}`, next });
-}
-
-/** Returns the guests that the node starts when it boots, also if they are off now. It leaves HA's guests to HA. */
-async function readOnbootGuests(
-  { running, stopped, services }: NodeGuests,
-  { everything }: PlanContext,
-): Promise<readonly Guest[]> {
-  const guests = [...running, ...stopped].filter(({ vmid }) => !services.has(vmid));
-  const details = await mapWithLimit(guests, (guest) => everything.guestDetailFromConfig(guest));
-  return details.filter(({ onboot }) => onboot);
 }
 
 function previewLines(verb: NodePowerVerb, { intent }: NodePowerPlan): readonly string[] {

@@ -123,6 +123,13 @@ export const nodePowerByHand =
     lines: [verb === 'reboot' ? 'systemctl reboot' : 'systemctl poweroff'],
   });
 
+export const nodeUpdateByHand = (): ByHand => ({
+  does: 'install the updates',
+  on: 'one node after the other',
+  caution: 'First check that the cluster has quorum and HA a master: pvecm status, ha-manager status',
+  lines: ['apt update', 'apt dist-upgrade'],
+});
+
 export const nooutByHand = (verb: 'set' | 'unset') => (): ByHand => ({
   does: `${verb} noout`,
   on: 'a node with Ceph',

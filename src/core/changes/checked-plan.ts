@@ -2,7 +2,7 @@ import type { ClusterReader } from '../cluster.ts';
 import type { ChangeCommand, CommandOptions, ParsedOptions, PlanContext } from '../command.ts';
 import { Failed } from '../failure.ts';
 import type { Guest } from '../guests.ts';
-import { completePlan, type Plan, type PlanBody, riskKey } from '../plan.ts';
+import { completePlan, type Plan, type PlanBody, type PlanRisk, riskKey } from '../plan.ts';
 import { titleInSentence } from '../plan-title.ts';
 import { guestLabel } from '../pve/guest-label.ts';
 import { type ChangedGuest, isGuestChange, type PlanChange } from './change.ts';
@@ -14,6 +14,7 @@ import {
 } from './changed-guests.ts';
 import type { CheckContext, CheckFindings, PlanCheck } from './check.ts';
 import { readPlannedSizes } from './planned-sizes.ts';
+import { hasStages, mergeRisksOfStages, stagesOfPlan } from './stages.ts';
 import { changesOfPlan } from './step-changes.ts';
 
 /**
@@ -37,7 +38,7 @@ export async function makeCheckedPlan(
   const guests = await readGuestsWithDetail(existingVmids(changes), context.everything);
   const what = refusal ?? `Not planned: ${titleInSentence(plan)}`;
   const checkContext = await createCheckContext(context, { plan, changes, what }, guests);
-  const findings = await runChecks(checks, checkContext);
+  const findings = await (hasStages(plan) ? runChecksByStage : runChecks)(checks, checkContext);
 
   const [localGuests, otherGuests] = await Promise.all([
     changedGuestsInOwnCluster(plan, changes, findings, context),
@@ -124,6 +125,23 @@ async function runChecks(checks: readonly PlanCheck[], context: CheckContext): P
     if (result.status === 'rejected') throw result.reason;
     return result.value;
   });
+}
+
+async function runChecksByStage(
+  checks: readonly PlanCheck[],
+  context: CheckContext,
+): Promise<readonly CheckFindings[]> {
+  const findings: CheckFindings[] = [];
+  const risksByNode = new Map<string, readonly PlanRisk[]>();
+  for (const stage of stagesOfPlan(context.plan)) {
+    const ofStage = await runChecks(checks, { ...context, ...stage });
+    findings.push(...ofStage.map((found) => ({ ...found, risks: [] })));
+    risksByNode.set(
+      stage.plan.target.id,
+      ofStage.flatMap(({ risks = [] }) => risks),
+    );
+  }
+  return [...findings, { risks: mergeRisksOfStages(risksByNode) }];
 }
 
 async function createCheckContext(

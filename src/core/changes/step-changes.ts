@@ -115,6 +115,8 @@ function changesOfProbe(probe: Probe, call: ApiCall | undefined, undoCall: Effec
     case 'vm-answers':
     case 'guest-unused':
     case 'node-empty':
+    case 'node-back':
+    case 'cluster-settled':
       return failAsUnlisted(`a call that is probed by ${probe.kind}`);
   }
 }

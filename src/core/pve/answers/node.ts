@@ -11,6 +11,7 @@ export const NetworkInterfaceRow = z.object({
   iface: name,
   type: maybe(text),
   altnames: maybe(z.array(name)),
+  active: maybe(flag),
   address: maybe(text),
   address6: maybe(text),
   options: strings,

@@ -91,7 +91,7 @@ export function assessNodeVersions(
     advice.push({
       key: 'nodes/updates',
       says: `Updates of Proxmox wait on ${nameNodes(behind)}.`,
-      next: 'install them on one node after the other, with apt dist-upgrade.',
+      next: 'see what waits, and install it: {root}update list',
     });
   if (needReboot.length > 0)
     advice.push({
@@ -115,6 +115,6 @@ export function assessNodeVersions(
       lines: [versionLine, 'Bascule knows no check for a next major upgrade of this version.'],
       commands: [],
     };
-  const upgrade = `Before the next major upgrade, run ${check} on each node yourself: it may mount storage and hang. Read its count of FAILURES; it exits with 0 all the same.`;
+  const upgrade = `Before the next major upgrade, run {root}update check for each node, or ${check} there: it may mount storage and hang. Read its count of FAILURES; it exits with 0 all the same.`;
   return { advice, lines: [versionLine, upgrade], commands: [`${check} --full`] };
 }

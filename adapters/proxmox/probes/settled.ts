@@ -1,0 +1,47 @@
+import type { Clock } from '../../../src/core/clock.ts';
+import type { ClusterReader, ProbeAnswer } from '../../../src/core/cluster.ts';
+import { reasonsClusterIsUnsettled } from '../../../src/core/pve/cluster-settled.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import type { ReadOnlyClient } from '../client.ts';
+import { ProxmoxReader } from '../reader.ts';
+import type { ProbeOfKind } from './evidence.ts';
+import { probeAnswer } from './lookups.ts';
+
+export async function probeClusterSettled(
+  client: ReadOnlyClient,
+  clock: Clock,
+  { nodes, jobs }: ProbeOfKind<'cluster-settled'>,
+): Promise<ProbeAnswer> {
+  const reader = new ProxmoxReader(client, clock, new Map());
+  const reasons = await reasonsClusterIsUnsettled(nodes, reader);
+  if (reasons.length > 0) return probeAnswer('absent', reasons.join('; '));
+  const failing = await failingJobs(jobs, reader);
+  if (failing.length > 0) return probeAnswer('absent', `Replication fails: ${failing.join(', ')}`);
+  return probeAnswer('done', 'quorum, HA, replication and Ceph are OK');
+}
+
+/** Only the node on which a guest is knows the state of its jobs. One that was disabled meanwhile is not waited for. */
+async function failingJobs(ids: readonly string[], reader: ClusterReader): Promise<readonly string[]> {
+  if (ids.length === 0) return [];
+  const [configured, guests] = await Promise.all([reader.replicationJobs(), reader.guests()]);
+  const jobs = configured.filter(({ id, disabled, removing }) => ids.includes(id) && !disabled && !removing);
+  const sources = guests.filter(({ vmid }) => jobs.some(({ guest }) => guest === vmid)).map(({ node }) => node);
+  const states = await mapWithLimit([...new Set(sources)], (node) => reader.replicationState(node));
+  const failing = states.flat().filter(({ id, failCount }) => failCount > 0 && jobs.some((job) => job.id === id));
+  return failing.map(({ id }) => id);
+}
+
+/** A new kernel may rename a network card. The node then joins the cluster over another, and its guests reach nobody. */
+export async function probeNodeBack(
+  client: ReadOnlyClient,
+  clock: Clock,
+  { node, interfaces, storages }: ProbeOfKind<'node-back'>,
+): Promise<ProbeAnswer> {
+  const reader = new ProxmoxReader(client, clock, new Map());
+  const [interfacesNow, storagesNow] = await Promise.all([reader.nodeInterfaces(node), reader.storages(node)]);
+  const down = interfaces.filter((wanted) => !interfacesNow.some(({ name, active }) => name === wanted && active));
+  const away = storages.filter((wanted) => !storagesNow.some(({ id, active }) => id === wanted && active));
+  const missing = [...down.map((name) => `network ${name}`), ...away.map((id) => `storage ${id}`)];
+  if (missing.length > 0) return probeAnswer('absent', `${node} is up, but WITHOUT ${missing.join(', ')}`);
+  return probeAnswer('done', `${node} has its network and its storages`);
+}

@@ -1,0 +1,69 @@
+import { fail } from '../../../src/core/failure.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { summarizeDowntime } from '../../guest/migration/downtime.ts';
+import { HIDDEN_GUESTS_LABEL, type NodeGuests } from '../maintenance/guests.ts';
+import type { DrainMove, StuckGuest } from './placement.ts';
+
+/** This file says what emptying a node means for its guests. */
+
+export type StayingGuest = Pick<StuckGuest, 'guest' | 'managed' | 'why'>;
+
+/** Guests with the same reason share a line. */
+export function stuckReasons(stuck: readonly StayingGuest[], { named, sees }: NodeGuests): readonly string[] {
+  const visible = stuck.filter(({ guest }) => sees(guest));
+  const lines: string[] = [];
+  for (const [why, group] of Map.groupBy(visible, ({ why }) => why))
+    lines.push(`${named(group.map(({ guest }) => guest))} cannot move. ${why}`);
+  if (visible.length < stuck.length) lines.push(`${HIDDEN_GUESTS_LABEL} cannot move`);
+  return lines;
+}
+
+export function assertStuckMayGoDown(
+  stuck: readonly StuckGuest[],
+  guests: NodeGuests,
+  isDownAllowed: boolean,
+  what: string,
+): void {
+  const hasHaGuest = stuck.some(({ managed }) => managed);
+  if (isDownAllowed && !hasHaGuest) return;
+  const next = hasHaGuest ? 'change that first' : 'change that, or add down:yes, and it is shut down instead';
+  fail('conflict', { what, why: stuckReasons(stuck, guests).join('\n'), next });
+}
+
+/** Only the first few moves fit above the buttons. A running container is always restarted by a move. */
+export const interruptedFirst = (moves: readonly DrainMove[]): readonly DrainMove[] => [
+  ...moves.filter(({ guest }) => guest.type === 'lxc'),
+  ...moves.filter(({ guest }) => guest.type !== 'lxc'),
+];
+
+export function describeDrainMove({ guest, place, why, pinned }: DrainMove): string {
+  const text = `to ${place.node}, ${summarizeDowntime(guest, place)}: ${why}`;
+  if (!pinned) return text;
+  return `${text}, and takes it home when ${guest.node} returns`;
+}
+
+export function drainRisks(
+  moves: readonly DrainMove[],
+  stuck: readonly StuckGuest[],
+  guests: NodeGuests,
+): readonly PlanRisk[] {
+  const { named, sees } = guests;
+  const risks: PlanRisk[] = [];
+  if (stuck.length > 0) {
+    const names = named(stuck.map(({ guest }) => guest));
+    const says = `DOWN until it returns: ${names}. ${stuckReasons(stuck, guests).join('. ')}.`;
+    risks.push({ code: 'guests-down', says });
+  }
+  const overcommitted = new Set(moves.filter(({ tight }) => tight).map(({ place }) => place.node));
+  for (const target of overcommitted)
+    risks.push({ code: `memory:${target}`, says: `${target} runs out of memory if all its guests use what they may.` });
+  // The checks know the dangers of a move only where its target is certain.
+  for (const { guest, place, unsure } of moves) {
+    if (!unsure || !sees(guest)) continue;
+    for (const { code, says } of place.risks) {
+      if (code === 'memory-tight' || code === 'ha-failback') continue;
+      risks.push({ code, says: `${named([guest])}: ${says}`, vmid: guest.vmid });
+    }
+  }
+  return risks;
+}

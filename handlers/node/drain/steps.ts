@@ -1,0 +1,133 @@
+import type { PlanChange } from '../../../src/core/changes/change.ts';
+import type { Guest, Node } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
+import type { PlannedStep } from '../../../src/core/plan.ts';
+import { MINUTE } from '../../../src/core/time-units.ts';
+import { migrationConcurrency, migrationTimeout } from '../../guest/migration/downtime.ts';
+import { canMigrateConnections } from '../../guest/migration/plan.ts';
+import { shutdownStep } from '../../operations/guest-power-steps.ts';
+import { migrateStep } from '../../operations/migration-step.ts';
+import { recordStep } from '../../operations/node-and-record-steps.ts';
+import { planHaMaintenanceStep } from '../maintenance/ha-mode.ts';
+import type { DrainMove, StuckGuest } from './placement.ts';
+
+interface LeavingGuests {
+  readonly moves: readonly DrainMove[];
+  /** These are shut down. */
+  readonly stuck: readonly StuckGuest[];
+  readonly stoppedMoves: readonly DrainMove[];
+}
+
+/** Plans the moves and shutdowns, then HA's maintenance, and last the check that the node is empty. */
+export async function planDrainSteps(
+  { name, hastate }: Node,
+  { moves, stuck, stoppedMoves }: LeavingGuests,
+  context: PlanContext,
+  what: string,
+): Promise<PlannedStep[]> {
+  const { everything } = context;
+  const steps = await leavingSteps(moves, stuck, stoppedMoves, context);
+  const byHa = moves.filter(({ pinned }) => pinned);
+  const isHaUsed = (await everything.haServices()).some(({ requested }) => requested !== 'ignored');
+  // Where the maintenance has begun before, HA is at its moves already.
+  const beginsMaintenance = isHaUsed && hastate !== 'maintenance';
+  if (beginsMaintenance) {
+    const step = await planHaMaintenanceStep(name, true, waitUntilEmpty(name, byHa, false), context, what);
+    steps.push({ ...step, alone: true, needs: requiredStepNames(steps, stoppedMoves), causes: byHa.map(causedMove) });
+  }
+  const isEmpty = waitUntilEmpty(name, beginsMaintenance ? [] : byHa, true);
+  steps.push(await finalCheckStep(name, requiredStepNames(steps, stoppedMoves), isEmpty, context));
+  return steps;
+}
+
+/** These steps must have worked before the node counts as empty. Guests that are off may stay. */
+const requiredStepNames = (steps: readonly PlannedStep[], stoppedMoves: readonly DrainMove[]): readonly string[] =>
+  steps.map(({ name }) => name).filter((name) => !stoppedMoves.some(({ guest }) => name === moveStepName(guest)));
+
+const moveStepName = ({ vmid }: Pick<Guest, 'vmid'>): string => `move-${vmid}`;
+
+async function leavingSteps(
+  moves: readonly DrainMove[],
+  stuck: readonly StuckGuest[],
+  stoppedMoves: readonly DrainMove[],
+  context: PlanContext,
+): Promise<PlannedStep[]> {
+  const maxWorkers = await context.everything.maxWorkers();
+  const stepsFor = (some: readonly DrainMove[]) =>
+    Promise.all(some.map((move) => planDrainMoveStep(move, maxWorkers, context)));
+  const runningSteps = await stepsFor(moves.filter(({ pinned }) => !pinned));
+  const stoppedSteps = await stepsFor(stoppedMoves);
+  const shutdownSteps = stuck.map(shutdownInsteadStep);
+  // Where one fails, its target may be gone or full: no other guest is interrupted for a node that has to stay on.
+  const interrupting = [...runningSteps, ...shutdownSteps].map(({ name }) => name);
+  const afterFirst = (amount: number, step: PlannedStep) => ({ ...step, needs: interrupting.slice(0, amount) });
+  return [
+    ...runningSteps.map((step, index) => afterFirst(index, step)),
+    ...stoppedSteps.map((step) => afterFirst(runningSteps.length, step)),
+    ...shutdownSteps.map((step, index) => afterFirst(runningSteps.length + index, step)),
+  ];
+}
+
+/** The move has no target where HA may choose among several nodes. */
+function causedMove({ guest, place, unsure }: DrainMove): PlanChange {
+  const move = { kind: 'move', vmid: guest.vmid, running: true } as const;
+  if (unsure) return move;
+  return { ...move, target: place.node };
+}
+
+type Settle = NonNullable<PlannedStep['settle']>;
+
+/** The step waits for as long as HA may need for the guests that it moves by itself. */
+function waitUntilEmpty(node: string, byHa: readonly DrainMove[], mustBeSpare: boolean): Settle {
+  const probe = { kind: 'node-empty', node, spare: mustBeSpare } as const;
+  const baseSeconds = mustBeSpare ? MINUTE : 2 * MINUTE;
+  if (byHa.length === 0) return { probe, seconds: baseSeconds };
+  const movingSeconds = byHa.reduce((total, { place }) => total + migrationTimeout(place, true), 0);
+  return { probe: { ...probe, arrive: byHa.map(({ guest }) => guest.vmid) }, seconds: baseSeconds + movingSeconds };
+}
+
+export async function planDrainMoveStep(
+  { guest, managed, place }: DrainMove,
+  maxWorkers: number,
+  context: PlanContext,
+): Promise<PlannedStep> {
+  const running = guest.status !== 'stopped';
+  const connections =
+    running && guest.type === 'qemu' && (await canMigrateConnections([guest.node, place.node], context));
+  const seconds = migrationTimeout(place, managed);
+  const step = migrateStep(guest, { target: place.node, running, managed, connections, seconds });
+  return { ...step, name: moveStepName(guest), alone: true, beside: migrationConcurrency(guest, place, maxWorkers) };
+}
+
+const shutdownInsteadStep = ({ guest }: StuckGuest): PlannedStep => ({
+  ...shutdownStep(guest, 3 * MINUTE),
+  name: `shutdown-${guest.vmid}`,
+  alone: true,
+});
+
+/** Only after this step is it known whether the node may go off. It also records the node as emptied. */
+async function finalCheckStep(
+  name: string,
+  needs: readonly string[],
+  settle: Settle,
+  context: PlanContext,
+): Promise<PlannedStep> {
+  const { kept, reader } = context;
+  const key = `${reader.name}/${name}`;
+  const value = { cluster: reader.name, node: name };
+  const old = (await kept.entry(DRAIN_RECORDS, key))?.value ?? null;
+  const { undo: _, ...step } = recordStep({ shelf: DRAIN_RECORDS, key, value }, old, {
+    name: 'check',
+    says: `Checking whether ${name} is empty`,
+  });
+  return {
+    ...step,
+    settle,
+    otherwise: `leave ${name} on, fix that, and ask again: {root}node drain node:${name}`,
+    // A guest that is off may have failed to move. The card of such a run is not kept up to date, so it promises nothing.
+    stays: `No guest ran on ${name} when this ended. Before a reboot or shutdown, Bascule checks again. When it is back: {root}node return node:${name}`,
+    alone: true,
+    needs,
+  };
+}

@@ -1,0 +1,89 @@
+import { mergeRisksOfStages } from '../../src/core/changes/stages.ts';
+import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { PlanTarget } from '../../src/core/plan.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { nodeUpdateByHand } from '../operations/by-hand/cluster.ts';
+import { guestPrivileges } from '../operations/privileges.ts';
+import { optional, yesNoOption } from '../options/index.ts';
+import { assertNoNodeRunInDoubt, guestsDownOption, nodeMaintenanceLock } from './maintenance/guests.ts';
+import { updatePreview, updateResult } from './update/cards.ts';
+import { chooseNodesToUpdate, nodesOption } from './update/choose-nodes.ts';
+import { updatePlanFacts } from './update/facts.ts';
+import type { NodeUpdateIntent, NodeUpdateRequest } from './update/intent.ts';
+import { orderNodesForUpdate } from './update/order.ts';
+import { updateProgress } from './update/progress.ts';
+import { readSettledProbe } from './update/settled.ts';
+import { planUpdateStage, type UpdateStage } from './update/stage.ts';
+
+export const nodeUpdate = defineCommand({
+  name: 'node update',
+  summary: 'Install the waiting packages on nodes, one after the other, and reboot those that need it',
+  examples: ['node update ovh2', 'node update all', 'node update ovh1,ovh2 reboot:no'],
+  options: {
+    node: nodesOption,
+    reboot: optional(yesNoOption('reboot', 'Reboot always (yes) or never (no); default: only where it is needed')),
+    down: optional(guestsDownOption, 'Guests that cannot move may go down with their node; default: no'),
+    move: optional(yesNoOption('move', 'Move guests away before a reboot; default: yes')),
+  },
+  positional: ['node'],
+  action: 'node.update',
+  byHand: nodeUpdateByHand,
+  needsSsh: true,
+  privileges: [
+    { path: '/nodes', privileges: ['Sys.PowerMgmt'], without: 'cannot reboot a node' },
+    { ...guestPrivileges('VM.Migrate', 'VM.PowerMgmt'), without: 'cannot empty a node for its reboot' },
+  ],
+  risk: 'disruptive',
+  version: 1,
+  plan: (wanted, context) => plan(wanted, context),
+  preview: updatePreview,
+  result: updateResult,
+  progress: updateProgress,
+});
+
+async function plan(
+  wanted: NodeUpdateRequest,
+  context: PlanContext<NodeUpdateIntent>,
+): Promise<PlanBody<NodeUpdateIntent>> {
+  const cluster = context.reader.name;
+  const what = 'No node was updated';
+  await assertNoNodeRunInDoubt(context, what);
+  const { chosen, upToDate, guards } = await chooseNodesToUpdate(wanted, context, what);
+  const [first] = chosen;
+  if (!first)
+    return fail('conflict', {
+      what: `Nothing to update: ${upToDate.join(', ')}`,
+      why: wanted.reboot === false ? 'No package waits' : 'No package waits, and no reboot is known to be due',
+      next: 'to reboot all the same, add reboot:yes',
+    });
+  const settled = await readSettledProbe(context, what);
+  const stages: UpdateStage[] = [];
+  for (const turn of await orderNodesForUpdate(chosen, context))
+    stages.push(await planUpdateStage(turn, { wanted, settled }, context));
+
+  let target: PlanTarget = { kind: 'cluster', id: cluster, name: `cluster ${cluster}` };
+  let title = `Update ${countOf(chosen.length, 'node')} of cluster ${cluster}`;
+  if (chosen.length === 1) {
+    const { name } = first.node;
+    target = { kind: 'node', id: name, name, node: name };
+    title = `Update node ${name}`;
+  }
+  const options = { reboot: wanted.reboot ?? null, down: wanted.down ?? null, move: wanted.move ?? null };
+  return {
+    refusal: what,
+    target,
+    title,
+    intent: { nodes: stages.map(({ intent }) => intent), upToDate, ...options },
+    guards,
+    observations: updatePlanFacts(stages),
+    risks: mergeRisksOfStages(new Map(stages.map(({ intent, risks }) => [intent.node, risks]))),
+    steps: stages.flatMap(({ steps }) => steps),
+    reserves: [],
+    locks: [
+      nodeMaintenanceLock(cluster),
+      ...stages.map(({ intent }) => `node/${cluster}/${intent.node}`),
+      ...stages.flatMap(({ vmids }) => vmids.map((vmid) => `guest/${cluster}/${vmid}`)),
+    ],
+  };
+}

@@ -1,0 +1,108 @@
+import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
+import type { Node } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { Failed, fail, failure } from '../../../src/core/failure.ts';
+import type { NodeUpdates } from '../../../src/core/node-updates.ts';
+import type { PlanGuard } from '../../../src/core/plan.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
+import { defineOption, labelReader } from '../../options/define.ts';
+import { readFreshUpdates } from '../../update/packages/read.ts';
+import { upgradeCheckOffer } from '../../update/packages/words.ts';
+import type { NodeTurn, NodeUpdateRequest } from './intent.ts';
+
+const readNodeName = labelReader('the name of a node');
+
+export const nodesOption = defineOption<readonly string[]>({
+  summary: 'Names of nodes with commas between them, or all',
+  example: 'node:ovh1,ovh2',
+  completes: 'node',
+  takes: 'words',
+  longest: 4000,
+  read(text) {
+    const names = text.split(/[,\s]+/).filter(Boolean);
+    if (names.length === 0) return { problem: 'node is empty' };
+    return names.map(readNodeName).find((reading) => 'problem' in reading) ?? { value: names };
+  },
+});
+
+export interface NodeToUpdate {
+  readonly node: Node;
+  readonly updates: NodeUpdates;
+  readonly reboot: NodeTurn['reboot'];
+}
+
+interface ChosenNodes {
+  readonly chosen: readonly NodeToUpdate[];
+  readonly upToDate: readonly string[];
+  readonly guards: readonly PlanGuard[];
+}
+
+export const hasPackagesToChange = ({ install, remove }: NodeUpdates): boolean => install.length + remove.length > 0;
+
+/** Asks each node what it would install. If one cannot be updated, no other is begun with. */
+export async function chooseNodesToUpdate(
+  wanted: NodeUpdateRequest,
+  context: PlanContext,
+  what: string,
+): Promise<ChosenNodes> {
+  const { reader, nodes, clock, previous } = context;
+  const all = await reader.nodes();
+  const asked = findNodes(wanted.node, all, what);
+  const guards = asked.map((node) => requireNodeOnline(node, all, what));
+  // Newer lists would void this approval, or that of an update which is under way.
+  const changesUnderWay = (await context.underWay()).flatMap(changesOfPlan);
+  if (!previous && changesUnderWay.some(({ kind }) => kind === 'node-update'))
+    fail('conflict', {
+      what,
+      why: 'Another update is under way',
+      next: 'wait until it has ended: {root}approval list',
+    });
+  const read = (node: string) => (previous ? nodes.updates(node) : readFreshUpdates(node, nodes, clock.now()));
+  const found = await mapWithLimit(asked, async (node) => {
+    const updates = await withRefusalTitle(what, () => read(node.name));
+    return { node, updates, reboot: decideReboot(updates, wanted.reboot) };
+  });
+  assertNoObstacle(found, what);
+  const hasWork = ({ updates, reboot }: NodeToUpdate) => hasPackagesToChange(updates) || reboot !== 'no';
+  const upToDate = found.filter((one) => !hasWork(one)).map(({ node }) => node.name);
+  return { chosen: found.filter(hasWork), upToDate, guards };
+}
+
+/** A node may itself be called `all`. */
+function findNodes(names: readonly string[], all: readonly Node[], what: string): readonly Node[] {
+  const isAll = (name: string) => name.toLowerCase() === 'all';
+  if (names.some(isAll) && !all.some(({ name }) => isAll(name))) return all;
+  return [...new Set(names.map((name) => requireNode(all, name, what)))];
+}
+
+/** Where a node cannot tell in advance, its reboot is approved too, and left out if it turns out not to be due. */
+function decideReboot(updates: NodeUpdates, wanted: boolean | undefined): NodeTurn['reboot'] {
+  if (wanted !== undefined) return wanted ? 'yes' : 'no';
+  if (!hasPackagesToChange(updates)) return updates.rebootDue ? 'yes' : 'no';
+  return updates.rebootAfter === false ? 'no' : 'if-due';
+}
+
+function assertNoObstacle(found: readonly NodeToUpdate[], what: string): void {
+  const obstacles = found.flatMap(({ node, updates }) =>
+    obstaclesOf(updates).map((one) => ({ ...one, node: node.name })),
+  );
+  const major = obstacles.find(({ code }) => code === 'major-version');
+  const first = major ?? obstacles[0];
+  if (!first) return;
+  const lines = [...Map.groupBy(obstacles, ({ why }) => why)].map(
+    ([why, same]) => `${same.map(({ node }) => node).join(', ')}: ${why}`,
+  );
+  const next = major
+    ? `that upgrade is done by hand. First see what Proxmox has against it: {root}update check ${major.node}`
+    : first.next;
+  const offers = major ? [upgradeCheckOffer(major.node)] : [];
+  throw new Failed(failure('conflict', { what, why: lines.join('\n'), next }), { offers });
+}
+
+/** Lists that are not whole must never pass for "up to date". */
+function obstaclesOf({ obstacles, complete }: NodeUpdates): NodeUpdates['obstacles'] {
+  if (complete || obstacles.length > 0) return obstacles;
+  return [{ code: 'repository', why: 'not every repository could be read', next: '{root}update list' }];
+}

@@ -1,0 +1,40 @@
+/** What people ask of `node update`, and what its plan has chosen. */
+
+export interface NodeUpdateRequest {
+  readonly node: readonly string[];
+  readonly reboot: boolean | undefined;
+  readonly down: boolean | undefined;
+  readonly move: boolean | undefined;
+}
+
+export type NodeUpdateIntent = {
+  /** They are in the order of their turns. */
+  readonly nodes: readonly NodeTurn[];
+  /** These were asked for, and have nothing to do. */
+  readonly upToDate: readonly string[];
+  /** These three are the options as they were given, for the command that goes on after a failure. */
+  readonly reboot: boolean | null;
+  readonly down: boolean | null;
+  readonly move: boolean | null;
+};
+
+export type NodeTurn = {
+  readonly node: string;
+  readonly packages: number;
+  readonly security: number;
+  /** With `if-due`, the node is asked once more after the installation. */
+  readonly reboot: 'yes' | 'if-due' | 'no';
+  /** Why it needs a reboot, also where the plan has none. */
+  readonly rebootFor: readonly string[];
+  readonly moves: readonly { readonly vmid: number; readonly to: string }[];
+  /** Somebody has emptied it before, and it stays so. */
+  readonly wasEmptied: boolean;
+  /** Why it comes late: `runs Bascule`. */
+  readonly lateBecause: string | null;
+  /** The kernel to go back to. */
+  readonly kernel: string;
+};
+
+/** The steps of each stage that the cards ask about. */
+export const updateStepName = (step: 'install' | 'spare' | 'reboot' | 'back' | 'end', node: string): string =>
+  `${step}-${node}`;

@@ -1,0 +1,58 @@
+import type { GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { hostsBot } from '../../guest/hosts-bot.ts';
+import { chooseDrainTargets } from '../drain/choose-targets.ts';
+import { type StayingGuest, stuckReasons } from '../drain/consequences.ts';
+import type { DrainMove } from '../drain/placement.ts';
+import type { NodeGuests } from '../maintenance/guests.ts';
+import type { NodeUpdateIntent } from './intent.ts';
+
+interface GuestsAtReboot {
+  readonly moves: readonly DrainMove[];
+  /** These go down with the node. */
+  readonly stuck: readonly StayingGuest[];
+}
+
+/**
+ * Says where each running guest is during the reboot. Guests that are off stay, since the node is back within minutes.
+ * With `whyNoneMoves`, all go down with it.
+ */
+export async function placeGuestsForReboot(
+  node: string,
+  guests: NodeGuests,
+  whyNoneMoves: string | undefined,
+  context: PlanContext<NodeUpdateIntent>,
+): Promise<GuestsAtReboot> {
+  if (whyNoneMoves === undefined) {
+    const approved = context.previous?.intent.nodes.find((turn) => turn.node === node)?.moves ?? [];
+    return chooseDrainTargets(node, { ...guests, stopped: [] }, approved, context);
+  }
+  const details = await mapWithLimit(guests.running, (guest) => context.everything.guestDetail(guest));
+  const stuck = details.map((guest) => ({ guest, managed: guests.services.has(guest.vmid), why: whyNoneMoves }));
+  return { moves: [], stuck };
+}
+
+export function assertMayGoDownWithNode(
+  stuck: readonly StayingGuest[],
+  guests: NodeGuests,
+  isDownAllowed: boolean,
+  { what, bot }: Pick<PlanContext, 'bot'> & { readonly what: string },
+): void {
+  if (stuck.length === 0) return;
+  const why = stuckReasons(stuck, guests).join('\n');
+  const withoutReboot = 'or install without a reboot: add reboot:no';
+  if (stuck.some(({ managed }) => managed))
+    fail('conflict', { what, why, next: `guests of HA must be able to move: change that, ${withoutReboot}` });
+  if (!isDownAllowed)
+    fail('conflict', { what, why, next: `add down:yes, and they go down with their node; ${withoutReboot}` });
+  const staysOffWithBot = ({ name, networks, onboot }: GuestDetail) => hostsBot(bot, name, networks) && !onboot;
+  const botGuest = stuck.find(({ guest }) => staysOffWithBot(guest));
+  if (botGuest)
+    fail('conflict', {
+      what,
+      why: `Bascule seems to run in ${guests.named([botGuest.guest])}, which does not start at boot: nobody would go on`,
+      next: `set Start at boot for it in Proxmox, ${withoutReboot}`,
+    });
+}

@@ -1,0 +1,51 @@
+import type { GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { addressesOfCard, connectedCards, gatewaysOfCard } from '../../checks/network/cards.ts';
+import { readNeighbours, readNodeAddresses } from '../../checks/network/neighbours.ts';
+import { hostsBot } from '../../guest/hosts-bot.ts';
+import type { NodeToUpdate } from './choose-nodes.ts';
+
+/** A gateway serves many guests, so a part of a large cluster mostly shows it. */
+const MOST_GUESTS_READ = 300;
+
+/** The later a reason stands here, the later the node's turn. */
+const REASONS_TO_COME_LATE = ['is a gateway of guests', 'runs Bascule'] as const;
+
+export interface NodeInOrder extends NodeToUpdate {
+  readonly lateBecause: (typeof REASONS_TO_COME_LATE)[number] | null;
+}
+
+/**
+ * A bad update should show on a node that nobody needs for repairing it. So gateways and the bot's own node come last.
+ * The others stay in the order in which they were named.
+ */
+export async function orderNodesForUpdate(
+  chosen: readonly NodeToUpdate[],
+  context: PlanContext,
+): Promise<readonly NodeInOrder[]> {
+  if (chosen.length === 1) return chosen.map((one) => ({ ...one, lateBecause: null }));
+  const running = (await context.everything.guests()).filter(({ status }) => status !== 'stopped');
+  const { read: guests } = await readNeighbours(running, MOST_GUESTS_READ, context);
+  const gateways = new Set(guests.flatMap((guest) => connectedCards(guest).flatMap(gatewaysOfCard)));
+  const withReasons = await mapWithLimit(chosen, async (one) => {
+    const ownGuests = guests.filter(({ node }) => node === one.node.name);
+    return { ...one, lateBecause: await whyLate(one.node.name, ownGuests, gateways, context) };
+  });
+  const rank = ({ lateBecause }: NodeInOrder) =>
+    lateBecause === null ? -1 : REASONS_TO_COME_LATE.indexOf(lateBecause);
+  return withReasons.toSorted((a, b) => rank(a) - rank(b));
+}
+
+async function whyLate(
+  node: string,
+  guests: readonly GuestDetail[],
+  gateways: ReadonlySet<string>,
+  context: PlanContext,
+): Promise<NodeInOrder['lateBecause']> {
+  const { bot } = context;
+  if (hostsBot(bot, node) || guests.some(({ name, networks }) => hostsBot(bot, name, networks))) return 'runs Bascule';
+  const { addresses } = await readNodeAddresses(node, context);
+  const ofGuests = guests.flatMap((guest) => connectedCards(guest).flatMap(addressesOfCard));
+  return [...addresses, ...ofGuests].some((address) => gateways.has(address)) ? 'is a gateway of guests' : null;
+}

@@ -1,0 +1,116 @@
+import { changesOfStep } from '../../../src/core/changes/step-changes.ts';
+import type { CardWithOffers } from '../../../src/core/command.ts';
+import type { Plan, PlannedStep } from '../../../src/core/plan.ts';
+import type { RunRecord, StepRecord } from '../../../src/core/request.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { type InstallOutcome, installOutcomeOf } from '../../operations/update-steps.ts';
+import { nodeUpdateOffer } from '../../update/packages/words.ts';
+import { nodeReturnOffer } from '../drain/last-drain.ts';
+import { type NodeTurn, type NodeUpdateIntent, updateStepName } from './intent.ts';
+
+/** This file reads from the journal in what state each node is, and says how to go on. */
+
+interface TurnState {
+  readonly turn: NodeTurn;
+  readonly install: StepRecord | undefined;
+  readonly outcome: InstallOutcome | undefined;
+  readonly reboot: StepRecord | undefined;
+  readonly back: StepRecord | undefined;
+  readonly end: StepRecord | undefined;
+  readonly hasRebooted: boolean;
+  readonly isRebootDue: boolean;
+  /** Guests have left it or went down with it, or it is in maintenance, and not all of that was taken back. */
+  readonly needsReturn: boolean;
+}
+
+const wasSent = (row: StepRecord | undefined): boolean => row !== undefined && row.sent > 0;
+
+const concernsGuests = ({ call, probe }: PlannedStep): boolean =>
+  changesOfStep({ call, probe }).some(({ kind }) => !['record', 'node-update', 'node-off'].includes(kind));
+
+export function readTurnStates({ intent, steps }: Plan<NodeUpdateIntent>, run: RunRecord): readonly TurnState[] {
+  const rows = new Map(run.steps.map((row) => [row.name, row]));
+  return intent.nodes.map((turn) => {
+    const points = ['install', 'reboot', 'back', 'end'] as const;
+    const [install, reboot, back, end] = points.map((point) => rows.get(updateStepName(point, turn.node)));
+    const outcome = installOutcomeOf(install?.result);
+    const ofGuests = steps
+      .filter((step) => step.stage === turn.node && concernsGuests(step))
+      .map(({ name }) => rows.get(name));
+    const hasRebooted = wasSent(reboot) && reboot?.state === 'done';
+    const isInstalled = turn.packages === 0 || install?.state === 'done';
+    const isRebootDue = isInstalled && !wasSent(reboot) && (outcome?.rebootDue ?? turn.rebootFor.length > 0);
+    const needsReturn = ofGuests.some(wasSent) && !ofGuests.every((row) => row?.state === 'done');
+    return { turn, install, outcome, reboot, back, end, hasRebooted, isRebootDue, needsReturn };
+  });
+}
+
+export function describeTurnState(state: TurnState): string {
+  const { turn, end, needsReturn } = state;
+  const parts = [describeInstallation(state), describeReboot(state)];
+  if (needsReturn) parts.push('its guests are not all back');
+  if (end?.state === 'failed') parts.push('the cluster did NOT come to rest afterwards');
+  return `${turn.node}: ${parts.filter(Boolean).join(', ') || 'not begun'}`;
+}
+
+function describeInstallation({ turn, install, outcome }: TurnState): string | undefined {
+  if (!install || !wasSent(install)) return undefined;
+  if (install.state === 'done') return `${countOf(turn.packages, 'package')} updated`;
+  if (install.state === 'intent') return 'installing';
+  if (install.state === 'in-doubt') return 'result of the installation UNKNOWN, dpkg may still run';
+  if (outcome?.touched) return 'installation FAILED half way, not rebooted';
+  if (outcome) return 'installation FAILED, no package was changed';
+  return 'installation FAILED, not rebooted';
+}
+
+function describeReboot({ turn, install, reboot, back, hasRebooted, isRebootDue }: TurnState): string | undefined {
+  if (hasRebooted && back?.state === 'failed') return 'rebooted, but its network or storage is NOT back';
+  if (hasRebooted) return 'rebooted';
+  if (wasSent(reboot)) return reboot?.state === 'intent' ? 'rebooting' : 'NOT seen back from its reboot';
+  if (isRebootDue) return 'reboot still due';
+  const wasLeftOut = reboot?.state === 'done' || turn.reboot === 'no';
+  return install?.state === 'done' && wasLeftOut ? 'no reboot' : undefined;
+}
+
+export const keptConfigLines = (states: readonly TurnState[]): readonly string[] =>
+  states.flatMap(({ turn, outcome }) => {
+    if (!outcome?.keptConfigs.length) return [];
+    return [`${turn.node} keeps its own ${outcome.keptConfigs.join(', ')}. Compare with the new version, *.dpkg-dist.`];
+  });
+
+export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pick<CardWithOffers, 'lines' | 'offers'> {
+  const states = readTurnStates(plan, run);
+  const lines = states.map(describeTurnState);
+  if (run.state === 'running' || run.state === 'undoing') return { lines: [...lines, ...waitingLines(plan, run)] };
+  lines.push(...keptConfigLines(states));
+  for (const { turn, reboot, back } of states) {
+    if (wasSent(reboot) && (reboot?.state !== 'done' || back?.state === 'failed'))
+      lines.push(`If a new kernel is the cause, boot ${turn.kernel} from the boot menu of ${turn.node}.`);
+  }
+  // Until somebody has closed such a run, every command for a node is refused.
+  if (run.state === 'in-doubt') return { lines };
+
+  const away = states.filter(({ needsReturn }) => needsReturn).map(({ turn }) => turn.node);
+  const rest = states.filter((state) => !state.hasRebooted && state.end === undefined).map(({ turn }) => turn.node);
+  const offers = away.map(nodeReturnOffer);
+  for (const node of away) lines.push(`Next: when ${node} is fit for guests, {root}node return ${node}`);
+  if (rest.length > 0) {
+    const options = givenOptions(plan.intent);
+    const typed = [rest.join(','), ...Object.entries(options).map(([name, value]) => `${name}:${value}`)].join(' ');
+    lines.push(`To go on with the rest: {root}node update ${typed}`);
+    offers.push(nodeUpdateOffer('Go on with the rest', rest, options));
+  }
+  return { lines, offers };
+}
+
+/** A step has no row while it waits at its gate. */
+function waitingLines({ steps }: Plan, run: RunRecord): readonly string[] {
+  if (run.state !== 'running' || run.steps.some(({ state }) => state === 'intent')) return [];
+  const next = steps.find(({ name }) => !run.steps.some((row) => row.name === name && row.state !== 'pending'));
+  return next?.gate ? [`Waits until the cluster is ready for: ${next.says}`] : [];
+}
+
+function givenOptions({ reboot, down, move }: NodeUpdateIntent): Readonly<Record<string, string>> {
+  const given = Object.entries({ reboot, down, move }).filter(([, value]) => value !== null);
+  return Object.fromEntries(given.map(([name, value]) => [name, value ? 'yes' : 'no']));
+}

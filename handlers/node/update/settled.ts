@@ -1,0 +1,52 @@
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { PlannedStep, Probe } from '../../../src/core/plan.ts';
+import { reasonsClusterIsUnsettled } from '../../../src/core/pve/cluster-settled.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { recordStep } from '../../operations/node-and-record-steps.ts';
+import { updateStepName } from './intent.ts';
+
+/** The state of the cluster that an update needs before each node, and must leave behind after it. */
+
+/** Refuses a cluster that is not at rest now. A node that is off already, or a job that fails already, is not waited for. */
+export async function readSettledProbe({ everything }: PlanContext, what: string): Promise<Probe> {
+  const [listed, configured, guests] = await Promise.all([
+    everything.nodes(),
+    everything.replicationJobs(),
+    everything.guests(),
+  ]);
+  const nodes = listed.filter(({ online }) => online).map(({ name }) => name);
+  const reasons = await reasonsClusterIsUnsettled(nodes, everything);
+  if (reasons.length > 0)
+    fail('conflict', { what, why: reasons.join('\n'), next: 'fix that first: {root}cluster status' });
+  const active = configured.filter(
+    ({ disabled, removing, target }) => !disabled && !removing && nodes.includes(target),
+  );
+  const replicated = new Set(active.map(({ guest }) => guest));
+  const sources = nodes.filter((name) => guests.some(({ node, vmid }) => node === name && replicated.has(vmid)));
+  const states = (await mapWithLimit(sources, (node) => everything.replicationState(node))).flat();
+  const working = new Set(states.filter(({ failCount }) => failCount === 0).map(({ id }) => id));
+  return {
+    kind: 'cluster-settled',
+    nodes,
+    jobs: active
+      .map(({ id }) => id)
+      .filter((id) => working.has(id))
+      .toSorted(),
+  };
+}
+
+/** How far the last update has brought each node. The key is `<cluster>/<node>`. */
+const UPDATE_RECORDS = 'updates';
+
+/** This step only waits at its gate, and then notes that the node has come so far. */
+export function checkpointStep(
+  point: 'spare' | 'back' | 'end',
+  { cluster, node }: { readonly cluster: string; readonly node: string },
+  says: string,
+  gate: NonNullable<PlannedStep['gate']>,
+): PlannedStep {
+  const call = { shelf: UPDATE_RECORDS, key: `${cluster}/${node}`, value: { cluster, node, point, run: '{run}' } };
+  const { undo: _, ...step } = recordStep(call, null, { name: updateStepName(point, node), says });
+  return { ...step, gate };
+}

@@ -1,0 +1,79 @@
+import type { PlanContext } from '../../../src/core/command.ts';
+import type { NodeUpdates } from '../../../src/core/node-updates.ts';
+import type { PlannedStep, PlanRisk, Probe } from '../../../src/core/plan.ts';
+import { HOUR, MINUTE } from '../../../src/core/time-units.ts';
+import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { installUpdatesStep } from '../../operations/update-steps.ts';
+import { countSecurityUpdates } from '../../update/packages/words.ts';
+import { hasPackagesToChange } from './choose-nodes.ts';
+import { type NodeTurn, type NodeUpdateIntent, type NodeUpdateRequest, updateStepName } from './intent.ts';
+import type { NodeInOrder } from './order.ts';
+import { planRebootCycle, type RebootCycle } from './reboot-cycle.ts';
+import { checkpointStep } from './settled.ts';
+
+/** The turn of one node. */
+export interface UpdateStage {
+  readonly intent: NodeTurn;
+  readonly updates: NodeUpdates;
+  readonly cycle: RebootCycle | undefined;
+  readonly steps: readonly PlannedStep[];
+  readonly risks: readonly PlanRisk[];
+  /** The guests that no other run may change meanwhile. */
+  readonly vmids: readonly number[];
+}
+
+/** HA elects another master within two minutes. */
+const WAIT_BEFORE_INSTALL = 5 * MINUTE;
+/** Proxmox tries a failed replication again after half an hour at most, and Ceph has to catch up. */
+const WAIT_AFTER_NODE = HOUR;
+
+export async function planUpdateStage(
+  turn: NodeInOrder,
+  { wanted, settled }: { readonly wanted: NodeUpdateRequest; readonly settled: Probe },
+  context: PlanContext<NodeUpdateIntent>,
+): Promise<UpdateStage> {
+  const { updates, reboot, lateBecause } = turn;
+  const node = turn.node.name;
+  const cluster = context.reader.name;
+  const steps: PlannedStep[] = [];
+  if (hasPackagesToChange(updates)) {
+    const step = installUpdatesStep(cluster, node, updates);
+    // The last node must not be the first to say that its config does not allow this.
+    await withRefusalTitle('No node was updated', () => context.nodes.dryRun(step.call));
+    steps.push({
+      ...step,
+      name: updateStepName('install', node),
+      gate: { probes: [settled], seconds: WAIT_BEFORE_INSTALL },
+    });
+  }
+  const cycle = reboot === 'no' ? undefined : await planRebootCycle(turn.node, { wanted, settled }, context);
+  const onlyIf = reboot === 'if-due' ? { step: updateStepName('install', node), reports: 'rebootDue' } : undefined;
+  steps.push(...(cycle?.steps ?? []).map((step) => ({ ...step, onlyIf })));
+  const says = `Waiting for quorum, HA, replication and Ceph after ${node}`;
+  steps.push(checkpointStep('end', { cluster, node }, says, { probes: [settled], seconds: WAIT_AFTER_NODE }));
+  return {
+    intent: {
+      node,
+      packages: updates.install.length + updates.remove.length,
+      security: countSecurityUpdates(updates),
+      reboot,
+      rebootFor: updates.rebootFor,
+      moves: (cycle?.moves ?? []).map(({ guest, place }) => ({ vmid: guest.vmid, to: place.node })),
+      wasEmptied: cycle?.wasEmptied ?? false,
+      lateBecause,
+      kernel: updates.kernel.running,
+    },
+    updates,
+    cycle,
+    steps: steps.map((step) => ({ ...step, stage: node })),
+    risks: [...removalRisks(node, updates), ...(cycle?.risks ?? [])],
+    vmids: cycle ? [...cycle.guests.running, ...cycle.guests.stopped].map(({ vmid }) => vmid) : [],
+  };
+}
+
+function removalRisks(node: string, { remove }: NodeUpdates): readonly PlanRisk[] {
+  if (remove.length === 0) return [];
+  return [
+    { code: 'removes-packages', says: `apt REMOVES from ${node}: ${remove.map(({ name }) => name).join(', ')}.` },
+  ];
+}

@@ -1,0 +1,52 @@
+import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
+import type { PlannedStep } from '../../../src/core/plan.ts';
+import { haPriorityOf } from '../../failover/ha-forecast.ts';
+import { haSid } from '../../guest/ha-and-tags.ts';
+import { recordStep } from '../../operations/node-and-record-steps.ts';
+import type { DrainMove } from '../drain/placement.ts';
+import { planDrainMoveStep } from '../drain/steps.ts';
+import { planHaMaintenanceStep } from '../maintenance/ha-mode.ts';
+import { waitUntilReady, withWaitForHa } from '../return/wait-for-ha.ts';
+
+/**
+ * Plans the end of a drain that has not run yet, so each move is that of the drain the other way round. A guest that
+ * fails to come home holds up no other.
+ */
+export async function planWayBack(
+  node: string,
+  drain: readonly PlannedStep[],
+  moves: readonly DrainMove[],
+  context: PlanContext,
+  what: string,
+): Promise<readonly PlannedStep[]> {
+  if (drain.length === 0) return [];
+  const { name: cluster } = context.everything;
+  const byHa = moves.filter(isTakenHomeByHa).map(({ guest }) => guest);
+  const steps: PlannedStep[] = [];
+  if (changesOfPlan({ steps: drain }).some(({ kind }) => kind === 'maintenance')) {
+    const step = await planHaMaintenanceStep(node, false, waitUntilReady(node, []), context, what);
+    const causes = byHa.map(({ vmid }) => ({ kind: 'move', vmid, target: node, running: true }) as const);
+    steps.push({ ...step, name: 'end-maintenance', causes });
+  }
+  const maxWorkers = await context.everything.maxWorkers();
+  for (const move of moves.filter((one) => !isTakenHomeByHa(one))) {
+    const { guest, place } = move;
+    const reversed = { ...move, guest: { ...guest, node: place.node }, place: { ...place, node } };
+    steps.push({ ...(await planDrainMoveStep(reversed, maxWorkers, context)), name: `home-${guest.vmid}` });
+  }
+  const { undo: _, ...forget } = recordStep({ shelf: DRAIN_RECORDS, key: `${cluster}/${node}`, value: null }, null, {
+    name: 'forget',
+    says: `Noting that ${node} has returned`,
+  });
+  return [...steps, withWaitForHa(forget, node, byHa)];
+}
+
+/** HA brings back those that its maintenance took away, and those that prefer their node to the one that they went to. */
+function isTakenHomeByHa({ pinned, managed, guest, place, facts }: DrainMove): boolean {
+  if (pinned) return true;
+  const home = facts.homes.find(({ sid }) => sid === haSid(guest));
+  if (!managed || !home?.failback) return false;
+  return haPriorityOf(home, guest.node) > haPriorityOf(home, place.node);
+}

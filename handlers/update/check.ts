@@ -1,0 +1,62 @@
+import type { Card } from '../../src/core/card.ts';
+import { defineCommand } from '../../src/core/command.ts';
+import type { MajorUpgradeCheck } from '../../src/core/node-updates.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { withRefusalTitle } from '../cluster/reading/attempt.ts';
+import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
+import { nodeOption } from '../options/index.ts';
+
+export const updateCheck = defineCommand({
+  name: 'update check',
+  summary: 'Run the checker of Proxmox for the next major version on a node, and show what it found',
+  examples: ['update check ovh2'],
+  options: { node: nodeOption },
+  positional: ['node'],
+  // What the checker finds names guests, storages and addresses of the whole cluster.
+  private: true,
+  action: 'update.check',
+  needsSsh: true,
+  risk: 'read',
+  async answer({ node: wanted }, { reader, nodes }) {
+    const what = `${wanted} was not checked`;
+    const all = await reader.nodes();
+    const node = requireNode(all, wanted, what);
+    requireNodeOnline(node, all, what);
+    return upgradeCheckCard(node.name, await withRefusalTitle(what, () => nodes.checkMajorUpgrade(node.name)));
+  },
+});
+
+const BY_HAND = 'The upgrade itself is done by hand, at the console, by the upgrade guide of Proxmox.';
+
+function upgradeCheckCard(node: string, found: MajorUpgradeCheck): Card {
+  const { checker, failures, warnings, passed, skipped, unfinished } = found;
+  if (checker === null)
+    return {
+      title: `No checker for a next major version: ${node}`,
+      tone: 'plain',
+      lines: ['Proxmox ships it with the last updates of a version.', `Next: {root}update list ${node}`],
+    };
+  const findings = [...failures.map((line) => `FAIL: ${line}`), ...warnings.map((line) => `WARN: ${line}`)];
+  const details = [`${checker}: ${passed} passed, ${skipped} skipped`];
+  if (unfinished !== null)
+    return {
+      title: `Check NOT finished: ${checker} on ${node}`,
+      tone: 'warning',
+      lines: [`It may have missed problems: ${unfinished}`, `Next: run ${checker} --full on ${node}.`, ...findings],
+      details,
+    };
+  if (failures.length > 0)
+    return {
+      title: `NOT ready for the next major version: ${node}, ${countOf(failures.length, 'failure')}`,
+      tone: 'bad',
+      lines: [...findings, 'Next: fix each failure, then check again.', BY_HAND],
+      details,
+    };
+  const result = warnings.length > 0 ? countOf(warnings.length, 'warning') : 'no warning';
+  return {
+    title: `No failure, ${result}: ${checker} on ${node}`,
+    tone: warnings.length > 0 ? 'warning' : 'good',
+    lines: [...findings, BY_HAND],
+    details,
+  };
+}

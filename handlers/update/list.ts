@@ -1,0 +1,37 @@
+import type { Node } from '../../src/core/cluster.ts';
+import { defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { mapWithLimit } from '../../src/core/slices.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
+import { requireNode } from '../operations/preconditions.ts';
+import { nodeOption, optional } from '../options/index.ts';
+import { type UpdatesOfNode, updateListCard } from './packages/list-card.ts';
+import { isUpdateOpen, readFreshUpdates } from './packages/read.ts';
+
+export const updateList = defineCommand({
+  name: 'update list',
+  summary: 'The packages that wait on each node, and whether a reboot is due',
+  examples: ['update list', 'update list ovh2'],
+  aliases: ['updates', 'apt update', 'apt-get update', 'apt list …'],
+  options: { node: optional(nodeOption, 'Only this node, with each package; default: all nodes') },
+  positional: ['node'],
+  action: 'update.list',
+  needsSsh: true,
+  risk: 'read',
+  async answer({ node: wanted }, context) {
+    const { reader, records, clock } = context;
+    const [all, keepsLists] = await Promise.all([reader.nodes(), isUpdateOpen(reader.name, records)]);
+    const nodes = wanted === undefined ? all : [requireNode(all, wanted, 'No updates were listed')];
+    const found = await mapWithLimit(nodes, (node) => readUpdatesOf(node, keepsLists, context));
+    return updateListCard(found, { cluster: reader.name, keepsLists, now: clock.now() });
+  },
+});
+
+async function readUpdatesOf(
+  { name, online }: Node,
+  keepsLists: boolean,
+  { nodes, clock }: ReadContext,
+): Promise<UpdatesOfNode> {
+  if (!online) return { node: name, answer: { failed: 'it is unreachable' } };
+  const read = () => (keepsLists ? nodes.updates(name) : readFreshUpdates(name, nodes, clock.now()));
+  return { node: name, answer: await attempt(read) };
+}

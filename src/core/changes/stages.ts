@@ -1,0 +1,50 @@
+import { type Plan, type PlanRisk, riskKey } from '../plan.ts';
+import type { PlanChange } from './change.ts';
+import { changesOfPlan } from './step-changes.ts';
+
+/**
+ * A plan may take several nodes one after the other. Each stage leaves the guests where it found them, so each is
+ * checked against the cluster as it is now, as if it were a plan for its node alone.
+ */
+
+export interface PlanStage {
+  readonly plan: Plan;
+  readonly changes: readonly PlanChange[];
+}
+
+/** A plan whose steps name no stage is its own only stage. */
+export function stagesOfPlan(plan: Plan): readonly PlanStage[] {
+  if (!hasStages(plan)) return [{ plan, changes: changesOfPlan(plan) }];
+  return [...Map.groupBy(plan.steps, ({ stage = '' }) => stage)].map(([node, steps]) => ({
+    plan: { ...plan, steps, target: { kind: 'node', id: node, name: node, node } },
+    changes: withoutWayBack(changesOfPlan({ steps })),
+  }));
+}
+
+export const hasStages = ({ steps }: Pick<Plan, 'steps'>): boolean => steps.some(({ stage }) => stage !== undefined);
+
+/** The second move of a guest takes it back to where it runs now, and checks would take that for its only move. */
+function withoutWayBack(changes: readonly PlanChange[]): readonly PlanChange[] {
+  const moved = new Set<number>();
+  return changes.filter((change) => {
+    if (change.kind !== 'move') return true;
+    const isFirst = !moved.has(change.vmid);
+    moved.add(change.vmid);
+    return isFirst;
+  });
+}
+
+/** A plan has each danger once, but two nodes may both be a gateway. The approval then covers each by its name. */
+export function mergeRisksOfStages(risksByNode: ReadonlyMap<string, readonly PlanRisk[]>): readonly PlanRisk[] {
+  const merged = new Map<string, PlanRisk>();
+  for (const [node, risks] of risksByNode) {
+    for (const risk of risks) {
+      const earlier = merged.get(riskKey(risk));
+      const items = [...new Set([...(earlier?.items ?? []), ...(risk.items ?? []), `on:${node}`])];
+      let says = earlier?.says ?? risk.says;
+      if (!says.includes(risk.says)) says += ` ${risk.says}`;
+      merged.set(riskKey(risk), { ...risk, says, items });
+    }
+  }
+  return [...merged.values()];
+}

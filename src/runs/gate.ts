@@ -1,0 +1,47 @@
+import type { Clock } from '../core/clock.ts';
+import type { PlannedStep } from '../core/plan.ts';
+import { formatDuration } from '../core/text/format.ts';
+import { toMs } from '../core/time-units.ts';
+import { throwIfInterrupted } from './interrupted.ts';
+import type { RunJournal } from './journal.ts';
+
+const PAUSE_MS = 2000;
+
+interface GateTools {
+  readonly journal: RunJournal;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  isCancelled(): Promise<boolean>;
+  onWait(line: string): Promise<void>;
+}
+
+/**
+ * Waits until the gate of a step is open, or somebody stops the run. Resolves why the step must not begin, if its time
+ * is up. Nothing is written meanwhile, so a bot that is restarted looks again.
+ */
+export async function waitAtGate({ gate }: PlannedStep, tools: GateTools): Promise<string | undefined> {
+  if (!gate) return undefined;
+  const { clock, journal, signal } = tools;
+  const giveUpAt = clock.now() + toMs(gate.seconds);
+  let shown: string | undefined;
+  for (;;) {
+    const seen = await Promise.all(gate.probes.map((probe) => journal.probe(probe)));
+    const lacking = seen.filter(({ state }) => state !== 'done');
+    const evidence = lacking.map((answer) => answer.evidence).join('; ');
+    throwIfInterrupted(signal);
+    if (lacking.length === 0 || (await tools.isCancelled())) return undefined;
+    if (clock.now() >= giveUpAt) return `waited ${formatDuration(gate.seconds)} in vain: ${evidence}`;
+    if (evidence !== shown) await tools.onWait(`waiting: ${evidence}`);
+    shown = evidence;
+    await clock.wait(PAUSE_MS, signal);
+    throwIfInterrupted(signal);
+  }
+}
+
+/** Only a clear "no" of the earlier step counts. If its answer was lost, the approved step runs. */
+export function isStepNeedless({ onlyIf }: PlannedStep, journal: RunJournal): boolean {
+  if (!onlyIf) return false;
+  const result = journal.rows.find(({ name }) => name === onlyIf.step)?.result;
+  if (result === null || typeof result !== 'object') return false;
+  return Object.entries(result).some(([key, value]) => key === onlyIf.reports && value === false);
+}

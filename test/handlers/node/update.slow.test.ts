@@ -1,0 +1,227 @@
+import { afterEach, expect, test } from 'vitest';
+import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
+import { offerPackage, packagesOf } from '../../../adapters/simulator/systems/packages.ts';
+import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+
+let world: World;
+async function open(options: WorldOptions = {}): Promise<void> {
+  world = await openWorld({ ssh: true, ...options, simulator: { speed: 1000, ...options.simulator } });
+}
+afterEach(async () => {
+  if (process.env['SHOW']) console.log(world.oscar.sees().join('\n-----\n'));
+  await world.close();
+});
+
+const packages = (node: string) => packagesOf(world.simulator.world, node);
+const effects = (kind: string) => world.simulator.effects.all.filter((effect) => effect.kind === kind);
+const reboots = () => world.writes().flatMap((call) => /^POST \/nodes\/(\w+)\/status$/.exec(call)?.[1] ?? []);
+const places = () =>
+  [...world.simulator.world.state.guests.values()].map(({ vmid, node, running }) => [vmid, node, running]);
+
+async function approve(command: string, title: string): Promise<string> {
+  await world.oscar.says(command);
+  const card = await world.oscar.reads(`Approval needed: ${title}`);
+  await world.nina.clicks('Approve', title);
+  return card;
+}
+
+async function reaches(step: string, state: string): Promise<void> {
+  const { id } = await world.request('node update');
+  const isThere = async () => (await world.store.steps(id)).some((row) => row.name === step && row.state === state);
+  await world.slack.waitFor(isThere, `${step} to be ${state}`);
+}
+
+/** A gate counts from when the run comes to it, which no row shows. */
+async function timePassesUntilItFails(): Promise<void> {
+  await expect
+    .poll(async () => {
+      world.clock.passes(5 * 60_000);
+      return (await world.request('node update')).state;
+    })
+    .toBe('failed');
+}
+
+test.each(['8.4', '9.2'] as const)(
+  'on %s four nodes are updated with one approval, and after the third has failed a button goes on',
+  async (pve) => {
+    await open({ pve });
+    world.guest(115)!.config['onboot'] = 0;
+    const before = places();
+    packages('ovh3').failsOnce = 'download';
+    packages('ovh2').editedConfigs = ['/etc/ssl/openssl.cnf'];
+    await world.oscar.says('update list');
+    await world.oscar.reads('18 updates (4 security) for 4 nodes');
+    const plan = await approve('node update all', 'update 4 nodes');
+    expect(plan).toContain('1. ovh1: 5 updates (1 security), REBOOT for kernel');
+    expect(plan).toContain('4. ovh4: 3 updates (1 security), no reboot.');
+    expect(plan).toContain('Installed packages CANNOT be undone.');
+    await reaches('end-ovh1', 'done');
+    await reaches('end-ovh2', 'done');
+
+    const failed = await world.oscar.reads('FAILED', 'update 4 nodes', 'Connection timed out');
+    expect(failed).toContain('ovh2: 5 packages updated, rebooted');
+    expect(failed).toContain('ovh3: installation FAILED, no package was changed');
+    expect(failed).toContain('ovh4: not begun');
+    expect(failed).toContain('ovh2 keeps its own /etc/ssl/openssl.cnf');
+    expect(reboots()).toEqual(['ovh1', 'ovh2']);
+    expect(places()).toEqual(before);
+
+    await world.oscar.clicks('Go on with the rest');
+    await world.nina.clicks('Approve', 'update 2 nodes');
+    expect(await world.oscar.reads('Updated: 2 nodes')).toContain('ovh4: 3 packages updated, no reboot');
+    expect(reboots()).toEqual(['ovh1', 'ovh2', 'ovh3']);
+    expect(places()).toEqual(before);
+    await world.oscar.says('update list');
+    await world.oscar.reads('Up to date: cluster off');
+  },
+);
+
+test('Stop lets dpkg end, and neither empties that node nor begins the next', async () => {
+  await open();
+  world.tasks.hold(() => effects('update.install').length > 0);
+  await approve('node update ovh2 ovh3', 'update 2 nodes');
+  await reaches('install-ovh2', 'intent');
+  await world.oscar.clicks('Stop here');
+  await world.oscar.reads('Stopping', 'ovh2: installing');
+  world.tasks.release();
+  const card = await world.oscar.reads('Stopped in part', 'ovh2: 5 packages updated, reboot still due');
+  expect(card).toContain('To go on with the rest: /pve node update ovh2,ovh3');
+  expect(world.writes()).toEqual([]);
+  expect(effects('update.install')).toHaveLength(1);
+});
+
+test('a guest that the plan does not name keeps its node from rebooting, and node return brings the others home', async () => {
+  await open();
+  world.guest(115)!.config['onboot'] = 0;
+  world.tasks.hold(() => world.guest(110)!.node !== 'ovh3');
+  await approve('node update ovh3', 'update node ovh3');
+  await world.slack.waitFor(() => world.guest(110)!.node !== 'ovh3', '110 to leave');
+  world.guest(115)!.running = true;
+  world.tasks.release();
+  await reaches('check-ovh3', 'intent');
+  await timePassesUntilItFails();
+  await world.oscar.reads('FAILED', '115 matomo still on ovh3', 'its guests are not all back');
+  expect(reboots()).toEqual([]);
+  await world.oscar.clicks('Return ovh3');
+  await world.nina.clicks('Approve', 'return node ovh3');
+  await world.oscar.reads('Returned: ovh3');
+  expect(world.guest(110)).toMatchObject({ node: 'ovh3', running: true });
+});
+
+test('a planned reboot raises no alarm, but a node that does not come back does, and the next is not touched', async () => {
+  await open({ watch: true });
+  await world.polls();
+  packages('ovh2').rebootFault = 'stays-off';
+  await approve('node update ovh2,ovh3', 'update 2 nodes');
+  await reaches('reboot-ovh2', 'intent');
+  await world.slack.waitFor(() => !world.simulator.world.node('ovh2').powered, 'ovh2 to go off');
+  const passes = async (minutes: number) => {
+    world.clock.passes(minutes * 60_000);
+    world.tasks.passes(minutes * 60_000);
+    await world.bot.poller.poll('off');
+  };
+  const alertsOfNode = async () =>
+    (await world.store.incidents({ states: ['open'] })).filter(({ key }) => key === 'node/ovh2');
+  await passes(2);
+  await passes(2);
+  expect(await alertsOfNode()).toMatchObject([{ held: expect.stringContaining('planned: ovh2 is being updated') }]);
+  await passes(12);
+  await world.oscar.reads('Node NOT BACK: ovh2');
+  expect(await alertsOfNode()).toMatchObject([{ severity: 'critical' }]);
+  await passes(16);
+  const card = await world.oscar.reads('FAILED', 'ovh2: 5 packages updated, NOT seen back from its reboot');
+  expect(card).toContain('ovh3: not begun');
+  expect(effects('update.install')).toHaveLength(1);
+});
+
+test('a node that comes back without a bridge gets no guest', async () => {
+  await open();
+  world.tasks.hold(() => !world.simulator.world.node('ovh2').powered);
+  await approve('node update ovh2', 'update node ovh2');
+  await world.slack.waitFor(() => !world.simulator.world.node('ovh2').powered, 'ovh2 to go off');
+  world.simulator.world.node('ovh2').bridges = [];
+  world.tasks.release();
+  await reaches('reboot-ovh2', 'done');
+  await timePassesUntilItFails();
+  await world.oscar.reads('FAILED', 'ovh2 is up, but WITHOUT network vmbr0', 'from the boot menu of ovh2');
+  expect([103, 104].map((vmid) => world.guest(vmid)!.node)).toEqual(['ovh3', 'ovh1']);
+});
+
+test('a node that is lost during the turn of another keeps the next from being updated', async () => {
+  await open();
+  world.tasks.hold(() => effects('update.install').length > 0);
+  await approve('node update ovh1,ovh2 reboot:no', 'update 2 nodes');
+  await reaches('install-ovh1', 'intent');
+  await world.simulator.unplug('ovh4');
+  world.tasks.release();
+  await reaches('install-ovh1', 'done');
+  await timePassesUntilItFails();
+  await world.oscar.reads('FAILED', 'ovh4 is unreachable', 'ovh2: not begun');
+  expect(effects('update.install')).toHaveLength(1);
+});
+
+test('packages that change after the approval are not installed', async () => {
+  await open();
+  world.tasks.hold(() => effects('update.install').length > 0);
+  await approve('node update ovh4,ovh2', 'update 2 nodes');
+  await reaches('install-ovh4', 'intent');
+  offerPackage(packages('ovh2'), { name: 'curl', from: '1', to: '2', security: true });
+  world.tasks.release();
+  await world.oscar.reads('FAILED', 'the packages have changed since the approval', 'ovh4: 3 packages updated');
+  expect(effects('update.install')).toHaveLength(1);
+});
+
+test('a reboot that turns out not to be due is left out, and no guest moves', async () => {
+  await open();
+  world.tasks.hold(() => effects('update.install').length > 0);
+  await approve('node update ovh2', 'update node ovh2');
+  await reaches('install-ovh2', 'intent');
+  packages('ovh2').pinnedKernel = packages('ovh2').runningKernel;
+  world.tasks.release();
+  await world.oscar.reads('Updated: ovh2', 'ovh2: 5 packages updated, no reboot');
+  expect(world.writes()).toEqual([]);
+});
+
+test('the refusal of a major version has a button that runs the checker of Proxmox', async () => {
+  await open({ pve: '8.4' });
+  offerPackage(packages('ovh4'), { name: 'pve-manager', from: '8.4.21', to: '9.2.11', security: false });
+  packages('ovh4').checker.failures = ['systemd-boot meta-package installed'];
+  await world.oscar.says('node update all');
+  await world.oscar.reads('No node was updated', 'that upgrade is done by hand');
+  await world.oscar.clicks('Run the checker on ovh4');
+  await world.oscar.reads('NOT ready for the next major version: ovh4, 1 failure', 'FAIL: systemd-boot');
+});
+
+test('a node that is not reached, or whose repository is down, is not up to date', async () => {
+  await open();
+  for (const node of ['ovh1', 'ovh2', 'ovh3']) packages(node).offered.install = [];
+  packages('ovh2').repositoryFault = 'down';
+  await world.simulator.unplug('ovh4');
+  await world.oscar.says('update list');
+  const card = await world.oscar.reads('Updates UNKNOWN on ovh2, ovh4');
+  expect(card).toMatch(/ovh2: repository \S+ \S+ is DOWN/);
+  expect(card).toContain('ovh4: not checked, it is unreachable');
+});
+
+test('a single host takes its guests down only when asked to, and starts them again', async () => {
+  const spec = demoWorld('9.2');
+  const guests = spec.guests
+    ?.filter(({ node }) => node === 'ovh1')
+    .map((guest) => ({ ...guest, onboot: guest.vmid !== 102 }));
+  const { cluster: _, ...alone } = {
+    ...spec,
+    nodes: spec.nodes.slice(0, 1),
+    guests,
+    replication: [],
+    ha: [],
+    haRules: [],
+    backupJobs: [],
+  };
+  await open({ simulator: { world: alone } });
+  const before = places();
+  await world.oscar.says('node update all');
+  await world.oscar.reads('ovh1 cannot reboot', 'There is no other node', 'add down:yes');
+  expect(await approve('node update all down:yes', 'update node ovh1')).toContain('DOWN while ovh1 reboots: 101 proxy');
+  await world.oscar.reads('Updated: ovh1', 'rebooted');
+  expect(places()).toEqual(before);
+});
