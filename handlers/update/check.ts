@@ -3,6 +3,7 @@ import { defineCommand } from '../../src/core/command.ts';
 import type { MajorUpgradeCheck } from '../../src/core/node-updates.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
+import { upgradeCheckByHand } from '../operations/by-hand/cluster.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { nodeOption } from '../options/index.ts';
 
@@ -15,6 +16,7 @@ export const updateCheck = defineCommand({
   // What the checker finds names guests, storages and addresses of the whole cluster.
   private: true,
   action: 'update.check',
+  byHand: upgradeCheckByHand,
   needsSsh: true,
   risk: 'read',
   async answer({ node: wanted }, { reader, nodes }) {

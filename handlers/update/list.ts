@@ -2,6 +2,7 @@ import type { Node } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { mapWithLimit } from '../../src/core/slices.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
+import { updateListByHand } from '../operations/by-hand/cluster.ts';
 import { requireNode } from '../operations/preconditions.ts';
 import { nodeOption, optional } from '../options/index.ts';
 import { type UpdatesOfNode, updateListCard } from './packages/list-card.ts';
@@ -15,6 +16,7 @@ export const updateList = defineCommand({
   options: { node: optional(nodeOption, 'Only this node, with each package; default: all nodes') },
   positional: ['node'],
   action: 'update.list',
+  byHand: updateListByHand,
   needsSsh: true,
   risk: 'read',
   async answer({ node: wanted }, context) {

@@ -1,5 +1,6 @@
 import { formatCommandLine } from '../commands/parse.ts';
 import type { Card, CardButton } from '../core/card.ts';
+import { hasStages } from '../core/changes/stages.ts';
 import type { CardWithOffers } from '../core/command.ts';
 import { hasUndoSteps } from '../core/plan.ts';
 import { titleInSentence } from '../core/plan-title.ts';
@@ -75,7 +76,8 @@ function runningCard(request: RequestRecord, scene: RequestCardContext): Card {
   if (scene.stopping) lines.push(describeStopping(request, underWay.length));
   const details = [...begunStepLines(scene.steps)];
   if (scene.log) details.push(scene.log);
-  const betweenSteps = isUndoing ? 'Undoing what was done' : 'Getting ready';
+  let betweenSteps = 'Getting ready';
+  if (isUndoing) betweenSteps = hasStages(request.plan) ? 'Checking what is left' : 'Undoing what was done';
   return {
     title: `${runningState(request, scene, done)}: ${titleInSentence(request.plan)}`,
     tone: 'busy',
@@ -88,7 +90,7 @@ function runningCard(request: RequestRecord, scene: RequestCardContext): Card {
 }
 
 function runningState({ plan, state }: RequestRecord, scene: RequestCardContext, stepsDone: number): string {
-  if (state === 'undoing') return 'Undoing';
+  if (state === 'undoing') return hasStages(plan) ? 'Ending' : 'Undoing';
   if (scene.stopping) return 'Stopping';
   const total = plan.steps.length;
   if (total > 1) return `Running, step ${Math.min(stepsDone + 1, total)} of ${total}`;

@@ -80,9 +80,11 @@ export const keptConfigLines = (states: readonly TurnState[]): readonly string[]
 
 export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pick<CardWithOffers, 'lines' | 'offers'> {
   const states = readTurnStates(plan, run);
-  const lines = states.map(describeTurnState);
-  if (run.state === 'running' || run.state === 'undoing') return { lines: [...lines, ...waitingLines(plan, run)] };
-  lines.push(...keptConfigLines(states));
+  if (run.state === 'running' || run.state === 'undoing') {
+    const soFar = states.map((state) => describeTurnState({ ...state, needsReturn: false }));
+    return { lines: [...soFar, ...waitingLines(plan, run)] };
+  }
+  const lines = [...states.map(describeTurnState), ...keptConfigLines(states)];
   for (const { turn, reboot, back } of states) {
     if (wasSent(reboot) && (reboot?.state !== 'done' || back?.state === 'failed'))
       lines.push(`If a new kernel is the cause, boot ${turn.kernel} from the boot menu of ${turn.node}.`);
@@ -105,7 +107,7 @@ export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pi
 
 /** A step has no row while it waits at its gate. */
 function waitingLines({ steps }: Plan, run: RunRecord): readonly string[] {
-  if (run.state !== 'running' || run.steps.some(({ state }) => state === 'intent')) return [];
+  if (run.state !== 'running' || run.steps.some(({ state }) => state === 'intent' || state === 'failed')) return [];
   const next = steps.find(({ name }) => !run.steps.some((row) => row.name === name && row.state !== 'pending'));
   return next?.gate ? [`Waits until the cluster is ready for: ${next.says}`] : [];
 }

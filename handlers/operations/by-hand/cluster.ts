@@ -123,6 +123,19 @@ export const nodePowerByHand =
     lines: [verb === 'reboot' ? 'systemctl reboot' : 'systemctl poweroff'],
   });
 
+export const updateListByHand = (): ByHand => ({
+  does: 'list the updates',
+  on: 'each node',
+  lines: ['apt update', 'apt list --upgradable'],
+});
+
+export const upgradeCheckByHand = ({ node }: { readonly node?: string }): ByHand => ({
+  does: 'run the checker for the next major version',
+  on: node ?? 'that node',
+  caution: 'This is the one of Proxmox VE 8.',
+  lines: ['pve8to9 --full'],
+});
+
 export const nodeUpdateByHand = (): ByHand => ({
   does: 'install the updates',
   on: 'one node after the other',

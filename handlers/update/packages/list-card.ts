@@ -121,7 +121,7 @@ function nodeTable(found: readonly UpdatesOfNode[]): Table {
 
 function describeRebootNeed({ rebootDue, rebootAfter }: NodeUpdates): string {
   if (rebootDue) return 'DUE';
-  if (rebootAfter) return 'after them';
+  if (rebootAfter) return 'afterwards';
   return rebootDue === null || rebootAfter === null ? 'unknown' : 'no';
 }
 

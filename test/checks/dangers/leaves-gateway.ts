@@ -5,7 +5,7 @@ import { changeGuest, type Danger } from '../danger.ts';
 export const danger: Danger = {
   arrange({ around, change, guest, plan, world }) {
     // Of a node that is emptied, the check `gateway` names the guests that run.
-    if (!guest || (plan.command === 'node drain' && guest.status === 'running')) return false;
+    if (!guest || (['node drain', 'node update'].includes(plan.command) && guest.status === 'running')) return false;
     if (change.kind === 'recover') {
       // The addresses of a node that is off cannot be read, so here the config names its gateway.
       const gateway = { [change.from]: '10.1.0.1', [change.target]: '10.1.0.4' };

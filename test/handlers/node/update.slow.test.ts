@@ -7,8 +7,14 @@ let world: World;
 async function open(options: WorldOptions = {}): Promise<void> {
   world = await openWorld({ ssh: true, ...options, simulator: { speed: 1000, ...options.simulator } });
 }
-afterEach(async () => {
-  if (process.env['SHOW']) console.log(world.oscar.sees().join('\n-----\n'));
+afterEach(async ({ task }) => {
+  if (task.result?.state === 'fail')
+    console.log(
+      world.oscar
+        .sees()
+        .filter((t) => !/^Moving/.test(t))
+        .join('\n-----\n'),
+    );
   await world.close();
 });
 
@@ -58,7 +64,7 @@ test.each(['8.4', '9.2'] as const)(
     await reaches('end-ovh1', 'done');
     await reaches('end-ovh2', 'done');
 
-    const failed = await world.oscar.reads('FAILED', 'update 4 nodes', 'Connection timed out');
+    const failed = await world.oscar.reads('[Go on with the rest]', 'FAILED', 'update 4 nodes', 'Connection timed out');
     expect(failed).toContain('ovh2: 5 packages updated, rebooted');
     expect(failed).toContain('ovh3: installation FAILED, no package was changed');
     expect(failed).toContain('ovh4: not begun');
@@ -100,7 +106,7 @@ test('a guest that the plan does not name keeps its node from rebooting, and nod
   world.tasks.release();
   await reaches('check-ovh3', 'intent');
   await timePassesUntilItFails();
-  await world.oscar.reads('FAILED', '115 matomo still on ovh3', 'its guests are not all back');
+  await world.oscar.reads('FAILED in part', '115 matomo still on ovh3', 'its guests are not all back');
   expect(reboots()).toEqual([]);
   await world.oscar.clicks('Return ovh3');
   await world.nina.clicks('Approve', 'return node ovh3');
@@ -112,24 +118,30 @@ test('a planned reboot raises no alarm, but a node that does not come back does,
   await open({ watch: true });
   await world.polls();
   packages('ovh2').rebootFault = 'stays-off';
-  await approve('node update ovh2,ovh3', 'update 2 nodes');
-  await reaches('reboot-ovh2', 'intent');
-  await world.slack.waitFor(() => !world.simulator.world.node('ovh2').powered, 'ovh2 to go off');
   const passes = async (minutes: number) => {
     world.clock.passes(minutes * 60_000);
     world.tasks.passes(minutes * 60_000);
     await world.bot.poller.poll('off');
   };
+  // A real drain lasts for several polls.
+  world.tasks.hold(() => reboots().length > 0);
+  await approve('node update ovh2,ovh3', 'update 2 nodes');
+  await reaches('reboot-ovh2', 'intent');
+  await passes(0.25);
+  await passes(0.25);
+  world.tasks.release();
+  await world.slack.waitFor(() => !world.simulator.world.node('ovh2').powered, 'ovh2 to go off');
   const alertsOfNode = async () =>
     (await world.store.incidents({ states: ['open'] })).filter(({ key }) => key === 'node/ovh2');
   await passes(2);
   await passes(2);
   expect(await alertsOfNode()).toMatchObject([{ held: expect.stringContaining('planned: ovh2 is being updated') }]);
+  expect(world.oscar.sees().join('\n')).not.toMatch(/UNREACHABLE|Failover|in maintenance/);
   await passes(12);
   await world.oscar.reads('Node NOT BACK: ovh2');
   expect(await alertsOfNode()).toMatchObject([{ severity: 'critical' }]);
   await passes(16);
-  const card = await world.oscar.reads('FAILED', 'ovh2: 5 packages updated, NOT seen back from its reboot');
+  const card = await world.oscar.reads('[Return ovh2]', 'ovh2: 5 packages updated, NOT seen back from its reboot');
   expect(card).toContain('ovh3: not begun');
   expect(effects('update.install')).toHaveLength(1);
 });
@@ -143,7 +155,7 @@ test('a node that comes back without a bridge gets no guest', async () => {
   world.tasks.release();
   await reaches('reboot-ovh2', 'done');
   await timePassesUntilItFails();
-  await world.oscar.reads('FAILED', 'ovh2 is up, but WITHOUT network vmbr0', 'from the boot menu of ovh2');
+  await world.oscar.reads('FAILED in part', 'ovh2 is up, but WITHOUT network vmbr0', 'from the boot menu of ovh2');
   expect([103, 104].map((vmid) => world.guest(vmid)!.node)).toEqual(['ovh3', 'ovh1']);
 });
 
@@ -156,7 +168,7 @@ test('a node that is lost during the turn of another keeps the next from being u
   world.tasks.release();
   await reaches('install-ovh1', 'done');
   await timePassesUntilItFails();
-  await world.oscar.reads('FAILED', 'ovh4 is unreachable', 'ovh2: not begun');
+  await world.oscar.reads('FAILED in part', 'ovh4 is unreachable', 'ovh2: not begun');
   expect(effects('update.install')).toHaveLength(1);
 });
 
@@ -167,7 +179,7 @@ test('packages that change after the approval are not installed', async () => {
   await reaches('install-ovh4', 'intent');
   offerPackage(packages('ovh2'), { name: 'curl', from: '1', to: '2', security: true });
   world.tasks.release();
-  await world.oscar.reads('FAILED', 'the packages have changed since the approval', 'ovh4: 3 packages updated');
+  await world.oscar.reads('FAILED in part', 'the packages have changed since the approval', 'ovh4: 3 packages updated');
   expect(effects('update.install')).toHaveLength(1);
 });
 
