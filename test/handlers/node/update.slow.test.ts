@@ -123,6 +123,8 @@ test('a planned reboot raises no alarm, but a node that does not come back does,
     world.tasks.passes(minutes * 60_000);
     await world.bot.poller.poll('off');
   };
+  // What is found soon after the start of monitoring is not posted anyway.
+  await passes(20);
   // A real drain lasts for several polls.
   world.tasks.hold(() => reboots().length > 0);
   await approve('node update ovh2,ovh3', 'update 2 nodes');

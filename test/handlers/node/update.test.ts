@@ -37,7 +37,7 @@ test('reboot:no moves no guest, and reboot:yes reboots a node that has nothing t
 });
 
 test('a guest that cannot move is named, and goes down only with down:yes', async () => {
-  const refusal = await refusalOf('node update', { node: 'ovh2,ovh3' }, fourNodes(), { nodes });
+  const refusal = await refusalOf('node update', { node: 'ovh3', move: 'no' }, fourNodes(), { nodes });
   expect(refusal.why).toContain('200 win cannot move');
   const { risks } = await planOf('node update', { node: 'ovh2,ovh3', down: 'yes', move: 'no' }, fourNodes(), { nodes });
   const says = risks.find(({ code }) => code === 'guests-down')?.says;
