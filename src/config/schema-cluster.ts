@@ -148,7 +148,7 @@ const proxy = z
         z.string(),
       )
       .default({})
-      .describe('Further templates that `proxy add` can choose, such as one with a password: a name and the path.'),
+      .describe('Further templates that a site can be made from, such as one with a password: a name and the path.'),
     upstreams: z
       .array(z.cidrv4({ error: 'must be an IPv4 network such as 10.1.0.0/24, or one address with /32' }))
       .default([])
