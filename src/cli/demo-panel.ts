@@ -1,4 +1,5 @@
 import type { Simulator } from '../../adapters/simulator/index.ts';
+import { NEW_DEMO_VM, newVmDiskTrouble } from '../../adapters/simulator/troubles/space.ts';
 import { demoTroubles } from '../../adapters/simulator/troubles.ts';
 import type { DemoPanel, DemoSwitch } from '../core/chat.ts';
 
@@ -14,8 +15,10 @@ export function demoPanel(simulator: Simulator): DemoPanel {
       const on = world.node(id).powered;
       return { id, group: 'Power', label: id, on, hint: on ? 'Turn it off' : 'Off. Turn it on again' };
     });
+  const troubles = () =>
+    simulator.world.guest(NEW_DEMO_VM)?.config['scsi0'] ? [...demoTroubles, newVmDiskTrouble] : demoTroubles;
   const troubleSwitches = (): DemoSwitch[] =>
-    demoTroubles.map(({ id, group, label, breaks, mends, isWell }) => {
+    troubles().map(({ id, group, label, breaks, mends, isWell }) => {
       const on = isWell(simulator);
       return { id, group, label, on, hint: on ? breaks : mends };
     });
@@ -28,7 +31,7 @@ export function demoPanel(simulator: Simulator): DemoPanel {
     title: 'Break something',
     switches: async () => [...powerSwitches(), ...troubleSwitches(), keySwitch()],
     async flip(id, on) {
-      const trouble = demoTroubles.find((candidate) => candidate.id === id);
+      const trouble = troubles().find((candidate) => candidate.id === id);
       if (trouble && on) trouble.end(simulator);
       else if (trouble) trouble.begin(simulator);
       else if (id === 'key') github.setKeys('alice', on ? [firstKey, secondKey] : [firstKey]);

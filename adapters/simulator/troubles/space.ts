@@ -27,6 +27,17 @@ function fullDiskTrouble(
   };
 }
 
+/** `vm create` gives this number to the first VM that somebody makes in the demo. */
+export const NEW_DEMO_VM = 202;
+
+export const newVmDiskTrouble: DemoTrouble = {
+  id: 'new-vm-disk',
+  label: `Disk of your VM ${NEW_DEMO_VM}`,
+  breaks: 'Fill it to 96 %',
+  mends: 'Almost full. Free the space again',
+  ...fullDiskTrouble(NEW_DEMO_VM, 'scsi0', 0.96),
+};
+
 const POOL = { node: 'ovh2', id: 'local-zfs' };
 
 export const spaceDemoTroubles: readonly DemoTrouble[] = [

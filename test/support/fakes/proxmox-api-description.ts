@@ -133,6 +133,7 @@ const formats: Readonly<Record<string, RegExp>> = {
   'pve-ct-mountpoint-volume': /^[^\s,]+$/,
   'pve-volume-id-or-qm-path': /^(none|cdrom|\/\S+|[a-z][\w.-]*:[^\s,]+)$/i,
   'pve-qm-ipconfig': /^(ip|gw)6?=[^,\s]+(,(ip|gw)6?=[^,\s]+)*$/,
+  'pve-volume-id-or-absolute-path': /^(\/\S+|[a-z][\w.-]*:[^\s,]+)$/i,
   'pve-bridge-id': /^[-_.\w]+$/,
   'pve-ha-resource-or-vm-id': /^((ct|vm):)?[1-9][0-9]{2,8}$/,
   'pve-poolid': /^[A-Za-z0-9.\-_]+(\/[A-Za-z0-9.\-_]+)*$/,
