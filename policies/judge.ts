@@ -223,6 +223,14 @@ export class CedarJudge implements PolicyJudge {
 
   /** The question is turned into Cedar's entities once, however often it is asked. */
   #prepareVariant(question: PolicyQuestion): Ask {
+    const { action } = question;
+    // A site may take a script out of its config while a request for it waits. Cedar refuses that too, in its own words.
+    if (action.startsWith('script.') && !this.#preparsed.hasAction(action))
+      return () => ({
+        allowed: false,
+        policies: [],
+        errors: [`The config has no ${action.replace('.', ' ')} any more.`],
+      });
     const call = {
       principal: principalUid(question.person),
       action: actionUid(question.action),

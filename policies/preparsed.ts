@@ -43,6 +43,10 @@ export class PreparsedPolicies {
     }
   }
 
+  hasAction(name: string): boolean {
+    return this.#actions.some(({ action }) => action === name);
+  }
+
   forAction(name: string, askedRisk: string): PreparsedNames {
     const action = this.#actions.find((candidate) => candidate.action === name);
     // An unknown action is in no schema and has no permit, so Cedar refuses it.

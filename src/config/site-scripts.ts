@@ -121,8 +121,9 @@ function findScriptProblems(name: string, script: DeclaredScript, config: Pick<C
 function findPlaceProblems({ clusters, nodes }: DeclaredScript, config: Pick<Config, 'clusters'>): string[] {
   const all = Object.keys(config.clusters);
   // The same number is another guest in another cluster.
+  const [first = ''] = all;
   if (!clusters && all.length > 1)
-    return [`: there are several clusters: say on which it may run, clusters: [${all[0]}]`];
+    return [`: there are several clusters: say on which it may run, clusters: [${first}]`];
   const unknown = clusters?.find((cluster) => !all.includes(cluster));
   if (unknown !== undefined) return [`.clusters: there is no cluster ${unknown}`];
   const shells = (clusters ?? all).map((cluster) => config.clusters[cluster]?.shell);

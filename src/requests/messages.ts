@@ -206,10 +206,7 @@ export class RequestMessages {
   async #readScene(request: RequestRecord, steps: readonly StepRecord[], log?: string): Promise<SharedScene> {
     const { clock, people, planning, registry, config, store } = this.#parts;
     const command = registry.commands.get(request.command);
-    let verdict = await planning.currentNeeds(request);
-    // A site may take a script out of its config while a request for it waits.
-    if (!command && request.state === 'waiting')
-      verdict = { needs: [], why: `There is no command ${request.command} any more.` };
+    const verdict = await planning.currentNeeds(request);
     if (verdict.doubt) this.withUnknownRoles.add(request.id);
     else this.withUnknownRoles.delete(request.id);
     const needsApproval = verdict.needs.some(({ kind }) => kind === 'approvals');

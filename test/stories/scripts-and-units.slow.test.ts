@@ -201,10 +201,9 @@ describe('a script of the site', () => {
     await oscar.reads(`Output of ${done.id}`, 'tidied pages of a');
     await oscar.says(`approval show ${waiting.id}`);
     await oscar.reads(`${waiting.id}: run script tidy`, 'belongs to the script');
-    await oscar.reads('On hold: run script tidy in CT 102', 'There is no command script tidy any more');
+    await oscar.reads('On hold: run script tidy in CT 102', 'The config has no script tidy any more');
     await nina.clicks('Approve', oldCard);
-    await oscar.clicks('Cancel request');
-    await world.becomes('withdrawn');
+    await oscar.reads('DENIED by policy: run script tidy in CT 102', 'The config has no script tidy any more');
     expect(runs()).toHaveLength(1);
   });
 
