@@ -84,7 +84,7 @@ export const downloadUrlRoutes: ApiRoute[] = [
     rules: {
       node: nodeParam,
       storage: formatParam('pve-storage-id'),
-      content: enumParam('iso', 'vztmpl', 'import'),
+      content: formatParam('pve-storage-content', { values: ['iso', 'vztmpl', 'import'] }),
       filename: textParam({ maxLength: 255 }),
       url: textParam({ pattern: /^https?:\/\/.*$/ }),
       checksum: optionalParam(textParam()),

@@ -114,6 +114,10 @@ const isStartupOrder = (value: string) =>
   value.split(',').every((part) => /^(?:(?:order=)?\d+|up=\d+|down=\d+)$/.test(part));
 
 const formats: Record<string, FormatCheck> = {
+  urlencoded: matches(/^[-%a-zA-Z0-9_.!~*'()]*$/, (value) => `invalid urlencoded string: ${value}\n`),
+  'pve-qm-ipconfig': matches(/^(?:ip|gw)6?=[^,]+(?:,(?:ip|gw)6?=[^,]+)*$/, 'unable to parse the addresses\n'),
+  'pve-qm-boot': matches(/^(?:order=[\w;]+|[acdn]{1,4})$/, 'unable to parse the boot order\n'),
+  'pve-vm-cpu-conf': matches(/^\S+$/, 'unable to parse the CPU type\n'),
   'pve-vmid': vmid,
   'pve-vmid-list': listOf(vmid),
   'pve-node': node,

@@ -32,7 +32,7 @@ import {
 } from './param-rules.ts';
 import { startGuestAsCaller } from './power.ts';
 import { startVmCreation } from './qemu-create.ts';
-import { cloudInitRules } from './qemu-settings.ts';
+import { cloudInitRules, hardwareRules } from './qemu-settings.ts';
 import {
   diskBytesInOptions,
   findArchive,
@@ -56,14 +56,7 @@ const rules: ParamRules = {
   name: optionalParam(formatParam('dns-name')),
   description: optionalParam(textParam({ maxLength: 8192 })),
   ...cloudInitRules,
-  agent: optionalParam(textParam()),
-  boot: optionalParam(textParam()),
-  cores: optionalParam(integerParam(1)),
-  cpu: optionalParam(textParam()),
-  memory: optionalParam(textParam()),
-  ostype: optionalParam(textParam()),
-  scsihw: optionalParam(textParam()),
-  'serial[n]': optionalParam(textParam()),
+  ...hardwareRules,
   'scsi[n]': optionalParam(textParam()),
   'virtio[n]': optionalParam(textParam()),
   onboot: flagParam,

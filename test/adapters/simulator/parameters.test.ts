@@ -29,7 +29,9 @@ const undescribed = new Set(['POST /cluster/ha/rules', 'PUT /cluster/ha/rules/{r
 const partly: Record<string, string> = {
   'PUT /nodes/{node}/qemu/{vmid}/config': 'a VM has some two hundred settings; the commands change these',
   'POST /nodes/{node}/qemu/{vmid}/config': 'as above',
-  'POST /nodes/{node}/qemu': 'VMs come out of backups only, with the settings that a restore gives',
+  'POST /nodes/{node}/qemu': 'VMs get the settings that a restore and vm create give',
+  'POST /nodes/{node}/qemu/{vmid}/clone': 'only full clones of the current state are imitated',
+  'POST /nodes/{node}/storage/{storage}/download-url': 'images are not packed, and certificates always checked',
   'POST /nodes/{node}/qemu/{vmid}/status/start': 'the rest is for migrations',
   'POST /nodes/{node}/vzdump': 'one guest at a time is backed up on request; the rest is for jobs',
   'GET /nodes/{node}/storage/{storage}/prunebackups': 'it is asked for the backups of all guests at once',
