@@ -46,6 +46,23 @@ export const checkRollbackRight: RightCheck = async (context, { vmid, pool }, wh
   });
 };
 
+/** An update finds that out before it installs and empties a node, and not at its reboot. */
+export async function checkRebootRights(
+  context: Pick<PlanContext, 'everything'>,
+  node: string,
+  moving: readonly Pick<Guest, 'vmid' | 'pool'>[],
+  what: string,
+): Promise<void> {
+  const refusal = (privilege: string, path: string): FailureText => ({
+    what,
+    why: `The bot's token lacks ${privilege} on ${path}`,
+    next: 'an admin runs bascule doctor, which says how to grant it; or install without a reboot: add reboot:no',
+  });
+  await requirePrivilege(context, 'Sys.PowerMgmt', `/nodes/${node}`, undefined, refusal('Sys.PowerMgmt', '/nodes'));
+  for (const { vmid, pool } of moving)
+    await requirePrivilege(context, 'VM.Migrate', `/vms/${vmid}`, pool, refusal('VM.Migrate', '/vms'));
+}
+
 async function requirePrivilege(
   { everything }: Pick<PlanContext, 'everything'>,
   privilege: string,

@@ -1,5 +1,6 @@
 import type { Card } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
 import type { MajorUpgradeCheck } from '../../src/core/node-updates.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
@@ -19,8 +20,11 @@ export const updateCheck = defineCommand({
   byHand: upgradeCheckByHand,
   needsSsh: true,
   risk: 'read',
-  async answer({ node: wanted }, { reader, nodes }) {
+  async answer({ node: wanted }, context) {
+    const { reader, nodes } = context;
     const what = `${wanted} was not checked`;
+    if (!(await context.seesAllGuests()))
+      fail('forbidden', { what, why: 'The checker may name any guest', next: 'ask somebody who sees all guests' });
     const all = await reader.nodes();
     const node = requireNode(all, wanted, what);
     requireNodeOnline(node, all, what);

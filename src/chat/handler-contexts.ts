@@ -156,6 +156,7 @@ export class HandlerContexts {
         const other = registry.commands.get(commandName);
         return other !== undefined && this.mayRun(other, person, place, clusterName);
       },
+      seesAllGuests: async () => !(await viewerOf(person, place, this.#parts).sight(requireCluster().name)).isLimited,
       may,
       verdictFor: async (commandName, personId, guest) => {
         const other = this.#requireCommand(commandName);

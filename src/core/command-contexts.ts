@@ -49,6 +49,8 @@ export interface ReadContext extends CommandContext {
   menu(): Promise<readonly MenuEntry[]>;
   /** Whether the asker may run this command. */
   mayRun(command: string): boolean;
+  /** Whether no guest of the cluster is hidden from the asker. Text of Proxmox that may name any guest is for them. */
+  seesAllGuests(): Promise<boolean>;
   /**
    * Whether the asker may take a Cedar action that only reads: on this guest or node, or else on the cluster
    * regardless of details.

@@ -92,7 +92,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const { changed, newsById, notes } = await groupNewsInSlices(known, news, at);
 
     const silences = changed.length > 0 ? await this.silences(cluster) : [];
-    const downtimes = changed.length > 0 ? await readPlannedDowntimes(store, cluster) : [];
+    const downtimes = changed.length > 0 ? await readPlannedDowntimes(store, cluster, open, at) : [];
     for await (const incident of eachInSlices(changed)) {
       const before = known.find(({ id }) => id === incident.id);
       const change = before && findNotifiableChange(before, incident, at);
@@ -146,7 +146,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
     await this.#orders.update(cluster, open);
     const silences = open.length > 0 ? await this.silences(cluster) : [];
-    const downtimes = open.length > 0 ? await readPlannedDowntimes(store, cluster) : [];
+    const downtimes = open.length > 0 ? await readPlannedDowntimes(store, cluster, open, at) : [];
     const overdue = overdueRebootNews(cluster, open, downtimes, at);
     const others = open.filter(({ key }) => !overdue.some(({ incident }) => incident === key));
     for await (const incident of eachInSlices(others)) {

@@ -6,7 +6,7 @@ import type { RequestRecord } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import { formatDuration } from '../core/text/format.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
-import { openMembers } from './grouping.ts';
+import { newestPerMember } from './grouping.ts';
 import { guestsWithProblem } from './kinds.ts';
 
 /**
@@ -27,26 +27,31 @@ export interface PlannedDowntime {
   readonly isBack: boolean;
 }
 
+/** Monitoring sees the return of a node some polls after the run does, so its turn counts this much longer. */
+const MONITORING_LAG = 2 * MINUTE;
+const PLANNED_PREFIX = 'planned: ';
+
+/** Runs that are done are read only while one of `incidents` is still held for a run. */
 export async function readPlannedDowntimes(
   store: Pick<Store, 'requests' | 'steps'>,
   cluster: string,
+  incidents: readonly Incident[],
+  now: number,
 ): Promise<readonly PlannedDowntime[]> {
-  const running = await store.requests({ states: ['running'], cluster });
-  const found = running.filter(({ plan }) => hasStages(plan)).map((request) => downtimesOfRun(request, store));
+  const runs = [...(await store.requests({ states: ['running'], cluster }))];
+  if (incidents.some(({ state, held }) => state === 'open' && held?.startsWith(PLANNED_PREFIX)))
+    runs.push(...(await store.requests({ states: ['done'], cluster, limit: 20 })));
+  const found = runs.filter(({ plan }) => hasStages(plan)).map((request) => downtimesOfRun(request, store, now));
   return (await Promise.all(found)).flat();
 }
 
-/** Monitoring sees the return of a node some polls after the run does, so the last node counts a little longer. */
-const MONITORING_LAG = 2 * MINUTE;
-
-async function downtimesOfRun({ id, plan }: RequestRecord, store: Pick<Store, 'steps'>) {
+async function downtimesOfRun({ id, plan }: RequestRecord, store: Pick<Store, 'steps'>, now: number) {
   const rows = await store.steps(id);
-  const newestAt = Math.max(0, ...rows.map(({ startedAt = 0, endedAt = startedAt }) => endedAt));
   const downtimes: PlannedDowntime[] = [];
   for (const [node, steps] of Map.groupBy(plan.steps, ({ stage = '' }) => stage)) {
     const rowOf = (name: string | undefined) => rows.find((row) => row.name === name);
-    const { endedAt = newestAt } = rowOf(steps.at(-1)?.name) ?? {};
-    if (!rowOf(steps[0]?.name) || newestAt - endedAt > toMs(MONITORING_LAG)) continue;
+    const { endedAt = now } = rowOf(steps.at(-1)?.name) ?? {};
+    if (!rowOf(steps[0]?.name) || now - endedAt > toMs(MONITORING_LAG)) continue;
     const reboot = rowOf(steps.find(({ probe }) => probe.kind === 'node-power')?.name);
     const begun = steps.filter(({ name }) => (rowOf(name)?.sent ?? 0) > 0);
     const vmids = changesOfPlan({ steps: begun }).flatMap((change) => ('vmid' in change ? [change.vmid] : []));
@@ -62,13 +67,13 @@ export function plannedReason(
   now: number,
 ): string | undefined {
   if (downtimes.length === 0) return undefined;
-  const open = openMembers(incident);
-  const members = open.length > 0 ? open : incident.news;
+  // Lines that only inform, as of a replication that has turned round, say nothing about what is wrong.
+  const members = newestPerMember(incident.news.filter(({ severity }) => severity !== 'info'));
   const inTime = downtimes.filter((downtime) => !isOverdue(downtime, now));
   const covering = members.map((news) => inTime.find((downtime) => isPlanned(news, downtime)));
   const [first] = covering;
   if (first === undefined || covering.includes(undefined)) return undefined;
-  return `planned: ${first.node} is being updated by run ${first.run}`;
+  return `${PLANNED_PREFIX}${first.node} is being updated by run ${first.run}`;
 }
 
 const isOverdue = ({ rebootedAt, isBack }: PlannedDowntime, now: number): boolean =>

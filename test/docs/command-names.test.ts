@@ -9,9 +9,9 @@ import { commands } from '../../handlers/index.ts';
  */
 const top = join(import.meta.dirname, '../..');
 const names = commands.map(({ name }) => name).filter((name) => name.includes(' ') || name === 'whoami');
-/** Not behind a root, and more than the name alone, which is no text but a command's id. */
+/** Not behind a root, and more than the name alone, which is no text but a command's id. `bascule node update` is for a terminal. */
 const bare = new RegExp(
-  `(?<!root\\}|(?:Of|PrefixAt)\\([^)]*\\)\\}|[\\w.-])(?!(?<=')[a-z ]+')(?:${names.join('|')})(?![\\w-])`,
+  `(?<!root\\}|bascule |(?:Of|PrefixAt)\\([^)]*\\)\\}|[\\w.-])(?!(?<=')[a-z ]+')(?:${names.join('|')})(?![\\w-])`,
 );
 /** Not for people in a chat, typed for them behind `/pve`, or the same words with another meaning. */
 const OTHERWISE =

@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { PlannedStep, PlanRisk, Probe } from '../../../src/core/plan.ts';
 import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
+import { checkRebootRights } from '../../operations/token-rights.ts';
 import { drainRisks, type StayingGuest, stuckReasons } from '../drain/consequences.ts';
 import { readEmptiedNodes } from '../drain/emptied-nodes.ts';
 import type { DrainMove } from '../drain/placement.ts';
@@ -52,6 +53,12 @@ export async function planRebootCycle(
   const guests = await readNodeGuests(name, context);
   const { moves, stuck } = await placeGuestsForReboot(name, guests, whyNoneMoves, context);
   assertMayGoDownWithNode(stuck, guests, wanted.down ?? false, { what, bot });
+  await checkRebootRights(
+    context,
+    name,
+    moves.map(({ guest }) => guest),
+    what,
+  );
   const staying = guests.running.filter(({ vmid }) => stuck.some(({ guest }) => guest.vmid === vmid));
   const runsOnly = (allowed: readonly Guest[]): Probe => {
     const probe = { kind: 'node-empty', node: name, spare: true, except: allowed.map(({ vmid }) => vmid) } as const;

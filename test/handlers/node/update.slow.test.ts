@@ -7,16 +7,7 @@ let world: World;
 async function open(options: WorldOptions = {}): Promise<void> {
   world = await openWorld({ ssh: true, ...options, simulator: { speed: 1000, ...options.simulator } });
 }
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail')
-    console.log(
-      world.oscar
-        .sees()
-        .filter((t) => !/^Moving/.test(t))
-        .join('\n-----\n'),
-    );
-  await world.close();
-});
+afterEach(() => world.close());
 
 const packages = (node: string) => packagesOf(world.simulator.world, node);
 const effects = (kind: string) => world.simulator.effects.all.filter((effect) => effect.kind === kind);
@@ -35,6 +26,13 @@ async function reaches(step: string, state: string): Promise<void> {
   const { id } = await world.request('node update');
   const isThere = async () => (await world.store.steps(id)).some((row) => row.name === step && row.state === state);
   await world.slack.waitFor(isThere, `${step} to be ${state}`);
+}
+
+async function timePasses(minutes: number): Promise<void> {
+  world.clock.passes(minutes * 60_000);
+  world.tasks.passes(minutes * 60_000);
+  await world.bot.poller.poll('off');
+  await world.bot.incidents.tick();
 }
 
 /** A gate counts from when the run comes to it, which no row shows. */
@@ -118,31 +116,26 @@ test('a planned reboot raises no alarm, but a node that does not come back does,
   await open({ watch: true });
   await world.polls();
   packages('ovh2').rebootFault = 'stays-off';
-  const passes = async (minutes: number) => {
-    world.clock.passes(minutes * 60_000);
-    world.tasks.passes(minutes * 60_000);
-    await world.bot.poller.poll('off');
-  };
   // What is found soon after the start of monitoring is not posted anyway.
-  await passes(20);
+  await timePasses(20);
   // A real drain lasts for several polls.
   world.tasks.hold(() => reboots().length > 0);
   await approve('node update ovh2,ovh3', 'update 2 nodes');
   await reaches('reboot-ovh2', 'intent');
-  await passes(0.25);
-  await passes(0.25);
+  await timePasses(0.25);
+  await timePasses(0.25);
   world.tasks.release();
   await world.slack.waitFor(() => !world.simulator.world.node('ovh2').powered, 'ovh2 to go off');
   const alertsOfNode = async () =>
     (await world.store.incidents({ states: ['open'] })).filter(({ key }) => key === 'node/ovh2');
-  await passes(2);
-  await passes(2);
+  await timePasses(2);
+  await timePasses(2);
   expect(await alertsOfNode()).toMatchObject([{ held: expect.stringContaining('planned: ovh2 is being updated') }]);
   expect(world.oscar.sees().join('\n')).not.toMatch(/UNREACHABLE|Failover|in maintenance/);
-  await passes(12);
+  await timePasses(12);
   await world.oscar.reads('Node NOT BACK: ovh2');
   expect(await alertsOfNode()).toMatchObject([{ severity: 'critical' }]);
-  await passes(16);
+  await timePasses(16);
   const card = await world.oscar.reads('[Return ovh2]', 'ovh2: 5 packages updated, NOT seen back from its reboot');
   expect(card).toContain('ovh3: not begun');
   expect(effects('update.install')).toHaveLength(1);
@@ -238,4 +231,22 @@ test('a single host takes its guests down only when asked to, and starts them ag
   expect(await approve('node update all down:yes', 'update node ovh1')).toContain('DOWN while ovh1 reboots: 101 proxy');
   await world.oscar.reads('Updated: ovh1', 'rebooted');
   expect(places()).toEqual(before);
+});
+
+test('the maintenance of a node that comes back is never posted, also where monitoring sees its end after the run', async () => {
+  await open({ watch: true });
+  await world.polls();
+  await timePasses(20);
+  world.tasks.hold(() => reboots().length > 0);
+  await approve('node update ovh2', 'update node ovh2');
+  await reaches('reboot-ovh2', 'intent');
+  await timePasses(0.25);
+  await timePasses(0.25);
+  world.tasks.release();
+  await world.oscar.reads('Updated: ovh2');
+  await world.bot.incidents.tick();
+  for (let polls = 0; polls < 4; polls++) await timePasses(0.25);
+  await world.settled();
+  const alerts = (await world.store.incidents({})).filter(({ key }) => key === 'node/ovh2');
+  expect(alerts).toMatchObject([{ state: 'resolved', held: expect.stringContaining('planned') }]);
 });

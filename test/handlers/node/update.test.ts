@@ -4,48 +4,52 @@ import { planAspects } from '../../../src/access/plan-aspects.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { planOf, refusalOf } from '../../support/views/call-command.ts';
 import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { NOTHING_WAITS, nodesWithUpdates } from '../../support/views/fake-updates.ts';
+import { allowReboots, NOTHING_WAITS, nodesWithUpdates } from '../../support/views/fake-updates.ts';
 
+const cluster = () => allowReboots(fourNodes());
 const nodes = nodesWithUpdates();
 const orderOf = (plan: Plan) => (plan.intent as NodeUpdateIntent).nodes.map(({ node }) => node);
 
 test('nodes keep the order in which they were typed, and one with nothing to do is left out', async () => {
   const around = { nodes: nodesWithUpdates({ ovh1: NOTHING_WAITS }) };
-  const plan = await planOf('node update', { node: 'OVH4, ovh1 ovh2,ovh4' }, fourNodes(), around);
+  const plan = await planOf('node update', { node: 'OVH4, ovh1 ovh2,ovh4' }, cluster(), around);
   expect(orderOf(plan)).toEqual(['ovh4', 'ovh2']);
 });
 
 test('the node of the bot comes last, and before it the one with the gateway of guests', async () => {
-  const world = fourNodes();
-  const card = (ip: string, gateway?: string) => [{ key: 'net0', bridge: 'vmbr0', ip, gateway }];
+  const world = cluster();
+  const card = (ip: string, gateway?: string) => [{ key: 'net0', name: 'eth0', bridge: 'vmbr0', ip, gateway }];
   const cards = new Map([
     [117, card('10.9.0.1/24')],
     [103, card('10.9.0.2/24', '10.9.0.1')],
   ]);
   world.guests = world.guests.map((guest) => ({ ...guest, networks: cards.get(guest.vmid) ?? [] }));
-  const plan = await planOf('node update', { node: 'all', reboot: 'no' }, world, { nodes, bot: { host: 'ovh1' } });
+  const plan = await planOf('node update', { node: 'all', reboot: 'no' }, world, {
+    nodes,
+    bot: { host: 'ovh1', keys: [] },
+  });
   expect(orderOf(plan)).toEqual(['ovh3', 'ovh4', 'ovh2', 'ovh1']);
 });
 
 test('reboot:no moves no guest, and reboot:yes reboots a node that has nothing to install', async () => {
-  const installs = await planOf('node update', { node: 'ovh1', reboot: 'no' }, fourNodes(), { nodes });
+  const installs = await planOf('node update', { node: 'ovh1', reboot: 'no' }, cluster(), { nodes });
   expect(installs.steps.map(({ name }) => name)).toEqual(['install-ovh1', 'end-ovh1']);
   const around = { nodes: nodesWithUpdates({ ovh4: NOTHING_WAITS }) };
-  expect((await refusalOf('node update', { node: 'ovh4' }, fourNodes(), around)).what).toBe('Nothing to update: ovh4');
-  const reboots = await planOf('node update', { node: 'ovh4', reboot: 'yes' }, fourNodes(), around);
+  expect((await refusalOf('node update', { node: 'ovh4' }, cluster(), around)).what).toBe('Nothing to update: ovh4');
+  const reboots = await planOf('node update', { node: 'ovh4', reboot: 'yes' }, cluster(), around);
   expect(reboots.steps.map(({ name }) => name)).toContain('reboot-ovh4');
 });
 
 test('a guest that cannot move is named, and goes down only with down:yes', async () => {
-  const refusal = await refusalOf('node update', { node: 'ovh3', move: 'no' }, fourNodes(), { nodes });
+  const refusal = await refusalOf('node update', { node: 'ovh3', move: 'no' }, cluster(), { nodes });
   expect(refusal.why).toContain('200 win cannot move');
-  const { risks } = await planOf('node update', { node: 'ovh2,ovh3', down: 'yes', move: 'no' }, fourNodes(), { nodes });
+  const { risks } = await planOf('node update', { node: 'ovh2,ovh3', down: 'yes', move: 'no' }, cluster(), { nodes });
   const says = risks.find(({ code }) => code === 'guests-down')?.says;
   expect(says).toMatch(/DOWN while ovh2 reboots: 117 wiki.*DOWN while ovh3 reboots: 200 win/);
 });
 
 test('no node is updated while placement groups of Ceph are not clean', async () => {
-  const world = fourNodes();
+  const world = cluster();
   world.ceph = { whole: false, agreeing: ['ovh1'], monitors: 1, disksOn: [], pools: [] };
   const { why } = await refusalOf('node update', { node: 'ovh4', reboot: 'no' }, world, { nodes });
   expect(why).toBe('Not all placement groups of Ceph are active and clean');
@@ -53,10 +57,15 @@ test('no node is updated while placement groups of Ceph are not clean', async ()
 
 test('policies are asked about the reboot of each node that has one', async () => {
   const around = { nodes: nodesWithUpdates({ ovh2: { rebootAfter: false } }) };
-  const plan = await planOf('node update', { node: 'ovh1,ovh2,ovh4' }, fourNodes(), around);
+  const plan = await planOf('node update', { node: 'ovh1,ovh2,ovh4' }, cluster(), around);
   const aspects = planAspects(plan, { action: 'node.update', risk: 'disruptive' }, false);
   const nodesOf = (wanted: string) =>
     aspects.flatMap(({ action, resource }) => (action === wanted && resource.type === 'Node' ? resource.node : []));
   expect(nodesOf('node.reboot').toSorted()).toEqual(['ovh1', 'ovh4']);
   expect(nodesOf('node.update').toSorted()).toEqual(['ovh1', 'ovh2', 'ovh4']);
+});
+
+test('a token that may not reboot is refused before anything is installed', async () => {
+  const { why } = await refusalOf('node update', { node: 'ovh4' }, fourNodes(), { nodes });
+  expect(why).toBe("The bot's token lacks Sys.PowerMgmt on /nodes");
 });

@@ -260,6 +260,7 @@ export async function answerOf(
     sites: around.sites ?? [],
     bot: BOT,
     menu: async () => around.menu ?? menuOf(commands),
+    seesAllGuests: async () => true,
     mayRun: (command) => (around.menu ?? menuOf(commands)).some(({ name }) => name === command),
     may: around.may ?? (() => true),
     verdictFor: async () => ({ answer: 'allowed', needs: [], policies: [], why: '' }),

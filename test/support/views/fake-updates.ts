@@ -1,6 +1,6 @@
 import type { NodeUpdates } from '../../../src/core/node-updates.ts';
 import type { NodeReader } from '../../../src/core/nodes.ts';
-import { NOW } from './fake-cluster-reader.ts';
+import { type FakeWorld, NOW } from './fake-cluster-reader.ts';
 import { fakeNodes } from './fake-nodes.ts';
 
 /** A security update and a kernel wait. */
@@ -37,4 +37,9 @@ export function nodesWithUpdates(byNode: Readonly<Record<string, Partial<NodeUpd
   const updates = async (node: string) => waitingUpdates(byNode[node]);
   const dryRun = async () => ({ would: [] });
   return fakeNodes(['ovh1', 'ovh2', 'ovh3', 'ovh4'], { updates, refreshUpdates: updates, dryRun });
+}
+
+export function allowReboots(world: FakeWorld): FakeWorld {
+  world.permissions = { '/': [...(world.permissions['/'] ?? []), 'Sys.PowerMgmt', 'VM.Migrate'] };
+  return world;
 }

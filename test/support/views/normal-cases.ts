@@ -14,7 +14,7 @@ import { backup, type FakeWorld, fourNodes, job, NOW, snapshot } from './fake-cl
 import { filesOn, fileVersion, restoredBefore } from './fake-files.ts';
 import { fakeGrant, handKey, handUser, NEW_KEY, OLD_KEY, withGrants } from './fake-grants.ts';
 import { fakeNodes } from './fake-nodes.ts';
-import { nodesWithUpdates } from './fake-updates.ts';
+import { allowReboots, nodesWithUpdates } from './fake-updates.ts';
 import { killed } from './killed-create.ts';
 
 const scheduled = [
@@ -89,7 +89,7 @@ export const normal: Readonly<Record<string, Normal>> = {
   'node drain': [{ node: 'ovh1', for: '4h' }, () => {}],
   'node return': [{ node: 'ovh2' }, () => {}, { kept: drains }],
   'node reboot': [{ node: 'ovh1', down: 'yes' }, () => {}],
-  'node update': [{ node: 'ovh1' }, () => {}, { nodes: nodesWithUpdates() }],
+  'node update': [{ node: 'ovh1' }, allowReboots, { nodes: nodesWithUpdates() }],
   'node shutdown': [{ node: 'ovh4' }, () => {}],
   'ct unlock': [{ vmid: '110' }, (world) => (world.guests[1] = { ...world.guests[1]!, lock: 'create' }), killed(110)],
   'factor reset': [{ person: '@alice' }, () => {}, { ...inside(access()), factors: { alice: lostPhone } }],
