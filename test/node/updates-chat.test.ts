@@ -20,12 +20,13 @@ beforeAll(async () => {
 removePackagesAfterAll('app intel-microcode');
 
 test('the bot ends while dpkg runs, and the next one sees the update to its end', async () => {
-  const world = await worldOnMachine();
+  // An update waits for a working master of HA, so HA's rounds must run.
+  const world = await worldOnMachine({ simulator: { speed: 10 } });
   onTestFinished(() => world.close());
   const { oscar, nina } = world;
   await oscar.says(`node update ${NODE} reboot:no`);
-  await oscar.reads(`Update node ${NODE}`, 'intel-microcode');
-  await nina.clicks('Approve', NODE);
+  await oscar.reads(`update node ${NODE}`, 'intel-microcode');
+  await nina.clicks('Approve', `update node ${NODE}`);
   await machine.until('grep -x 2 /var/log/app-installs');
 
   await world.restart();
