@@ -44,7 +44,10 @@ function withProgress(
 ): CardWithOffers {
   const progress = scene.command?.progress?.(plan, { id, state, steps: scene.steps, left, startedAt });
   if (!progress) return card;
-  return { ...card, lines: [...(card.lines ?? []), ...(progress.lines ?? [])], offers: progress.offers };
+  const { lines = [], code } = card;
+  // The last line of a failure with commands to type is their heading.
+  const place = state === 'failed' && code ? lines.length - 1 : lines.length;
+  return { ...card, lines: lines.toSpliced(place, 0, ...(progress.lines ?? [])), offers: progress.offers };
 }
 
 function approvedCard(request: RequestRecord, scene: RequestCardContext): Card {

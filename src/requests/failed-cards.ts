@@ -28,7 +28,9 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   const lines = [
     ...noteLines.map(capitalizeUnlessName),
     // The command of a plan in stages says itself what stays.
-    ...(hasStages(request.plan) ? stillThere : aftermathLines(aftermath)),
+    ...(hasStages(request.plan)
+      ? stillThere.filter((line) => !isSaidIn(request.note, line))
+      : aftermathLines(aftermath)),
     ...stepWarningLines(request, scene.steps),
   ];
   if (isStopped && aftermath.keepsIndependentSteps && !hasStages(request.plan)) {
@@ -49,6 +51,9 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
     footer: requestFooter(request, scene),
   };
 }
+
+/** The line names a step, and then what was seen of it. */
+const isSaidIn = (note: string, line: string): boolean => note.includes(line.replace(/^[^:]*: /, ''));
 
 function aftermathOf({ plan }: RequestRecord, steps: readonly StepRecord[], stillThere: readonly string[]): Aftermath {
   const notUndone = steps.filter(({ state }) => state !== 'pending' && state !== 'undone').map(({ name }) => name);

@@ -26,7 +26,7 @@ test('the node of the bot comes last, and before it the one with the gateway of 
   world.guests = world.guests.map((guest) => ({ ...guest, networks: cards.get(guest.vmid) ?? [] }));
   const plan = await planOf('node update', { node: 'all', reboot: 'no' }, world, {
     nodes,
-    bot: { host: 'ovh1', keys: [] },
+    bot: { host: 'ovh1', keys: '' },
   });
   expect(orderOf(plan)).toEqual(['ovh3', 'ovh4', 'ovh2', 'ovh1']);
 });
