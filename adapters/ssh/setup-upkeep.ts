@@ -71,6 +71,10 @@ export const nodeRemovalScript = (): string =>
   case $lock in */question-*) continue ;; esac
   [ ! -f "$lock" ] || flock -n "$lock" true || { echo 'the bot is changing something on this node. Try again when its card has the result' >&2; exit 1; }
 done
+if [ -d /run/systemd/system ] && systemctl list-units --no-legend --state=activating,active,deactivating 'bascule-update-*' | grep -q bascule-update; then
+  echo 'the bot is updating the packages of this node. Try again when its card has the result' >&2
+  exit 1
+fi
 changed=0
 remove() {
   for path; do

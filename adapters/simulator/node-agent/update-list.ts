@@ -46,7 +46,12 @@ export function bootFactsOf({ world, node }: AgentState) {
 const isInstalling = ({ installations }: SimulatedPackages): boolean =>
   [...installations.values()].some(({ state }) => state === 'running');
 
-function packageObstacles({ install, remove }: SimulatedUpgrade): UpdateObstacle[] {
+type OfferedPackage = SimulatedUpgrade['install'][number];
+
+const changesMajor = ({ from, to }: OfferedPackage): boolean =>
+  from !== null && Number.parseInt(from, 10) !== Number.parseInt(to, 10);
+
+function packageObstacles({ install, remove }: SimulatedUpgrade, kept: readonly OfferedPackage[]): UpdateObstacle[] {
   const found: UpdateObstacle[] = [];
   const lost = remove.find(({ name }) => name === 'proxmox-ve' || name === 'pve-manager');
   if (lost)
@@ -56,16 +61,20 @@ function packageObstacles({ install, remove }: SimulatedUpgrade): UpdateObstacle
       next: 'check the repositories of the node: one of Proxmox is missing, or is for another release of Debian',
     });
   const major = install.find(
-    ({ name, from, to }) =>
-      ['proxmox-ve', 'pve-manager', 'base-files'].includes(name) &&
-      from !== null &&
-      Number.parseInt(from, 10) !== Number.parseInt(to, 10),
+    (offered) => ['proxmox-ve', 'pve-manager', 'base-files'].includes(offered.name) && changesMajor(offered),
   );
   if (major)
     found.push({
       code: 'major-version',
       why: `the upgrade would take ${major.name} from ${major.from ?? ''} to ${major.to}, another major version`,
       next: 'do that by hand, as the upgrade guide of Proxmox says',
+    });
+  const mixed = kept.find((offered) => offered.name === 'pve-manager' && changesMajor(offered));
+  if (mixed && !major)
+    found.push({
+      code: 'major-version',
+      why: `the sources offer pve-manager ${mixed.to}, another major version: apt would keep ${mixed.from ?? ''} and mix the packages of both`,
+      next: 'correct the repositories of the node, or upgrade by hand, as the upgrade guide of Proxmox says',
     });
   return found;
 }
@@ -112,6 +121,7 @@ export function listNodeUpdates(agent: AgentState): NodeUpdates {
   const { lists, held, runningKernel } = packages;
   const waiting = lists?.upgrade.install.toSorted(byName) ?? [];
   const install = waiting.filter(({ name }) => !held.includes(name));
+  const kept = waiting.filter(({ name }) => held.includes(name));
   const upgrade = { install, remove: lists?.upgrade.remove.toSorted(byName) ?? [] };
   const kernels = kernelsIn(upgrade);
   const downloadBytes = (install.length + 110 * kernels.length) * MiB;
@@ -131,14 +141,14 @@ export function listNodeUpdates(agent: AgentState): NodeUpdates {
   return {
     ...upgrade,
     ...boot,
-    keptBack: waiting.map(({ name }) => name).filter((name) => held.includes(name)),
+    keptBack: kept.map(({ name }) => name),
     held,
     digest: digestOf(upgrade),
     complete: unread.length === 0,
     downloadBytes,
     refreshedAt: lists?.at ?? null,
     repositories: lists?.repositories ?? [],
-    obstacles: [...packageObstacles(upgrade), ...dpkgObstacles(packages), ...unread, ...spaceObstacles(space)],
+    obstacles: [...packageObstacles(upgrade, kept), ...dpkgObstacles(packages), ...unread, ...spaceObstacles(space)],
     space,
     kernel: {
       running: runningKernel,

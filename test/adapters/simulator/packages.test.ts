@@ -51,3 +51,12 @@ test('an update that loses its power has failed, and stands in the way of the ne
 test('an answer that cannot be read is no result', () => {
   expect(interpretInstallProbe(NODE, { state: 'done' }).state).toBe('unknown');
 });
+
+test('a node that holds pve-manager back takes no other package of the next major version', async () => {
+  const { agent, world } = await openTwin();
+  const install = [{ name: 'pve-manager', from: '8.4.1', to: '9.0.3', security: false }];
+  Object.assign(packagesOf(world, NODE), { held: ['pve-manager'], offered: { install, remove: [] } });
+  const request = { v: 1, id: 'run-1', verb: 'update.refresh', args: {} };
+  const { stdout } = await agent.answer(Buffer.from(JSON.stringify(request)));
+  expect(JSON.parse(stdout).result.obstacles).toMatchObject([{ code: 'major-version' }]);
+});

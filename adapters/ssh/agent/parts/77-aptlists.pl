@@ -8,6 +8,7 @@ $PROGRAM{$_} = "/usr/bin/$_" for qw(apt-get apt-cache dpkg-query);
 # This is not below $STATE, because apt downloads as the user _apt, who must get to the lists.
 my $UPDATES = '/var/lib/bascule-updates';
 our $REFRESH_WAIT = 180;
+my $NO_PROXMOX = 'none of them offers Proxmox VE';
 
 sub apt_options {
     return map { ('-o', $_) } "Dir::State::Lists=$ROOT$UPDATES/lists", "Dir::Cache::pkgcache=$ROOT$UPDATES/pkgcache.bin",
@@ -111,11 +112,13 @@ sub fetch_package_lists {
     my @states = map { repository_state($_, scalar repository_complaint($_, $folders->{$_}, $said)) } sort keys %{$folders};
     return \@states if grep { $_->{state} ne 'ok' } @states;
     return [@states, repository_state('the sources of apt', apt_error($said))] if !ok($said);
-    # A node whose enterprise repository was only switched off would look up to date for ever.
-    return \@states if !defined installed_proxmox_version();
-    my $offers = command('apt-cache', [apt_options(), 'madison', 'pve-manager']);
-    return \@states if $offers->{out} =~ /[|]/x;
-    return [@states, repository_state('the sources of apt', 'none of them offers Proxmox VE')];
+    # A node would look up to date for ever if its enterprise repository was only switched off, or was replaced by a
+    # repository of an older version.
+    my $installed = installed_proxmox_version() // return \@states;
+    my $major = major_of($installed);
+    my @offers = command('apt-cache', [apt_options(), 'madison', 'pve-manager'])->{out} =~ /^[^|\n]+[|][ ]*(?:\d+:)?(\d+)/mgx;
+    return \@states if grep { $_ >= $major } @offers;
+    return [@states, repository_state('the sources of apt', "$NO_PROXMOX $major")];
 }
 
 sub update_refresh {

@@ -93,7 +93,17 @@ sub proxmox_obstacles {
     push @found, obstacle('removes-proxmox', "the upgrade would remove $lost->{name}", 'check the repositories of the node: one of Proxmox is missing, or is for another release of Debian') if $lost;
     my ($major) = grep { $_->{name} =~ /\A(?:proxmox-ve|pve-manager|base-files)\z/x && defined $_->{from} && major_of($_->{from}) ne major_of($_->{to}) } reverse @{ $upgrade->{install} };
     push @found, obstacle('major-version', "the upgrade would take $major->{name} from $major->{from} to $major->{to}, another major version", 'do that by hand, as the upgrade guide of Proxmox says') if $major;
-    return @found;
+    return @found if $major || !grep { $_ eq 'pve-manager' } @{ $upgrade->{keptBack} };
+    return (@found, mixed_version_obstacle());
+}
+
+# Where apt cannot install the pve-manager of the next version, it keeps that back and takes the rest of that version.
+sub mixed_version_obstacle {
+    my $said = command('apt-cache', [apt_options(), 'policy', 'pve-manager']);
+    my ($from, $to) = $said->{out} =~ /^[ ]+Installed:[ ]([!-~]+)\n[ ]+Candidate:[ ]([!-~]+)$/mx or unreadable('apt-cache said: ' . failure_reason($said));
+    return if major_of($from) eq major_of($to);
+    return obstacle('major-version', "the sources offer pve-manager $to, another major version: apt would keep $from and mix the packages of both",
+        'correct the repositories of the node, or upgrade by hand, as the upgrade guide of Proxmox says');
 }
 
 sub list_obstacles {
@@ -104,7 +114,13 @@ sub list_obstacles {
         subscription => ['wants a subscription', 'enter a subscription key, or use the no-subscription repository in its place'],
         broken       => ['cannot be used', "on the node: apt-get update; once that works, remove $UPDATES/lists if this stays"],
     );
-    return map { obstacle('repository', "$_->{name} $words{ $_->{state} }[0]: $_->{why}", $words{ $_->{state} }[1]) } grep { $_->{state} ne 'ok' } @{ $refresh->{repositories} };
+    my @found;
+    for my $repository (grep { $_->{state} ne 'ok' } @{ $refresh->{repositories} }) {
+        my ($fault, $next) = @{ $words{ $repository->{state} } };
+        $next = 'on the node: add the enterprise or the no-subscription repository of that version' if $repository->{why} =~ /\A\Q$NO_PROXMOX\E/x;
+        push @found, obstacle('repository', "$repository->{name} $fault: $repository->{why}", $next);
+    }
+    return @found;
 }
 
 sub update_list {
@@ -150,9 +166,11 @@ sub update_check {
     my $checker = 'pve' . major_of($version) . 'to' . (major_of($version) + 1);
     return { checker => undef, failures => [], warnings => [], passed => 0, skipped => 0, unfinished => undef } if !-x ($PROGRAM{$checker} // '');
     my $said = command($checker, ['--full'], { wait => $CHECKER_WAIT });
-    # It prints colours also where there is no terminal. A finding goes on in the lines that are indented.
-    my $text = $said->{out} =~ s/\e\[[\d;]*m//grx;
-    my %found = map { $_ => [map { visible(s/\s+/ /grx, 900) } $text =~ /^$_:[ ](.*(?:\n[ \t]+\S.*)*)/mgx] } qw(FAIL WARN PASS SKIP);
+    # It prints colours also where there is no terminal, and resets them after each finding. Only that tells where one
+    # ends, since its further lines, which often hold the remedy, need not be indented.
+    my $text = $said->{out} =~ s/^\e\[0m/\0\n/mgrx =~ s/\e\[[\d;]*m//grx;
+    my $end = qr/^(?:\0|=[ ]|(?:FAIL|WARN|PASS|SKIP|INFO|NOTICE):[ ])|\z/mx;
+    my %found = map { $_ => [map { visible(join(' ', split ' '), 900) } $text =~ /^$_:[ ](.*?)(?=$end)/msgx] } qw(FAIL WARN PASS SKIP);
     return {
         checker    => $checker,
         failures   => $found{FAIL},
