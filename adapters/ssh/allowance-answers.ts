@@ -43,12 +43,16 @@ export const reportedAllowancesSchema = z
   })
   .catch({ siteScripts: [], units: [], faults: ['the node tells its lists in a form that cannot be read'] });
 
+/** Colours and the return before a line's end, as the node spells them out. They would hide a secret from the masker. */
+const TERMINAL_CODES = /\\x1b\[[0-9;]*[mK]|\\x0d$/gm;
+
 /** Secrets are masked here, because the lines go on into the journal, the audit, the card and the thread. */
 function maskedLines({ text, cut }: z.output<typeof output>): string[] {
   // A cut may go through a secret and leave a rest that is not recognised as one.
   const whole = cut ? text.slice(text.indexOf('\n') + 1) : text;
-  if (whole.trim() === '') return [];
-  const lines = visibleBlock(new SecretMasker().mask(whole)).trimEnd().split('\n');
+  const plain = whole.replace(TERMINAL_CODES, '');
+  if (plain.trim() === '') return [];
+  const lines = visibleBlock(new SecretMasker().mask(plain)).trimEnd().split('\n');
   return lines.map((printed) => truncate(printed, MAX_LINE_LENGTH));
 }
 

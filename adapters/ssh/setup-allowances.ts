@@ -68,5 +68,5 @@ export const allowancesCommands = (
 ): string => `told=$(${SET_ALLOWANCES_COMMAND.join(' ')} <<'BASCULE_END'
 ${setAllowancesScript(wanted)}BASCULE_END
 )
-echo "\${told:-the scripts and units are as the config of the bot has them}"
+printf '%s\\n' "\${told:-the scripts and units are as the config of the bot has them}"
 `;

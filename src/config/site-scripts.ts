@@ -26,7 +26,7 @@ export function readSiteScripts(config: Pick<Config, 'scripts' | 'clusters'>): r
 
 function readProgram(path: string): TextFile {
   const file = readScript(path);
-  if (!file.text.startsWith('#!')) throw new Error(`${path} must begin with a line such as #!/bin/sh`);
+  if (!file.text.startsWith('#!/')) throw new Error(`${path} must begin with a line such as #!/bin/sh`);
   return file;
 }
 

@@ -27,6 +27,8 @@ export function readTextFile(path: string, kind: string, maxBytes: number): Text
     throw new Error(`${path} ${(error as Error).message}`);
   }
   if (text.includes('\0')) throw new Error(`${path} is not a ${kind}: it has a NUL byte`);
+  // Linux allows blanks after #!, and the node program does not.
+  if (kind === 'script') text = text.replace(/^#![ \t]+(?=\/)/, '#!');
   return { text, sha256: createHash('sha256').update(text).digest('hex') };
 }
 

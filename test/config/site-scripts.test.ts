@@ -15,6 +15,8 @@ const folder = mkdtempSync(join(tmpdir(), 'bascule-scripts-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 writeFileSync(join(folder, 'a.sh'), '#!/bin/sh\necho hi\n');
 writeFileSync(join(folder, 'windows.sh'), '\uFEFF#!/bin/sh\r\necho hi\r\n');
+writeFileSync(join(folder, 'blank.sh'), '#! /bin/sh\necho hi\n');
+writeFileSync(join(folder, 'no-path.sh'), '#!sh\necho hi\n');
 writeFileSync(join(folder, 'bare.sh'), 'echo hi\n');
 
 const CLUSTER = "{ urls: ['https://192.0.2.1:8006'], token: x }";
@@ -39,7 +41,12 @@ test('a script that Windows has saved is the same script, with the same hash', (
   expect(fromWindows).toEqual(readSiteScripts(withScript('file: a.sh, guests: all'))[0]);
 });
 
+test('a blank after #! is removed, since the node would refuse the script after its approval', () => {
+  expect(readSiteScripts(withScript('file: blank.sh, guests: all'))[0]?.text).toBe('#!/bin/sh\necho hi\n');
+});
+
 test.each([
+  ['file: no-path.sh, guests: all', 'must begin with a line such as #!/bin/sh'],
   ['file: a.sh', 'with guests or with nodes'],
   ['file: a.sh, guests: [103], nodes: all', 'not both'],
   ['file: a.sh, guests: [wiki]', 'must be the number of a guest'],

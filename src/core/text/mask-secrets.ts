@@ -168,10 +168,10 @@ const MULTI_LINE_RULES: readonly Rule[] = [
     pattern:
       /(?<head>-----BEGIN (?!(?:[\w ]|-(?!-))*PUBLIC)(?:[\w ]|-(?!-))*KEY(?: BLOCK| V\d+)?-----)(?<secret>[\s\S]*?)(?<tail>-----END (?:[\w ]|-(?!-))*KEY(?: BLOCK| V\d+)?-----|$(?![\s\S]))/gi,
   },
-  // The end of what a program printed may begin inside a key.
+  // The end of what a program printed may begin inside a key. In a journal, each line begins with its time and program.
   {
     pattern:
-      /(?<secret>(?:^[A-Za-z0-9+/=]{1,100}\n){1,120})(?<tail>-----END (?:[A-Z0-9 ]*PRIVATE KEY|OpenVPN Static key))/gm,
+      /(?<secret>(?:^(?:\d\S{1,40} \S{1,100}: )?[A-Za-z0-9+/=]{1,100}\n){1,120})(?<tail>(?:\d\S{1,40} \S{1,100}: )?-----END (?:[A-Z0-9 ]*PRIVATE KEY|OpenVPN Static key))/gm,
   },
   // OpenVPN can hold the contents of such files inside its config.
   {

@@ -63,6 +63,18 @@ test('the line through which a log was cut is left out, since it may hold the re
   expect(unitLogSchema.parse({ output })).toEqual({ lines: ['ready'], cut: true });
 });
 
+test('neither colours, returns nor the times of a journal hide a secret from the masker', () => {
+  const linesOf = (...printed: string[]) =>
+    unitLogSchema.parse({ output: { text: printed.join('\n'), bytes: 200, cut: false } }).lines;
+  expect(linesOf(String.raw`\x1b[1mpassword\x1b[0m=hunter2hunter2\x0d`)).toEqual(['password=***secret-1***']);
+  const key = ['MIIEvQIBADANBgkq', 'hkiG9w0BAQEFAASC', '-----END PRIVATE KEY-----'];
+  for (const lines of [
+    key.map((line) => `2026-01-05T03:00:00+0000 app[71]: ${line}`),
+    key.map((line) => String.raw`${line}\x0d`),
+  ])
+    expect(linesOf(...lines).join('\n')).not.toMatch(/MIIE|hkiG/);
+});
+
 test('only patterns that Perl reads in the same way are portable', () => {
   const portable = ['[a-z0-9.-]+', '^(?:www|api)\\.\\w{1,9}$', '[*+?]+', '[^/]+'];
   expect(portable.filter((pattern) => !isPortablePattern(pattern))).toEqual([]);
