@@ -114,6 +114,13 @@ ${more}}
   const why = async (verb: string, args: object): Promise<string> => (await node.ask(verb, args)).answer.error?.why;
   const file = () => join(node.folder, 'etc/nginx/conf.d/bascule-wiki.example.org.conf');
 
+  const inProxy = (name: string) => join(node.folder, 'etc/nginx', name);
+  const makeCertificate = (name: string, names: string) => {
+    const request = '-x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=wiki'.split(' ');
+    const files = ['-keyout', inProxy(`${name}.key`), '-out', inProxy(`${name}.pem`)];
+    execFileSync('openssl', ['req', ...request, '-addext', `subjectAltName=${names}`, ...files], { stdio: 'ignore' });
+  };
+
   /** What a browser gets. */
   const opens = (host: string, secure = false, auth?: string): Promise<string> =>
     new Promise((resolve, reject) => {
@@ -202,11 +209,7 @@ ${more}}
   });
 
   test('with a wildcard and a password is served with the certificate of its template, if that has all names', async () => {
-    const inProxy = (name: string) => join(node.folder, 'etc/nginx', name);
-    const request = '-x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=wiki'.split(' ');
-    const names = ['-addext', 'subjectAltName=DNS:*.example.org,DNS:*.wiki.example.org'];
-    const files = ['-keyout', inProxy('own.key'), '-out', inProxy('own.pem')];
-    execFileSync('openssl', ['req', ...request, ...names, ...files], { stdio: 'ignore' });
+    makeCertificate('own', 'DNS:*.example.org,DNS:*.wiki.example.org');
     const own = template('auth_basic wiki; auth_basic_user_file /etc/nginx/people;\n')
       .replace('# https\n', '')
       .replace('{certificate}', '/etc/nginx/own.pem')
@@ -224,6 +227,20 @@ ${more}}
     expect(answers.sites.facts).toMatchObject({ skipped: [] });
     expect(answers.sites.facts.sites[0]).toMatchObject({ status: 401, upstream: { reach: 'open' } });
     await done('proxy.remove', about);
+  });
+
+  test.each([
+    ['its certificate in a file that it includes', ' ssl; include /etc/nginx/snakeoil.conf;'],
+    ['the older ssl on', '; ssl on; ssl_certificate /etc/nginx/plain.pem; ssl_certificate_key /etc/nginx/plain.key;'],
+  ])('whose template has %s is served over https', async (_kind, tls) => {
+    makeCertificate('plain', 'DNS:wiki.example.org');
+    const snippet = 'ssl_certificate /etc/nginx/plain.pem; ssl_certificate_key /etc/nginx/plain.key;\n';
+    writeFileSync(inProxy('snakeoil.conf'), snippet);
+    const own = `server { listen 127.0.0.1:${https}${tls} server_name {domain}; return 200 "own"; }\n`;
+    await done('proxy.site', site({ template: own }));
+    const answer = await opens('wiki.example.org', true).catch(String);
+    await done('proxy.remove', about);
+    expect(answer).toBe('200 own');
   });
 
   test('at a rate limit names the time to wait, also with the certbot that crashes over it', async () => {

@@ -51,27 +51,53 @@ export function hasMatchingBraces(text: string): boolean {
   return count('{') === count('}');
 }
 
-function sharedWithCatchAll([name = '', ...values]: readonly string[]): string {
+/** nginx reads these from the default server of a socket for all its sites, since it does not know the name yet. */
+const FOR_WHOLE_SOCKET = [
+  'ssl',
+  'http2',
+  'client_header_buffer_size',
+  'client_header_timeout',
+  'large_client_header_buffers',
+  'ignore_invalid_headers',
+  'merge_slashes',
+  'underscores_in_headers',
+];
+
+/** These are the words of each directive of a server. */
+type Directives = (readonly string[])[];
+
+const hasDirective = (server: Directives, wanted: string): boolean => server.some(([name]) => name === wanted);
+
+function hasCertificateElsewhere(server: Directives): boolean {
+  const words = server.flatMap(([name, ...values]) => (name === 'listen' || name === 'ssl' ? values : []));
+  return !hasDirective(server, 'ssl_certificate') && words.some((word) => ['ssl', 'quic', 'on'].includes(word));
+}
+
+function sharedWithCatchAll([name = '', ...values]: readonly string[], server: Directives): string {
   const [first] = values;
   if (first === undefined || values.some((value) => !/^[^\s"';{}#\\]+$/.test(value))) return '';
   const flags = values.filter((value) => ['ssl', 'quic', 'http2', 'proxy_protocol'].includes(value));
   if (name === 'listen') return `${[name, first, ...flags].join(' ')}; `;
-  const isAboutTls = name.startsWith('ssl_') || (name === 'include' && /(?:ssl|tls)[^/]*$/.test(first));
-  return isAboutTls ? `${[name, ...values].join(' ')}; ` : '';
+  const includesTls = name === 'include' && (/ssl|tls/.test(first) || hasCertificateElsewhere(server));
+  const isShared = name.startsWith('ssl_') || FOR_WHOLE_SOCKET.includes(name) || includesTls;
+  return isShared ? `${[name, ...values].join(' ')}; ` : '';
 }
 
 /** Returns, for each server of a site, one that stands before it and closes the connection. */
 export function catchAllServers(text: string): string {
   if (!hasMatchingBraces(text)) return '';
-  const servers: string[][] = [];
+  const servers: Directives[] = [];
   const open: string[] = [];
   for (const { end, words } of nginxStatements(text)) {
     if (end === '}') open.pop();
-    else if (open.join() === 'server') servers.at(-1)?.push(sharedWithCatchAll(words));
+    else if (open.join() === 'server') servers.at(-1)?.push(words);
     if (end === '{') open.push(words[0] ?? '');
     if (end === '{' && open.join() === 'server') servers.push([]);
   }
-  if (servers.length === 0) return '';
-  const lines = servers.map((shared) => `server { ${shared.join('')}server_name "${NO_SERVER_NAME}"; return 444; }\n`);
+  const lines = servers
+    .filter((server) => hasDirective(server, 'listen') || !hasDirective(server, 'include'))
+    .map((server) => server.map((words) => sharedWithCatchAll(words, server)).join(''))
+    .map((shared) => `server { ${shared}server_name "${NO_SERVER_NAME}"; return 444; }\n`);
+  if (lines.length === 0) return '';
   return `# Requests for names that no site lists end here, unless another server is the default.\n${lines.join('')}`;
 }

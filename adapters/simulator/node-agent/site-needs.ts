@@ -15,6 +15,25 @@ export function mustBeUpstream({ address }: SiteArgs, { agent }: AgentCall, what
     fault('forbidden', what, `${address} belongs to a node`, next);
 }
 
+/** Once a server listens on one address, nginx no longer looks there among those that listen on all addresses. */
+export function mustNotHideServers(
+  { vmid }: SiteArgs,
+  socketsBefore: ReadonlyMap<string, string>,
+  socketsAfter: ReadonlyMap<string, string>,
+  what: string,
+): void {
+  for (const socket of [...socketsAfter.keys()].sort()) {
+    const everywhere = socket.replace(/^[0-9.]+:/, '*:').replace(/^\[[^\]]*\]:/, '[::]:');
+    if (socketsBefore.has(socket) || !socketsBefore.has(everywhere)) continue;
+    fault(
+      'conflict',
+      what,
+      `its template listens on ${socket}, so the sites that listen on ${everywhere} would no longer answer at that address`,
+      `take the address out of listen in the template, or in CT ${vmid} let another server listen on ${socket} first`,
+    );
+  }
+}
+
 const filesNamedBy = (text: string, directive: string): string[] =>
   [...new Set(directiveValues(text, directive))].filter((path) => /^\/[\w./+@-]{1,300}$/.test(path)).sort();
 

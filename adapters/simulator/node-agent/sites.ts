@@ -21,7 +21,7 @@ import {
   siteText,
   WEBROOT,
 } from './site-file.ts';
-import { mustBeUpstream, mustHavePasswordFiles, mustServeAllNames } from './site-needs.ts';
+import { mustBeUpstream, mustHavePasswordFiles, mustNotHideServers, mustServeAllNames } from './site-needs.ts';
 
 /** The proxy.* verbs manage web sites behind the nginx of a container. */
 
@@ -106,7 +106,10 @@ function mustBeFreeDomain(args: SiteArgs, inside: RunningContainer, what: string
     fault('conflict', what, `it is published already, for ${behind}`, 'remove that first: proxy remove');
   }
   const wanted = new Map<string, string>();
-  for (const name of namesOfSite(args)) wanted.set(name, name).set(`.${name.replace(/^\*\./, '')}`, name);
+  // A template may make further names of the domain, such as www.{domain}.
+  const further = serverNames(siteText({ ...args, https: true })).filter((name) => name.endsWith(`.${args.domain}`));
+  for (const name of [...further, ...namesOfSite(args)])
+    wanted.set(name, name).set(`.${name.replace(/^\*\./, '')}`, name);
   for (const [path, text] of sortedByPath(mustReadNginxConfig(inside, what))) {
     const [taken] = serverNames(text).flatMap((name) => wanted.get(name) ?? []);
     if (path === file || taken === undefined) continue;
@@ -130,6 +133,7 @@ function mustKeepDefaultServers(args: SiteArgs, inside: RunningContainer, what: 
     );
   const before = defaultServers(files);
   const after = defaultServers(new Map(files).set(siteFile(args.domain), text));
+  mustNotHideServers(args, before, after, what);
   const taken = sortedByPath(before).filter(
     ([socket, name]) => after.get(socket) !== name && name !== NO_SERVER_NAME && !files.has(siteFile(name)),
   );

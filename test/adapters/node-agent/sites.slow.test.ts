@@ -307,6 +307,31 @@ test('each server of a site has one before it for the names that no site lists, 
   expect(await both('proxy.site', greedy)).toMatchObject({ next: 'take default_server out of the template' });
 });
 
+test('the server for unlisted names has what nginx reads from it for all sites, and opens no port of its own', async () => {
+  put('etc/nginx/own.conf', '');
+  const servers = [
+    'server { listen 443; ssl on; underscores_in_headers on; include /etc/nginx/own.conf; server_name {domain}; }',
+    'server { listen 8080; include /etc/nginx/own.conf; server_name {domain}; }',
+    'server { include /etc/nginx/own.conf; server_name {domain}; }',
+  ];
+  await both('proxy.site', { ...site, template: servers.join('\n') });
+  expect(text()?.match(/^.*(?=server_name "~)/gm)).toEqual([
+    'server { listen 443; ssl on; underscores_in_headers on; include /etc/nginx/own.conf; ',
+    'server { listen 8080; ',
+  ]);
+});
+
+test('a template takes neither an address nor a name of its own making from other sites', async () => {
+  const atOneAddress = template.replace('listen 80', 'listen 10.1.0.101:80');
+  expect((await both('proxy.site', { ...site, template: atOneAddress })).why).toBe(
+    'its template listens on 10.1.0.101:80, so the sites that listen on *:80 would no longer answer at that address',
+  );
+  const withShop = template.replace('{domain};', '{domain} shop.{domain};');
+  expect((await both('proxy.site', { ...site, domain: 'example.org', template: withShop })).why).toBe(
+    'another site has the name shop.example.org: /etc/nginx/conf.d/other.conf',
+  );
+});
+
 test('a template with a password needs its file', async () => {
   const locked = { ...site, template: `${template}auth_basic_user_file /etc/nginx/{domain}.htpasswd;\n` };
   expect(await both('proxy.site', locked)).toMatchObject({

@@ -108,8 +108,10 @@ sub must_be_free_domain {
     fault('conflict', $what, "it is published already, for " . ($facts->{guest} ? "guest $facts->{guest}" : $facts->{address}), 'remove that first: proxy remove')
       if $facts && $facts->{marker} ne $args->{marker};
     my $reads = must_read_nginx_config($vmid, $what);
+    # A template may make further names of the domain, such as www.{domain}.
+    my @further = grep { /[.]\Q$domain\E\z/x } server_names(site_text({ %{$args}, https => 1 }));
     # To nginx, .example.org is both example.org and *.example.org.
-    my %wanted = map { ($_ => $_, '.' . s/\A[*][.]//rx => $_) } site_names($args);
+    my %wanted = map { ($_ => $_, '.' . s/\A[*][.]//rx => $_) } @further, site_names($args);
     for my $path (grep { $_ ne site_file($domain) } sort keys %{ $reads->{files} }) {
         my ($taken) = map { $wanted{$_} // () } server_names($reads->{files}{$path}) or next;
         my $name = $taken eq $domain ? 'this name' : "the name $taken";
