@@ -8,8 +8,8 @@ import { requireListedVerb } from '../operations/script-and-unit-steps.ts';
 import { defineOption, guestOption, integerReader, optional } from '../options/index.ts';
 import { readUnitLogByHand } from './units/by-hand.ts';
 import { assertGuestRuns } from './units/inside-guest.ts';
-import { lastLinesForCard } from './units/last-lines.ts';
-import { spellUnit, unitOption } from './units/unit-option.ts';
+import { pageFromEnd, pagesBackOption } from './units/last-lines.ts';
+import { spellUnit, unitOption, withListedUnitsHint } from './units/unit-option.ts';
 
 const DEFAULT_LINES = 20;
 
@@ -23,7 +23,7 @@ export const serviceLog = defineCommand({
   name: 'service log',
   summary: 'The end of the log of a service in a container or VM, with secrets masked',
   examples: ['service log vmid:103 unit:nginx'],
-  options: { vmid: guestOption, unit: unitOption, lines: optional(linesOption) },
+  options: { vmid: guestOption, unit: unitOption, lines: optional(linesOption), back: optional(pagesBackOption) },
   positional: ['vmid', 'unit'],
   // A log holds what files hold, so the same people may read it, also by the policies that a site already has.
   action: 'file.contents',
@@ -31,7 +31,7 @@ export const serviceLog = defineCommand({
   risk: 'read',
   needsSsh: true,
   private: true,
-  async answer({ vmid, unit: typedUnit, lines: count = DEFAULT_LINES }, { reader, nodes, may, defaults }) {
+  async answer({ vmid, unit: typedUnit, lines: count = DEFAULT_LINES, back = 0 }, { reader, nodes, may, defaults }) {
     const guest = await reader.findGuest(vmid);
     const what = `The log of ${typedUnit} in ${guestLabel(guest)} is not shown`;
     if (!may('file.contents', guest))
@@ -40,17 +40,20 @@ export const serviceLog = defineCommand({
     const log = await withRefusalTitle(what, async () => {
       await requireListedVerb(nodes, guest.node, 'unit.log', what);
       assertGuestRuns(await reader.guestDetail(guest), what);
-      return nodes.unitLog(guest.node, { vmid: guest.vmid, unit, lines: count });
+      const read = () => nodes.unitLog(guest.node, { vmid: guest.vmid, unit, lines: count });
+      return withListedUnitsHint({ unit, guest, use: 'log' }, defaults, read);
     });
     const title = `Log of ${unit} in ${guestLabel(guest)}`;
-    const shown = lastLinesForCard(log.lines);
-    if (shown.length === 0) return { title, tone: 'plain', lines: ['Its journal is empty.'], private: true };
-    const isCut = log.cut || shown.length < log.lines.length;
+    const { page, hasEarlier } = pageFromEnd(log.lines, back);
+    if (page.length === 0) return { title, tone: 'plain', lines: ['Its journal is empty.'], private: true };
+    const options = { vmid: String(guest.vmid), unit, lines: String(count), back: String(back + 1) };
+    const isPart = log.cut || page.length < log.lines.length;
     return {
       title,
       tone: 'plain',
-      lines: isCut ? [`Only its last ${countOf(shown.length, 'line')} fit here.`] : [],
-      code: [shown.join('\n')],
+      lines: isPart ? [`These are ${page.length} of its last ${countOf(log.lines.length, 'line')}.`] : [],
+      code: [page.join('\n')],
+      offers: hasEarlier ? [{ label: 'Earlier lines', command: 'service log', options }] : [],
       footer: 'What looks like a secret is masked',
       private: true,
     };

@@ -6,7 +6,7 @@ import { requireNodesAllow, unitRestartStep } from '../operations/script-and-uni
 import { guestOption } from '../options/index.ts';
 import { restartUnitByHand } from './units/by-hand.ts';
 import { planInsideGuest } from './units/inside-guest.ts';
-import { spellUnit, unitOption } from './units/unit-option.ts';
+import { spellUnit, unitOption, withListedUnitsHint } from './units/unit-option.ts';
 
 /** `guest` is its label. */
 type RestartIntent = { readonly unit: string; readonly guest: string };
@@ -46,7 +46,8 @@ async function plan(wanted: string, typedUnit: string, context: PlanContext): Pr
   const unit = spellUnit(typedUnit, guest, context.defaults);
   const { at, parts } = await planInsideGuest(guest, what, context);
   const steps = [unitRestartStep(at, unit)];
-  await requireNodesAllow(steps, context.nodes, what);
+  const askNode = () => requireNodesAllow(steps, context.nodes, what);
+  await withListedUnitsHint({ unit, guest, use: 'restart' }, context.defaults, askNode);
   return {
     ...parts,
     refusal: what,

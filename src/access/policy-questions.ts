@@ -1,7 +1,8 @@
 import { DateTime } from 'luxon';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { ChatPlace } from '../core/chat.ts';
-import type { Guest, GuestDetail } from '../core/cluster.ts';
+import type { GuestDetail } from '../core/cluster.ts';
+import type { JudgedGuest } from '../core/guests.ts';
 import type { Person } from '../core/person.ts';
 import type { Plan } from '../core/plan.ts';
 import {
@@ -133,7 +134,7 @@ export function changedGuestResource(guest: Omit<PolicyGuest, 'type'> | ChangedG
 }
 
 /** The list of guests does not show which are protected; only a guest's configuration does. */
-export function guestResource(cluster: string, guest: Guest | GuestDetail): PolicyGuest {
+export function guestResource(cluster: string, guest: JudgedGuest | GuestDetail): PolicyGuest {
   const { vmid, name, node, tags, pool } = guest;
   const protection = 'protection' in guest ? guest.protection : 'unknown';
   return changedGuestResource({ cluster, vmid, name, node, tags, pool, protected: protection });

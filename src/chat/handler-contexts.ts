@@ -16,6 +16,7 @@ import type { ClusterConnection, Guest, VisibleCluster } from '../core/cluster.t
 import type { Command, CommandContext, ReadContext, RequestHistory } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import { redactHiddenGuestsInJson } from '../core/guest-visibility.ts';
+import type { JudgedGuest } from '../core/guests.ts';
 import type { AlertReader, Incident } from '../core/incident.ts';
 import { applyOrdersToReport } from '../core/keep-off.ts';
 import type { Person } from '../core/person.ts';
@@ -119,7 +120,7 @@ export class HandlerContexts {
     const scene = planning.scene(person, place, cluster ?? '');
     const kept = recordsWithCurrentIds(store, people);
     const clusterName = cluster ?? onlyClusterName(clusters);
-    const may = (action: string, on?: Guest | Pick<Guest, 'node'>) => {
+    const may = (action: string, on?: JudgedGuest | Pick<Guest, 'node'>) => {
       let resource = clusterOrBot(clusterName);
       if (on && clusterName !== undefined)
         resource =

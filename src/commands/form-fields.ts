@@ -149,7 +149,10 @@ export function formFields(
     label: labelOfOption(command, option),
     value: values[option.name],
   }));
-  const matters = ({ name, required, value }: FormField) => required || main.has(name) || value !== undefined;
+  // A site gives its script few options, and a default that nobody sees may be `dry:false`.
+  const isOfScript = (name: string) => command.startsWith('script ') && !SCRIPT_COMMAND_OPTIONS.includes(name);
+  const matters = ({ name, required, value }: FormField) =>
+    required || main.has(name) || isOfScript(name) || value !== undefined;
   const first = fields.filter(matters);
   const rest = fields.filter((field) => !matters(field));
   // One field takes no more room than the button that would show it.

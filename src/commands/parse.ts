@@ -1,6 +1,7 @@
 import { type Command, shownCommandName } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import { findPastedUpid } from '../core/pve/task-handle.ts';
+import { scriptCommandName } from '../core/site-scripts.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
 import { stripCommandSurroundings } from '../core/text/command-surroundings.ts';
 import { formatCommandLine } from './format-command-line.ts';
@@ -150,6 +151,10 @@ function failUnknownCommand(words: readonly string[], registry: CommandRegistry,
   const isNounAlone = isKnownNoun && typed === noun;
   let suggestion = isNounAlone ? undefined : nearestName(typed, allNames);
   if (!isKnownNoun) suggestion ??= nearestShortLine(words, registry);
+  // People call a recipe by its name alone, or put `run` before it.
+  const scriptAt = words.slice(0, 3).findIndex((word) => registry.commands.get(scriptCommandName(word))?.needsSsh);
+  if (scriptAt >= 0 && (!isKnownNoun || noun === 'script' || noun === 'run'))
+    suggestion = scriptCommandName(words.slice(scriptAt).map(quoteWord).join(' '));
   if (suggestion) next = `did you mean ${root}${suggestion}?`;
   return fail('bad-input', { what, why, next });
 }

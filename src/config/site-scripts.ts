@@ -136,6 +136,8 @@ function findPlaceProblems({ clusters, nodes }: DeclaredScript, config: Pick<Con
 function findOptionProblem(name: string, declared: DeclaredOption): string | undefined {
   const { choices, min, max, pattern, maxLength } = declared;
   if (SCRIPT_COMMAND_OPTIONS.includes(name)) return `: the bot has an option ${name} itself: choose another name`;
+  // Options are looked up in plain objects, each of which has a `constructor`.
+  if (name in Object.prototype) return `: ${name} cannot be the name of an option: choose another`;
   if ([choices, max, pattern].filter((one) => one !== undefined).length !== 1)
     return ': say which values it takes, with one of choices, max and pattern';
   if (min !== undefined && max === undefined) return '.min: it goes only with max';

@@ -4,6 +4,7 @@ import type { Clock } from './clock.ts';
 import type { ClusterReader, Guest, GuestDetail, VisibleCluster } from './cluster.ts';
 import type { Defaults } from './defaults.ts';
 import type { Github } from './github.ts';
+import type { JudgedGuest } from './guests.ts';
 import type { AlertReader, AlertWriter, Incident, TestAlertResult } from './incident.ts';
 import type { KeepOffOrder } from './keep-off.ts';
 import type { KeptRecords } from './kept-records.ts';
@@ -55,7 +56,7 @@ export interface ReadContext extends CommandContext {
    * Whether the asker may take a Cedar action that only reads: on this guest or node, or else on the cluster
    * regardless of details.
    */
-  readonly may: (action: string, on?: Guest | Pick<Guest, 'node'>) => boolean;
+  readonly may: (action: string, on?: JudgedGuest | Pick<Guest, 'node'>) => boolean;
   /** What policies would answer if that person typed this command here and now, about this guest or about any. */
   verdictFor(command: string, person: string, guest?: GuestDetail): Promise<PolicyVerdict>;
   readonly records: RequestHistory;

@@ -25,6 +25,9 @@ export interface Guest {
   readonly uptime?: number;
 }
 
+/** What policies need to know of a guest. A stored plan still has it when the guest is gone. */
+export type JudgedGuest = Pick<Guest, 'vmid' | 'name' | 'node' | 'tags' | 'pool'>;
+
 /**
  * A guest with its current settings. These, and not the pending ones, decide a live migration and what a backup holds.
  */

@@ -53,6 +53,8 @@ export interface UnitRule {
 export function whyNotScriptValue(rule: ScriptValueRule, value: string): string | undefined {
   if (/[\p{C}\u2028\u2029]/u.test(value)) return 'has a line break or an invisible character';
   if (value.startsWith('-')) return 'begins with a dash, which a program would take for a flag';
+  // Cards put the bot's slash command in its place, so approvers would read another value than the script gets.
+  if (value.includes('{root}')) return 'has {root} in it, which no card can show';
   if (rule.type === 'choice')
     return rule.choices.includes(value) ? undefined : `is not one of ${rule.choices.join(', ')}`;
   if (rule.type === 'number') {

@@ -61,6 +61,7 @@ test.each([
   [withOption('days: { min: 9, max: 3 }'), 'greater than max'],
   [withOption('days: { max: 3, default: 4 }'), 'default: it is not a whole number from 0 to 3'],
   [withOption('reason: { max: 3 }'), 'has an option reason itself'],
+  [withOption('constructor: { max: 3 }'), 'cannot be the name of an option'],
   [withOption('how: { choices: [all, --force] }'), 'begin with a letter or digit'],
   [withOption('how: { choices: [all, ALL] }'), 'twice'],
   [withOption("site: { pattern: '[a-z' }"), 'must be a regular expression'],

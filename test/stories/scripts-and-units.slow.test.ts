@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { simulatedScriptsOf } from '../../adapters/simulator/node-agent/site-scripts.ts';
 import { unitJournalsOf } from '../../adapters/simulator/node-agent/units.ts';
 import { containerServicesOf } from '../../adapters/simulator/systems/services.ts';
@@ -9,6 +9,8 @@ import { addSites } from '../../adapters/simulator/systems/web.ts';
 import { demoTroubles } from '../../adapters/simulator/troubles.ts';
 import { wantedAllowances } from '../../src/config/wanted-allowances.ts';
 import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+import { atDiscord } from '../support/fakes/discord-people.ts';
+import { startDiscord } from '../support/platforms/discord.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bascule-scripts-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -84,12 +86,47 @@ describe('a script of the site', () => {
     await oscar.reads('Script OK: tidy in VM 200', 'tidied pages of a');
   });
 
+  test('is typed on Discord with suggestions, and shows every argument above the buttons', async () => {
+    const discord = await startDiscord();
+    onTestFinished(() => discord.stop());
+    const more = { ...options, days: { max: 9, default: 1 }, dry: { choices: [true, false], default: true } };
+    await open({ discord, config: { scripts: { tidy: { ...SCRIPTS.tidy, options: more } } } });
+    const on = atDiscord(discord, world);
+    const suggested = await discord.user('oscar').types('script tidy', { vmid: 'nutr' });
+    expect(suggested.map(({ value }) => value)).toEqual(['103']);
+    on('oscar').uses('script tidy', { vmid: '103', site: 'a "b"', dry: 'false' });
+    expect(await world.nina.reads('Approval needed')).toMatch(/dry \(\$4\): false.*\[Approve\]/s);
+    await on('nina').clicks('Approve');
+    await on('oscar').reads('Script OK: tidy in CT 103', 'tidied pages of a "b"');
+    expect(world.slack.visibleText(await world.oscar.opens('script tidy'))).toContain('default: true');
+    expect(discord.violations).toEqual([]);
+  });
+
+  test('shows its output when the guest is gone, but not to whoever gets its number', async () => {
+    const rule =
+      'permit (principal == Person::"vera", action == Action::"file.contents", resource) when { context.early || (resource is Guest && resource.tags.contains("vera")) };';
+    const { oscar, nina, vera } = await open({ config: sitePolicy(`@id("site.vera") ${rule}`) });
+    await oscar.says('script tidy 102 site:a');
+    await nina.clicks('Approve');
+    const { id } = await world.becomes('done');
+    world.guest(102)!.config.tags = 'vera';
+    await world.restart();
+    await vera.says(`script output ${id}`);
+    await vera.reads('You may not read files there');
+    world.simulator.world.state.guests.delete(102);
+    await world.restart();
+    await oscar.says(`script output ${id}`);
+    await oscar.reads(`Output of ${id}`, 'tidied pages of a');
+  });
+
   test('is in help, can, the list and the suggestions, and asks for what is missing', async () => {
     const { oscar, vera } = await open();
     await oscar.says('help script tidy');
     await oscar.reads('Tidy the cache', 'Disruptive', 'Which site (required)');
     await oscar.says('can script.tidy 103');
     await oscar.reads('Yes, with conditions', '1 approval');
+    await oscar.says('run tidy 103');
+    await oscar.reads('did you mean /pve script tidy 103?');
     await vera.says('script list');
     await vera.reads('2 scripts', 'in 102 off-query, 103 nutrition', 'on ovh1');
     await vera.says('script tidy 103 site:a');
@@ -111,6 +148,7 @@ describe('a script of the site', () => {
       ['103 site:-rf', 'begins with a dash'],
       ['103 site:—force', 'begins with a dash'],
       ['103 site:"a\nb"', 'has a line break'],
+      ['103 site:{root}', 'no card can show'],
       ['103 site:a what:all', 'is not one of pages, images'],
       ['104 site:a', 'The config does not name CT 104 mongodb'],
     ] as const) {
@@ -264,7 +302,7 @@ describe('a unit that root has listed', () => {
     await nina.clicks('Approve');
     await oscar.reads('Restart FAILED: mongod in CT 104', 'auto-restart');
     await oscar.says('service restart 104 cron');
-    await oscar.reads('does not list the unit cron under restart', 'bascule setup node --allow');
+    await oscar.reads('does not list the unit cron under restart', 'choose mongod; or', 'house.units');
     expect(runs()).toHaveLength(1);
   });
 
@@ -281,6 +319,11 @@ describe('a unit that root has listed', () => {
     expect(await oscar.reads('connecting with password=')).not.toContain('first');
     expect(everythingPosted()).not.toContain(SECRET);
     expect(nina.sees().join()).not.toContain('connecting');
+    unitJournalsOf(world.guest(104)!).set('cron', ['the cause', ...Array<string>(29).fill('retry '.repeat(16))]);
+    await oscar.says('service log 104 cron lines:30');
+    expect(await oscar.reads('of its last 30 lines')).not.toContain('the cause');
+    await oscar.clicks('Earlier lines');
+    await oscar.reads('the cause');
     await vera.says('service log 104 cron');
     await vera.reads('You may not read files there');
     await vera.says('service log 102 cron');

@@ -12,16 +12,14 @@ import type { ScriptIntent } from './plan.ts';
 export function scriptPreviewCard(plan: Plan<ScriptIntent>): Card {
   const { summary, values, head, moreLines, timeout, sha256, output } = plan.intent;
   const lines = [summary, `It runs as root, for at most ${formatWholeDuration(timeout)}. This cannot be undone.`];
+  // As facts, the later arguments would be folded away below the buttons, and any of them may be what does harm.
+  lines.push(...values.map(({ name, value }, index) => `${name} ($${index + 1}): ${quoteForShell(value)}`));
   if (output === 'card') lines.push('What it prints is posted here.');
-  const facts = values.map(({ name, value }, index) => ({
-    label: `${name} ($${index + 1})`,
-    value: quoteForShell(value),
-  }));
-  // When the script changes while a request waits, the next card names this as the difference.
-  facts.push({ label: 'Version of the script', value: sha256.slice(0, 12) });
   if (moreLines > 0) lines.push(`It has ${countOf(moreLines, 'more line')} than are shown here.`);
+  // When the script changes while a request waits, the next card names this as the difference.
+  const version = { label: 'Version of the script', value: sha256.slice(0, 12) };
   return {
-    ...previewCard(plan, lines, [...facts, ...plan.observations]),
+    ...previewCard(plan, lines, [version, ...plan.observations]),
     code: [head],
     details: [`SHA-256 ${sha256}`, 'The whole script: {root}approval show id:{run}'],
   };

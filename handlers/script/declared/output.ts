@@ -1,24 +1,19 @@
 import { defineCommand } from '../../../src/core/command.ts';
+import type { ReadContext } from '../../../src/core/command-contexts.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { isNodeCall } from '../../../src/core/plan.ts';
+import { isNodeCall, type Plan } from '../../../src/core/plan.ts';
 import { titleInSentence } from '../../../src/core/plan-title.ts';
 import { describeRequestState } from '../../../src/core/request.ts';
 import { SCRIPT_OUTPUT_COMMAND } from '../../../src/core/site-scripts.ts';
-import { defineOption, integerReader, optional, requestIdOption } from '../../options/index.ts';
-import { lastLinesForCard } from '../../service/units/last-lines.ts';
+import { optional, requestIdOption } from '../../options/index.ts';
+import { pageFromEnd, pagesBackOption } from '../../service/units/last-lines.ts';
 import { describeScriptEnd, scriptResultOf } from './cards.ts';
-
-const backOption = defineOption({
-  summary: 'How many pages before its end; default: 0',
-  example: 'back:1',
-  read: integerReader('a number of pages', 0, 99),
-});
 
 export const scriptOutput = defineCommand({
   ...SCRIPT_OUTPUT_COMMAND,
   summary: 'What a script has printed, with secrets masked',
   examples: ['script output id:2sjvpvxb'],
-  options: { id: requestIdOption, back: optional(backOption) },
+  options: { id: requestIdOption, back: optional(pagesBackOption) },
   positional: ['id'],
   private: true,
   async answer({ id: wanted, back = 0 }, { records, reader, may, root }) {
@@ -29,9 +24,7 @@ export const scriptOutput = defineCommand({
     // The policies are asked about the cluster of this command, so it must be that of the run.
     if (cluster !== reader.name)
       fail('bad-input', { what, why: `It ran on cluster ${cluster}`, next: `add cluster:${cluster}` });
-    const { vmid } = plan.target;
-    const guest = vmid === undefined ? undefined : await reader.findGuest(String(vmid));
-    if (!may('file.contents', guest ?? { node: plan.target.id }))
+    if (!(await mayReadOutput(plan, { reader, may })))
       fail('forbidden', { what, why: 'You may not read files there (file.contents)', next: 'ask an operator' });
     const result = scriptResultOf(await records.run(id));
     if (!result)
@@ -40,7 +33,7 @@ export const scriptOutput = defineCommand({
         why: `The bot has none: the request is ${describeRequestState(state)}`,
         next: `${root}run show id:${id}`,
       });
-    const { page, hasEarlier } = pageOf(result.output, back);
+    const { page, hasEarlier } = pageFromEnd(result.output, back);
     const lines = [describeScriptEnd(result)];
     if (page.length === 0) lines.push('It printed nothing.');
     const earlier = { label: 'Earlier lines', command: 'script output', options: { id, back: String(back + 1) } };
@@ -55,12 +48,13 @@ export const scriptOutput = defineCommand({
   },
 });
 
-/** Pages are counted from the end, where the cause of a failure is. Beyond the first page, that one is given. */
-function pageOf(output: readonly string[], back: number) {
-  let rest = output;
-  for (let pages = 0; ; pages++) {
-    const page = lastLinesForCard(rest);
-    rest = rest.slice(0, rest.length - page.length);
-    if (pages === back || rest.length === 0) return { page, hasEarlier: rest.length > 0 };
-  }
+/**
+ * The policies judge the guest as it was when the script ran, since its number may be somebody else's by now. If there
+ * is a guest of that number, they judge that one as well.
+ */
+async function mayReadOutput({ target }: Plan, { reader, may }: Pick<ReadContext, 'reader' | 'may'>): Promise<boolean> {
+  const { vmid, name, node = target.id, tags = [], pool } = target;
+  if (vmid === undefined) return may('file.contents', { node });
+  const today = (await reader.guests()).filter((guest) => guest.vmid === vmid);
+  return [{ vmid, name, node, tags, pool }, ...today].every((guest) => may('file.contents', guest));
 }

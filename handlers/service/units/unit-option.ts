@@ -1,5 +1,6 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { Defaults } from '../../../src/core/defaults.ts';
+import { Failed } from '../../../src/core/failure.ts';
 import { shortUnitName } from '../../../src/core/node-allowances.ts';
 import { SYSTEMD_UNIT_NAME } from '../../../src/core/systemd-units.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
@@ -21,4 +22,31 @@ export function spellUnit(typed: string, { vmid }: Pick<Guest, 'vmid'>, { units 
     .filter(({ guests }) => guests.includes(vmid))
     .flatMap(({ restart, log }) => [...restart, ...log]);
   return findByName(listed.map(shortUnitName), typed, (name) => name) ?? typed;
+}
+
+interface UnitUse {
+  readonly unit: string;
+  readonly guest: Pick<Guest, 'vmid'>;
+  readonly use: 'restart' | 'log';
+}
+
+/**
+ * A node that refuses a unit advises `setup node --allow`. That only copies `house.units` to the node, so it is no help
+ * for a typo or a unit that the config lacks as well.
+ */
+export async function withListedUnitsHint<T>(
+  { unit, guest: { vmid }, use }: UnitUse,
+  { units = [] }: Defaults,
+  askNode: () => Promise<T>,
+): Promise<T> {
+  try {
+    return await askNode();
+  } catch (error) {
+    const rules = units.filter(({ guests }) => guests.includes(vmid));
+    const listed = new Set(rules.flatMap((rule) => rule[use]).map(shortUnitName));
+    if (!(error instanceof Failed) || error.failure.kind !== 'forbidden' || listed.has(unit)) throw error;
+    const add = `an admin adds ${unit} under ${use} to house.units in the config, then runs bascule setup node --allow`;
+    const next = listed.size > 0 ? `choose ${[...listed].join(' or ')}; or ${add}` : add;
+    throw new Failed({ ...error.failure, next }, { cause: error });
+  }
 }
