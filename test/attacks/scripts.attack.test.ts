@@ -53,7 +53,7 @@ attack('private output reaches no viewer, no channel, no audit and no log', asyn
   await scene.says('vera', `run show ${id}`, 'exit code 3');
   await scene.says('vera', `approval show ${id}`, 'script.run on');
   await world.settled();
-  expect(JSON.stringify(world.slack.calls())).not.toContain(PRIVATE);
+  expect(JSON.stringify([world.slack.world.calls, world.oscar.sees()])).not.toContain(PRIVATE);
   await scene.says('oscar', `script output ${id}`, PRIVATE);
   const elsewhere = [world.vera.sees(), world.nina.sees(), await world.store.auditFrom(0, 500), world.logged];
   expect(JSON.stringify(elsewhere)).not.toContain(PRIVATE);

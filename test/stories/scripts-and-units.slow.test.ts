@@ -48,7 +48,7 @@ async function open({ config, cluster, ...more }: WorldOptions = {}): Promise<Wo
 
 const allowOnNodes = () => world.simulator.allowOnNodes(wantedAllowances(world.config, 'off'));
 const runs = () => world.simulator.effects.all.filter(({ kind }) => /^(script\.run|unit\.restart)$/.test(kind));
-const everythingPosted = () => JSON.stringify([world.vera.sees(), world.slack.calls()]);
+const everythingPosted = () => JSON.stringify([world.vera.sees(), world.slack.world.calls]);
 
 async function minutesPass(count: number): Promise<void> {
   for (let passed = 0; passed < count; passed += 1) {
