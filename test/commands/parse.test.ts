@@ -185,7 +185,7 @@ describe('reading a command', () => {
     ['ct create name:blog', 'it has no option name:', 'did you mean hostname:?'],
     ['whoami zzz:1', 'it has no option zzz:', 'no options: /pve whoami'],
     ['ct create a b c', '"c" is one word too many', 'leave it out, or write what it is: vmid: template:'],
-    ['qm clone 100', 'commands of its own', 'cannot be cloned here'],
+    ['qm clone 100', 'commands of its own', 'vm create clones a VM template'],
     ['hostname:robotoff', 'No command was given', '/pve help lists'],
   ];
   test.each(mistakes)('"%s" is refused with a way on', (text, why, next) => {
