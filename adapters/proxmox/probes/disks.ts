@@ -1,6 +1,6 @@
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
-import { parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
-import { taskWasKilled } from '../../../src/core/pve/upid.ts';
+import { parseGuestSetup, volidOfLine } from '../../../src/core/pve/guest-config.ts';
+import { taskSucceeded, taskWasKilled } from '../../../src/core/pve/upid.ts';
 import type { ReadOnlyClient } from '../client.ts';
 import { guestTypeAndVmid } from '../endpoints.ts';
 import { type ProbeOfKind, stillRunning, withTaskEnd } from './evidence.ts';
@@ -19,17 +19,12 @@ import {
 
 const TOOL = { lxc: 'pct', qemu: 'qm' } as const;
 
-function volidOfLine(line: string): string {
-  const properties = parsePropertyString(line);
-  return properties['volume'] ?? properties['file'] ?? properties[''] ?? '';
-}
-
 /** The settings of a container change without a task. */
 async function findConfigTask(client: ReadOnlyClient, spot: ProbedGuest, trace: TimedTrace) {
   return spot.type === 'qemu' ? findOurTask(client, spot, ['qmconfig'], trace) : undefined;
 }
 
-/** Proxmox keeps a change that it has refused, and tries it again at the guest's next start. */
+/** Proxmox tries a pending change again at the next start. A container keeps none that was refused (9.2, tried). */
 function leftPending({ node, type, vmid }: ProbedGuest, key: string): ProbeAnswer {
   return {
     ...probeAnswer('partial', `the change of ${key} is still pending, and is tried again at the next start`),
@@ -56,6 +51,16 @@ export async function probeDiskAdded(
   if (storageOfVolume(volid) !== storage) return probeAnswer('already', `${guest} has another ${key}: ${volid}`);
   // Until the volume is made, the line has its size in place of a name.
   if (/:[\d.]+$/.test(volid)) return leftPending(found.spot, key);
+  // The volume is made first, and stays pending when the running VM then fails to take it (qemu-server 9.2, tried).
+  if (now === undefined && task && !taskSucceeded(task.exit))
+    return {
+      ...probeAnswer(
+        'partial',
+        `${volid} was made, and the VM gets it at its next start. Do not add it again`,
+        task.upid,
+      ),
+      next: `{root}vm reboot vmid:${wanted.vmid}`,
+    };
   const added = probeAnswer('done', `${guest} has ${key}: ${volid}`, task?.upid);
   return now === undefined ? { ...added, result: 'pending' } : added;
 }

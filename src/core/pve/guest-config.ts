@@ -54,6 +54,11 @@ function parseNetworkCard(key: string, config: GuestConfig): NetworkCard {
 /** Unused disks count: they are deleted with the guest and replicated with it (PVE 9.2, source). */
 export const VOLUME_KEY = /^(rootfs|mp\d+|(ide|sata|scsi|virtio|efidisk|tpmstate|unused)\d+)$/;
 
+const volidAmong = (properties: Properties): string =>
+  properties['volume'] ?? properties['file'] ?? properties[''] ?? '';
+
+export const volidOfLine = (line: string): string => volidAmong(parsePropertyString(line));
+
 /** A container's mount points are backed up only when asked for, a VM's disks unless excluded (PVE 9.2, source). */
 export function isVolumeBackedUp(key: string, storage: string | undefined, properties: Properties): boolean {
   if (key === 'rootfs') return true;
@@ -79,7 +84,7 @@ function originOf(volid: string): { readonly owner?: string; readonly base?: str
 /** Bind mounts and CD drives without a medium have no storage. */
 function parseVolume(key: string, property: string): Volume {
   const properties = parsePropertyString(property);
-  const volid = properties['volume'] ?? properties['file'] ?? properties[''] ?? '';
+  const volid = volidAmong(properties);
   const storage = storageOf(volid);
   const replicate = properties['replicate'] === undefined || isOn(properties['replicate']);
   const volume: Draft<Volume> = { key, volid, replicate, storage, size: properties['size'] };

@@ -335,3 +335,13 @@ test('a container is restored once it carries our mark and the task ended well',
     state: 'running',
   });
 });
+
+test('a disk that a running VM failed to take is said to wait for its next start', async () => {
+  const upid = task('qmconfig', now);
+  const added: Probe = { kind: 'disk-added', node: 'ovh1', type: 'qemu', vmid: 103, key: 'scsi1', storage: 'local' };
+  const answers = {
+    [status(upid)]: { status: 'stopped', exitstatus: "scsi1: hotplug problem - error on hotplug device 'pci.3'" },
+    '/nodes/ovh1/qemu/103/pending': [{ key: 'scsi1', pending: 'local:103/vm-103-disk-1.raw,backup=1,size=1G' }],
+  };
+  expect(await ask(answers, added, now, upid)).toMatchObject({ state: 'partial', next: '{root}vm reboot vmid:103' });
+});
