@@ -14,7 +14,7 @@ export const haStateCheck = defineCheck({
   concerns: (change) => change.kind !== 'stop' || change.how !== 'with-node',
   async inspect(changes, context) {
     const services = await context.everything.haServices();
-    const risks = changes.flatMap((change): readonly PlanRisk[] => {
+    const risks = changes.flatMap((change, index): readonly PlanRisk[] => {
       const guest = context.guest(change.vmid);
       const service = guest && haServiceFor(guest, services);
       if (!guest || !service) return [];
@@ -28,7 +28,9 @@ export const haStateCheck = defineCheck({
           next: howToClearError(change, guest, service),
         });
       if (change.kind !== 'stop') return [];
-      return [{ code: 'ha-managed', says: change.how === 'reboot' ? RESTARTS : KEEPS_OFF, vmid: guest.vmid }];
+      const startsLater = changes.slice(index + 1).some(({ kind, vmid }) => kind === 'start' && vmid === guest.vmid);
+      const says = change.how === 'reboot' || startsLater ? RESTARTS : KEEPS_OFF;
+      return [{ code: 'ha-managed', says, vmid: guest.vmid }];
     });
     return { risks };
   },

@@ -109,6 +109,14 @@ test('a container is off for its move, and runs again on the new disk or, after 
   expect(config(117)['rootfs']).toContain('tank:subvol-117-disk-0');
 });
 
+test('a plan names the nodes where HA could not start the guest, and does not say that a moved one stays off', async () => {
+  await openWithStorages('9.2');
+  await world.oscar.says('disk move 201 tank');
+  await world.oscar.reads('move scsi0 of VM 201', 'HA may move it to ovh2, ovh3, ovh4');
+  await world.oscar.says('disk move 103 tank');
+  expect(await world.oscar.reads('move rootfs of CT 103', 'HA manages it')).not.toMatch(/keeps it off|HA may move/);
+});
+
 async function approveDestruction(title: string, vmid: number) {
   await world.oscar.clicks('Approve', title);
   await world.nina.clicks('Approve', title);
