@@ -12,7 +12,7 @@ export function someCommand(simulator: Simulator, dice: Dice): string {
   return dice.pick(dice.chance(0.35) ? forMany(simulator, dice) : forOne(simulator, dice));
 }
 
-/** The rare states, in which one command follows another: a node is off, was emptied, or has newer data. */
+/** The rare states, in which one command follows another: a node is off, was emptied or has newer data, or a disk was moved. */
 function whatPresses({ nodes, world }: Simulator, dice: Dice): readonly string[] {
   const { guests, ha, jobs } = world.state;
   const afterFailure = [...jobs.values()].flatMap((job) => {
@@ -25,7 +25,14 @@ function whatPresses({ nodes, world }: Simulator, dice: Dice): readonly string[]
     return [replication, dice.pick([`${noun} migrate ${vmid} target:${job.target}`, `rules fix vmid:${vmid}`])];
   });
   const emptied = nodes.filter((node) => ha.manager.nodeStatus[node] === 'maintenance');
-  return [...afterFailure, ...emptied.map((node) => `node ${dice.pick(['return', 'return', 'reboot'])} ${node}`)];
+  const oldDisks = [...guests.values()]
+    .filter(({ config }) => 'unused0' in config)
+    .map(({ vmid }) => `disk remove ${vmid} unused0`);
+  return [
+    ...afterFailure,
+    ...oldDisks,
+    ...emptied.map((node) => `node ${dice.pick(['return', 'return', 'reboot'])} ${node}`),
+  ];
 }
 
 function forMany({ nodes, world }: Simulator, dice: Dice): readonly string[] {
@@ -39,7 +46,7 @@ function forMany({ nodes, world }: Simulator, dice: Dice): readonly string[] {
     `backup retention backup-nightly keep:keep-last=${1 + dice.below(4)}`,
     `rules fix rule:${dice.pick(['protection', 'swap', 'onboot', 'backup', 'replication'])}`,
     `rules fix vmid:${dice.pick(vmids)}`,
-    `ct create hostname:new${dice.below(10_000)}${dice.pick(['', '', ' vmid:100', ' pool:data'])}`,
+    `ct create hostname:new${dice.below(10_000)}${dice.pick(['', '', ' vmid:100', ' pool:data', ' disk:4,/srv/data=2'])}`,
   ];
 }
 
@@ -61,5 +68,16 @@ function forOne({ nodes, world }: Simulator, dice: Dice): readonly string[] {
     job ? `replication ${dice.pick(['disable', 'remove'])} ${job.id}` : `replication add vmid:${vmid} target:${other}`,
     isManaged ? dice.pick([`ha remove ${vmid}`, `ha set vmid:${vmid} nodes:${other},${guest.node}`]) : `ha add ${vmid}`,
     ...(hasBackup ? restores : []),
+    ...forDisks(guest, dice),
+  ];
+}
+
+function forDisks(guest: SimulatedGuest, dice: Dice): readonly string[] {
+  const { config, kind, vmid } = guest;
+  const path = kind === 'lxc' ? ` path:/srv/new${dice.below(10_000)}` : '';
+  return [
+    `disk add ${vmid} size:1${path}`,
+    `disk move ${vmid} ${dice.pick(['tank', 'tank', 'local-zfs'])} volume:${kind === 'lxc' ? 'rootfs' : 'scsi0'}`,
+    `${nounOf(guest)} ${config['protection'] === 1 ? 'unprotect' : 'protect'} ${vmid}`,
   ];
 }

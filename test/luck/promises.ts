@@ -22,6 +22,7 @@ interface GuestState {
   readonly tags: readonly string[];
   readonly pool: string | undefined;
   readonly setup: string;
+  readonly isProtected: boolean;
   /** A node that fails changes this too. */
   readonly life: string;
 }
@@ -70,6 +71,7 @@ export class Promises {
     const earlier = this.#deeds.length;
     this.#deeds.push(...deeds);
     const broken = [...this.#withoutYes(deeds, isCalm), ...this.#twice(deeds), ...this.#lostData()];
+    if (isCalm) broken.push(...this.#leftUnprotected(deeds));
     this.#noteBackups(earlier);
     this.#noteNewerCopies();
     this.begin();
@@ -93,7 +95,13 @@ export class Promises {
       isManaged: state.ha.resources.has(`${kind === 'lxc' ? 'ct' : 'vm'}:${vmid}`),
     };
     const life = `${running ? 'running' : 'stopped'} on ${node}`;
-    return { tags: String(config['tags'] ?? '').split(';'), pool, setup: JSON.stringify(setup), life };
+    return {
+      tags: String(config['tags'] ?? '').split(';'),
+      pool,
+      setup: JSON.stringify(setup),
+      isProtected: config['protection'] === 1,
+      life,
+    };
   }
 
   #isInJob(vmid: number): boolean {
@@ -129,6 +137,15 @@ export class Promises {
         approvers.length >= needed && (before.pool !== 'data' || asker === 'alice');
       return deeds.some(isAllowed) ? [] : [`${vmid} was changed without the yes that it needs: ${changes.join(', ')}`];
     });
+  }
+
+  /** A protection that a run lifts for one step is on again, however that run has ended. */
+  #leftUnprotected(deeds: readonly Deed[]): readonly string[] {
+    // A rollback and a restore bring back the settings of their time.
+    if (deeds.some(({ text }) => /unprotect|rollback|restore/.test(text))) return [];
+    return [...this.#guests]
+      .filter(([vmid, { isProtected }]) => isProtected && this.#simulator.world.guest(vmid)?.config['protection'] !== 1)
+      .map(([vmid]) => `${vmid} has lost its protection`);
   }
 
   /** No guest runs twice, and nothing is done to one twice. */

@@ -44,9 +44,10 @@ export async function tellStory(seed: number, steps: number): Promise<number> {
   }
 }
 
-/** A job that keeps two, guests outside it with older backups, and those of a destroyed guest 100. */
+/** A job that keeps two, guests outside it with older backups, those of a destroyed guest 100, and a second pool. */
 function setScene({ simulator, tasks }: World): void {
   const { state, volumes } = simulator.world;
+  state.storages.set('tank', { ...state.storages.get('local-zfs')!, id: 'tank' });
   state.backupJobs.get('backup-nightly')!.pruneBackups = { 'keep-last': '2' };
   for (const vmid of [104, 117]) delete state.guests.get(vmid)!.config['protection'];
   for (const [n, vmid] of [100, 100, 110, 110, 110, 115, 120, 120, 120].entries()) {
