@@ -98,7 +98,7 @@ function whileShutDown(guest: GuestDetail, step: PlannedStep, seconds: number): 
   const start = startStep(guest);
   const { call, probe, says, settle } = start;
   return [
-    { ...shutdownStep(guest, seconds), undo: [{ says, call, probe, settle, needsMarker: false }] },
+    { ...shutdownStep(guest, seconds), undo: [{ says, call, probe, settle, needsMarker: false }], temporary: true },
     step,
     { ...start, goesWith: 'shutdown' },
   ];

@@ -160,12 +160,18 @@ export const riskKeys = (risk: PlanRisk): readonly string[] => [
 /** Whether any step of the plan can be undone. */
 export const hasUndoSteps = ({ steps }: Pick<Plan, 'steps'>): boolean => steps.some(({ undo = [] }) => undo.length > 0);
 
+/** Such a step does the same as the undo of the temporary one, so either may be sent in place of the other. */
+export const endsTemporaryStep = ({ steps }: Pick<Plan, 'steps'>, { goesWith }: PlannedStep): boolean =>
+  steps.some(({ name, temporary }) => temporary && name === goesWith);
+
 /**
  * Whether the plan may still be undone after its last step. That is not so once it has destroyed a guest, because the
- * earlier steps only prepared for that.
+ * earlier steps only prepared for that. A temporary step has been ended by then, and leaves nothing to undo.
  */
-export const canUndoAfterLastStep = (plan: Pick<Plan, 'steps'>): boolean =>
-  hasUndoSteps(plan) && plan.steps.at(-1)?.probe.kind !== 'guest-gone';
+export function canUndoAfterLastStep({ steps }: Pick<Plan, 'steps'>): boolean {
+  const lasting = steps.filter(({ temporary }) => !temporary);
+  return hasUndoSteps({ steps: lasting }) && steps.at(-1)?.probe.kind !== 'guest-gone';
+}
 
 export interface PlannedStep<E extends Effect = Effect> {
   /** It is short, and unique within the plan: `create`, `start`, `replicate`. */

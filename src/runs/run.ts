@@ -1,4 +1,4 @@
-import { canUndoAfterLastStep, type PlannedStep } from '../core/plan.ts';
+import { canUndoAfterLastStep, endsTemporaryStep, type PlannedStep } from '../core/plan.ts';
 import { type RequestRecord, STOPPED_ON_REQUEST } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
 import { restrictToApprovedPlan } from './approved-writer.ts';
@@ -148,11 +148,6 @@ export class PlanRun {
     return this.#afterStep(planned, row);
   }
 
-  /** Such a step does the same as the undo of the temporary one, which is sent in its place. */
-  #endsTemporaryStep({ goesWith }: PlannedStep): boolean {
-    return this.#request.plan.steps.some(({ name, temporary }) => temporary && name === goesWith);
-  }
-
   async #passGate(n: number, planned: PlannedStep): Promise<EndRun | undefined> {
     const objection = await waitAtGate(planned, {
       journal: this.#journal,
@@ -173,7 +168,7 @@ export class PlanRun {
   /** Ends the run if the bot was away for too long, or if the step would touch a guest that it must not. */
   async #checkBeforeStep(n: number, planned: PlannedStep): Promise<EndRun | undefined> {
     const cutOff = this.#cutOff;
-    if (cutOff) return () => this.#endAfterAbsence(cutOff);
+    if (cutOff && !endsTemporaryStep(this.#request.plan, planned)) return () => this.#endAfterAbsence(cutOff);
     if (planned.own) {
       const notOurs = await this.#undoing.whyNotOurs(planned);
       if (notOurs) return () => this.#startUndo(`${planned.says}: not done, ${notOurs.why}`);
@@ -216,7 +211,7 @@ export class PlanRun {
       return `${says}: ${note.replaceAll('\n', '; ')}`;
     });
     const notBegun = this.#request.plan.steps
-      .filter((step, n) => !this.#journal.hasBegun(n) && !this.#endsTemporaryStep(step))
+      .filter((step, n) => !this.#journal.hasBegun(n) && !endsTemporaryStep(this.#request.plan, step))
       .map(({ says }) => says);
     results.push(...(await this.#undoing.undoTemporarySteps()));
     const left = [...results, ...(await this.#undoing.leftByIndependentSteps()), `Not begun: ${notBegun.join('; ')}`];
@@ -271,7 +266,7 @@ export class PlanRun {
     left.push(...(await this.#undoing.undoTemporarySteps()));
     const later = this.#request.plan.steps
       .slice(row.n + 1)
-      .filter((step) => !this.#endsTemporaryStep(step))
+      .filter((step) => !endsTemporaryStep(this.#request.plan, step))
       .map((step) => step.says);
     if (later.length > 0) left.push(`Not begun: ${later.join('; ')}`);
     await this.#end('in-doubt', `it is unknown whether "${planned.name}" took effect`, left);

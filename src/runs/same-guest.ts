@@ -10,6 +10,7 @@ import type { RequestRecord } from '../core/request.ts';
 import { mapWithLimit } from '../core/slices.ts';
 import { toMs } from '../core/time-units.ts';
 import type { RunnerParts } from './runner-hooks.ts';
+import { whyAnotherDisk } from './same-disk.ts';
 
 /** A guest whose node does not answer is read again after each of these pauses. */
 const RETRY_PAUSES_MS = [1000, 5000] as const;
@@ -190,6 +191,8 @@ export class SameGuestCheck {
     const hasArrived = change.kind === 'move' && change.target === found.node;
     if (hasArrived) return undefined;
     if (found.node !== node) return `${label} is on ${found.node} now, and no longer on ${node}`;
+    const otherDisk = whyAnotherDisk(change, found.settings);
+    if (otherDisk !== undefined) return `${label} ${otherDisk}`;
     if (found.status === 'stopped') return undefined;
     const wasOff = change.kind === 'move' ? !change.running : this.#before.get(guest.vmid)?.status === 'stopped';
     const wouldStopIt = change.kind === 'move' || change.kind === 'rollback';
