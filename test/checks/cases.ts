@@ -7,7 +7,7 @@ import type { ChangeCommand } from '../../src/core/command.ts';
 import { type Around, defaults } from '../support/views/call-command.ts';
 import { anywhere, backup, type FakeWorld, fourNodes, GIB, job, NOW } from '../support/views/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../support/views/fake-nodes.ts';
-import { type Normal, normal } from '../support/views/normal-cases.ts';
+import { changed, type Normal, normal, withTank } from '../support/views/normal-cases.ts';
 
 /** A command in a world where nothing speaks against it. */
 export interface Case {
@@ -40,18 +40,6 @@ const backedUp = (vmid: number) => (world: FakeWorld) => {
   const disk = { key: 'scsi0', storage: 'local-zfs', size: 8 * GIB, held: true, rest: '' };
   world.archived = { [volid]: { cards: [{ key: 'net0', rest: 'virtio,bridge=vmbr0' }], disks: [disk] } };
 };
-const changed = (vmid: number, change: object) => (world: FakeWorld) => {
-  world.guests = world.guests.map((guest) => (guest.vmid === vmid ? { ...guest, ...change } : guest));
-};
-const withTank = (world: FakeWorld) => {
-  for (const [node, storages] of Object.entries(world.storages))
-    world.storages[node] = [...storages, { ...storages[0]!, id: 'tank' }];
-};
-const withUnusedDisk = changed(103, {
-  volumes: ['unused0', 'rootfs'].map((key, n) => {
-    return { key, storage: 'local-zfs', volid: `local-zfs:subvol-103-disk-${n}`, size: '8G', replicate: true };
-  }),
-});
 const all =
   (...steps: readonly ((world: FakeWorld) => void)[]) =>
   (world: FakeWorld) => {
@@ -105,12 +93,8 @@ const more: Readonly<Record<string, Normal>> = {
   'ct restore': [{ vmid: '110' }, backedUp(110)],
   'ct restore, started with network': [{ vmid: '110', start: 'yes', network: 'yes' }, backedUp(110)],
   'ct restore, in its place': [{ vmid: '110', replace: 'yes', start: 'yes' }, backedUp(110)],
-  'ct unprotect': [{ vmid: '103' }, changed(103, { protection: true })],
-  'disk add': [{ vmid: '103', size: '50', path: '/srv/data' }, changed(103, { protection: true })],
   'disk add, to a VM': [{ vmid: '200', size: '50' }, nothing],
-  'disk move': [{ vmid: '103', storage: 'tank' }, withTank],
   'disk move, of a VM': [{ vmid: '200', storage: 'tank' }, withTank],
-  'disk remove': [{ vmid: '103' }, withUnusedDisk],
   'ha add': [{ vmid: '103' }, mayAll],
   'ha remove': [{ vmid: '103' }, underHa],
   'ha set': [{ vmid: '103', state: 'stopped' }, underHa],
@@ -128,7 +112,6 @@ const more: Readonly<Record<string, Normal>> = {
     scsi0: 'local-zfs:vm-200-disk-0,size=32G',
     net0: 'virtio=BC:24:11:00:02:00,bridge=vmbr0',
   }),
-  'vm unprotect': [{ vmid: '200' }, changed(200, { protection: true })],
   'vm resize': [{ vmid: '200', cores: '4', memory: '4G' }, nothing],
   'vm restore': [{ vmid: '200' }, backedUp(200)],
   'vm restore, in its place': [

@@ -70,6 +70,19 @@ function allowImages(world: FakeWorld): void {
   );
 }
 
+export const changed = (vmid: number, change: object) => (world: FakeWorld) => {
+  world.guests = world.guests.map((guest) => (guest.vmid === vmid ? { ...guest, ...change } : guest));
+};
+export const withTank = (world: FakeWorld) => {
+  for (const [node, storages] of Object.entries(world.storages))
+    world.storages[node] = [...storages, { ...storages[0]!, id: 'tank' }];
+};
+const withUnusedDisk = changed(103, {
+  volumes: ['unused0', 'rootfs'].map((key, n) => {
+    return { key, storage: 'local-zfs', volid: `local-zfs:subvol-103-disk-${n}`, size: '8G', replicate: true };
+  }),
+});
+
 const OLD_BACKUP = 'backups:backup/vzdump-lxc-103-2026_11_14-02_30_00.tar.zst';
 
 /** Each changing command in a normal case: its plan and both cards are golden files. */
@@ -92,6 +105,13 @@ export const normal: Readonly<Record<string, Normal>> = {
   'node update': [{ node: 'ovh1' }, allowReboots, { nodes: nodesWithUpdates() }],
   'node shutdown': [{ node: 'ovh4' }, () => {}],
   'ct unlock': [{ vmid: '110' }, (world) => (world.guests[1] = { ...world.guests[1]!, lock: 'create' }), killed(110)],
+  'ct unprotect': [{ vmid: '103' }, changed(103, { protection: true })],
+  'disk add': [{ vmid: '103', size: '50', path: '/srv/data' }, changed(103, { protection: true })],
+  'disk move': [{ vmid: '103', storage: 'tank' }, withTank],
+  'disk remove': [{ vmid: '103' }, withUnusedDisk],
+  'vm unprotect': [{ vmid: '200' }, changed(200, { protection: true })],
+  'ct protect': [{ vmid: '103' }, changed(103, { protection: false })],
+  'vm protect': [{ vmid: '200' }, changed(200, { protection: false })],
   'factor reset': [{ person: '@alice' }, () => {}, { ...inside(access()), factors: { alice: lostPhone } }],
   'file restore': [file, () => {}, { nodes }],
   'file undo': [{ run: 'r-7' }, () => {}, { nodes, records: restored }],
