@@ -7,20 +7,6 @@ export interface CommandWithPrivileges {
   readonly privileges?: readonly RequiredPrivileges[];
 }
 
-const AUDIT_PRIVILEGES: Readonly<Record<string, string>> = {
-  vms: 'VM.Audit',
-  storage: 'Datastore.Audit',
-  nodes: 'Sys.Audit',
-  sdn: 'SDN.Audit',
-};
-
-/** This returns the privilege to read at a path. A role replaces those given higher up, so each role repeats it. */
-export function auditPrivilegesAt(path: string): readonly string[] {
-  const [, top = ''] = path.split('/');
-  const privilege = AUDIT_PRIVILEGES[top];
-  return privilege === undefined ? [] : [privilege];
-}
-
 /** The privileges of such a command are given only when somebody asks for it by name. */
 export const hasPrivilegesOnRequest = ({ privileges = [] }: CommandWithPrivileges): boolean =>
   privileges.some(({ onRequest }) => onRequest);

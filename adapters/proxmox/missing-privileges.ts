@@ -1,4 +1,4 @@
-import { auditPrivilegesAt } from './command-privileges.ts';
+import { privilegesOfAddedRole } from '../../src/core/pve/token-privileges.ts';
 
 /** Proxmox says `Permission check failed (/vms/103, VM.PowerMgmt)`. Where `|` parts several privileges, one is enough. */
 export interface FailedPermissionCheck {
@@ -38,7 +38,7 @@ export function grantPrivilegeLine(
   const id = tokenIdOf(token);
   const user = id.replace(/!.*/s, '');
   const at = pathToGrantOn(path, privileges);
-  const given = [...new Set([...auditPrivilegesAt(at), ...inheritedPrivileges(held, at), ...wanted])].sort();
+  const given = privilegesOfAddedRole(held, at, wanted);
   return (
     `pveum role add ${role} --privs '${given.join(',')}' && ` +
     `pveum acl modify ${at} --roles ${role} --users '${user}' --tokens '${id}'`
@@ -56,19 +56,6 @@ function pathToGrantOn(path: string, privileges: readonly string[]): string {
 
 /** This holds the names of a token's privileges by path. */
 export type PrivilegesByPath = ReadonlyMap<string, ReadonlySet<string>>;
-
-/**
- * These are the privileges of `/` that reach this path and mean something there, such as `VM.GuestAgent.Audit` on
- * `/vms`.
- */
-function inheritedPrivileges(held: PrivilegesByPath, path: string): readonly string[] {
-  const [family] = auditPrivilegesAt(path).map((name) => name.slice(0, name.indexOf('.') + 1));
-  const heldThere = held.get(path) ?? held.get(path.split('/', 2).join('/'));
-  if (family === undefined || !heldThere) return [];
-  return [...(held.get('/') ?? [])].filter(
-    (name) => name.startsWith(family) && heldThere.has(name) && /^[A-Za-z.]+$/.test(name),
-  );
-}
 
 export const privilegesByPathFrom = (rights: PermissionTable): PrivilegesByPath =>
   new Map(Object.entries(rights).map(([path, privileges]) => [path, new Set(Object.keys(privileges))]));

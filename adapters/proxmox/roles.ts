@@ -1,10 +1,6 @@
 import type { RequiredPrivileges } from '../../src/core/command.ts';
-import {
-  auditPrivilegesAt,
-  type CommandWithPrivileges,
-  hasPrivilegesOnRequest,
-  privilegesForCommands,
-} from './command-privileges.ts';
+import { auditPrivilegesAt } from '../../src/core/pve/token-privileges.ts';
+import { type CommandWithPrivileges, hasPrivilegesOnRequest, privilegesForCommands } from './command-privileges.ts';
 
 /**
  * The bot has these roles in Proxmox. `bascule setup pve` explains them, and `bascule init` prints a block that adds

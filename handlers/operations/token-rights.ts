@@ -1,7 +1,12 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { type FailureText, fail } from '../../src/core/failure.ts';
-import { aclGranteeOptions, hasPrivilegeOnPath } from '../../src/core/pve/token-privileges.ts';
+import {
+  aclGranteeOptions,
+  hasPrivilegeOnPath,
+  privilegesOfAddedRole,
+  type TokenPrivileges,
+} from '../../src/core/pve/token-privileges.ts';
 import { awaitLater } from '../../src/core/slices.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 
@@ -15,21 +20,25 @@ type RightCheck = (
   what: string,
 ) => Promise<string | undefined>;
 
+type Refusal = (rights: TokenPrivileges) => FailureText;
+
 /** Proxmox VE 9 wants VM.Replicate on the guest, 8 wants Datastore.Allocate on exactly /storage. */
 export const checkReplicationRight: RightCheck = async (context, { vmid, pool }, what) => {
   awaitLater(context.everything.permissions());
   const { major } = await context.everything.version();
-  const refusal = (privilege: string, audit: string, path: string): FailureText => ({
-    what,
-    why: `The bot's token lacks ${privilege} on ${path} (PVE ${major})`,
-    next: `an admin runs on a node: ${grantCommand('BasculeReplicate', `${audit},${privilege}`, path, context.everything.tokenId)}`,
-  });
+  const refusal =
+    (privilege: string, path: string): Refusal =>
+    (rights) => ({
+      what,
+      why: `The bot's token lacks ${privilege} on ${path} (PVE ${major})`,
+      next: `an admin runs on a node: ${grantCommand('BasculeReplicate', privilege, path, rights, context.everything.tokenId)}`,
+    });
   if (major >= 9) {
     const path = `/vms/${vmid}`;
-    return requirePrivilege(context, 'VM.Replicate', path, pool, refusal('VM.Replicate', 'VM.Audit', path));
+    return requirePrivilege(context, 'VM.Replicate', path, pool, refusal('VM.Replicate', path));
   }
   const privilege = 'Datastore.Allocate';
-  return requirePrivilege(context, privilege, '/storage', undefined, refusal(privilege, 'Datastore.Audit', '/storage'));
+  return requirePrivilege(context, privilege, '/storage', undefined, refusal(privilege, '/storage'));
 };
 
 /**
@@ -39,11 +48,11 @@ export const checkReplicationRight: RightCheck = async (context, { vmid, pool },
 export const checkRollbackRight: RightCheck = async (context, { vmid, pool }, what) => {
   const privilege = 'VM.Snapshot.Rollback';
   const path = `/vms/${vmid}`;
-  return requirePrivilege(context, privilege, path, pool, {
+  return requirePrivilege(context, privilege, path, pool, (rights) => ({
     what,
     why: `Rollbacks are off: the bot's token lacks ${privilege} on ${path}`,
-    next: `if they are wanted, an admin runs on a node: ${grantCommand('BasculeRollback', `VM.Audit,${privilege}`, path, context.everything.tokenId)}`,
-  });
+    next: `if they are wanted, an admin runs on a node: ${grantCommand('BasculeRollback', privilege, path, rights, context.everything.tokenId)}`,
+  }));
 };
 
 /** An update finds that out before it installs and empties a node, and not at its reboot. */
@@ -53,11 +62,13 @@ export async function checkRebootRights(
   moving: readonly Pick<Guest, 'vmid' | 'pool'>[],
   what: string,
 ): Promise<void> {
-  const refusal = (privilege: string, path: string): FailureText => ({
-    what,
-    why: `The bot's token lacks ${privilege} on ${path}`,
-    next: 'an admin runs bascule doctor, which says how to grant it; or install without a reboot: add reboot:no',
-  });
+  const refusal =
+    (privilege: string, path: string): Refusal =>
+    () => ({
+      what,
+      why: `The bot's token lacks ${privilege} on ${path}`,
+      next: 'an admin runs bascule doctor, which says how to grant it; or install without a reboot: add reboot:no',
+    });
   await requirePrivilege(context, 'Sys.PowerMgmt', `/nodes/${node}`, undefined, refusal('Sys.PowerMgmt', '/nodes'));
   for (const { vmid, pool } of moving)
     await requirePrivilege(context, 'VM.Migrate', `/vms/${vmid}`, pool, refusal('VM.Migrate', '/vms'));
@@ -68,13 +79,13 @@ async function requirePrivilege(
   privilege: string,
   path: string,
   pool: string | undefined,
-  refusal: FailureText,
+  refusal: Refusal,
 ): Promise<string | undefined> {
   const rights = await attempt(() => everything.permissions());
   if ('failed' in rights) return rights.failed;
   if (rights.value.size === 0) return 'the token cannot read its own rights';
   if (isGranted(rights.value, privilege, path, pool)) return undefined;
-  return fail('no-privilege', refusal);
+  return fail('no-privilege', refusal(rights.value));
 }
 
 /** Rights that cannot be read count as missing. */
@@ -103,5 +114,14 @@ function isGranted(
 const topPathOf = (path: string): string => `/${path.split('/')[1] ?? ''}`;
 
 /** The role is granted where the other roles are: on the guest alone it would replace them there. */
-const grantCommand = (role: string, privileges: string, path: string, tokenId: string | undefined): string =>
-  `pveum role add ${role} --privs ${privileges}; pveum acl modify ${topPathOf(path)} --roles ${role} ${aclGranteeOptions(tokenId)}`;
+export function grantCommand(
+  role: string,
+  privilege: string,
+  path: string,
+  rights: TokenPrivileges,
+  tokenId: string | undefined,
+): string {
+  const top = topPathOf(path);
+  const privileges = privilegesOfAddedRole(rights, top, [privilege]).join(',');
+  return `pveum role add ${role} --privs ${privileges}; pveum acl modify ${top} --roles ${role} ${aclGranteeOptions(tokenId)}`;
+}

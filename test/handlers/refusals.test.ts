@@ -187,7 +187,15 @@ describe('refusals', () => {
     );
     world.version = { major: 8, minor: 4, text: '8.4.21' };
     const eight = await refusalOf('replication add', { vmid: '110', target: 'ovh3' }, world);
-    expect(eight.next).toContain('--privs Datastore.Audit,Datastore.Allocate; pveum acl modify /storage');
+    expect(eight.next).toContain('--privs Datastore.Allocate,Datastore.Audit; pveum acl modify /storage');
+  });
+
+  test('the pveum line keeps what the token has from above, which a first role on /vms would take away', async () => {
+    const world = fourNodes();
+    const everywhere = ['Sys.Audit', 'VM.Audit', 'VM.PowerMgmt'];
+    world.permissions = { '/': everywhere, '/vms': everywhere };
+    const { next } = await refusalOf('replication add', { vmid: '110', target: 'ovh3' }, world);
+    expect(next).toContain('--privs VM.Audit,VM.PowerMgmt,VM.Replicate;');
   });
 
   test('a right on the pool of a guest counts', async () => {

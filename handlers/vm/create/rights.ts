@@ -1,8 +1,7 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { aclGranteeOptions } from '../../../src/core/pve/token-privileges.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { tokenHasPrivilege } from '../../operations/token-rights.ts';
+import { grantCommand, tokenHasPrivilege } from '../../operations/token-rights.ts';
 import type { NewVm } from './steps.ts';
 
 /** Tokens that were made before `house.vm` was written lack these privileges. The plan says so before a download does. */
@@ -12,13 +11,6 @@ interface Need {
   readonly path: string;
   readonly pool?: string;
 }
-
-/** A role replaces those that are given higher up, so each repeats the right to read. */
-const AUDIT_PRIVILEGE: Readonly<Record<string, string>> = {
-  '/vms': 'VM.Audit',
-  '/nodes': 'Sys.Audit',
-  '/storage': 'Datastore.Audit',
-};
 
 function needsOf({ intent: { node, pool, vmid }, rules, source }: NewVm): readonly Need[] {
   if (source.kind === 'template')
@@ -39,12 +31,9 @@ export async function assertMayCreateVm(vm: NewVm, context: PlanContext, what: s
   for (const need of needsOf(vm))
     if (!(await tokenHasPrivilege(context, need.privilege, need.path, need.pool))) missing.push(need);
   if (missing.length === 0) return;
-  const lines = missing.map(({ privilege, path }) => {
-    const top = path.slice(0, path.lastIndexOf('/'));
-    const role = `Bascule-${privilege.replaceAll('.', '')}`;
-    const privileges = [AUDIT_PRIVILEGE[top], privilege].join(',');
-    return `pveum role add ${role} --privs ${privileges}; pveum acl modify ${top} --roles ${role} ${aclGranteeOptions(everything.tokenId)}`;
-  });
+  const lines = missing.map(({ privilege, path }) =>
+    grantCommand(`Bascule-${privilege.replaceAll('.', '')}`, privilege, path, rights, everything.tokenId),
+  );
   fail('no-privilege', {
     what,
     why: `The bot's token lacks ${missing.map(({ privilege, path }) => `${privilege} on ${path}`).join(' and ')}`,

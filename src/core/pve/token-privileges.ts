@@ -10,6 +10,42 @@ export function hasPrivilegeOnPath(rights: TokenPrivileges, path: string, privil
   return hasPrivilegeOnPath(rights, parent, privilege);
 }
 
+const AUDIT_PRIVILEGES: Readonly<Record<string, string>> = {
+  vms: 'VM.Audit',
+  storage: 'Datastore.Audit',
+  nodes: 'Sys.Audit',
+  sdn: 'SDN.Audit',
+};
+
+/** This returns the privilege to read at a path. A role replaces those given higher up, so each role repeats it. */
+export function auditPrivilegesAt(path: string): readonly string[] {
+  const [, top = ''] = path.split('/');
+  const privilege = AUDIT_PRIVILEGES[top];
+  return privilege === undefined ? [] : [privilege];
+}
+
+/** A first role on a path replaces all that came from above. So beside what is wanted, it holds what would be lost. */
+export function privilegesOfAddedRole(
+  held: TokenPrivileges,
+  path: string,
+  wanted: readonly string[],
+): readonly string[] {
+  return [...new Set([...auditPrivilegesAt(path), ...inheritedPrivileges(held, path), ...wanted])].sort();
+}
+
+/**
+ * These are the privileges of `/` that reach this path and mean something there, such as `VM.GuestAgent.Audit` on
+ * `/vms`.
+ */
+function inheritedPrivileges(held: TokenPrivileges, path: string): readonly string[] {
+  const [family] = auditPrivilegesAt(path).map((name) => name.slice(0, name.indexOf('.') + 1));
+  const heldThere = held.get(path) ?? held.get(path.split('/', 2).join('/'));
+  if (family === undefined || !heldThere) return [];
+  return [...(held.get('/') ?? [])].filter(
+    (name) => name.startsWith(family) && heldThere.has(name) && /^[A-Za-z.]+$/.test(name),
+  );
+}
+
 /** Writes the end of a `pveum acl modify` line. A token has only the rights that its user has too, so both are named. */
 export function aclGranteeOptions(tokenId = 'USER@REALM!TOKEN'): string {
   const [user = tokenId] = tokenId.split('!', 1);
