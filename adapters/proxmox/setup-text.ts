@@ -186,8 +186,10 @@ function changesText({ changes, major, replicates, backupRights }: PveSetup): re
 const PRIVILEGE_ALLOWS: Readonly<Record<string, string>> = {
   'VM.Allocate': 'create guests, and destroy any guest with its disks',
   'VM.Backup': 'make, read and delete backups, and restore one over its guest',
+  'VM.Clone': 'copy any VM or container with its data',
   'VM.Config.CPU': 'change the cores of any guest',
   'VM.Config.Disk': 'add, grow, detach and delete disks',
+  'VM.Config.HWType': 'change the virtual hardware of any VM',
   'VM.Config.Memory': 'change the memory of any guest',
   'VM.Config.Network': 'change network cards and addresses',
   'VM.Config.Options': 'change other settings, such as protection and start at boot',
@@ -199,6 +201,7 @@ const PRIVILEGE_ALLOWS: Readonly<Record<string, string>> = {
   'Datastore.AllocateSpace': 'fill storages with disks and backups',
   'Datastore.AllocateTemplate': 'put templates and ISO images on storages',
   'SDN.Use': 'connect guests to any bridge',
+  'Sys.AccessNetwork': 'make a node fetch any address, also inside your network',
   'Sys.PowerMgmt': 'reboot nodes and switch them off',
 };
 

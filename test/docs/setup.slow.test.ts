@@ -1,14 +1,17 @@
 import { PermissionFlagsBits } from 'discord.js';
 import { afterEach, describe, expect, test } from 'vitest';
 import { pveSetupText } from '../../adapters/proxmox/setup-text.ts';
+import { DEMO_VM_SETTINGS } from '../../adapters/simulator/cluster/cloud-images.ts';
 import { demoWorld } from '../../adapters/simulator/cluster/demo-world.ts';
 import type { WorldSpec } from '../../adapters/simulator/cluster/types.ts';
 import { slackManifest } from '../../adapters/slack/index.ts';
 import launcher from '../../bin/bascule.cjs';
 import { commands } from '../../handlers/index.ts';
+import { withPrivilegesOfSite } from '../../handlers/operations/privileges.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import manifest from '../../package.json' with { type: 'json' };
 import { makeRegistry } from '../../src/commands/registry.ts';
+import { vmDefaultsSchema } from '../../src/config/schema-vms.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { read } from './pages.ts';
 
@@ -40,6 +43,15 @@ describe('the chat apps', () => {
 });
 
 const setup = { cluster: 'home', url: 'http://x', hasSecret: true, reachable: true, replicates: false };
+
+test('setup pve says what each right to change allows, also those for new VMs', () => {
+  const vm = vmDefaultsSchema.parse(DEMO_VM_SETTINGS);
+  const changes = commands.map((command) => withPrivilegesOfSite(command, vm));
+  const printed = pveSetupText({ ...setup, changes, major: 9, replicates: true });
+  const given = [...printed.matchAll(/^pveum role add \S+ --privs '(.+)'$/gm)].flatMap(([, list]) => list!.split(','));
+  expect(given).toContain('Sys.AccessNetwork');
+  expect(given.filter((name) => !name.endsWith('.Audit') && !printed.includes(`(${name})`))).toEqual([]);
+});
 
 test('the right to change storage definitions, which replication takes on PVE 8, is given only to who replicates', () => {
   const printed = (replicates: boolean) =>

@@ -100,7 +100,7 @@ async function replaceToken(
   const url = await firstReachableUrl(entry);
   const replicates = rights?.replicates ?? entry.house.ct.replicateTo.length > 0;
   const needs = rights && commandNeedsOf(rights);
-  const token = await askForProxmoxToken(prompter, { url, trust, changes, replicates, needs });
+  const token = await askForProxmoxToken(prompter, { url, trust, changes, replicates, needs, vm: entry.house.vm });
   const path = ['clusters', name, 'token'];
   draft.set(path, draft.secret(envVariableAt(draft, path) ?? tokenVariableFor(name, draft), token));
 }

@@ -3,12 +3,13 @@ import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { pveSetupScript } from '../../../adapters/proxmox/setup-block.ts';
 import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { commands } from '../../../handlers/index.ts';
-import { withoutReplicationPrivileges } from '../../../handlers/operations/privileges.ts';
+import { withoutReplicationPrivileges, withPrivilegesOfSite } from '../../../handlers/operations/privileges.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
 import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { Failed } from '../../core/failure.ts';
 import { countOf } from '../../core/text/format.ts';
+import type { VmRules } from '../../core/vm-rules.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
 import { examineClocks } from '../clocks.ts';
 import { findUnlistedStorages, offerBackupRights, type UnlistedStorages } from './backup-rights.ts';
@@ -126,6 +127,8 @@ export interface WantedToken {
   readonly replicates?: boolean;
   /** The block gives what these need. By default they are all commands, without replication on a single node. */
   readonly needs?: readonly CommandWithPrivileges[];
+  /** The site's `house.vm`, whose images and templates need more. */
+  readonly vm?: VmRules;
 }
 
 /**
@@ -138,7 +141,8 @@ export async function askForProxmoxToken(
   inspect: (connection: ClusterConnection) => Promise<void> = async () => undefined,
 ): Promise<string> {
   const { url, trust, changes, replicates = false } = wanted;
-  const changingCommands = changes ? (wanted.needs ?? commands) : [];
+  const needs: readonly CommandWithPrivileges[] = wanted.needs ?? commands;
+  const changingCommands = changes ? needs.map((command) => withPrivilegesOfSite(command, wanted.vm)) : [];
   const onSingleNode = wanted.needs ? undefined : changingCommands.map(withoutReplicationPrivileges);
   let token: string | undefined;
   await prompter.secret({
