@@ -6,7 +6,7 @@ import type { RoleSource } from '../../src/core/person.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
 import { PLATFORMS } from '../../src/core/platforms.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { capitalize, countOf } from '../../src/core/text/format.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { recordStep } from '../operations/node-and-record-steps.ts';
 import { personOption } from '../options/index.ts';
@@ -111,14 +111,11 @@ async function plan(
     ...notRemovedElsewhere(id, elsewhere, who, records, sources),
   ];
   if (await context.factor(id)) left.push(`${NOT_REMOVED}their second factor. Next: {root}2fa reset person:${id}`);
+  const unchecked = uncheckedFacts([...unmanaged.flatMap((found) => found.unseen), ...vms.unseen], sources);
   if (steps.length === 0) {
-    fail('not-found', {
-      what,
-      why: capitalize(
-        left[0]?.replace(NOT_REMOVED, 'only this is left: ') ?? `${name} has neither SSH access nor a GitHub link`,
-      ),
-      next: `see who has access: ${root}person list`,
-    });
+    const found = left.length > 0 ? left : [`${name} has neither SSH access nor a GitHub link`];
+    const why = [...found, ...unchecked.map(({ label, value }) => `${label}: ${value}`)].join('\n');
+    fail('not-found', { what, why, next: `see who has access: ${root}person list` });
   }
   const hasLink = records.some(({ shelf }) => shelf === GITHUB_LINK_RECORDS);
   const ends = [...linesOfAllClusters(perCluster, clock.now(), zone), ...strays.map(strayLine)];
@@ -130,7 +127,7 @@ async function plan(
     title: `Remove all access: ${name}, ${countOf(revocations.length, 'container')}${andLink}`,
     intent: { person: id, name, ends, left },
     guards: [],
-    observations: uncheckedFacts([...unmanaged.flatMap((found) => found.unseen), ...vms.unseen], sources),
+    observations: unchecked,
     risks: [
       ...revocations.filter(({ when }) => when === 'later').map(deferredRevocationRisk),
       ...revocations.flatMap(({ risks }) => risks),
@@ -143,7 +140,7 @@ async function plan(
 
 function keysInVmsLines(vms: readonly string[]): readonly string[] {
   if (vms.length === 0) return [];
-  const next = 'remove their account inside, and their keys under Cloud-Init in Proxmox';
+  const next = 'remove their account inside; then in Proxmox their keys (Cloud-Init) and their line (Notes)';
   return [`${NOT_REMOVED}their keys in ${vms.join(', ')}. Next: ${next}`];
 }
 
