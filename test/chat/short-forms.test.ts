@@ -56,6 +56,7 @@ test.each([
   ['start Matomo', 'ct start Matomo'],
   ['restart 200', 'vm reboot 200'],
   ['resize 115 memory:3G', 'ct resize 115 memory:3G'],
+  ['rename 200 runner', 'vm rename 200 runner'],
   ['reboot ovh4 down:yes', 'node reboot ovh4 down:yes'],
   ['reboot node:ovh4 down:yes', 'node reboot ovh4 down:yes'],
 ])('%s makes the same request as %s', async (short, long) => {

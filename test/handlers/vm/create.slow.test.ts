@@ -80,6 +80,37 @@ describe.each(['8.4', '9.2'] as const)('vm create on %s', (pve) => {
   });
 });
 
+describe('a template on a shared storage', () => {
+  const SHARED = { id: 'nas', type: 'nfs', content: ['images'], shared: true, total: 1024 ** 4, used: 0 } as const;
+  const onSharedStorage = (spec: WorldSpec): WorldSpec => ({
+    ...spec,
+    storages: [...(spec.storages ?? []), { ...SHARED, content: [...SHARED.content] }],
+    guests: spec.guests?.map((guest) => {
+      if (guest.vmid !== 9000) return guest;
+      return { ...guest, storage: 'nas', config: { ...guest.config, ide2: 'nas:vm-9000-cloudinit,media=cdrom' } };
+    }),
+  });
+  const LINE = 'vm create builder ovh1 image:docker storage:nas replicate:no';
+
+  test.each(['8.4', '9.2'] as const)('is cloned to another node on %s, although the answer is lost', async (pve) => {
+    await open({ pve, change: onSharedStorage });
+    world.simulator.loseAnswer({ method: 'POST', path: /clone/ });
+    expect((await create(LINE)).state).toBe('done');
+    expect(world.guest(202)).toMatchObject({ node: 'ovh1', running: true, config: { ciuser: 'oscar-hub' } });
+    expect(volumesOf(202)).toHaveLength(2);
+  });
+
+  test.each([
+    ['qmclone', 'copying'],
+    ['qmstart', undefined],
+  ])('leaves nothing on either node when %s fails on 8.4', async (type, stage) => {
+    await open({ pve: '8.4', change: onSharedStorage });
+    world.simulator.onTask({ type }, { fail: 'out of space', stage });
+    expect((await create(LINE)).state).toBe('failed');
+    expect(remains()).toEqual([]);
+  });
+});
+
 describe('a vm create that fails', () => {
   test('on an image with another checksum leaves neither file nor VM', async () => {
     const image = { ...DEMO_VM_SETTINGS.images['debian-13'], checksum: 'a'.repeat(128) };
@@ -109,6 +140,13 @@ describe('a vm create that fails', () => {
     await open();
     world.simulator.onTask({ type }, { fail: 'out of space', stage });
     expect((await create(`vm create builder image:${image} node:ovh4`)).state).toBe('failed');
+    expect(remains()).toEqual([]);
+  });
+
+  test('on a disk that is smaller than its image names the cause and leaves no VM', async () => {
+    await open();
+    expect((await create('vm create builder ovh1 disk:2')).state).toBe('failed');
+    await world.oscar.reads('shrinking disks is not supported');
     expect(remains()).toEqual([]);
   });
 
@@ -198,7 +236,7 @@ describe('vm create', () => {
     await open();
     await create('vm create builder ovh1 start:no protection:no replicate:no');
     await world.alice.says('person remove person:@oscar');
-    await world.alice.reads('their keys in VM 202 builder');
+    await world.alice.reads('their keys in VM 202 builder', 'their line (Notes)', 'their role operator');
     await world.oscar.says('rename builder runner');
     await world.oscar.reads('new SSH host keys');
     await world.oscar.clicks('Run it', 'runner');
