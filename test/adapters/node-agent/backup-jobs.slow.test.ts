@@ -64,6 +64,12 @@ test('what is kept changes only from what people saw', async () => {
   expect(await both('backup.retention', { job: 'all', keep: 'keep-last=x' })).toMatchObject({ kind: 'bad-input' });
 });
 
+test('the retention of any job can be changed, whichever guests the node allows', async () => {
+  simulator.world.state.backupJobs.set('other', { ...JOB, id: 'other', vmid: '104' });
+  real.write('jobs', '{"other":{"vmid":"104"}}');
+  expect(await both('backup.retention', { job: 'other', keep: 'keep-last=1' })).toMatchObject({ changed: true });
+});
+
 const NEW_JOB = { job: 'web2', schedule: 'sat 03:00', storage: 'backups', keep: 'keep-last=2', vmids: [103, 101] };
 
 test('a job is created once, and only its own marker removes it', async () => {
