@@ -1,7 +1,7 @@
 import { Failed, fail } from '../../src/core/failure.ts';
 import { num } from '../../src/core/pve/answers/fields.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
-import { type NodeTasks, type TaskFilter, type TaskWithLog, UNREAD_LINES } from '../../src/core/tasks.ts';
+import { type NodeTasks, type TaskFilter, type TaskWithLog, UNREAD_LINES, vmidsOfTask } from '../../src/core/tasks.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { apiReads } from './endpoints.ts';
 import { fetchAnswer } from './fetch-answer.ts';
@@ -16,7 +16,22 @@ const MAX_FIRST_LINES = 20_000;
 const PAGE_LINES = 2_000;
 const MAX_LINE_LENGTH = 1_000;
 
+/**
+ * Proxmox's own filter for a guest misses the tasks that delete its backups or hand over its disks, since their id is more
+ * than its number. So it is only used to look further back than the newest tasks reach.
+ */
 export async function fetchNodeTasks(client: ReadOnlyClient, node: string, filter: TaskFilter): Promise<NodeTasks> {
+  const { vmid } = filter;
+  const newest = await fetchTaskPage(client, node, { ...filter, vmid: undefined });
+  if (vmid === undefined) return newest;
+  const tasks = newest.tasks.filter((task) => vmidsOfTask(task).includes(vmid));
+  if (newest.cutAt === undefined) return { tasks };
+  const ofGuest = await fetchTaskPage(client, node, filter);
+  const byUpid = new Map([...tasks, ...ofGuest.tasks].map((task) => [task.upid, task]));
+  return { tasks: [...byUpid.values()], cutAt: ofGuest.cutAt };
+}
+
+async function fetchTaskPage(client: ReadOnlyClient, node: string, filter: TaskFilter): Promise<NodeTasks> {
   const rows = await fetchAnswer(client, apiReads.taskHistory(node, filter, MAX_TASKS), TasksAnswer);
   const tasks = rows.flatMap(({ upid, status, endtime }) => {
     const task = readUpid(upid);

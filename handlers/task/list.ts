@@ -3,7 +3,7 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { handleOfTask } from '../../src/core/pve/task-handle.ts';
-import { type ProxmoxTask, type TaskFilter, vmidOfTask } from '../../src/core/tasks.ts';
+import { type ProxmoxTask, type TaskFilter, vmidOfTask, vmidsOfTask } from '../../src/core/tasks.ts';
 import { countOf, formatDayNear, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
 import { DAY, toMs, toSeconds } from '../../src/core/time-units.ts';
@@ -122,7 +122,7 @@ async function chooseNodes(wanted: string | undefined, context: ReadContext): Pr
 
 function matches(task: ProxmoxTask, { failed, vmid }: TaskFilter, type = ''): boolean {
   if (failed && !taskWentWrong(task)) return false;
-  if (vmid !== undefined && vmidOfTask(task) !== vmid) return false;
+  if (vmid !== undefined && !vmidsOfTask(task).includes(vmid)) return false;
   return `${task.type} ${describeTaskType(task.type)}`.toLowerCase().includes(type.toLowerCase().replace(/s$/, ''));
 }
 

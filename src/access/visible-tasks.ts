@@ -2,7 +2,7 @@ import type { ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
 import { type GuestVisibility, redactHiddenGuests } from '../core/guest-visibility.ts';
 import { readUpid, taskSucceeded, taskWasKilled, type Upid } from '../core/pve/upid.ts';
-import { type ProxmoxTask, UNREAD_LINES, vmidOfTask } from '../core/tasks.ts';
+import { type ProxmoxTask, UNREAD_LINES, vmidOfTask, vmidsOfTask } from '../core/tasks.ts';
 
 interface TaskViewer {
   readonly filterGuests: (all: readonly Guest[]) => Promise<readonly Guest[]>;
@@ -55,8 +55,8 @@ async function readSight(reader: ClusterReader, viewer: TaskViewer, node: string
 }
 
 function seesTask(task: Upid, sight: GuestVisibility, { seesNode }: TaskViewer): boolean {
-  const vmid = vmidOfTask(task);
-  return vmid === undefined ? seesNode(task.node) : !sight.hides(vmid);
+  const vmids = vmidsOfTask(task);
+  return vmids.length === 0 ? seesNode(task.node) : !vmids.some((vmid) => sight.hides(vmid));
 }
 
 /** The error of a task of no single guest may name any guest, also by its name alone. */

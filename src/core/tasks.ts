@@ -34,8 +34,14 @@ export interface TaskWithLog extends ProxmoxTask {
 /** This line stands in a long log where its middle was not read. */
 export const UNREAD_LINES = '[…]';
 
-/** A task names its guest as `103`, `ct:103`, `103-0` or `103@local`. */
-export function vmidOfTask({ id }: Pick<Upid, 'id'>): number | undefined {
-  const digits = /^(?:ct:|vm:)?(\d{3,9})(?:-\d+|@.*)?$/.exec(id)?.[1];
-  return digits === undefined ? undefined : Number(digits);
+/**
+ * A task names its guest as `103`, `ct:103`, `103-0` or `103@local`. One that hands a disk to another guest names both:
+ * `103-mp0>104-mp1`.
+ */
+export function vmidsOfTask({ id }: Pick<Upid, 'id'>): readonly number[] {
+  const found = /^(?:ct:|vm:)?(\d{3,9})(?:-\d+|@.*)?$/.exec(id) ?? /^(\d{3,9})-\w+>(\d{3,9})-\w+$/.exec(id);
+  return found?.slice(1).map(Number) ?? [];
 }
+
+/** Of two guests, it is the one that gives the disk. */
+export const vmidOfTask = (task: Pick<Upid, 'id'>): number | undefined => vmidsOfTask(task)[0];

@@ -1,6 +1,6 @@
 import { maskRawLxcLineInLog } from '../../../src/core/pve/raw-lxc-lines.ts';
 import { TaskFindings } from '../../../src/core/pve/task-findings.ts';
-import { readVzdumpLog } from '../../../src/core/pve/vzdump-log.ts';
+import { type GuestBackup, readVzdumpLog } from '../../../src/core/pve/vzdump-log.ts';
 import type { TaskWithLog } from '../../../src/core/tasks.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { SecretMasker } from '../../../src/core/text/mask-secrets.ts';
@@ -13,6 +13,7 @@ const TAIL_LINES = 25;
 const MAX_TAIL_LENGTH = 1_600;
 /** A private key is recognised by its first line, which may stand far above the lines that are shown. */
 const MASKED_TAIL_LINES = 150;
+const ONLY_SAYS_IT_FAILED = /(?:failed|exit code \d+|exited with code \d+|aborted|problems|errors)$/;
 
 /** Hook scripts print what they like into a log. A text is cut only after masking, since half a secret is not recognised. */
 export const maskTaskText = (text: string): string => truncate(new SecretMasker().mask(text), MAX_LINE_LENGTH);
@@ -24,32 +25,43 @@ export function explainTask(task: TaskWithLog): readonly string[] {
   for (const line of lines) findings.readLine(line);
   const { exit = '' } = task;
   const outcome = outcomeOfTask(task);
-  const said = task.type === 'vzdump' ? explainBackups(lines) : [];
+  const backups = task.type === 'vzdump' ? readVzdumpLog(lines).guests : [];
+  const said = explainFailedBackups(backups);
   if (outcome === 'result UNKNOWN')
     said.unshift('It ended without a result: it was killed, or its node went down. What it did is unknown.');
-  if (outcome === 'FAILED' && said.length === 0) said.push(...findings.cause(exit), exit);
+  if (outcome === 'FAILED' && said.length === 0) said.push(...explainFailure(exit, findings));
   else if (outcome === 'FAILED') said.push(`Proxmox says: ${exit}`);
-  said.push(...findings.warnings.map((warning) => `Warning: ${warning}`));
+  said.push(...countBackupsMade(backups, task), ...findings.warnings.map((warning) => `Warning: ${warning}`));
   const shown = said.slice(0, MAX_CAUSES).map(maskTaskText);
   if (said.length > MAX_CAUSES) shown.push(`And ${said.length - MAX_CAUSES} more, in its log.`);
   return shown;
 }
 
+/** Where nothing in the log reads like an error, its last lines are mostly progress, and the exit status is the cause. */
+function explainFailure(exit: string, findings: TaskFindings): readonly string[] {
+  if (findings.hasErrorLine || ONLY_SAYS_IT_FAILED.test(exit)) return [...findings.cause(exit), exit];
+  return [exit];
+}
+
 /** The exit status of a backup says only `job errors`. Guests that failed for the same cause share a line. */
-function explainBackups(lines: readonly string[]): string[] {
-  const { guests } = readVzdumpLog(lines);
+function explainFailedBackups(guests: readonly GuestBackup[]): string[] {
   const failed = guests.filter(({ error, after }) => error !== undefined || after !== undefined);
   const byCause = Map.groupBy(failed, ({ error, after }) =>
     after ? `backed up, but then: ${after.error}` : (error ?? ''),
   );
-  const said = [...byCause].map(([cause, same]) => {
+  return [...byCause].map(([cause, same]) => {
     const names = same.slice(0, 5).map(({ vmid, name = '' }) => `${vmid} ${name}`.trim());
     if (same.length > names.length) names.push(`${same.length - names.length} more`);
     return `${names.join(', ')}: ${cause}`;
   });
+}
+
+/** Where a part of the log is withheld or unread, the guests in the rest are not all of the task. */
+function countBackupsMade(guests: readonly GuestBackup[], { gap }: TaskWithLog): readonly string[] {
   const done = guests.filter(({ result }) => result === 'ok').length;
-  if (guests.length > 1 && done > 0) said.push(`${done} of ${countOf(guests.length, 'guest')} backed up.`);
-  return said;
+  if (done === 0 || (guests.length === 1 && gap === undefined)) return [];
+  const count = `${done} of ${countOf(guests.length, 'guest')} backed up`;
+  return [gap === undefined ? `${count}.` : `${count}, in the part of the log that is known here.`];
 }
 
 /** Platforms cut a block at its end, where the error stands, so it is cut here at its beginning. */

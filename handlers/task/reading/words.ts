@@ -1,6 +1,6 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import { taskSucceeded, taskWasKilled } from '../../../src/core/pve/upid.ts';
-import { type ProxmoxTask, vmidOfTask } from '../../../src/core/tasks.ts';
+import { type ProxmoxTask, vmidsOfTask } from '../../../src/core/tasks.ts';
 
 /** Containers (`vzstart`), VMs (`qmstart`) and HA (`hastart`) have the same verbs. */
 const GUEST_DEEDS = new Map(
@@ -33,12 +33,16 @@ const OTHER_DEEDS = new Map(
     move_volume: 'Move disk',
     resize: 'Resize disk',
     imgdel: 'Delete volume',
+    prunebackups: 'Prune backups',
     imgcopy: 'Upload',
     download: 'Download',
     aptupdate: 'Refresh of the package lists',
     startall: 'Bulk start',
     stopall: 'Bulk shutdown',
     migrateall: 'Bulk migration',
+    'bulk-start': 'Bulk start',
+    'bulk-shutdown': 'Bulk shutdown',
+    'bulk-migrate': 'Bulk migration',
     vncproxy: 'Console',
     termproxy: 'Console',
     spiceproxy: 'Console',
@@ -59,10 +63,12 @@ export function describeTaskType(type: string): string {
 
 /** It is empty for a task of the node as a whole. */
 export function describeTaskSubject(task: ProxmoxTask, guests: readonly Guest[]): string {
-  const vmid = vmidOfTask(task);
-  if (vmid === undefined) return task.type === 'vzdump' ? 'several guests' : task.id;
-  const guest = guests.find((candidate) => candidate.vmid === vmid);
-  return guest ? `${vmid} ${guest.name}` : String(vmid);
+  const names = vmidsOfTask(task).map((vmid) => {
+    const guest = guests.find((candidate) => candidate.vmid === vmid);
+    return guest ? `${vmid} ${guest.name}` : String(vmid);
+  });
+  if (names.length > 0) return names.join(' to ');
+  return task.type === 'vzdump' ? 'several guests' : task.id;
 }
 
 export type TaskOutcome = 'running' | 'OK' | 'OK with warnings' | 'result UNKNOWN' | 'FAILED';

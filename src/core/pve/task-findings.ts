@@ -67,6 +67,11 @@ export class TaskFindings {
     return this.#warnings;
   }
 
+  /** Without such a line, the cause is only the end of the log. */
+  get hasErrorLine(): boolean {
+    return this.#idMapFault !== undefined || this.#firstError !== undefined || this.#suspectLines.length > 0;
+  }
+
   /**
    * The cause is what the log adds to the exit status. Its last lines stand in only where nothing in it reads like an
    * error.

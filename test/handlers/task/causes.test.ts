@@ -21,6 +21,38 @@ test('a recorded failure begins with what Proxmox said of it', () => {
   expect(explainTask(taskWith(exit, lines))[0]).toBe('snapshot feature is not available');
 });
 
+test('the progress of a download does not stand before the reason why it failed', () => {
+  const exit = "checksum mismatch: got '1b7a' != expect 'bbbb'";
+  const log = ['     0K      100%  312M=0.001s', 'calculating checksum...', `TASK ERROR: ${exit}`];
+  expect(explainTask(taskWith(exit, log))).toEqual([exit]);
+});
+
+test('the last words of a program stand before an exit code that explains nothing', () => {
+  const [said, exit] = ["qemu-img: unrecognized option '-n'", "command 'qemu-img dd -n' failed: exit code 1"];
+  expect(explainTask(taskWith(exit, [said, `TASK ERROR: ${exit}`]))).toEqual([said, exit]);
+});
+
+const backupOf = (vmid: number) => [
+  `INFO: Starting Backup of VM ${vmid} (lxc)`,
+  `INFO: Finished Backup of VM ${vmid} (00:00:01)`,
+];
+
+test('a job that fails after all its guests were backed up begins with why', () => {
+  const cause = "command '/usr/local/bin/copy-offsite job-end' failed: exit code 23";
+  const log = [...backupOf(103), ...backupOf(104), `ERROR: ${cause}`, 'TASK ERROR: job errors'];
+  const said = explainTask({ ...taskWith('job errors', log), type: 'vzdump' });
+  expect(said).toEqual([cause, 'job errors', '2 of 2 guests backed up.']);
+});
+
+test('somebody who sees one guest of a failed job learns that it was backed up', () => {
+  const task = {
+    ...taskWith('an error that may be about other guests', backupOf(103)),
+    type: 'vzdump',
+    gap: 'Withheld.',
+  };
+  expect(explainTask(task)).toEqual([task.exit, '1 of 1 guest backed up, in the part of the log that is known here.']);
+});
+
 test('a task that was killed has no result', () => {
   expect(explainTask(taskWith('unexpected status', []))[0]).toContain('What it did is unknown');
 });

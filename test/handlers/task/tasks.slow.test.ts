@@ -87,6 +87,14 @@ describe.each(['8.4', '9.2'] as const)('the tasks of Proxmox VE %s', (pve) => {
     await answer('oscar', 'task list 104', 'No task found');
   });
 
+  test('the tasks of a guest include its deleted backups and a disk that it got, unless from a hidden guest', async () => {
+    await pastTask('imgdel', '110@backups', [], 'OK');
+    const handover = await pastTask('move_volume', '104-mp0>110-mp1', [], 'OK');
+    await answer('alice', 'task list 110', 'Delete volume: 110 metabase', 'Move disk: 104 mongodb to 110 metabase');
+    expect(await answer('oscar', 'task list 110', '1 task since', 'Delete volume: 110')).not.toContain('Move disk');
+    expect(await answer('nina', `task show ${handover}`, 'Move disk OK')).toContain('104 mongodb to 110 metabase');
+  });
+
   test('a task of the bot names the person who asked', async () => {
     await world.alice.says('ct start 115');
     await world.alice.clicks('Run it', 'matomo');
