@@ -9,6 +9,7 @@ const DOMAIN = /^(?=.{4,253}$)([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[a-z])[a
 /** The value is as DNS has it: in lower case, and `münchen.example.org` as `xn--mnchen-3ya.example.org`. */
 function readDomain(text: string): OptionReading<string> {
   const typed = text.replace(/^https?:\/\//i, '').replace(/\.?\/?$/, '');
+  if (typed.includes(',')) return { problem: `${quoteTyped(text)} has a comma: one name of the site is enough` };
   if (typed.includes('*')) return { problem: `${quoteTyped(text)} has a wildcard: name the site by its first domain` };
   if (/[/?#]/.test(typed))
     return { problem: `${quoteTyped(text)} has a path: a whole domain is published, without one` };

@@ -97,14 +97,30 @@ function checkDns(name: string, addresses: readonly string[], { rules }: WebProx
   return `leads to the proxy, ${addresses.join(', ')}`;
 }
 
-/** nginx prefers a whole name to a wildcard, and a longer wildcard to a shorter one. So a site with one loses names. */
+/**
+ * Whether a server name with a wildcard or a regular expression may answer for a name. Of an expression, only the parts
+ * that read like a domain are compared, since running what root in the proxy wrote could stall the bot.
+ */
+function mayAnswerFor(served: string, name: string): boolean {
+  const parentDomain = name.slice(name.indexOf('.'));
+  if (served.startsWith('~')) {
+    const parts = served.replace(/\\\.|\[\.\]/g, '.').split(/\\.|[^a-z0-9.-]/);
+    return parts.some((part) => /[a-z0-9]\.[a-z0-9]/.test(part) && name.includes(part));
+  }
+  if (served.endsWith('.*')) return name.startsWith(served.slice(0, -1));
+  return /^\*?\./.test(served) && parentDomain.endsWith(served.replace('*', ''));
+}
+
+/**
+ * nginx prefers a whole name to a wildcard, a longer wildcard to a shorter one, and any of them to a regular
+ * expression. So a site with one loses names.
+ */
 export function wildcardTakeoverRisks(names: readonly string[], { nginx }: WebProxy): readonly PlanRisk[] {
   const published = nginx.sites.flatMap(({ aliases = [] }) => aliases.map((name) => ({ name, file: 'another site' })));
-  const wildcards = [...nginx.names, ...published].filter(({ name }) => /^\*?\./.test(name));
   const losses = names.flatMap((name) => {
-    const parentDomain = name.slice(name.indexOf('.'));
-    const wildcard = wildcards.find((served) => parentDomain.endsWith(served.name.replace('*', '')));
-    return wildcard ? [`${wildcard.name} in ${wildcard.file} answers for ${name}`] : [];
+    const loser = [...nginx.names, ...published].find((served) => mayAnswerFor(served.name, name));
+    if (!loser) return [];
+    return [`${loser.name} in ${loser.file} ${loser.name.startsWith('~') ? 'may answer' : 'answers'} for ${name}`];
   });
   if (losses.length === 0) return [];
   return [{ code: 'takes-over-site', says: `Until now, ${losses.join(', and ')}. The new site takes over.` }];

@@ -1,5 +1,5 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { PROXY, SITE } from './sample-proxy.ts';
@@ -30,6 +30,8 @@ test('a VM gets two names and a password; its plans name them, and either name r
   expect(await answerTo('proxy list', 'Templates: default, password')).toContain('https, password');
   await answerTo('proxy add www.example.org 117 80', 'It is published already, for port 80 of guest 200');
   await answerTo('vm migrate 200 ovh2', 'wiki.example.org, www.example.org: down for as long as the guest is');
+  await answerTo('vm rename 200 other', 'wiki.example.org, www.example.org: not changed by this');
+  await answerTo('proxy remove wiki.example.org,www.example.org', 'one name of the site is enough');
   vm().config['ipconfig0'] = 'ip=10.1.0.78/24';
   await answerTo('proxy list', 'leads to 10.1.0.77, but the guest has 10.1.0.78');
   await answerTo('proxy remove www.example.org', 'wiki.example.org, www.example.org can no longer be opened');
@@ -79,4 +81,21 @@ test('a node with an older program still takes one name of a guest, and says wha
   world.simulator.agent('ovh1').version = '1.6.0';
   await answerTo('proxy add a.example.org,b.example.org 117 80', 'The program on ovh1 is too old');
   await answerTo('proxy add wiki.example.org 117 80', 'nginx may show this site for names that no site lists');
+});
+
+test('the plan says when a name is taken from a site with a regular expression, or a wildcard at its end', async () => {
+  const names = String.raw`~^(?<team>.+)\.teams\.example\.org$ mail.*`;
+  writeFileSync(join(dirname(file()), 'teams.conf'), `server { listen 8080; server_name ${names}; }\n`);
+  await answerTo('proxy add red.teams.example.org 117 80', 'teams.conf may answer for red.teams.example.org');
+  await answerTo('proxy add mail.example.org 117 80', 'teams.conf answers for mail.example.org');
+  expect(await answerTo('proxy add wiki.example.org 117 80', 'publish wiki.example.org')).not.toContain('takes over');
+});
+
+test('the plan that destroys a VM names its sites', async () => {
+  vm().config['ipconfig0'] = 'ip=10.1.0.77/24';
+  await answerTo('proxy add wiki.example.org,www.example.org 200 80', 'Approval needed');
+  await world.oscar.clicks('Approve', 'wiki.example.org');
+  await world.alice.reads('Published');
+  vm().running = false;
+  await answerTo('vm destroy 200', 'wiki.example.org, www.example.org: still published after that');
 });
