@@ -101,8 +101,8 @@ function isPlanned(news: News, { node, vmids, rebootedAt, isBack }: PlannedDownt
 }
 
 /**
- * Monitoring takes a node in maintenance, or one that was shut down in order, to be away on purpose for any length of
- * time. Only the run knows that it should be back. The news joins the node's open alert, which monitoring ends.
+ * Monitoring tells a reboot from a shutdown only where HA announces it, and takes a shutdown to be on purpose for any
+ * length of time. The run knows that the node should be back. The news joins its open alert, which monitoring ends.
  */
 export function overdueRebootNews(
   cluster: string,

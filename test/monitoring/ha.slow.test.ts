@@ -3,7 +3,7 @@ import { finalNews } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/news.ts';
 import type { DetectorMemory } from '../../src/monitoring/detectors/index.ts';
 import { stories } from './ha-stories.ts';
-import { powerLoss, three } from './node-timelines.ts';
+import { powerLoss, staysOffInMaintenance, three } from './node-timelines.ts';
 import { gist, T0, told } from './timeline.ts';
 
 /** Told apart: what happened to a node and its guests. */
@@ -151,6 +151,17 @@ test('a failover without a replica says so and never a number', () => {
   const { final } = story('there is no replica where a guest is recovered');
   const failed = final.find(({ kind }) => kind === 'ha-failover-failed')!;
   expect(failed).toMatchObject({ severity: 'critical', to: 'ovh1', node: 'ovh3', facts: { tried: ['ovh1', 'ovh3'] } });
+});
+
+test('a node in maintenance that is not back 15 minutes after its reboot is lost, but not one that was shut down', () => {
+  const ofNode = (mode: 'restart' | 'shutdown') =>
+    told(staysOffInMaintenance(mode).observations).filter(({ incident }) => incident === 'node/ovh2');
+  const news = ofNode('restart');
+  const lost = news.find(({ kind }) => kind === 'node-lost');
+  expect(lost).toMatchObject({ severity: 'critical', facts: { cause: 'did not come back from its reboot' } });
+  expect(lost?.text).not.toContain('HA will start');
+  expect(news.slice(-2).map(({ kind }) => kind)).toEqual(['node-back', 'node-maintenance']);
+  expect(new Set(ofNode('shutdown').map(({ kind }) => kind))).toEqual(new Set(['node-maintenance']));
 });
 
 test('a guest that had not left a node in maintenance when that died is told with its loss', () => {

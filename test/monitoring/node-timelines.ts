@@ -219,6 +219,20 @@ export function rebootsInMaintenance(): Timeline {
   return line.until(700);
 }
 
+/** The node is emptied, goes down in this mode, stays off for 20 minutes, and comes back in maintenance. */
+export function staysOffInMaintenance(mode: 'restart' | 'shutdown'): Timeline {
+  const line = three().until(60);
+  line.node('ovh2', { mode: 'maintenance', state: 'maintenance', requested: true });
+  for (const sid of line.on('ovh2')) line.service(sid, { crm: 'relocate', state: 'relocate' });
+  line.until(80);
+  for (const sid of line.on('ovh2'))
+    line.service(sid, { node: 'ovh3', left: 'ovh2', crm: 'started', state: 'starting' });
+  line.until(90);
+  run(line, 'ovh3');
+  line.until(200).node('ovh2', { mode }).until(220).node('ovh2', { up: false }).until(1420);
+  return line.node('ovh2', { up: true, mode: 'maintenance' }).until(1520);
+}
+
 /** The guest that HA could not start is left stopped for good; later its old node dies again. */
 export function diesAgain(): Timeline {
   const line = noReplica('error');

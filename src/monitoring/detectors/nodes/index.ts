@@ -30,6 +30,9 @@ const KEEP_LATE_ALERT_FOR = 10 * MINUTE;
 const SHUTDOWN_TAKES = 5 * MINUTE;
 const MISSES_TO_COUNT_AS_REMOVED = 2;
 
+const NOT_EMPTY_YET = 'it was in maintenance, but not empty yet';
+const NOT_BACK_FROM_REBOOT = 'did not come back from its reboot';
+
 /** Opens, updates and ends the outage of each node, and reports what is new. */
 export function updateNodeOutages(context: HaContext): void {
   const { memory } = context;
@@ -106,16 +109,23 @@ function openOutage(
 /** Returns the outage of a node that HA takes a service from, and opens one if none was noticed yet. */
 export function ensureOutageForFailover(context: HaContext, name: string): NodeOutageMemory {
   const node = ensureNodeMemory(context.memory, name);
-  if (node.open?.kind === 'node-maintenance') return turnMaintenanceIntoLoss(context, name, node, node.open);
+  if (node.open?.kind === 'node-maintenance')
+    return turnMaintenanceIntoLoss(context, name, node, node.open, NOT_EMPTY_YET);
   if (node.open) return node.open;
   const kind = node.mode === 'shutdown' ? 'node-shutdown' : 'node-lost';
   return openOutage(context, name, node, kind, lastSeenAlive(node, context.at));
 }
 
-function turnMaintenanceIntoLoss(context: HaContext, name: string, node: NodeMemory, maintenance: NodeOutageMemory) {
+function turnMaintenanceIntoLoss(
+  context: HaContext,
+  name: string,
+  node: NodeMemory,
+  maintenance: NodeOutageMemory,
+  cause: string,
+) {
   const outage = openOutage(context, name, node, 'node-lost', lastSeenAlive(node, context.at));
   outage.said = maintenance.said;
-  outage.cause = 'it was in maintenance, but not empty yet';
+  outage.cause = cause;
   outage.confirmed = true;
   return outage;
 }
@@ -145,12 +155,20 @@ function diedWithGuests(
   return isSilent && services.some(shouldRun);
 }
 
+/** A maintenance may last for any time, but a reboot within it may not. */
+function isRebootOverdue(context: HaContext, node: NodeMemory): boolean {
+  const { mode, modeAt = context.at } = node;
+  return mode === 'restart' && context.at - modeAt > LONGEST_REBOOT && weighAbsence(node, context).isAway;
+}
+
 function followOutage(context: HaContext, name: string, node: NodeMemory, current: NodeOutageMemory): void {
   const { at, memory } = context;
   const services = Object.values(memory.services).filter((service) => service.node === name);
   let outage = current;
   if (outage.kind === 'node-maintenance' && diedWithGuests(context, node, services)) {
-    outage = turnMaintenanceIntoLoss(context, name, node, outage);
+    outage = turnMaintenanceIntoLoss(context, name, node, outage, NOT_EMPTY_YET);
+  } else if (outage.kind === 'node-maintenance' && isRebootOverdue(context, node)) {
+    outage = turnMaintenanceIntoLoss(context, name, node, outage, NOT_BACK_FROM_REBOOT);
   }
   if (outage.early) collectGuestsOfOutage(context, name, outage);
 
@@ -261,7 +279,7 @@ function escalate({ at }: HaContext, node: NodeMemory, outage: NodeOutageMemory,
     case 'node-reboot':
       if (!evidence.isAway || at - outage.startedAt <= LONGEST_REBOOT) break;
       outage.kind = 'node-lost';
-      outage.cause = 'did not come back from its reboot';
+      outage.cause = NOT_BACK_FROM_REBOOT;
       outage.confirmed = true;
       break;
     case 'node-maintenance':
