@@ -13,6 +13,7 @@ export function demoGuide(simulator: Simulator, store: Pick<Store, 'auditFrom'>)
       ...newContainerSteps(audit),
       ...brokenFileSteps(audit),
       ...ownScriptSteps(simulator, audit),
+      ...updateSteps(audit),
       ...failedNodeSteps(simulator, audit),
     ],
     afterwards: howToCall('init'),
@@ -110,6 +111,28 @@ function ownScriptSteps({ world }: Simulator, audit: Audit): readonly GuideStep[
     {
       title: 'Approve the script as Oscar',
       about: 'Its output is on the card, and the alert is resolved.',
+      person: 'oscar',
+      press: 'Approve',
+      happened: () => audit.has('done', command),
+    },
+  ];
+}
+
+/** This node needs no reboot, so the tour goes on within seconds. */
+function updateSteps(audit: Audit): readonly GuideStep[] {
+  const command = 'node update';
+  return [
+    {
+      part: 'Updates',
+      title: 'Ask to update ovh4',
+      about: 'The plan shows its packages, and that it needs no reboot.',
+      person: 'alice',
+      fill: `${command} ovh4`,
+      happened: () => audit.has('request', command),
+    },
+    {
+      title: 'Approve the update as Oscar',
+      about: 'Later, try node update all: the other nodes are emptied and rebooted, one after the other.',
       person: 'oscar',
       press: 'Approve',
       happened: () => audit.has('done', command),

@@ -16,6 +16,8 @@ const COMES_TO: readonly (readonly [step: string, shown?: string])[] = [
   ['Let a log fill the disk of container 102', 'Run prune-logs in 102'],
   ['Press Run prune-logs in 102', 'run script prune-logs in CT 102 off-query'],
   ['Approve the script as Oscar', 'Script OK: prune-logs in CT 102 off-query'],
+  ['Ask to update ovh4', 'update node ovh4'],
+  ['Approve the update as Oscar', 'Updated: ovh4'],
   ['Turn off ovh2'],
   ['Wait until HA has started 103 elsewhere'],
   ['Press Disable replication 103-0, then Run it', 'Replication job 103-0 is disabled'],
