@@ -192,7 +192,13 @@ export type Probe =
       readonly storages: readonly string[];
     }
   /** There is quorum, these nodes are online, HA and Ceph are at rest, and none of these replication jobs fails. */
-  | { readonly kind: 'cluster-settled'; readonly nodes: readonly string[]; readonly jobs: readonly string[] }
+  | {
+      readonly kind: 'cluster-settled';
+      readonly nodes: readonly string[];
+      readonly jobs: readonly string[];
+      /** The cluster had Ceph when the plan was made. */
+      readonly hasCeph?: true;
+    }
   /** The complete file exists. One that is still being downloaded has another name. */
   | { readonly kind: 'template-there'; readonly node: string; readonly volid: string }
   | { readonly kind: 'replication-exists'; readonly id: string; readonly target: string }

@@ -6,6 +6,8 @@ import { throwIfInterrupted } from './interrupted.ts';
 import type { RunJournal } from './journal.ts';
 
 const PAUSE_MS = 2000;
+/** A card drops a line that comes too soon after the last, and loses its line when it is drawn anew. */
+const REPEAT_LINE_MS = 30_000;
 
 interface GateTools {
   readonly journal: RunJournal;
@@ -23,7 +25,7 @@ export async function waitAtGate({ gate }: PlannedStep, tools: GateTools): Promi
   if (!gate) return undefined;
   const { clock, journal, signal } = tools;
   const giveUpAt = clock.now() + toMs(gate.seconds);
-  let shown: string | undefined;
+  let shown: { readonly evidence: string; readonly at: number } | undefined;
   for (;;) {
     const seen = await Promise.all(gate.probes.map((probe) => journal.probe(probe)));
     const lacking = seen.filter(({ state }) => state !== 'done');
@@ -31,8 +33,10 @@ export async function waitAtGate({ gate }: PlannedStep, tools: GateTools): Promi
     throwIfInterrupted(signal);
     if (lacking.length === 0 || (await tools.isCancelled())) return undefined;
     if (clock.now() >= giveUpAt) return `waited ${formatDuration(gate.seconds)} in vain: ${evidence}`;
-    if (evidence !== shown) await tools.onWait(`waiting: ${evidence}`);
-    shown = evidence;
+    if (evidence !== shown?.evidence || clock.now() - shown.at >= REPEAT_LINE_MS) {
+      shown = { evidence, at: clock.now() };
+      await tools.onWait(`waiting: ${evidence}`);
+    }
     await clock.wait(PAUSE_MS, signal);
     throwIfInterrupted(signal);
   }

@@ -10,11 +10,14 @@ import { probeAnswer } from './lookups.ts';
 export async function probeClusterSettled(
   client: ReadOnlyClient,
   clock: Clock,
-  { nodes, jobs }: ProbeOfKind<'cluster-settled'>,
+  { nodes, jobs, hasCeph }: ProbeOfKind<'cluster-settled'>,
 ): Promise<ProbeAnswer> {
   const reader = new ProxmoxReader(client, clock, new Map());
   const reasons = await reasonsClusterIsUnsettled(nodes, reader);
   if (reasons.length > 0) return probeAnswer('absent', reasons.join('; '));
+  // After a reboot another node may answer the bot, and one without Ceph's programs says that there is no Ceph.
+  if (hasCeph && !(await reader.ceph()))
+    return probeAnswer('absent', 'The state of Ceph is UNKNOWN: the node that answers Bascule has no Ceph');
   const failing = await failingJobs(jobs, reader);
   if (failing.length > 0) return probeAnswer('absent', `Replication fails: ${failing.join(', ')}`);
   return probeAnswer('done', 'quorum, HA, replication and Ceph are OK');

@@ -109,7 +109,7 @@ export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pi
 function waitingLines({ steps }: Plan, run: RunRecord): readonly string[] {
   if (run.state !== 'running' || run.steps.some(({ state }) => state === 'intent' || state === 'failed')) return [];
   const next = steps.find(({ name }) => !run.steps.some((row) => row.name === name && row.state !== 'pending'));
-  return next?.gate ? [`Waits until the cluster is ready for: ${next.says}`] : [];
+  return next?.gate ? [`Now: ${next.says}`] : [];
 }
 
 function givenOptions({ reboot, down, move }: NodeUpdateIntent): Readonly<Record<string, string>> {

@@ -26,14 +26,15 @@ export async function readSettledProbe({ everything }: PlanContext, what: string
   const sources = nodes.filter((name) => guests.some(({ node, vmid }) => node === name && replicated.has(vmid)));
   const states = (await mapWithLimit(sources, (node) => everything.replicationState(node))).flat();
   const working = new Set(states.filter(({ failCount }) => failCount === 0).map(({ id }) => id));
-  return {
+  const probe = {
     kind: 'cluster-settled',
     nodes,
     jobs: active
       .map(({ id }) => id)
       .filter((id) => working.has(id))
       .toSorted(),
-  };
+  } as const;
+  return (await everything.ceph()) ? { ...probe, hasCeph: true } : probe;
 }
 
 /** How far the last update has brought each node. The key is `<cluster>/<node>`. */

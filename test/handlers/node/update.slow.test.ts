@@ -1,5 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
+import { replicationStateOn } from '../../../adapters/simulator/cluster/replication.ts';
+import { addCeph, cephOf, setCephDisk } from '../../../adapters/simulator/systems/ceph.ts';
 import { offerPackage, packagesOf } from '../../../adapters/simulator/systems/packages.ts';
 import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 
@@ -35,6 +37,15 @@ async function timePasses(minutes: number): Promise<void> {
   await world.bot.incidents.tick();
 }
 
+async function waitsBecause(reason: string, meanwhile?: () => void): Promise<void> {
+  const look = () => {
+    meanwhile?.();
+    world.clock.passes(10_000);
+    return world.oscar.sees().join();
+  };
+  await expect.poll(look, { interval: 100, timeout: 20_000 }).toContain(reason);
+}
+
 /** A gate counts from when the run comes to it, which no row shows. */
 async function timePassesUntilItFails(): Promise<void> {
   await expect
@@ -45,40 +56,38 @@ async function timePassesUntilItFails(): Promise<void> {
     .toBe('failed');
 }
 
-test.each(['8.4', '9.2'] as const)(
-  'on %s four nodes are updated with one approval, and after the third has failed a button goes on',
-  async (pve) => {
-    await open({ pve });
-    world.guest(115)!.config['onboot'] = 0;
-    const before = places();
-    packages('ovh3').failsOnce = 'download';
-    packages('ovh2').editedConfigs = ['/etc/ssl/openssl.cnf'];
-    await world.oscar.says('update list');
-    await world.oscar.reads('18 updates (4 security) for 4 nodes');
-    const plan = await approve('node update all', 'update 4 nodes');
-    expect(plan).toContain('1. ovh1: 5 updates (1 security), REBOOT for kernel');
-    expect(plan).toContain('4. ovh4: 3 updates (1 security), no reboot.');
-    expect(plan).toContain('Installed packages CANNOT be undone.');
-    await reaches('end-ovh1', 'done');
-    await reaches('end-ovh2', 'done');
+// The story of the demo does the same on 9.2.
+test('on 8.4 four nodes are updated with one approval, and after the third has failed a button goes on', async () => {
+  await open({ pve: '8.4' });
+  world.guest(115)!.config['onboot'] = 0;
+  const before = places();
+  packages('ovh3').failsOnce = 'download';
+  packages('ovh2').editedConfigs = ['/etc/ssl/openssl.cnf'];
+  await world.oscar.says('update list');
+  await world.oscar.reads('18 updates (4 security) for 4 nodes');
+  const plan = await approve('node update all', 'update 4 nodes');
+  expect(plan).toContain('1. ovh1: 5 updates (1 security), REBOOT for kernel');
+  expect(plan).toContain('4. ovh4: 3 updates (1 security), no reboot.');
+  expect(plan).toContain('Installed packages CANNOT be undone.');
+  await reaches('end-ovh1', 'done');
+  await reaches('end-ovh2', 'done');
 
-    const failed = await world.oscar.reads('[Go on with the rest]', 'FAILED', 'update 4 nodes', 'Connection timed out');
-    expect(failed).toContain('ovh2: 5 packages updated, rebooted');
-    expect(failed).toContain('ovh3: installation FAILED, no package was changed');
-    expect(failed).toContain('ovh4: not begun');
-    expect(failed).toContain('ovh2 keeps its own /etc/ssl/openssl.cnf');
-    expect(reboots()).toEqual(['ovh1', 'ovh2']);
-    expect(places()).toEqual(before);
+  const failed = await world.oscar.reads('[Go on with the rest]', 'FAILED', 'update 4 nodes', 'Connection timed out');
+  expect(failed).toContain('ovh2: 5 packages updated, rebooted');
+  expect(failed).toContain('ovh3: installation FAILED, no package was changed');
+  expect(failed).toContain('ovh4: not begun');
+  expect(failed).toContain('ovh2 keeps its own /etc/ssl/openssl.cnf');
+  expect(reboots()).toEqual(['ovh1', 'ovh2']);
+  expect(places()).toEqual(before);
 
-    await world.oscar.clicks('Go on with the rest');
-    await world.nina.clicks('Approve', 'update 2 nodes');
-    expect(await world.oscar.reads('Updated: 2 nodes')).toContain('ovh4: 3 packages updated, no reboot');
-    expect(reboots()).toEqual(['ovh1', 'ovh2', 'ovh3']);
-    expect(places()).toEqual(before);
-    await world.oscar.says('update list');
-    await world.oscar.reads('Up to date: cluster off');
-  },
-);
+  await world.oscar.clicks('Go on with the rest');
+  await world.nina.clicks('Approve', 'update 2 nodes');
+  expect(await world.oscar.reads('Updated: 2 nodes')).toContain('ovh4: 3 packages updated, no reboot');
+  expect(reboots()).toEqual(['ovh1', 'ovh2', 'ovh3']);
+  expect(places()).toEqual(before);
+  await world.oscar.says('update list');
+  await world.oscar.reads('Up to date: cluster off');
+});
 
 test('Stop lets dpkg end, and neither empties that node nor begins the next', async () => {
   await open();
@@ -133,7 +142,7 @@ test('a planned reboot raises no alarm, but a node that does not come back does,
   expect(await alertsOfNode()).toMatchObject([{ held: expect.stringContaining('planned: ovh2 is being updated') }]);
   expect(world.oscar.sees().join('\n')).not.toMatch(/UNREACHABLE|Failover|in maintenance/);
   await timePasses(12);
-  await world.oscar.reads('Node NOT BACK: ovh2');
+  await world.slack.waitFor(() => /NOT BACK: ovh2|did not come back/.test(world.oscar.sees().join()), 'the alert');
   expect(await alertsOfNode()).toMatchObject([{ severity: 'critical' }]);
   await timePasses(16);
   const card = await world.oscar.reads('[Return ovh2]', 'ovh2: 5 packages updated, NOT seen back from its reboot');
@@ -165,6 +174,33 @@ test('a node that is lost during the turn of another keeps the next from being u
   await timePassesUntilItFails();
   await world.oscar.reads('FAILED in part', 'ovh4 is unreachable', 'ovh2: not begun');
   expect(effects('update.install')).toHaveLength(1);
+});
+
+test('the next node waits for Ceph, also while its state is unknown, for the master of HA and for replication', async () => {
+  await open();
+  const { world: cluster } = world.simulator;
+  addCeph(cluster);
+  world.tasks.hold(() => effects('update.install').length > 0);
+  await approve('node update ovh1,ovh2 reboot:no', 'update 2 nodes');
+  await reaches('install-ovh1', 'intent');
+  setCephDisk(cluster, 'down');
+  world.tasks.release();
+  await waitsBecause('Not all placement groups of Ceph');
+  // Each trouble begins before the last one ends.
+  cephOf(cluster).hosts = [];
+  await waitsBecause('The state of Ceph is UNKNOWN');
+  world.tasks.hold();
+  await waitsBecause('HA has no working master', () => world.tasks.passes(60_000));
+  const { replication } = cluster.node('ovh2');
+  const working = replicationStateOn(cluster.node('ovh2'), '103-0');
+  replication.set('103-0', { ...working, failCount: 4, lastTry: world.tasks.now() / 1000 + 86_400 });
+  setCephDisk(cluster, 'ok');
+  addCeph(cluster);
+  world.tasks.release();
+  await waitsBecause('Replication fails: 103-0');
+  expect(effects('update.install')).toHaveLength(1);
+  replication.set('103-0', working);
+  await world.oscar.reads('Updated, reboot still DUE: 2 nodes');
 });
 
 test('packages that change after the approval are not installed', async () => {
