@@ -8,7 +8,7 @@ import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { countUnplannedStops, guestsNotMovedBack } from '../../operations/node-power-step.ts';
 import { describeUpdateCount, nodeUpdateOffer } from '../../update/packages/words.ts';
 import { nodeReturnOffer } from '../drain/last-drain.ts';
-import { PACKAGES_LABEL } from './facts.ts';
+import { PACKAGES_LABEL, SUMMARY_LABELS } from './facts.ts';
 import type { NodeTurn, NodeUpdateIntent } from './intent.ts';
 import { describeTurnState, keptConfigLines, readTurnStates } from './progress.ts';
 
@@ -17,16 +17,19 @@ export function updatePreview(plan: Plan<NodeUpdateIntent>): Card {
   const isSeveral = nodes.length > 1;
   const lines = nodes.map((turn, index) => `${isSeveral ? `${index + 1}. ` : ''}${describeTurn(turn)}`);
   if (upToDate.length > 0) lines.push(`Nothing to do: ${upToDate.join(', ')}.`);
+  const summary = plan.observations.filter(({ label }) => SUMMARY_LABELS.includes(label));
+  lines.push(...summary.map(({ label, value }) => `${label}: ${value}.`));
   if (isSeveral) lines.push('One node after the other. The first failure stops it. You can stop it between steps.');
   if (nodes.some(({ packages }) => packages > 0)) lines.push('Installed packages CANNOT be undone.');
   const packages = plan.observations.filter(({ label }) => label.startsWith(PACKAGES_LABEL));
-  const facts = plan.observations.filter((fact) => !packages.includes(fact));
+  const facts = plan.observations.filter((fact) => !packages.includes(fact) && !summary.includes(fact));
   return { ...previewCard(plan, lines, facts), details: packages.map(({ label, value }) => `${label}: ${value}`) };
 }
 
 function describeTurn(turn: NodeTurn): string {
-  const { node, packages, security, lateBecause, wasEmptied } = turn;
+  const { node, packages, security, moves, lateBecause, wasEmptied } = turn;
   const parts = [packages > 0 ? describeUpdateCount(packages, security) : 'nothing to install', describeReboot(turn)];
+  if (moves.length > 0) parts.push(`moves ${countOf(moves.length, 'guest')} away and back`);
   if (wasEmptied) parts.push('stays empty');
   const late = lateBecause === null ? '' : ` It comes late, since it ${lateBecause}.`;
   return `${node}: ${parts.join(', ')}.${late}`;

@@ -12,10 +12,29 @@ import type { UpdateStage } from './stage.ts';
 /** The preview moves facts whose label begins with this to its details. */
 export const PACKAGES_LABEL = 'Packages of ';
 
+const DURATION_LABEL = 'Takes';
+const INTERRUPTED_LABEL = 'Restarted by each move';
+
+/** The preview has these facts as lines, since a long plan leaves no room for facts above its buttons. */
+export const SUMMARY_LABELS: readonly string[] = [DURATION_LABEL, INTERRUPTED_LABEL];
+
 export function updatePlanFacts(stages: readonly UpdateStage[]): readonly Fact[] {
   const guestFacts = stages.flatMap(factsOfGuests);
   const distinct = new Map(guestFacts.map((fact) => [`${fact.label}: ${fact.value}`, fact]));
-  return [{ label: 'Takes', value: describeDuration(stages) }, ...distinct.values(), ...packageFacts(stages)];
+  const duration = { label: DURATION_LABEL, value: describeDuration(stages) };
+  return [duration, ...interruptedFacts(stages), ...distinct.values(), ...packageFacts(stages)];
+}
+
+const MOST_GUESTS_NAMED = 8;
+
+function interruptedFacts(stages: readonly UpdateStage[]): readonly Fact[] {
+  const cycles = stages.flatMap(({ cycle }) => cycle ?? []);
+  const containers = cycles
+    .flatMap(({ moves }) => moves.map(({ guest }) => guest))
+    .filter(({ type }) => type === 'lxc');
+  const [first] = cycles;
+  if (!first || containers.length === 0) return [];
+  return [{ label: INTERRUPTED_LABEL, value: first.guests.named(containers, MOST_GUESTS_NAMED) }];
 }
 
 function factsOfGuests({ cycle, intent: { node } }: UpdateStage): readonly Fact[] {
