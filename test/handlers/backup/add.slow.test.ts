@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { MINUTE, toMs } from '../../../src/core/time-units.ts';
+import { HOUR, toMs } from '../../../src/core/time-units.ts';
 import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 
 let world: World;
@@ -75,7 +75,32 @@ test('monitoring names the command for a cluster without any job', async () => {
   await openWithoutJobs({ ssh: true });
   for (let round = 0; round < 2; round += 1) {
     await world.polls();
-    world.clock.passes(toMs(10 * MINUTE));
+    world.clock.passes(toMs(HOUR));
   }
   await world.oscar.reads('10 guests have no backup job', 'Next: /pve backup add');
+});
+
+test('when the last job is removed, the button of the alert creates one', async () => {
+  world = await openWorld({ ssh: true });
+  for (let round = 0; round < 4; round += 1) {
+    if (round === 2) jobs().clear();
+    await world.polls();
+    world.clock.passes(toMs(HOUR));
+  }
+  await world.oscar.clicks('Create a backup job', '10 guests have no backup job');
+  await runs('backup add', 'backup job backup for 10 guests');
+  expect(jobs().get('backup')).toMatchObject({ schedule: '00:30', storage: 'backups' });
+});
+
+test('a run that is stopped while the node works removes its job again', async () => {
+  await openWithoutJobs({ ssh: true });
+  world.simulator.onSsh({ verb: 'backup.add', mode: 'run' }, { kind: 'hang', execute: true });
+  await world.oscar.says('backup add nightly vmid:110');
+  await world.alice.clicks('Approve', 'backup job nightly for');
+  await expect.poll(() => jobs().size, { timeout: 10_000 }).toBe(1);
+  await world.oscar.says(`run cancel ${(await world.request('backup add')).id}`);
+  await world.oscar.reads('Stopping');
+  await world.restart();
+  await world.oscar.reads('Stopped, undone', 'Removing backup job nightly again');
+  expect(jobs().size).toBe(0);
 });
