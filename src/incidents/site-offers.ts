@@ -14,7 +14,11 @@ type DeclaredScript = Config['scripts'][string];
 const MAX_RESTARTS = 2;
 const MAX_SCRIPTS = 3;
 
-export function offersFromConfig(open: readonly News[], cluster: string, config: SiteSettings): readonly CommandOffer[] {
+export function offersFromConfig(
+  open: readonly News[],
+  cluster: string,
+  config: SiteSettings,
+): readonly CommandOffer[] {
   const rules = config.clusters[cluster]?.house.units ?? [];
   const ofUnits = withoutRepeats(open.flatMap((news) => unitOffers(news, rules)));
   const ofScripts = Object.entries(config.scripts ?? {})

@@ -18,7 +18,10 @@ const listed = (name: string, body: string, more = {}) =>
 const greet = listed('greet', 'printf "%s %s %s\\n" "$@"', { args: EVERY_KIND_OF_ARGUMENT });
 const hang = listed('hang', `(setsid sleep 7121 &); env -i setsid sleep 7121 & trap '' TERM; echo on; sleep 7121`);
 const flood = listed('flood', 'yes');
-const gated = listed('gated', 'echo $PPID >> /root/gated-runs; until [ -e /root/gated-open ]; do sleep 1; done; hostname');
+const gated = listed(
+  'gated',
+  'echo $PPID >> /root/gated-runs; until [ -e /root/gated-open ]; do sleep 1; done; hostname',
+);
 const UNITS = ['steady', 'dying', 'missing'];
 let guest: Container;
 let configBefore: string;
