@@ -164,7 +164,7 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
       const { code, stdout } = await ran('sh', [], nodeUpdateScript());
       expect([code, stdout]).toEqual([
         0,
-        expect.stringMatching(/was 1\.2\.0 and is now .*\nstill not allowed: ct\.quota\. /),
+        expect.stringMatching(/was 1\.2\.0 and is now .*\nstill not allowed: ct\.quota( update\.[a-z]+){5}\. /),
       ]);
       expect(readFileSync(CONFIG, 'utf8')).toBe(config);
       const { result } = await stage.ask('hello', {});
