@@ -152,7 +152,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
   test('the guide alone leads through it', async () => {
     const page = await open();
     const steps = page.locator('#guide button');
-    await expect.poll(() => steps.count()).toBe(12);
+    await expect.poll(() => steps.count()).toBe(17);
     await steps.nth(0).click();
     await shows(page, 'Backup FAILED: 117 wiki', 'Retry 117');
     await steps.nth(1).click();
@@ -175,8 +175,22 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await press(page, 'Restore', 'Run it');
     await shows(page, 'Restored: /etc/nginx/nginx.conf');
     await steps.nth(7).click();
+    await shows(page, 'Disk FULL', 'Run prune-logs in 102');
+    await steps.nth(8).click();
+    await page.keyboard.press('Enter');
+    await shows(page, 'prune-logs', 'Approve');
+    await steps.nth(9).click();
+    await page.keyboard.press('Enter');
+    await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(10);
+    await steps.nth(10).click();
+    await page.keyboard.press('Enter');
+    await shows(page, 'update node ovh4', 'Approve');
+    await steps.nth(11).click();
+    await page.keyboard.press('Enter');
+    await shows(page, 'Updated: ovh4');
+    await steps.nth(12).click();
     await page.locator('[data-switch=ovh2][aria-checked=false]').waitFor();
-    await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(8);
+    await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(13);
   });
 
   test('a bond leg, a Ceph disk, a tunnel and a share are each posted once with what it means, and resolved when fixed', async () => {
