@@ -132,7 +132,7 @@ function updateSteps(audit: Audit): readonly GuideStep[] {
     },
     {
       title: 'Approve the update as Oscar',
-      about: 'Later, try node update all: the other nodes are emptied and rebooted, one after the other.',
+      about: 'With all in place of ovh4, the other nodes are emptied and rebooted, one after the other.',
       person: 'oscar',
       press: 'Approve',
       happened: () => audit.has('done', command),
