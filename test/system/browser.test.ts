@@ -417,19 +417,19 @@ describe.skipIf(!CHROMIUM)('the whole demo in Chromium', () => {
       await page.goto(whole.url);
       await page.locator('#link[data-state=open]').waitFor({ state: 'attached' });
       const shows = (text: string) => page.locator('.card:visible', { hasText: text }).first().waitFor();
-      const step = (index: number) => page.locator('#guide button').nth(index).press('Enter');
+      const step = (title: string) => page.locator('#guide button', { hasText: title }).press('Enter');
 
-      await step(3);
+      await step('Ask for one');
       await page.keyboard.press('Enter');
       await shows('Waiting for 1 approval');
-      await step(4);
+      await step('Approve it as Oscar');
       await expect.poll(() => probe(page, 'focusedText')).toBe('Approve');
       await page.keyboard.press('Enter');
       await shows('hello runs on');
       const made = [...whole.simulator.world.state.guests.values()].filter(({ config }) => config.hostname === 'hello');
       expect(made).toHaveLength(1);
 
-      await step(7);
+      await step('Turn off ovh2');
       await page.locator('[data-switch=ovh2][aria-checked=false]').waitFor();
       await page.locator('#line').focus();
       await page.keyboard.type('quorum');
