@@ -417,7 +417,7 @@ describe.skipIf(!CHROMIUM)('the whole demo in Chromium', () => {
       await page.goto(whole.url);
       await page.locator('#link[data-state=open]').waitFor({ state: 'attached' });
       const shows = (text: string) => page.locator('.card:visible', { hasText: text }).first().waitFor();
-      const step = (title: string) => page.locator('#guide button', { hasText: title }).press('Enter');
+      const step = (title: string) => page.locator(`#guide button[aria-label^="${title}"]`).press('Enter');
 
       await step('Ask for one');
       await page.keyboard.press('Enter');
