@@ -129,7 +129,7 @@ describe.skipIf(missing.length > 0)('the sites of a real nginx', () => {
     const { sites, skipped } = proxyAnswerSchema.parse(answer);
     const said = sites.map(({ name, status, failure, upstream }) => [short(name), status ?? failure, upstream?.reach]);
     expect(said.map((one) => one.join(' ').trim())).toEqual([
-      ...['login 401', 'circle 302', 'endless 200', 'huge 200', 'drips silent open', 'hangs silent open'],
+      ...['login 401 open', 'circle 302', 'endless 200', 'huge 200', 'drips silent open', 'hangs silent open'],
       ...['dead 502 refused', '*.wild 200', 'wiki 200', 'plain 200'],
     ]);
     expect(skipped.map(({ why }) => why)).toEqual(['pattern', 'listen']);
