@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { noAnswerFailure, type RequestSummary, refusedByNodeFailure, safeNodeText } from './errors.ts';
-import { NODE_PROGRAM_PATH } from './forced-command.ts';
+import { NODE_PROGRAM_PATH } from './node-paths.ts';
 
 /** What came back over one channel. */
 export interface ChannelOutput {

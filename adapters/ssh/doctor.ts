@@ -8,7 +8,8 @@ import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/nodes
 import { nodeProgramSha256, nodeVerbs } from './agent/program.ts';
 import { releasedAgent } from './agent/released.ts';
 import { checkAllowances } from './doctor-allowances.ts';
-import { FORCED_COMMAND, NODE_PROGRAM_PATH } from './forced-command.ts';
+import { FORCED_COMMAND } from './forced-command.ts';
+import { NODE_PROGRAM_PATH } from './node-paths.ts';
 
 /** What the bot's config expects of a node. */
 export interface ExpectedNode {

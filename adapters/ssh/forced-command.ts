@@ -1,7 +1,5 @@
 import { HOUR } from '../../src/core/time-units.ts';
-
-/** The path of the node program, which is the only program that the bot ever starts on a node. */
-export const NODE_PROGRAM_PATH = '/usr/local/sbin/bascule-node';
+import { NODE_PROGRAM_PATH } from './node-paths.ts';
 
 /** After this many seconds the node itself ends a request, even if the bot still waits. No request may ask for more. */
 export const MAX_REQUEST_SECONDS = HOUR;

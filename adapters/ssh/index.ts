@@ -12,7 +12,8 @@ import type { SshHost } from './login.ts';
 import { NodeProgramClient } from './node-program-client.ts';
 import { Timeouts } from './timeouts.ts';
 
-export { FORCED_COMMAND, MAX_REQUEST_SECONDS, NODE_PROGRAM_PATH } from './forced-command.ts';
+export { FORCED_COMMAND, MAX_REQUEST_SECONDS } from './forced-command.ts';
+export { NODE_PROGRAM_PATH } from './node-paths.ts';
 export { quoteArgs } from './quote.ts';
 export type { NodeProgramInfo, NodeProgramTransport, NodeRequest, NodeRequestLimits, SshHost, SshLog, SshTimings };
 

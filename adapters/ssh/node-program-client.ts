@@ -23,7 +23,8 @@ import {
   safeNodeText,
   toRequestError,
 } from './errors.ts';
-import { MAX_REQUEST_SECONDS, NODE_PROGRAM_PATH } from './forced-command.ts';
+import { MAX_REQUEST_SECONDS } from './forced-command.ts';
+import { NODE_PROGRAM_PATH } from './node-paths.ts';
 import { startNodeProgram, type WaitingProgram } from './run-node-program.ts';
 import type { Timeouts } from './timeouts.ts';
 

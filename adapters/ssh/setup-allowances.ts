@@ -1,5 +1,5 @@
 import type { WantedAllowances } from '../../src/core/node-allowances.ts';
-import { NODE_PROGRAM_PATH } from './forced-command.ts';
+import { NODE_CONFIG_PATH, NODE_PROGRAM_PATH } from './node-paths.ts';
 
 /** What `bascule setup node --allow` writes into the config of a node. */
 
@@ -60,7 +60,7 @@ eval { replace_file($path, $text, $stat[2] & 0777); 1 } or die "$path was not ch
 print "$_\n" for @told ? @told : "wrote $path";
 `;
 
-export const SET_ALLOWANCES_COMMAND = ['perl', '-', NODE_PROGRAM_PATH, '/etc/bascule-node.json'];
+export const SET_ALLOWANCES_COMMAND = ['perl', '-', NODE_PROGRAM_PATH, NODE_CONFIG_PATH];
 
 /** Lines of a shell script. JSON has no line break within a text, so no value can end either here-document. */
 export const allowancesCommands = (

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import type { ParsedKey } from 'ssh2';
 import ssh2 from 'ssh2';
 import { fail } from '../../src/core/failure.ts';
+import { NODE_CONFIG_PATH, NODE_PROGRAM_PATH, SSHD_CONFIG_PATH, SUDOERS_PATH } from './node-paths.ts';
 import type { NodeSetup } from './setup.ts';
 
 /**
@@ -29,14 +30,11 @@ export function describeNodeSetup(setup: NodeSetup): string {
   return [
     'Bascule reaches a node as an account that can do one thing: hand one request to one program.',
     'Read this, then run the script on each node, or use the Ansible role. Running either again changes nothing.\n',
-    section(
-      'The helper',
-      `/usr/local/sbin/bascule-node, owned by root, perl without modules\nsha256 ${setup.helperSha256}`,
-    ),
+    section('The helper', `${NODE_PROGRAM_PATH}, owned by root, perl without modules\nsha256 ${setup.helperSha256}`),
     section('The account and its key (put FILE MODE writes a file as root, as the script does)', setup.account),
-    section('/etc/sudoers.d/bascule', setup.sudoers),
-    section('/etc/ssh/sshd_config.d/50-bascule.conf', setup.sshd),
-    section("/etc/bascule-node.json, the node's own word on what Bascule may do", setup.config),
+    section(SUDOERS_PATH, setup.sudoers),
+    section(SSHD_CONFIG_PATH, setup.sshd),
+    section(`${NODE_CONFIG_PATH}, the node's own word on what Bascule may do`, setup.config),
     section(
       'Do it',
       [

@@ -2,12 +2,17 @@
 
 import type { WantedAllowances } from '../../src/core/node-allowances.ts';
 import { nodeProgram, nodeProgramSha256, nodeVerbs } from './agent/program.ts';
-import { NODE_PROGRAM_PATH } from './forced-command.ts';
-import { BOT_KEYS_FOLDER, hereDocument, JUMP_KEYS_FOLDER } from './setup.ts';
+import {
+  BOT_KEYS_FOLDER,
+  JUMP_KEYS_FOLDER,
+  NODE_CONFIG_PATH,
+  NODE_PROGRAM_PATH,
+  SSHD_CONFIG_PATH,
+  SUDOERS_PATH,
+} from './node-paths.ts';
+import { hereDocument } from './setup.ts';
 import { allowancesCommands } from './setup-allowances.ts';
 
-const NODE_CONFIG = '/etc/bascule-node.json';
-const SSHD_CONFIG = '/etc/ssh/sshd_config.d/50-bascule.conf';
 const LOCKS = '/run/bascule-node';
 
 /** The shell reads all that is inside the braces before it runs any of it, so a script that is cut off does nothing. */
@@ -23,9 +28,9 @@ ${body}} </dev/null
 /** Replaces the program and nothing else. The node's config lists its verbs one by one, so no new one is allowed. */
 export const nodeUpdateScript = (): string =>
   rootScript(
-    `Updates ${NODE_PROGRAM_PATH}. What this node allows in ${NODE_CONFIG} stays as it is.`,
+    `Updates ${NODE_PROGRAM_PATH}. What this node allows in ${NODE_CONFIG_PATH} stays as it is.`,
     `program=${NODE_PROGRAM_PATH}
-[ -f "$program" ] && [ -f ${NODE_CONFIG} ] || { echo 'Bascule is not set up on this node. bascule init --ssh does that' >&2; exit 1; }
+[ -f "$program" ] && [ -f ${NODE_CONFIG_PATH} ] || { echo 'Bascule is not set up on this node. bascule init --ssh does that' >&2; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 ${hereDocument('cat > "$work/program"', nodeProgram())}
@@ -48,15 +53,15 @@ fi
 
 closed=
 for verb in ${nodeVerbs().join(' ')}; do
-  grep -qF "\\"$verb\\"" ${NODE_CONFIG} || closed="$closed $verb"
+  grep -qF "\\"$verb\\"" ${NODE_CONFIG_PATH} || closed="$closed $verb"
 done
-[ -z "$closed" ] || echo "still not allowed:$closed. To allow one, add it to verbs in ${NODE_CONFIG}"
+[ -z "$closed" ] || echo "still not allowed:$closed. To allow one, add it to verbs in ${NODE_CONFIG_PATH}"
 `,
   );
 
 export const nodeAllowancesScript = (wanted: WantedAllowances): string =>
   rootScript(
-    `Sets the scripts and units that ${NODE_CONFIG} allows. All else stays as it is.`,
+    `Sets the scripts and units that ${NODE_CONFIG_PATH} allows. All else stays as it is.`,
     allowancesCommands(wanted),
   );
 
@@ -85,10 +90,10 @@ remove() {
   done
 }
 
-remove ${BOT_KEYS_FOLDER} ${JUMP_KEYS_FOLDER} /etc/sudoers.d/bascule
+remove ${BOT_KEYS_FOLDER} ${JUMP_KEYS_FOLDER} ${SUDOERS_PATH}
 
 accounts=
-[ ! -f ${SSHD_CONFIG} ] || accounts=$(sed -n 's/^Match User \\([a-z_][a-z0-9_-]*\\)$/\\1/p' ${SSHD_CONFIG})
+[ ! -f ${SSHD_CONFIG_PATH} ] || accounts=$(sed -n 's/^Match User \\([a-z_][a-z0-9_-]*\\)$/\\1/p' ${SSHD_CONFIG_PATH})
 for account in $accounts; do
   home=$(getent passwd "$account" | cut -d: -f6)
   [ -n "$home" ] || continue
@@ -103,7 +108,7 @@ for account in $accounts; do
   echo "removed the account $account"
 done
 
-remove ${NODE_PROGRAM_PATH} ${NODE_CONFIG} /var/lib/bascule-node /var/lib/bascule-updates ${LOCKS} ${SSHD_CONFIG}
+remove ${NODE_PROGRAM_PATH} ${NODE_CONFIG_PATH} /var/lib/bascule-node /var/lib/bascule-updates ${LOCKS} ${SSHD_CONFIG_PATH}
 if [ "$changed" = 0 ]; then
   echo 'nothing of Bascule is on this node'
 elif [ -d /run/systemd/system ]; then

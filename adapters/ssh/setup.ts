@@ -3,7 +3,15 @@
 import { fail } from '../../src/core/failure.ts';
 import type { WantedAllowances } from '../../src/core/node-allowances.ts';
 import { nodeProgram, nodeProgramSha256 } from './agent/program.ts';
-import { FORCED_COMMAND, NODE_PROGRAM_PATH } from './forced-command.ts';
+import { FORCED_COMMAND } from './forced-command.ts';
+import {
+  BOT_KEYS_FOLDER,
+  JUMP_KEYS_FOLDER,
+  NODE_CONFIG_PATH,
+  NODE_PROGRAM_PATH,
+  SSHD_CONFIG_PATH,
+  SUDOERS_PATH,
+} from './node-paths.ts';
 import { allowancesCommands, SET_ALLOWANCES_COMMAND, setAllowancesScript } from './setup-allowances.ts';
 import { ADD_BINDS_SCRIPT, DATASET_NAME_PATTERN } from './setup-binds.ts';
 
@@ -51,9 +59,6 @@ export interface NodeSetup {
   /** The files of an Ansible role, by their path inside the role. */
   readonly ansible: Readonly<Record<string, string>>;
 }
-
-export const BOT_KEYS_FOLDER = '/etc/ssh/bascule-keys';
-export const JUMP_KEYS_FOLDER = '/etc/ssh/bascule-jump';
 
 const PUBLIC_KEY =
   /^(?:ssh-(?:ed25519|rsa)|ecdsa-sha2-nistp(?:256|384|521)) [A-Za-z0-9+/]{40,}={0,2}(?: [\w@.+: -]{0,200})?$/;
@@ -193,7 +198,7 @@ export const hereDocument = (command: string, text: string): string =>
 function bindsCommands({ binds }: Site): string {
   if (binds.length === 0) return '';
   const names = binds.map((name) => `'${name}'`).join(' ');
-  return `${hereDocument('cat > "$work/add-binds"', ADD_BINDS_SCRIPT)}added=$(perl "$work/add-binds" /etc/bascule-node.json ${names})
+  return `${hereDocument('cat > "$work/add-binds"', ADD_BINDS_SCRIPT)}added=$(perl "$work/add-binds" ${NODE_CONFIG_PATH} ${names})
 [ -z "$added" ] || { echo "$added"; changed=1; }
 `;
 }
@@ -202,7 +207,7 @@ function bindsTask({ binds }: Site): string {
   if (binds.length === 0) return '';
   return `- name: The data sets whose bind mounts are allowed (only added)
   ansible.builtin.command:
-    argv: ${JSON.stringify(['perl', '-', '/etc/bascule-node.json', ...binds])}
+    argv: ${JSON.stringify(['perl', '-', NODE_CONFIG_PATH, ...binds])}
     stdin: "{{ lookup('ansible.builtin.file', 'add-binds.pl') }}"
   register: bascule_binds
   changed_when: bascule_binds.stdout != ''
@@ -223,7 +228,7 @@ function allowancesTask({ allowances }: Site): string {
 function installScript(site: Site, { helper, helperSha256, config, sudoers, sshd }: NodeFiles): string {
   return `#!/bin/sh
 # Sets up one Proxmox VE node for Bascule. Run it as root; run again, it changes only what differs.
-# It never replaces /etc/bascule-node.json, which is this node's own word on what Bascule may do.
+# It never replaces ${NODE_CONFIG_PATH}, which is this node's own word on what Bascule may do.
 # Only data sets given with --binds are added to it, and with --allow its scripts and units are set.
 set -eu
 umask 077
@@ -249,8 +254,8 @@ perl -Tc "$work/helper" 2>/dev/null || { echo 'this perl does not take the helpe
 put ${NODE_PROGRAM_PATH} 0755 < "$work/helper"
 
 # 2. what this node allows
-if [ ! -e /etc/bascule-node.json ]; then
-${hereDocument('put /etc/bascule-node.json 0644', config)}
+if [ ! -e ${NODE_CONFIG_PATH} ]; then
+${hereDocument(`put ${NODE_CONFIG_PATH} 0644`, config)}
 fi
 ${bindsCommands(site)}${site.allowances ? allowancesCommands(site.allowances) : ''}
 # 3. the accounts
@@ -259,12 +264,12 @@ ${accountCommands(site)}
 command -v visudo >/dev/null || { echo 'sudo is missing: apt-get install sudo' >&2; exit 1; }
 ${hereDocument('cat > "$work/sudoers"', sudoers)}
 visudo -cqf "$work/sudoers"
-put /etc/sudoers.d/bascule 0440 < "$work/sudoers"
+put ${SUDOERS_PATH} 0440 < "$work/sudoers"
 
 # 5. sshd, only if sshd itself finds it sound
-${hereDocument('put /etc/ssh/sshd_config.d/50-bascule.conf 0644', sshd)}
+${hereDocument(`put ${SSHD_CONFIG_PATH} 0644`, sshd)}
 if ! sshd=$(command -v sshd) || ! "$sshd" -t; then
-  rm -f /etc/ssh/sshd_config.d/50-bascule.conf
+  rm -f ${SSHD_CONFIG_PATH}
   echo 'sshd does not take its part, which was removed again' >&2
   exit 1
 fi
@@ -302,7 +307,7 @@ function ansibleRole(
   ansible.builtin.assert:
     that: ansible_check_mode or bascule_helper.stat.checksum == '${helperSha256}'
 - name: What this node allows (never replaced)
-  ansible.builtin.copy: { src: bascule-node.json, dest: /etc/bascule-node.json, owner: root, group: root, mode: '0644', force: false }
+  ansible.builtin.copy: { src: bascule-node.json, dest: ${NODE_CONFIG_PATH}, owner: root, group: root, mode: '0644', force: false }
 ${bindsTask(site)}${allowancesTask(site)}${userTasks}${folderTasks}- name: The bot's key, each can only run bascule-node
   ansible.builtin.copy:
     dest: ${BOT_KEYS_FOLDER}/${account}
@@ -311,9 +316,9 @@ ${bindsTask(site)}${allowancesTask(site)}${userTasks}${folderTasks}- name: The b
     mode: '0644'
     content: |
 ${indented(`${keyLine}\n`, 6)}- name: The one sudoers line
-  ansible.builtin.copy: { src: sudoers, dest: /etc/sudoers.d/bascule, owner: root, group: root, mode: '0440', validate: visudo -cqf %s }
+  ansible.builtin.copy: { src: sudoers, dest: ${SUDOERS_PATH}, owner: root, group: root, mode: '0440', validate: visudo -cqf %s }
 - name: sshd's part
-  ansible.builtin.copy: { src: sshd.conf, dest: /etc/ssh/sshd_config.d/50-bascule.conf, owner: root, group: root, mode: '0644' }
+  ansible.builtin.copy: { src: sshd.conf, dest: ${SSHD_CONFIG_PATH}, owner: root, group: root, mode: '0644' }
   notify: Reload sshd
 - name: sshd takes its part
   ansible.builtin.command: sshd -t
