@@ -2,6 +2,7 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import { num } from '../../src/core/pve/answers/fields.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { type NodeTasks, type TaskFilter, type TaskWithLog, UNREAD_LINES, vmidsOfTask } from '../../src/core/tasks.ts';
+import { truncate } from '../../src/core/text/untrusted.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { apiReads } from './endpoints.ts';
 import { fetchAnswer } from './fetch-answer.ts';
@@ -62,7 +63,7 @@ async function fetchLog(client: ReadOnlyClient, node: string, upid: string) {
     const read = apiReads.taskLog(node, upid, start, PAGE_LINES);
     const { data, total } = await client.get(read);
     const rows = parseProxmoxAnswer(TaskLogAnswer, data, client.attempt(read));
-    return { page: rows.map(({ t = '' }) => t.slice(0, MAX_LINE_LENGTH)), total: num.safeParse(total).data ?? 0 };
+    return { page: rows.map(({ t = '' }) => truncate(t, MAX_LINE_LENGTH)), total: num.safeParse(total).data ?? 0 };
   };
   const { page: lines, total } = await fetchPage(0);
   if (lines.length === 1 && lines[0] === 'no content') return { lines: [] };

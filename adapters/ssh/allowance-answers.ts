@@ -4,8 +4,8 @@ import { FailedWithResult, failure } from '../../src/core/failure.ts';
 import { asText } from '../../src/core/json.ts';
 import type { SiteScriptResult, UnitLog } from '../../src/core/node-allowances.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
-import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
-import { truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
+import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
+import { maskPrintedEnd, type PrintedEnd } from './printed-lines.ts';
 
 /** Reads the answers of `script.run`, `unit.restart` and `unit.log`, and what `hello` tells of their lists. */
 
@@ -43,18 +43,8 @@ export const reportedAllowancesSchema = z
   })
   .catch({ siteScripts: [], units: [], faults: ['the node tells its lists in a form that cannot be read'] });
 
-/** Colours and the return before a line's end, as the node spells them out. They would hide a secret from the masker. */
-const TERMINAL_CODES = /\\x1b\[[0-9;]*[mK]|\\x0d$/gm;
-
-/** Secrets are masked here, because the lines go on into the journal, the audit, the card and the thread. */
-function maskedLines({ text, cut }: z.output<typeof output>): string[] {
-  // A cut may go through a secret and leave a rest that is not recognised as one.
-  const whole = cut ? text.slice(text.indexOf('\n') + 1) : text;
-  const plain = whole.replace(TERMINAL_CODES, '');
-  if (plain.trim() === '') return [];
-  const lines = visibleBlock(new SecretMasker().mask(plain)).trimEnd().split('\n');
-  return lines.map((printed) => truncate(printed, MAX_LINE_LENGTH));
-}
+const maskedLines = (end: PrintedEnd): string[] =>
+  maskPrintedEnd(end).map((printed) => truncate(printed, MAX_LINE_LENGTH));
 
 export const unitLogSchema = z
   .object({ output })
@@ -88,7 +78,7 @@ function whyScriptFailed({ end, exit }: z.output<typeof scriptEndSchema>, { args
 export function readSiteScriptEnd(answer: Json, call: NodeCall): CallResult {
   const ended = scriptEndSchema.parse(answer);
   const { node, args } = call;
-  const printed = maskedLines(ended.output);
+  const printed = maskedLines({ ...ended.output, wasInterrupted: ended.end !== 'exit' });
   const kept = printed.slice(-MAX_LINES);
   if (ended.output.cut || printed.length > MAX_LINES) kept.unshift(`… only the end of ${ended.output.bytes} bytes`);
   const lastLines = printed.slice(-RESULT_LINES).map((text) => truncate(text, RESULT_LINE_LENGTH));

@@ -5,8 +5,9 @@ import { asText } from '../../src/core/json.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
-import { truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
+import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { readSiteScriptEnd, readUnitRestart } from './allowance-answers.ts';
+import { maskPrintedEnd } from './printed-lines.ts';
 
 /** Turns the node program's answer to each verb that changes something (agent/README.md) into the result of a step. */
 
@@ -253,10 +254,9 @@ function describeScriptEnd({ sha256, exit, unready, stdout, stderr }: ScriptEnd,
   return { says: `the script ended OK${note}`, log, result: { sha256, exit } };
 }
 
-/** Secrets are masked here, because the lines go on into the journal, the audit, the card and the thread. */
 function outputLines(output: z.output<typeof scriptOutput>, masker: SecretMasker, heading?: string): readonly string[] {
   if (output.text === '') return [];
-  const printed = visibleBlock(masker.mask(output.text)).trimEnd().split('\n');
+  const printed = maskPrintedEnd(output, masker);
   const lines: string[] = [];
   if (heading) lines.push(heading);
   if (output.cut || printed.length > MAX_LINES) lines.push(`… only the end of ${output.bytes} bytes`);

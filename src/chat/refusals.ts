@@ -28,7 +28,7 @@ export function refusalRecord(entry: NewAuditEntry): NewAuditEntry {
 
 function maskAndShorten(value: unknown): unknown {
   if (typeof value === 'string') {
-    const masked = new SecretMasker().mask(value.slice(0, 4 * MAX_TEXT_LENGTH));
+    const masked = new SecretMasker().mask(truncate(value, 4 * MAX_TEXT_LENGTH));
     return truncate(masked, MAX_TEXT_LENGTH);
   }
   if (Array.isArray(value)) return value.slice(0, MAX_ENTRIES).map(maskAndShorten);

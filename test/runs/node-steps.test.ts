@@ -135,6 +135,15 @@ describe('what a script prints', () => {
     expect(await told()).not.toContain(SECRET);
   });
 
+  test('and was cut to its end shows no rest of a secret, in colours or not', async () => {
+    await request([script]);
+    const stdout = { text: `${SECRET}\nready\n`, bytes: 20_000, cut: true };
+    const stderr = { text: String.raw`\x1b[1mpassword\x1b[0m=${SECRET}`, bytes: 40, cut: false };
+    await finish(nodeThat({ 'ct.script run': [{ vmid: 103, sha256: 'f', exit: 0, stdout, stderr }] }).shell);
+    expect(ended[0]!.log).toContain('ready');
+    expect(await told()).not.toContain(SECRET);
+  });
+
   test('and begins in the middle of a key is masked from its beginning', async () => {
     await request([script]);
     const end = `${'not-a-real-secret'.replaceAll('-', '')}\nAAAABBBB\n-----END RSA PRIVATE KEY-----\nready\n`;

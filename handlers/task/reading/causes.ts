@@ -11,16 +11,18 @@ const MAX_LINE_LENGTH = 400;
 const MAX_CAUSES = 6;
 const TAIL_LINES = 25;
 const MAX_TAIL_LENGTH = 1_600;
-/** A private key is recognised by its first line, which may stand far above the lines that are shown. */
-const MASKED_TAIL_LINES = 150;
 const ONLY_SAYS_IT_FAILED = /(?:failed|exit code \d+|exited with code \d+|aborted|problems|errors)$/;
 
 /** Hook scripts print what they like into a log. A text is cut only after masking, since half a secret is not recognised. */
 export const maskTaskText = (text: string): string => truncate(new SecretMasker().mask(text), MAX_LINE_LENGTH);
 
+/** A line of a private key is recognised only by the key's first line, so no line is picked before this. */
+const withoutSecretBlocks = ({ lines }: TaskWithLog): readonly string[] =>
+  new SecretMasker().maskBlocks(lines.map(maskRawLxcLineInLog).join('\n')).split('\n');
+
 /** Says why a task failed or what it warned of, the cause first. */
 export function explainTask(task: TaskWithLog): readonly string[] {
-  const lines = task.lines.map(maskRawLxcLineInLog);
+  const lines = withoutSecretBlocks(task);
   const findings = new TaskFindings();
   for (const line of lines) findings.readLine(line);
   const { exit = '' } = task;
@@ -65,10 +67,9 @@ function countBackupsMade(guests: readonly GuestBackup[], { gap }: TaskWithLog):
 }
 
 /** Platforms cut a block at its end, where the error stands, so it is cut here at its beginning. */
-export function maskedLogTail({ lines }: TaskWithLog): readonly string[] {
-  const text = lines.slice(-MASKED_TAIL_LINES).map(maskRawLxcLineInLog).join('\n');
-  const masked = new SecretMasker().mask(text).split('\n');
-  const tail = masked.slice(-TAIL_LINES).map((line) => truncate(line, MAX_LINE_LENGTH));
+export function maskedLogTail(task: TaskWithLog): readonly string[] {
+  const masked = new SecretMasker().mask(withoutSecretBlocks(task).slice(-TAIL_LINES).join('\n'));
+  const tail = masked.split('\n').map((line) => truncate(line, MAX_LINE_LENGTH));
   while (tail.join('\n').length > MAX_TAIL_LENGTH) tail.shift();
   return tail;
 }

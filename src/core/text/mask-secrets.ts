@@ -14,13 +14,40 @@ export class SecretMasker {
 
   /** The same secret has the same number in every text, so that a diff shows a change and not what changed. */
   mask(text: string): string {
-    let masked = this.#maskKubernetesSecret(text);
-    for (const rule of MULTI_LINE_RULES) masked = this.#applyRule(masked, rule);
+    let masked = this.maskBlocks(text);
     for (const rule of LINE_RULES) masked = this.#applyRule(masked, rule);
     return masked
       .split('\n')
       .map((line) => this.#maskAssignments(line))
       .join('\n');
+  }
+
+  /** Masks only what spans several lines. After this, single lines can be picked from a long text and masked alone. */
+  maskBlocks(text: string): string {
+    let masked = this.#maskKubernetesSecret(text);
+    for (const rule of MULTI_LINE_RULES) masked = this.#applyRule(masked, rule);
+    return masked;
+  }
+
+  /** Masks whole lines from the end of a text, which may begin inside a key. */
+  maskLastLines(text: string): string {
+    const length = lengthOfHeadlessBlock(text);
+    if (length === 0) return this.mask(text);
+    return this.#placeholderFor(text.slice(0, length)) + this.mask(text.slice(length));
+  }
+
+  /**
+   * Masks a text whose beginning was cut off at any byte. Nothing marks the rest of a secret whose name is lost, so the
+   * first quarter only serves to recognise what follows, and is left out up to the end of a line. Nothing may be left.
+   */
+  maskCutText(text: string): string {
+    const margin = Math.floor(text.length / 4);
+    if (lengthOfHeadlessBlock(text) > margin) return this.maskLastLines(text);
+    const linesInMargin = text.slice(0, margin).split('\n').length;
+    // With the blank, the rest of the first line is not taken for a heading that ends an indented block.
+    const masked = this.mask(` ${text}`);
+    // Masking never adds a line, so at least the margin goes.
+    return masked.split('\n').slice(linesInMargin).join('\n');
   }
 
   #placeholderFor(secret: string): string {
@@ -43,7 +70,8 @@ export class SecretMasker {
   /** Masks every value of a Kubernetes Secret, since those are only base64. */
   #maskKubernetesSecret(text: string): string {
     if (!/^kind:\s*["']?Secret\b/m.test(text)) return text;
-    let inside = false;
+    // Indented lines at the very beginning have lost their heading, which may have been `data:`.
+    let inside = true;
     return text
       .split('\n')
       .map((line) => {
@@ -80,6 +108,15 @@ export class SecretMasker {
     }
     return masked + line.slice(copiedUpTo);
   }
+}
+
+const KEY_LABEL = String.raw`(?!(?:[\w ]|-(?!-))*PUBLIC)(?:[\w ]|-(?!-))*KEY(?: BLOCK| V\d+)?-----`;
+const BLOCK_MARK = new RegExp(`-----(?:BEGIN|END) ${KEY_LABEL}|</?(?:auth-user-pass|pkcs12)>`, 'i');
+
+/** If the first mark of a secret block is that of its end, all that stands before it may belong to the block. */
+function lengthOfHeadlessBlock(text: string): number {
+  const mark = BLOCK_MARK.exec(text);
+  return mark && /^(?:-----END|<\/)/i.test(mark[0]) ? mark.index : 0;
 }
 
 /** This matches a value that is already masked. It holds nothing that ends a value, so later rules see it whole. */
@@ -191,6 +228,7 @@ const MULTI_LINE_RULES: readonly Rule[] = [
   },
 ];
 
+/** Where a rule needs what follows a secret, the `…` of a line that was cut short stands for it. */
 const LINE_RULES: readonly Rule[] = [
   // These are hashes of passwords: crypt(3), bcrypt, Argon2, Django, LDAP, and htpasswd's DES and digest lines.
   { pattern: /(?<secret>\$(?:1|2[abxy]?|5|6|7|y|gy|sha1|apr1|md5|argon2(?:id|i|d)|scrypt|P|H|S)\$[^\s:"',;]+)/g },
@@ -219,7 +257,7 @@ const LINE_RULES: readonly Rule[] = [
   { pattern: /(?<head>\s(?:-u|--user)[ =]["']?[^\s:"'=]+:)(?<secret>[^\s"']+)/g },
   // URLs hold secrets as `//user:password@`, `//token@`, `?api_key=…`.
   {
-    pattern: /(?<head>\b[a-z][a-z0-9+.-]{0,30}:\/\/[^\s/:@"'<>]*:)(?<secret>[^\s/"'<>]+)(?<tail>@)/gi,
+    pattern: /(?<head>\b[a-z][a-z0-9+.-]{0,30}:\/\/[^\s/:@"'<>]*:)(?<secret>[^\s/"'<>]+)(?<tail>@|…$)/gim,
     when: isNoVariable,
   },
   { pattern: /(?<head>\b[a-z][a-z0-9+.-]{0,30}:\/\/)(?<secret>[\w-]{20,})(?<tail>@)/gi },
@@ -238,9 +276,9 @@ const LINE_RULES: readonly Rule[] = [
   { pattern: /(?<head>^[ \t]*com2sec6?[ \t]+(?:-Cn[ \t]+\S+[ \t]+)?\S+[ \t]+\S+[ \t]+)(?<secret>\S+)/gm },
   // These rules are for SQL and XML.
   { pattern: /(?<head>\bIDENTIFIED\s+(?:WITH\s+\S+\s+)?(?:BY|AS)\s+(?:PASSWORD\s+)?['"])(?<secret>[^'"\n]+)/gi },
-  { pattern: /(?<head>\bPASSWORD\s+')(?<secret>[^'\n]+)(?<tail>')/gi },
+  { pattern: /(?<head>\bPASSWORD\s+')(?<secret>[^'\n]+)(?<tail>'|…$)/gim },
   {
-    pattern: /(?<head><(?<name>[\w.:-]+)(?:\s[^<>]*)?>)(?<secret>[^<>\n]+)(?<tail><\/\k<name>>)/g,
+    pattern: /(?<head><(?<name>[\w.:-]+)(?:\s[^<>]*)?>)(?<secret>[^<>\n]+)(?<tail><\/\k<name>>|…$)/gm,
     when: hasSecretNameAndValue,
   },
 ];

@@ -1,6 +1,7 @@
-import { expect, test } from 'vitest';
-import { unitLogSchema } from '../../../adapters/ssh/allowance-answers.ts';
+import { describe, expect, test } from 'vitest';
+import { readSiteScriptEnd, unitLogSchema } from '../../../adapters/ssh/allowance-answers.ts';
 import { checkAllowances } from '../../../adapters/ssh/doctor-allowances.ts';
+import { maskPrintedEnd } from '../../../adapters/ssh/printed-lines.ts';
 import { nodeWriter } from '../../../adapters/ssh/writer.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { isPortablePattern, type ReportedAllowances } from '../../../src/core/node-allowances.ts';
@@ -61,6 +62,47 @@ test('a probe tells what the lost answer would have told', async () => {
 test('the line through which a log was cut is left out, since it may hold the rest of a secret', () => {
   const output = { text: 'ter2hunter2\nready\n', bytes: 20_000, cut: true };
   expect(unitLogSchema.parse({ output })).toEqual({ lines: ['ready'], cut: true });
+});
+
+describe('wherever the last 16 KiB of an output begin, no secret is shown', () => {
+  const body = (lines: number, indent = '') => `${indent}${'HUNTER2x'.repeat(8)}\n`.repeat(lines);
+  const secrets = {
+    'a value': `DB_PASSWORD=${'HUNTER2x'.repeat(8)}\n`,
+    'a long key': `-----BEGIN PGP PRIVATE KEY BLOCK-----\n\n${body(200)}-----END PGP PRIVATE KEY BLOCK-----\n`,
+    'a key in one line': `{"k":"-----BEGIN PRIVATE KEY-----${body(90).replaceAll('\n', '\\n')}-----END PRIVATE KEY-----"}\n`,
+    'a key of PuTTY': `Private-Lines: 14\n${body(14)}`,
+    'a block of YAML': `password: |\n${body(5, '  ')}`,
+    'a variable of Kubernetes': '- name: DB_PASSWORD\n  value: HUNTER2x\n',
+    'a Secret of Kubernetes': `data:\n${body(90, '  a: ')}kind: Secret\n`,
+    'a login of OpenVPN': '<auth-user-pass>\nbob\nHUNTER2x\n</auth-user-pass>\n',
+  };
+  test.each(Object.entries(secrets))('of %s', (_, secret) => {
+    for (const lost of [3, 14, Math.floor(secret.length / 2), secret.length - 40]) {
+      const text = `${secret.slice(Math.max(lost, 1)).padEnd(16_378, `${'and so on '.repeat(20)}\n`)}\nready`;
+      const lines = maskPrintedEnd({ text, cut: true });
+      expect(lines.join('\n')).not.toContain('HUNTER2');
+      expect(lines.at(-1)).toBe('ready');
+    }
+  });
+
+  test.each(['', '\n'])('of one line that is longer, and it is not said to be empty', (end) => {
+    const text = `${'HUNTER2x'.repeat(2048)}${end}`;
+    expect(maskPrintedEnd({ text, cut: true })).toEqual([expect.stringContaining('a very long line is not shown')]);
+  });
+
+  test('of a script that was ended in the middle of a line', () => {
+    const output = { text: 'cloning https://bob:HUNTER2x', bytes: 28, cut: false };
+    const answer = { sha256: 'ab', end: 'late', exit: null, seconds: 5, output };
+    const call = { cluster: 'off', node: 'ovh1', verb: 'script.run', args: { name: 'purge', seconds: 5 } };
+    expect(() => readSiteScriptEnd(answer, call)).toThrow('cloning https://bob:***secret-1***…');
+  });
+
+  test('of a key in a journal whose first lines were not asked for', () => {
+    const key = `${body(3)}-----END PGP PRIVATE KEY BLOCK-----\nready`;
+    const text = key.replaceAll(/^/gm, '2026-01-05T03:00:00+0000 app[71]: INFO ');
+    const { lines } = unitLogSchema.parse({ output: { text, bytes: 400, cut: false } });
+    expect(lines).toEqual(['***secret-1***-----END PGP PRIVATE KEY BLOCK-----', expect.stringContaining('ready')]);
+  });
 });
 
 test('neither colours, returns nor the times of a journal hide a secret from the masker', () => {

@@ -95,7 +95,12 @@ describe('an answer', () => {
   test('of a script tells the end of what it printed, made visible', async () => {
     const output = (text: string, cut = false) => ({ text, bytes: 99_999, cut });
     const long = 'y'.repeat(5000);
-    const script = { sha256: 'aa', exit: 0, stdout: output(`a\u202e\tb\n${long}\n`, true), stderr: output('') };
+    const script = {
+      sha256: 'aa',
+      exit: 0,
+      stdout: output(`${long}\na\u202e\tb\n${long}\n`, true),
+      stderr: output(''),
+    };
     const told = await send('ct.script', script);
     expect(told.log).toEqual(['… only the end of 99999 bytes', 'a\\u{202E}  b', expect.stringMatching(/^y{999}…$/)]);
     expect(told.result).toEqual({ sha256: 'aa', exit: 0 });

@@ -63,3 +63,11 @@ test('no part of a long private key or of a raw line is in the end of a log', ()
   expect(tail).not.toMatch(/QUJD|hunter2/);
   expect(tail).toContain('TASK OK');
 });
+
+test('no line of a key that a hook has printed becomes the cause or stands in the end of the log', () => {
+  const key = ['-----BEGIN PGP PRIVATE KEY BLOCK-----', ...Array(200).fill('INFO: HUNTER2x'), 'INFO: =HUNTER2x'];
+  const exit = "command '/usr/local/bin/hook' failed: exit code 1";
+  const task = taskWith(exit, [...key, '-----END PGP PRIVATE KEY BLOCK-----', `TASK ERROR: ${exit}`]);
+  expect([...explainTask(task), ...maskedLogTail(task)].join('\n')).not.toContain('HUNTER2');
+  expect(maskedLogTail(task).at(-1)).toContain(exit);
+});
