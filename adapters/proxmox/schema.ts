@@ -72,6 +72,7 @@ export const VersionAnswer = z.object({ version: name });
 
 /** Load averages arrive as text. */
 export const NodeStatusAnswer = z.object({
+  uptime: maybe(num),
   pveversion: maybe(text),
   kversion: maybe(text),
   'current-kernel': maybe(z.object({ release: maybe(text) })),
@@ -86,6 +87,8 @@ export const MigrationAbilitiesAnswer = z.object({ 'has-dbus-vmstate': orElse(fl
 export const DatacenterOptionsAnswer = z.object({ max_workers: z.coerce.number().int().positive().catch(4) });
 
 /** The time is in epoch seconds. */
+export const NodeServicesAnswer = z.array(z.object({ name, state: maybe(text) }));
+
 export const NodeTimeAnswer = z.object({ time: num });
 
 export const StoragesAnswer = z.array(

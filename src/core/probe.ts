@@ -327,10 +327,10 @@ export interface ProbeAnswer {
   readonly result?: Json;
   /** What the call has printed, where the node has kept that. */
   readonly log?: readonly string[];
-  /** The state is unknown, or not reached, because nothing answered, and not because the answer was unclear. */
-  readonly silent?: boolean;
   /** The state is not reached yet, but Proxmox still works on it: HA has the order, or the sync runs. */
   readonly underWay?: boolean;
+  /** The state is absent, the call has had its time, and it is proved that nothing works on it. */
+  readonly neverBegan?: boolean;
   /** The state is reached, but not quite as people expect. This text goes on the result card. */
   readonly warning?: string;
   /** Proxmox accepted the order and has given up. This is how its own attempt ended. */

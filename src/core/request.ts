@@ -144,6 +144,8 @@ export interface StepRecord {
   readonly result?: Json;
   /** How many times the call was sent. */
   readonly sent: number;
+  /** Its effect is known to be this run's doing. A step that failed has this if its call was accepted. */
+  readonly ours?: boolean;
 }
 
 /** The note of a step ends with its warnings. Each line of them begins with this, as in the logs of Proxmox. */

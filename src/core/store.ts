@@ -225,7 +225,6 @@ export interface RequestPatch {
 export interface StoredStep extends StepRecord {
   readonly request: string;
   readonly n: number;
-  /** Its effect is known to be this run's doing. */
   readonly ours: boolean;
 }
 

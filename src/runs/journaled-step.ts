@@ -155,7 +155,7 @@ export class JournaledStep {
       return seen;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return { state: 'unknown', evidence: error.failure.why, silent: true };
+      return { state: 'unknown', evidence: error.failure.why };
     }
   }
 

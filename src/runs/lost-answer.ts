@@ -11,6 +11,7 @@ const PAUSES_MS = [100, 400, 1000, 2000, 3000, 5000, 8000, 10_000, 15_000, 15_00
 const LATE_PAUSE_MS = 30_000;
 /** So many probes in a row must say "absent" before a call is repeated. */
 const ABSENT_PROBES_NEEDED = 3;
+const NOT_SENT_TWICE = 'Such an order is never sent twice: ask for it again if it is still wanted';
 
 /** The places at which a step's normal course (step.ts) is taken up again. Each resolves the final row. */
 export interface NormalCourse {
@@ -25,6 +26,7 @@ export interface NormalCourse {
  * - If the call took effect, the step goes on.
  * - If it did not, it is repeated, but only where Proxmox itself would refuse a second one. A call that became a task is
  *   not repeated, since somebody may have stopped that task on purpose.
+ * - If it must not be repeated, and is proved never to have begun, the step fails.
  * - If it stays unclear, the step ends in doubt and waits for a person.
  */
 export class LostAnswer {
@@ -42,18 +44,17 @@ export class LostAnswer {
     let absentInARow = 0;
     let lastEvidence = '';
     let objection: string | undefined;
-    let wasSilent = false;
-    for (const pauseMs of this.#pausesMs(() => wasSilent)) {
+    for (const pauseMs of this.#pausesMs()) {
       await step.wait(pauseMs);
       const seen = await step.probe();
       lastEvidence = seen.evidence;
-      wasSilent ||= seen.silent === true;
       step.tools.onLog(`checking the result: ${seen.evidence}`);
       const isUnfinished = seen.state === 'absent' || seen.again === true;
       absentInARow = isUnfinished ? absentInARow + 1 : 0;
       if (seen.state === 'unknown') continue;
       if (!isUnfinished) return this.continueFrom(seen, reason);
       if (absentInARow < ABSENT_PROBES_NEEDED) continue;
+      if (seen.neverBegan) return step.end('failed', `${seen.evidence}\n${reason}. ${NOT_SENT_TWICE}`);
       if (await this.#becameTask(seen)) {
         const ended = await this.#endByTask(seen);
         if (ended) return ended;
@@ -90,13 +91,13 @@ export class LostAnswer {
     return step.end('failed', `${why}\n${seen.evidence}`);
   }
 
-  *#pausesMs(wasSilent: () => boolean): Generator<number> {
+  *#pausesMs(): Generator<number> {
     yield* PAUSES_MS;
     const { call, probe, settle } = this.#step.work;
     let seconds = 0;
     if (isNodeCall(call)) seconds = call.seconds ?? MINUTE;
-    // A node that was seen to be away has got its order, and a server takes longer to boot than the pauses last.
-    if (probe.kind === 'node-power' && probe.want === 'rebooted' && wasSilent()) seconds = settle?.seconds ?? 0;
+    // Guests may take longer to shut down than the pauses last, and a server takes longer to boot.
+    if (probe.kind === 'node-power') seconds = settle?.seconds ?? 0;
     const remainingMs = toMs(seconds) - this.#step.elapsedMs;
     for (let leftMs = remainingMs; leftMs > 0; leftMs -= LATE_PAUSE_MS) yield LATE_PAUSE_MS;
   }

@@ -125,7 +125,7 @@ export async function probeGuestRunning(
   let evidence = `${describeSpot(spot)} is ${state}`;
   if (status.ha?.managed) evidence += `, HA state ${status.ha.state ?? 'unknown'}`;
   if (!hasSucceeded) evidence = withTaskEnd(evidence, task);
-  if (state === 'unknown') return { ...probeAnswer('unknown', evidence, task?.upid), silent: true };
+  if (state === 'unknown') return probeAnswer('unknown', evidence, task?.upid);
   const isOn = state !== 'stopped';
   if (isOn !== wanted.want) {
     // HA keeps the order and goes on trying until it gives up on the guest (pve-ha-manager 5.2, source).

@@ -51,7 +51,7 @@ export async function probeCluster(
     return await runProbe(client, clock, wanted, { ...trace, now: clock.now() });
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { state: 'unknown', evidence: `${error.failure.what}: ${error.failure.why}`, silent: true };
+    return { state: 'unknown', evidence: `${error.failure.what}: ${error.failure.why}` };
   }
 }
 

@@ -123,7 +123,7 @@ function judgeMove({ target, running }: MoveProbe, { spot, seen }: FoundGuest, t
   let evidence = `${guestTypeAndVmid(spot.type, spot.vmid)} is ${state} on ${spot.node}`;
   if (isLocked) evidence += ', locked (migrate)';
   if (ha) evidence += `, HA state ${ha}`;
-  if (state === 'unknown') return { ...probeAnswer('unknown', evidence, task?.upid), silent: true };
+  if (state === 'unknown') return probeAnswer('unknown', evidence, task?.upid);
   const isDown = running && state === 'stopped';
   const isOnTarget = spot.node === target;
   if (isOnTarget && !isDown && !isLocked)

@@ -10,11 +10,10 @@ import { TasksAnswer } from '../schema.ts';
 import type { ProbeOfKind } from './evidence.ts';
 import { probeAnswer, stepStartOnNodeMs, type TimedTrace, unlessUnreachable } from './lookups.ts';
 import { joinVmidsAndNames, reportGuestsNotArrived } from './node-empty.ts';
+import { hasBootedSinceStep, isPowerOrderLost } from './power-order.ts';
 
 /** This long after a boot, the probe no longer waits for guests that were to start by themselves. */
 const AUTOSTART_WAIT = 3 * MINUTE;
-/** Uptimes are whole seconds, and 1 at least. */
-const ROUNDED_MS = 1000;
 
 const freshReader = (client: ReadOnlyClient, clock: Clock): ClusterReader =>
   new ProxmoxReader(client, clock, new Map());
@@ -31,7 +30,13 @@ export async function probeNodePower(
   if (nodes === undefined) return probeAnswer('done', `${node} no longer answers`);
   const found = nodes.find(({ name }) => name === node);
   if (!found?.online && want === 'off') return probeAnswer('done', `${node} is unreachable`);
-  if (!found?.online) return { ...probeAnswer('absent', `${node} is unreachable`), silent: true };
+  if (!found?.online) return probeAnswer('absent', `${node} is unreachable`);
+  const mayBeLost = want !== 'ready' && found.uptime !== undefined && !hasBootedSinceStep(found.uptime, trace);
+  if (mayBeLost && (await unlessUnreachable(isPowerOrderLost(client, node, trace)))) {
+    const wanted = want === 'off' ? 'shut down' : 'rebooted';
+    const evidence = `${node} was NOT ${wanted}: it has been up all the time, and is not going down`;
+    return { ...probeAnswer('absent', evidence), neverBegan: true };
+  }
   const judged = await judgePower(found, freshReader(client, clock), probe, trace);
   const also = goes && (await unlessUnreachable(countUnplannedShutdowns(client, node, goes, trace)));
   if (!also) return judged;
@@ -47,7 +52,7 @@ async function judgePower(
   if (want === 'off') return probeAnswer('absent', `${name} is still up`);
   if (want === 'ready' && hastate !== 'online') return probeAnswer('absent', `${name}: state of HA "${hastate}"`);
   if (want === 'ready') return checkGuestsReturned(name, arrive, now - intentAt, reader);
-  if (uptime === undefined || now - toMs(uptime) < intentAt - ROUNDED_MS)
+  if (uptime === undefined || !hasBootedSinceStep(uptime, { intentAt, now }))
     return probeAnswer('absent', `${name} has not rebooted`);
   const missing = (await reader.guests()).filter(({ vmid, status }) => starts.includes(vmid) && status !== 'running');
   if (missing.length > 0 && uptime < AUTOSTART_WAIT)

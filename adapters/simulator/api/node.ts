@@ -101,6 +101,8 @@ function listServices(call: RouteCall): ApiRow[] {
       'unit-state': 'enabled',
     };
     if (failed.includes(unit)) return { ...row, state: 'failed', 'active-state': 'failed' };
+    // systemd stops it before the guests.
+    if (name === 'pvescheduler' && call.node.isGoingDown) return { ...row, state: 'dead', 'active-state': 'inactive' };
     return row;
   });
 }

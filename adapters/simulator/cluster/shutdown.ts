@@ -18,6 +18,7 @@ export async function stopNodeGuests(parts: Parts, name: string, mode: LrmMode):
   const runningGuests = [...world.state.guests.values()].filter(({ node, running }) => node === name && running);
   const isHaManaged = (guest: SimulatedGuest) => world.state.ha.resources.has(haSidOf(guest));
   world.node(name).lrmMode = mode;
+  world.node(name).isGoingDown = true;
   const stop = (guest: SimulatedGuest) =>
     runGuestTask(parts, guest, 'shutdown', (run) => stopGuest(rootContext(parts), guest, run, 'shutdown'));
   if (mode === 'maintenance') await waitUntilMoved(world, name, runningGuests.filter(isHaManaged));

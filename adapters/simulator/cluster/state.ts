@@ -275,6 +275,8 @@ export interface NodeState {
   powered: boolean;
   /** What its LRM reports while the node shuts down or reboots cleanly. */
   lrmMode?: LrmMode | undefined;
+  /** It has begun to shut down or reboot, and still has power. */
+  isGoingDown?: boolean;
   /** Health of ZFS pools that are not ONLINE. */
   pools?: Map<string, string>;
   /** ZFS storages whose pools are not imported. */

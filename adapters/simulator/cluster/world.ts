@@ -116,6 +116,7 @@ export class World {
     if (node.powered) return;
     node.powered = true;
     node.lrmMode = undefined;
+    node.isGoingDown = false;
     node.lost = undefined;
     node.bootedAt = this.clock.now();
     this.recount();

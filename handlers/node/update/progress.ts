@@ -25,6 +25,10 @@ interface TurnState {
 
 const wasSent = (row: StepRecord | undefined): boolean => row !== undefined && row.sent > 0;
 
+/** A reboot that Proxmox has refused, or that the node never began, has changed nothing. */
+const mayHaveRebooted = (row: StepRecord | undefined): boolean =>
+  wasSent(row) && !(row?.state === 'failed' && row.ours === false);
+
 const concernsGuests = ({ call, probe }: PlannedStep): boolean =>
   changesOfStep({ call, probe }).some(({ kind }) => !['record', 'node-update', 'node-off'].includes(kind));
 
@@ -39,8 +43,9 @@ export function readTurnStates({ intent, steps }: Plan<NodeUpdateIntent>, run: R
       .map(({ name }) => rows.get(name));
     const hasRebooted = wasSent(reboot) && reboot?.state === 'done';
     const isInstalled = turn.packages === 0 || install?.state === 'done';
-    const isRebootDue = isInstalled && !wasSent(reboot) && (outcome?.rebootDue ?? turn.rebootFor.length > 0);
-    const needsReturn = ofGuests.some(wasSent) && !ofGuests.every((row) => row?.state === 'done');
+    const isRebootDue = isInstalled && !mayHaveRebooted(reboot) && (outcome?.rebootDue ?? turn.rebootFor.length > 0);
+    const hasTouchedGuests = ofGuests.some((row) => (row === reboot ? mayHaveRebooted(row) : wasSent(row)));
+    const needsReturn = hasTouchedGuests && !ofGuests.every((row) => row?.state === 'done');
     return { turn, install, outcome, reboot, back, end, hasRebooted, isRebootDue, needsReturn };
   });
 }
@@ -66,7 +71,8 @@ function describeInstallation({ turn, install, outcome }: TurnState): string | u
 function describeReboot({ turn, install, reboot, back, hasRebooted, isRebootDue }: TurnState): string | undefined {
   if (hasRebooted && back?.state === 'failed') return 'rebooted, but its network or storage is NOT back';
   if (hasRebooted) return 'rebooted';
-  if (wasSent(reboot)) return reboot?.state === 'intent' ? 'rebooting' : 'NOT seen back from its reboot';
+  if (mayHaveRebooted(reboot)) return reboot?.state === 'intent' ? 'rebooting' : 'NOT seen back from its reboot';
+  if (wasSent(reboot)) return 'NOT rebooted';
   if (isRebootDue) return 'reboot still due';
   const wasLeftOut = reboot?.state === 'done' || turn.reboot === 'no';
   return install?.state === 'done' && wasLeftOut ? 'no reboot' : undefined;
@@ -86,7 +92,7 @@ export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pi
   }
   const lines = [...states.map(describeTurnState), ...keptConfigLines(states)];
   for (const { turn, reboot, back } of states) {
-    if (wasSent(reboot) && (reboot?.state !== 'done' || back?.state === 'failed'))
+    if (mayHaveRebooted(reboot) && (reboot?.state !== 'done' || back?.state === 'failed'))
       lines.push(`If a new kernel is the cause, boot ${turn.kernel} from the boot menu of ${turn.node}.`);
   }
   // Until somebody has closed such a run, every command for a node is refused.

@@ -63,6 +63,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   ],
   guestCards: [['ovh1']],
   nodeTime: [['ovh1']],
+  nodeServices: [['ovh1']],
   migrationAbilities: [['ovh1']],
   bridges: [['ovh1']],
   interfaces: [['ovh1']],

@@ -1,0 +1,90 @@
+import { afterEach, expect, test } from 'vitest';
+import { MINUTE, toMs } from '../../../src/core/time-units.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+
+/** The journal says that the order was about to be sent, and no answer is known, as after a kill of the bot. */
+
+let world: World;
+afterEach(() => world.close());
+
+const ORDER = { method: 'POST', path: /^\/nodes\/\w+\/status$/ };
+const orders = () => world.writes().filter((call) => call.endsWith('/status'));
+const reboots = () => world.simulator.effects.count('node.reboot');
+
+async function approve(command: string, title: string): Promise<void> {
+  await world.oscar.says(command);
+  await world.nina.clicks('Approve', title);
+}
+
+async function minutesPassAfterTheOrder(minutes: number): Promise<void> {
+  await world.slack.waitFor(() => orders().length > 0, 'the order');
+  world.tasks.passes(toMs(minutes * MINUTE));
+  world.clock.passes(toMs(minutes * MINUTE));
+}
+
+/** That is more often than the pauses after any other lost answer allow. */
+async function botLooksManyTimes(): Promise<void> {
+  const since = world.simulator.requests.length;
+  const looks = () => world.simulator.requests.slice(since).filter(({ path }) => path === '/nodes/ovh4/services');
+  await world.slack.waitFor(() => looks().length > 15, 'the bot to look');
+}
+
+test('an update whose reboot never reached the node says so, and a second approval reboots it once', async () => {
+  world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
+  world.simulator.onRequest(ORDER, { kind: 'drop' });
+  await approve('node update ovh2', 'update node ovh2');
+  await minutesPassAfterTheOrder(5);
+  const card = await world.oscar.reads('FAILED in part', '[Return ovh2]', '[Go on with the rest]');
+  expect(card).toContain('ovh2 was NOT rebooted: it has been up all the time, and is not going down');
+  expect(card).toContain('ovh2: 5 packages updated, NOT rebooted, its guests are not all back');
+  expect(card).not.toContain('boot menu');
+  expect([orders().length, reboots()]).toEqual([1, 0]);
+
+  await world.oscar.clicks('Go on with the rest');
+  await world.nina.clicks('Approve', 'update node ovh2');
+  await world.oscar.reads('Updated: ovh2', 'ovh2: rebooted', '[Return ovh2]');
+  expect(reboots()).toBe(1);
+});
+
+test('a reboot that Proxmox refuses is not blamed on the kernel, and no guest is missed', async () => {
+  world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
+  world.simulator.failNext(ORDER, { status: 403, reason: 'Permission check failed (/nodes/ovh4, Sys.PowerMgmt)' });
+  await approve('node update ovh4 reboot:yes move:no down:yes', 'update node ovh4');
+  const card = await world.oscar.reads('FAILED in part', 'ovh4: 3 packages updated, NOT rebooted');
+  expect(card).not.toMatch(/boot menu|not all back/);
+});
+
+test.each([
+  ['reboot', 'reboot node ovh4', 'rebooted'],
+  ['shutdown', 'shut down node ovh4', 'shut down'],
+])('a %s that never reached the node fails plainly, and is not sent again', async (verb, title, done) => {
+  world = await openWorld();
+  world.simulator.onRequest(ORDER, { kind: 'drop' });
+  await approve(`node ${verb} ovh4 down:yes`, title);
+  await minutesPassAfterTheOrder(5);
+  await world.oscar.reads(`FAILED: ${title}`, `ovh4 was NOT ${done}`, 'ask for it again');
+  expect(orders()).toHaveLength(1);
+});
+
+test('a node whose guests are slow to shut down is waited for, although its uptime is the old one', async () => {
+  world = await openWorld();
+  world.simulator.loseAnswer(ORDER);
+  world.tasks.hold(() => world.simulator.world.node('ovh4').isGoingDown === true);
+  await approve('node reboot ovh4 down:yes', 'reboot node ovh4');
+  await world.slack.waitFor(() => world.simulator.world.node('ovh4').isGoingDown, 'ovh4 to begin');
+  await minutesPassAfterTheOrder(6);
+  await botLooksManyTimes();
+  world.tasks.release();
+  await world.oscar.reads('Rebooted: ovh4 is back');
+  expect(reboots()).toBe(1);
+});
+
+test('the result stays unknown while the node does not say whether it is going down', async () => {
+  world = await openWorld();
+  world.simulator.onRequest(ORDER, { kind: 'drop' });
+  world.simulator.failNext({ path: '/nodes/ovh4/services', times: 1000 }, { status: 500, reason: 'got timeout' });
+  await approve('node reboot ovh4 down:yes', 'reboot node ovh4');
+  await minutesPassAfterTheOrder(30);
+  await world.oscar.reads('Result UNKNOWN: reboot node ovh4', 'It may still take effect');
+  expect(orders()).toHaveLength(1);
+});
