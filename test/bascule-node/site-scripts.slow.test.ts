@@ -142,13 +142,37 @@ describe('in a VM', () => {
     expect((await ask(args, 'probe')).state).toBe('done');
   });
 
-  test('another VM, a silent agent and one that may not run commands are named', async () => {
+  test('another VM is refused, and a silent agent with what helps', async () => {
     const args = inVm('true');
     expect((await ask({ ...args, mac: 'BC:24:11:00:09:99' })).kind).toBe('changed');
-    writeFileSync(tool('agent-says-cmd'), 'QEMU guest agent is not running\n');
-    expect((await ask(args)).why).toContain('QEMU guest agent is not running');
-    writeFileSync(tool('agent-says-exec'), 'Agent error: Command guest-exec has been disabled\n');
-    expect(await ask(args)).toMatchObject({ kind: 'unavailable', why: expect.stringContaining('has been disabled') });
+    const hintAfter = async (said: string) => {
+      writeFileSync(tool('agent-says-cmd'), `${said}\n`);
+      const { why, next } = await ask(args, 'dry-run');
+      expect(why).toBe(`the guest agent of VM 102 does not answer: ${said}`);
+      return next;
+    };
+    expect(await hintAfter('QEMU guest agent is not running')).toContain('systemctl start qemu-guest-agent');
+    expect(await hintAfter('VM 102 is not running')).toBe('start the VM');
+    real.write('nodes/ovh1/qemu-server/102.conf', 'agent: 0,type=virtio\nnet0: virtio=BC:24:11:00:01:02\n');
+    expect(await hintAfter('QEMU guest agent is not running')).toContain('qm set 102 --agent 1');
+  });
+
+  test.each(['guest-exec', 'guest-exec-status'])('an agent that blocks %s is named in the rehearsal', async (name) => {
+    const args = inVm('true');
+    writeFileSync(tool('agent-blocks'), name);
+    expect((await ask(args, 'dry-run')).why).toBe(`the guest agent of VM 102 does not allow ${name}`);
+  });
+
+  test.each([
+    ['exec', 'unavailable', 'QEMU guest agent is not running'],
+    ['exec', 'unavailable', "Wide character in die.\nAgent error: Guest agent command failed, error was 'Failed'"],
+    ['exec', 'in-doubt', "VM 102 qga command 'guest-exec' failed - got timeout"],
+    ['exec-status', 'in-doubt', "Agent error: Invalid parameter 'pid'"],
+    ['exec-status', 'in-doubt', "Configuration file 'nodes/ovh1/qemu-server/102.conf' does not exist"],
+  ])('when %s fails, it ends as %s after: %s', async (command, kind, said) => {
+    const args = inVm('true');
+    writeFileSync(tool(`agent-says-${command}`), `${said}\n`);
+    expect(await ask(args)).toMatchObject({ kind, why: expect.stringContaining(said.split('\n').at(-1)!) });
   });
 
   test('an answer that its root has made too large leaves the result unknown', async () => {

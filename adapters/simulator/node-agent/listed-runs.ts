@@ -44,21 +44,20 @@ export function reachableTarget(
   }
   if (guest.lock !== undefined)
     fault('conflict', what, `VM ${vmid} is locked (${guest.lock})`, 'wait until the lock is gone');
-  const silence = whyAgentIsSilent(guest);
-  if (silence !== undefined)
-    fault(
-      'conflict',
-      what,
-      `the guest agent of VM ${vmid} does not answer: ${silence} (exit code 255)`,
-      'start the VM, with the option agent set and qemu-guest-agent running in it',
-    );
+  assertAgentAnswers(guest, what);
   return { name: `VM ${vmid}`, guest };
 }
 
-function whyAgentIsSilent(guest: SimulatedGuest): string | undefined {
-  if (guest.config.agent === undefined) return 'No QEMU guest agent configured';
-  if (!guest.running) return `VM ${guest.vmid} is not running`;
-  return guest.isAgentSilent ? 'QEMU guest agent is not running' : undefined;
+function assertAgentAnswers({ vmid, config, running, isAgentSilent }: SimulatedGuest, what: string): void {
+  const isEnabled = /(?:^|,)(?:enabled=)?(?:1|on|yes|true)(?:,|$)/i.test(String(config.agent));
+  if (isEnabled && running && !isAgentSilent) return;
+  let why = 'QEMU guest agent is not running';
+  let next = 'in the VM, install qemu-guest-agent or start it: systemctl start qemu-guest-agent';
+  if (!running) [why, next] = [`VM ${vmid} is not running`, 'start the VM'];
+  if (config.agent === undefined) why = 'No QEMU guest agent configured';
+  if (!isEnabled)
+    next = `enable the agent (qm set ${vmid} --agent 1), install qemu-guest-agent in the VM, then shut it down and start it`;
+  fault('conflict', what, `the guest agent of VM ${vmid} does not answer: ${why}`, next);
 }
 
 /** Keeps the last 16 KiB. */

@@ -22,6 +22,17 @@ sub trusted_text {
     return $text;
 }
 
+# Makes a folder that only root can enter, or ends the call unless only root can write to the one that is there.
+sub own_folder {
+    my ($folder) = @_;
+    return if mkdir $folder, oct 700;
+    my $why = "$!";
+    my @stat = lstat $folder;
+    fault('unavailable', 'nothing was done', "$folder cannot be made: $why", 'check the disk of the node') if !@stat;
+    fault('forbidden', 'nothing was done', "$folder is not a folder of root's own", "remove $folder") if !S_ISDIR($stat[2]) || $stat[4] != $OWNER || $stat[2] & oct 22;
+    return;
+}
+
 sub read_all {
     my ($file, $limit, $name) = @_;
     my $text = '';

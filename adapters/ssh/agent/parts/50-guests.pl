@@ -115,10 +115,7 @@ sub missing_inside {
 # The lock allows one change at a time per guest on this node, also between two callers.
 sub with_lock {
     my ($name, $work) = @_;
-    my $made = mkdir $LOCKS, oct 700;
-    my @stat = lstat $LOCKS;
-    fault('unavailable', 'nothing was done', "$LOCKS cannot be made: $!", 'check /run') if !$made && !@stat;
-    fault('forbidden', 'nothing was done', "$LOCKS is not a folder of root's own", "remove $LOCKS") if !S_ISDIR($stat[2]) || $stat[4] != $OWNER || $stat[2] & oct 22;
+    own_folder($LOCKS);
     sysopen my $lock, "$LOCKS/$name", O_RDWR | O_CREAT | O_NOFOLLOW, oct 600
       or fault('unavailable', 'nothing was done', "no lock for $name: $!", "look at $LOCKS");
     my $end = Time::HiRes::time() + 20;

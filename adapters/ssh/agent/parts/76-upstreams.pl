@@ -64,6 +64,8 @@ sub vm_addresses {
     absent('it has no guest agent') if $config !~ /^agent:/mx;
     my $said = output_of('qm', ['guest', 'cmd', $vmid, 'network-get-interfaces'], { wait => $QUESTION_WAIT * 0.7, limit => 1_048_576 });
     my $list = eval { JSON::PP->new->utf8->max_depth(8)->decode($said) };
+    # qm prints the refusal of an agent as its answer, and ends well.
+    unreadable('its guest agent refuses to tell its addresses (guest-network-get-interfaces)') if ref $list eq 'HASH' && $list->{error};
     unreadable('its guest agent does not answer') if ref $list ne 'ARRAY';
     my @cards = grep { ref eq 'HASH' && ref $_->{'ip-addresses'} eq 'ARRAY' } @{$list};
     my @found;

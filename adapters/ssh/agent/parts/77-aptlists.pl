@@ -25,11 +25,8 @@ sub make_update_folders {
     for my $name (sort keys %modes) {
         my $folder = "$ROOT$UPDATES$name";
         chmod oct $modes{$name}, $folder if mkdir $folder;
-        my @stat = lstat $folder;
-        fault('unavailable', 'nothing was done', "$folder cannot be made", 'is the disk full?') if !@stat;
         # apt gives that one to _apt.
-        next if $name eq '/lists/partial';
-        fault('forbidden', 'nothing was done', "$folder is not a folder of root's own", "remove $folder") if !S_ISDIR($stat[2]) || $stat[4] != $OWNER || $stat[2] & oct 22;
+        own_folder($folder) if $name ne '/lists/partial' || !-d $folder;
     }
     return;
 }

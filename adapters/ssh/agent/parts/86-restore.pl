@@ -246,12 +246,3 @@ $VERB{'file.restore'} = {
     args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], path => [\&a_path, 0], pathBase64 => [\&a_path64, 0], from => [\&a_version, 1], guid => [\&a_guid, 0], overwrite => [\&a_flag, 1], stamp => [\&a_stamp, 1] },
     changes => 'vmid', run => \&file_restore, probe => \&file_restore_probe,
 };
-
-sub own_folder {
-    my ($folder) = @_;
-    return if mkdir $folder, oct 700;
-    my @stat = lstat $folder;
-    fault('unavailable', 'nothing was done', "$folder cannot be made", 'check the disk of the node') if !@stat;
-    fault('forbidden', 'nothing was done', "$folder is not a folder of root's own", "remove $folder") if !S_ISDIR($stat[2]) || $stat[4] != $OWNER || $stat[2] & oct 22;
-    return;
-}
