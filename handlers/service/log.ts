@@ -1,15 +1,15 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { fail } from '../../src/core/failure.ts';
 import { MAX_UNIT_LOG_LINES } from '../../src/core/node-allowances.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { requireListedVerb } from '../operations/script-and-unit-steps.ts';
-import { defineOption, guestOption, integerReader, optional } from '../options/index.ts';
+import { defineOption, integerReader, optional } from '../options/index.ts';
 import { readUnitLogByHand } from './units/by-hand.ts';
+import { failMayNotReadFiles } from './units/file-contents.ts';
 import { assertGuestRuns } from './units/inside-guest.ts';
 import { pageFromEnd, pagesBackOption } from './units/last-lines.ts';
-import { spellUnit, unitOption, withListedUnitsHint } from './units/unit-option.ts';
+import { guestAndUnitOptions, spellUnit, withListedUnitsHint } from './units/unit-option.ts';
 
 const DEFAULT_LINES = 20;
 
@@ -23,10 +23,11 @@ export const serviceLog = defineCommand({
   name: 'service log',
   summary: 'The end of the log of a service in a container or VM, with secrets masked',
   examples: ['service log vmid:103 unit:nginx'],
-  options: { vmid: guestOption, unit: unitOption, lines: optional(linesOption), back: optional(pagesBackOption) },
+  options: { ...guestAndUnitOptions('log'), lines: optional(linesOption), back: optional(pagesBackOption) },
   positional: ['vmid', 'unit'],
   // A log holds what files hold, so the same people may read it, also by the policies that a site already has.
   action: 'file.contents',
+  judgesItsTarget: true,
   byHand: readUnitLogByHand,
   risk: 'read',
   needsSsh: true,
@@ -34,8 +35,7 @@ export const serviceLog = defineCommand({
   async answer({ vmid, unit: typedUnit, lines: count = DEFAULT_LINES, back = 0 }, { reader, nodes, may, defaults }) {
     const guest = await reader.findGuest(vmid);
     const what = `The log of ${typedUnit} in ${guestLabel(guest)} is not shown`;
-    if (!may('file.contents', guest))
-      fail('forbidden', { what, why: 'You may not read files there (file.contents)', next: 'ask an operator' });
+    if (!may('file.contents', guest)) failMayNotReadFiles(what);
     const unit = spellUnit(typedUnit, guest, defaults);
     const log = await withRefusalTitle(what, async () => {
       await requireListedVerb(nodes, guest.node, 'unit.log', what);

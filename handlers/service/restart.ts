@@ -3,10 +3,9 @@ import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { requireNodesAllow, unitRestartStep } from '../operations/script-and-unit-steps.ts';
-import { guestOption } from '../options/index.ts';
 import { restartUnitByHand } from './units/by-hand.ts';
 import { planInsideGuest } from './units/inside-guest.ts';
-import { spellUnit, unitOption, withListedUnitsHint } from './units/unit-option.ts';
+import { guestAndUnitOptions, spellUnit, withListedUnitsHint } from './units/unit-option.ts';
 
 /** `guest` is its label. */
 type RestartIntent = { readonly unit: string; readonly guest: string };
@@ -15,7 +14,7 @@ export const serviceRestart = defineCommand({
   name: 'service restart',
   summary: 'Restart a service in a container or VM, if root has listed it',
   examples: ['service restart vmid:103 unit:nginx'],
-  options: { vmid: guestOption, unit: unitOption },
+  options: guestAndUnitOptions('restart'),
   positional: ['vmid', 'unit'],
   action: 'service.restart',
   byHand: restartUnitByHand,

@@ -12,6 +12,7 @@ import { clusterOfChannel } from './choose-cluster.ts';
 import { PathCompleter, type ReadableContainer } from './complete-paths.ts';
 import type { ChatParts } from './dependencies.ts';
 import type { HandlerContexts } from './handler-contexts.ts';
+import { narrowSuggestions } from './narrow-suggestions.ts';
 
 /** Keystrokes come fast, so those within this time share one reader and the answers that it has got. */
 const READER_LIFETIME_MS = toMs(5);
@@ -62,21 +63,28 @@ export function makeCompleter(parts: ChatParts, contexts: HandlerContexts): Comp
   return async (query) => {
     const command = commandNamed(parts.registry, query.command);
     const option: CommandOption | undefined = command?.options[query.option];
-    if (!option) return [];
+    if (!command || !option) return [];
     if (option.choices) return bestMatches(option.choices.map(plainChoice), query);
     const source = option.completes;
     if (!source) return [];
     const { person } = await parts.people.identify(query.actor);
-    if (isBotSource(source))
-      return bestMatches(await choicesFromBot[source]({ parts, contexts, query, person }), query);
+    const { isSuggested } = option;
+    const suggest = async (choices: readonly CompletionChoice[]) => {
+      if (!isSuggested) return bestMatches(choices, query);
+      const view = viewOfCluster(query, person);
+      if (!view) return [];
+      const all = bestMatches(choices, { ...query, limit: choices.length });
+      return narrowSuggestions(all, isSuggested, { command, query, person, reader: view }, parts, contexts);
+    };
+    if (isBotSource(source)) return suggest(await choicesFromBot[source]({ parts, contexts, query, person }));
     const reader = viewOfCluster(query, person);
     if (!reader) return [];
     const lookup = { parts, query, person, reader, files };
     const found = await choicesFromCluster[source](lookup);
     const { suggestsOnly } = option;
     const wanted = suggestsOnly ? found.filter(({ value }) => suggestsOnly.includes(value)) : found;
-    const matches = bestMatches(wanted, query);
-    const takesNodeToo = source === 'guest' && command?.shortFor?.some((name) => name.startsWith('node '));
+    const matches = await suggest(wanted);
+    const takesNodeToo = source === 'guest' && command.shortFor?.some((name) => name.startsWith('node '));
     if (!takesNodeToo) return matches;
     const nodes = (await choicesFromCluster.node(lookup)).map(({ label, value }) => ({
       label: `node ${label}`,
@@ -155,7 +163,7 @@ const choicesFromCluster: Readonly<
     if (typedGuest === undefined) return [];
     const { vmid } = await reader.findGuest(typedGuest);
     const rules = parts.planning.defaults(reader.name).units?.filter(({ guests }) => guests.includes(vmid)) ?? [];
-    const units = rules.flatMap((rule) => (query.command === 'service log' ? rule.log : rule.restart));
+    const units = rules.flatMap(({ restart, log }) => [...restart, ...log]);
     return [...new Set(units)].map(plainChoice);
   },
   // The names in a folder count as its contents for the policies. The versions of a known path do not.

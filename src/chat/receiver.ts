@@ -30,6 +30,7 @@ import { CommandDispatcher } from './dispatch.ts';
 import { type ButtonCommand, type ButtonMeaning, ChatForms } from './forms.ts';
 import { HandlerContexts } from './handler-contexts.ts';
 import { homeTabRequests } from './home-tab.ts';
+import { FailedWithButtons, withActions } from './offer-buttons.ts';
 import { EventLoopQueue, type RateLimitKind, RateLimits } from './rate-limits.ts';
 import { deliveryId, refusalRecord } from './refusals.ts';
 import { handleRequestClick } from './request-buttons.ts';
@@ -236,11 +237,15 @@ export class ChatReceiver implements ChatListener {
     work: () => Promise<void>,
     retryButtons: (failure: Failure) => readonly CardButton[] = () => [],
   ): Promise<void> {
+    const buttonsOf = (error: Failed) => {
+      if (error instanceof FailedWithButtons && error.buttons.length > 0) return error.buttons;
+      return retryButtons(error.failure);
+    };
     try {
       await work();
     } catch (error) {
       let card: Card;
-      if (error instanceof Failed) card = withActions(failureCard(error.failure), retryButtons(error.failure));
+      if (error instanceof Failed) card = withActions(failureCard(error.failure), buttonsOf(error));
       else card = internalErrorCard(this.#logUnexpected(error));
       await reply(card).catch((replyError: unknown) =>
         this.#parts.log.warn({ error: String(replyError) }, 'an answer could not be delivered'),
@@ -281,11 +286,6 @@ export class ChatReceiver implements ChatListener {
   #chooseCluster(parsed: ParsedCommand, person: Person, place: ChatPlace): string | undefined {
     return chooseCluster(parsed, place, this.#parts, () => this.#contexts.visibleClusters(person, place));
   }
-}
-
-function withActions(card: Card, actions: readonly CardButton[]): Card {
-  if (actions.length === 0) return card;
-  return { ...card, actions };
 }
 
 /** The platform `bot` stands for the bot's own schedules, which never come through a chat. An adapter that claims so is wrong. */

@@ -218,3 +218,11 @@ export interface RequestHistory {
   /** The newest record comes first. */
   search(filter: AuditFilter): Promise<readonly AuditEntry[]>;
 }
+
+/** What an option knows when it decides which values are suggested. */
+export interface SuggestionContext extends Pick<ReadContext, 'reader' | 'nodes' | 'records' | 'defaults' | 'may'> {
+  /** The other options, as they were typed so far. */
+  readonly typed: Readonly<Record<string, string>>;
+  /** Whether the policies let the person ask for this command in that guest, perhaps with approvals. */
+  mayRunOn(guest: Guest): Promise<boolean>;
+}

@@ -1,7 +1,14 @@
 import type { z } from 'zod';
 import type { ByHand, ByHandFacts } from './by-hand.ts';
 import type { Card, CommandOffer } from './card.ts';
-import type { AlertContext, ControlContext, PlanContext, ReadContext, SwitchContext } from './command-contexts.ts';
+import type {
+  AlertContext,
+  ControlContext,
+  PlanContext,
+  ReadContext,
+  SuggestionContext,
+  SwitchContext,
+} from './command-contexts.ts';
 import type { AnyIntent, Intent, Plan, PlanBody } from './plan.ts';
 import type { RunRecord } from './request.ts';
 
@@ -43,6 +50,8 @@ export interface CommandOption<T = unknown> {
   readonly completes?: CompletionSource;
   /** Of the values that `completes` finds, only these are suggested. */
   readonly suggestsOnly?: readonly string[];
+  /** Whether the command could work for this person with a value that `completes` has found. By default all could. */
+  readonly isSuggested?: (value: string, context: SuggestionContext) => Promise<boolean>;
   /** If the list is there, no other values are allowed. The platforms show it. */
   readonly choices?: readonly string[];
   /**
@@ -139,6 +148,11 @@ export interface ReadCommand<O extends CommandOptions = CommandOptions> extends 
    * becomes one line.
    */
   readonly everyCluster?: true;
+  /**
+   * `answer` asks the policies itself (`may`), once it knows the guest or node. So somebody who is allowed its action
+   * for some guests only is not refused beforehand.
+   */
+  readonly judgesItsTarget?: true;
   answer(options: ParsedOptions<O>, context: ReadContext): Promise<CardWithOffers>;
 }
 

@@ -59,15 +59,19 @@ function buttonFor({ label, style }: CommandOffer, { ref }: StoredOffer): CardBu
   return { ref, label };
 }
 
-/** Adds buttons to the answer to a command; `labels` has the label of each stored offer, in the same order. */
-export function withButtons(card: Card, offers: readonly StoredOffer[], labels: readonly CommandOffer[]): Card {
-  if (offers.length === 0) return card;
-  const actions = labels.map((offer, index) => {
+/** `labels` has the label of each stored offer, in the same order. */
+export function buttonsOfOffers(offers: readonly StoredOffer[], labels: readonly CommandOffer[]): CardButton[] {
+  return labels.map((offer, index) => {
     const stored = offers[index];
     if (!stored) throw new Error(`the button ${offer.label} has no stored offer`);
     return buttonFor(offer, stored);
   });
-  return { ...card, actions: [...(card.actions ?? []), ...actions] };
+}
+
+/** Adds buttons to the answer to a command. */
+export function withButtons(card: Card, offers: readonly StoredOffer[], labels: readonly CommandOffer[]): Card {
+  if (offers.length === 0) return card;
+  return { ...card, actions: [...(card.actions ?? []), ...buttonsOfOffers(offers, labels)] };
 }
 
 /** The stored offers of an answer have a `notice` that begins with this. */

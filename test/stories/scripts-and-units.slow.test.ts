@@ -8,7 +8,7 @@ import { containerServicesOf } from '../../adapters/simulator/systems/services.t
 import { addSites } from '../../adapters/simulator/systems/web.ts';
 import { demoTroubles } from '../../adapters/simulator/troubles.ts';
 import { wantedAllowances } from '../../src/config/wanted-allowances.ts';
-import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+import { type Name, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
 
@@ -57,6 +57,13 @@ async function minutesPass(count: number): Promise<void> {
     world.simulator.haRound();
     await world.polls();
   }
+}
+
+async function suggest(name: Name, command: string, option: string, given = {}): Promise<string[]> {
+  const actor = { platform: 'slack', id: PEOPLE[name].slack, name } as const;
+  const place = { platform: 'slack', channel: OPS } as const;
+  const query = { actor, place, command, option, options: given, typed: '', limit: 25 };
+  return (await world.bot.receiver.complete(query)).map(({ value }) => value);
 }
 
 function sitePolicy(text: string) {
@@ -111,6 +118,11 @@ describe('a script of the site', () => {
     const { id } = await world.becomes('done');
     world.guest(102)!.config.tags = 'vera';
     await world.restart();
+    await oscar.says('script tidy 103 site:a');
+    await oscar.says('service restart 104 mongod');
+    await oscar.reads('restart service mongod');
+    expect(await suggest('oscar', 'script output', 'id')).toEqual([id]);
+    expect(await suggest('vera', 'script output', 'id')).toEqual([]);
     await vera.says(`script output ${id}`);
     await vera.reads('You may not read files there');
     world.simulator.world.state.guests.delete(102);
@@ -132,14 +144,12 @@ describe('a script of the site', () => {
     await vera.says('script tidy 103 site:a');
     await vera.reads('script tidy NOT ALLOWED');
     expect(JSON.stringify(await oscar.opens('script tidy'))).toContain('Which site');
-    const suggest = async (command: string, option: string, given = {}) => {
-      const actor = { platform: 'slack', id: PEOPLE.oscar.slack, name: 'oscar' } as const;
-      const place = { platform: 'slack', channel: OPS } as const;
-      const query = { actor, place, command, option, options: given, typed: '', limit: 25 };
-      return (await world.bot.receiver.complete(query)).map(({ value }) => value);
-    };
-    expect(await suggest('script tidy', 'vmid')).toEqual(['102', '103', '200']);
-    expect(await suggest('service log', 'unit', { vmid: 'mongodb' })).toEqual(['mongod', 'cron']);
+    expect(await suggest('oscar', 'script tidy', 'vmid')).toEqual(['102', '103', '200']);
+    expect(await suggest('oscar', 'service log', 'unit', { vmid: 'mongodb' })).toEqual(['mongod', 'cron']);
+    expect(await suggest('oscar', 'service restart', 'unit', { vmid: 'mongodb' })).toEqual(['mongod']);
+    expect(await suggest('oscar', 'service log', 'vmid')).toEqual(['104']);
+    expect(await suggest('vera', 'service restart', 'vmid')).toEqual([]);
+    expect(await suggest('vera', 'service log', 'unit', { vmid: '104' })).toEqual([]);
   });
 
   test('is refused before any approval for a bad value, another guest, or a node that does not list it', async () => {
@@ -328,5 +338,9 @@ describe('a unit that root has listed', () => {
     await vera.reads('You may not read files there');
     await vera.says('service log 102 cron');
     await vera.reads('Log of cron in CT 102');
+    expect(await suggest('vera', 'service log', 'vmid')).toEqual(['102']);
+    world.guest(102)!.running = false;
+    await world.restart();
+    expect(await suggest('oscar', 'service log', 'vmid')).toEqual(['104']);
   });
 });

@@ -1,11 +1,12 @@
 import { defineCommand } from '../../../src/core/command.ts';
-import type { ReadContext } from '../../../src/core/command-contexts.ts';
+import type { ReadContext, SuggestionContext } from '../../../src/core/command-contexts.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type Plan } from '../../../src/core/plan.ts';
 import { titleInSentence } from '../../../src/core/plan-title.ts';
 import { describeRequestState } from '../../../src/core/request.ts';
 import { SCRIPT_OUTPUT_COMMAND } from '../../../src/core/site-scripts.ts';
 import { optional, requestIdOption } from '../../options/index.ts';
+import { failMayNotReadFiles } from '../../service/units/file-contents.ts';
 import { pageFromEnd, pagesBackOption } from '../../service/units/last-lines.ts';
 import { describeScriptEnd, scriptResultOf } from './cards.ts';
 
@@ -13,19 +14,18 @@ export const scriptOutput = defineCommand({
   ...SCRIPT_OUTPUT_COMMAND,
   summary: 'What a script has printed, with secrets masked',
   examples: ['script output id:2sjvpvxb'],
-  options: { id: requestIdOption, back: optional(pagesBackOption) },
+  options: { id: { ...requestIdOption, isSuggested: hasOutputToShow }, back: optional(pagesBackOption) },
   positional: ['id'],
+  judgesItsTarget: true,
   private: true,
   async answer({ id: wanted, back = 0 }, { records, reader, may, root }) {
     const { id, plan, cluster, state } = await records.request(wanted);
     const what = `No output of ${id} is shown`;
-    if (!plan.steps.some(({ call }) => isNodeCall(call) && call.verb === 'script.run'))
-      fail('bad-input', { what, why: 'It ran no script', next: `${root}run show id:${id}` });
+    if (!runsScript(plan)) fail('bad-input', { what, why: 'It ran no script', next: `${root}run show id:${id}` });
     // The policies are asked about the cluster of this command, so it must be that of the run.
     if (cluster !== reader.name)
       fail('bad-input', { what, why: `It ran on cluster ${cluster}`, next: `add cluster:${cluster}` });
-    if (!(await mayReadOutput(plan, { reader, may })))
-      fail('forbidden', { what, why: 'You may not read files there (file.contents)', next: 'ask an operator' });
+    if (!(await mayReadOutput(plan, { reader, may }))) failMayNotReadFiles(what);
     const result = scriptResultOf(await records.run(id));
     if (!result)
       return fail('not-found', {
@@ -47,6 +47,16 @@ export const scriptOutput = defineCommand({
     };
   },
 });
+
+const runsScript = ({ steps }: Plan): boolean =>
+  steps.some(({ call }) => isNodeCall(call) && call.verb === 'script.run');
+
+async function hasOutputToShow(id: string, context: SuggestionContext): Promise<boolean> {
+  const { records, reader } = context;
+  const { plan, cluster } = await records.request(id);
+  if (!runsScript(plan) || cluster !== reader.name) return false;
+  return scriptResultOf(await records.run(id)) !== undefined && mayReadOutput(plan, context);
+}
 
 /**
  * The policies judge the guest as it was when the script ran, since its number may be somebody else's by now. If there

@@ -1,12 +1,13 @@
 import type { Guest } from '../../../src/core/cluster.ts';
+import type { CommandOption, SuggestionContext } from '../../../src/core/command.ts';
 import type { Defaults } from '../../../src/core/defaults.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { shortUnitName } from '../../../src/core/node-allowances.ts';
 import { SYSTEMD_UNIT_NAME } from '../../../src/core/systemd-units.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
-import { defineOption, quoteTyped } from '../../options/index.ts';
+import { defineOption, guestOption, quoteTyped } from '../../options/index.ts';
 
-export const unitOption = defineOption<string>({
+const unitOption = defineOption<string>({
   summary: 'Name of the systemd unit, such as nginx',
   example: 'unit:nginx',
   completes: 'unit',
@@ -15,6 +16,33 @@ export const unitOption = defineOption<string>({
     return { problem: `${quoteTyped(text)} is not the name of one unit` };
   },
 });
+
+/** The options `vmid` and `unit`. They suggest only what is listed for this use, can be reached, and is allowed. */
+export function guestAndUnitOptions(use: UnitUse['use']): Record<'vmid' | 'unit', CommandOption<string>> {
+  const canWorkIn = async (guest: Guest, { nodes, mayRunOn }: SuggestionContext) =>
+    guest.status === 'running' && nodes.has(guest.node) && (await mayRunOn(guest));
+  return {
+    vmid: {
+      ...guestOption,
+      async isSuggested(vmid, context) {
+        if (listedUnits(Number(vmid), use, context.defaults).size === 0) return false;
+        return canWorkIn(await context.reader.findGuest(vmid), context);
+      },
+    },
+    unit: {
+      ...unitOption,
+      async isSuggested(unit, context) {
+        const guest = await context.reader.findGuest(context.typed['vmid'] ?? '');
+        return listedUnits(guest.vmid, use, context.defaults).has(shortUnitName(unit)) && canWorkIn(guest, context);
+      },
+    },
+  };
+}
+
+function listedUnits(vmid: number, use: UnitUse['use'], { units = [] }: Defaults): ReadonlySet<string> {
+  const rules = units.filter(({ guests }) => guests.includes(vmid));
+  return new Set(rules.flatMap((rule) => rule[use]).map(shortUnitName));
+}
 
 /** Spells a unit as `house.units` does, since phones begin a word with a capital. What is allowed, the node decides. */
 export function spellUnit(typed: string, { vmid }: Pick<Guest, 'vmid'>, { units = [] }: Defaults): string {
@@ -36,14 +64,13 @@ interface UnitUse {
  */
 export async function withListedUnitsHint<T>(
   { unit, guest: { vmid }, use }: UnitUse,
-  { units = [] }: Defaults,
+  defaults: Defaults,
   askNode: () => Promise<T>,
 ): Promise<T> {
   try {
     return await askNode();
   } catch (error) {
-    const rules = units.filter(({ guests }) => guests.includes(vmid));
-    const listed = new Set(rules.flatMap((rule) => rule[use]).map(shortUnitName));
+    const listed = listedUnits(vmid, use, defaults);
     if (!(error instanceof Failed) || error.failure.kind !== 'forbidden' || listed.has(unit)) throw error;
     const add = `an admin adds ${unit} under ${use} to house.units in the config, then runs bascule setup node --allow`;
     const next = listed.size > 0 ? `choose ${[...listed].join(' or ')}; or ${add}` : add;

@@ -1,0 +1,60 @@
+import type { ParsedCommand } from '../commands/parse.ts';
+import type { IncomingCommand } from '../core/chat.ts';
+import { NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
+import type { Person } from '../core/person.ts';
+import type { NewAuditEntry } from '../core/store.ts';
+import type { ChatParts } from './dependencies.ts';
+import type { HandlerContexts } from './handler-contexts.ts';
+import type { RateLimits } from './rate-limits.ts';
+import { deliveryId, refusalRecord } from './refusals.ts';
+
+/** A command that has been parsed, with who asked, where, and about which cluster. */
+export interface CommandInvocation {
+  readonly ask: IncomingCommand;
+  readonly person: Person;
+  /** Why the person's roles could not be looked up, if they could not. */
+  readonly doubt?: string;
+  readonly parsed: ParsedCommand;
+  readonly cluster: string | undefined;
+  /** It came from a button, so only that person sees the answer, and a request's card is posted as a message of its own. */
+  readonly isFromButton?: true;
+}
+
+/** What every kind of command is run with. */
+export interface DispatchTools {
+  readonly parts: ChatParts;
+  readonly contexts: HandlerContexts;
+  readonly limits: RateLimits;
+  /** What people type before a command where this one was asked. */
+  readonly root: string;
+}
+
+/** No answer and no refusal may send people to a node that an alert says must stay off. */
+export async function nodeOrdersFor({ cluster }: CommandInvocation, { incidents }: ChatParts): Promise<NodeOrders> {
+  if (cluster === undefined) return NO_ORDERS;
+  return incidents.orders(cluster);
+}
+
+export async function auditNotRun(
+  asked: CommandInvocation,
+  kind: string,
+  reasons: NewAuditEntry['body'],
+  { clock, store }: ChatParts,
+): Promise<void> {
+  const body = { ...auditBody(asked), ...reasons };
+  await store.audit([refusalRecord({ ...auditHeader(asked, kind), at: clock.now(), body })]);
+}
+
+export const auditHeader = ({ ask, person }: CommandInvocation, kind: string) => ({
+  id: deliveryId(ask),
+  kind,
+  who: person.id,
+});
+
+export const auditBody = ({ ask, cluster, parsed }: CommandInvocation): NewAuditEntry['body'] => ({
+  command: parsed.command.name,
+  options: parsed.options,
+  cluster: cluster ?? null,
+  actor: { ...ask.actor },
+  place: { ...ask.place },
+});

@@ -1,0 +1,46 @@
+import { policyQuestion } from '../access/policy-questions.ts';
+import type { Command } from '../core/command.ts';
+import type { PolicyVerdict } from '../core/policy.ts';
+import { failureCard, notAllowedFailure, verdictDetails } from '../requests/failures.ts';
+import { clusterOrBot } from './choose-cluster.ts';
+import type { ChatParts } from './dependencies.ts';
+import { auditNotRun, type CommandInvocation } from './invocation.ts';
+
+/** The policies' no, if they give one before the cluster has been read or a plan made. */
+export function earlyDenial(
+  command: Command,
+  asked: CommandInvocation,
+  { judge, planning }: ChatParts,
+): PolicyVerdict | undefined {
+  const scene = planning.scene(asked.person, asked.ask.place, asked.cluster ?? '');
+  const resource = clusterOrBot(command.needsCluster === false ? undefined : asked.cluster);
+  const early = command.risk !== 'read' || command.judgesItsTarget === true;
+  const mayRun = policyQuestion(scene, command.action, command.risk, resource, { early });
+  // `allows` is cheaper than `decide`, and a yes needs no reasons.
+  if (judge.allows(mayRun)) return undefined;
+  const verdict = judge.decide(mayRun);
+  return verdict.answer === 'denied' ? verdict : undefined;
+}
+
+export async function refuseByPolicy(
+  asked: CommandInvocation,
+  verdict: PolicyVerdict,
+  parts: ChatParts,
+): Promise<void> {
+  const by = verdict.policies.length > 0 ? `decided by ${verdict.policies.join(', ')}` : '';
+  await auditNotRun(asked, 'refused', { why: verdict.why, by }, parts);
+  await replyNotAllowed(asked, verdict, parts);
+}
+
+/** Replies `ct stop NOT ALLOWED: 110`, with whom to ask. */
+export async function replyNotAllowed(
+  { ask, doubt, parsed: { command, options }, person }: CommandInvocation,
+  verdict: PolicyVerdict,
+  { people }: ChatParts,
+): Promise<void> {
+  const target = options[command.positional?.[0] ?? ''];
+  let what = `${command.name} NOT ALLOWED`;
+  if (target !== undefined) what += `: ${target}`;
+  const next = people.whomToAsk(person, verdict);
+  await ask.reply(failureCard(notAllowedFailure(what, verdict, person, next, doubt), verdictDetails(verdict)));
+}

@@ -1,0 +1,49 @@
+import { checkOptions } from '../commands/parse.ts';
+import { CLUSTER_OPTION } from '../commands/registry.ts';
+import type { ChangeCommand } from '../core/command.ts';
+import { Failed, fail } from '../core/failure.ts';
+import type { Person } from '../core/person.ts';
+import { againIfReservationLost } from '../requests/reservation-lost.ts';
+import { assertRolesKnownUnlessStopping } from './command-guards.ts';
+import type { ChatParts } from './dependencies.ts';
+import type { CommandInvocation, DispatchTools } from './invocation.ts';
+import { earlyDenial, refuseByPolicy, replyNotAllowed } from './policy-refusals.ts';
+
+export async function runChangeCommand(
+  command: ChangeCommand,
+  asked: CommandInvocation,
+  tools: DispatchTools,
+): Promise<void> {
+  assertRolesKnownUnlessStopping(command, asked.doubt);
+  const denial = earlyDenial(command, asked, tools.parts);
+  if (denial) return refuseByPolicy(asked, denial, tools.parts);
+  const { clusters, planning, requests } = tools.parts;
+  const { ask, person } = asked;
+  const values = checkOptions(asked.parsed, tools.root);
+  const options = { ...asked.parsed.options };
+  if (asked.cluster !== undefined && clusters.size > 1) options[CLUSTER_OPTION] = asked.cluster;
+  await assertBelowWaitingLimit(person, tools.parts);
+  const reply = asked.isFromButton ? undefined : ask.reply;
+  const submitter = { person, actor: ask.actor, place: ask.place, reply };
+  const submitted = await againIfReservationLost(async () => {
+    const plan = await planning.plan(command, values, { person, place: ask.place, cluster: asked.cluster ?? '' });
+    if (plan.target.vmid !== undefined) {
+      const exceeded = tools.limits.countGuestChange(person.id, plan.cluster, plan.target.vmid);
+      if (exceeded) throw new Failed(exceeded.failure);
+    }
+    return requests.submit(command, options, plan, submitter);
+  });
+  if (submitted.refused) await replyNotAllowed(asked, submitted.refused, tools.parts);
+}
+
+/** Waiting requests reserve vmids and addresses that others may want. */
+async function assertBelowWaitingLimit({ id }: Person, { config, store }: ChatParts): Promise<void> {
+  const limit = config.limits.waiting;
+  const waiting = await store.requests({ states: ['waiting'], requester: id, limit });
+  if (waiting.length >= limit)
+    fail('conflict', {
+      what: `Not planned: ${limit} of your requests are still waiting`,
+      why: 'What waits keeps its numbers and addresses from others',
+      next: 'cancel some of them: {root}approval list',
+    });
+}

@@ -1,0 +1,174 @@
+import { policyQuestion, requestResource } from '../access/policy-questions.ts';
+import { checkOptions } from '../commands/parse.ts';
+import type { AlertCommand, Command, ControlCommand, SwitchCommand } from '../core/command.ts';
+import { Failed } from '../core/failure.ts';
+import type { Incident } from '../core/incident.ts';
+import { asText } from '../core/json.ts';
+import type { Person } from '../core/person.ts';
+import type { NewAuditEntry } from '../core/store.ts';
+import { clusterOrBot } from './choose-cluster.ts';
+import {
+  assertIsJudgedRequest,
+  assertRolesKnownUnlessStopping,
+  failAlertCoversHiddenGuests,
+  failIncidentMissing,
+  failReasonMissing,
+  failRolesUnknown,
+} from './command-guards.ts';
+import type { ChatParts } from './dependencies.ts';
+import type { CommandInvocation, DispatchTools } from './invocation.ts';
+import { refuseByPolicy, replyNotAllowed } from './policy-refusals.ts';
+import { deliveryId } from './refusals.ts';
+
+/** A control command acts on one request, and the policies are asked about that request. */
+export async function runControlCommand(
+  command: ControlCommand,
+  asked: CommandInvocation,
+  tools: DispatchTools,
+): Promise<void> {
+  assertRolesKnownUnlessStopping(command, asked.doubt);
+  const { github, planning, requests, store, judge } = tools.parts;
+  const values = checkOptions(asked.parsed, tools.root);
+  const { ask } = asked;
+  const id = asText(values[command.request]).trim();
+  const requester = asked.doubt ? (await store.request(id.toLowerCase()))?.requester : undefined;
+  const person = personToJudge(command, asked, tools.parts, requester);
+  const records = tools.contexts.requests(person, ask.place);
+  const request = await records.request(id);
+  const scene = planning.scene(person, ask.place, request.cluster);
+  const reason = asked.parsed.options['reason'] ?? '';
+  const verdict = judge.decide(
+    policyQuestion(scene, command.action, command.risk, requestResource(request), { reason }),
+  );
+  const entry: NewAuditEntry = {
+    at: tools.parts.clock.now(),
+    id: request.id,
+    kind: verdict.answer === 'allowed' ? 'control' : 'refused',
+    who: person.id,
+    body: { command: command.name, actor: { ...ask.actor }, policies: verdict.policies },
+  };
+  await store.audit([entry]);
+  const lacksOnlyReason = verdict.answer === 'needs' && verdict.needs.every(({ kind }) => kind === 'reason');
+  if (lacksOnlyReason) failReasonMissing(command);
+  if (verdict.answer !== 'allowed') return replyNotAllowed(asked, verdict, tools.parts);
+  const card = await command.actOnRequest(values as never, {
+    ...tools.contexts.askContext(person, ask.place, asked.cluster),
+    records,
+    cancel: async (targetId) => {
+      assertIsJudgedRequest(targetId, request.id);
+      return requests.cancel(request.id, person.id);
+    },
+    deny: async (targetId, why = '') => {
+      assertIsJudgedRequest(targetId, request.id);
+      const { actor, place } = ask;
+      const vote = { person, actor, place, kind: 'deny', reason: why, policies: verdict.policies } as const;
+      const failure = await requests.vote(request, vote);
+      if (failure) throw new Failed(failure);
+    },
+    prove: async (targetId) => {
+      assertIsJudgedRequest(targetId, request.id);
+      return requests.prove(request.id, person, ask);
+    },
+    github,
+  });
+  await ask.reply(card);
+}
+
+/**
+ * While a person's roles cannot be looked up, only commands that stop something get here. For those, the roles that
+ * the person had last count.
+ */
+function personToJudge(
+  command: Command,
+  { ask, doubt, person }: CommandInvocation,
+  { people }: ChatParts,
+  requester?: string,
+): Person {
+  if (!doubt) return person;
+  const lastKnown = people.withLastKnownRoles(person, ask.actor, requester);
+  if (lastKnown.roles.length === 0) failRolesUnknown(command, doubt);
+  return lastKnown;
+}
+
+/** An alert command needs no plan, since it changes only our own incident. It is judged on the incident's cluster. */
+export async function runAlertCommand(
+  command: AlertCommand,
+  asked: CommandInvocation,
+  tools: DispatchTools,
+): Promise<void> {
+  assertRolesKnownUnlessStopping(command, asked.doubt);
+  const { clock, incidents, judge, planning, store } = tools.parts;
+  const { ask, person } = asked;
+  const values = checkOptions(asked.parsed, tools.root);
+  let incident: Incident | undefined;
+  if (command.incident !== undefined) {
+    const incidentId = asText(values[command.incident]);
+    incident = await tools.contexts.alerts(person, ask.place).get(incidentId);
+  }
+  const cluster = incident?.cluster ?? asked.cluster ?? '';
+  const scene = planning.scene(person, ask.place, cluster);
+  const verdict = judge.decide(policyQuestion(scene, command.action, command.risk, { type: 'Cluster', cluster }));
+  const body = { command: command.name, options: asked.parsed.options, cluster, actor: { ...ask.actor } };
+  const entry: NewAuditEntry = {
+    at: clock.now(),
+    id: incident?.id ?? deliveryId(ask),
+    kind: verdict.answer === 'allowed' ? 'control' : 'refused',
+    who: person.id,
+    body: { ...body, policies: verdict.policies },
+  };
+  await store.audit([entry]);
+  if (verdict.answer !== 'allowed') return replyNotAllowed(asked, verdict, tools.parts);
+  if (incident && (await tools.contexts.coversHiddenGuests(incident.id, person, ask.place)))
+    failAlertCoversHiddenGuests(command);
+  const requireIncident = () => incident ?? failIncidentMissing(command);
+  const card = await command.actOnAlerts(values as never, {
+    ...tools.contexts.askContext(person, ask.place, cluster),
+    cluster,
+    get incident() {
+      return requireIncident();
+    },
+    writer: {
+      acknowledge: async () => incidents.acknowledge(requireIncident().id, person.id),
+      snooze: async (until, reason) => incidents.snooze(requireIncident().id, person.id, until, reason),
+    },
+    test: (severity) => incidents.test(cluster, severity, person.id),
+  });
+  // Only the person who pressed gets a reply. Everybody else sees the change on the incident's own card.
+  await ask.reply(asked.isFromButton ? { ...card, private: true } : card);
+}
+
+/** A switch of read-only mode is judged on its cluster, or on the bot if it is for all clusters. */
+export async function runSwitchCommand(
+  command: SwitchCommand,
+  asked: CommandInvocation,
+  tools: DispatchTools,
+): Promise<void> {
+  assertRolesKnownUnlessStopping(command, asked.doubt);
+  const { clock, judge, planning, readOnly, store, messages } = tools.parts;
+  const { ask, cluster } = asked;
+  const person = personToJudge(command, asked, tools.parts);
+  const values = checkOptions(asked.parsed, tools.root);
+  const scene = planning.scene(person, ask.place, cluster ?? '');
+  const verdict = judge.decide(policyQuestion(scene, command.action, command.risk, clusterOrBot(cluster)));
+  if (verdict.answer !== 'allowed') return refuseByPolicy(asked, verdict, tools.parts);
+  const scope = cluster === undefined ? {} : { cluster };
+  const running = await store.requests({ states: ['running', 'undoing'], ...scope });
+  const card = await command.switchMode(values as never, {
+    ...tools.contexts.askContext(person, ask.place, cluster),
+    cluster,
+    readOnly: {
+      get hold() {
+        return readOnly.holdOn(cluster);
+      },
+      on: (reason, until) => {
+        const hold = { ...scope, by: person.id, reason, at: clock.now() };
+        return readOnly.switchOn(until === undefined ? hold : { ...hold, until });
+      },
+      off: (reason) => readOnly.switchOff(cluster, person.id, reason),
+    },
+    running: running.length,
+  });
+  await ask.reply(card);
+  // The cards of waiting requests say whether read-only mode holds them back.
+  await messages.redraw();
+}
