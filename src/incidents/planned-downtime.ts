@@ -2,10 +2,12 @@ import { hasStages } from '../core/changes/stages.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News, NewsKind } from '../core/news.ts';
+import type { PlannedStep } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import { formatDuration } from '../core/text/format.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
+import { isCriticalNow } from './escalation.ts';
 import { newestPerMember } from './grouping.ts';
 import { guestsWithProblem } from './kinds.ts';
 
@@ -20,16 +22,24 @@ const LONGEST_REBOOT = 15 * MINUTE;
 export interface PlannedDowntime {
   readonly run: string;
   readonly node: string;
+  /** Otherwise the run only reboots the node. */
+  readonly isUpdate: boolean;
+  /** The cluster has no other node, so nothing answers meanwhile. */
+  readonly isSole: boolean;
+  /** The plan says that the others have no quorum without it. */
+  readonly losesQuorum: boolean;
   /** The guests that move, or go down with the node. */
   readonly vmids: readonly number[];
-  /** When the node was told to reboot, in epoch milliseconds. */
+  /** When the node was told to reboot, and when the run saw it back, in epoch milliseconds. */
   readonly rebootedAt: number | undefined;
-  readonly isBack: boolean;
+  readonly backAt: number | undefined;
 }
 
 /** Monitoring sees the return of a node some polls after the run does, so its turn counts this much longer. */
 const MONITORING_LAG = 2 * MINUTE;
 const PLANNED_PREFIX = 'planned: ';
+/** This is the key of the alert that the cluster does not answer. */
+const NO_ANSWER_ALERT = 'blind';
 
 /** Runs that are done are read only while one of `incidents` is still held for a run. */
 export async function readPlannedDowntimes(
@@ -41,21 +51,34 @@ export async function readPlannedDowntimes(
   const runs = [...(await store.requests({ states: ['running'], cluster }))];
   if (incidents.some(({ state, held }) => state === 'open' && held?.startsWith(PLANNED_PREFIX)))
     runs.push(...(await store.requests({ states: ['done'], cluster, limit: 20 })));
-  const found = runs.filter(({ plan }) => hasStages(plan)).map((request) => downtimesOfRun(request, store, now));
+  const found = runs
+    .filter(({ plan }) => hasStages(plan) || plan.steps.some(isReboot))
+    .map((request) => downtimesOfRun(request, store, now));
   return (await Promise.all(found)).flat();
 }
 
+const isReboot = ({ probe }: PlannedStep): boolean => probe.kind === 'node-power' && probe.want === 'rebooted';
+
 async function downtimesOfRun({ id, plan }: RequestRecord, store: Pick<Store, 'steps'>, now: number) {
-  const rows = await store.steps(id);
+  const rows = new Map((await store.steps(id)).map((row) => [row.name, row]));
+  const rowOf = (step: PlannedStep | undefined) => step && rows.get(step.name);
   const downtimes: PlannedDowntime[] = [];
-  for (const [node, steps] of Map.groupBy(plan.steps, ({ stage = '' }) => stage)) {
-    const rowOf = (name: string | undefined) => rows.find((row) => row.name === name);
-    const { endedAt = now } = rowOf(steps.at(-1)?.name) ?? {};
-    if (!rowOf(steps[0]?.name) || now - endedAt > toMs(MONITORING_LAG)) continue;
-    const reboot = rowOf(steps.find(({ probe }) => probe.kind === 'node-power')?.name);
-    const begun = steps.filter(({ name }) => (rowOf(name)?.sent ?? 0) > 0);
-    const vmids = changesOfPlan({ steps: begun }).flatMap((change) => ('vmid' in change ? [change.vmid] : []));
-    downtimes.push({ run: id, node, vmids, rebootedAt: reboot?.startedAt, isBack: reboot?.state === 'done' });
+  for (const [node, steps] of Map.groupBy(plan.steps, ({ stage = plan.target.id }) => stage)) {
+    const { endedAt = now } = rowOf(steps.at(-1)) ?? {};
+    if (!rowOf(steps[0]) || now - endedAt > toMs(MONITORING_LAG)) continue;
+    const begun = steps.filter((step) => (rowOf(step)?.sent ?? 0) > 0);
+    const rebootStep = begun.find(isReboot);
+    const reboot = rowOf(rebootStep);
+    downtimes.push({
+      run: id,
+      node,
+      isUpdate: hasStages(plan),
+      isSole: rebootStep?.probe.kind === 'node-power' && rebootStep.probe.sole === true,
+      losesQuorum: rebootStep?.gate?.probes.some((probe) => probe.kind === 'node-empty' && probe.losesQuorum) ?? false,
+      vmids: changesOfPlan({ steps: begun }).flatMap((change) => ('vmid' in change ? [change.vmid] : [])),
+      rebootedAt: reboot?.startedAt,
+      backAt: reboot?.state === 'done' ? reboot.endedAt : undefined,
+    });
   }
   return downtimes;
 }
@@ -69,33 +92,38 @@ export function plannedReason(
   if (downtimes.length === 0) return undefined;
   // Lines that only inform, as of a replication that has turned round, say nothing about what is wrong.
   const members = newestPerMember(incident.news.filter(({ severity }) => severity !== 'info'));
-  const inTime = downtimes.filter((downtime) => !isOverdue(downtime, now));
-  const covering = members.map((news) => inTime.find((downtime) => isPlanned(news, downtime)));
+  // Monitoring recognises a plain reboot by itself, as long as another node can report it.
+  const inTime = downtimes.filter((downtime) => (downtime.isUpdate || downtime.isSole) && !isOverdue(downtime, now));
+  const covering = members.map((news) => inTime.find((downtime) => isPlanned(news, downtime, now)));
   const [first] = covering;
   if (first === undefined || covering.includes(undefined)) return undefined;
-  return `${PLANNED_PREFIX}${first.node} is being updated by run ${first.run}`;
+  return `${PLANNED_PREFIX}${first.node} is being ${first.isUpdate ? 'updated' : 'rebooted'} by run ${first.run}`;
 }
 
-const isOverdue = ({ rebootedAt, isBack }: PlannedDowntime, now: number): boolean =>
-  rebootedAt !== undefined && !isBack && now - rebootedAt > toMs(LONGEST_REBOOT);
+const isOverdue = ({ rebootedAt, backAt }: PlannedDowntime, now: number): boolean =>
+  rebootedAt !== undefined && backAt === undefined && now - rebootedAt > toMs(LONGEST_REBOOT);
 
 const NODE_AWAY: readonly NewsKind[] = ['node-lost', 'node-reboot', 'node-shutdown', 'node-maintenance'];
 const GUEST_AWAY: readonly NewsKind[] = ['guest-down', 'guest-restarted', 'site-down'];
 /** The other nodes miss it. */
 const FOLLOWS_REBOOT: readonly NewsKind[] = ['link-down', 'replication-failed', 'replication-overdue'];
 
-function isPlanned(news: News, { node, vmids, rebootedAt, isBack }: PlannedDowntime): boolean {
+function isPlanned(news: News, downtime: PlannedDowntime, now: number): boolean {
+  const { node, vmids, rebootedAt, backAt } = downtime;
   const { kind, severity, facts = {} } = news;
   const hasRebooted = rebootedAt !== undefined;
   if (NODE_AWAY.includes(kind) && news.node === node) {
     // Its services restart during an installation, but a node that is proved lost then was reset or has crashed.
-    return severity !== 'critical' || (hasRebooted && !isBack);
+    return severity !== 'critical' || (hasRebooted && backAt === undefined);
   }
   if (GUEST_AWAY.includes(kind)) {
     const guests = guestsWithProblem(news);
     return guests.length > 0 && guests.every(({ vmid }) => vmids.includes(vmid));
   }
   if (!hasRebooted) return false;
+  const mayLookAway = now - (backAt ?? now) <= toMs(MONITORING_LAG);
+  if (news.incident === NO_ANSWER_ALERT) return downtime.isSole && mayLookAway;
+  if (kind === 'quorum-lost') return downtime.losesQuorum && mayLookAway;
   if (kind === 'ceph-health') return severity !== 'critical';
   return FOLLOWS_REBOOT.includes(kind) && [news.node, news.from, news.to, facts['target']].includes(node);
 }
@@ -110,24 +138,32 @@ export function overdueRebootNews(
   downtimes: readonly PlannedDowntime[],
   now: number,
 ): readonly News[] {
-  const isUnalarmed = (node: string) =>
-    open.some(({ key, news }) => key === `node/${node}` && !news.some(({ severity }) => severity === 'critical'));
-  return downtimes
-    .filter((downtime) => isOverdue(downtime, now) && isUnalarmed(downtime.node))
-    .map(({ node, rebootedAt = now }) => ({
-      kind: 'node-lost',
+  const overdue: News[] = [];
+  for (const downtime of downtimes.filter((one) => isOverdue(one, now))) {
+    const { node, isSole, isUpdate, rebootedAt = now } = downtime;
+    const key = isSole ? NO_ANSWER_ALERT : `node/${node}`;
+    const alert = open.find((incident) => incident.key === key);
+    if (!alert || isCriticalNow(alert)) continue;
+    // Monitoring alarms by itself about a reboot that it has recognised.
+    if (alert.news.findLast(({ kind }) => NODE_AWAY.includes(kind))?.kind === 'node-reboot') continue;
+    const lines = [
+      `Node NOT BACK: ${node}, ${formatDuration(LONGEST_REBOOT)} after its reboot${isUpdate ? ' for updates' : ''}`,
+    ];
+    if (isSole) lines.push('It does not answer, so its guests may still be down.');
+    else if (isUpdate) lines.push('No other node is updated meanwhile.');
+    lines.push(`Next: look at the screen of ${node}. If a new kernel hangs, choose the old one in its boot menu.`);
+    overdue.push({
+      kind: isSole ? 'cluster-blind' : 'node-lost',
       severity: 'critical',
       cluster,
-      incident: `node/${node}`,
+      incident: key,
       phase: 'goes-on',
       node,
       at: toSeconds(now),
       startedAt: toSeconds(rebootedAt),
-      text: [
-        `Node NOT BACK: ${node}, ${formatDuration(LONGEST_REBOOT)} after its reboot for updates`,
-        'No other node is updated meanwhile.',
-        `Next: look at the screen of ${node}. If a new kernel hangs, choose the old one in its boot menu.`,
-      ].join('\n'),
+      text: lines.join('\n'),
       facts: { state: 'lost', cause: 'did not come back from its reboot' },
-    }));
+    });
+  }
+  return overdue;
 }

@@ -33,13 +33,11 @@ export type SiteLife = Awaited<ReturnType<typeof settleOnSite>>;
 export async function settleOnSite(site: SimulatedSiteName, flags: readonly string[] = []) {
   let aheadMs = 0;
   const now = () => Date.now() + aheadMs;
-  // A node that reboots stays away for a while of the shared clock, so that the bot sees it missing.
+  // A node that reboots stays away for minutes of the shared clock, so that the bot sees it missing.
   let boot: { readonly at: number; readonly run: () => void } | undefined;
   const after: typeof realClock.after = (ms, run) => {
     if (ms !== BOOT_MS) return realClock.after(ms, run);
-    // Two minutes are just when a silent cluster is posted, so for a single node the machine's speed would decide that.
-    const seconds = world.nodes.length > 1 ? 2 * MINUTE : MINUTE;
-    boot = { at: now() + toMs(seconds), run };
+    boot = { at: now() + toMs(2 * MINUTE), run };
     return () => undefined;
   };
   const world = SITE_WORLDS[site]('9.2');

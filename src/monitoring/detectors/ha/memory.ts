@@ -78,6 +78,8 @@ export interface NodeOutageMemory {
   /** It has lasted too long, or gone too far, to be a short interruption. */
   confirmed?: boolean;
   wasAway?: boolean;
+  /** It was in maintenance, and no guest ran there. */
+  wasEmptied?: true;
   /** The node was never seen away: only its failover was found, when it was up again. */
   isFoundLate?: true;
   /** Since then the node is up again, but HA has not finished with it. */

@@ -41,6 +41,7 @@ export function nodeOutageText(
     case 'node-lost':
       lines.push(unreachableTitle(context, name, outage, state));
       if (cause) lines.push(`Cause: ${cause}`);
+      if (outage.wasEmptied) lines.push('No guest ran there. If somebody has switched it off, nothing is wrong.');
       lines.push(
         ...guestLines(context, name, outage, state),
         ...copyLines(context, name, outage),

@@ -28,10 +28,13 @@ const LONGEST_REBOOT = 15 * MINUTE;
 const KEEP_LATE_ALERT_FOR = 10 * MINUTE;
 /** A node may still show signs of life this long after `stopall`, since what else has to end takes its time. */
 const SHUTDOWN_TAKES = 5 * MINUTE;
+/** A node in maintenance that went down in order, and is away for longer, was not just rebooted. */
+const OFF_IN_MAINTENANCE_AFTER = 10 * MINUTE;
 const MISSES_TO_COUNT_AS_REMOVED = 2;
 
 const NOT_EMPTY_YET = 'it was in maintenance, but not empty yet';
 const NOT_BACK_FROM_REBOOT = 'did not come back from its reboot';
+const VANISHED_IN_MAINTENANCE = 'it was in maintenance, but no shutdown or reboot was seen';
 
 /** Opens, updates and ends the outage of each node, and reports what is new. */
 export function updateNodeOutages(context: HaContext): void {
@@ -161,6 +164,33 @@ function isRebootOverdue(context: HaContext, node: NodeMemory): boolean {
   return mode === 'restart' && context.at - modeAt > LONGEST_REBOOT && weighAbsence(node, context).isAway;
 }
 
+/**
+ * In a maintenance that a person asked for, the LRM keeps its mode through a shutdown and a reboot (pve-ha-manager 5.2).
+ * So only `stopall` tells them from a crash. Either outage ends when the node is back, and the maintenance then goes on.
+ */
+function followAbsenceInMaintenance(
+  context: HaContext,
+  name: string,
+  node: NodeMemory,
+  maintenance: NodeOutageMemory,
+): NodeOutageMemory {
+  const { isAway, isProven, seenAliveAt } = weighAbsence(node, context);
+  if (!node.requested || node.mode !== 'maintenance' || !isAway || !isProven) return maintenance;
+  const shutdownAt = orderlyShutdownTime(context, name, node);
+  if (shutdownAt !== undefined) {
+    if (context.at - shutdownAt < OFF_IN_MAINTENANCE_AFTER) return maintenance;
+    return Object.assign(openOutage(context, name, node, 'node-shutdown', shutdownAt), { said: maintenance.said });
+  }
+  if (context.at - Math.max(seenAliveAt, node.lastOnline ?? 0) < LOST_BY_SILENCE_AFTER) return maintenance;
+  const outage = turnMaintenanceIntoLoss(context, name, node, maintenance, VANISHED_IN_MAINTENANCE);
+  // After five minutes Proxmox lists the guests of the node as `unknown`, and those may have run.
+  const mayHaveRun = Object.values(context.world.guests).some(
+    (guest) => guest.node === name && guest.status !== 'stopped',
+  );
+  if (!mayHaveRun && outage.guests.length === 0 && !outage.early) outage.wasEmptied = true;
+  return outage;
+}
+
 function followOutage(context: HaContext, name: string, node: NodeMemory, current: NodeOutageMemory): void {
   const { at, memory } = context;
   const services = Object.values(memory.services).filter((service) => service.node === name);
@@ -169,6 +199,8 @@ function followOutage(context: HaContext, name: string, node: NodeMemory, curren
     outage = turnMaintenanceIntoLoss(context, name, node, outage, NOT_EMPTY_YET);
   } else if (outage.kind === 'node-maintenance' && isRebootOverdue(context, node)) {
     outage = turnMaintenanceIntoLoss(context, name, node, outage, NOT_BACK_FROM_REBOOT);
+  } else if (outage.kind === 'node-maintenance') {
+    outage = followAbsenceInMaintenance(context, name, node, outage);
   }
   if (outage.early) collectGuestsOfOutage(context, name, outage);
 

@@ -86,7 +86,9 @@ function outageFacts(
   return facts;
 }
 
-function outageSeverity({ kind, confirmed, recovered = [] }: NodeOutageMemory): Severity {
+function outageSeverity({ kind, confirmed, wasEmptied, recovered = [] }: NodeOutageMemory): Severity {
+  // Somebody may have pulled its plug for a repair, and no guest is down: that is posted, but wakes nobody.
+  if (wasEmptied) return 'error';
   if (kind === 'node-lost') return confirmed ? 'critical' : 'warning';
   return recovered.length > 0 ? 'warning' : 'notice';
 }

@@ -1,0 +1,130 @@
+import { afterEach, expect, test } from 'vitest';
+import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
+import { homeLabWorld } from '../../../adapters/simulator/cluster/site-worlds.ts';
+import type { WorldSpec } from '../../../adapters/simulator/cluster/types.ts';
+import { packagesOf } from '../../../adapters/simulator/systems/packages.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+
+let world: World;
+afterEach(() => world.close());
+
+async function open(spec?: WorldSpec): Promise<void> {
+  const cluster = spec && { house: {} };
+  world = await openWorld({ ssh: true, cluster, simulator: { speed: 1000, world: spec } });
+  await world.polls();
+  // What is found soon after the start of monitoring is not posted anyway.
+  await timePasses(20, 20);
+}
+
+async function timePasses(minutes: number, minutesPerPoll = 1): Promise<void> {
+  for (let passed = 0; passed < minutes; passed += minutesPerPoll) {
+    world.clock.passes(minutesPerPoll * 60_000);
+    world.tasks.passes(minutesPerPoll * 60_000);
+    await world.bot.poller.poll('off');
+    await world.bot.incidents.tick();
+  }
+  await world.bot.outbox.settled();
+}
+
+async function approve(command: string, title: string): Promise<void> {
+  await world.oscar.says(command);
+  await world.nina.clicks('Approve', title);
+}
+
+const isOff = (node: string) => !world.simulator.world.node(node).powered;
+const goesOff = (node: string) => world.slack.waitFor(() => isOff(node), `${node} to go off`);
+const alerts = async (key: string) => (await world.store.incidents({})).filter((alert) => alert.key === key);
+const posted = () => world.oscar.sees().join('\n');
+
+async function drain(): Promise<void> {
+  await open();
+  await approve('node drain ovh2', 'empty node ovh2');
+  await world.oscar.reads('Empty, may go off: ovh2');
+  await timePasses(1, 0.5);
+}
+
+test('an emptied node that loses power is posted, but wakes nobody', async () => {
+  await drain();
+  await world.simulator.unplug('ovh2');
+  await timePasses(5);
+  await world.oscar.reads('UNREACHABLE: ovh2', 'No guest ran there');
+  await timePasses(60, 20);
+  expect(await alerts('node/ovh2')).toMatchObject([{ state: 'open', severity: 'error', reminders: 0 }]);
+});
+
+test('a node in maintenance that loses power with a guest on it is critical', async () => {
+  await drain();
+  world.guest(104)!.node = 'ovh2';
+  await timePasses(1);
+  await world.simulator.unplug('ovh2');
+  await timePasses(5);
+  await world.oscar.reads('UNREACHABLE: ovh2', '104 mongodb', 'critical');
+});
+
+test('an emptied node that was shut down for a repair stays a notice all night', async () => {
+  await drain();
+  await approve('node shutdown ovh2', 'shut down node ovh2');
+  await goesOff('ovh2');
+  await timePasses(5);
+  await timePasses(8 * 60, 4 * 60);
+  const [alert] = await alerts('node/ovh2');
+  expect(alert).toMatchObject({ state: 'open', severity: 'notice' });
+  expect(alert?.news.map(({ text }) => text).join()).toContain('Node shut down in order: ovh2');
+});
+
+test('an emptied node that is not back from its reboot is critical, until it is back in its maintenance', async () => {
+  await drain();
+  packagesOf(world.simulator.world, 'ovh2').rebootFault = 'stays-off';
+  await approve('node reboot ovh2', 'reboot node ovh2');
+  await goesOff('ovh2');
+  await timePasses(14, 2);
+  expect(await alerts('node/ovh2')).toMatchObject([{ severity: 'notice' }]);
+  await timePasses(2);
+  await world.oscar.reads('NOT BACK: ovh2');
+  expect(await alerts('node/ovh2')).toMatchObject([{ severity: 'critical' }]);
+  world.simulator.mendFailedBoot('ovh2');
+  await world.oscar.reads('Rebooted: ovh2');
+  await timePasses(2, 0.5);
+  await timePasses(60, 20);
+  expect((await alerts('node/ovh2')).map(({ reminders }) => reminders)).not.toContain(1);
+});
+
+test.each([
+  ['node reboot pve down:yes', 'reboot node pve', 'Rebooted: pve'],
+  ['node update pve down:yes reboot:yes', 'update node pve', 'Updated: pve'],
+])('a single host that boots for 5 minutes after %s raises no alarm', async (command, title, result) => {
+  await open(homeLabWorld('9.2'));
+  packagesOf(world.simulator.world, 'pve').rebootFault = 'stays-off';
+  await approve(command, title);
+  await goesOff('pve');
+  await timePasses(5);
+  expect(await alerts('blind')).toMatchObject([{ held: expect.stringContaining('planned: pve') }]);
+  world.simulator.mendFailedBoot('pve');
+  await world.oscar.reads(result);
+  await timePasses(3);
+  expect(await alerts('blind')).toMatchObject([{ state: 'resolved' }]);
+  expect(posted()).not.toMatch(/NO ANSWER|answers again/);
+});
+
+test('a single host that is not back 15 minutes after its reboot is critical', async () => {
+  await open(homeLabWorld('9.2'));
+  packagesOf(world.simulator.world, 'pve').rebootFault = 'stays-off';
+  await approve('node reboot pve down:yes', 'reboot node pve');
+  await goesOff('pve');
+  await timePasses(16);
+  await world.oscar.reads('NOT BACK: pve');
+  expect(await alerts('blind')).toMatchObject([{ state: 'open', severity: 'critical' }]);
+});
+
+test('the quorum that two nodes lose by an approved update raises no alarm', async () => {
+  const spec = demoWorld('9.2');
+  const guests = spec.guests?.filter(({ node }) => node === 'ovh1');
+  await open({ ...spec, nodes: spec.nodes.slice(0, 2), guests, replication: [], ha: [], haRules: [], backupJobs: [] });
+  packagesOf(world.simulator.world, 'ovh2').rebootFault = 'stays-off';
+  await approve('node update ovh2', 'update node ovh2');
+  await goesOff('ovh2');
+  await timePasses(5);
+  expect(posted()).not.toMatch(/Quorum LOST|NO quorum/);
+  await timePasses(12, 2);
+  await world.oscar.reads('quorum', 'critical');
+});
