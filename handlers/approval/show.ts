@@ -12,6 +12,12 @@ const part = defineOption<number>({
   read: (text) => (/^[1-9]\d{0,3}$/.test(text) ? { value: Number(text) } : { problem: 'part is a number from 1' }),
 });
 
+/** Risks and facts of more characters than these would be cut beside the first part, so they go into the parts. */
+const LONGEST_FINDINGS = 1500;
+const LONGEST_LINE = 600;
+
+const wrapWords = (line: string): readonly string[] => line.match(/\S.{0,199}(?=\s|$)|\S{200}/gu) ?? [];
+
 export const approvalShow = defineCommand({
   name: 'approval show',
   summary: 'One request: its whole plan, its risks, and who approved or denied it',
@@ -26,9 +32,14 @@ export const approvalShow = defineCommand({
     const found = await records.request(id);
     const { plan } = found;
     // This is what people approve, so it is split into parts that no card has to cut.
-    const parts = splitIntoCardParts(
-      plan.steps.map(({ says, call }) => `${says}\n${describeEffect(call)}`).join('\n\n'),
-    );
+    const risks = plan.risks.map((risk) => `Risk: ${risk.says}`);
+    const findings = [...risks, ...plan.observations.map(({ label, value }) => `${label}: ${value}`)];
+    const areFindingsLong =
+      findings.join().length > LONGEST_FINDINGS || findings.some((line) => line.length > LONGEST_LINE);
+    const paragraphs = plan.steps.map(({ says, call }) => `${says}\n${describeEffect(call)}`);
+    if (areFindingsLong)
+      paragraphs.unshift(findings.flatMap((line) => wrapWords(line.replaceAll('{root}', root))).join('\n'));
+    const parts = splitIntoCardParts(paragraphs.join('\n\n'));
     const shown = Math.min(wanted, parts.length);
     const more: string[] = [];
     if (parts.length > shown) more.push(`The plan goes on: ${root}approval show id:${found.id} part:${shown + 1}`);
@@ -42,11 +53,10 @@ export const approvalShow = defineCommand({
       private: true,
     };
     if (shown > 1) return card;
-    return {
-      ...card,
-      lines: [...plan.risks.map((risk) => `Risk: ${risk.says}`), ...voteLines(found, zone), ...more],
-      facts: [...requestFacts(found, zone, clock.now()), ...plan.observations],
-    };
+    const lines = [...voteLines(found, zone), ...more];
+    const facts = requestFacts(found, zone, clock.now());
+    if (areFindingsLong) return { ...card, lines, facts };
+    return { ...card, lines: [...risks, ...lines], facts: [...facts, ...plan.observations] };
   },
 });
 

@@ -5,12 +5,16 @@ import type { RunRecord } from '../../src/core/request.ts';
 
 /** Most changes share this preview. The pipeline adds the risks, and what the request still waits for. */
 export function previewCard(plan: Plan, lines: readonly string[], facts: readonly Fact[] = plan.observations): Card {
-  return {
+  const factsThatStand = (where: Fact['stands']) =>
+    facts.filter(({ stands }) => stands === where).map(({ label, value }) => `${label}: ${value}`);
+  const card: Card = {
     title: plan.title,
     tone: plan.risks.length > 0 ? 'warning' : 'plain',
-    lines,
-    facts,
+    lines: [...lines, ...factsThatStand('in-summary').map((line) => `${line}.`)],
+    facts: facts.filter(({ stands }) => stands !== 'in-summary' && stands !== 'in-details'),
   };
+  const details = factsThatStand('in-details');
+  return details.length > 0 ? { ...card, details } : card;
 }
 
 export function resultCard(title: string, run: RunRecord, lines: readonly CardText[] = []): Card {

@@ -132,7 +132,13 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
     guards,
     observations: withoutRepeats([
       ...homeMoves.map(({ fact }) => fact),
-      ...byHa.map(({ guest }) => ({ label: capitalize(guest), value: 'HA takes it home by itself' })),
+      ...byHa.map(
+        ({ guest }): Fact => ({
+          label: capitalize(guest),
+          value: 'HA takes it home by itself',
+          stands: 'among-guests',
+        }),
+      ),
     ]),
     risks: [],
     steps,

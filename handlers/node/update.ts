@@ -1,4 +1,3 @@
-import { mergeRisksOfStages } from '../../src/core/changes/stages.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanTarget } from '../../src/core/plan.ts';
@@ -7,12 +6,14 @@ import { nodeUpdateByHand } from '../operations/by-hand/cluster.ts';
 import { guestPrivileges } from '../operations/privileges.ts';
 import { optional, yesNoOption } from '../options/index.ts';
 import { assertNoNodeRunInDoubt, guestsDownOption, nodeMaintenanceLock } from './maintenance/guests.ts';
-import { updatePreview, updateResult } from './update/cards.ts';
+import { updateResult } from './update/cards.ts';
 import { chooseNodesToUpdate, nodesOption } from './update/choose-nodes.ts';
 import { updatePlanFacts } from './update/facts.ts';
 import type { NodeUpdateIntent, NodeUpdateRequest } from './update/intent.ts';
 import { orderNodesForUpdate } from './update/order.ts';
+import { updatePreview } from './update/preview.ts';
 import { updateProgress } from './update/progress.ts';
+import { risksOfStages } from './update/risks.ts';
 import { readSettledProbe } from './update/settled.ts';
 import { planUpdateStage, type UpdateStage } from './update/stage.ts';
 
@@ -59,8 +60,10 @@ async function plan(
     });
   const settled = await readSettledProbe(context, what);
   const stages: UpdateStage[] = [];
-  for (const turn of await orderNodesForUpdate(chosen, context))
-    stages.push(await planUpdateStage(turn, { wanted, settled }, context));
+  for (const turn of await orderNodesForUpdate(chosen, context)) {
+    const updated = new Set([...upToDate, ...stages.map(({ intent }) => intent.node)]);
+    stages.push(await planUpdateStage(turn, { wanted, settled, updated }, context));
+  }
 
   let target: PlanTarget = { kind: 'cluster', id: cluster, name: `cluster ${cluster}` };
   let title = `Update ${countOf(chosen.length, 'node')} of cluster ${cluster}`;
@@ -76,8 +79,8 @@ async function plan(
     title,
     intent: { nodes: stages.map(({ intent }) => intent), upToDate, ...options },
     guards,
-    observations: updatePlanFacts(stages),
-    risks: mergeRisksOfStages(new Map(stages.map(({ intent, risks }) => [intent.node, risks]))),
+    observations: updatePlanFacts(stages, await context.everything.ceph()),
+    risks: risksOfStages(stages),
     steps: stages.flatMap(({ steps }) => steps),
     reserves: [],
     locks: [

@@ -75,11 +75,17 @@ export type Tone = 'plain' | 'good' | 'warning' | 'bad' | 'busy';
 export interface Fact {
   readonly label: string;
   readonly value: string;
+  /**
+   * Where it stands on the card of a request that waits. By default it stands above the buttons while there is room.
+   * - `in-summary`: above the buttons, however long the plan is.
+   * - `in-details`: below them, however short it is.
+   * - `among-guests`: as by default, but it is one of a list of guests, and the card counts those that find no room.
+   */
+  readonly stands?: 'in-summary' | 'in-details' | 'among-guests';
 }
 
 /** A labelled value on a card, which may hold times and links. */
-export interface CardFact {
-  readonly label: string;
+export interface CardFact extends Omit<Fact, 'value'> {
   readonly value: CardText;
 }
 

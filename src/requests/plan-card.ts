@@ -4,6 +4,7 @@ import type { PolicyVerdict } from '../core/policy.ts';
 import { type RequestRecord, requesterReason, type StepRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
 import { mapCardTextWords } from '../core/text/card-text.ts';
+import { withEarlierFactsPlaced } from './earlier-facts.ts';
 
 /** This file holds what all cards of a request share, whatever state it is in. */
 
@@ -45,7 +46,7 @@ export function buttonRef(request: string, verb: ButtonVerb, fingerprint: string
 /** Shows what the request would do: the command's own preview, its dangers, and why it is wanted. */
 export function planCard(request: RequestRecord, scene: RequestCardContext): Card {
   const { plan } = request;
-  const preview = scene.command?.preview(plan) ?? { title: plan.title, tone: 'plain' as const };
+  const preview = scene.command?.preview(withEarlierFactsPlaced(plan)) ?? { title: plan.title, tone: 'plain' as const };
   const previewLines = preview.lines ?? [];
   const risks = [...new Set(plan.risks.map((risk) => risk.says))].filter((line) => !previewLines.includes(line));
   // A preview may name a command about this very request, whose id it does not know.

@@ -7,6 +7,7 @@ import { cardEndTime, cardText } from '../core/text/card-text.ts';
 import { capitalize, countOf } from '../core/text/format.ts';
 import { confirmationWord } from './forms.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
+import { fitPlanToCard } from './whole-plan.ts';
 
 /** This is the card of a request that waits for people: what it would do, for whom it waits, and the buttons. */
 
@@ -27,11 +28,15 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
   const factLines = facts.map(({ label, value }) => cardText`${label}: ${value}`);
   const roomForFacts = Math.max(0, LINES_READ - planLines.length);
 
-  const lines: CardText[] = [...askedAgainLines(request.note), ...planLines, ...factLines.slice(0, roomForFacts)];
-  const foldedGuests = facts.slice(roomForFacts).filter(isAboutGuest).length;
+  const shown: CardText[] = [...planLines, ...factLines.slice(0, roomForFacts)];
+  const foldedGuests = facts.slice(roomForFacts).filter(isAmongGuests).length;
   // A list of guests that ends early would read as the whole list.
-  if (foldedGuests > 0 && facts.slice(0, roomForFacts).some(isAboutGuest))
-    lines.push(`… and ${countOf(foldedGuests, 'more guest')} under Details`);
+  if (foldedGuests > 0 && facts.slice(0, roomForFacts).some(isAmongGuests))
+    shown.push(`… and ${countOf(foldedGuests, 'more guest')} under Details`);
+  const folded = [...factLines.slice(roomForFacts), ...details];
+  const planText = fitPlanToCard({ lines: shown, details: folded, code: card.code }, request, scene.root);
+
+  const lines = [...askedAgainLines(request.note), ...planText.lines];
   if (scene.isHiddenFromApprovers)
     lines.push(
       'Nobody else sees this card. Next: ask in a channel, or ask an admin to add one under alerts: in the config',
@@ -42,16 +47,15 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
   lines.push(statusLine(request, scene));
   return {
     ...card,
+    ...planText,
     title: `${stateOf(needs, why)}: ${titleForApprovers(request.plan)}`,
     lines,
     actions: waitingActions(request, scene),
-    details: [...factLines.slice(roomForFacts), ...details],
     footer: requestFooter(request, scene),
   };
 }
 
-/** Such a fact is labelled with the number and name of its guest. */
-const isAboutGuest = ({ label }: CardFact): boolean => /^\d{3,} /.test(label);
+const isAmongGuests = ({ stands }: CardFact): boolean => stands === 'among-guests';
 
 /** Says who has voted so far, what is still missing, and until when. */
 function statusLine(request: RequestRecord, scene: RequestCardContext): CardText {

@@ -22,18 +22,25 @@ interface DrainTargets {
   readonly stay: readonly StuckGuest[];
 }
 
-/** Reads what is needed to say where each guest of a node goes. */
+/** Reads what is needed to say where each guest of a node goes. Running VMs prefer the `updated` nodes. */
 export async function chooseDrainTargets(
   name: string,
   { running, stopped, services }: NodeGuests,
   approvedMoves: readonly { readonly vmid: number; readonly to: string }[],
   context: PlanContext,
+  updated?: ReadonlySet<string>,
 ): Promise<DrainTargets> {
   const { everything } = context;
   const approvedTargets = new Map(approvedMoves.map(({ vmid, to }) => [vmid, to]));
   const read = async (listed: Guest): Promise<LeavingGuest> => {
     const [guest, facts] = await Promise.all([everything.guestDetail(listed), readMigrationFacts(listed, context)]);
-    return { guest, facts, managed: services.has(guest.vmid), approvedTarget: approvedTargets.get(guest.vmid) };
+    return {
+      guest,
+      facts,
+      managed: services.has(guest.vmid),
+      approvedTarget: approvedTargets.get(guest.vmid),
+      updated,
+    };
   };
   const [leaving, leavingStopped, harm] = await Promise.all([
     mapWithLimit(running, read),

@@ -18,6 +18,12 @@ export function stuckReasons(stuck: readonly StayingGuest[], { named, sees }: No
   return lines;
 }
 
+/** Names each guest once, with the reason why it cannot move in brackets. */
+export function nameStuckGuests(stuck: readonly StayingGuest[], { named, sees }: NodeGuests): string {
+  const byReason = Map.groupBy(stuck, ({ guest, why }) => (sees(guest) ? ` (${why})` : ''));
+  return [...byReason].map(([reason, same]) => `${named(same.map(({ guest }) => guest))}${reason}`).join('; ');
+}
+
 export function assertStuckMayGoDown(
   stuck: readonly StuckGuest[],
   guests: NodeGuests,
@@ -49,11 +55,8 @@ export function drainRisks(
 ): readonly PlanRisk[] {
   const { named, sees } = guests;
   const risks: PlanRisk[] = [];
-  if (stuck.length > 0) {
-    const names = named(stuck.map(({ guest }) => guest));
-    const says = `DOWN until it returns: ${names}. ${stuckReasons(stuck, guests).join('. ')}.`;
-    risks.push({ code: 'guests-down', says });
-  }
+  if (stuck.length > 0)
+    risks.push({ code: 'guests-down', says: `DOWN until it returns: ${nameStuckGuests(stuck, guests)}.` });
   const overcommitted = new Set(moves.filter(({ tight }) => tight).map(({ place }) => place.node));
   for (const target of overcommitted)
     risks.push({ code: `memory:${target}`, says: `${target} runs out of memory if all its guests use what they may.` });

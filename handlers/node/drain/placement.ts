@@ -5,6 +5,7 @@ import { nodeRefusalLines } from '../../cards/node-refusals.ts';
 import { haSid } from '../../guest/ha-and-tags.ts';
 import { estimateBytesToCopy, secondsToCopy } from '../../guest/migration/downtime.ts';
 import type { MigrationFacts, MigrationTarget } from '../../guest/migration/facts.ts';
+import { migratesLive } from '../../guest/migration/live.ts';
 import { assumeNodeEmptied } from '../../guest/migration/read-facts.ts';
 import { isBetterForBackups, migrationTargets } from '../../guest/migration/targets.ts';
 import { RemainingCapacity } from './capacity.ts';
@@ -18,6 +19,8 @@ export interface LeavingGuest {
   readonly managed: boolean;
   /** The node to which the approved plan sends it. */
   readonly approvedTarget?: string;
+  /** Where its own node is updated before it leaves, these are the nodes that are updated too. */
+  readonly updated?: ReadonlySet<string>;
 }
 
 export interface DrainMove extends LeavingGuest {
@@ -96,7 +99,11 @@ function placeInOrder(
     let choicesOfHa: readonly MigrationTarget[] = [];
     let [chosen] = ranked;
     if (pinned) choicesOfHa = targets.filter((target) => mayHaChoose(leaving, target.node, targets));
-    else chosen = allowed.find((target) => target.node === approvedTarget) ?? ranked.find(fits) ?? chosen;
+    else
+      chosen =
+        allowed.find((target) => target.node === approvedTarget) ??
+        bestOrUpdated(leaving, ranked.filter(fits)) ??
+        chosen;
     const [badChoice] = refusalsOf(choicesOfHa);
     if (badChoice) {
       stuck.push({ ...leaving, why: `HA could move it to ${badChoice.node}: ${badChoice.why}` });
@@ -109,6 +116,22 @@ function placeInOrder(
     }
   }
   return { moves, stuck };
+}
+
+/**
+ * Proxmox supports a live migration from an older version to a newer one, but not the other way. So a running VM takes
+ * an updated node before the best one, unless that costs it a replica, a longer copy, a danger or the favour of HA.
+ */
+function bestOrUpdated(leaving: LeavingGuest, bestFirst: readonly MigrationTarget[]): MigrationTarget | undefined {
+  const { guest, updated } = leaving;
+  const [best] = bestFirst;
+  if (!best || !updated || !migratesLive(guest)) return best;
+  const isAsGood = ({ node, replica, copies, risks }: MigrationTarget) =>
+    (replica !== undefined || best.replica === undefined) &&
+    copies <= best.copies &&
+    risks.length <= best.risks.length &&
+    haPriority(leaving, node) >= haPriority(leaving, best.node);
+  return bestFirst.find((target) => updated.has(target.node) && isAsGood(target)) ?? best;
 }
 
 /** Spare memory is no reason to harm backups, so only targets that harm them no more than the best one are left. */

@@ -75,7 +75,9 @@ export function factPerGuest<T extends { readonly guest: Guest }>(
   hiddenText: string,
 ): readonly Fact[] {
   const visible = entries.filter(({ guest }) => sees(guest));
-  const facts = visible.map((entry) => ({ label: named([entry.guest]), value: describeEntry(entry) }));
+  const facts = visible.map(
+    (entry): Fact => ({ label: named([entry.guest]), value: describeEntry(entry), stands: 'among-guests' }),
+  );
   if (visible.length < entries.length) facts.push({ label: HIDDEN_GUESTS_LABEL, value: hiddenText });
   return facts;
 }

@@ -13,7 +13,7 @@ import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
 import type { Plan, PlanRisk } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { countOf, formatAge, formatDuration } from '../../../src/core/text/format.ts';
-import { toSeconds } from '../../../src/core/time-units.ts';
+import { HOUR, toSeconds } from '../../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { nodePowerByHand } from '../../operations/by-hand/cluster.ts';
 import { countUnplannedStops } from '../../operations/node-power-step.ts';
@@ -29,6 +29,7 @@ import {
   pausedReplicationFacts,
   readNodeGuests,
 } from './guests.ts';
+import { missingNooutFacts } from './noout-fact.ts';
 import { planPowerSteps } from './power-steps.ts';
 import { prefetchForNodeChecks } from './prefetch.ts';
 
@@ -116,7 +117,10 @@ async function planNodePower(
     title: `${order} node ${name}`,
     intent,
     guards: [...guards, { code: `guests:${vmids.join()}`, says: whatRuns }],
-    observations: powerFacts(uptime, guests, stoppedOnboot),
+    observations: [
+      ...powerFacts(uptime, guests, stoppedOnboot),
+      ...missingNooutFacts(await context.everything.ceph(), [name], 2 * HOUR),
+    ],
     risks: downtimeRisks(guests, verb),
     steps,
     reserves: [],

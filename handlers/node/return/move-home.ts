@@ -21,9 +21,9 @@ export async function planMoveHome(
 ): Promise<{ readonly fact: Fact; readonly step?: PlannedStep }> {
   const guest = guests.find((candidate) => candidate.vmid === vmid);
   const isVisible = (await context.reader.guests()).some((candidate) => candidate.vmid === vmid);
-  const withFact = (value: string) => {
+  const withFact = (value: string): { readonly fact: Fact } => {
     if (!isVisible) return { fact: { label: HIDDEN_GUESTS_LABEL, value: 'come home where they can' } };
-    return { fact: { label: `${vmid} ${guest?.name ?? ''}`.trim(), value } };
+    return { fact: { label: `${vmid} ${guest?.name ?? ''}`.trim(), value, stands: 'among-guests' } };
   };
   if (!guest) return withFact('is gone');
   if (isGuestMigrating(guest, await context.everything.haServices()))

@@ -1,28 +1,33 @@
 import type { Fact } from '../../../src/core/card.ts';
-import type { NodeUpdates } from '../../../src/core/node-updates.ts';
+import type { CephSummary } from '../../../src/core/ceph.ts';
+import type { GuestType } from '../../../src/core/plan.ts';
 import { formatDuration } from '../../../src/core/text/format.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 import { estimateBytesToCopy, secondsToCopy, summarizeDowntime } from '../../guest/migration/downtime.ts';
 import { mostImportantPackagesFirst } from '../../update/packages/words.ts';
-import { interruptedFirst } from '../drain/consequences.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { factPerGuest } from '../maintenance/guests.ts';
+import { missingNooutFacts } from '../maintenance/noout-fact.ts';
 import type { UpdateStage } from './stage.ts';
 
-/** The preview moves facts whose label begins with this to its details. */
-export const PACKAGES_LABEL = 'Packages of ';
-
-const DURATION_LABEL = 'Takes';
-const INTERRUPTED_LABEL = 'Restarted by each move';
-
-/** The preview has these facts as lines, since a long plan leaves no room for facts above its buttons. */
-export const SUMMARY_LABELS: readonly string[] = [DURATION_LABEL, INTERRUPTED_LABEL];
-
-export function updatePlanFacts(stages: readonly UpdateStage[]): readonly Fact[] {
-  const guestFacts = stages.flatMap(factsOfGuests);
-  const distinct = new Map(guestFacts.map((fact) => [`${fact.label}: ${fact.value}`, fact]));
-  const duration = { label: DURATION_LABEL, value: describeDuration(stages) };
-  return [duration, ...interruptedFacts(stages), ...distinct.values(), ...packageFacts(stages)];
+/** A card cuts its details from the end, so the guests that notice nothing of their move come last. */
+export function updatePlanFacts(stages: readonly UpdateStage[], ceph: CephSummary | undefined): readonly Fact[] {
+  const seconds = stages.reduce((total, stage) => total + estimateSeconds(stage), 0);
+  const rebooting = stages.filter(({ cycle }) => cycle).map(({ intent }) => intent.node);
+  const details = [
+    ...packageFacts(stages),
+    ...stages.flatMap(startedGuestFacts),
+    ...stages.flatMap((stage) => moveFacts(stage, 'lxc')),
+    ...stages.flatMap((stage) => moveFacts(stage, 'qemu')),
+  ];
+  const distinct = new Map(details.map((fact) => [`${fact.label}: ${fact.value}`, fact]));
+  return [
+    { label: 'Takes', value: describeDuration(seconds, stages), stands: 'in-summary' },
+    ...interruptedFacts(stages),
+    // The time is a guess, and noout must outlast the run.
+    ...missingNooutFacts(ceph, rebooting, 2 * seconds),
+    ...[...distinct.values()].map((fact): Fact => ({ ...fact, stands: 'in-details' })),
+  ];
 }
 
 const MOST_GUESTS_NAMED = 8;
@@ -34,40 +39,45 @@ function interruptedFacts(stages: readonly UpdateStage[]): readonly Fact[] {
     .filter(({ type }) => type === 'lxc');
   const [first] = cycles;
   if (!first || containers.length === 0) return [];
-  return [{ label: INTERRUPTED_LABEL, value: first.guests.named(containers, MOST_GUESTS_NAMED) }];
+  return [
+    { label: 'Restarted by each move', value: first.guests.named(containers, MOST_GUESTS_NAMED), stands: 'in-summary' },
+  ];
 }
 
-function factsOfGuests({ cycle, intent: { node } }: UpdateStage): readonly Fact[] {
+function startedGuestFacts({ cycle, intent: { node } }: UpdateStage): readonly Fact[] {
+  if (!cycle?.stoppedOnboot.length) return [];
+  return [{ label: `Off now, but started when ${node} boots`, value: cycle.guests.named(cycle.stoppedOnboot) }];
+}
+
+function moveFacts({ cycle, intent: { node } }: UpdateStage, type: GuestType): readonly Fact[] {
   if (!cycle) return [];
-  const { guests, moves, stoppedOnboot } = cycle;
   const describe = ({ guest, place, unsure }: DrainMove) => {
     const target = unsure ? 'a node that HA chooses' : place.node;
     const each = guest.type === 'lxc' ? ' each way' : '';
     return `${node} to ${target} and back, ${summarizeDowntime(guest, place)}${each}`;
   };
-  const facts = [...factPerGuest(interruptedFirst(moves), guests, describe, 'move to other nodes and back')];
-  if (stoppedOnboot.length > 0)
-    facts.push({ label: `Off now, but started when ${node} boots`, value: guests.named(stoppedOnboot) });
-  return facts;
+  const moves = cycle.moves.filter(({ guest }) => guest.type === type);
+  return factPerGuest(moves, cycle.guests, describe, 'move to other nodes and back');
 }
 
-/** Nodes that get the same packages share a list. */
+/** Each package is named once, with the nodes that get it. What most nodes get comes first. */
 function packageFacts(stages: readonly UpdateStage[]): readonly Fact[] {
-  const installing = stages.filter(({ updates }) => updates.install.length > 0);
-  return [...Map.groupBy(installing, ({ updates }) => listPackages(updates))].map(([value, same]) => ({
-    label: `${PACKAGES_LABEL}${same.map(({ intent }) => intent.node).join(', ')}`,
-    value,
-  }));
-}
-
-const MOST_PACKAGES_NAMED = 25;
-
-function listPackages({ install }: NodeUpdates): string {
-  const named = mostImportantPackagesFirst(install)
-    .slice(0, MOST_PACKAGES_NAMED)
-    .map(({ name, to }) => `${name} ${to}`);
-  if (install.length > named.length) named.push(`and ${install.length - named.length} more: {root}update list NODE`);
-  return named.join(', ');
+  const installs = stages.flatMap(({ intent: { node }, updates }) =>
+    mostImportantPackagesFirst(updates.install).map(({ name, to }) => ({ node, text: `${name} ${to}` })),
+  );
+  const packages = [...Map.groupBy(installs, ({ text }) => text)]
+    .map(([text, same]) => ({ text, nodes: same.map(({ node }) => node) }))
+    .toSorted((a, b) => b.nodes.length - a.nodes.length);
+  const facts: Fact[] = [];
+  const listedNodes = new Set<string>();
+  for (const [names, same] of Map.groupBy(packages, ({ nodes }) => nodes.join(', '))) {
+    const nodes = same[0]?.nodes ?? [];
+    const kind = nodes.some((node) => listedNodes.has(node)) ? 'More packages' : 'Packages';
+    const isAll = nodes.length === stages.length && nodes.length > 1;
+    facts.push({ label: `${kind} of ${isAll ? 'each node' : names}`, value: same.map(({ text }) => text).join(', ') });
+    for (const node of nodes) listedNodes.add(node);
+  }
+  return facts;
 }
 
 /** These are guesses on the slow side, and were not measured. */
@@ -78,8 +88,7 @@ const SECONDS_PER_MOVE = 30;
 const SECONDS_PER_REBOOT = 5 * MINUTE;
 const ROUNDED_TO = 5 * MINUTE;
 
-function describeDuration(stages: readonly UpdateStage[]): string {
-  const seconds = stages.reduce((total, stage) => total + estimateSeconds(stage), 0);
+function describeDuration(seconds: number, stages: readonly UpdateStage[]): string {
   const rounded = formatDuration(Math.ceil(seconds / ROUNDED_TO) * ROUNDED_TO);
   const isOpenEnded = stages.some(({ cycle }) => cycle?.moves.some(({ place }) => place.unknownSizes.length > 0));
   return isOpenEnded ? `more than ${rounded}: the size of some disks is unknown` : `about ${rounded}, as a rough guess`;

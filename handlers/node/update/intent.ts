@@ -1,3 +1,5 @@
+import type { Probe } from '../../../src/core/plan.ts';
+
 /** What people ask of `node update`, and what its plan has chosen. */
 
 export interface NodeUpdateRequest {
@@ -5,6 +7,14 @@ export interface NodeUpdateRequest {
   readonly reboot: boolean | undefined;
   readonly down: boolean | undefined;
   readonly move: boolean | undefined;
+}
+
+/** What the turn of a node is planned with. */
+export interface TurnSetting {
+  readonly wanted: NodeUpdateRequest;
+  readonly settled: Probe;
+  /** These nodes are known to have their updates when the turn begins. */
+  readonly updated: ReadonlySet<string>;
 }
 
 export type NodeUpdateIntent = {
@@ -34,6 +44,9 @@ export type NodeTurn = {
   /** The kernel to go back to. */
   readonly kernel: string;
 };
+
+/** With more nodes than these, a line for each would push the dangers and the next step off a card. */
+export const MOST_NODE_LINES = 8;
 
 /** The steps of each stage that the cards ask about. */
 export const updateStepName = (step: 'install' | 'spare' | 'reboot' | 'back' | 'end', node: string): string =>

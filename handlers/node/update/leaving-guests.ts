@@ -22,12 +22,12 @@ interface GuestsAtReboot {
 export async function placeGuestsForReboot(
   node: string,
   guests: NodeGuests,
-  whyNoneMoves: string | undefined,
+  { whyNoneMoves, updated }: { readonly whyNoneMoves: string | undefined; readonly updated: ReadonlySet<string> },
   context: PlanContext<NodeUpdateIntent>,
 ): Promise<GuestsAtReboot> {
   if (whyNoneMoves === undefined) {
     const approved = context.previous?.intent.nodes.find((turn) => turn.node === node)?.moves ?? [];
-    return chooseDrainTargets(node, { ...guests, stopped: [] }, approved, context);
+    return chooseDrainTargets(node, { ...guests, stopped: [] }, approved, context, updated);
   }
   const details = await mapWithLimit(guests.running, (guest) => context.everything.guestDetail(guest));
   const stuck = details.map((guest) => ({ guest, managed: guests.services.has(guest.vmid), why: whyNoneMoves }));

@@ -6,7 +6,7 @@ import { countOf } from '../../../src/core/text/format.ts';
 import { type InstallOutcome, installOutcomeOf } from '../../operations/update-steps.ts';
 import { nodeUpdateOffer } from '../../update/packages/words.ts';
 import { nodeReturnOffer } from '../drain/last-drain.ts';
-import { type NodeTurn, type NodeUpdateIntent, updateStepName } from './intent.ts';
+import { MOST_NODE_LINES, type NodeTurn, type NodeUpdateIntent, updateStepName } from './intent.ts';
 
 /** This file reads from the journal in what state each node is, and says how to go on. */
 
@@ -50,12 +50,20 @@ export function readTurnStates({ intent, steps }: Plan<NodeUpdateIntent>, run: R
   });
 }
 
-export function describeTurnState(state: TurnState): string {
-  const { turn, end, needsReturn } = state;
+/** Says in what state each node is. Where they are many, those in the same state share a line. */
+export function turnStateLines(states: readonly TurnState[]): string[] {
+  let lines = states.map((state) => `${state.turn.node}: ${describeTurnState(state)}`);
+  if (states.length > MOST_NODE_LINES)
+    lines = [...Map.groupBy(states, describeTurnState)].map(([text, same]) => `${nodeNames(same)}: ${text}`);
+  return [...lines, ...keptConfigLines(states)];
+}
+
+function describeTurnState(state: TurnState): string {
+  const { end, needsReturn } = state;
   const parts = [describeInstallation(state), describeReboot(state)];
   if (needsReturn) parts.push('its guests are not all back');
   if (end?.state === 'failed') parts.push('the cluster did NOT come to rest afterwards');
-  return `${turn.node}: ${parts.filter(Boolean).join(', ') || 'not begun'}`;
+  return parts.filter(Boolean).join(', ') || 'not begun';
 }
 
 function describeInstallation({ turn, install, outcome }: TurnState): string | undefined {
@@ -78,19 +86,24 @@ function describeReboot({ turn, install, reboot, back, hasRebooted, isRebootDue 
   return install?.state === 'done' && wasLeftOut ? 'no reboot' : undefined;
 }
 
-export const keptConfigLines = (states: readonly TurnState[]): readonly string[] =>
-  states.flatMap(({ turn, outcome }) => {
-    if (!outcome?.keptConfigs.length) return [];
-    return [`${turn.node} keeps its own ${outcome.keptConfigs.join(', ')}. Compare with the new version, *.dpkg-dist.`];
+const nodeNames = (states: readonly TurnState[]): string => states.map(({ turn }) => turn.node).join(', ');
+
+function keptConfigLines(states: readonly TurnState[]): readonly string[] {
+  const byFiles = Map.groupBy(states, ({ outcome }) => outcome?.keptConfigs.join(', ') ?? '');
+  byFiles.delete('');
+  return [...byFiles].map(([files, same]) => {
+    const keeps = same.length > 1 ? 'keep their' : 'keeps its';
+    return `${nodeNames(same)} ${keeps} own ${files}. Compare with the new version, *.dpkg-dist.`;
   });
+}
 
 export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pick<CardWithOffers, 'lines' | 'offers'> {
   const states = readTurnStates(plan, run);
   if (run.state === 'running' || run.state === 'undoing') {
-    const soFar = states.map((state) => describeTurnState({ ...state, needsReturn: false }));
+    const soFar = turnStateLines(states.map((state) => ({ ...state, needsReturn: false })));
     return { lines: [...soFar, ...waitingLines(plan, run)] };
   }
-  const lines = [...states.map(describeTurnState), ...keptConfigLines(states)];
+  const lines = turnStateLines(states);
   for (const { turn, reboot, back } of states) {
     if (mayHaveRebooted(reboot) && (reboot?.state !== 'done' || back?.state === 'failed'))
       lines.push(`If a new kernel is the cause, boot ${turn.kernel} from the boot menu of ${turn.node}.`);

@@ -5,14 +5,14 @@ import type { PlannedStep, PlanRisk, Probe } from '../../../src/core/plan.ts';
 import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 import { checkRebootRights } from '../../operations/token-rights.ts';
-import { drainRisks, type StayingGuest, stuckReasons } from '../drain/consequences.ts';
+import { drainRisks, type StayingGuest } from '../drain/consequences.ts';
 import { readEmptiedNodes } from '../drain/emptied-nodes.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { planDrainSteps } from '../drain/steps.ts';
 import { type NodeGuests, readNodeGuests } from '../maintenance/guests.ts';
 import { planPowerSteps } from '../maintenance/power-steps.ts';
 import { prefetchForDrainMoves, prefetchForNodeChecks } from '../maintenance/prefetch.ts';
-import { type NodeUpdateIntent, type NodeUpdateRequest, updateStepName } from './intent.ts';
+import { type NodeUpdateIntent, type TurnSetting, updateStepName } from './intent.ts';
 import { assertMayGoDownWithNode, placeGuestsForReboot } from './leaving-guests.ts';
 import { checkpointStep } from './settled.ts';
 import { planWayBack } from './way-back.ts';
@@ -23,6 +23,8 @@ export interface RebootCycle {
   readonly risks: readonly PlanRisk[];
   readonly guests: NodeGuests;
   readonly moves: readonly DrainMove[];
+  /** These go down with the node. */
+  readonly stuck: readonly StayingGuest[];
   readonly stoppedOnboot: readonly Guest[];
   readonly wasEmptied: boolean;
 }
@@ -34,7 +36,7 @@ const WAIT_UNTIL_ALL_BACK = 10 * MINUTE;
 
 export async function planRebootCycle(
   node: Node,
-  { wanted, settled }: { readonly wanted: NodeUpdateRequest; readonly settled: Probe },
+  { wanted, settled, updated }: TurnSetting,
   context: PlanContext<NodeUpdateIntent>,
 ): Promise<RebootCycle> {
   const { everything, bot } = context;
@@ -51,7 +53,7 @@ export async function planRebootCycle(
   else if (wanted.move === false) whyNoneMoves = 'The command says move:no';
 
   const guests = await readNodeGuests(name, context);
-  const { moves, stuck } = await placeGuestsForReboot(name, guests, whyNoneMoves, context);
+  const { moves, stuck } = await placeGuestsForReboot(name, guests, { whyNoneMoves, updated }, context);
   assertMayGoDownWithNode(stuck, guests, wanted.down ?? false, { what, bot });
   await checkRebootRights(
     context,
@@ -90,8 +92,15 @@ export async function planRebootCycle(
     }),
     ...[...starts, ...wayBack].map(ofNode),
   ];
-  const risks = [...downRisks(name, stuck, guests), ...drainRisks(moves, [], guests)];
-  return { steps, risks, guests, moves, stoppedOnboot: power.stoppedOnboot, wasEmptied };
+  return {
+    steps,
+    risks: drainRisks(moves, [], guests),
+    guests,
+    moves,
+    stuck,
+    stoppedOnboot: power.stoppedOnboot,
+    wasEmptied,
+  };
 }
 
 /** The check `node-missed` decides whether the quorum may go. */
@@ -134,12 +143,4 @@ async function readAllBackProbe(node: string, { everything }: PlanContext): Prom
       .map(({ id }) => id)
       .toSorted(),
   };
-}
-
-function downRisks(node: string, stuck: readonly StayingGuest[], guests: NodeGuests): readonly PlanRisk[] {
-  if (stuck.length === 0) return [];
-  const names = guests.named(stuck.map(({ guest }) => guest));
-  const forced = 'One that takes longer than 3 minutes to shut down is FORCED OFF.';
-  const says = `DOWN while ${node} reboots: ${names}. ${stuckReasons(stuck, guests).join('. ')}. ${forced}`;
-  return [{ code: 'guests-down', says }];
 }

@@ -1,12 +1,12 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { NodeUpdates } from '../../../src/core/node-updates.ts';
-import type { PlannedStep, PlanRisk, Probe } from '../../../src/core/plan.ts';
+import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { HOUR, MINUTE } from '../../../src/core/time-units.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { installUpdatesStep } from '../../operations/update-steps.ts';
 import { countSecurityUpdates } from '../../update/packages/words.ts';
 import { hasPackagesToChange } from './choose-nodes.ts';
-import { type NodeTurn, type NodeUpdateIntent, type NodeUpdateRequest, updateStepName } from './intent.ts';
+import { type NodeTurn, type NodeUpdateIntent, type TurnSetting, updateStepName } from './intent.ts';
 import type { NodeInOrder } from './order.ts';
 import { planRebootCycle, type RebootCycle } from './reboot-cycle.ts';
 import { checkpointStep } from './settled.ts';
@@ -29,10 +29,11 @@ const WAIT_AFTER_NODE = HOUR;
 
 export async function planUpdateStage(
   turn: NodeInOrder,
-  { wanted, settled }: { readonly wanted: NodeUpdateRequest; readonly settled: Probe },
+  setting: TurnSetting,
   context: PlanContext<NodeUpdateIntent>,
 ): Promise<UpdateStage> {
   const { updates, reboot, lateBecause } = turn;
+  const { settled } = setting;
   const node = turn.node.name;
   const cluster = context.reader.name;
   const steps: PlannedStep[] = [];
@@ -46,7 +47,7 @@ export async function planUpdateStage(
       gate: { probes: [settled], seconds: WAIT_BEFORE_INSTALL },
     });
   }
-  const cycle = reboot === 'no' ? undefined : await planRebootCycle(turn.node, { wanted, settled }, context);
+  const cycle = reboot === 'no' ? undefined : await planRebootCycle(turn.node, setting, context);
   const onlyIf = reboot === 'if-due' ? { step: updateStepName('install', node), reports: 'rebootDue' } : undefined;
   steps.push(...(cycle?.steps ?? []).map((step) => ({ ...step, onlyIf })));
   const says = `Waiting for quorum, HA, replication and Ceph after ${node}`;

@@ -139,7 +139,7 @@ describe('a plan to empty a node', () => {
     expect(refusal.next).toContain('down:yes');
     const plan = await planOf('node drain', { node: 'ovh1', down: 'yes' }, world);
     expect(plan.risks.map(({ says }) => says).join()).toContain(
-      'DOWN until it returns: 103 robotoff. 103 robotoff cannot move. ovh3: mp0 is /mnt/nas',
+      'DOWN until it returns: 103 robotoff (ovh3: mp0 is /mnt/nas',
     );
     expect(plan.steps.map(({ name }) => name)).toEqual(['move-110', 'shutdown-103', 'check']);
   });

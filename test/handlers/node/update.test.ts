@@ -1,10 +1,14 @@
 import { expect, test } from 'vitest';
 import type { NodeUpdateIntent } from '../../../handlers/node/update/intent.ts';
+import { nodeUpdate } from '../../../handlers/node/update.ts';
 import { planAspects } from '../../../src/access/plan-aspects.ts';
-import type { Plan } from '../../../src/core/plan.ts';
+import { type Plan, planFingerprint } from '../../../src/core/plan.ts';
+import { withEarlierFactsPlaced } from '../../../src/requests/earlier-facts.ts';
 import { planOf, refusalOf } from '../../support/views/call-command.ts';
 import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
 import { allowReboots, NOTHING_WAITS, nodesWithUpdates } from '../../support/views/fake-updates.ts';
+
+type UpdatePlan = Plan<NodeUpdateIntent>;
 
 const cluster = () => allowReboots(fourNodes());
 const nodes = nodesWithUpdates();
@@ -46,6 +50,7 @@ test('a guest that cannot move is named, and goes down only with down:yes', asyn
   const { risks } = await planOf('node update', { node: 'ovh2,ovh3', down: 'yes', move: 'no' }, cluster(), { nodes });
   const says = risks.find(({ code }) => code === 'guests-down')?.says;
   expect(says).toMatch(/DOWN while ovh2 reboots: 117 wiki.*DOWN while ovh3 reboots: 200 win/);
+  expect(says?.match(/117 wiki|FORCED OFF/g)).toEqual(['117 wiki', 'FORCED OFF']);
 });
 
 test('no node is updated while placement groups of Ceph are not clean', async () => {
@@ -53,6 +58,27 @@ test('no node is updated while placement groups of Ceph are not clean', async ()
   world.ceph = { whole: false, agreeing: ['ovh1'], monitors: 1, disksOn: [], pools: [] };
   const { why } = await refusalOf('node update', { node: 'ovh4', reboot: 'no' }, world, { nodes });
   expect(why).toBe('Not all placement groups of Ceph are active and clean');
+});
+
+test('the card says that noout is not set, where a node with OSDs reboots', async () => {
+  const cephLines = async (node: string, noout: boolean) => {
+    const world = cluster();
+    world.ceph = { whole: true, agreeing: [], monitors: 0, disksOn: ['ovh1'], pools: [], noout };
+    const { lines = [] } = nodeUpdate.preview((await planOf('node update', { node }, world, { nodes })) as UpdatePlan);
+    return lines.filter((line) => String(line).startsWith('Ceph'));
+  };
+  expect(await cephLines('ovh1', false)).toEqual([expect.stringMatching(/NOT set.*ceph noout for:1h/)]);
+  expect([...(await cephLines('ovh1', true)), ...(await cephLines('ovh4', false))]).toEqual([]);
+});
+
+test('a plan that was stored before facts said where they stand has the card and the fingerprint that it had', async () => {
+  const plan = await planOf('node update', { node: 'ovh1' }, cluster(), { nodes });
+  const earlier = { ...plan, observations: plan.observations.map(({ label, value }) => ({ label, value })) };
+  expect(planFingerprint(earlier)).toBe(planFingerprint(plan));
+  const { lines, facts, details } = nodeUpdate.preview(withEarlierFactsPlaced(earlier) as UpdatePlan);
+  expect(lines).toEqual(nodeUpdate.preview(plan as UpdatePlan).lines);
+  expect(facts).toContainEqual(expect.objectContaining({ label: '103 robotoff', stands: 'among-guests' }));
+  expect(details).toEqual([expect.stringMatching(/^Packages of ovh1: openssl/)]);
 });
 
 test('policies are asked about the reboot of each node that has one', async () => {

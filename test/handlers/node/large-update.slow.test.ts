@@ -1,0 +1,67 @@
+import { afterEach, expect, test } from 'vitest';
+import { companyWorld } from '../../../adapters/simulator/cluster/site-worlds.ts';
+import { offerPackage, packagesOf } from '../../../adapters/simulator/systems/packages.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { type FakeDiscord, startDiscord } from '../../support/platforms/discord.ts';
+
+let world: World;
+let discord: FakeDiscord;
+afterEach(async () => {
+  await world.close();
+  await discord.stop();
+});
+
+const range = (length: number) => Array.from({ length }, (_, index) => index);
+const NODES = range(16).map((index) => `pve${index + 1}`);
+const PACKAGES = range(120).map((index) => `library-${index}`);
+const vmidsOf = (guests: number) => range(guests).map((index) => 1000 + index);
+const nodeOf = (vmid: number) => NODES[vmid % NODES.length]!;
+const isVm = (vmid: number) => vmid % 3 === 0;
+
+/** Resolves the card and the file of the plan as Slack and Discord show them. */
+async function planInBothChats(command: string, guestCount: number) {
+  const spec = companyWorld('9.2');
+  const nodes = NODES.map((name, index) => ({ ...spec.nodes[0]!, name, ip: `10.10.0.${11 + index}` }));
+  const guests = vmidsOf(guestCount).map((vmid) => {
+    const kind = isVm(vmid) ? ('qemu' as const) : ('lxc' as const);
+    return { vmid, kind, name: `guest-${vmid}`, node: nodeOf(vmid), storage: 'ceph-vm' };
+  });
+  const large = { ...spec, nodes, guests, ha: [], haRules: [], backupJobs: [] };
+  discord = await startDiscord();
+  world = await openWorld({ ssh: true, discord, cluster: { house: {} }, simulator: { world: large } });
+  for (const node of NODES) {
+    for (const name of PACKAGES)
+      offerPackage(packagesOf(world.simulator.world, node), { name, from: '1', to: '2', security: false });
+  }
+  await world.oscar.says(command);
+  const texts = () => [world.oscar.sees(), discord.messages().map(discord.visibleText)].map((chat) => chat.join('\n'));
+  await expect.poll(() => texts().every((text) => text.includes('file plan-')), { timeout: 90_000 }).toBe(true);
+  return texts().map((text) => {
+    const [card = '', file = ''] = text.split(/^file plan-.*$/m);
+    return { card, file };
+  });
+}
+
+test('the card of 16 nodes keeps order, packages and dangers, and its file has all', { timeout: 120_000 }, async () => {
+  for (const { card, file } of await planInBothChats('node update all reboot:yes', 300)) {
+    expect(card).toContain(`Order: ${NODES.join(', ')}.`);
+    for (const words of ['Takes', 'Restarted by each move', 'Waiting for', 'Packages of each node'])
+      expect(card).toContain(words);
+    for (const name of PACKAGES) expect(file).toContain(`${name} 2`);
+    for (const vmid of vmidsOf(300)) expect(file).toContain(`${vmid} guest-${vmid}: ${nodeOf(vmid)} to `);
+
+    // Only the VMs of the first node have no updated node to go to.
+    const moves = [...file.matchAll(/^(\d+) \S+: pve(\d+) to pve(\d+)/gm)].map((match) => match.slice(1).map(Number));
+    const toOlder = moves.filter(([vmid, from, to]) => isVm(vmid!) && to! > from!);
+    expect(new Set(toOlder.map(([, from]) => from))).toEqual(new Set([1]));
+  }
+  await world.nina.says(`approval show ${(await world.request()).id} part:3`);
+  await world.nina.reads('(3 of ', 'and back, down for about');
+});
+
+test('many guests that go down are counted first, and each is named once', { timeout: 120_000 }, async () => {
+  for (const { card, file } of await planInBothChats('node update all reboot:yes move:no down:yes', 48)) {
+    expect(card).toMatch(/48 guests go DOWN.*FORCED OFF.*DOWN while pve1 reboots/);
+    for (const vmid of vmidsOf(48)) expect(file.split(`${vmid} guest-${vmid}`)).toHaveLength(2);
+  }
+});
