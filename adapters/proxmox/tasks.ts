@@ -5,6 +5,8 @@ import { num } from '../../src/core/pve/answers/fields.ts';
 import { maskRawLxcLineInLog } from '../../src/core/pve/raw-lxc-lines.ts';
 import { TaskFindings } from '../../src/core/pve/task-findings.ts';
 import { readUpid, taskSucceeded, taskWasKilled, type Upid } from '../../src/core/pve/upid.ts';
+import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
+import { truncate } from '../../src/core/text/untrusted.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { apiReads } from './endpoints.ts';
@@ -111,6 +113,7 @@ class LogReader {
   readonly #onLog: ((line: string) => void) | undefined;
   readonly #migration: MigrationLog | undefined;
   readonly #findings = new TaskFindings();
+  readonly #masker = new SecretMasker();
   #nextLine = 0;
   #totalLines = 0;
   #tail: string[] = [];
@@ -171,7 +174,7 @@ class LogReader {
   async #readPage(): Promise<number> {
     const page = await this.#fetchLines(this.#nextLine, PAGE_LINES);
     this.#nextLine += page.length;
-    const lines = page.filter((line) => !line.startsWith(AFTER_EVERY_ERROR));
+    const lines = this.#maskSecrets(page.filter((line) => !line.startsWith(AFTER_EVERY_ERROR)));
     this.#tail = [...this.#tail, ...lines].slice(-TAIL_LINES);
     for (const line of lines) {
       this.#onLog?.(line);
@@ -179,6 +182,12 @@ class LogReader {
       this.#findings.readLine(line);
     }
     return page.length;
+  }
+
+  /** Hook scripts print what they like, and the lines go on into the thread, the card and the audit. */
+  #maskSecrets(lines: readonly string[]): readonly string[] {
+    if (lines.length === 0) return lines;
+    return this.#masker.maskLastLines(lines.join('\n')).split('\n');
   }
 
   async #fetchLines(start: number, limit: number): Promise<string[]> {
@@ -189,7 +198,7 @@ class LogReader {
     // An empty log has one line, `no content`.
     const isEmpty = rows.length === 1 && rows[0]?.t === 'no content' && this.#totalLines <= 1;
     if (isEmpty) return [];
-    return rows.map((row) => maskRawLxcLineInLog(row.t ?? '').slice(0, 1_000));
+    return rows.map((row) => truncate(maskRawLxcLineInLog(row.t ?? ''), 1_000));
   }
 }
 

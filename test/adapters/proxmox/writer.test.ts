@@ -314,6 +314,13 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
     expect(lines.length).toBeGreaterThan(700);
   });
 
+  test('what a hook script prints into the log is masked', async () => {
+    world.sim.onTask(ofCreate, { warnings: ['hook: DB_PASSWORD=hunter2secret'] });
+    const { end } = await done(create.call);
+    expect(end.warned).toEqual(['hook: DB_PASSWORD=***secret-1***']);
+    expect(JSON.stringify(end)).not.toContain('hunter2');
+  });
+
   test('no failure ever holds the secret of the token', async () => {
     const secret = world.sim.token('bascule@pve!operate').split('=')[1]!;
     world.sim.failNext(postLxc, { status: 500, reason: `bad ${secret}` });

@@ -235,6 +235,7 @@ test('the refusal of a major version has a button that runs the checker of Proxm
   packages('ovh4').checker.failures = ['systemd-boot meta-package installed'];
   await world.oscar.says('node update all');
   await world.oscar.reads('No node was updated', 'that upgrade is done by hand');
+  expect((await world.store.searchAudit({ limit: 100 })).map(({ kind }) => kind)).toContain('not-planned');
   await world.oscar.clicks('Run the checker on ovh4');
   await world.oscar.reads('NOT ready for the next major version: ovh4, 1 failure', 'FAIL: systemd-boot');
 });
