@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { cephUpgradeObstacles } from '../../src/core/ceph-upgrade.ts';
 import { Failed } from '../../src/core/failure.ts';
 import {
   type MajorUpgradeCheck,
@@ -12,7 +13,7 @@ import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { maskPrintedEnd } from './printed-lines.ts';
 
-/** The answers of the verbs `update.*` that only read. */
+/** The answers of the verbs `update.*` that only read. The fields that have a default are unknown to the program 1.7.0. */
 
 const name = z.string().max(400);
 /** The scripts of packages may print anything, so what apt said is masked. */
@@ -26,7 +27,19 @@ const list = <T extends z.ZodType>(item: T) => z.array(item).max(20_000);
 const logEnd = list(z.string().max(4000)).transform((lines) =>
   maskPrintedEnd({ text: lines.join('\n'), cut: lines.some((line) => line.endsWith('…')) }),
 );
-const boot = { rebootDue: z.boolean().nullable(), rebootFor: list(name), bootId: name, uptime: count };
+
+export const needrestartSchema = z
+  .object({ services: list(said), oldMicrocode: z.boolean(), failed: said.nullable() })
+  .nullable()
+  .default(null);
+
+const boot = {
+  rebootDue: z.boolean().nullable(),
+  rebootFor: list(name),
+  needrestart: needrestartSchema,
+  bootId: name,
+  uptime: count,
+};
 
 const nodeUpdatesSchema: z.ZodType<NodeUpdates> = z.object({
   install: list(z.object({ name, from: name.nullable(), to: name, security: z.boolean() })),
@@ -40,6 +53,7 @@ const nodeUpdatesSchema: z.ZodType<NodeUpdates> = z.object({
   repositories: list(
     z.object({ name: said, state: z.enum(['ok', 'down', 'subscription', 'broken']), why: said.nullable() }),
   ),
+  missingSuites: list(name).nullable().default(null),
   obstacles: list(z.object({ code: z.enum(UPDATE_OBSTACLES), why: said, next: said })),
   space: list(z.object({ place: name, free: count.nullable(), needed: count })),
   kernel: z.object({ running: name, boots: name.nullable(), bootsAfter: name.nullable(), pinned: name.nullable() }),
@@ -64,12 +78,13 @@ const majorUpgradeCheckSchema: z.ZodType<MajorUpgradeCheck> = z.object({
   checker: name.nullable(),
   failures: list(said),
   warnings: list(said),
+  notices: list(said).default([]),
   passed: count,
   skipped: count,
   unfinished: said.nullable(),
 });
 
-/** The node ends a refresh after three minutes and its checker after four. */
+/** The node ends a refresh after three minutes, needrestart after one more, and its checker after four. */
 const SLOW_READ = 6 * MINUTE;
 
 type Read = <S extends z.ZodType>(
@@ -83,11 +98,17 @@ type Read = <S extends z.ZodType>(
 export function nodeUpdateReader(read: Read): NodeUpdateReader {
   const ask: Read = (node, ...rest) => read(node, ...rest).catch((error) => explainOldProgram(node, error));
   return {
-    updates: (node) => ask(node, 'update.list', {}, nodeUpdatesSchema),
-    refreshUpdates: (node) => ask(node, 'update.refresh', {}, nodeUpdatesSchema, SLOW_READ),
+    updates: (node) => ask(node, 'update.list', {}, nodeUpdatesSchema).then(withCephObstacle),
+    refreshUpdates: (node) => ask(node, 'update.refresh', {}, nodeUpdatesSchema, SLOW_READ).then(withCephObstacle),
     updateStatus: (node, run) => ask(node, 'update.status', { run }, updateStatusSchema),
     checkMajorUpgrade: (node) => ask(node, 'update.check', {}, majorUpgradeCheckSchema, SLOW_READ),
   };
+}
+
+/** The program 1.7.0 would install the next major version of Ceph, but it names the packages. */
+function withCephObstacle(updates: NodeUpdates): NodeUpdates {
+  if (updates.obstacles.some(({ code }) => code === 'ceph-major-version')) return updates;
+  return { ...updates, obstacles: [...cephUpgradeObstacles(updates), ...updates.obstacles] };
 }
 
 function explainOldProgram(node: string, error: unknown): never {

@@ -3,6 +3,7 @@ import type { ProbeAnswer } from '../../src/core/cluster.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
+import { needrestartSchema } from './update-answers.ts';
 
 const line = z.string().transform((text) => truncate(visibleLine(new SecretMasker().mask(text)), 900));
 
@@ -12,6 +13,7 @@ const installProbeSchema = z.object({
   touched: z.boolean(),
   rebootDue: z.boolean().nullable(),
   keptConfigs: z.array(line).max(1000),
+  needrestart: needrestartSchema,
 });
 
 /** Says what the probe of `update.install` means for its step, which waits until apt has ended. */

@@ -50,12 +50,15 @@ async function plan(
   const cluster = context.reader.name;
   const what = 'No node was updated';
   await assertNoNodeRunInDoubt(context, what);
-  const { chosen, upToDate, guards } = await chooseNodesToUpdate(wanted, context, what);
+  const { chosen, upToDate, guards, gaps } = await chooseNodesToUpdate(wanted, context, what);
   const [first] = chosen;
   if (!first)
     return fail('conflict', {
       what: `Nothing to update: ${upToDate.join(', ')}`,
-      why: wanted.reboot === false ? 'No package waits' : 'No package waits, and no reboot is known to be due',
+      why: [
+        wanted.reboot === false ? 'No package waits' : 'No package waits, and no reboot is known to be due',
+        ...gaps.map(({ says }) => says),
+      ].join('\n'),
       next: 'to reboot all the same, add reboot:yes',
     });
   const settled = await readSettledProbe(context, what);
@@ -80,7 +83,7 @@ async function plan(
     intent: { nodes: stages.map(({ intent }) => intent), upToDate, ...options },
     guards,
     observations: updatePlanFacts(stages, await context.everything.ceph()),
-    risks: risksOfStages(stages),
+    risks: [...risksOfStages(stages), ...gaps],
     steps: stages.flatMap(({ steps }) => steps),
     reserves: [],
     locks: [

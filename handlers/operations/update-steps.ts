@@ -1,4 +1,4 @@
-import type { NodeUpdates } from '../../src/core/node-updates.ts';
+import type { NeedrestartAnswer, NodeUpdates } from '../../src/core/node-updates.ts';
 import type { Json, NodeCall, PlannedStep } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { HOUR, MINUTE } from '../../src/core/time-units.ts';
@@ -36,15 +36,27 @@ export interface InstallOutcome {
   readonly touched: boolean;
   readonly rebootDue: boolean | null;
   readonly keptConfigs: readonly string[];
+  readonly needrestart: NeedrestartAnswer | null;
 }
 
 /** Returns undefined if the step has not seen the end of an installation, as when the node refused to begin one. */
 export function installOutcomeOf(result: Json | undefined): InstallOutcome | undefined {
   if (result === null || typeof result !== 'object' || !('keptConfigs' in result)) return undefined;
-  const { touched, rebootDue, keptConfigs } = result;
+  const { touched, rebootDue, keptConfigs, needrestart } = result;
   return {
     touched: touched !== false,
     rebootDue: typeof rebootDue === 'boolean' ? rebootDue : null,
     keptConfigs: Array.isArray(keptConfigs) ? keptConfigs.map(String) : [],
+    needrestart: needrestartAnswerOf(needrestart),
+  };
+}
+
+function needrestartAnswerOf(stored: Json | undefined): NeedrestartAnswer | null {
+  if (stored === null || typeof stored !== 'object' || !('services' in stored)) return null;
+  const { services, oldMicrocode, failed } = stored;
+  return {
+    services: Array.isArray(services) ? services.map(String) : [],
+    oldMicrocode: oldMicrocode === true,
+    failed: typeof failed === 'string' ? failed : null,
   };
 }

@@ -32,10 +32,8 @@ export const updateCheck = defineCommand({
   },
 });
 
-const BY_HAND = 'The upgrade itself is done by hand, at the console, by the upgrade guide of Proxmox.';
-
 function upgradeCheckCard(node: string, found: MajorUpgradeCheck): Card {
-  const { checker, failures, warnings, passed, skipped, unfinished } = found;
+  const { checker, failures, warnings, notices, passed, skipped, unfinished } = found;
   if (checker === null)
     return {
       title: `No checker for a next major version: ${node}`,
@@ -43,7 +41,8 @@ function upgradeCheckCard(node: string, found: MajorUpgradeCheck): Card {
       lines: ['Proxmox ships it with the last updates of a version.', `Next: {root}update list ${node}`],
     };
   const findings = [...failures.map((line) => `FAIL: ${line}`), ...warnings.map((line) => `WARN: ${line}`)];
-  const details = [`${checker}: ${passed} passed, ${skipped} skipped`];
+  const details = [`${checker}: ${passed} passed, ${skipped} skipped`, ...notices.map((line) => `NOTICE: ${line}`)];
+  const byHand = `The upgrade is done by hand, by the guide of Proxmox. Before it, run ${checker} --full on ${node}: that also looks into containers, and mounts the stopped ones.`;
   if (unfinished !== null)
     return {
       title: `Check NOT finished: ${checker} on ${node}`,
@@ -55,14 +54,14 @@ function upgradeCheckCard(node: string, found: MajorUpgradeCheck): Card {
     return {
       title: `NOT ready for the next major version: ${node}, ${countOf(failures.length, 'failure')}`,
       tone: 'bad',
-      lines: [...findings, 'Next: fix each failure, then check again.', BY_HAND],
+      lines: [...findings, 'Next: fix each failure, then check again.', byHand],
       details,
     };
   const result = warnings.length > 0 ? countOf(warnings.length, 'warning') : 'no warning';
   return {
     title: `No failure, ${result}: ${checker} on ${node}`,
     tone: warnings.length > 0 ? 'warning' : 'good',
-    lines: [...findings, BY_HAND],
+    lines: [...findings, byHand],
     details,
   };
 }

@@ -23,6 +23,11 @@ export interface NodeUpdates {
   readonly refreshedAt: number | null;
   /** How each repository answered at that refresh. */
   readonly repositories: readonly RepositoryState[];
+  /**
+   * The suites of the node's release of Debian that no repository seems to carry: `trixie`, `trixie-security`. A mirror
+   * may hide one, so this is no obstacle, but the node is not "up to date". It is null if the node has not looked.
+   */
+  readonly missingSuites: readonly string[] | null;
   /** Why `update.install` would refuse now. A plan must refuse too while there is one. */
   readonly obstacles: readonly UpdateObstacle[];
   /** The bytes that are free and that the upgrade needs: on `/`, on `/boot` and on each ESP. `free` is null if unknown. */
@@ -34,10 +39,22 @@ export interface NodeUpdates {
   readonly rebootAfter: boolean | null;
   /** The reasons for both, as short phrases: `kernel 6.8.12-16-pve`, `intel-microcode`. */
   readonly rebootFor: readonly string[];
+  /** It is null if needrestart is not installed, or has not been asked since the boot. */
+  readonly needrestart: NeedrestartAnswer | null;
   /** It is another after each boot. */
   readonly bootId: string;
   /** In seconds. */
   readonly uptime: number;
+}
+
+/** What needrestart said at the last refresh or installation. Where it calls for a reboot, that is in `rebootFor`. */
+export interface NeedrestartAnswer {
+  /** The services that run code which an update has replaced. */
+  readonly services: readonly string[];
+  /** The CPU runs older microcode than is installed. */
+  readonly oldMicrocode: boolean;
+  /** Why it gave no answer. Then the other fields say nothing. */
+  readonly failed: string | null;
 }
 
 export interface PackageUpdate {
@@ -61,6 +78,7 @@ export interface RepositoryState {
 export const UPDATE_OBSTACLES = [
   'removes-proxmox',
   'major-version',
+  'ceph-major-version',
   /** An earlier `update.install` still runs. */
   'installing',
   'locked',
@@ -107,9 +125,10 @@ export interface UpdateStatus {
   /** The path of the whole log on the node, and its last lines. */
   readonly logFile: string | null;
   readonly log: readonly string[];
-  /** These four are as they are now, and mean the same as in {@link NodeUpdates}. */
+  /** These five are as they are now, and mean the same as in {@link NodeUpdates}. */
   readonly rebootDue: boolean | null;
   readonly rebootFor: readonly string[];
+  readonly needrestart: NeedrestartAnswer | null;
   readonly bootId: string;
   readonly uptime: number;
 }
@@ -120,6 +139,7 @@ export interface MajorUpgradeCheck {
   readonly checker: string | null;
   readonly failures: readonly string[];
   readonly warnings: readonly string[];
+  readonly notices: readonly string[];
   readonly passed: number;
   readonly skipped: number;
   /** It is null if the checker came to its summary. Otherwise it says why not, and the lists are not whole. */

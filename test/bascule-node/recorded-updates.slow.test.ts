@@ -44,6 +44,7 @@ test('the twin refuses and installs in the same words', async () => {
   await says('updates/changed');
   await says('updates/install');
   await clock.advance(1);
+  packages.needrestart = gist(recording('updates/installed').answer).needrestart;
   await says('updates/installed');
   await saysOf('updates/changed-late', (answer) => Object.keys(answer));
   expect(packages.offered.install).toEqual([]);

@@ -38,6 +38,12 @@ const installCall = (digest: string, run: string) => ({
   seconds: 600,
 });
 const untilEnded = (run: string) => machine.until(`! systemctl is-active --quiet bascule-update-${run}`, 300);
+/** This stands in for needrestart, and knows only the arguments of its batch mode. */
+async function installNeedrestart(...fields: string[]): Promise<void> {
+  afterwards('rm /usr/sbin/needrestart');
+  const printed = ['VER: 3.6', ...fields].map((field) => `echo 'NEEDRESTART-${field}'\n`).join('');
+  await machine.put('/usr/sbin/needrestart', `#!/bin/sh\n[ "$*" = '-b -r l' ] || exit 1\n${printed}`, '0755');
+}
 const codesOf = ({ obstacles }: { obstacles: readonly { code: string }[] }) => obstacles.map(({ code }) => code);
 
 test('a node that was never refreshed is not up to date; a refresh finds what waits and leaves apt’s lists alone', async () => {
@@ -54,6 +60,7 @@ test('a node that was never refreshed is not up to date; a refresh finds what wa
     held: ['frozen'],
     complete: true,
     downloadBytes: expect.toSatisfy((bytes) => bytes > 30_000),
+    missingSuites: ['bookworm'],
     obstacles: [],
     kernel: { bootsAfter: '99.1.0-1-pve' },
     rebootDue: false,
@@ -133,7 +140,10 @@ test('packages that change after the approval, even in the last moment, are not 
 test('dpkg outlives its caller and a stop of its unit, runs once, and keeps an edited config file', async () => {
   const { digest } = await machine.reader.updates(NODE);
   const call = installCall(digest, 'run-1');
-  await machine.sh('touch /run/app-waits');
+  await installNeedrestart('KSTA: 3', 'UCSTA: 2', 'SVC: cron.service', 'SVC: pve-container@101.service');
+  await machine.sh(`
+    touch /run/app-waits; cd /var/lib/bascule-updates/runs
+    for days in $(seq 181 200); do touch -d "$days days ago" old-$days.json old-$days.log; done`);
   expect(await told('updates/install', 'update.install', call.args)).toMatchObject({ installs: 1, removes: 0 });
   await machine.until('grep -x 2 /var/log/app-installs');
   await machine.sh('systemctl stop --no-block bascule-update-run-1');
@@ -141,10 +151,27 @@ test('dpkg outlives its caller and a stop of its unit, runs once, and keeps an e
   expect(await writer.probe(call, 'run-1')).toMatchObject({ state: 'running' });
 
   await machine.sh('rm /run/app-waits');
-  await machine.until('grep -q done /var/lib/bascule-updates/runs/run-1.json');
+  await machine.until("! systemctl list-units --no-legend 'bascule-update-*' | grep -q .");
   const probe = await told('updates/installed', 'update.install', call.args, 'probe');
   expect(probe).toMatchObject({ state: 'done', keptConfigs: ['/etc/app.conf'], rebootDue: false });
+  expect(probe.needrestart).toEqual({
+    services: ['cron.service', 'pve-container@.service'],
+    oldMicrocode: true,
+    failed: null,
+  });
+  const kept = await machine.sh(
+    'cd /var/lib/bascule-updates/runs; ls late.json old-199.* old-200.* 2> /dev/null || true',
+  );
+  expect(kept).toBe('late.json\nold-199.json\nold-199.log\n');
   expect(await machine.sh('cat /var/log/app-installs /etc/app.conf')).toBe('1\n2\nversion=1\nedited\n');
+});
+
+test('a new build of the running kernel, which needrestart has found, makes a reboot due', async () => {
+  await installNeedrestart('KSTA: 2', 'UCSTA: 1');
+  expect(await told('updates/needrestart', 'update.refresh', {})).toMatchObject({
+    rebootDue: true,
+    rebootFor: [expect.stringMatching(/^a new build of kernel \d/)],
+  });
 });
 
 test('a package whose script fails is named with the cause', async () => {
@@ -160,12 +187,13 @@ test('a package whose script fails is named with the cause', async () => {
 
 test('the checker for the next major version is read in spite of its colours', async () => {
   afterwards('rm /usr/bin/pve8to9');
-  const printed = String.raw`\033[32mPASS: a\n\033[0mSKIP: b\n\033[0m\033[33mWARN: c\n\td\n\033[0m\033[1;31mFAIL: e\n\033[0m\nFAILURES: 1\n`;
-  await machine.put('/usr/bin/pve8to9', `#!/bin/sh\nprintf '${printed}'\n`, '0755');
+  const printed = String.raw`\033[32mPASS: a\n\033[0mSKIP: b\n\033[0m\033[33mWARN: c\n\td\n\033[0m\033[1mNOTICE: f\n\033[0m\033[1;31mFAIL: e\n\033[0m\nFAILURES: 1\n`;
+  await machine.put('/usr/bin/pve8to9', `#!/bin/sh\n[ $# = 0 ] && printf '${printed}'\n`, '0755');
   expect(await told('updates/check', 'update.check', {})).toEqual({
     checker: 'pve8to9',
     failures: ['e'],
     warnings: ['c d'],
+    notices: ['f'],
     passed: 1,
     skipped: 1,
     unfinished: null,

@@ -117,9 +117,9 @@ function describeInstallation(
 
 function probe({ run }: InstallArgs, { agent }: AgentCall): object {
   const status = statusOf(run, agent);
-  const { touched, rebootDue, keptConfigs } = status;
+  const { touched, rebootDue, keptConfigs, needrestart } = status;
   const state = status.state === 'failed' ? 'partial' : status.state;
-  return { state, evidence: describeInstallation(run, status), touched, rebootDue, keptConfigs };
+  return { state, evidence: describeInstallation(run, status), touched, rebootDue, keptConfigs, needrestart };
 }
 
 export const updateInstallVerbs: AgentVerbs = {

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { cephUpgradeObstacles, changesMajorVersion } from '../../../src/core/ceph-upgrade.ts';
 import type {
   MajorUpgradeCheck,
   NodeUpdates,
@@ -38,6 +39,7 @@ export function bootFactsOf({ world, node }: AgentState) {
   return {
     rebootDue,
     rebootFor: rebootDue ? [`kernel ${boots}`] : [],
+    needrestart: packages.needrestart ?? null,
     bootId: sha256(`${node} ${packages.bootedAt}`).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5'),
     uptime: Math.floor(toSeconds(world.clock.now() - packages.bootedAt)),
   };
@@ -47,9 +49,6 @@ const isInstalling = ({ installations }: SimulatedPackages): boolean =>
   [...installations.values()].some(({ state }) => state === 'running');
 
 type OfferedPackage = SimulatedUpgrade['install'][number];
-
-const changesMajor = ({ from, to }: OfferedPackage): boolean =>
-  from !== null && Number.parseInt(from, 10) !== Number.parseInt(to, 10);
 
 function packageObstacles({ install, remove }: SimulatedUpgrade, kept: readonly OfferedPackage[]): UpdateObstacle[] {
   const found: UpdateObstacle[] = [];
@@ -61,7 +60,7 @@ function packageObstacles({ install, remove }: SimulatedUpgrade, kept: readonly 
       next: 'check the repositories of the node: one of Proxmox is missing, or is for another release of Debian',
     });
   const major = install.find(
-    (offered) => ['proxmox-ve', 'pve-manager', 'base-files'].includes(offered.name) && changesMajor(offered),
+    (offered) => ['proxmox-ve', 'pve-manager', 'base-files'].includes(offered.name) && changesMajorVersion(offered),
   );
   if (major)
     found.push({
@@ -69,7 +68,7 @@ function packageObstacles({ install, remove }: SimulatedUpgrade, kept: readonly 
       why: `the upgrade would take ${major.name} from ${major.from ?? ''} to ${major.to}, another major version`,
       next: 'do that by hand, as the upgrade guide of Proxmox says',
     });
-  const mixed = kept.find((offered) => offered.name === 'pve-manager' && changesMajor(offered));
+  const mixed = kept.find((offered) => offered.name === 'pve-manager' && changesMajorVersion(offered));
   if (mixed && !major)
     found.push({
       code: 'major-version',
@@ -148,7 +147,14 @@ export function listNodeUpdates(agent: AgentState): NodeUpdates {
     downloadBytes,
     refreshedAt: lists?.at ?? null,
     repositories: lists?.repositories ?? [],
-    obstacles: [...packageObstacles(upgrade, kept), ...dpkgObstacles(packages), ...unread, ...spaceObstacles(space)],
+    missingSuites: lists?.missingSuites ?? null,
+    obstacles: [
+      ...packageObstacles(upgrade, kept),
+      ...cephUpgradeObstacles(upgrade),
+      ...dpkgObstacles(packages),
+      ...unread,
+      ...spaceObstacles(space),
+    ],
     space,
     kernel: {
       running: runningKernel,
@@ -181,19 +187,32 @@ function refresh(agent: AgentState): NodeUpdates {
   const repositories: RepositoryState[] = [
     { name: `http://deb.debian.org/debian ${suite}`, state: 'ok', why: null },
     proxmoxRepository(packages, suite),
-    { name: `http://security.debian.org/debian-security ${suite}-security`, state: 'ok', why: null },
   ];
   const upgrade = structuredClone(packages.offered);
+  const missingSuites: string[] = [];
+  if (packages.lacksSecurityRepository) {
+    missingSuites.push(`${suite}-security`);
+    upgrade.install = upgrade.install.filter(({ security }) => !security);
+  } else {
+    repositories.push({ name: `http://security.debian.org/debian-security ${suite}-security`, state: 'ok', why: null });
+  }
   if (packages.repositoryFault)
     upgrade.install = upgrade.install.filter(({ name }) => !/^(proxmox|pve|qemu)-/.test(name));
-  packages.lists = { at: agent.now(), upgrade, repositories };
+  packages.lists = { at: agent.now(), upgrade, repositories, missingSuites };
   return listNodeUpdates(agent);
 }
 
 function checkMajorUpgrade({ world, node }: AgentState): MajorUpgradeCheck {
   if (world.pve !== '8.4')
-    return { checker: null, failures: [], warnings: [], passed: 0, skipped: 0, unfinished: null };
-  return { checker: 'pve8to9', ...packagesOf(world, node).checker, passed: 38, skipped: 5, unfinished: null };
+    return { checker: null, failures: [], warnings: [], notices: [], passed: 0, skipped: 0, unfinished: null };
+  return {
+    checker: 'pve8to9',
+    notices: [],
+    ...packagesOf(world, node).checker,
+    passed: 38,
+    skipped: 5,
+    unfinished: null,
+  };
 }
 
 export const updateListVerbs: AgentVerbs = {

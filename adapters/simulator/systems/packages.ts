@@ -1,5 +1,5 @@
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
-import type { PackageUpdate, RepositoryState } from '../../../src/core/node-updates.ts';
+import type { NeedrestartAnswer, PackageUpdate, RepositoryState } from '../../../src/core/node-updates.ts';
 import type { World } from '../cluster/world.ts';
 
 /** The packages of each node. Tests and the demo's switches change the object that `packagesOf` returns. */
@@ -22,7 +22,7 @@ export interface SimulatedPackages {
   /** What the repositories offer now. The node learns of a change at its next refresh. */
   offered: SimulatedUpgrade;
   /** What the node's last refresh found. It is undefined before the first. */
-  lists?: { at: number; upgrade: SimulatedUpgrade; repositories: RepositoryState[] };
+  lists?: { at: number; upgrade: SimulatedUpgrade; repositories: RepositoryState[]; missingSuites: string[] };
   held: string[];
   /** The kernels in /boot, oldest first. */
   kernels: string[];
@@ -31,6 +31,10 @@ export interface SimulatedPackages {
   /** The boot that `runningKernel` belongs to. */
   bootedAt: number;
   repositoryFault?: 'down' | 'subscription';
+  /** The node has no source for Debian's security updates. */
+  lacksSecurityRepository?: boolean;
+  /** What needrestart says until the next boot. It is undefined where that is not installed. */
+  needrestart?: NeedrestartAnswer;
   /** The program that holds apt's lock. */
   lockedBy?: string;
   /** The packages that dpkg has left half configured. */
@@ -45,7 +49,7 @@ export interface SimulatedPackages {
   /** How long an installation takes. By default it takes as long as three tasks. */
   installMs?: number;
   /** What the checker for the next major version finds. */
-  checker: { failures: string[]; warnings: string[] };
+  checker: { failures: string[]; warnings: string[]; notices?: string[] };
   /** The key is the id of the run. */
   readonly installations: Map<string, SimulatedInstallation>;
 }
@@ -97,6 +101,7 @@ export function packagesOf(world: World, node: string): SimulatedPackages {
 function noticeBoot(packages: SimulatedPackages, bootedAt: number): void {
   packages.bootedAt = bootedAt;
   packages.runningKernel = kernelThatBoots(packages);
+  packages.needrestart &&= { ...packages.needrestart, services: [] };
   for (const installation of packages.installations.values()) {
     if (installation.state !== 'running') continue;
     Object.assign(installation, { state: 'failed', touched: true, why: 'it was cut off: the node has rebooted' });

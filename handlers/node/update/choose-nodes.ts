@@ -3,13 +3,13 @@ import type { Node } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail, failure } from '../../../src/core/failure.ts';
 import type { NodeUpdates } from '../../../src/core/node-updates.ts';
-import type { PlanGuard } from '../../../src/core/plan.ts';
+import type { PlanGuard, PlanRisk } from '../../../src/core/plan.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
 import { defineOption, labelReader } from '../../options/define.ts';
 import { readFreshUpdates } from '../../update/packages/read.ts';
-import { upgradeCheckOffer } from '../../update/packages/words.ts';
+import { describeMissingSuites, linesByNodes, upgradeCheckOffer } from '../../update/packages/words.ts';
 import type { NodeTurn, NodeUpdateRequest } from './intent.ts';
 
 const readNodeName = labelReader('the name of a node');
@@ -37,6 +37,8 @@ interface ChosenNodes {
   readonly chosen: readonly NodeToUpdate[];
   readonly upToDate: readonly string[];
   readonly guards: readonly PlanGuard[];
+  /** It names the nodes that lack a repository of Debian, also those with nothing to do. */
+  readonly gaps: readonly PlanRisk[];
 }
 
 export const hasPackagesToChange = ({ install, remove }: NodeUpdates): boolean => install.length + remove.length > 0;
@@ -67,7 +69,15 @@ export async function chooseNodesToUpdate(
   assertNoObstacle(found, what);
   const hasWork = ({ updates, reboot }: NodeToUpdate) => hasPackagesToChange(updates) || reboot !== 'no';
   const upToDate = found.filter((one) => !hasWork(one)).map(({ node }) => node.name);
-  return { chosen: found.filter(hasWork), upToDate, guards };
+  return { chosen: found.filter(hasWork), upToDate, guards, gaps: missingRepositoryRisks(found) };
+}
+
+function missingRepositoryRisks(found: readonly NodeToUpdate[]): readonly PlanRisk[] {
+  const lacking = found.flatMap(({ node, updates }) => {
+    const says = describeMissingSuites(updates);
+    return says === undefined ? [] : [{ node: node.name, says }];
+  });
+  return lacking.length > 0 ? [{ code: 'missing-repository', says: linesByNodes(lacking).join(' ') }] : [];
 }
 
 /** A node may itself be called `all`. */
@@ -91,9 +101,7 @@ function assertNoObstacle(found: readonly NodeToUpdate[], what: string): void {
   const major = obstacles.find(({ code }) => code === 'major-version');
   const first = major ?? obstacles[0];
   if (!first) return;
-  const lines = [...Map.groupBy(obstacles, ({ why }) => why)].map(
-    ([why, same]) => `${same.map(({ node }) => node).join(', ')}: ${why}`,
-  );
+  const lines = linesByNodes(obstacles.map(({ node, why }) => ({ node, says: why })));
   const next = major
     ? `that upgrade is done by hand. First see what Proxmox has against it: {root}update check ${major.node}`
     : first.next;

@@ -4,7 +4,7 @@ import type { Plan, PlannedStep } from '../../../src/core/plan.ts';
 import type { RunRecord, StepRecord } from '../../../src/core/request.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { type InstallOutcome, installOutcomeOf } from '../../operations/update-steps.ts';
-import { nodeUpdateOffer } from '../../update/packages/words.ts';
+import { describeOldServices, linesByNodes, nodeUpdateOffer } from '../../update/packages/words.ts';
 import { nodeReturnOffer } from '../drain/last-drain.ts';
 import { MOST_NODE_LINES, type NodeTurn, type NodeUpdateIntent, updateStepName } from './intent.ts';
 
@@ -55,7 +55,7 @@ export function turnStateLines(states: readonly TurnState[]): string[] {
   let lines = states.map((state) => `${state.turn.node}: ${describeTurnState(state)}`);
   if (states.length > MOST_NODE_LINES)
     lines = [...Map.groupBy(states, describeTurnState)].map(([text, same]) => `${nodeNames(same)}: ${text}`);
-  return [...lines, ...keptConfigLines(states)];
+  return [...lines, ...keptConfigLines(states), ...oldServiceLines(states)];
 }
 
 function describeTurnState(state: TurnState): string {
@@ -95,6 +95,15 @@ function keptConfigLines(states: readonly TurnState[]): readonly string[] {
     const keeps = same.length > 1 ? 'keep their' : 'keeps its';
     return `${nodeNames(same)} ${keeps} own ${files}. Compare with the new version, *.dpkg-dist.`;
   });
+}
+
+/** This is what needrestart said after the installation, which a reboot has made void. */
+function oldServiceLines(states: readonly TurnState[]): readonly string[] {
+  const found = states.flatMap(({ turn, outcome, reboot }) => {
+    const says = wasSent(reboot) ? undefined : describeOldServices(outcome?.needrestart ?? null);
+    return says === undefined ? [] : [{ node: turn.node, says }];
+  });
+  return linesByNodes(found);
 }
 
 export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pick<CardWithOffers, 'lines' | 'offers'> {

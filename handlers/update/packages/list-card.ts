@@ -6,7 +6,10 @@ import { toSeconds } from '../../../src/core/time-units.ts';
 import { type Attempt, answerOf } from '../../cluster/reading/attempt.ts';
 import {
   countSecurityUpdates,
+  describeMissingSuites,
+  describeOldServices,
   describeUpdateCount,
+  linesByNodes,
   mostImportantPackagesFirst,
   nodeUpdateOffer,
   upgradeCheckOffer,
@@ -27,9 +30,10 @@ interface ListScene {
 type Answered = { readonly node: string; readonly updates: NodeUpdates };
 
 const waitingCount = ({ install, remove }: NodeUpdates): number => install.length + remove.length;
+const lacksRepository = ({ missingSuites }: NodeUpdates): boolean => Boolean(missingSuites?.length);
 const namesOf = (nodes: readonly { readonly node: string }[]): string => nodes.map(({ node }) => node).join(', ');
 
-/** A node that was not reached, or that could not read a repository, is never up to date. */
+/** A node that was not reached, or that lacks a repository or could not read one, is never up to date. */
 export function updateListCard(found: readonly UpdatesOfNode[], scene: ListScene): CardWithOffers {
   if (found.length === 0) return { title: `No node that you may see: cluster ${scene.cluster}`, tone: 'plain' };
   const answered = found.flatMap(({ node, answer }) => ('value' in answer ? [{ node, updates: answer.value }] : []));
@@ -38,7 +42,7 @@ export function updateListCard(found: readonly UpdatesOfNode[], scene: ListScene
   const ready = withWork.filter(({ updates }) => updates.obstacles.length === 0);
   const major = answered.find(({ updates }) => updates.obstacles.some(({ code }) => code === 'major-version'));
 
-  const lines = problemLines(found);
+  const lines = linesByNodes(found.flatMap(({ node, answer }) => problemsOf(answer).map((says) => ({ node, says }))));
   const offers: CommandOffer[] = [];
   if (scene.keepsLists) {
     lines.push('The lists were not refreshed, since an update waits or runs: {root}approval list');
@@ -51,8 +55,10 @@ export function updateListCard(found: readonly UpdatesOfNode[], scene: ListScene
   if (major) offers.push(upgradeCheckOffer(major.node));
 
   const [only] = found.length === 1 ? answered : [];
-  const hasProblem = unknown.length > 0 || answered.some(({ updates }) => updates.obstacles.length > 0);
-  let tone: CardWithOffers['tone'] = withWork.length > 0 ? 'plain' : 'good';
+  const hasProblem =
+    unknown.length > 0 || answered.some(({ updates }) => updates.obstacles.length > 0 || lacksRepository(updates));
+  const mayRunOldCode = answered.some(({ updates }) => describeOldServices(updates.needrestart) !== undefined);
+  let tone: CardWithOffers['tone'] = withWork.length > 0 || mayRunOldCode ? 'plain' : 'good';
   if (hasProblem) tone = 'warning';
   return {
     title: listTitle(answered, unknown, only?.node ?? `cluster ${scene.cluster}`),
@@ -69,6 +75,8 @@ function listTitle(answered: readonly Answered[], unknown: readonly UpdatesOfNod
   const rebootDue = answered.filter(({ updates }) => updates.rebootDue);
   const parts: string[] = [];
   if (unknown.length > 0) parts.push(`Updates UNKNOWN on ${namesOf(unknown)}`);
+  const lacking = answered.filter(({ updates }) => lacksRepository(updates));
+  if (lacking.length > 0) parts.push(`Debian repository NOT found on ${namesOf(lacking)}`);
   if (waiting.length > 0) {
     const total = waiting.reduce((sum, { updates }) => sum + waitingCount(updates), 0);
     const security = waiting.reduce((sum, { updates }) => sum + countSecurityUpdates(updates), 0);
@@ -79,18 +87,14 @@ function listTitle(answered: readonly Answered[], unknown: readonly UpdatesOfNod
   if (rebootDue.length > 0) parts.push(`${parts.length > 0 ? 'reboot' : 'Reboot'} due on ${namesOf(rebootDue)}`);
   if (parts.length > 0) return parts.join('; ');
   if (answered.some(({ updates }) => updates.keptBack.length > 0)) return `Only updates that are kept back: ${subject}`;
+  const stale = answered.filter(({ updates }) => updates.needrestart?.services.length);
+  if (stale.length > 0) return `No updates wait, but services run old libraries on ${namesOf(stale)}`;
   return `Up to date: ${subject}`;
-}
-
-/** Nodes with the same problem share a line. */
-function problemLines(found: readonly UpdatesOfNode[]): string[] {
-  const problems = found.flatMap(({ node, answer }) => problemsOf(answer).map((says) => ({ node, says })));
-  return [...Map.groupBy(problems, ({ says }) => says)].map(([says, nodes]) => `${namesOf(nodes)}: ${says}`);
 }
 
 function problemsOf(answer: Attempt<NodeUpdates>): readonly string[] {
   if ('failed' in answer) return [`not checked, ${answer.failed}`];
-  const { repositories, obstacles, keptBack } = answer.value;
+  const { repositories, obstacles, keptBack, needrestart } = answer.value;
   const broken = repositories.filter(({ state }) => state !== 'ok');
   const problems = broken.map(({ name, state, why }) => {
     const fault = state === 'subscription' ? 'wants a SUBSCRIPTION' : `is ${state.toUpperCase()}`;
@@ -104,7 +108,9 @@ function problemsOf(answer: Attempt<NodeUpdates>): readonly string[] {
     );
   }
   if (keptBack.length > 0) problems.push(`apt keeps back ${keptBack.join(', ')}`);
-  return problems;
+  return [...problems, describeMissingSuites(answer.value), describeOldServices(needrestart)].filter(
+    (line) => line !== undefined,
+  );
 }
 
 function nodeTable(found: readonly UpdatesOfNode[]): Table {
@@ -113,8 +119,10 @@ function nodeTable(found: readonly UpdatesOfNode[]): Table {
     const updates = answer.value;
     const count = waitingCount(updates);
     let waits = String(count);
-    if (!updates.complete) waits = count > 0 ? `${count} or more` : 'UNKNOWN';
-    return [node, waits, count > 0 ? String(countSecurityUpdates(updates)) : '', describeRebootNeed(updates)];
+    if (!updates.complete || lacksRepository(updates)) waits = count > 0 ? `${count} or more` : 'UNKNOWN';
+    let security = count > 0 ? String(countSecurityUpdates(updates)) : '';
+    if (updates.missingSuites?.some((suite) => suite.endsWith('-security'))) security = 'UNKNOWN';
+    return [node, waits, security, describeRebootNeed(updates)];
   });
   return { columns: ['Node', 'Updates', 'Security', 'Reboot'], rows };
 }
@@ -137,10 +145,13 @@ function packageTable({ install, remove }: NodeUpdates): Table {
 }
 
 function detailLine({ node, updates }: Answered, now: number): string {
-  const { kernel, refreshedAt, rebootFor } = updates;
+  const { kernel, refreshedAt, rebootFor, missingSuites, needrestart } = updates;
   const parts = [`runs kernel ${kernel.running}`];
   if (kernel.pinned !== null) parts.push(`${kernel.pinned} is pinned`);
   if (rebootFor.length > 0) parts.push(`a reboot is for ${rebootFor.join(', ')}`);
+  if (needrestart?.oldMicrocode) parts.push('its CPU runs older microcode than is installed');
+  if (refreshedAt !== null && missingSuites === null)
+    parts.push('a missing Debian repository is noticed only by program 1.8.0');
   if (refreshedAt === null) parts.push('has no package lists yet');
   else parts.push(`lists are ${formatAge(Math.max(0, toSeconds(now) - refreshedAt))} old`);
   return `${node}: ${parts.join('; ')}`;

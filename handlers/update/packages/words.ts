@@ -1,5 +1,5 @@
 import type { CommandOffer } from '../../../src/core/card.ts';
-import type { NodeUpdates, PackageUpdate } from '../../../src/core/node-updates.ts';
+import type { NeedrestartAnswer, NodeUpdates, PackageUpdate } from '../../../src/core/node-updates.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 
 export const countSecurityUpdates = ({ install }: NodeUpdates): number =>
@@ -9,6 +9,31 @@ export const countSecurityUpdates = ({ install }: NodeUpdates): number =>
 export function describeUpdateCount(updates: number, security: number): string {
   if (security === 0) return countOf(updates, 'update');
   return `${countOf(updates, 'update')} (${security} security)`;
+}
+
+/** It is undefined where no repository of Debian is known to be missing. */
+export function describeMissingSuites({ missingSuites }: NodeUpdates): string | undefined {
+  if (!missingSuites?.length) return undefined;
+  return `NO repository found for Debian's ${missingSuites.join(' and ')}, so updates may be missing. Add it in Proxmox, under Updates → Repositories, unless a mirror has it under another name.`;
+}
+
+const SHOWN_SERVICES = 8;
+
+/** It is undefined where needrestart is not installed, or has found no service. */
+export function describeOldServices(answer: NeedrestartAnswer | null): string | undefined {
+  if (!answer) return undefined;
+  if (answer.failed !== null) return `it is UNKNOWN which services run old libraries. needrestart: ${answer.failed}`;
+  const { services } = answer;
+  if (services.length === 0) return undefined;
+  const names = services.slice(0, SHOWN_SERVICES).map((name) => name.replace(/@?\.service$/, ''));
+  const more = services.length > SHOWN_SERVICES ? ` and ${services.length - SHOWN_SERVICES} more` : '';
+  return `old libraries are still in use by ${names.join(', ')}${more}, until a restart or a reboot.`;
+}
+
+/** Nodes of which the same is said share a line. */
+export function linesByNodes(said: readonly { readonly node: string; readonly says: string }[]): string[] {
+  const bySaying = Map.groupBy(said, ({ says }) => says);
+  return [...bySaying].map(([says, same]) => `${same.map(({ node }) => node).join(', ')}: ${says}`);
 }
 
 const CORE_PACKAGE = /^(proxmox-|pve-|qemu-server|corosync|ceph|zfs)/;

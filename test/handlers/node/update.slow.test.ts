@@ -84,9 +84,14 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
   expect(reboots()).toEqual(['ovh1', 'ovh2']);
   expect(places()).toEqual(before);
 
+  for (const node of ['ovh3', 'ovh4'])
+    packages(node).needrestart = { services: ['cron.service'], oldMicrocode: false, failed: null };
   await world.oscar.clicks('Go on with the rest');
   await world.nina.clicks('Approve', 'update 2 nodes');
-  expect(await world.oscar.reads('Updated: 2 nodes')).toContain('ovh4: 3 packages updated, no reboot');
+  const done = await world.oscar.reads('Updated: 2 nodes');
+  expect(done).toContain('ovh4: 3 packages updated, no reboot');
+  expect(done).toMatch(/(?<!ovh3, )ovh4: old libraries are still in use by cron/);
+  delete packages('ovh4').needrestart;
   expect(reboots()).toEqual(['ovh1', 'ovh2', 'ovh3']);
   expect(places()).toEqual(before);
   await world.oscar.says('update list');
@@ -244,9 +249,10 @@ test('a node that is not reached, or whose repository is down, is not up to date
   await open();
   for (const node of ['ovh1', 'ovh2', 'ovh3']) packages(node).offered.install = [];
   packages('ovh2').repositoryFault = 'down';
+  packages('ovh3').lacksSecurityRepository = true;
   await world.simulator.unplug('ovh4');
   await world.oscar.says('update list');
-  const card = await world.oscar.reads('Updates UNKNOWN on ovh2, ovh4');
+  const card = await world.oscar.reads('Updates UNKNOWN on ovh2, ovh4; Debian repository NOT found on ovh3');
   expect(card).toMatch(/ovh2: repository \S+ \S+ is DOWN/);
   expect(card).toContain('ovh4: not checked, it is unreachable');
 });

@@ -113,23 +113,54 @@ sub fetch_package_lists {
     # repository of an older version.
     my $installed = installed_proxmox_version() // return \@states;
     my $major = major_of($installed);
-    my @offers = command('apt-cache', [apt_options(), 'madison', 'pve-manager'])->{out} =~ /^[^|\n]+[|][ ]*(?:\d+:)?(\d+)/mgx;
-    return \@states if grep { $_ >= $major } @offers;
+    return \@states if grep { $_ >= $major } offered_major_versions('pve-manager');
     return [@states, repository_state('the sources of apt', "$NO_PROXMOX $major")];
+}
+
+sub apt_cache {
+    my (@arguments) = @_;
+    my $said = command('apt-cache', [apt_options(), @arguments]);
+    return ok($said) ? $said->{out} : unreadable('apt-cache said: ' . apt_error($said));
+}
+
+# madison also lists source packages, which apt cannot install.
+sub offered_major_versions {
+    my ($package) = @_;
+    return apt_cache('madison', $package) =~ /^[^|\n]+[|][ ]*(?:\d+:)?(\d+).*[ ]Packages$/mgx;
+}
+
+# Returns the suites of the node's own release that no source seems to carry. A mirror may call them anything, so this is
+# never an obstacle. The base is known by its content: the version of base-files is the release.
+sub missing_debian_suites {
+    my %os = (file_text('/etc/os-release') // '') =~ /^(VERSION_ID|VERSION_CODENAME)="?(\w+)/mgx;
+    my ($release, $codename) = @os{qw(VERSION_ID VERSION_CODENAME)};
+    return [] if !defined $release || !defined $codename;
+    my $has_base = grep { $_ eq $release } offered_major_versions('base-files');
+    # Each is the address and suite of one list, and on the next line what its Release file says of it.
+    my @lists = without_logins(apt_cache('policy')) =~ /^[ ]*[1-9]\d*[ ](.+[ ]Packages\n(?:[ ]+release[ ].*)?)/mgx;
+    my $other_release = qr/(?!\Q$codename\E)(?:stretch|buster|bullseye|bookworm|trixie|forky|duke)/x;
+    my $has_security = grep { m{[-_/=]security(?![a-z])}ix && !/c=(?:contrib|non-free)/x && (/\Q$codename\E/x || !/$other_release/x) } @lists;
+    return [$has_base ? () : $codename, $has_security ? () : "$codename-security"];
 }
 
 sub update_refresh {
     make_update_folders();
     sysopen my $lock, "$ROOT$UPDATES/refresh.lock", O_RDWR | O_CREAT | O_NOFOLLOW, oct 600 or unreadable("no lock in $UPDATES: $!");
+    my $is_renewed;
     if (!flock $lock, LOCK_EX | LOCK_NB) {
         # Another refresh is under way, and has its time limit. Its result serves both.
         flock $lock, LOCK_EX or unreadable("no lock in $UPDATES: $!");
     }
     elsif (!running_update_units()) {
         my $sources = apt_sources_digest();
-        write_update_record('refresh', { sources => $sources, repositories => fetch_package_lists(), at => time });
+        my $repositories = fetch_package_lists();
+        # A repository that failed has no list, and is not missing.
+        my $missing = (grep { $_->{state} ne 'ok' } @{$repositories}) ? [] : missing_debian_suites();
+        write_update_record('refresh', { sources => $sources, repositories => $repositories, missingSuites => $missing, at => time });
+        $is_renewed = 1;
     }
     close $lock or unreadable("the lock in $UPDATES: $!");
+    renew_needrestart() if $is_renewed;
     return update_list();
 }
 

@@ -20,13 +20,23 @@ sub kernel_in_package {
     return $name =~ /\A(?:proxmox-kernel|pve-kernel|linux-image)-(\d+[.]\d+[.]\d.*?)(?:-signed|-unsigned)?\z/x;
 }
 
-sub installed_kernels { return map { /\Avmlinuz-(\d[\w.+~-]*)\z/x } folder_names('/boot') }
+# The boot loaders pass over the copies that dpkg and people leave beside a kernel.
+sub installed_kernels { return map { /\Avmlinuz-(\d[\w.+~-]*)\z/x } grep { !/(?:[.](?:dpkg-\w+|old|sig)|~)\z/x } folder_names('/boot') }
 
 # A pin for the next boot wins over one for good.
 sub pinned_kernel { return first_line_of('/etc/kernel/next-boot-pin') // first_line_of('/etc/kernel/proxmox-boot-pin') }
 
-sub kernel_that_boots {
+# Where proxmox-boot-tool keeps ESPs, it copies only the kernels of Proxmox to them, and those added or pinned by hand.
+sub kernels_in_boot_menu {
     my (@releases) = @_;
+    return @releases if !defined file_text('/etc/kernel/proxmox-boot-uuids');
+    my %by_hand = map { $_ => 1 } map { split ' ', file_text("/etc/kernel/$_") // '' } qw(proxmox-boot-manual-kernels proxmox-boot-pin next-boot-pin);
+    return grep { /-pve/x || $by_hand{$_} } @releases;
+}
+
+sub kernel_that_boots {
+    my (@installed) = @_;
+    my @releases = kernels_in_boot_menu(@installed);
     my $pinned = pinned_kernel();
     return $pinned if defined $pinned && grep { $_ eq $pinned } @releases;
     my %padded = map { $_ => s/(\d+)/sprintf '%09d', $1/gerx } @releases;
@@ -53,16 +63,20 @@ sub packages_asking_for_reboot {
 # Returns whether a reboot is due (undef if that is unknown), and the reasons.
 sub reboot_verdict {
     my ($boots, @packages) = @_;
-    my %reasons = map { one_line($_) => 1 } @packages, packages_asking_for_reboot();
+    my $needrestart = needrestart_answer();
+    my %reasons = map { one_line($_) => 1 } @packages, packages_asking_for_reboot(), $needrestart ? @{ $needrestart->{rebootFor} } : ();
     $reasons{"kernel $boots"} = 1 if defined $boots && $boots ne running_kernel();
     return (defined $boots || %reasons ? flag(scalar keys %reasons) : undef, [sort keys %reasons]);
 }
 
 sub boot_facts {
     my ($due, $reasons) = reboot_verdict(kernel_that_boots(installed_kernels()));
-    my $uptime = first_line_of('/proc/uptime') // unreadable('the uptime is unknown');
-    return (rebootDue => $due, rebootFor => $reasons, bootId => boot_id(), uptime => int $uptime);
+    my $needrestart = needrestart_answer();
+    delete $needrestart->{rebootFor} if $needrestart;
+    return (rebootDue => $due, rebootFor => $reasons, needrestart => $needrestart, bootId => boot_id(), uptime => uptime());
 }
+
+sub uptime { return int(first_line_of('/proc/uptime') // unreadable('the uptime is unknown')) }
 
 sub boot_id { return first_line_of('/proc/sys/kernel/random/boot_id') // unreadable('the id of this boot is unknown') }
 

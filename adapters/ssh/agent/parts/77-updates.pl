@@ -99,11 +99,20 @@ sub proxmox_obstacles {
 
 # Where apt cannot install the pve-manager of the next version, it keeps that back and takes the rest of that version.
 sub mixed_version_obstacle {
-    my $said = command('apt-cache', [apt_options(), 'policy', 'pve-manager']);
-    my ($from, $to) = $said->{out} =~ /^[ ]+Installed:[ ]([!-~]+)\n[ ]+Candidate:[ ]([!-~]+)$/mx or unreadable('apt-cache said: ' . failure_reason($said));
+    my ($from, $to) = apt_cache('policy', 'pve-manager') =~ /^[ ]+Installed:[ ]([!-~]+)\n[ ]+Candidate:[ ]([!-~]+)$/mx or unreadable('apt-cache names no candidate for pve-manager');
     return if major_of($from) eq major_of($to);
     return obstacle('major-version', "the sources offer pve-manager $to, another major version: apt would keep $from and mix the packages of both",
         'correct the repositories of the node, or upgrade by hand, as the upgrade guide of Proxmox says');
+}
+
+# Every node has Ceph's client, which may go ahead. The daemons must be upgraded in an order of their own.
+sub ceph_obstacle {
+    my ($upgrade) = @_;
+    my @upgraded = grep { defined $_->{from} } @{ $upgrade->{install} };
+    return if !grep { $_->{name} =~ /\A(?:ceph-(?:mon|mgr|osd|mds)|radosgw)\z/x } @upgraded, @{ $upgrade->{remove} };
+    my ($major) = grep { $_->{name} =~ /\A(?:ceph-(?:common|mon|mgr|osd|mds)|radosgw)\z/x && major_of($_->{from}) ne major_of($_->{to}) } @upgraded or return;
+    return obstacle('ceph-major-version', "the upgrade would take Ceph from $major->{from} to $major->{to}, another major version",
+        'set the Ceph repository of the node back, or upgrade Ceph by hand, as the guide of Proxmox says');
 }
 
 sub list_obstacles {
@@ -149,7 +158,8 @@ sub update_list {
         downloadBytes => $download,
         refreshedAt   => $refresh ? $refresh->{at} : undef,
         repositories  => $refresh ? $refresh->{repositories} : [],
-        obstacles     => [proxmox_obstacles($upgrade), dpkg_obstacles($unfinished), @unread, space_obstacles($space)],
+        missingSuites => $refresh ? $refresh->{missingSuites} : undef,
+        obstacles     => [proxmox_obstacles($upgrade), ceph_obstacle($upgrade), dpkg_obstacles($unfinished), @unread, space_obstacles($space)],
         space         => $space,
         kernel        => { running => running_kernel(), boots => $boots, bootsAfter => $boots_after, pinned => pinned_kernel() },
         rebootAfter   => $reboot_after,
@@ -164,20 +174,24 @@ our $CHECKER_WAIT = 240;
 sub update_check {
     my $version = installed_proxmox_version() // unreadable('Proxmox VE is not installed');
     my $checker = 'pve' . major_of($version) . 'to' . (major_of($version) + 1);
-    return { checker => undef, failures => [], warnings => [], passed => 0, skipped => 0, unfinished => undef } if !-x ($PROGRAM{$checker} // '');
-    my $said = command($checker, ['--full'], { wait => $CHECKER_WAIT });
+    return { checker => undef, failures => [], warnings => [], notices => [], passed => 0, skipped => 0, unfinished => undef } if !-x ($PROGRAM{$checker} // '');
+    # With --full it would mount the disks of all stopped containers, without their locks, and a time limit would leave one mounted.
+    my $said = command($checker, [], { wait => $CHECKER_WAIT });
     # It prints colours also where there is no terminal, and resets them after each finding. Only that tells where one
     # ends, since its further lines, which often hold the remedy, need not be indented.
     my $text = $said->{out} =~ s/^\e\[0m/\0\n/mgrx =~ s/\e\[[\d;]*m//grx;
     my $end = qr/^(?:\0|=[ ]|(?:FAIL|WARN|PASS|SKIP|INFO|NOTICE):[ ])|\z/mx;
-    my %found = map { $_ => [map { visible(join(' ', split ' '), 900) } $text =~ /^$_:[ ](.*?)(?=$end)/msgx] } qw(FAIL WARN PASS SKIP);
+    my %found = map { $_ => [map { visible(join(' ', split ' '), 900) } $text =~ /^$_:[ ](.*?)(?=$end)/msgx] } qw(FAIL WARN NOTICE PASS SKIP);
+    # Perl's warnings come first, and what it died of comes last.
+    my ($cause) = reverse $said->{err} =~ /^(.*\S.*)$/mgx;
     return {
         checker    => $checker,
         failures   => $found{FAIL},
         warnings   => $found{WARN},
+        notices    => $found{NOTICE},
         passed     => scalar @{ $found{PASS} },
         skipped    => scalar @{ $found{SKIP} },
-        unfinished => $text =~ /^FAILURES:[ ]+\d/mx ? undef : failure_reason({ %{$said}, out => '' }),
+        unfinished => $text =~ /^FAILURES:[ ]+\d/mx ? undef : failure_reason({ %{$said}, out => '', err => $cause }),
     };
 }
 

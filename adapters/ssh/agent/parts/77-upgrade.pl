@@ -6,6 +6,19 @@ $PROGRAM{$_} = "/usr/bin/$_" for qw(systemd-run find);
 
 my $PACKAGES_CHANGED = 'the packages have changed since the approval';
 
+# A bot asks only about its latest run on a node, but several bots may share one, and a run may stay in doubt for long.
+my $KEPT_RUNS = 20;
+my $KEPT_RUN_SECONDS = 180 * 86_400;
+
+# What cannot be removed now is tried again at the next update, and must not stop this one.
+sub prune_update_runs {
+    my $folder = "$ROOT$UPDATES/runs";
+    my %written = map { $_ => (lstat "$folder/$_.json")[9] // time } map { /\A([\w.:-]+)[.]json\z/x } folder_names("$UPDATES/runs");
+    my @runs = sort { $written{$b} <=> $written{$a} } keys %written;
+    unlink "$folder/$_.log", "$folder/$_.json" for grep { $written{$_} < time - $KEPT_RUN_SECONDS } @runs[$KEPT_RUNS .. $#runs];
+    return;
+}
+
 sub update_log_file { my ($run) = @_; return "$UPDATES/runs/$run.log" }
 
 sub running_update_units {
@@ -43,6 +56,7 @@ sub update_install {
 sub start_update_unit {
     my ($run, $record) = @_;
     make_update_folders();
+    prune_update_runs();
     write_update_record("runs/$run", $record);
     my @settings = map { "--property=$_" } qw(KillMode=process SendSIGKILL=no TimeoutStopSec=infinity OOMPolicy=continue);
     my $said = command('systemd-run', ['--quiet', '--collect', "--unit=bascule-update-$run.service", '--description=Update by Bascule', @settings, calling_self('update_worker', $run)]);
@@ -58,7 +72,9 @@ sub update_worker {
     my ($run) = @_;
     %ENV = (    ## no critic (RequireLocalizedPunctuationVars)
         PATH => '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL => 'C', LANG => 'C', HOME => '/root', DEBIAN_FRONTEND => 'noninteractive',
-        UCF_FORCE_CONFFOLD => 1, APT_LISTCHANGES_FRONTEND => 'none', APT_LISTBUGS_FRONTEND => 'none', NEEDRESTART_MODE => 'l',
+        UCF_FORCE_CONFFOLD => 1, APT_LISTCHANGES_FRONTEND => 'none', APT_LISTBUGS_FRONTEND => 'none',
+        # The hook of needrestart must restart nothing, and has no time limit. The mode serves where a hook of the site calls it.
+        NEEDRESTART_SUSPEND => 1, NEEDRESTART_MODE => 'l',
     );
     # Unlike IGNORE, a handler is not inherited by the scripts of packages.
     local @SIG{qw(TERM INT HUP)} = (sub { return }) x 3;
@@ -69,7 +85,13 @@ sub update_worker {
     my @options = map { ('-o', $_) } "DPkg::Pre-Install-Pkgs::=@gate", "DPkg::Tools::Options::$gate[0]::Version=2",
       qw(DPkg::Options::=--force-confdef DPkg::Options::=--force-confold DPkg::Use-Pty=0 DPkg::Lock::Timeout=60);
     my $status = system { $PROGRAM{'apt-get'} } $PROGRAM{'apt-get'}, '-q', '-y', apt_options(), @options, 'dist-upgrade';
-    write_update_record("runs/$run", ended_update($run, $status));
+    my $record = ended_update($run, $status);
+    my $asks = $record->{touched} && -x $PROGRAM{needrestart};
+    # The result is on the disk before needrestart is asked, so that nothing which happens to that can change it.
+    write_update_record("runs/$run", { %{$record}, asksNeedrestart => flag($asks) });
+    return 0 if !$asks;
+    note_needrestart(unknown_needrestart('it has not answered since the update'));
+    renew_needrestart();
     return 0;
 }
 
@@ -138,7 +160,9 @@ sub current_update_record {
     my ($run) = @_;
     my $is_at_work = sub { grep { $_ eq $run } running_update_units() };
     my $record = read_update_record("runs/$run");
-    return $record if !$record || $record->{state} ne 'running' || $is_at_work->();
+    return $record if !$record || $record->{state} ne 'running' && !$record->{asksNeedrestart};
+    return { %{$record}, state => 'running' } if $is_at_work->();
+    return $record if $record->{state} ne 'running';
     # The unit may be about to start, or may just have ended.
     return with_lock('update', sub {
         my $was_at_work = $is_at_work->();
@@ -186,7 +210,7 @@ sub update_install_probe {
     my ($args) = @_;
     my $status = update_status($args);
     my $state = $status->{state} eq 'failed' ? 'partial' : $status->{state};
-    return { state => $state, evidence => update_evidence($status), %{$status}{qw(touched rebootDue keptConfigs)} };
+    return { state => $state, evidence => update_evidence($status), %{$status}{qw(touched rebootDue keptConfigs needrestart)} };
 }
 
 $VERB{'update.install'} = { args => { digest => [\&a_sha256, 1], run => [\&an_id, 1] }, changes => 'update', run => \&update_install, probe => \&update_install_probe };

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import { nodeUpdateReader } from '../../../adapters/ssh/update-answers.ts';
+import type { NodeUpdates } from '../../../src/core/node-updates.ts';
+import { answerOf, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { allowReboots, NOTHING_WAITS, nodesWithUpdates, waitingUpdates } from '../../support/views/fake-updates.ts';
+
+const cluster = () => allowReboots(fourNodes());
+const listOf = (more: Partial<NodeUpdates>) =>
+  answerOf('update list', { node: 'ovh1' }, cluster(), {
+    nodes: nodesWithUpdates({ ovh1: { ...NOTHING_WAITS, ...more } }),
+  });
+
+const LACKS_SECURITY = { missingSuites: ['trixie-security'] };
+const NAMES_THE_GAP = expect.stringContaining("ovh1: NO repository found for Debian's trixie-security");
+
+test('a node without Debian’s security repository is not up to date', async () => {
+  expect((await listOf({})).title).toBe('Up to date: ovh1');
+  expect(await listOf(LACKS_SECURITY)).toMatchObject({
+    title: 'Debian repository NOT found on ovh1',
+    tone: 'warning',
+    lines: [NAMES_THE_GAP],
+    table: { rows: [['ovh1', 'UNKNOWN', 'UNKNOWN', 'no']] },
+  });
+});
+
+test('a missing repository does not stop an update, and is named also for a node with nothing to do', async () => {
+  const nodes = nodesWithUpdates({ ovh1: { ...NOTHING_WAITS, ...LACKS_SECURITY } });
+  const { risks } = await planOf('node update', { node: 'ovh1,ovh2', reboot: 'no' }, cluster(), { nodes });
+  expect(risks).toContainEqual({ code: 'missing-repository', says: NAMES_THE_GAP });
+  expect((await refusalOf('node update', { node: 'ovh1' }, cluster(), { nodes })).why).toEqual(NAMES_THE_GAP);
+});
+
+test('services with old libraries are named, and a needrestart that failed is unknown', async () => {
+  const needrestart = { services: ['cron.service', 'pve-container@.service'], oldMicrocode: false, failed: null };
+  expect(await listOf({ needrestart })).toMatchObject({
+    title: 'No updates wait, but services run old libraries on ovh1',
+    lines: [expect.stringContaining('in use by cron, pve-container, until')],
+  });
+  const unknown = await listOf({ needrestart: { ...needrestart, services: [], failed: 'no answer within 50 s' } });
+  expect(unknown).toMatchObject({ tone: 'plain', lines: [expect.stringContaining('UNKNOWN which services')] });
+});
+
+test('another major version of Ceph is refused also where the program 1.7.0 sees nothing against it', async () => {
+  const offering = (name: string) => {
+    const install = [{ name, from: '18.2.7-pve1', to: '19.2.3-pve1', security: false }];
+    const { needrestart: _, missingSuites: __, ...oldAnswer } = waitingUpdates({ install });
+    const reader = nodeUpdateReader(async (_node, _verb, _args, schema) => schema.parse(oldAnswer));
+    return { nodes: fakeNodes(['ovh1'], { ...reader, dryRun: async () => ({ would: [] }) }) };
+  };
+  const wanted = { node: 'ovh1', reboot: 'no' };
+  expect(await refusalOf('node update', wanted, cluster(), offering('ceph-osd'))).toMatchObject({
+    why: 'ovh1: the upgrade would take Ceph from 18.2.7-pve1 to 19.2.3-pve1, another major version',
+    next: expect.stringContaining('upgrade Ceph by hand'),
+  });
+  expect((await planOf('node update', wanted, cluster(), offering('ceph-common'))).title).toBe('Update node ovh1');
+});
