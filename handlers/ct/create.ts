@@ -73,7 +73,7 @@ const options = {
   hostname: hostnameOption,
   node: optional(nodeOption, 'Node to create it on; default: the one with most free memory'),
   vmid: optional(newVmidOption),
-  template: optional(templateOption),
+  template: { ...optional(templateOption), alsoNamed: 'image' },
   storage: optional(storageOption),
   disk: optional(containerDisksOption),
   cores: optional(coresOption),

@@ -19,7 +19,7 @@ import { readTypedSchedule } from './read-schedule.ts';
  * Reads a guest as people, cards and pages write it: `102`, `CT 102`, `#102`, `off-query`, `102 off-query`. The last
  * stays whole, and so does `vm101`, which may be a name: only the lookup knows which guests exist.
  */
-function readGuest(text: string): OptionReading<string> {
+export function readGuest(text: string): OptionReading<string> {
   const typed = text.replace(/[.,;:!?]+$/, '');
   const [, number, name] = GUEST_BY_VMID.exec(typed) ?? [];
   if (number !== undefined) {

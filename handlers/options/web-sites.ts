@@ -1,6 +1,7 @@
 import { domainToASCII } from 'node:url';
 import { parseIpAddress } from '../../src/core/ip-addresses.ts';
 import { defineOption, integerReader, type OptionReading, quoteTyped } from './define.ts';
+import { readGuest } from './guests.ts';
 
 /** These options describe a web site behind the reverse proxy. */
 
@@ -10,6 +11,8 @@ const DOMAIN = /^(?=.{4,253}$)([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[a-z])[a
 function readDomain(text: string): OptionReading<string> {
   const typed = text.replace(/^https?:\/\//i, '').replace(/\.?\/?$/, '');
   if (typed.includes(',')) return { problem: `${quoteTyped(text)} has a comma: one name of the site is enough` };
+  if (/\.\S+\s+\S+\./.test(typed))
+    return { problem: `${quoteTyped(text)} has several names: one name of the site is enough` };
   if (typed.includes('*')) return { problem: `${quoteTyped(text)} has a wildcard: name the site by its first domain` };
   if (/[/?#]/.test(typed))
     return { problem: `${quoteTyped(text)} has a path: a whole domain is published, without one` };
@@ -69,8 +72,28 @@ export function readUpstreamAddress(text: string): OptionReading<string> {
   const address = parseIpAddress(text);
   if (address?.family === 4) return { value: text };
   if (address) return { problem: `${quoteTyped(text)} is an IPv6 address, and a site leads to IPv4` };
+  const [, ip, port] = /^(?:http:\/\/)?([\d.]+):(\d+)\/?$/i.exec(text) ?? [];
+  if (ip !== undefined && port !== undefined)
+    return { problem: `${quoteTyped(text)} has a port: give the two apart, as address:${ip} port:${port}` };
   return { problem: `${quoteTyped(text)} is not an IPv4 address: four numbers, without a leading 0, port or prefix` };
 }
+
+function readSiteGuest(text: string): OptionReading<string> {
+  if (/^https:\/\//i.test(text))
+    return {
+      problem: `${quoteTyped(text)} wants https behind the proxy, which is for the template to say: leave it out`,
+    };
+  const reading = readGuest(text.replace(/^http:\/\/([^/]+)\/?$/i, '$1'));
+  if ('value' in reading || !/^[^:]+(?::\/\/[^:]+)?:\d+(?:\/|$)/.test(text)) return reading;
+  return { problem: `${quoteTyped(text)} is more than a guest or an address: give its port as port:, and no path` };
+}
+
+export const siteGuestOption = defineOption({
+  summary: 'Number or name of the container or VM that has the web site',
+  example: 'vmid:…',
+  completes: 'guest',
+  read: readSiteGuest,
+});
 
 export const upstreamAddressOption = defineOption({
   summary: 'IPv4 address of the web site, if it is in no guest or its guest does not tell it',

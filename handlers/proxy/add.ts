@@ -2,14 +2,15 @@ import { defineCommand } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import {
-  guestOption,
   optional,
   portOption,
+  siteGuestOption,
   siteNamesOption,
   siteTemplateOption,
   upstreamAddressOption,
 } from '../options/index.ts';
 import { type PublishIntent, planPublishing } from './sites/publish.ts';
+import { takeSiteWords } from './sites/typed-words.ts';
 
 export const proxyAdd = defineCommand({
   name: 'proxy add',
@@ -17,12 +18,13 @@ export const proxyAdd = defineCommand({
   examples: ['proxy add wiki.example.org 117 8080', 'proxy add example.org,www.example.org 117 80 template:password'],
   options: {
     domain: siteNamesOption,
-    vmid: optional(guestOption, 'Number or name of the container or VM that has the web site'),
+    vmid: optional(siteGuestOption),
     port: portOption,
     address: optional(upstreamAddressOption),
     template: optional(siteTemplateOption),
   },
   positional: ['domain', 'vmid', 'port'],
+  takeWords: takeSiteWords,
   action: 'proxy.add',
   risk: 'disruptive',
   needsSsh: true,

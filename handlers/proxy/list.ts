@@ -87,10 +87,13 @@ async function siteRow(
   const detail = await attempt(() => reader.guestDetail(guest));
   // Numbers and addresses are given again: the domain would show somebody else's work.
   if ('value' in detail && detail.value.mac !== owner) return row('ANOTHER guest has this number now', remove);
+  const unknown = row('UNKNOWN: its guest cannot be read', `${root}${GUEST_NOUN[guest.type]} show vmid:${vmid}`);
+  if (guest.status === 'unknown') return unknown;
   if (guest.status !== 'running')
     return row(`guest ${guest.status}`, `${root}${GUEST_NOUN[guest.type]} start vmid:${vmid}`);
-  const now = 'value' in detail ? await readAddressesNow(detail.value, address, context) : undefined;
-  if (now?.isWhole && !now.ips.includes(address))
+  if ('failed' in detail) return unknown;
+  const now = await readAddressesNow(detail.value, address, context);
+  if (now.isWhole && !now.ips.includes(address))
     return row(`leads to ${address}, but the guest has ${now.ips.find(bareIp) ?? 'no IPv4 address'}`, republish);
   return served;
 }

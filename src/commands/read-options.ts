@@ -65,7 +65,9 @@ class LineReader {
     this.#text = text;
     this.#registry = registry;
     this.#root = root;
-    this.#tokens = tokenizeCommand(text, (name) => this.#hasOption(name));
+    this.#tokens = tokenizeCommand(text, (name) => this.#hasOption(this.#ownName(name))).map((token) =>
+      token.name === undefined ? token : { ...token, name: this.#ownName(token.name) },
+    );
   }
 
   read(nameLength: number): Readonly<OptionTexts> {
@@ -89,8 +91,20 @@ class LineReader {
       }
       index += 1;
     }
-    this.#fillPositionals(bareWords);
+    this.#fillPositionals(this.#leaveWordsToCommand(bareWords));
     return { ...this.#given };
+  }
+
+  #ownName(typed: string): string {
+    return Object.entries(this.#command.options).find(([, { alsoNamed }]) => alsoNamed === typed)?.[0] ?? typed;
+  }
+
+  /** Returns the words that the command does not take by a rule of its own. */
+  #leaveWordsToCommand(words: readonly BareWord[]): readonly BareWord[] {
+    const values = words.map(({ token }) => token.value);
+    const { options, taken = [] } = this.#command.takeWords?.(values, this.#given) ?? {};
+    Object.assign(this.#given, options);
+    return words.filter((_, index) => !taken.includes(index));
   }
 
   #hasOption(name: string): boolean {
@@ -117,12 +131,14 @@ class LineReader {
     return this.#text.slice(this.#tokenAt(first).at, this.#tokenAt(last).to).trim();
   }
 
-  /** A version of a file (`ovh2:before-upgrade`) and a file of a guest (`wiki:/etc/hosts`) only look like options. */
+  /** A version of a file (`ovh2:before-upgrade`), a guest's file (`wiki:/etc/hosts`) or port (`wiki:80`) only look like options. */
   #asWordIfNoOption(token: CommandToken): CommandToken {
     const { name, ...unnamed } = token;
     if (name === undefined || token.value === '' || this.#hasOption(name)) return token;
     const sources = (this.#command.positional ?? []).map((slot) => this.#command.options[slot]?.completes);
-    const mayBeWord = sources.includes('version') || (sources.includes('path') && token.value.startsWith('/'));
+    const isFile = sources.includes('path') && token.value.startsWith('/');
+    const isHostAndPort = this.#hasOption('port') && /^\d+$/.test(token.value);
+    const mayBeWord = sources.includes('version') || isFile || isHostAndPort;
     if (!mayBeWord) return token;
     const isMistypedOption = nearestName(name, Object.keys(this.#command.options)) !== undefined;
     if (isMistypedOption) return token;

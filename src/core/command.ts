@@ -60,6 +60,8 @@ export interface CommandOption<T = unknown> {
    * - `words`: as many as can be read as one value, as in `memory:4 GB`.
    */
   readonly takes?: 'line' | 'words';
+  /** A typed line may call the option by this name too, as its twin in another command is called. */
+  readonly alsoNamed?: string;
   /** The value is a person; by default the one who typed the command. A form is prefilled with them. */
   readonly defaultsToAsker?: true;
   /** It is `memory:2048`, or `vmid:…` where a real value could name somebody's guest. */
@@ -67,6 +69,12 @@ export interface CommandOption<T = unknown> {
 }
 
 export type CommandOptions = Readonly<Record<string, CommandOption>>;
+
+/** All options of a typed line so far, and the indexes of the bare words that went into them. */
+export interface TakenWords {
+  readonly options: Readonly<Record<string, string>>;
+  readonly taken: readonly number[];
+}
 
 /** The values of an options object after parsing. */
 export type ParsedOptions<O extends CommandOptions> = {
@@ -132,6 +140,8 @@ interface CommandBase<O extends CommandOptions> {
   readonly options: O;
   /** Bare words fill these options in order: `ct show 103` is `ct show vmid:103`. */
   readonly positional?: readonly (keyof O & string)[];
+  /** Gives bare words to options where their order does not say enough. The others then fill `positional`. */
+  readonly takeWords?: (words: readonly string[], named: Readonly<Record<string, string>>) => TakenWords;
   /** The Cedar action by which policies judge the command, such as `ct.create`. */
   readonly action: string;
   /** Only the asker sees the answers, since they hold addresses or keys. */

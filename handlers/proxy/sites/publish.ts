@@ -3,7 +3,7 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import type { SiteTemplate } from '../../../src/core/defaults.ts';
-import { fail } from '../../../src/core/failure.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type PlanGuard } from '../../../src/core/plan.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
@@ -112,9 +112,11 @@ export async function planPublishing(options: PublishOptions, context: PlanConte
 }
 
 /** An address may stand in the place of the guest. No guest has a name of digits and dots alone. */
-async function findGuestOrAddress({ vmid, address }: PublishOptions, { reader }: PlanContext, what: string) {
+async function findGuestOrAddress(options: PublishOptions, { reader }: PlanContext, what: string) {
+  const { vmid, address } = options;
   const next = 'name a guest or an IPv4 address, as in: {root}proxy add wiki.example.org GUEST 8080';
-  if (vmid !== undefined && !/^\d+\.[\d.]+$/.test(vmid)) return { guest: await reader.findGuest(vmid), address };
+  if (vmid !== undefined && !/^\d+\.[\d.]+$/.test(vmid))
+    return { guest: await findGuestBehind(vmid, options.domain, reader, what), address };
   const typed = vmid ?? address;
   if (typed === undefined) return fail('bad-input', { what, why: 'It names neither a guest nor an address', next });
   if (address !== undefined && address !== typed)
@@ -122,6 +124,21 @@ async function findGuestOrAddress({ vmid, address }: PublishOptions, { reader }:
   const reading = readUpstreamAddress(typed);
   if ('problem' in reading) return fail('bad-input', { what, why: reading.problem, next });
   return { guest: undefined, address: reading.value };
+}
+
+/** In `proxy add a.example.org b.example.org 80` the second name stands where the guest belongs. */
+async function findGuestBehind(typed: string, site: SiteNames, reader: PlanContext['reader'], what: string) {
+  try {
+    return await reader.findGuest(typed);
+  } catch (error) {
+    if (!(error instanceof Failed) || error.failure.kind !== 'not-found' || !typed.includes('.')) throw error;
+    const names = [...allNamesOfSite(site), typed].join(',');
+    return fail('not-found', {
+      what,
+      why: `${typed} was taken for the guest that has the web site, and you see no guest of that name`,
+      next: `name a guest or an IPv4 address. If it is a further name of the site: {root}proxy add ${names} GUEST PORT`,
+    });
+  }
 }
 
 interface FoundUpstream {

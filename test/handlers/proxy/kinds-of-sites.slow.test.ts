@@ -32,6 +32,11 @@ test('a VM gets two names and a password; its plans name them, and either name r
   await answerTo('vm migrate 200 ovh2', 'wiki.example.org, www.example.org: down for as long as the guest is');
   await answerTo('vm rename 200 other', 'wiki.example.org, www.example.org: not changed by this');
   await answerTo('proxy remove wiki.example.org,www.example.org', 'one name of the site is enough');
+  world.simulator.failNext(
+    { method: 'GET', path: /qemu\/200\/config/ },
+    { status: 403, reason: 'Permission check failed' },
+  );
+  await answerTo('proxy list', 'UNKNOWN: its guest cannot be read');
   vm().config['ipconfig0'] = 'ip=10.1.0.78/24';
   await answerTo('proxy list', 'leads to 10.1.0.77, but the guest has 10.1.0.78');
   await answerTo('proxy remove www.example.org', 'wiki.example.org, www.example.org can no longer be opened');
@@ -50,7 +55,7 @@ test('the address of a VM without cloud-init comes from its agent, or is typed',
 
 test('a plain address is published and listed', async () => {
   world.simulator.agent('ovh1').outside.open = (address) => address === '10.9.0.5';
-  await answerTo('proxy add wiki.example.org 10.9.0.5 5000', 'Proxmox does not know which machine has it');
+  await answerTo('proxy add wiki.example.org 10.9.0.5:5000', 'Proxmox does not know which machine has it');
   await world.oscar.clicks('Approve', 'wiki.example.org');
   await world.alice.reads('Published: https://wiki.example.org is 10.9.0.5');
   expect(await answerTo('proxy list', '1 web site')).toContain('10.9.0.5');
@@ -63,6 +68,7 @@ test('what must not be opened is refused with its cause, before anything connect
   const refusals = {
     '10.0.0.2 8006': '10.0.0.2 belongs to a node',
     '200 8006 address:10.0.0.3': '10.0.0.3 belongs to a node',
+    'b.example.org 80': 'b.example.org was taken for the guest',
     '127.0.0.1 80': '127.0.0.1 is loopback',
     '010.0.0.2 80': '"010.0.0.2" is not an IPv4 address',
     'address:::ffff:10.0.0.2 port:80': 'is an IPv6 address',
