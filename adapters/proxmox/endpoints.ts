@@ -91,6 +91,8 @@ export const apiReads = {
     read(`the disks of ${vmid} in ${storage}`, ['nodes', node, 'storage', storage, 'content'], { vmid }),
   contents: (node: string, storage: string) =>
     read(`the content of ${storage} on ${node}`, ['nodes', node, 'storage', storage, 'content']),
+  volume: (node: string, storage: string, volid: string) =>
+    read(`the size of ${volid}`, ['nodes', node, 'storage', storage, 'content', volid]),
   storedBackups: (node: string, storage: string) =>
     read(`the backups in ${storage}`, ['nodes', node, 'storage', storage, 'content'], { content: 'backup' }),
   backupJobs: () => read('the backup jobs', ['cluster', 'backup']),

@@ -114,6 +114,9 @@ export const BackupFilesAnswer = z.array(
 /** The answer is the text of a configuration file. */
 export const BackupConfigAnswer = name;
 
+/** Of an image, the list of a storage has the size of the file, and this the size of the disk in it. */
+export const VolumeAnswer = z.object({ size: num });
+
 export const VnetsAnswer = z.array(z.object({ vnet: name, zone: name }));
 
 const names = z.array(name).catch([]);

@@ -47,6 +47,11 @@ export class StorageReader extends CachingReader {
     return storedVolumesFrom(await this.get(apiReads.contents(name, storage), schema.StorageContentAnswer));
   }
 
+  async imageDiskBytes(node: string, storage: string, volid: string): Promise<number | undefined> {
+    if (!(await this.contents(node, storage)).some((volume) => volume.volid === volid)) return undefined;
+    return (await this.get(apiReads.volume(node, storage, volid), schema.VolumeAnswer)).size;
+  }
+
   async templates(node: string): Promise<readonly CtTemplate[]> {
     const { name } = await this.findNode(node);
     const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes('vztmpl'));

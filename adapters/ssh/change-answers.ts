@@ -64,6 +64,11 @@ const haChanged = reader(z.object({ id: text, changed }), ({ id, changed }) => {
   return { says: `HA was told: ${id}` };
 });
 
+const evidenceReader = reader(z.object({ evidence: text, changed }), ({ evidence, changed }) => ({
+  says: evidence,
+  ...alreadyUnless(changed),
+}));
+
 const readers: Readonly<Record<string, Reader>> = {
   'ct.user.ensure': reader(z.object({ made: z.boolean(), sudo: z.boolean(), changed }), ({ made, sudo, changed }) => {
     const account = made ? 'account added' : 'account exists';
@@ -101,10 +106,8 @@ const readers: Readonly<Record<string, Reader>> = {
     if (!changed) return unchanged(`${domain} was not there`);
     return { says: `nginx no longer serves ${domain}` };
   }),
-  'ct.unlock': reader(z.object({ evidence: text, changed }), ({ evidence, changed }) => ({
-    says: evidence,
-    ...alreadyUnless(changed),
-  })),
+  'ct.unlock': evidenceReader,
+  'vm.discard': evidenceReader,
   'ct.detach': reader(z.object({ removed: z.array(text), changed }), ({ removed, changed }) => {
     if (!changed) return unchanged('nothing of the node was in it');
     return { says: `removed from it: ${removed.join(', ')}` };
@@ -178,6 +181,7 @@ const REPEATABLE: ReadonlySet<string> = new Set([
   'ct.features',
   'ct.quota',
   'ct.unlock',
+  'vm.discard',
   'ct.detach',
   'ct.ports',
   'node.maintenance',

@@ -38,6 +38,7 @@ const SUBJECTS: Readonly<Record<string, string | undefined>> = {
   'ct.features':    'set the features',
   'ct.quota':       'make the disk smaller',
   'ct.unlock':      'remove the lock',
+  'vm.discard':     'remove the half-made VM',
   'ct.detach':      'take hook script and devices from the copy',
   'ct.ports':       'the ports on which it listens',
   'ct.script':      'run the setup script',

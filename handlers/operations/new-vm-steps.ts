@@ -49,7 +49,7 @@ export function createVmStep(vm: GuestRef, params: ApiCall['params'], settings: 
     probe: { kind: 'vm-created', node, vmid, settings },
     repeat: 'refused',
     undo: removeCreatedGuest(vm),
-    byHand: cleanupLines(node, vmid),
+    byHand: cleanupLines(node, vmid, String(params['scsi0']).replace(/:.*/, '')),
   };
 }
 
@@ -62,7 +62,7 @@ export function cloneVmStep(
 ): PlannedStep<ApiCall> {
   const { name, node, vmid } = vm;
   let cloneParams: ApiCall['params'] = { newid: vmid, name, full: 1, ...params };
-  let byHand = cleanupLines(template.node, vmid);
+  let byHand = cleanupLines(template.node, vmid, String(params['storage']));
   if (node !== template.node) {
     cloneParams = { ...cloneParams, target: node };
     byHand = [...byHand, `if it has arrived on ${node}, type these for that node`];
@@ -82,11 +82,19 @@ export function cloneVmStep(
   };
 }
 
-/** No token can clear a lock. A disk that was being written is in no configuration yet, so `rescan` enters it. */
-const cleanupLines = (node: string, vmid: number): readonly string[] =>
-  [`unlock ${vmid}`, `stop ${vmid}`, `set ${vmid} --protection 0`, `rescan --vmid ${vmid}`, `config ${vmid}`]
-    .concat(`destroy ${vmid} --purge 1`)
-    .map((words) => `ssh root@${node} qm ${words}`);
+/**
+ * No token can clear a lock. A disk that was being written is in no configuration yet, so the last line lists it.
+ * `qm rescan` would also enter the disks that an earlier guest with that number has left, and they would be destroyed.
+ */
+function cleanupLines(node: string, vmid: number, storage: string): readonly string[] {
+  return [
+    `qm unlock ${vmid}`,
+    `qm stop ${vmid}`,
+    `qm set ${vmid} --protection 0`,
+    `qm destroy ${vmid} --purge 1`,
+    `pvesm list ${storage} --vmid ${vmid}`,
+  ].map((command) => `ssh root@${node} ${command}`);
+}
 
 /**
  * Replaces what a clone has inherited, before its first start. The keys carry the marker of the run, so the probe cannot

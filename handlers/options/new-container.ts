@@ -123,7 +123,13 @@ export const vmImageOption = defineOption<string>({
   completes: 'image',
   takes: 'words',
   read: (text) => {
-    if (/^[a-z0-9][a-z0-9._-]{0,39}(?: \d[\d.]{0,9})?$/i.test(text)) return { value: text.replace(' ', '-') };
+    const [, vmid] = /^(?:vm[ :]|#)(\d+)$/i.exec(text) ?? [];
+    if (vmid !== undefined) return { value: vmid };
+    if (/vztmpl\/|\.tar\.\w+$|-standard_/i.test(text))
+      return { problem: `${quoteTyped(text)} is a template for containers, and no VM can be made from it` };
+    if (/\.iso$/i.test(text))
+      return { problem: `${quoteTyped(text)} is an ISO: only cloud images and templates are used` };
+    if (/^[a-z0-9][a-z0-9._-]{0,62}(?: \d[\d.]{0,9})?$/i.test(text)) return { value: text.replace(' ', '-') };
     return { problem: `${quoteTyped(text)} is not the name of an image: only those of the config can be used` };
   },
 });

@@ -165,6 +165,7 @@ function nodeReads(reader: ClusterReader, scope: Scope) {
       const volumes = await reader.contents(await scope.nodeName(node), storage);
       return volumes.filter(({ vmid }) => vmid === undefined || visible.has(vmid) || !existing.has(vmid));
     },
+    imageDiskBytes: async (node, storage, volid) => reader.imageDiskBytes(await scope.nodeName(node), storage, volid),
     async vmidsWithInterfacesOn(node) {
       const visible = await scope.vmids();
       return (await reader.vmidsWithInterfacesOn(await scope.nodeName(node))).filter((vmid) => visible.has(vmid));

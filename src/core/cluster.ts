@@ -91,6 +91,8 @@ export interface ClusterReader {
   storages(node: string): Promise<readonly Storage[]>;
   /** Every volume on a storage that the bot's token may see, as that node sees it. */
   contents(node: string, storage: string): Promise<readonly StoredVolume[]>;
+  /** The size of the disk in an image to import. It is undefined if the storage has no such file. */
+  imageDiskBytes(node: string, storage: string, volid: string): Promise<number | undefined>;
   /** The CT templates on the node's storages, with the newest name first. */
   templates(node: string): Promise<readonly CtTemplate[]>;
   /** The CT templates that the node can download. Plain distributions come first, and among them the newest. */

@@ -268,6 +268,8 @@ export interface UndoCall {
   readonly probe: Probe;
   /** The call is made only if the guest carries this run's marker. */
   readonly needsMarker: boolean;
+  /** The call is made only if the step's task was killed and has left its guest locked. It stands first. */
+  readonly ifLocked?: true;
   /** This probe must come true before the next undo call is made. */
   readonly settle?: PlannedStep['settle'];
 }
@@ -310,6 +312,12 @@ function approvedPartOfStep(step: PlannedStep) {
     stage,
     gate,
     onlyIf,
-    undo: (undo ?? []).map(({ call, probe, needsMarker, settle }) => ({ call, probe, needsMarker, settle })),
+    undo: (undo ?? []).map(({ call, probe, needsMarker, settle, ifLocked }) => ({
+      call,
+      probe,
+      needsMarker,
+      settle,
+      ifLocked,
+    })),
   };
 }

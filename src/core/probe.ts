@@ -22,6 +22,14 @@ export type Probe =
     }
   /** The task of this step has found the checksum of the file right. */
   | { readonly kind: 'image-verified'; readonly node: string; readonly volid: string }
+  /** Nothing shows that the disk in this image is larger than that. */
+  | {
+      readonly kind: 'image-fits';
+      readonly node: string;
+      readonly storage: string;
+      readonly volid: string;
+      readonly gib: number;
+    }
   /** The disk with the key `disk` of a guest that this run has made has this size. */
   | {
       readonly kind: 'new-disk-size';
@@ -321,6 +329,8 @@ export interface ProbeAnswer {
   /** What a person should do about what is left half done. It may name a command as `{root}ct list`. */
   readonly next?: string;
   readonly upid?: string;
+  /** The half that is done is a guest with the lock of a task that has ended. */
+  readonly locked?: boolean;
   /** The call changes nothing when it is repeated, so sending it again confirms or completes it. */
   readonly again?: boolean;
   /** Small facts for the result card. They are stored with the step. */

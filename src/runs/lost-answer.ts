@@ -9,6 +9,8 @@ import { describeTaskFailure, type JournaledStep } from './journaled-step.ts';
 const PAUSES_MS = [100, 400, 1000, 2000, 3000, 5000, 8000, 10_000, 15_000, 15_000, 20_000, 20_000, 20_000] as const;
 /** A node program that lost its connection goes on for as long as its call may take, and is probed this often meanwhile. */
 const LATE_PAUSE_MS = 30_000;
+/** A node that has crashed while it made a VM can remove the half-made one, if the run is still there when it has booted. */
+const BOOT_WAIT_MS = toMs(10 * MINUTE);
 /** So many probes in a row must say "absent" before a call is repeated. */
 const ABSENT_PROBES_NEEDED = 3;
 const NOT_SENT_TWICE = 'Such an order is never sent twice: ask for it again if it is still wanted';
@@ -98,7 +100,8 @@ export class LostAnswer {
     if (isNodeCall(call)) seconds = call.seconds ?? MINUTE;
     // Guests may take longer to shut down than the pauses last, and a server takes longer to boot.
     if (probe.kind === 'node-power') seconds = settle?.seconds ?? 0;
-    const remainingMs = toMs(seconds) - this.#step.elapsedMs;
+    let remainingMs = toMs(seconds) - this.#step.elapsedMs;
+    if (probe.kind === 'vm-created') remainingMs = BOOT_WAIT_MS;
     for (let leftMs = remainingMs; leftMs > 0; leftMs -= LATE_PAUSE_MS) yield LATE_PAUSE_MS;
   }
 

@@ -26,6 +26,8 @@ interface Leftover {
   readonly evidence: string;
   /** What a person can do about it. */
   readonly next?: string | undefined;
+  /** It is a guest that a killed task has left locked. */
+  readonly locked?: boolean;
 }
 
 /** Why a guest or snapshot is not touched. `theirs` means that it is known to be somebody else's. */
@@ -73,7 +75,7 @@ export class RunUndo {
         left.push(describeWhatStays(planned, row) ?? `${planned.name} was done and cannot be undone: ${row.note}`);
         continue;
       }
-      const remains = await this.#sendUndoCalls(n, planned, planned.undo);
+      const remains = await this.#sendUndoCalls(n, planned, planned.undo, leftover.locked);
       if (remains.length > 0) left.push(...remains);
       else await this.#markUndone(row);
     }
@@ -151,7 +153,11 @@ export class RunUndo {
     if (change) return this.#leftoverOfSettings(change, row);
 
     const { undo = [] } = planned;
-    const { state, evidence, next } = await this.#journal.probe(planned.probe, row);
+    const clearsLock = undo.some(({ ifLocked }) => ifLocked);
+    // After a restart the guest may be gone already, which the probe would take for somebody else's doing.
+    if (clearsLock && this.#hasUndoBegun(row)) return { state: 'yes', evidence: 'its undo was begun', locked: true };
+    const { state, evidence, next, locked } = await this.#journal.probe(planned.probe, row);
+    if (clearsLock && state === 'partial' && locked) return { state: 'yes', evidence, locked };
     // The call was accepted and did not take effect in time, as HA takes its own time. Nothing withdraws that order.
     if (state === 'absent' && row.ours && undo.length === 0)
       return { state: 'unclear', evidence: `${row.note}; it may still take effect` };
@@ -199,10 +205,16 @@ export class RunUndo {
   }
 
   /** Resolves no lines if the step was undone. Otherwise they say what is still there, and what to type to clear it. */
-  async #sendUndoCalls(n: number, planned: PlannedStep, undoCalls: readonly UndoCall[]): Promise<string[]> {
+  async #sendUndoCalls(
+    n: number,
+    planned: PlannedStep,
+    undoCalls: readonly UndoCall[],
+    isLocked = false,
+  ): Promise<string[]> {
     const byHand = manualCleanupLines(planned, this.#request.id);
     const againstRepeat = () => this.#sameGuest.objectionToRepeatOrUndo(n);
     for (const [index, undo] of undoCalls.entries()) {
+      if (undo.ifLocked && !isLocked) continue;
       const rowNumber = undoRowNumber(n, index);
       const begun = this.#journal.rows.find((row) => row.n === rowNumber && row.state !== 'pending');
 

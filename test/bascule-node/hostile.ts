@@ -137,6 +137,7 @@ const FIELDS: Record<string, string> = {
   'ct.features': 'vmid nesting keyctl',
   'ct.quota': 'vmid disk mib',
   'ct.unlock': 'vmid marker upid',
+  'vm.discard': 'vmid marker storage',
   'ct.detach': 'vmid marker',
   'ct.ports': 'vmid wanted',
   'ct.script': 'vmid run script minutes',

@@ -53,6 +53,7 @@ export const ALL_VERBS = [
   'ct.features',
   'ct.quota',
   'ct.unlock',
+  'vm.discard',
   'ct.detach',
   'ct.ports',
   'ct.script',

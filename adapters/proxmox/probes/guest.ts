@@ -62,7 +62,11 @@ export function judgeExistingCreation(
   const name = describeSpot(spot);
   const isOurs = hasMarkOfRun(config['description'], trace);
   if (config['lock'] === 'create') {
-    if (task) return probeAnswer('partial', `${name} is locked (create) and ${describeTaskEnd(task)}`, task.upid);
+    if (task)
+      return {
+        ...probeAnswer('partial', `${name} is locked (create) and ${describeTaskEnd(task)}`, task.upid),
+        locked: true,
+      };
     return probeAnswer('unknown', `${name} is locked (create), and no task of ours is to be found`);
   }
   // A VM whose restore broke off has neither lock nor mark. No task of ours begins where a guest is already.

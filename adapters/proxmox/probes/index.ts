@@ -19,7 +19,7 @@ import {
 import { probeHaEntry } from './ha.ts';
 import type { TimedTrace } from './lookups.ts';
 import { probeGuestMoved } from './migration.ts';
-import { probeImageVerified, probeNewDiskSize, probeVmCreated } from './new-vm.ts';
+import { probeImageFits, probeImageVerified, probeNewDiskSize, probeVmCreated } from './new-vm.ts';
 import { probeNodePower } from './node.ts';
 import { probeNodeEmpty } from './node-empty.ts';
 import { probeGuestReplaced, probeGuestUnused } from './replaced.ts';
@@ -63,6 +63,8 @@ function runProbe(client: ReadOnlyClient, clock: Clock, wanted: Probe, trace: Ti
       return probeVmCreated(client, wanted, trace);
     case 'image-verified':
       return probeImageVerified(client, wanted, trace);
+    case 'image-fits':
+      return probeImageFits(client, wanted);
     case 'new-disk-size':
       return probeNewDiskSize(client, wanted, trace);
     case 'guest-restored':

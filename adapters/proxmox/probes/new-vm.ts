@@ -1,7 +1,12 @@
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
+import { Failed } from '../../../src/core/failure.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import { whyImageIsTooLarge } from '../../../src/core/pve/image-size.ts';
 import { readUpid, taskSucceeded, taskWasKilled } from '../../../src/core/pve/upid.ts';
 import type { ReadOnlyClient } from '../client.ts';
+import { apiReads } from '../endpoints.ts';
+import { fetchAnswer } from '../fetch-answer.ts';
+import { VolumeAnswer } from '../schema.ts';
 import { fetchTaskState } from '../tasks.ts';
 import { describeTaskEnd, type ProbeOfKind, stillRunning, withTaskEnd } from './evidence.ts';
 import { judgeExistingCreation, judgeMissingCreation, probeCreation } from './guest.ts';
@@ -36,6 +41,22 @@ export async function probeImageVerified(
   return { ...probeAnswer('partial', 'the download was killed, and a part of the file may be left', upid), next };
 }
 
+/** An unknown size need not stop the run: Proxmox then refuses to shrink the disk, and the VM is removed again. */
+export async function probeImageFits(
+  client: ReadOnlyClient,
+  { node, storage, volid, gib }: ProbeOfKind<'image-fits'>,
+): Promise<ProbeAnswer> {
+  try {
+    const { size } = await fetchAnswer(client, apiReads.volume(node, storage, volid), VolumeAnswer);
+    const misfit = whyImageIsTooLarge(size, gib);
+    if (misfit) return probeAnswer('absent', `${misfit.why}\nNext: ask again, and ${misfit.next}`);
+    return probeAnswer('done', `the disk in ${volid} fits into ${gib} GiB`);
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return probeAnswer('done', `the size of the disk in ${volid} is unknown: ${error.failure.why}`);
+  }
+}
+
 /** The task of a clone runs on the node of its template and has that number. The new VM is there until it is whole. */
 export async function probeVmCreated(
   client: ReadOnlyClient,
@@ -49,7 +70,7 @@ export async function probeVmCreated(
   const besideTemplate = await fetchGuestConfig(client, { ...spot, node: template.node });
   if (besideTemplate?.['lock'] === 'clone') {
     const evidence = withTaskEnd(`VM ${vmid} on ${template.node} is half made and locked (clone)`, task);
-    return probeAnswer(task ? 'partial' : 'unknown', evidence, task?.upid);
+    return { ...probeAnswer(task ? 'partial' : 'unknown', evidence, task?.upid), locked: true };
   }
   const config = node === template.node ? besideTemplate : await fetchGuestConfig(client, spot);
   if (config) return judgeExistingCreation(spot, config, task, trace);

@@ -31,7 +31,7 @@ import { diskSizeText } from './resize.ts';
 
 const GIB = 1024 ** 3;
 /** An imported disk has the size of the one in its image. */
-const IMPORTED_BYTES = 3 * GIB;
+export const IMPORTED_BYTES = 3 * GIB;
 const CLOUD_INIT_BYTES = 4 * 1024 ** 2;
 const DRIVE_KEY = /^(ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/;
 const NOT_SETTINGS = new Set(['node', 'vmid', 'pool']);
@@ -201,6 +201,7 @@ function startClone(call: RouteCall): string {
 /** A clone inherits everything but its MAC addresses. Its configuration is empty until the disks are copied. */
 async function copyVm(call: RouteCall, original: SimulatedGuest, vm: SimulatedGuest, run: TaskRun): Promise<void> {
   const { description, name, storage } = call.params;
+  run.log(`creating a clone of VM ${original.vmid} with ID ${vm.vmid}`);
   await run.pass(0.1, 'locked');
   const config: SimulatedGuest['config'] = {};
   for (const [key, value] of Object.entries(original.config)) {

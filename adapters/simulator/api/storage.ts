@@ -23,6 +23,7 @@ import {
   textParam,
   vmidParam,
 } from './param-rules.ts';
+import { IMPORTED_BYTES } from './qemu-create.ts';
 
 const maySeeStorage = (call: RouteCall, id: string) =>
   hasPrivilege(call, `/storage/${id}`, 'Datastore.Audit') ||
@@ -132,6 +133,16 @@ function deleteBackup(call: RouteCall): string {
   });
 }
 
+function describeImage(call: RouteCall): ApiRow {
+  const storage = requestedStorage(call);
+  const { volume: volid = '' } = call.params;
+  if (!volid.includes(':import/')) throw new ApiError(501, 'Describing other volumes than images is not implemented');
+  const image = call.world.volumesOn(call.node.name, storage.id).find((volume) => volume.volid === volid);
+  if (!image) throw serverError(`volume_size_info on '${volid}' failed - no format`);
+  const path = `${storage.path}/${volid.slice(storage.id.length + 1)}`;
+  return { format: image.format, path, size: IMPORTED_BYTES, used: image.used };
+}
+
 function listStorageConfig(call: RouteCall): ApiRow[] {
   const storages = [...call.state.storages.values()];
   const digest = digestOf(storages);
@@ -201,6 +212,13 @@ export const storageRoutes: ApiRoute[] = [
     run: previewPruning,
     checkRights: requireStorageAudit,
     rules: { ...ids, 'prune-backups': optionalParam(formatParam('prune-backups')) },
+  },
+  {
+    method: 'GET',
+    path: '/nodes/{node}/storage/{storage}/content/{volume}',
+    run: describeImage,
+    checkRights: requireStorageAudit,
+    rules: { node: nodeParam, storage: optionalParam(formatParam('pve-storage-id')), volume: textParam() },
   },
   {
     method: 'DELETE',

@@ -15,7 +15,6 @@ const CHECK_IT = 'check it: pvesh get /cluster/backup';
 
 const aSchedule = field.aText(/^([A-Za-z0-9*][A-Za-z0-9*/:,. -]{0,127})$/, 'a schedule (mon..fri 02:30)');
 const aNewJob = field.aText(/^([A-Za-z][A-Za-z0-9_-]{1,49})$/, 'a name for a backup job');
-const aStorage = field.aText(/^([A-Za-z][A-Za-z0-9_.-]{0,99})$/, 'the id of a storage');
 
 const findJob = ({ agent }: AgentCall, id: string) => agent.world.viewFrom(agent.node).backupJobs.get(id);
 
@@ -138,7 +137,7 @@ export const backupScheduleVerbs: AgentVerbs = {
     needs: {
       job: aNewJob,
       schedule: aSchedule,
-      storage: aStorage,
+      storage: field.aStorage,
       keep: aRetention,
       vmids: someVmids,
       marker: field.aMarker,

@@ -97,6 +97,7 @@ export const aVolume = aText(
   /^((?:[A-Za-z][\w.-]{0,99}:)?(?:subvol|basevol)-[1-9][0-9]{2,8}-[\w.:-]{1,200})$/,
   'a volume (local-zfs:subvol-103-disk-0)',
 );
+export const aStorage = aText(/^([A-Za-z][A-Za-z0-9_.-]{0,99})$/, 'the id of a storage');
 export const aStamp = aText(/^(20[0-9]{6}T[0-9]{6}Z)$/, 'a UTC time (20261121T003152Z)');
 export const aGuid = aText(/^([0-9]{1,20})$/, 'the guid of a snapshot, in quotes');
 export const keepOrRemove = aText(/^(keep|remove)$/, 'keep or remove');

@@ -4,6 +4,7 @@ import { backupScheduleVerbs } from './backup-schedules.ts';
 import { type AgentCall, type AgentVerbs, defineVerb, isBefore150 } from './call.ts';
 import { cephVerbs } from './ceph.ts';
 import { detachVerbs } from './detach.ts';
+import { discardVmVerbs } from './discard-vm.ts';
 import { configVerbs } from './features-and-unlock.ts';
 import { fileVersionVerbs } from './file-versions.ts';
 import { haVerbs } from './ha.ts';
@@ -57,6 +58,7 @@ export const AGENT_VERBS: AgentVerbs = {
   ...keyVerbs,
   ...configVerbs,
   ...detachVerbs,
+  ...discardVmVerbs,
   ...portVerbs,
   ...scriptVerbs,
   ...siteScriptVerbs,

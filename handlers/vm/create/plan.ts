@@ -1,8 +1,10 @@
 import type { ParsedOptions, PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
+import { whyImageIsTooLarge } from '../../../src/core/pve/image-size.ts';
 import { formatBytes, formatUsedOfTotal } from '../../../src/core/text/format.ts';
 import type { VmRules } from '../../../src/core/vm-rules.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { planInitialBackupJob } from '../../ct/create/backup-job.ts';
 import {
   chooseContainerNetwork,
@@ -18,13 +20,14 @@ import { addressReservation } from '../../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../../guest/hostname-and-vmid.ts';
 import { readUsedVmids } from '../../guest/used-vmids.ts';
 import { addReplicationStep } from '../../operations/replication-steps.ts';
+import { planDiscardUndo } from './discard.ts';
 import type { VmCreateIntent } from './intent.ts';
 import type { VM_CREATE_OPTIONS } from './options.ts';
 import { resolveVmOwner } from './owner.ts';
 import { chooseVmPlacement } from './placement.ts';
 import { assertMayCreateVm } from './rights.ts';
 import { requireVmRules, resolveVmSource, type VmSource } from './source.ts';
-import { vmCreationSteps } from './steps.ts';
+import { type NewVm, vmCreationSteps } from './steps.ts';
 
 type CreateRequest = ParsedOptions<typeof VM_CREATE_OPTIONS>;
 type CreateContext = PlanContext<VmCreateIntent>;
@@ -35,13 +38,14 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
   const what = `${hostname} was not created`;
   const vm = await resolveVm(wanted, context, what);
   await assertMayCreateVm(vm, context, what);
+  const [discard] = await Promise.all([planDiscardUndo(vm, context), assertImageFits(vm, context, what)]);
   const { intent, job, network, owner, place, source, taken } = vm;
   const { node, tags, vmid } = intent;
   const pool = intent.pool ?? undefined;
   const backup = await planInitialBackupJob(wanted.backup, { vmid, node, pool }, context, what);
   const ofNetwork = await findNetworkRisks(network, node, taken, context);
   const ips = fixedAddressesOf(network).map(({ ip }) => ip);
-  const steps: PlannedStep[] = [...vmCreationSteps(vm, context)];
+  const steps: PlannedStep[] = [...vmCreationSteps(vm, discard, context)];
   const reserves = [`vmid/${cluster}/${vmid}`, `hostname/${cluster}/${hostname}`];
   reserves.push(...ips.map((ip) => addressReservation(cluster, ip)));
   const { free, id: storage } = place.storage;
@@ -140,6 +144,19 @@ function chooseDiskGiB(typed: number | undefined, source: VmSource, rules: VmRul
   if (typed >= least) return typed;
   const why = `The disk of template ${source.name} has ${least} GiB, and Proxmox cannot make it smaller`;
   return fail('bad-input', { what, why, next: `choose at least disk:${least}` });
+}
+
+/** Where the node lacks the image, or its size cannot be read now, the run looks at it after the download. */
+async function assertImageFits(
+  { intent, rules, source }: NewVm,
+  { everything }: PlanContext,
+  what: string,
+): Promise<void> {
+  if (source.kind !== 'image') return;
+  const volid = `${rules.importStorage}:import/${source.file}`;
+  const bytes = answerOf(await attempt(() => everything.imageDiskBytes(intent.node, rules.importStorage, volid)));
+  const misfit = bytes === undefined ? undefined : whyImageIsTooLarge(bytes, intent.diskGiB);
+  if (misfit) fail('bad-input', { what, ...misfit });
 }
 
 function sourceIntent(source: VmSource): VmCreateIntent['source'] {

@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { type GuestConfig, parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
 import type { CloudImage, VmRules } from '../../../src/core/vm-rules.ts';
 import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
+import { findSourceName } from './source-name.ts';
 
 /** This file finds the image or template of a new VM. People choose among those of the config, and name no address. */
 
@@ -43,24 +44,10 @@ export async function resolveVmSource(
   context: PlanContext,
   what: string,
 ): Promise<VmSource> {
-  const name = findSourceName(typed, rules, what);
+  const name = await findSourceName(typed, rules, context, what);
   const image = Object.hasOwn(rules.images, name) ? rules.images[name] : undefined;
   if (image) return { kind: 'image', name, image, file: imageFileName(name, image) };
   return readTemplate(name, rules.templates[name], context, what);
-}
-
-/** The beginning of a name is enough where only one begins so, and a template may be named by its number. */
-function findSourceName(typed: string | undefined, { images, templates, image }: VmRules, what: string): string {
-  const names = [...Object.keys(images), ...Object.keys(templates)];
-  const wanted = (typed ?? image ?? names[0] ?? '').toLowerCase();
-  const exact = names.find((name) => name === wanted) ?? names.find((name) => String(templates[name]) === wanted);
-  if (exact !== undefined) return exact;
-  const near = names.filter((name) => name.startsWith(wanted));
-  const [only] = near;
-  if (only !== undefined && near.length === 1) return only;
-  const next = `choose one of ${(only === undefined ? names : near).map((name) => `image:${name}`).join(', ')}`;
-  if (only !== undefined) return fail('bad-input', { what, why: `Several names begin with ${wanted}`, next });
-  return fail('not-found', { what, why: `The config names no image or template ${wanted} (house.vm)`, next });
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { PlanContext } from '../../../src/core/command.ts';
-import { type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
+import { type PlannedStep, RUN_MARKER, type UndoCall } from '../../../src/core/plan.ts';
 import { parseGuestSetup, parsePropertyString, VOLUME_KEY } from '../../../src/core/pve/guest-config.ts';
 import type { VmRules } from '../../../src/core/vm-rules.ts';
 import { type ContainerNetwork, fixedAddressesOf } from '../../ct/create/network.ts';
@@ -31,13 +31,21 @@ const GIB = 1024 ** 3;
 /** The start waits this long for the VM to answer a ping. One that does not is started all the same. */
 const ANSWER_WAIT = 90;
 /** A clone must not keep these: a password would be a way in that nobody approved, and the rest go with other sizes. */
-const NOT_INHERITED = ['cipassword', 'tags', 'nameserver', 'searchdomain', 'vcpus', 'balloon', 'numa0', 'numa1'];
+const NOT_INHERITED = /^(?:cipassword|tags|nameserver|searchdomain|vcpus|balloon|numa\d+)$/;
 
 const refOf = ({ node, vmid, hostname }: VmCreateIntent) => ({ node, type: 'qemu', vmid, name: hostname }) as const;
 
-export function vmCreationSteps(vm: NewVm, context: PlanContext): readonly PlannedStep[] {
+export function vmCreationSteps(
+  vm: NewVm,
+  discard: UndoCall | undefined,
+  context: PlanContext,
+): readonly PlannedStep[] {
   const { source, intent } = vm;
-  const steps = source.kind === 'image' ? imageSteps(vm, source, context) : cloneSteps(vm, source, context);
+  const making = source.kind === 'image' ? imageSteps(vm, source, context) : cloneSteps(vm, source, context);
+  const steps = making.map((step) => {
+    if (!discard || step.probe.kind !== 'vm-created') return step;
+    return { ...step, undo: [discard, ...(step.undo ?? [])] };
+  });
   return intent.start ? [...steps, startAndPingStep(vm, context)] : steps;
 }
 
@@ -57,11 +65,21 @@ function imageSteps(vm: NewVm, { file, image }: ImageSource, context: PlanContex
     scsi1: `${storage}:cloudinit`,
     agent: '1',
   };
-  const scsi0 = `${storage}:0,import-from=${rules.importStorage}:import/${file},discard=on,iothread=1`;
+  const volid = `${rules.importStorage}:import/${file}`;
+  const fits = {
+    kind: 'image-fits',
+    node: intent.node,
+    storage: rules.importStorage,
+    volid,
+    gib: intent.diskGiB,
+  } as const;
+  const scsi0 = `${storage}:0,import-from=${volid},discard=on,iothread=1`;
   const whenGrown = { ...settings, scsi0: `${storage}:${intent.diskGiB}` };
+  const create = createVmStep(refOf(intent), { ...settings, scsi0 }, whenGrown);
   return [
     verifyImageStep(intent.node, rules.importStorage, file, image),
-    withAccess(createVmStep(refOf(intent), { ...settings, scsi0 }, whenGrown), intent),
+    // The size of the disk in an image is known only after its download.
+    { ...withAccess(create, intent), gate: { probes: [fits], seconds: 0 } },
     growNewDiskStep(refOf(intent), 'scsi0', intent.diskGiB),
   ];
 }
@@ -70,7 +88,9 @@ function cloneSteps(vm: NewVm, source: TemplateSource, context: PlanContext): re
   const { intent } = vm;
   const { bootDisk, config, disks, template } = source;
   const own = { ...ownSettings(vm, context, config['net0']), sockets: '1' };
-  const removed = NOT_INHERITED.filter((key) => key in config && !(key in own));
+  const removed = Object.keys(config)
+    .filter((key) => NOT_INHERITED.test(key) && !(key in own))
+    .sort();
   const identity = identitySettings(vm, context);
   const inherited = Object.entries(config).filter(
     ([key]) => !VOLUME_KEY.test(key) && ![...removed, 'template', 'digest'].includes(key),

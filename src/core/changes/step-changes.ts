@@ -113,6 +113,7 @@ function changesOfProbe(probe: Probe, call: ApiCall | undefined, undoCall: Effec
     // These probes only wait for something else to settle, and say nothing about what a call does.
     case 'ct-addressed':
     case 'vm-answers':
+    case 'image-fits':
     case 'guest-unused':
     case 'node-empty':
     case 'node-back':

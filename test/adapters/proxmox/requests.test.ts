@@ -51,6 +51,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
     ['rules', 'home-103'],
     ['groups', 'home-103'],
   ],
+  volume: [['ovh1', 'local', 'local:import/debian-13.qcow2']],
   ceph: [[]],
   cephNoout: [[]],
   replicationJobs: [[]],

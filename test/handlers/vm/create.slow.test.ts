@@ -143,11 +143,13 @@ describe('a vm create that fails', () => {
     expect(remains()).toEqual([]);
   });
 
-  test('on a disk that is smaller than its image names the cause and leaves no VM', async () => {
+  test('on a disk that is smaller than its image makes no VM, and is refused in the plan once the image is there', async () => {
     await open();
     expect((await create('vm create builder ovh1 disk:2')).state).toBe('failed');
-    await world.oscar.reads('shrinking disks is not supported');
-    expect(remains()).toEqual([]);
+    await world.oscar.reads('The disk in the image needs 3 GiB', 'at least disk:3');
+    expect(world.simulator.effects.all.filter(({ kind }) => kind === 'create')).toEqual([]);
+    await world.oscar.says('vm create second ovh1 disk:2');
+    await world.oscar.reads('second was not created', 'at least disk:3');
   });
 
   test('removes a clone that still has the protection of its template', async () => {
@@ -157,7 +159,52 @@ describe('a vm create that fails', () => {
     expect(remains()).toEqual([]);
   });
 
-  test('by a killed clone, which no token can unlock, says what to type', async () => {
+  test.each([
+    ['debian-13', 'qmcreate', 'importing'],
+    ['docker', 'qmclone', 'copying'],
+    ['docker', 'qmclone', 'complete'],
+  ])('from %s by a %s that is killed while %s has its node remove VM and disks', async (image, type, stage) => {
+    await open({ ssh: true });
+    world.simulator.onTask({ type }, { kill: true, stage });
+    expect(await create(`vm create builder image:${image} node:ovh4`)).toMatchObject({ state: 'failed' });
+    expect(remains()).toEqual([]);
+    const card = await world.oscar.reads('the task was killed', 'Removing the half-made VM 202');
+    expect(card).not.toContain('qm unlock');
+  });
+
+  test('by a killed clone is undone although the bot ends while the node removes the VM', async () => {
+    await open({ ssh: true });
+    world.simulator.onTask({ type: 'qmclone' }, { kill: true, stage: 'copying' });
+    world.simulator.onSsh({ verb: 'vm.discard', mode: 'run' }, { kind: 'hang', execute: true });
+    await approve('vm create builder image:docker');
+    await expect.poll(() => world.simulator.effects.all.map(({ kind }) => kind)).toContain('vm.discard');
+    await world.restart();
+    expect(await ended()).toMatchObject({ state: 'failed', left: [] });
+    expect(remains()).toEqual([]);
+  });
+
+  test('by a crash of its node is undone when that node is back', async () => {
+    await open({ ssh: true });
+    world.tasks.hold(() => world.guest(202)?.lock === 'clone');
+    await approve('vm create builder image:docker replicate:no');
+    await expect.poll(() => world.guest(202)?.lock).toBe('clone');
+    await world.simulator.unplug('ovh4');
+    world.tasks.release();
+    await world.simulator.plug('ovh4');
+    expect((await ended()).state).toBe('failed');
+    expect(remains()).toEqual([]);
+  });
+
+  test('by a killed clone says what to type where the node does not allow removing it', async () => {
+    await open({ ssh: true });
+    const agent = world.simulator.agent('ovh4');
+    agent.config = { ...agent.config!, verbs: agent.known.filter((verb) => verb !== 'vm.discard') };
+    world.simulator.onTask({ type: 'qmclone' }, { kill: true, stage: 'copying' });
+    expect((await create('vm create builder image:docker')).state).toBe('failed');
+    await world.oscar.reads('locked (clone)', 'ssh root@ovh4 qm unlock 202', 'pvesm list local-zfs --vmid 202');
+  });
+
+  test('by a killed clone says what to type where the bot has no SSH access', async () => {
     await open();
     world.simulator.onTask({ type: 'qmclone' }, { kill: true, stage: 'copying' });
     expect((await create('vm create builder image:docker')).state).toBe('failed');
@@ -214,12 +261,19 @@ describe('vm create', () => {
       'vm create e image:docker address:10.1.0.103': ['10.1.0.103 is taken'],
       'vm create f image:docker memory:900G': ['f was not created', 'memory'],
       'vm create g image:docker vmid:150': ['from 200 to 249', 'house.vm.range'],
+      'vm create j template:9000 disk:5': ['j was not created', 'template docker has 10 GiB'],
+      'vm create k template:VM 9000 disk:5': ['k was not created', 'template docker has 10 GiB'],
+      'vm create l template:200': ['VM 200 docker-staging is no VM template', 'image:docker'],
+      'vm create m template:local:vztmpl/debian-12-standard_12.7-1_amd64.tar.zst': ['a template for containers'],
       'vm create h person:@nina': ['not linked to a GitHub login'],
     };
     for (const [line, parts] of Object.entries(refusals)) {
       await world.oscar.says(line);
       await world.oscar.reads(...parts);
     }
+    world.guest(9000)!.config['name'] = 'Golden';
+    await world.oscar.says('vm create n template:golden disk:5');
+    await world.oscar.reads('n was not created', 'template docker has 10 GiB');
     world.guest(9000)!.config['cicustom'] = 'user=local:snippets/user.yaml';
     await world.oscar.says('vm create i image:docker');
     await world.oscar.reads('from template 9000', 'cicustom');

@@ -395,6 +395,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       if (template) return detailed(template);
       return known(vmid) ?? fail('not-found', { what: `${vmid} was not found`, why: 'no such guest', next: 'ct list' });
     },
+    imageDiskBytes: async () => undefined,
     vnetZones: async () => new Map(),
     migrationObstacles: async () => ({ notAlive: [], alive: [], nodes: new Map() }),
     guestDetailFromConfig(guest) {

@@ -51,14 +51,24 @@ sub ended_task {
     return -f "$TASKS/$folder/$upid" && !task_lives($task);
 }
 
+sub carries_marker {
+    my ($config, $marker) = @_;
+    return scalar $config->{description} =~ /(?:\A|\s)\Q$marker\E(?:\s|\z)/x;
+}
+
+sub holds_only_lock {
+    my ($config) = @_;
+    return join(',', keys %{ $config->{now} }) eq 'lock' && !%{ $config->{sections} };
+}
+
 # Returns the evidence that the lock may be removed, or ends the call.
 sub right_to_unlock {
     my ($args, $config) = @_;
     my $vmid = $args->{vmid};
     my $what = "CT $vmid was not unlocked";
     fault('conflict', $what, 'a task that creates it is still running', 'wait for that task, or stop it') if running_creates($vmid);
-    return "its description carries $args->{marker}" if $config->{description} =~ /(?:\A|\s)\Q$args->{marker}\E(?:\s|\z)/x;
-    my $bare = join(',', sort keys %{ $config->{now} }) eq 'lock' && $config->{description} eq '' && !%{ $config->{sections} };
+    return "its description carries $args->{marker}" if carries_marker($config, $args->{marker});
+    my $bare = holds_only_lock($config) && $config->{description} eq '';
     fault('forbidden', $what, "its description does not carry $args->{marker}", 'check it, then run pct unlock on the node yourself') if !$bare;
     fault('forbidden', $what, 'it holds nothing but the lock, so only the task that created it shows whose it is', 'give the task id (upid) of the create') if !defined $args->{upid};
     my $task = upid_parts($args->{upid});

@@ -20,7 +20,7 @@ sub reachable_target {
         must_run($vmid, $mac);
         return { kind => 'ct', vmid => $vmid, name => "CT $vmid" };
     }
-    my $config = do { local $GUESTS = "$NODES/$NODE/qemu-server"; local_config($vmid) };
+    my $config = local_vm_config($vmid);
     fault('not-found', $what, "guest $vmid is not on this node", 'ask the node it is on') if !$config;
     my ($its) = ($config->{now}{net0} // '') =~ /=((?:[0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2})(?:,|\z)/x;
     fault('changed', $what, 'its network card net0 is ' . uc($its // 'gone') . ", not $mac: it is another VM", 'check the guest number and ask again')

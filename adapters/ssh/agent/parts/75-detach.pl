@@ -19,7 +19,7 @@ sub ct_detach {
     my ($vmid, $marker) = @{$args}{qw(vmid marker)};
     my $what = "CT $vmid was not changed";
     my $config = guest_config($vmid);
-    fault('forbidden', $what, "its description does not carry $marker", 'check it, then change it on the node yourself') if $config->{description} !~ /(?:\A|\s)\Q$marker\E(?:\s|\z)/x;
+    fault('forbidden', $what, "its description does not carry $marker", 'check it, then change it on the node yourself') if !carries_marker($config, $marker);
     my @tied = tied_to_node($config);
     return { vmid => $vmid, removed => [], changed => false() } if !@tied;
     fault('conflict', $what, 'it is locked (' . one_line($config->{now}{lock}) . ')', 'wait until the lock is gone') if $config->{now}{lock};

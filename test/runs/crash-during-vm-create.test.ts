@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { createVmStep } from '../../handlers/operations/new-vm-steps.ts';
+import type { ClusterWriter } from '../../src/core/cluster.ts';
+import { fail } from '../../src/core/failure.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
+import { performStep } from '../../src/runs/step.ts';
+
+test.each([
+  [8, 'failed'],
+  [30, 'in-doubt'],
+])('the create of a VM whose node is away for %i minutes ends as %s', async (minutes, state) => {
+  let now = 0;
+  const away = () => fail('unavailable', { what: 'not read', why: 'ovh1 does not answer', next: 'wait' });
+  const writer: ClusterWriter = {
+    name: 'off',
+    send: async () => ({ upid: 'UPID:ovh1:1' }),
+    followTask: async () => away(),
+    probe: async () => (now < toMs(minutes * MINUTE) ? away() : { state: 'partial', evidence: 'it is locked' }),
+  };
+  const clock = {
+    now: () => now,
+    async wait(ms: number) {
+      now += ms;
+    },
+  };
+  const step = createVmStep({ node: 'ovh1', type: 'qemu', vmid: 202, name: 'builder' }, {}, {});
+  const row = {
+    request: 'r',
+    n: 0,
+    name: 'create',
+    says: '',
+    state: 'pending',
+    note: '',
+    sent: 0,
+    ours: false,
+  } as const;
+  const tools = { writer, clock, run: 'r', signal: new AbortController().signal, write: async () => {}, onLog() {} };
+  expect((await performStep(step, row, tools)).state).toBe(state);
+});
