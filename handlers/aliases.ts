@@ -180,7 +180,7 @@ function fixedVerbHint([tool = '', verb = '']: readonly string[]): AliasTranslat
 
 const NO_SHELL = 'guests have no shell here: use your own ssh, {root}ssh grant gives access';
 
-const NO_MOVE = 'disks stay on their storage here; {root}ct migrate and {root}vm migrate move whole guests';
+const MOVE_DISK = '{root}disk move moves a disk to another storage, {root}disk list shows the disks of a guest';
 
 const GUEST_HINTS: Readonly<Record<string, string | undefined>> = Object.assign(Object.create(null), {
   clone: '{root}vm create clones a VM template that the config names, {root}ct create makes a container',
@@ -193,10 +193,10 @@ const GUEST_HINTS: Readonly<Record<string, string | undefined>> = Object.assign(
   terminal: NO_SHELL,
   reset: '{root}vm reboot restarts it cleanly, {root}vm stop forces it off: unsaved data is lost',
   move: '{root}ct migrate, {root}vm migrate move a guest to another node',
-  'move-volume': NO_MOVE,
-  move_volume: NO_MOVE,
-  'move-disk': NO_MOVE,
-  move_disk: NO_MOVE,
+  'move-volume': MOVE_DISK,
+  move_volume: MOVE_DISK,
+  'move-disk': MOVE_DISK,
+  move_disk: MOVE_DISK,
   suspend: 'guests cannot be suspended here; use shutdown and start',
   resume: 'guests cannot be resumed here',
 });

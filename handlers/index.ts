@@ -17,6 +17,7 @@ import { backupCover } from './backup/cover.ts';
 import { backupDelete } from './backup/delete.ts';
 import { backupJobs } from './backup/jobs.ts';
 import { backupList } from './backup/list.ts';
+import { backupRemove } from './backup/remove.ts';
 import { backupRetention } from './backup/retention.ts';
 import { backupRun } from './backup/run.ts';
 import { backupSchedule } from './backup/schedule.ts';
@@ -43,6 +44,8 @@ import { ctUnlock } from './ct/unlock.ts';
 import { ctUnprotect } from './ct/unprotect.ts';
 import { deny } from './deny.ts';
 import { diskAdd } from './disk/add.ts';
+import { diskAttach } from './disk/attach.ts';
+import { diskList } from './disk/list.ts';
 import { diskMove } from './disk/move.ts';
 import { diskRemove } from './disk/remove.ts';
 import { fileRestore } from './file/restore.ts';
@@ -157,6 +160,7 @@ export const commands: readonly Command[] = [
   backupDelete,
   backupJobs,
   backupList,
+  backupRemove,
   backupRetention,
   backupRun,
   backupSchedule,
@@ -183,6 +187,8 @@ export const commands: readonly Command[] = [
   ctUnprotect,
   deny,
   diskAdd,
+  diskAttach,
+  diskList,
   diskMove,
   diskRemove,
   fileRestore,

@@ -7,18 +7,21 @@ import { refusalTitleFor } from './changes/guests.ts';
 /** Snapshots stay on the disk that they were made of: they do not move with it, and they keep it from being deleted. */
 export const diskSnapshotsCheck = defineCheck({
   name: 'disk-snapshots',
-  kinds: ['move-disk', 'remove-disk'],
+  kinds: ['attach-disk', 'move-disk', 'remove-disk'],
+  concerns: (change) => change.kind !== 'attach-disk' || change.replaces !== undefined,
   async inspect(changes, context) {
     return { risks: (await Promise.all(changes.map((change) => checkSnapshots(change, context)))).flat() };
   },
 });
 
 async function checkSnapshots(
-  { kind, vmid, volid }: ChangeOf<'move-disk' | 'remove-disk'>,
+  change: ChangeOf<'attach-disk' | 'move-disk' | 'remove-disk'>,
   context: CheckContext,
 ): Promise<readonly PlanRisk[]> {
+  const { kind, vmid } = change;
+  const volid = kind === 'attach-disk' ? change.replaces : change.volid;
   const guest = context.configured(vmid);
-  if (!guest) return [];
+  if (!guest || volid === undefined) return [];
   const volumes = await context.everything.snapshotVolumes(guest);
   const users = volumes.filter((volume) => volume.volid === volid);
   const names = [...new Set(users.map(({ key }) => key.replace(/.* in snapshot /, '')))];
@@ -32,6 +35,7 @@ async function checkSnapshots(
       why: `Snapshots still need ${volid}: ${list}`,
       next: `delete them first: {root}snapshot list vmid:${vmid}`,
     });
-  const says = `Its snapshots stay on the old disk (${list}). A rollback goes back to that disk, which cannot be removed while they exist.`;
+  const unusedDisk = kind === 'attach-disk' ? volid : 'the old disk';
+  const says = `Its snapshots stay on ${unusedDisk} (${list}). A rollback goes back to that disk, which cannot be removed while they exist.`;
   return [{ code: 'snapshots-stay', says, vmid }];
 }

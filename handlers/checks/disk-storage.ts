@@ -1,6 +1,6 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
-import type { GuestDetail, Storage } from '../../src/core/cluster.ts';
+import type { GuestDetail, Storage, Volume } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haServiceFor } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
@@ -13,7 +13,7 @@ import { refusalTitleFor } from './changes/guests.ts';
 /** A disk that comes onto a storage must fit there, and must reach the nodes that replication and HA count on. */
 export const diskStorageCheck = defineCheck({
   name: 'disk-storage',
-  kinds: ['add-disk', 'move-disk'],
+  kinds: ['add-disk', 'attach-disk', 'move-disk'],
   async inspect(changes, context) {
     const found = await Promise.all(changes.map((change) => inspectArrival(change, context)));
     return {
@@ -24,20 +24,20 @@ export const diskStorageCheck = defineCheck({
   },
 });
 
+type Arrival = ChangeOf<'add-disk' | 'attach-disk' | 'move-disk'>;
+
 interface ArrivingDisk {
+  readonly kind: Arrival['kind'];
   readonly guest: GuestDetail;
   readonly storage: Storage;
   readonly bytes: number | undefined;
   readonly replicate: boolean;
-  /** The storage that a moved disk comes from, and stays on as an unused one. */
+  /** The storage of the disk that had the key, and stays there as an unused one. */
   readonly source?: Storage | undefined;
   readonly what: string;
 }
 
-async function inspectArrival(
-  change: ChangeOf<'add-disk' | 'move-disk'>,
-  context: CheckContext,
-): Promise<CheckFindings> {
+async function inspectArrival(change: Arrival, context: CheckContext): Promise<CheckFindings> {
   const { everything } = context;
   const guest = context.configured(change.vmid);
   if (!guest) return {};
@@ -52,17 +52,19 @@ async function inspectArrival(
     });
   const old = guest.volumes.find(({ key }) => key === change.disk);
   const disk: ArrivingDisk = {
+    kind: change.kind,
     guest,
     storage,
     what,
-    bytes: change.kind === 'add-disk' ? change.bytes : old && bytesToCopy(guest, old),
-    replicate: change.kind === 'add-disk' ? change.replicate : (old?.replicate ?? true),
+    bytes: bytesNeededFor(change, guest, old),
+    replicate: change.kind === 'move-disk' ? (old?.replicate ?? true) : change.replicate,
     source: storages.find(({ id }) => id === old?.storage),
   };
   assertRoom(disk, storage, guest.node);
   const targets = jobs.filter((job) => job.guest === guest.vmid && !job.removing).map(({ target }) => target);
   const isCopied = targets.length > 0 && disk.replicate && !storage.shared;
   const risks = [...(await replicationRisks(disk, targets, context)), ...(await haRisks(disk, isCopied, context))];
+  if (change.kind === 'attach-disk') return { risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })) };
   if (disk.bytes === undefined || storage.free === undefined)
     risks.push({ code: 'room-unknown', says: `Whether it fits on ${storage.id} is not known.` });
   const free = storage.free === undefined ? 'unknown' : formatBytes(storage.free);
@@ -71,6 +73,12 @@ async function inspectArrival(
     observations: [{ label: `Free on ${storage.id}`, value: free }],
     notes: isCopied ? [`The next replication copies the whole disk to ${targets.join(' and ')}.`] : [],
   };
+}
+
+/** An unused disk has its room already, also where the guest is replicated to. */
+function bytesNeededFor(change: Arrival, guest: GuestDetail, old: Volume | undefined): number | undefined {
+  if (change.kind === 'attach-disk') return 0;
+  return change.kind === 'add-disk' ? change.bytes : old && bytesToCopy(guest, old);
 }
 
 function assertRoom({ bytes, guest, what }: ArrivingDisk, { free, id }: Storage, node: string): void {
@@ -104,7 +112,7 @@ async function replicationRisks(
     fail('conflict', {
       what,
       why: `It is replicated to ${targets.join(' and ')}, and disks on ${storage.id} (${storage.type}) cannot be`,
-      next: source ? 'choose a ZFS or a shared storage' : 'choose a ZFS or a shared storage, or add replicate:no',
+      next: describeWayWithoutReplication(disk),
     });
   for (const [node, storages] of await readStoragesOf(targets, context)) {
     const there = storages && findUsable(storages, disk);
@@ -114,10 +122,19 @@ async function replicationRisks(
       fail('conflict', {
         what,
         why: `It is replicated to ${node}, which has no active storage ${storage.id}`,
-        next: `choose a storage that ${guest.node} and ${node} both have`,
+        next:
+          disk.kind === 'attach-disk'
+            ? describeWayWithoutReplication(disk)
+            : `choose a storage that ${guest.node} and ${node} both have`,
       });
   }
   return risks;
+}
+
+function describeWayWithoutReplication({ guest, kind, source }: ArrivingDisk): string {
+  if (kind === 'move-disk') return 'choose a ZFS or a shared storage';
+  if (kind === 'add-disk') return 'choose a ZFS or a shared storage, or add replicate:no';
+  return source ? `remove its replication first: {root}replication list vmid:${guest.vmid}` : 'add replicate:no';
 }
 
 const describeUnread = (node: string, { id }: Storage): string =>

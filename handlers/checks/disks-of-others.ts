@@ -10,10 +10,13 @@ import { guestsOfChanges, refusalTitleFor } from './changes/guests.ts';
 /** With more guests than this in reach of a disk, what only their snapshots name is not read. */
 const FEW_GUESTS = 50;
 
-/** Proxmox deletes a disk with the guest whose vmid it has, and does not check who else uses it (pve-container 6.1, source). */
+/**
+ * Proxmox deletes a disk with the guest whose vmid it has, or attaches it to that guest, and does not check who else uses
+ * it (pve-container 6.1, source). Two guests that write to one disk destroy its file system.
+ */
 export const disksOfOthersCheck = defineCheck({
   name: 'disks-of-others',
-  kinds: ['destroy', 'replace', 'remove-disk'],
+  kinds: ['destroy', 'replace', 'attach-disk', 'remove-disk'],
   async inspect(changes, context) {
     const details = guestsOfChanges(changes, context).flatMap(({ vmid }) => context.configured(vmid) ?? []);
     const risks = await Promise.all(details.map((guest) => checkOtherUsers(guest, context)));
@@ -28,7 +31,7 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
     everything.guestTemplates(),
     attempt(() => everything.storages(guest.node)),
   ]);
-  const disks = await disksToDelete(guest, context);
+  const disks = await disksAtStake(guest, context);
   if (disks.length === 0) return [];
   const localStorages = (answerOf(storages) ?? []).filter(({ shared }) => !shared);
   const isLocal = disks.every((volid) => localStorages.some(({ id }) => volid.startsWith(`${id}:`)));
@@ -39,12 +42,13 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
     storages: disks.map((volid) => volid.replace(/:.*/, '')),
     snapshots: inReach.length <= FEW_GUESTS,
   });
+  const fate = context.changes.some(({ kind }) => kind === 'attach-disk') ? 'attached' : 'deleted';
   for (const volid of disks) {
     const [user] = users.get(volumeName(volid)) ?? [];
     if (!user) continue;
     fail('conflict', {
       what: refusalTitleFor(guest, context),
-      why: `Its disk ${volid} would be deleted, and the configuration of ${label(user)} names it too`,
+      why: `Its disk ${volid} would be ${fate}, and the configuration of ${label(user)} names it too`,
       next: 'in Proxmox, take the disk from that guest, or give it to that guest: Volume Action → Reassign Owner',
     });
   }
@@ -55,8 +59,10 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
 }
 
 /** A create that was cut off leaves a configuration without disks, and then all that has its number goes with it. */
-async function disksToDelete(guest: GuestDetail, { changes, everything }: CheckContext): Promise<readonly string[]> {
-  const single = changes.filter((change) => change.kind === 'remove-disk').filter(({ vmid }) => vmid === guest.vmid);
+async function disksAtStake(guest: GuestDetail, { changes, everything }: CheckContext): Promise<readonly string[]> {
+  const single = changes
+    .filter((change) => change.kind === 'attach-disk' || change.kind === 'remove-disk')
+    .filter(({ vmid }) => vmid === guest.vmid);
   if (single.length > 0) return single.map(({ volid }) => volid);
   if (guest.volumes.length > 0) return volumesDeletedWithGuest(guest).map(({ volid }) => volid);
   return answerOf(await attempt(() => everything.disksOf(guest))) ?? [];

@@ -16,6 +16,7 @@ export const disksThereCheck = defineCheck({
     'back-up',
     'resize-disk',
     'add-disk',
+    'attach-disk',
     'move-disk',
     'remove-disk',
     'replication',

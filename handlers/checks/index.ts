@@ -31,6 +31,7 @@ import { prunedBackupsCheck } from './pruned-backups.ts';
 import { quorumCheck } from './quorum.ts';
 import { quorumMarginCheck } from './quorum-margin.ts';
 import { rawLinesCheck } from './raw-lines.ts';
+import { removedJobCheck } from './removed-job.ts';
 import { restoredDisksCheck } from './restored-disks.ts';
 import { rootOnlyCheck } from './root-only.ts';
 import { sameAddressCheck } from './same-address.ts';
@@ -86,6 +87,7 @@ export const checks: readonly PlanCheck[] = [
   prunedBackupsCheck,
   failoverPrunesCheck,
   backupsEndCheck,
+  removedJobCheck,
   bindMountsCheck,
 
   // What a restore leaves out, and which addresses meet.

@@ -19,6 +19,7 @@ export const lockCheck = defineCheck({
     'configure',
     'resize-disk',
     'add-disk',
+    'attach-disk',
     'move-disk',
     'remove-disk',
     'ha',

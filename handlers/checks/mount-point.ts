@@ -10,8 +10,8 @@ import { refusalTitleFor } from './changes/guests.ts';
 /** Proxmox mounts a new disk over whatever is at its path, at once and without a word (pve-container 6.1, source). */
 export const mountPointCheck = defineCheck({
   name: 'mount-point',
-  kinds: ['add-disk'],
-  concerns: ({ path }) => path !== undefined,
+  kinds: ['add-disk', 'attach-disk'],
+  concerns: (change) => change.path !== undefined && (change.kind === 'add-disk' || change.replaces === undefined),
   async inspect(changes, context) {
     return { risks: (await Promise.all(changes.map((change) => checkPath(change, context)))).flat() };
   },
@@ -22,7 +22,10 @@ const SYSTEM_FOLDER = /^\/(bin|etc|lib|lib64|sbin|usr|usr\/(bin|lib|sbin|share)|
 
 const CHOOSE_ANOTHER = 'choose a new folder as path:, and move the data there afterwards';
 
-async function checkPath({ path, vmid }: ChangeOf<'add-disk'>, context: CheckContext): Promise<readonly PlanRisk[]> {
+async function checkPath(
+  { path, vmid }: ChangeOf<'add-disk' | 'attach-disk'>,
+  context: CheckContext,
+): Promise<readonly PlanRisk[]> {
   const guest = context.configured(vmid);
   if (!guest || path === undefined) return [];
   const refuse = (why: string) =>

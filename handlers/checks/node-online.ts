@@ -18,6 +18,7 @@ export const nodeOnlineCheck = defineCheck({
     'configure',
     'resize-disk',
     'add-disk',
+    'attach-disk',
     'move-disk',
     'remove-disk',
     'unlock',

@@ -14,6 +14,7 @@ export const productionCheck = defineCheck({
     'rollback',
     'delete-backup',
     'resize-disk',
+    'attach-disk',
     'move-disk',
     'remove-disk',
     'ha',

@@ -7,9 +7,9 @@ import {
   type PlanContext,
 } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';
+import type { GuestType, Plan } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { describeNodePathKind, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
+import { describeNodePathKind } from '../../src/core/pve/volumes.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { formatBytes, formatWholeDuration } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
@@ -17,16 +17,10 @@ import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { bytesToCopy } from '../guest/disk-contents.ts';
 import { diskByHand } from '../operations/by-hand/disks.ts';
 import { moveDiskStep } from '../operations/disk-steps.ts';
-import { shutdownStep, startStep } from '../operations/guest-power-steps.ts';
 import { DISK_SPACE_PRIVILEGE, guestPrivileges, POWER_PRIVILEGES } from '../operations/privileges.ts';
 import { guestOption, optional, storageOption, timeoutOption, volumeOption } from '../options/index.ts';
-import {
-  describeDiskChoices,
-  findDisk,
-  findGuestWithDisks,
-  isUnusedDisk,
-  requireDiskStorage,
-} from './changes/guest.ts';
+import { describeDiskChoices, disksInUse, findDisk, findGuestWithDisks, requireDiskStorage } from './changes/guest.ts';
+import { whileShutDown } from './changes/shut-down.ts';
 
 const options = {
   vmid: guestOption,
@@ -90,18 +84,8 @@ async function plan(
     intent: { type: guest.type, key: disk.key, from: disk.volid, storage, running },
     observations: [{ label: goesDown ? 'Down for' : 'Takes', value: describeCopyTime(bytesToCopy(guest, disk)) }],
     risks: [],
-    steps: goesDown ? whileShutDown(guest, move, wanted.timeout ?? MINUTE) : [move],
+    steps: goesDown ? whileShutDown(guest, [move], wanted.timeout ?? MINUTE) : [move],
   };
-}
-
-function whileShutDown(guest: GuestDetail, step: PlannedStep, seconds: number): readonly PlannedStep[] {
-  const start = startStep(guest);
-  const { call, probe, says, settle } = start;
-  return [
-    { ...shutdownStep(guest, seconds), undo: [{ says, call, probe, settle, needsMarker: false }], temporary: true },
-    step,
-    { ...start, goesWith: 'shutdown' },
-  ];
 }
 
 /** Proxmox does not know how fast a storage is, so the card names what it assumes. */
@@ -115,7 +99,7 @@ function describeCopyTime(bytes: number | undefined): string {
 }
 
 function chooseDiskToMove(guest: GuestDetail, wanted: string | undefined, what: string): Volume {
-  const movable = guest.volumes.filter((disk) => disk.storage && !isUnusedDisk(disk) && !isCdOrCloudInit(disk.volid));
+  const movable = disksInUse(guest);
   const [only] = movable.length === 1 ? movable : [];
   const disk = wanted === undefined ? only : findDisk(guest, wanted);
   if (disk && movable.includes(disk)) return disk;
@@ -135,9 +119,13 @@ function result({ intent, target }: Plan<DiskMoveIntent>, run: RunRecord): CardW
     `The old disk ${from} still takes its space. It has the data of before the move.`,
     'Next: check that the guest works, then remove the old disk.',
   ];
+  // The key of an unused disk may later belong to another one, so the buttons name the volume.
+  const oldDisk = { vmid: target.id, volume: from };
   return {
     ...resultCard(`Disk moved: ${key} of ${label} is on ${storage}`, run, lines),
-    // The key of an unused disk may later belong to another one, so the button names the volume.
-    offers: [{ label: 'Remove the old disk', command: 'disk remove', options: { vmid: target.id, volume: from } }],
+    offers: [
+      { label: 'Remove the old disk', command: 'disk remove', options: oldDisk },
+      { label: 'Go back to the old disk', command: 'disk attach', options: { ...oldDisk, instead: key } },
+    ],
   };
 }

@@ -55,6 +55,36 @@ export async function assertDisksOnItsNode(
   });
 }
 
+/** Proxmox takes any name as a root disk, and the container then does not start (pve-container 6.1, tried). */
+export async function assertDiskExists(
+  detail: GuestDetail,
+  disk: Volume,
+  context: Context,
+  what: string,
+): Promise<void> {
+  const { everything } = context;
+  const storage = (await everything.storages(detail.node)).find(({ id }) => id === disk.storage);
+  if (!storage?.active)
+    return fail('unavailable', {
+      what,
+      why: `The storage of ${disk.volid} is not active on ${detail.node}`,
+      next: 'check the storage in Proxmox',
+    });
+  const listed = (await everything.contents(detail.node, storage.id)).map(({ volid }) => volid);
+  if (isAmong(disk, listed)) return;
+  if (!(await maySeeDisks(detail, [disk], context)))
+    fail('no-privilege', {
+      what,
+      why: `Whether ${disk.volid} exists cannot be seen: the bot's token may not list the disks of ${storage.id}`,
+      next: `give it Datastore.Audit on /storage/${storage.id}, and VM.Config.Disk on the guest`,
+    });
+  fail('not-found', {
+    what,
+    why: `Its ${disk.key} names ${disk.volid}, which is not on ${detail.node}`,
+    next: `see what is there: {root}storage space node:${detail.node} storage:${storage.id}`,
+  });
+}
+
 /** Names the disks that are not on the guest's node, for a command that skips the guest instead of refusing. */
 export async function describeMissingDisks(detail: GuestDetail, context: Context): Promise<string | undefined> {
   const found = await locateMissingDisks(detail, context);

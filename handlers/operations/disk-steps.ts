@@ -3,7 +3,7 @@ import type { ApiCall, PlannedStep } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/api-path.ts';
 import { type GuestRef, guestLabel } from '../../src/core/pve/guest-label.ts';
 
-/** These steps add, move and delete disks. Proxmox would do each of them twice, so none is ever repeated. */
+/** These steps add, attach, move and delete disks. A second call could hit another disk, so none is ever repeated. */
 
 export interface NewDisk {
   /** The key in the configuration: `mp0`, `scsi1`. */
@@ -17,13 +17,20 @@ export interface NewDisk {
 }
 
 /** A container's disk is left out of backups unless it says `backup=1` (pve-container 6.1, source). */
-export function newDiskLine({ backup, gib, path, replicate, storage }: Omit<NewDisk, 'key'>): string {
-  const parts = [`${storage}:${gib}`];
+export function writeDiskSettings({
+  backup,
+  path,
+  replicate,
+}: Pick<NewDisk, 'backup' | 'path' | 'replicate'>): string[] {
+  const parts: string[] = [];
   if (path !== undefined) parts.push(`mp=${path}`);
   parts.push(`backup=${backup ? 1 : 0}`);
   if (!replicate) parts.push('replicate=0');
-  return parts.join(',');
+  return parts;
 }
+
+export const newDiskLine = (disk: Omit<NewDisk, 'key'>): string =>
+  [`${disk.storage}:${disk.gib}`, ...writeDiskSettings(disk)].join(',');
 
 /** For a VM, POST makes a task of it, which may take longer than a call. A container has only PUT. */
 function configCall({ node, type, vmid }: GuestRef, params: ApiCall['params']): ApiCall {
@@ -42,6 +49,39 @@ export function addDiskStep(guest: GuestRef, disk: NewDisk): PlannedStep<ApiCall
     repeat: 'never',
     settle: { probe, seconds: 20 },
     stays: `The new disk ${key} stays, since data may be on it already.`,
+  };
+}
+
+export interface AttachedDisk {
+  readonly unused: Pick<Volume, 'key' | 'volid'>;
+  readonly key: string;
+  /** The rest of its line in the configuration: `mp=/srv/data`, `backup=1`. */
+  readonly settings: readonly string[];
+  /** The volume that has the key now. */
+  readonly replaces?: string | undefined;
+}
+
+export function attachDiskStep(
+  guest: GuestRef,
+  { key, replaces, settings, unused }: AttachedDisk,
+): PlannedStep<ApiCall> {
+  const { node, type, vmid } = guest;
+  const { key: from, volid } = unused;
+  const params = { [key]: [volid, ...settings].join(',') };
+  // Proxmox keeps every replaced disk as an unused one, but forgets a root disk (pve-container 6.1, tried).
+  if (key === 'rootfs' && replaces !== undefined) params[from] = replaces;
+  const probe = { kind: 'disk-attached', node, type, vmid, key, volid, from, replaces } as const;
+  let stays = `${volid} stays attached as ${key}.`;
+  if (replaces !== undefined)
+    stays += ` To change back: {root}disk attach vmid:${vmid} volume:${replaces} instead:${key}`;
+  return {
+    name: 'attach',
+    says: `Attaching ${volid} to ${guestLabel(guest)} as ${key}`,
+    call: configCall(guest, params),
+    probe,
+    repeat: 'never',
+    settle: { probe, seconds: 20 },
+    stays,
   };
 }
 

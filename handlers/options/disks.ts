@@ -1,6 +1,6 @@
-import { defineOption, type OptionReading, quoteTyped, sizeReader } from './define.ts';
+import { defineOption, type OptionReading, patternReader, quoteTyped, sizeReader, yesNoOption } from './define.ts';
 
-/** These options describe new disks. */
+/** These options describe new disks, and name unused ones. */
 
 const readGib = sizeReader('GiB', 1, 65_536);
 const readRootGib = sizeReader('GiB', 1, 16_384);
@@ -30,6 +30,19 @@ export const mountPointOption = defineOption({
   longest: 200,
   read: readMountPoint,
 });
+
+export const unusedDiskOption = defineOption({
+  summary: 'Which unused disk, if it has several: unused0, or its volume id',
+  example: 'volume:unused0',
+  read: patternReader(/^[\w/][\w.:/@+-]{0,200}$/, 'the name of a disk'),
+});
+
+export const diskBackupOption = yesNoOption('backup', 'Whether backups of the guest hold it; default: yes');
+
+export const diskReplicateOption = yesNoOption(
+  'replicate',
+  'Whether it is replicated where the guest is; default: yes',
+);
 
 export interface ContainerDisks {
   /** GiB. Without it the root disk has the size that the config names. */

@@ -127,6 +127,18 @@ export type Probe =
       readonly key: string;
       readonly storage: string;
     }
+  /** The volume that was the unused disk `from` has this key, now or from the next start on. */
+  | {
+      readonly kind: 'disk-attached';
+      readonly node: string;
+      readonly type: GuestType;
+      readonly vmid: number;
+      readonly key: string;
+      readonly volid: string;
+      readonly from: string;
+      /** The volume that had the key before. */
+      readonly replaces?: string;
+    }
   /** The disk that was `volid` is on this storage. */
   | {
       readonly kind: 'disk-moved';
@@ -284,7 +296,8 @@ export type Probe =
       readonly keep: string;
       readonly vmids: readonly number[];
     }
-  | { readonly kind: 'backup-job-gone'; readonly job: string }
+  /** A job of that name without `marker` in its comment may be somebody else's, so nothing is sent again. */
+  | { readonly kind: 'backup-job-gone'; readonly job: string; readonly marker?: string }
   | { readonly kind: 'backup-job-runs'; readonly job: string; readonly schedule: string }
   /** Only a sync that began after the step did counts. `node` is the source. */
   | { readonly kind: 'replication-ran'; readonly node: string; readonly id: string }

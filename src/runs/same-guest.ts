@@ -191,7 +191,7 @@ export class SameGuestCheck {
     const hasArrived = change.kind === 'move' && change.target === found.node;
     if (hasArrived) return undefined;
     if (found.node !== node) return `${label} is on ${found.node} now, and no longer on ${node}`;
-    const otherDisk = whyAnotherDisk(change, found.settings);
+    const otherDisk = whyAnotherDisk(change, found);
     if (otherDisk !== undefined) return `${label} ${otherDisk}`;
     if (found.status === 'stopped') return undefined;
     const wasOff = change.kind === 'move' ? !change.running : this.#before.get(guest.vmid)?.status === 'stopped';

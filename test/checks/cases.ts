@@ -5,9 +5,18 @@ import { parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { ChangeCommand } from '../../src/core/command.ts';
 import { type Around, defaults } from '../support/views/call-command.ts';
-import { anywhere, backup, type FakeWorld, fourNodes, GIB, job, NOW } from '../support/views/fake-cluster-reader.ts';
+import {
+  anywhere,
+  backup,
+  backupJob,
+  type FakeWorld,
+  fourNodes,
+  GIB,
+  job,
+  NOW,
+} from '../support/views/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../support/views/fake-nodes.ts';
-import { changed, type Normal, normal, withTank } from '../support/views/normal-cases.ts';
+import { changed, type Normal, normal, withTank, withUnusedDisk } from '../support/views/normal-cases.ts';
 
 /** A command in a world where nothing speaks against it. */
 export interface Case {
@@ -74,11 +83,16 @@ function withProxy(published: boolean): Around {
   };
 }
 
+function withJobFromChat(world: FakeWorld): void {
+  world.backupJobs = [...world.backupJobs, backupJob('weekly', [103], { comment: 'bascule:r-1' })];
+}
+
 /** Commands whose example needs another world, and further plans of one command: the part behind the comma says which. */
 const more: Readonly<Record<string, Normal>> = {
   'backup add': [{ vmid: '110', storage: 'backups', keep: 'last 1' }, mayAll],
   'backup cover': [{ vmid: '110' }, mayAll],
   'backup cover, of several guests': [{}, mayAll],
+  'backup remove': [{ job: 'weekly' }, all(mayAll, withJobFromChat)],
   'backup retention': [{ job: 'nightly', keep: '3 daily' }, mayAll],
   'backup schedule': [{ job: 'nightly', schedule: '04:00' }, mayAll],
   'backup test': [{ vmid: '103' }, backedUp(103)],
@@ -94,6 +108,7 @@ const more: Readonly<Record<string, Normal>> = {
   'ct restore, started with network': [{ vmid: '110', start: 'yes', network: 'yes' }, backedUp(110)],
   'ct restore, in its place': [{ vmid: '110', replace: 'yes', start: 'yes' }, backedUp(110)],
   'disk add, to a VM': [{ vmid: '200', size: '50' }, nothing],
+  'disk attach, as a further disk': [{ vmid: '103', path: '/mnt/old' }, withUnusedDisk],
   'disk move, of a VM': [{ vmid: '200', storage: 'tank' }, withTank],
   'ha add': [{ vmid: '103' }, mayAll],
   'ha remove': [{ vmid: '103' }, underHa],

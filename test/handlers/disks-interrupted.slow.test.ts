@@ -116,3 +116,42 @@ test('another disk that has got the key while the bot was away is not replaced',
   await world.alice.reads('has got a mp0 meanwhile');
   expect(wiki().config).toMatchObject({ mp0: other, protection: 1 });
 });
+
+const OLD_DISK = 'tank:subvol-117-disk-7';
+
+async function exchangeRootDisk() {
+  const { volumes } = world.simulator.world;
+  const root = volumes.find(({ vmid, node, content }) => vmid === 117 && node === wiki().node && content !== 'backup')!;
+  volumes.push({ ...root, volid: OLD_DISK, storage: 'tank' });
+  wiki().config['unused0'] = OLD_DISK;
+  await world.oscar.says('disk attach 117 instead:rootfs');
+  await world.nina.clicks('Approve', 'in place of its rootfs');
+}
+
+test.each([
+  ['unprotect done', 'failed'],
+  ['attach intent', 'in-doubt'],
+  ['attach done', 'done'],
+] as const)(
+  'a bot that is killed at "%s" of an exchange starts and protects the container again',
+  async (moment, end) => {
+    await killAt(moment, exchangeRootDisk, () => world.clock.passes(DAY_MS));
+    await world.becomes(end, 'disk attach');
+    expect(wiki()).toMatchObject({ running: true, config: { protection: 1 } });
+    expect(wiki().config['unused0']).toBe(end === 'done' ? 'local-zfs:subvol-117-disk-0' : OLD_DISK);
+  },
+);
+
+test.each([
+  [`no longer has ${OLD_DISK} as unused0`, () => Object.assign(wiki().config, { unused0: 'tank:subvol-117-disk-8' })],
+  [
+    'no longer has local-zfs:subvol-117-disk-0 as rootfs',
+    () => Object.assign(wiki().config, { rootfs: 'tank:subvol-117-disk-8' }),
+  ],
+  ['was started meanwhile', () => Object.assign(wiki(), { running: true })],
+])('no disk is exchanged in a container that %s', async (objection, meanwhile) => {
+  await killAt('unprotect done', exchangeRootDisk, () => void meanwhile());
+  await world.becomes('failed', 'disk attach');
+  await world.oscar.reads(objection);
+  expect(wiki().config['rootfs']).not.toContain(OLD_DISK);
+});

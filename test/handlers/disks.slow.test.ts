@@ -49,6 +49,24 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
     expect(config(201)['scsi1']).toBe('local-zfs:vm-201-disk-1,backup=1,size=20G');
     expect(world.writes()).toEqual(['POST /nodes/ovh1/qemu/201/config']);
   });
+
+  test('after a move, a button takes a container back to its old disk, and the new one stays', async () => {
+    await openWithStorages(pve);
+    await world.oscar.says('disk move 117 tank');
+    await world.nina.clicks('Approve', 'move rootfs of CT 117');
+    await world.oscar.clicks('Go back to the old disk', 'Disk moved');
+    await world.nina.reads('in place of its rootfs', 'What was written since is NOT on it', 'is shut down');
+    await world.nina.clicks('Approve', 'in place of its rootfs');
+    await world.oscar.reads('Disk attached: rootfs of CT 117 wiki is local-zfs:subvol-117-disk-0');
+    expect(world.guest(117)).toMatchObject({
+      running: true,
+      config: {
+        protection: 1,
+        rootfs: expect.stringMatching(/^local-zfs:subvol-117-disk-0,size=\d+G$/),
+        unused0: 'tank:subvol-117-disk-0',
+      },
+    });
+  });
 });
 
 test('a VM without hotplug is said to need a restart', async () => {
@@ -184,4 +202,27 @@ test('a bot that is stopped while it deletes a disk sets the protection again, e
   await expect.poll(() => config(201)['protection']).toBe(1);
   expect(config(201)['unused0']).toBeUndefined();
   expect(world.writes().filter((write) => write.startsWith('POST'))).toHaveLength(1);
+});
+
+test('the old disk of a VM takes the place of the new one with its settings, which then joins as a further disk', async () => {
+  await openWithStorages('9.2');
+  await world.oscar.says('disk move 200 tank');
+  await world.nina.clicks('Approve', 'move scsi0 of VM 200');
+  await world.becomes('done', 'disk move');
+  config(200)['scsi0'] = 'tank:vm-200-disk-0,discard=on,serial=data,size=1G';
+  await world.oscar.says('disk attach 200 instead:scsi0');
+  await world.nina.clicks('Approve', 'in place of its scsi0');
+  await world.becomes('done', 'disk attach');
+  expect(config(200)['scsi0']).toMatch(/^local-zfs:vm-200-disk-0,discard=on,serial=data,size=\d\d+G$/);
+  expect(world.guest(200)?.running).toBe(true);
+
+  await world.vera.says('disk list 200');
+  const list = await world.vera.reads('1 disk, 1 unused: VM 200');
+  expect(list).toContain('/pve disk remove vmid:200 volume:tank:vm-200-disk-0');
+  await world.oscar.says('disk attach vmid:200 volume:tank:vm-200-disk-0 backup:no');
+  await world.nina.reads('as scsi1', 'the same UUIDs', 'NO backup will hold');
+  await world.nina.clicks('Approve', 'as scsi1');
+  await world.oscar.reads('Disk attached: scsi1', 'Do not format it');
+  expect(config(200)['scsi1']).toMatch(/^tank:vm-200-disk-0,backup=0/);
+  expect(Object.keys(config(200)).filter((key) => key.startsWith('unused'))).toEqual([]);
 });

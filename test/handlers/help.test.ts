@@ -51,7 +51,7 @@ describe('help', () => {
   });
 
   test.each([
-    ['disk', ['disk add', 'disk move']],
+    ['disk', ['disk add', 'disk attach', 'disk list', 'disk move']],
     ['the disk is FULL', ['storage space', 'resize']],
     ['space', ['storage space']],
     ['show', ['show']],

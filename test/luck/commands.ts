@@ -5,6 +5,7 @@ import type { Dice } from './dice.ts';
 /** What somebody might type with the cluster as it is. Some of it is refused, and that is part of the story. */
 
 const nounOf = ({ kind }: SimulatedGuest): string => (kind === 'lxc' ? 'ct' : 'vm');
+const firstDiskOf = (kind: SimulatedGuest['kind']): string => (kind === 'lxc' ? 'rootfs' : 'scsi0');
 
 export function someCommand(simulator: Simulator, dice: Dice): string {
   const pressing = whatPresses(simulator, dice);
@@ -12,9 +13,9 @@ export function someCommand(simulator: Simulator, dice: Dice): string {
   return dice.pick(dice.chance(0.35) ? forMany(simulator, dice) : forOne(simulator, dice));
 }
 
-/** The rare states, in which one command follows another: a node is off, was emptied or has newer data, or a disk was moved. */
+/** The rare states, in which one command follows another: a node is off, was emptied or has newer data, a disk was moved, or a backup job made. */
 function whatPresses({ nodes, world }: Simulator, dice: Dice): readonly string[] {
-  const { guests, ha, jobs } = world.state;
+  const { backupJobs, guests, ha, jobs } = world.state;
   const afterFailure = [...jobs.values()].flatMap((job) => {
     const guest = guests.get(job.guest);
     if (!guest) return [];
@@ -27,10 +28,18 @@ function whatPresses({ nodes, world }: Simulator, dice: Dice): readonly string[]
   const emptied = nodes.filter((node) => ha.manager.nodeStatus[node] === 'maintenance');
   const oldDisks = [...guests.values()]
     .filter(({ config }) => 'unused0' in config)
-    .map(({ vmid }) => `disk remove ${vmid} unused0`);
+    .flatMap(({ kind, vmid }) => [
+      `disk remove ${vmid} unused0`,
+      `disk attach ${vmid} unused0 instead:${firstDiskOf(kind)}`,
+      `disk attach ${vmid} unused0${kind === 'lxc' ? ` path:/mnt/old${dice.below(10_000)}` : ''}`,
+    ]);
+  const jobsFromChat = [...backupJobs.values()]
+    .filter(({ comment }) => comment?.startsWith('bascule:'))
+    .map(({ id }) => dice.pick([`backup remove ${id}`, `backup schedule ${id} schedule:0${1 + dice.below(5)}:15`]));
   return [
     ...afterFailure,
     ...oldDisks,
+    ...jobsFromChat,
     ...emptied.map((node) => `node ${dice.pick(['return', 'return', 'reboot'])} ${node}`),
   ];
 }
@@ -43,6 +52,9 @@ function forMany({ nodes, world }: Simulator, dice: Dice): readonly string[] {
     `node ${dice.pick(['reboot', 'shutdown'])} ${dice.pick(nodes)} down:yes`,
     'backup cover',
     `backup cover vmid:${dice.pick([110, 115, 120])},${dice.pick([200, 201])}`,
+    `backup add${dice.pick(['', ` vmid:${dice.pick(vmids)}`])} keep:keep-last=${1 + dice.below(4)}`,
+    `backup schedule backup-nightly schedule:${dice.pick(['04:00', '"sat 03:00"', '"every 6 hours"'])}`,
+    'backup remove backup-nightly',
     `backup retention backup-nightly keep:keep-last=${1 + dice.below(4)}`,
     `rules fix rule:${dice.pick(['protection', 'swap', 'onboot', 'backup', 'replication'])}`,
     `rules fix vmid:${dice.pick(vmids)}`,
@@ -77,7 +89,7 @@ function forDisks(guest: SimulatedGuest, dice: Dice): readonly string[] {
   const path = kind === 'lxc' ? ` path:/srv/new${dice.below(10_000)}` : '';
   return [
     `disk add ${vmid} size:1${path}`,
-    `disk move ${vmid} ${dice.pick(['tank', 'tank', 'local-zfs'])} volume:${kind === 'lxc' ? 'rootfs' : 'scsi0'}`,
+    `disk move ${vmid} ${dice.pick(['tank', 'tank', 'local-zfs'])} volume:${firstDiskOf(kind)}`,
     `${nounOf(guest)} ${config['protection'] === 1 ? 'unprotect' : 'protect'} ${vmid}`,
   ];
 }

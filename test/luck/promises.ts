@@ -1,6 +1,6 @@
 import { DateTime } from 'luxon';
 import { vmidsOfBackupJob } from '../../adapters/simulator/api/backup.ts';
-import type { SimulatedGuest, SimulatedVolume } from '../../adapters/simulator/cluster/state.ts';
+import type { SimulatedBackupJob, SimulatedGuest, SimulatedVolume } from '../../adapters/simulator/cluster/state.ts';
 import type { Simulator } from '../../adapters/simulator/index.ts';
 
 /**
@@ -23,6 +23,9 @@ interface GuestState {
   readonly pool: string | undefined;
   readonly setup: string;
   readonly isProtected: boolean;
+  readonly isBackedUp: boolean;
+  readonly keepsLast: number;
+  readonly volumes: number;
   /** A node that fails changes this too. */
   readonly life: string;
 }
@@ -48,7 +51,6 @@ export class Promises {
   #newer: NewerCopy[] = [];
   #guests = new Map<number, GuestState>();
   #homes = new Map<number, string>();
-  #keeps = 0;
   #effects = 0;
 
   constructor(simulator: Simulator) {
@@ -62,7 +64,6 @@ export class Promises {
     const guests = [...this.#simulator.world.state.guests.values()];
     this.#guests = new Map(guests.map((guest) => [guest.vmid, this.#stateOf(guest)]));
     this.#homes = new Map(guests.map(({ vmid, node }) => [vmid, node]));
-    this.#keeps = this.#keepLast();
     this.#effects = this.#simulator.effects.all.length;
   }
 
@@ -71,7 +72,8 @@ export class Promises {
     const earlier = this.#deeds.length;
     this.#deeds.push(...deeds);
     const broken = [...this.#withoutYes(deeds, isCalm), ...this.#twice(deeds), ...this.#lostData()];
-    if (isCalm) broken.push(...this.#leftUnprotected(deeds));
+    broken.push(...this.#endedBackups(deeds));
+    if (isCalm) broken.push(...this.#leftUnprotected(deeds), ...this.#forgottenDisks(deeds));
     this.#noteBackups(earlier);
     this.#noteNewerCopies();
     this.begin();
@@ -91,7 +93,7 @@ export class Promises {
       pool,
       snapshots: snapshots.map(({ name }) => name),
       replication: jobs.map(({ id, disable }) => [id, Boolean(disable)]),
-      isBackedUp: this.#isInJob(vmid),
+      backupJobs: this.#jobsOf(vmid).map(({ id, schedule }) => [id, schedule]),
       isManaged: state.ha.resources.has(`${kind === 'lxc' ? 'ct' : 'vm'}:${vmid}`),
     };
     const life = `${running ? 'running' : 'stopped'} on ${node}`;
@@ -100,17 +102,46 @@ export class Promises {
       pool,
       setup: JSON.stringify(setup),
       isProtected: config['protection'] === 1,
+      isBackedUp: this.#jobsOf(vmid).length > 0,
+      keepsLast: this.#keepLast(vmid),
+      volumes: new Set(
+        Object.values({ ...config, ...pending }).flatMap((line) => String(line).match(/^[\w-]+:\S*?-disk-\d+/) ?? []),
+      ).size,
       life,
     };
   }
 
-  #isInJob(vmid: number): boolean {
+  #jobsOf(vmid: number): readonly SimulatedBackupJob[] {
     const { state } = this.#simulator.world;
-    return [...state.backupJobs.values()].some((job) => vmidsOfBackupJob(job, state).includes(vmid));
+    return [...state.backupJobs.values()].filter((job) => vmidsOfBackupJob(job, state).includes(vmid));
   }
 
-  #keepLast(): number {
-    return Number(this.#simulator.world.state.backupJobs.get('backup-nightly')?.pruneBackups?.['keep-last']);
+  /** All jobs write to one storage, so the one that keeps least decides. */
+  #keepLast(vmid: number): number {
+    return Math.min(...this.#jobsOf(vmid).map(({ pruneBackups }) => Number(pruneBackups?.['keep-last'])));
+  }
+
+  /** The team's own job stays, and a guest loses its last job only if an approved card named it. */
+  #endedBackups(deeds: readonly Deed[]): readonly string[] {
+    const { world } = this.#simulator;
+    if (!world.state.backupJobs.has('backup-nightly')) return ['the job that people made is gone'];
+    const isNamed = (vmid: number) =>
+      deeds.some(
+        ({ approvers, card }) => approvers.length > 0 && card.match(`NO backup job is left for[^.]* ${vmid} `),
+      );
+    return [...this.#guests]
+      .filter(([vmid, { isBackedUp }]) => isBackedUp && world.guest(vmid) && this.#jobsOf(vmid).length === 0)
+      .filter(([vmid]) => !isNamed(vmid))
+      .map(([vmid]) => `no approved card said that ${vmid} is left without a backup job`);
+  }
+
+  /** A disk that another one replaces stays in the configuration, as an unused one. */
+  #forgottenDisks(deeds: readonly Deed[]): readonly string[] {
+    if (deeds.some(({ text }) => /disk remove|destroy|rollback|restore/.test(text))) return [];
+    return [...this.#guests].flatMap(([vmid, { volumes }]) => {
+      const guest = this.#simulator.world.guest(vmid);
+      return guest && this.#stateOf(guest).volumes < volumes ? [`${vmid} no longer names one of its disks`] : [];
+    });
   }
 
   #newEffects(byBotOnly: boolean) {
@@ -194,10 +225,11 @@ export class Promises {
     const { world } = this.#simulator;
     const backups = world.volumes.filter(({ content }) => content === 'backup').toSorted((a, b) => b.ctime - a.ctime);
     for (const [vmid = 0, own] of Map.groupBy(backups, (backup) => backup.vmid)) {
-      const rotates = world.guest(vmid) !== undefined && this.#isInJob(vmid);
+      const rotates = world.guest(vmid) !== undefined && this.#jobsOf(vmid).length > 0;
+      const [keeps, kept] = [this.#keepLast(vmid), this.#guests.get(vmid)?.keepsLast ?? 0];
       for (const [rank, backup] of own.filter((one) => !one.protected).entries()) {
         // The next run adds one. With the rule of before, this one would have outlived that run.
-        const isCutShort = rank + 1 >= this.#keepLast() && rank + 1 < this.#keeps && this.#known.has(backup);
+        const isCutShort = rank + 1 >= keeps && rank + 1 < kept && this.#known.has(backup);
         if (this.#keepsakes.has(backup)) continue;
         if (!rotates || isCutShort) this.#keepsakes.set(backup, earlierDeeds);
       }

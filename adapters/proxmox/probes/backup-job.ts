@@ -1,4 +1,5 @@
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
+import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import { fetchBackupJob } from '../backup-job-members.ts';
 import type { ReadOnlyClient } from '../client.ts';
 import { hasMarkOfRun, type ProbeOfKind } from './evidence.ts';
@@ -17,10 +18,13 @@ export async function probeBackupJobMade(
 
 export async function probeBackupJobGone(
   client: ReadOnlyClient,
-  { job: id }: ProbeOfKind<'backup-job-gone'>,
+  { job: id, marker }: ProbeOfKind<'backup-job-gone'>,
 ): Promise<ProbeAnswer> {
-  if (await fetchBackupJob(client, id)) return probeAnswer('absent', `backup job ${id} is still there`);
-  return probeAnswer('done', `there is no backup job ${id}`);
+  const job = await fetchBackupJob(client, id);
+  if (!job) return probeAnswer('done', `there is no backup job ${id}`);
+  if (marker !== undefined && !hasMarker(job.comment, marker))
+    return probeAnswer('unknown', `there is a backup job ${id}, but without the mark of the one that was approved`);
+  return probeAnswer('absent', `backup job ${id} is still there`);
 }
 
 export async function probeBackupJobRuns(

@@ -51,18 +51,42 @@ export async function probeDiskAdded(
   if (storageOfVolume(volid) !== storage) return probeAnswer('already', `${guest} has another ${key}: ${volid}`);
   // Until the volume is made, the line has its size in place of a name.
   if (/:[\d.]+$/.test(volid)) return leftPending(found.spot, key);
-  // The volume is made first, and stays pending when the running VM then fails to take it (qemu-server 9.2, tried).
-  if (now === undefined && task && !taskSucceeded(task.exit))
-    return {
-      ...probeAnswer(
-        'partial',
-        `${volid} was made, and the VM gets it at its next start. Do not add it again`,
-        task.upid,
-      ),
-      next: `{root}vm reboot vmid:${wanted.vmid}`,
-    };
-  const added = probeAnswer('done', `${guest} has ${key}: ${volid}`, task?.upid);
-  return now === undefined ? { ...added, result: 'pending' } : added;
+  return describeArrival(wanted, volid, now !== undefined, task);
+}
+
+/** `result` is `pending` where a running VM gets the disk only at its next start. */
+export async function probeDiskAttached(
+  client: ReadOnlyClient,
+  wanted: ProbeOfKind<'disk-attached'>,
+  trace: TimedTrace,
+): Promise<ProbeAnswer> {
+  const task = await findConfigTask(client, wanted, trace);
+  if (task?.running) return stillRunning(task);
+  const guest = guestTypeAndVmid(wanted.type, wanted.vmid);
+  const found = await readWhereGuestIs(client, wanted, fetchGuestSettings);
+  if (!found) return probeAnswer('unknown', `${guest} is not there`);
+  const { key, volid } = wanted;
+  const { now, next } = found.seen.get(key) ?? {};
+  if (now !== undefined && volidOfLine(now) === volid) return describeArrival(wanted, volid, true, task);
+  if (!next || volidOfLine(next) !== volid)
+    return probeAnswer('absent', withTaskEnd(`${guest} does not have ${volid} as ${key}`, task), task?.upid);
+  return now === undefined ? describeArrival(wanted, volid, false, task) : leftPending(found.spot, key);
+}
+
+/** The setting is written first, and stays pending when the running VM then fails to take it (qemu-server 9.2, tried). */
+function describeArrival(
+  { key, type, vmid }: ProbeOfKind<'disk-added' | 'disk-attached'>,
+  volid: string,
+  isInUse: boolean,
+  task: Awaited<ReturnType<typeof findConfigTask>>,
+): ProbeAnswer {
+  const arrived = probeAnswer('done', `${guestTypeAndVmid(type, vmid)} has ${key}: ${volid}`, task?.upid);
+  if (isInUse) return arrived;
+  if (!task || taskSucceeded(task.exit)) return { ...arrived, result: 'pending' };
+  return {
+    ...probeAnswer('partial', `${volid} exists, and the VM gets it at its next start. Do not add it again`, task.upid),
+    next: `{root}vm reboot vmid:${vmid}`,
+  };
 }
 
 export async function probeDiskMoved(

@@ -7,7 +7,7 @@ import { probeCtAddressed } from './addresses.ts';
 import { probeBackupGone, probeBackupJobKeeps, probeBackupJobTakes, probeBackupMade } from './backup.ts';
 import { probeBackupJobGone, probeBackupJobMade, probeBackupJobRuns } from './backup-job.ts';
 import { probeCephNoout } from './ceph.ts';
-import { probeDiskAdded, probeDiskMoved, probeDiskRemoved } from './disks.ts';
+import { probeDiskAdded, probeDiskAttached, probeDiskMoved, probeDiskRemoved } from './disks.ts';
 import {
   probeCtCreated,
   probeGuestConfig,
@@ -89,6 +89,8 @@ function runProbe(client: ReadOnlyClient, clock: Clock, wanted: Probe, trace: Ti
       return probeGuestSettings(client, wanted);
     case 'disk-added':
       return probeDiskAdded(client, wanted, trace);
+    case 'disk-attached':
+      return probeDiskAttached(client, wanted, trace);
     case 'disk-moved':
       return probeDiskMoved(client, wanted, trace);
     case 'disk-removed':

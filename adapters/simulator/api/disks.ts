@@ -29,7 +29,7 @@ import {
   vmidParam,
 } from './param-rules.ts';
 
-/** New, moved and deleted disks of guests that exist (pve-container 5 and 6, qemu-server 8 and 9, source). */
+/** New, attached, moved and deleted disks of guests that exist (pve-container 5 and 6, qemu-server 8 and 9, source). */
 
 const GIB = 1024 ** 3;
 const DISK_KEY = /^(mp|scsi|virtio|sata|ide)\d+$/;
@@ -78,22 +78,52 @@ function keepAsUnused({ config }: SimulatedGuest, volid: string): void {
   config[`unused${index}`] = volid;
 }
 
+function assertReplicable(call: RouteCall, guest: SimulatedGuest, storage: SimulatedStorage, options: string[]): void {
+  const isReplicated = [...call.state.jobs.values()].some((job) => job.guest === guest.vmid);
+  if (isReplicated && !options.includes('replicate=0') && storage.type !== 'zfspool' && !storage.shared)
+    throw serverError('cannot add non-replicatable volume to a replicated VM');
+}
+
 /** Makes the volume that the setting asks for. A disk that had the key becomes an unused one, so a repeat makes two. */
 export function attachNewDisk(call: RouteCall, guest: SimulatedGuest, key: string): void {
   const [first = '', ...options] = String(call.params[key]).split(',');
   const [, id = '', gib = ''] = NEW_DISK.exec(volidIn(first)) ?? [];
   const storage = requireDiskStorage(call, guest, id);
-  const isReplicated = [...call.state.jobs.values()].some((job) => job.guest === guest.vmid);
-  if (isReplicated && !options.includes('replicate=0') && storage.type !== 'zfspool' && !storage.shared)
-    throw serverError('cannot add non-replicatable volume to a replicated VM');
+  assertReplicable(call, guest, storage, options);
   const { volid } = allocateVolume(call, guest, storage, Number(gib));
-  const line = [volid, ...[...options, `size=${gib}G`].sort()].join(',');
+  plugIn(guest, key, [volid, ...[...options, `size=${gib}G`].sort()].join(','));
+}
+
+/** Whether a setting gives a key to a volume that the guest has as an unused disk. */
+export const asksForUnusedDisk = ({ config }: SimulatedGuest, key: string, line = ''): boolean =>
+  /^(rootfs|(mp|scsi|virtio|sata|ide)\d+)$/.test(key) && findUnusedKey(config, volidIn(line)) !== undefined;
+
+const findUnusedKey = (config: SimulatedGuest['config'], volid: string): string | undefined =>
+  Object.keys(config).find((key) => key.startsWith('unused') && config[key] === volid);
+
+/** Of a root disk, Proxmox looks up neither whether it exists nor its size. */
+export function attachUnusedDisk(call: RouteCall, guest: SimulatedGuest, key: string): void {
+  const [volid = '', ...options] = String(call.params[key]).split(',');
+  const storage = requireStorageOnNode(call, volid.replace(/:.*/, ''));
+  assertReplicable(call, guest, storage, options);
+  if (key !== 'rootfs') {
+    const volume = call.world.volumesOn(guest.node, storage.id).find((each) => each.volid === volid);
+    if (!volume) throw serverError(`volume '${volid}' does not exist`);
+    options.push(`size=${volume.size / GIB}G`);
+  }
+  const unusedKey = findUnusedKey(guest.config, volid);
+  plugIn(guest, key, [volid, ...options.sort()].join(','));
+  if (unusedKey !== undefined) delete guest.config[unusedKey];
+}
+
+/** A replaced disk is kept as an unused one, unless it is a root disk. */
+function plugIn(guest: SimulatedGuest, key: string, line: string): void {
   if (guest.running && !canPlugIn(guest, key)) {
     guest.pending = { ...guest.pending, [key]: line };
     return;
   }
   const replaced = guest.config[key];
-  if (replaced !== undefined) keepAsUnused(guest, volidIn(replaced));
+  if (replaced !== undefined && key !== 'rootfs') keepAsUnused(guest, volidIn(replaced));
   guest.config[key] = line;
 }
 

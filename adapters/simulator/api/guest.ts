@@ -19,7 +19,7 @@ import {
   serverError,
   taskSpec,
 } from './call.ts';
-import { asksForNewDisk, attachNewDisk, isInSnapshot } from './disks.ts';
+import { asksForNewDisk, asksForUnusedDisk, attachNewDisk, attachUnusedDisk, isInSnapshot } from './disks.ts';
 import { splitList, volidIn } from './formats.ts';
 import { listContainerInterfaces } from './guest-interfaces.ts';
 import { guestConfigRow, guestListRow, guestStatusRow, maySeeGuest, pendingSettingRows } from './guest-rows.ts';
@@ -83,6 +83,7 @@ function updateContainerConfig(call: RouteCall): null {
     throw serverError(`can't update CT ${guest.vmid} drive '${drive}' - protection mode enabled`);
   for (const key of keys) {
     if (asksForNewDisk(key, call.params[key])) attachNewDisk(call, guest, key);
+    else if (asksForUnusedDisk(guest, key, call.params[key])) attachUnusedDisk(call, guest, key);
     else setGuestSetting(guest, key, storedConfigValue(key, call.params[key] as string, guest.config[key]));
   }
   for (const key of removals) deleteSetting(call, guest, key);

@@ -161,6 +161,7 @@ export const containerUpdateRules: ParamRules = {
   delete: optionalParam(formatParam('pve-configid-list')),
   digest: optionalParam(textParam({ maxLength: 40 })),
   revert: optionalParam(formatParam('pve-configid-list')),
+  'unused[n]': optionalParam(propertyStringParam({ volume: formatParam('pve-volume-id') }, { defaultKey: 'volume' })),
 };
 
 /** Which privilege on the guest a configuration key needs. */

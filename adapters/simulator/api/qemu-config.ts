@@ -13,7 +13,7 @@ import {
   serverError,
   taskSpec,
 } from './call.ts';
-import { asksForNewDisk, attachNewDisk, deleteUnusedVmDisk } from './disks.ts';
+import { asksForNewDisk, asksForUnusedDisk, attachNewDisk, attachUnusedDisk, deleteUnusedVmDisk } from './disks.ts';
 import { splitList } from './formats.ts';
 import { requireWritableConfig } from './guest.ts';
 import {
@@ -74,6 +74,7 @@ function applyUpdate(call: RouteCall, guest: SimulatedGuest): void {
   const hotplugsMemory = guest.running && hasMemoryHotplug(guest) && hasParam(call, 'memory');
   for (const key of settingNames(call).filter((name) => !(hotplugsMemory && name === 'memory'))) {
     if (asksForNewDisk(key, call.params[key])) attachNewDisk(call, guest, key);
+    else if (asksForUnusedDisk(guest, key, call.params[key])) attachUnusedDisk(call, guest, key);
     else setGuestSetting(guest, key, storedVmValue(key, call.params[key] as string));
   }
   for (const key of splitList(call.params.delete ?? '')) {

@@ -15,15 +15,16 @@ export function jobsEndedByMove(
   jobs: readonly BackupJob[],
   storages: StoragesByNode,
 ): { readonly ended: readonly BackupJob[]; readonly working: readonly BackupJob[] } {
-  const hasStorage = (job: BackupJob, nodeName: string) =>
-    storages.get(nodeName)?.some(({ id, active }) => id === backupJobStorage(job) && active) ?? true;
-  const workingOn = (nodeName: string) =>
-    jobs.filter(
-      (job) => job.enabled && backupJobIncludes(job, { ...guest, node: nodeName }) && hasStorage(job, nodeName),
-    );
-  const working = workingOn(node);
-  const ended = workingOn(guest.node).filter(
+  const working = jobsWorkingFor({ ...guest, node }, jobs, storages);
+  const ended = jobsWorkingFor(guest, jobs, storages).filter(
     (job) => !working.some((other) => backupJobStorage(other) === backupJobStorage(job)),
   );
   return { ended, working };
+}
+
+/** Lists the jobs that back up a guest on its node. A storage of a node that did not answer counts as active. */
+export function jobsWorkingFor(guest: Guest, jobs: readonly BackupJob[], storages: StoragesByNode): BackupJob[] {
+  const hasStorage = (job: BackupJob) =>
+    storages.get(guest.node)?.some(({ id, active }) => id === backupJobStorage(job) && active) ?? true;
+  return jobs.filter((job) => job.enabled && backupJobIncludes(job, guest) && hasStorage(job));
 }

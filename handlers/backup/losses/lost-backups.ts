@@ -180,18 +180,19 @@ export async function guestJobsAfterEdit(
   edit: { readonly keep: BackupRetention } | { readonly schedule: string },
   { everything }: Context,
 ): Promise<readonly JobsOfGuest[]> {
-  const [jobs, guests, templates] = await Promise.all([
-    everything.backupJobs(),
-    everything.guests(),
-    everything.guestTemplates(),
-  ]);
-  const listed = [...guests, ...templates];
-  const taken = listed.filter((guest) => backupJobIncludes(job, guest));
+  const [jobs, guests] = await Promise.all([everything.backupJobs(), readGuestsOfBackupJob(job, everything)]);
   const changed = { ...job, ...edit };
-  return [...taken, ...(await findHiddenGuests(job, taken, listed, everything))].map((guest) => {
+  return guests.map((guest) => {
     const others = jobs.filter((other) => other.id !== job.id && other.enabled && backupJobIncludes(other, guest));
     return { guest, from: guest.node, before: [job, ...others], after: [changed, ...others] };
   });
+}
+
+/** Templates count, and so do guests that the bot's token cannot see. */
+export async function readGuestsOfBackupJob(job: BackupJob, everything: ClusterReader): Promise<readonly Guest[]> {
+  const listed = (await Promise.all([everything.guests(), everything.guestTemplates()])).flat();
+  const taken = listed.filter((guest) => backupJobIncludes(job, guest));
+  return [...taken, ...(await findHiddenGuests(job, taken, listed, everything))];
 }
 
 /** No list has the guests that the token may not see, but a job for all or for their vmid backs them up too (VE 9.2, source). */

@@ -1,9 +1,10 @@
 import type { GuestDetail, Storage, Volume } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
 import { guestIdentityOf } from '../../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { diskContentType } from '../../../src/core/pve/volumes.ts';
+import { diskContentType, isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
@@ -29,16 +30,54 @@ export async function findGuestWithDisks(wanted: string, refusal: string, contex
 
 export const isUnusedDisk = ({ key }: Volume): boolean => key.startsWith('unused');
 
+/** Lists the attached volumes of a storage: no bind mounts, CDs or cloud-init drives. */
+export const disksInUse = ({ volumes }: GuestDetail): readonly Volume[] =>
+  volumes.filter((disk) => disk.storage && !isUnusedDisk(disk) && !isCdOrCloudInit(disk.volid));
+
 /** Writes disks as people can choose them: `volume:mp0 (/srv/data, local-zfs:subvol-103-disk-1)`. */
-export function describeDiskChoices(disks: readonly Volume[]): string {
+export function describeDiskChoices(disks: readonly Volume[], option = 'volume'): string {
   return disks
-    .map(({ key, mountpoint, volid }) => `volume:${key} (${[mountpoint, volid].filter(Boolean).join(', ')})`)
+    .map(({ key, mountpoint, volid }) => `${option}:${key} (${[mountpoint, volid].filter(Boolean).join(', ')})`)
     .join('; ');
 }
 
 /** `wanted` is a key, a mount point or a volume id. */
 export const findDisk = ({ volumes }: GuestDetail, wanted: string): Volume | undefined =>
   volumes.find(({ key, mountpoint, volid }) => [key, mountpoint, volid].includes(wanted));
+
+export function chooseUnusedDisk(
+  guest: GuestDetail,
+  wanted: string | undefined,
+  fate: 'attached' | 'deleted',
+  what: string,
+): Volume {
+  const unused = guest.volumes.filter(isUnusedDisk);
+  const [only] = unused.length === 1 ? unused : [];
+  const disk = wanted === undefined ? only : (findDisk(guest, wanted) ?? findDisk(guest, wanted.toLowerCase()));
+  if (!disk && unused.length === 0) fail('not-found', { what, why: 'It has no unused disk', next: 'nothing to do' });
+  if (!disk) {
+    const why = wanted === undefined ? `It has ${unused.length} unused disks` : `It has no disk ${wanted}`;
+    return fail('bad-input', { what, why, next: `say which one: ${describeDiskChoices(unused)}` });
+  }
+  const attached = [...guest.volumes, ...(guest.next?.volumes ?? [])].filter((volume) => !isUnusedDisk(volume));
+  const use = attached.find(({ volid }) => volid === disk.volid);
+  if (!use) return disk;
+  return fail('conflict', {
+    what,
+    why: `${disk.volid} is in use as ${use.key}, and only unused disks are ${fate} from chat`,
+    next: fate === 'deleted' ? 'if you are sure, detach it in Proxmox first' : `{root}disk list vmid:${guest.vmid}`,
+  });
+}
+
+/** `rule` says why a disk with the number of another guest is refused. */
+export function assertOwnDisk({ vmid }: GuestDetail, { key, owner, volid }: Volume, rule: string, what: string): void {
+  if (owner === undefined || owner === vmid) return;
+  fail('conflict', {
+    what,
+    why: `Its ${key} has another number in its name (${volid}), and ${rule}`,
+    next: 'check in Proxmox whose disk it is',
+  });
+}
 
 /** The storage must be active on the guest's node, and take the disks of such a guest. */
 export function requireDiskStorage(
@@ -60,3 +99,8 @@ export function requireDiskStorage(
 }
 
 export const LIFTS_PROTECTION_LINE = 'Proxmox demands that its protection is lifted for this. The plan sets it again.';
+
+export const NOT_BACKED_UP_RISK: PlanRisk = {
+  code: 'not-backed-up',
+  says: 'NO backup will hold what is on this disk.',
+};

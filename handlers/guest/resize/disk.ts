@@ -21,6 +21,9 @@ export interface DiskResize {
 /** The size is in bytes, where the disk has a limit that is known. */
 export type CurrentDiskSize = number | 'unlimited' | 'unknown';
 
+export const describeDiskSize = (size: CurrentDiskSize): string =>
+  typeof size === 'number' ? formatBytes(size) : size;
+
 /** Bind mounts, media and disks that are not attached cannot be resized. */
 const isResizable = ({ key, storage, volid }: Volume): boolean =>
   storage !== undefined && !/^(unused|efidisk|tpmstate)/.test(key) && !isCdOrCloudInit(volid);

@@ -15,9 +15,9 @@ const topic = (words: string, commands: string, elsewhere?: string): Topic => ({
 
 // biome-ignore format: a table reads best with one row on each line
 export const TOPICS: readonly Topic[] = [
-  topic('disk space full free storage usage quota grow', 'storage space, ct resize, vm resize, disk add, disk move, disk remove, snapshot delete, backup retention, backup delete, node show'),
+  topic('disk space full free storage usage quota grow', 'storage space, ct resize, vm resize, disk list, disk add, disk move, disk remove, snapshot delete, backup retention, backup delete, node show'),
   topic('smart drive zfs pool raid ceph osd san nfs vpn kubernetes', 'system list, system show, alert list, storage space'),
-  topic('mount volume unused', 'disk add, disk move, disk remove'),
+  topic('mount volume unused attach reattach', 'disk list, disk add, disk attach, disk move, disk remove'),
   topic('protection', 'ct protect, vm protect, ct unprotect, vm unprotect'),
   topic('memory ram cpu core swap bigger smaller', 'ct resize, vm resize, ct show, vm show, node show'),
   topic('slow load graph performance busy', 'ct show, vm show, node show, node list'),
@@ -34,7 +34,7 @@ export const TOPICS: readonly Topic[] = [
   topic('delete remove destroy', 'ct destroy, vm destroy, snapshot delete, backup delete, replication remove, person remove'),
   topic('guest container lxc', 'ct list, vm list, ct show, vm show, ct start, vm start, ct create'),
   topic('backup vzdump pbs', 'backup list, backup run, ct restore, vm restore, backup test, backup jobs'),
-  topic('job schedule nightly prune retention', 'backup jobs, backup add, backup schedule, backup retention, backup cover, replication list'),
+  topic('job schedule nightly prune retention', 'backup jobs, backup add, backup schedule, backup remove, backup retention, backup cover, replication list'),
   topic('access login key sudo user account colleague', 'ssh grant, ssh who, ssh revoke, person add, person remove, person list'),
   topic('permission right role allowed', 'whoami, can'),
   topic('approve approval pending request waiting', 'approval list, approval show, deny, run cancel'),

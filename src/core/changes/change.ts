@@ -80,6 +80,17 @@ type SettingsChange =
       readonly path?: string;
       readonly replicate: boolean;
     }
+  /** The unused disk `from` gets the key `disk`. The volume that had this key, `replaces`, becomes an unused one. */
+  | {
+      readonly kind: 'attach-disk';
+      readonly disk: string;
+      readonly volid: string;
+      readonly storage: string;
+      readonly from: string;
+      readonly replaces?: string;
+      readonly path?: string;
+      readonly replicate: boolean;
+    }
   /** The old volume, `volid`, stays as an unused disk. */
   | { readonly kind: 'move-disk'; readonly disk: string; readonly volid: string; readonly storage: string }
   | { readonly kind: 'remove-disk'; readonly disk: string; readonly volid: string }
@@ -117,6 +128,8 @@ export type OtherChange =
   | { readonly kind: 'set-retention'; readonly job: string; readonly keep: string }
   /** Each run prunes, so a job that runs more often can delete backups sooner. */
   | { readonly kind: 'set-backup-schedule'; readonly job: string; readonly schedule: string }
+  /** The backups that the job has made stay. */
+  | { readonly kind: 'remove-backup-job'; readonly job: string }
   | { readonly kind: 'node-off'; readonly node: string; readonly reboot: boolean }
   /** The node's packages are upgraded. That restarts Proxmox's services there, also HA's, but no guest. */
   | { readonly kind: 'node-update'; readonly node: string }

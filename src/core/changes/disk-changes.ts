@@ -1,6 +1,6 @@
 import type { ApiCall } from '../effects.ts';
 import type { Probe } from '../probe.ts';
-import { parsePropertyString } from '../pve/guest-config.ts';
+import { parsePropertyString, parseVolume } from '../pve/guest-config.ts';
 import type { PlanChange } from './change.ts';
 
 /** The size and the path of a new disk are read from the call itself: `local-zfs:50,mp=/srv/data,backup=1`. */
@@ -11,4 +11,12 @@ export function newDiskChange(
   const { '': volume = '', mp: path, replicate } = parsePropertyString(String(params[key]));
   const bytes = Number(volume.split(':')[1]) * 1024 ** 3;
   return { kind: 'add-disk', vmid, disk: key, storage, bytes, path, replicate: replicate !== '0' };
+}
+
+export function attachedDiskChange(
+  { from, key, replaces, vmid, volid }: Extract<Probe, { readonly kind: 'disk-attached' }>,
+  params: ApiCall['params'],
+): PlanChange {
+  const { storage = '', mountpoint: path, replicate } = parseVolume(key, String(params[key]));
+  return { kind: 'attach-disk', vmid, disk: key, volid, storage, from, replaces, path, replicate };
 }

@@ -46,6 +46,8 @@ export function equivalentActionsOf(
     case 'add-disk':
     case 'resize-disk':
       return routine(`${noun}.resize`);
+    case 'attach-disk':
+      return change.replaces === undefined ? routine('disk.add') : disruptive('disk.move');
     case 'move-disk':
       return disruptive('disk.move');
     case 'remove-disk':

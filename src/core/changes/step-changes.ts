@@ -5,7 +5,7 @@ import type { Plan, PlannedStep } from '../plan.ts';
 import type { Probe } from '../probe.ts';
 import { accessChangeByRecord } from './access-changes.ts';
 import type { PlanChange } from './change.ts';
-import { newDiskChange } from './disk-changes.ts';
+import { attachedDiskChange, newDiskChange } from './disk-changes.ts';
 import { haRuleChange } from './ha-rule-change.ts';
 import { changesOfNodeCall } from './node-call-changes.ts';
 
@@ -55,6 +55,8 @@ function changesOfProbe(probe: Probe, call: ApiCall | undefined, undoCall: Effec
       return [{ kind: 'resize-disk', vmid: probe.vmid, disk: String(params['disk']), bytes: probe.bytes }];
     case 'disk-added':
       return [newDiskChange(probe, params)];
+    case 'disk-attached':
+      return [attachedDiskChange(probe, params)];
     case 'disk-moved':
       return [{ kind: 'move-disk', vmid: probe.vmid, disk: probe.key, volid: probe.volid, storage: probe.storage }];
     case 'disk-removed':
@@ -79,7 +81,7 @@ function changesOfProbe(probe: Probe, call: ApiCall | undefined, undoCall: Effec
       return probe.vmids.map((vmid) => ({ kind: 'join-backup-job', vmid, job, newJob: { schedule, storage, keep } }));
     }
     case 'backup-job-gone':
-      return failAsUnlisted('removing a backup job');
+      return [{ kind: 'remove-backup-job', job: probe.job }];
     case 'backup-job-runs':
       return [{ kind: 'set-backup-schedule', job: probe.job, schedule: probe.schedule }];
     case 'backup-job-keeps':

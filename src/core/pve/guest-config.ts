@@ -82,7 +82,7 @@ function originOf(volid: string): { readonly owner?: string; readonly base?: str
 }
 
 /** Bind mounts and CD drives without a medium have no storage. */
-function parseVolume(key: string, property: string): Volume {
+export function parseVolume(key: string, property: string): Volume {
   const properties = parsePropertyString(property);
   const volid = volidAmong(properties);
   const storage = storageOf(volid);

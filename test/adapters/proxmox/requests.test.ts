@@ -237,6 +237,16 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
     steps.addDiskStep(ct, { key: 'mp0', storage: 'tank', gib: 5, path: '/srv', backup: true, replicate: false }),
     steps.addDiskStep(vm, { key: 'scsi1', storage: 'tank', gib: 5, backup: false, replicate: true }),
   ],
+  attachDiskStep: [
+    steps.attachDiskStep(ct, { unused: { key: 'unused0', volid: 'tank:b' }, key: 'mp0', settings: ['mp=/srv'] }),
+    steps.attachDiskStep(ct, {
+      unused: { key: 'unused0', volid: 'a:b' },
+      key: 'rootfs',
+      settings: [],
+      replaces: 'tank:c',
+    }),
+    steps.attachDiskStep(vm, { unused: { key: 'unused0', volid: 'tank:b' }, key: 'scsi1', settings: ['backup=1'] }),
+  ],
   moveDiskStep: [
     steps.moveDiskStep(ct, { key: 'rootfs', volid: 'a:subvol-103-disk-0', replicate: true }, 'tank'),
     steps.moveDiskStep(vm, { key: 'scsi0', volid: 'a:vm-200-disk-0', replicate: true }, 'tank'),

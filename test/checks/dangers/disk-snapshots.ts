@@ -2,8 +2,9 @@ import type { Danger } from '../danger.ts';
 
 export const danger: Danger = {
   arrange({ change, world }) {
-    if (change.kind !== 'move-disk' && change.kind !== 'remove-disk') return false;
-    world.snapshotVolumes = { [change.vmid]: [{ key: 'rootfs in snapshot v1', volid: change.volid, replicate: true }] };
+    if (change.kind !== 'attach-disk' && change.kind !== 'move-disk' && change.kind !== 'remove-disk') return false;
+    const volid = (change.kind === 'attach-disk' && change.replaces) || change.volid;
+    world.snapshotVolumes = { [change.vmid]: [{ key: 'rootfs in snapshot v1', volid, replicate: true }] };
   },
-  said: /Snapshots still need \S+ v1|snapshots stay on the old disk \(v1\)/,
+  said: /Snapshots still need \S+ v1|snapshots stay on (the old disk|\S+) \(v1\)/,
 };

@@ -104,3 +104,20 @@ test('a run that is stopped while the node works removes its job again', async (
   await world.oscar.reads('Stopped, undone', 'Removing backup job nightly again');
   expect(jobs().size).toBe(0);
 });
+
+test.each(WAYS)('a job from chat is removed although the answer is lost, and no other, %s', async (_way, options) => {
+  world = await openWorld(options);
+  const nightly = jobs().get('backup-nightly')!;
+  jobs().set('extra', { ...nightly, id: 'extra', vmid: '102,110', comment: 'for the move bascule:r-1' });
+  await world.oscar.says('backup remove backup-nightly');
+  await world.oscar.reads('Backup job backup-nightly was not removed', 'Datacenter → Backup');
+
+  world.simulator.onRequest({ method: 'DELETE', path: '/cluster/backup/extra' }, { kind: 'lose-answer' });
+  if ('ssh' in options) world.simulator.onSsh({ verb: 'backup.remove', mode: 'run' }, { kind: 'lose-answer' });
+  await world.oscar.says('backup remove extra');
+  const asked = await world.oscar.reads('remove backup job extra', 'NO backup job is left for 110 metabase.');
+  expect(asked).toMatch(/Still in job backup-nightly\W+102 /);
+  await runs('backup remove', 'remove backup job extra');
+  await world.oscar.reads('Backup job extra removed', 'NO backup job is left for 110 metabase.');
+  expect([...jobs().keys()]).toEqual(['backup-nightly']);
+});

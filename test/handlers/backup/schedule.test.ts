@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { ServerPruneJob } from '../../../src/core/backups.ts';
+import type { BackupJob, ServerPruneJob } from '../../../src/core/backups.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { answerOf, goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
 import { backupJob, fourNodes, prunable } from '../../support/views/fake-cluster-reader.ts';
@@ -73,6 +73,31 @@ describe('backup schedule', () => {
       refusalOf('backup schedule', { job: 'nightly', schedule }, cluster(), around);
     expect((await ask('2:30')).why).toContain('It already runs');
     expect((await ask('4:00', { sees: (vmid: number) => vmid === 103 })).why).toContain('guests that you may not see');
+  });
+});
+
+describe('backup remove', () => {
+  const weekly = backupJob('weekly', [103, 110], { comment: 'bascule:r-1' });
+  const withJobs = (...others: readonly BackupJob[]) => ({ ...cluster(), backupJobs: [weekly, ...others] });
+
+  test('names the guests that no other job takes', async () => {
+    const plan = await planOf('backup remove', { job: 'weekly' }, withJobs(backupJob('nightly', [103])));
+    expect(plan.risks).toEqual([{ code: 'backups-end', vmid: 110, says: 'NO backup job is left for 110 metabase.' }]);
+    const { text, file } = goldenPlan('backup remove', plan);
+    await expect(text).toMatchFileSnapshot(file);
+  });
+
+  test.each([{ enabled: false }, { node: 'ovh4' }, { storage: 'gone' }])('counts no job with %o', async (flaw) => {
+    const plan = await planOf('backup remove', { job: 'weekly' }, withJobs(backupJob('nightly', [103, 110], flaw)));
+    expect(said(plan)).toContain('NO backup job is left for 103 robotoff and 110 metabase.');
+  });
+
+  test('refuses a job that people made, the number of a guest, and a job with hidden guests', async () => {
+    const world = withJobs(backupJob('nightly', [103], { comment: 'not by-bascule:r-1' }));
+    const ask = (job: string, around = {}) => refusalOf('backup remove', { job }, world, around);
+    expect((await ask('nightly')).next).toBe('remove it in Proxmox, under Datacenter → Backup');
+    expect((await ask('103')).next).toContain('backup delete vmid:103');
+    expect((await ask('weekly', { sees: (vmid: number) => vmid === 103 })).why).toContain('that you may not see');
   });
 });
 

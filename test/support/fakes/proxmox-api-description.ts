@@ -131,6 +131,7 @@ const formats: Readonly<Record<string, RegExp>> = {
   'pve-calendar-event': /^(minutely|hourly|daily|weekly|monthly|[\w\s*:/,.-]{1,128})$/,
   'pve-lxc-mp-string': /^[^\s,]+$/,
   'pve-ct-mountpoint-volume': /^[^\s,]+$/,
+  'pve-volume-id': /^[a-z][\w.-]*:[^\s,]+$/i,
   'pve-volume-id-or-qm-path': /^(none|cdrom|\/\S+|[a-z][\w.-]*:[^\s,]+)$/i,
   'pve-qm-ipconfig': /^(ip|gw)6?=[^,\s]+(,(ip|gw)6?=[^,\s]+)*$/,
   'pve-volume-id-or-absolute-path': /^(\/\S+|[a-z][\w.-]*:[^\s,]+)$/i,

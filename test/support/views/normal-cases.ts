@@ -77,7 +77,7 @@ export const withTank = (world: FakeWorld) => {
   for (const [node, storages] of Object.entries(world.storages))
     world.storages[node] = [...storages, { ...storages[0]!, id: 'tank' }];
 };
-const withUnusedDisk = changed(103, {
+export const withUnusedDisk = changed(103, {
   volumes: ['unused0', 'rootfs'].map((key, n) => {
     return { key, storage: 'local-zfs', volid: `local-zfs:subvol-103-disk-${n}`, size: '8G', replicate: true };
   }),
@@ -107,6 +107,7 @@ export const normal: Readonly<Record<string, Normal>> = {
   'ct unlock': [{ vmid: '110' }, (world) => (world.guests[1] = { ...world.guests[1]!, lock: 'create' }), killed(110)],
   'ct unprotect': [{ vmid: '103' }, changed(103, { protection: true })],
   'disk add': [{ vmid: '103', size: '50', path: '/srv/data' }, changed(103, { protection: true })],
+  'disk attach': [{ vmid: '103', instead: 'rootfs' }, withUnusedDisk],
   'disk move': [{ vmid: '103', storage: 'tank' }, withTank],
   'disk remove': [{ vmid: '103' }, withUnusedDisk],
   'vm unprotect': [{ vmid: '200' }, changed(200, { protection: true })],

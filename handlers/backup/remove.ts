@@ -1,0 +1,111 @@
+import type { BackupJob } from '../../src/core/cluster.ts';
+import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import { isNodeCall, type PlannedStep } from '../../src/core/plan.ts';
+import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { describeBackupRetention } from '../../src/core/pve/retention.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { inProxmox } from '../operations/by-hand/guests.ts';
+import { backupJobOption } from '../options/index.ts';
+import { backupJobStorage } from './inventory/storages.ts';
+import {
+  assertSeesGuestsOfJob,
+  backupJobPath,
+  findBackupJob,
+  findNodeForCall,
+  type ThroughNodeIntent,
+  tokenMayChangeJob,
+} from './job-changes/steps.ts';
+
+type JobRemovalIntent = ThroughNodeIntent & { readonly job: string; readonly storage: string };
+
+export const backupRemove = defineCommand({
+  name: 'backup remove',
+  summary: 'Remove a backup job that was made from chat; its backups stay',
+  examples: ['backup remove weekly'],
+  options: { job: backupJobOption },
+  positional: ['job'],
+  action: 'backup.remove',
+  byHand: inProxmox('remove the backup job', 'Datacenter → Backup'),
+  risk: 'disruptive',
+  needsSsh: { unless: 'Sys.Modify' },
+  version: 1,
+  plan,
+  preview: (plan) => previewCard(plan, [describeKeptBackups(plan.intent)]),
+  result({ intent, risks }, run) {
+    const title = `Backup job ${intent.job} removed`;
+    const lost = risks.find(({ code }) => code === 'backups-end');
+    if (!lost) return resultCard(title, run, [describeKeptBackups(intent)]);
+    const lines = [lost.says, describeKeptBackups(intent), 'Next: {root}backup jobs'];
+    return { ...resultCard(title, run, lines), tone: 'warning' };
+  },
+});
+
+const describeKeptBackups = ({ storage }: JobRemovalIntent): string =>
+  `Its backups stay on ${storage}, and this job no longer prunes them.`;
+
+async function plan(
+  { job: wanted }: { readonly job: string },
+  context: PlanContext<JobRemovalIntent>,
+): Promise<PlanBody<JobRemovalIntent>> {
+  const { reader, everything } = context;
+  const what = `Backup job ${wanted} was not removed`;
+  const jobs = await everything.backupJobs();
+  if (/^\d+$/.test(wanted) && !jobs.some(({ id }) => id === wanted)) {
+    const next = `to delete one backup of that guest: {root}backup delete vmid:${wanted}`;
+    fail('bad-input', { what: 'Nothing was removed', why: `This removes a job, and ${wanted} is none`, next });
+  }
+  const job = findBackupJob(jobs, wanted, what);
+  await assertSeesGuestsOfJob(job, context, what);
+  const step = await removeJobStep(job, requireMarker(job, what), context, what);
+  return {
+    refusal: what,
+    target: { kind: 'cluster', id: reader.name, name: reader.name },
+    title: `Remove backup job ${job.id}`,
+    intent: { job: job.id, storage: backupJobStorage(job), through: isNodeCall(step.call) ? step.call.node : null },
+    guards: [],
+    observations: [
+      { label: 'Runs', value: job.enabled ? describeSchedule(job.schedule) : 'not at all: it is disabled' },
+      { label: 'Keeps of each', value: job.keep ? describeBackupRetention(job.keep) : 'as its storage says' },
+    ],
+    risks: [],
+    steps: [step],
+    reserves: [],
+    locks: [`backup-job/${reader.name}/${job.id}`],
+  };
+}
+
+/** The node program removes no job without a marker. A token that could is held to the same rule. */
+function requireMarker({ comment = '' }: BackupJob, what: string): string {
+  const marker = comment.split(/\s+/).find((word) => /^bascule:[A-Za-z0-9][\w.:-]{0,63}$/.test(word));
+  if (marker !== undefined) return marker;
+  return fail('forbidden', {
+    what,
+    why: 'Only jobs that were made from chat are removed here, and its comment has no mark of Bascule',
+    next: 'remove it in Proxmox, under Datacenter → Backup',
+  });
+}
+
+async function removeJobStep(
+  job: BackupJob,
+  marker: string,
+  context: PlanContext<ThroughNodeIntent>,
+  what: string,
+): Promise<PlannedStep> {
+  const path = backupJobPath(job);
+  const byHand = `pvesh delete ${path}`;
+  let call: PlannedStep['call'] = { method: 'DELETE', path, params: {} };
+  if (!(await tokenMayChangeJob(context, job)))
+    call = await findNodeForCall({ verb: 'backup.remove', args: { job: job.id, marker } }, context, what, byHand);
+  const probe = { kind: 'backup-job-gone', job: job.id, marker } as const;
+  return {
+    name: 'remove-job',
+    says: `Removing backup job ${job.id}`,
+    call,
+    probe,
+    repeat: 'refused',
+    settle: { probe, seconds: 30 },
+    stays: `Backup job ${job.id} is removed. Its backups stay.`,
+    byHand: [byHand],
+  };
+}

@@ -1,0 +1,190 @@
+import type { Fact } from '../../src/core/card.ts';
+import type { GuestDetail, Volume } from '../../src/core/cluster.ts';
+import {
+  type CardWithOffers,
+  defineCommand,
+  type ParsedOptions,
+  type PlanBody,
+  type PlanContext,
+} from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { GuestType, Plan, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import type { RunRecord } from '../../src/core/request.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
+import { POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
+import { assertDiskExists } from '../guest/missing-disks.ts';
+import { describeDiskSize, readDiskSize } from '../guest/resize/disk.ts';
+import { diskByHand } from '../operations/by-hand/disks.ts';
+import { type AttachedDisk, attachDiskStep, writeDiskSettings } from '../operations/disk-steps.ts';
+import { guestPrivileges, POWER_PRIVILEGES } from '../operations/privileges.ts';
+import { withProtectionLifted } from '../operations/protection-steps.ts';
+import { diskBackupOption, diskReplicateOption, mountPointOption, unusedDiskOption } from '../options/disks.ts';
+import { guestOption, optional, timeoutOption, volumeOption } from '../options/index.ts';
+import { chooseDiskToReplace, readSettingsToTakeOver } from './changes/exchange.ts';
+import {
+  assertOwnDisk,
+  chooseUnusedDisk,
+  describeDiskChoices,
+  disksInUse,
+  findGuestWithDisks,
+  LIFTS_PROTECTION_LINE,
+  NOT_BACKED_UP_RISK,
+} from './changes/guest.ts';
+import { assertPathFitsGuest, chooseFreeKey, restartNeededCard } from './changes/new-place.ts';
+import { whileShutDown } from './changes/shut-down.ts';
+
+const options = {
+  vmid: guestOption,
+  volume: optional(unusedDiskOption),
+  instead: optional(
+    { ...volumeOption, example: 'instead:rootfs' },
+    'The disk whose place it takes: rootfs, mp0, scsi0; default: it becomes a further disk',
+  ),
+  path: optional(mountPointOption),
+  backup: optional(diskBackupOption),
+  replicate: optional(diskReplicateOption),
+  timeout: optional(timeoutOption, 'How long the guest may take to shut down; default: 1 min'),
+};
+
+type Wanted = ParsedOptions<typeof options>;
+
+type DiskAttachIntent = {
+  readonly type: GuestType;
+  readonly key: string;
+  readonly volid: string;
+  readonly path?: string | undefined;
+  /** The volume id of the disk whose place it takes. */
+  readonly replaces?: string | undefined;
+};
+
+export const diskAttach = defineCommand({
+  name: 'disk attach',
+  summary: 'Attach an unused disk again: as a further disk, or in place of another to go back after a move',
+  examples: ['disk attach 103 path:/mnt/old', 'disk attach 200 volume:unused0 instead:scsi0'],
+  options,
+  positional: ['vmid', 'volume'],
+  action: 'disk.attach',
+  byHand: diskByHand('attach an unused disk', 'Edit'),
+  privileges: [guestPrivileges('VM.Config.Disk', 'VM.Config.Options'), ...POWER_PRIVILEGES],
+  risk: 'disruptive',
+  version: 1,
+  plan,
+  preview(plan) {
+    const hasStep = (name: string) => plan.steps.some((step) => step.name === name);
+    const lines = [OLD_DATA_LINE];
+    if (plan.intent.path !== undefined) lines.push(`It is mounted at ${plan.intent.path}.`);
+    if (hasStep('unprotect')) lines.push(LIFTS_PROTECTION_LINE);
+    lines.push(hasStep('shutdown') ? 'The guest is shut down for this, and then started again.' : POWER_UNCHANGED_LINE);
+    return previewCard(plan, lines);
+  },
+  result,
+});
+
+const OLD_DATA_LINE = 'The disk is as it was when it was last in use. What was written since is NOT on it.';
+
+async function plan(wanted: Wanted, context: PlanContext<DiskAttachIntent>): Promise<PlanBody<DiskAttachIntent>> {
+  const { guest, what, planBasics } = await findGuestWithDisks(wanted.vmid, 'No disk was attached to', context);
+  const unused = chooseUnusedDisk(guest, wanted.volume, 'attached', what);
+  assertOwnDisk(guest, unused, 'only a guest’s own disks are attached from chat', what);
+  await assertDiskExists(guest, unused, context, what);
+  const place =
+    wanted.instead === undefined
+      ? chooseFurtherPlace(wanted, guest, unused, what)
+      : await chooseTakenPlace({ ...wanted, instead: wanted.instead }, guest, unused, context, what);
+  const { key, replaces } = place.disk;
+  const size = await readDiskSize(guest, unused, context.reader);
+  const step = attachDiskStep(guest, place.disk);
+  // The protection of a VM forbids only to remove disks (qemu-server 9.2, tried).
+  let steps: readonly PlannedStep[] = guest.type === 'lxc' ? withProtectionLifted(guest, step) : [step];
+  if (replaces !== undefined && guest.status !== 'stopped')
+    steps = whileShutDown(guest, steps, wanted.timeout ?? MINUTE);
+  const role = replaces === undefined ? `as ${key}` : `in place of its ${key}`;
+  return {
+    ...planBasics,
+    title: `Attach ${unused.volid} to ${guestLabel(guest)} ${role}`,
+    intent: { type: guest.type, key, volid: unused.volid, path: wanted.path, replaces },
+    observations: [{ label: `Size of ${unused.key}`, value: describeDiskSize(size) }, ...place.facts],
+    risks: place.risks,
+    steps,
+  };
+}
+
+interface Place {
+  readonly disk: AttachedDisk;
+  readonly facts: readonly Fact[];
+  readonly risks: readonly PlanRisk[];
+}
+
+function chooseFurtherPlace(wanted: Wanted, guest: GuestDetail, unused: Volume, what: string): Place {
+  const { backup = true, path, replicate = true } = wanted;
+  const command = `{root}disk attach vmid:${guest.vmid} volume:${unused.key}`;
+  if (guest.type === 'lxc' && path === undefined) {
+    const choices = describeDiskChoices(disksInUse(guest), 'instead');
+    const next = `${command} path:/mnt/old mounts it beside the others. To go back to it, give ${choices}`;
+    fail('bad-input', { what, why: 'A container needs a mount point for it, or a disk whose place it takes', next });
+  }
+  assertPathFitsGuest(guest.type, path, command, what);
+  const risks = backup ? [] : [NOT_BACKED_UP_RISK];
+  if (guest.type === 'qemu') {
+    const says = `If it is the old copy of a disk that the VM has, both have the same UUIDs, and the VM may mount or start from the wrong one. To go back to it, use instead:`;
+    risks.push({ code: 'same-uuids', says });
+  }
+  const settings = writeDiskSettings({ backup, path, replicate });
+  return { disk: { unused, key: chooseFreeKey(guest, what), settings }, facts: [], risks };
+}
+
+async function chooseTakenPlace(
+  { backup, instead, path, replicate }: Wanted & { readonly instead: string },
+  guest: GuestDetail,
+  unused: Volume,
+  { reader }: PlanContext<DiskAttachIntent>,
+  what: string,
+): Promise<Place> {
+  const replaced = chooseDiskToReplace(guest, instead, what);
+  const { key, volid } = replaced;
+  if ([backup, path, replicate].some((value) => value !== undefined))
+    fail('bad-input', {
+      what,
+      why: `In place of ${key}, it takes over the settings of that disk`,
+      next: 'leave out path:, backup: and replicate:',
+    });
+  const [size, replacedSize] = await Promise.all([
+    readDiskSize(guest, unused, reader),
+    readDiskSize(guest, replaced, reader),
+  ]);
+  const settings = await readSettingsToTakeOver(guest, replaced, size, reader, what);
+  const risks = [
+    {
+      code: 'older-data',
+      says: `The newer data stays on ${volid}, which becomes an unused disk. Backups leave those out.`,
+    },
+    {
+      code: 'disk-role-unknown',
+      says: `Proxmox does not record whether this disk was ${key}. With another one, the guest may not work.`,
+    },
+  ];
+  const facts = [{ label: `Size of ${key}`, value: describeDiskSize(replacedSize) }];
+  return { disk: { unused, key, settings, replaces: volid }, facts, risks };
+}
+
+function result({ intent, target }: Plan<DiskAttachIntent>, run: RunRecord): CardWithOffers {
+  const { key, path, replaces, type, volid } = intent;
+  const label = guestLabel({ type, vmid: Number(target.id), name: target.name });
+  const title = `Disk attached: ${key} of ${label} is ${volid}`;
+  if (replaces !== undefined) {
+    const lines = [
+      `What was written since it was last in use is on ${replaces}, which is unused now.`,
+      'Next: check that the guest works.',
+    ];
+    const back = { vmid: target.id, volume: replaces, instead: key };
+    return {
+      ...resultCard(title, run, lines),
+      offers: [{ label: 'Change back', command: 'disk attach', options: back }],
+    };
+  }
+  if (path !== undefined) return resultCard(title, run, [OLD_DATA_LINE, `It is mounted at ${path}.`]);
+  const inside = 'inside the VM, find the disk with lsblk and mount it by its device name. Do not format it.';
+  const restart = restartNeededCard(`${label} gets ${key}`, target.id, run, inside);
+  return restart ?? resultCard(title, run, [OLD_DATA_LINE, `Next: ${inside}`]);
+}

@@ -1,0 +1,49 @@
+import type { ClusterReader, GuestDetail, Volume } from '../../../src/core/cluster.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import type { CurrentDiskSize } from '../../guest/resize/disk.ts';
+import { assertOwnDisk, describeDiskChoices, disksInUse, findDisk } from './guest.ts';
+
+/** An unused disk takes the place of one that is in use. */
+
+export function chooseDiskToReplace(guest: GuestDetail, wanted: string, what: string): Volume {
+  const disks = disksInUse(guest);
+  const disk = findDisk(guest, wanted);
+  if (!disk || !disks.includes(disk)) {
+    const next = disks.length > 0 ? `say which one: ${describeDiskChoices(disks, 'instead')}` : 'leave out instead:';
+    return fail('bad-input', { what, why: `It has no disk ${wanted} in use on a storage`, next });
+  }
+  assertOwnDisk(guest, disk, 'Proxmox would not keep it as an unused disk', what);
+  return disk;
+}
+
+/** These describe the volume itself, and not its place in the guest. */
+const OF_VOLUME = ['', 'volume', 'file', 'format', 'size'];
+
+/** The disk takes over all settings of the one that it replaces: mount point, backup, cache, serial number. */
+export async function readSettingsToTakeOver(
+  guest: GuestDetail,
+  { key }: Volume,
+  size: CurrentDiskSize,
+  reader: ClusterReader,
+  what: string,
+): Promise<readonly string[]> {
+  const { now = '', next } = (await reader.settings(guest)).get(key) ?? {};
+  if (next !== undefined)
+    fail('conflict', {
+      what,
+      why: `A change of its ${key} waits for the next start`,
+      next: 'restart it first, or revert that change in Proxmox',
+    });
+  const settings = Object.entries(parsePropertyString(now))
+    .filter(([name]) => !OF_VOLUME.includes(name))
+    .map(([name, value]) => `${name}=${value}`);
+  // Proxmox looks up the size of every disk but a root disk (pve-container 6.1, tried).
+  if (key === 'rootfs' && size !== 'unknown') settings.push(`size=${writeDiskSize(size)}`);
+  return settings;
+}
+
+function writeDiskSize(size: number | 'unlimited'): string {
+  if (size === 'unlimited') return '0';
+  return size % 1024 ** 3 === 0 ? `${size / 1024 ** 3}G` : `${Math.ceil(size / 1024 ** 2)}M`;
+}

@@ -1,0 +1,63 @@
+import type { GuestDetail, Volume } from '../../../src/core/cluster.ts';
+import type { CardWithOffers } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { GuestType } from '../../../src/core/plan.ts';
+import type { RunRecord } from '../../../src/core/request.ts';
+import { resultCard } from '../../cards/change-cards.ts';
+import { disksInUse } from './guest.ts';
+
+/** A new disk and one that is attached again get their place in the guest in the same way. */
+
+/** `command` is what was asked for, without a path. */
+export function assertPathFitsGuest(type: GuestType, path: string | undefined, command: string, what: string): void {
+  if (type === 'lxc' && path === undefined)
+    fail('bad-input', { what, why: 'A container needs a mount point for it', next: `${command} path:/srv/data` });
+  if (type === 'qemu' && path !== undefined)
+    fail('bad-input', { what, why: 'A VM mounts its disks itself, so it takes no path', next: command });
+}
+
+/** Keys are listed by name, and `mp0` or `efidisk0` would come before the disk that the guest starts from. */
+export const findFirstDisk = (guest: GuestDetail): Volume | undefined =>
+  disksInUse(guest).find(({ key }) => /^(rootfs|scsi|virtio|sata|ide)/.test(key));
+
+const PLACES_ON_BUS = { mp: 256, scsi: 31, virtio: 16, sata: 6 } as const;
+
+/** A VM is known to have a driver only for the bus of its first disk. One that boots from IDE gets SATA. */
+function busFor(type: GuestType, firstKey = 'scsi'): keyof typeof PLACES_ON_BUS {
+  if (type === 'lxc') return 'mp';
+  if (firstKey.startsWith('scsi')) return 'scsi';
+  return firstKey.startsWith('virtio') ? 'virtio' : 'sata';
+}
+
+/** Proxmox would replace a disk that has the key, also one that waits for the next start. */
+export function chooseFreeKey(guest: GuestDetail, what: string): string {
+  const { next, type, volumes } = guest;
+  const bus = busFor(type, findFirstDisk(guest)?.key);
+  const taken = new Set([...volumes, ...(next?.volumes ?? [])].map(({ key }) => key));
+  for (let place = 0; place < PLACES_ON_BUS[bus]; place++) if (!taken.has(`${bus}${place}`)) return `${bus}${place}`;
+  return fail('conflict', {
+    what,
+    why: `All its ${PLACES_ON_BUS[bus]} places for ${bus} disks are taken`,
+    next: 'make one of its disks larger instead',
+  });
+}
+
+/** Returns the result of a run whose VM gets the disk only at its next start. `inside` is what is to do after that. */
+export function restartNeededCard(
+  title: string,
+  vmid: string,
+  run: RunRecord,
+  inside: string,
+): CardWithOffers | undefined {
+  if (!run.steps.some(({ result }) => result === 'pending')) return undefined;
+  const lines = [
+    'The VM cannot take it while it runs. A reboot from inside the VM is not enough.',
+    `Next: {root}vm reboot vmid:${vmid}`,
+    `Then, ${inside}`,
+  ];
+  return {
+    ...resultCard(`Restart needed: ${title} at its next start`, run, lines),
+    tone: 'warning',
+    offers: [{ label: `Restart ${vmid}`, command: 'vm reboot', options: { vmid } }],
+  };
+}
