@@ -31,7 +31,7 @@ import {
   LIFTS_PROTECTION_LINE,
   NOT_BACKED_UP_RISK,
 } from './changes/guest.ts';
-import { assertPathFitsGuest, chooseFreeKey, restartNeededCard } from './changes/new-place.ts';
+import { assertPathFitsGuest, chooseFreeKey, findFirstDisk, restartNeededCard } from './changes/new-place.ts';
 import { whileShutDown } from './changes/shut-down.ts';
 
 const options = {
@@ -127,7 +127,8 @@ function chooseFurtherPlace(wanted: Wanted, guest: GuestDetail, unused: Volume, 
   assertPathFitsGuest(guest.type, path, command, what);
   const risks = backup ? [] : [NOT_BACKED_UP_RISK];
   if (guest.type === 'qemu') {
-    const says = `If it is the old copy of a disk that the VM has, both have the same UUIDs, and the VM may mount or start from the wrong one. To go back to it, use instead:`;
+    const example = `instead:${findFirstDisk(guest)?.key ?? 'scsi0'}`;
+    const says = `If it is the old copy of a disk that the VM has, both have the same UUIDs, and the VM may mount or start from the wrong one. To go back to it, name the disk that it replaces, as in ${example}.`;
     risks.push({ code: 'same-uuids', says });
   }
   const settings = writeDiskSettings({ backup, path, replicate });

@@ -100,9 +100,9 @@ function describePlace({ type }: GuestDetail, { volid }: Volume): string {
 
 function describeBackup(disk: Volume, { backupJobs }: Surroundings): string {
   if (isUnusedDisk(disk)) return 'no';
-  if (volumesNotBackedUp([disk]).length > 0) return 'NO: left out';
+  if (volumesNotBackedUp([disk]).length > 0) return 'NOT in backups';
   if (!backupJobs) return 'unknown';
-  return backupJobs.length > 0 ? `by ${backupJobs.map(({ id }) => id).join(', ')}` : 'NO: no backup job';
+  return backupJobs.length > 0 ? `by job ${backupJobs.map(({ id }) => id).join(', ')}` : 'NO backup job';
 }
 
 /** Replication also takes unused disks, and leaves out those on shared storage (pve-container 6.1, source). */
@@ -111,8 +111,8 @@ function describeReplication(disk: Volume, { replicationJobs, storages }: Surrou
   if (storage?.shared) return 'shared storage';
   if (!replicationJobs) return 'unknown';
   if (replicationJobs.length === 0) return 'no';
-  if (!disk.replicate) return 'NO: left out';
+  if (!disk.replicate) return 'NOT replicated';
   if (disk.storage !== undefined && !storage) return 'unknown';
-  if (storage?.type !== 'zfspool') return 'NO: not on ZFS';
+  if (storage?.type !== 'zfspool') return 'NOT replicated: not on ZFS';
   return replicationJobs.map(({ disabled, target }) => `to ${target}${disabled ? ' (DISABLED)' : ''}`).join(', ');
 }

@@ -22,9 +22,9 @@ describe('disk list', () => {
     const card = await answerOf('disk list', { vmid: '103' }, worldWith());
     expect(card.title).toBe('3 disks, 1 unused: CT 103 robotoff on ovh1');
     expect(card.table?.rows).toEqual([
-      ['rootfs', 'local-zfs:subvol-103-disk-0', '8 GiB', '/', 'by nightly', 'to ovh3'],
-      ['mp0', 'local-zfs:subvol-103-disk-1', '20 GiB', '/srv/cache', 'NO: left out', 'NO: left out'],
-      ['mp1', '/tank/photos (bind mount)', '', '/photos', 'NO: left out', 'NO: not on ZFS'],
+      ['rootfs', 'local-zfs:subvol-103-disk-0', '8 GiB', '/', 'by job nightly', 'to ovh3'],
+      ['mp0', 'local-zfs:subvol-103-disk-1', '20 GiB', '/srv/cache', 'NOT in backups', 'NOT replicated'],
+      ['mp1', '/tank/photos (bind mount)', '', '/photos', 'NOT in backups', 'NOT replicated: not on ZFS'],
       ['unused0', 'local-zfs:subvol-103-disk-2', '4 GiB', '', 'no', 'to ovh3'],
     ]);
     expect(card.lines?.[0]).toMatch(/disk remove vmid:103 volume:local-zfs:subvol-103-disk-2$/);
@@ -32,7 +32,7 @@ describe('disk list', () => {
 
   test('does not call a disk backed up whose guest has no job', async () => {
     const card = await answerOf('disk list', { vmid: '103' }, { ...worldWith(), backupJobs: [] });
-    expect(card.table?.rows[0]).toContain('NO: no backup job');
+    expect(card.table?.rows[0]).toContain('NO backup job');
   });
 });
 
