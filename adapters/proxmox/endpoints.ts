@@ -148,8 +148,8 @@ export const apiReads = {
   /** Without `source=all` Proxmox shows no running task. `since` is in seconds of the node's clock. */
   tasks: (node: string, vmid: number, since: number) =>
     read(`the tasks of ${vmid} on ${node}`, ['nodes', node, 'tasks'], { source: 'all', vmid, since, limit: 100 }),
-  shutdowns: (node: string, since: number, type: 'vzshutdown' | 'qmshutdown') =>
-    read(`what ${node} has shut down`, ['nodes', node, 'tasks'], {
+  tasksOfType: (node: string, since: number, type: string) =>
+    read(`the tasks of ${node}`, ['nodes', node, 'tasks'], {
       source: 'all',
       typefilter: type,
       since,

@@ -8,7 +8,7 @@ import { fetchAnswer } from '../fetch-answer.ts';
 import { ProxmoxReader } from '../reader.ts';
 import { TasksAnswer } from '../schema.ts';
 import type { ProbeOfKind } from './evidence.ts';
-import { probeAnswer, stepStartOnNodeMs, type TimedTrace, unlessUnreachable } from './lookups.ts';
+import { guestTaskType, probeAnswer, stepStartOnNodeMs, type TimedTrace, unlessUnreachable } from './lookups.ts';
 import { joinVmidsAndNames, reportGuestsNotArrived } from './node-empty.ts';
 import { hasBootedSinceStep, isPowerOrderLost } from './power-order.ts';
 
@@ -101,13 +101,19 @@ async function countUnplannedShutdowns(
   trace: TimedTrace,
 ): Promise<number> {
   const since = Math.floor(toSeconds(await stepStartOnNodeMs(client, node, trace)));
-  const vmids = new Set<string>();
-  for (const type of ['vzshutdown', 'qmshutdown'] as const) {
-    const read = apiReads.shutdowns(node, since, type);
-    for (const { upid } of await fetchAnswer(client, read, TasksAnswer)) {
-      const task = readUpid(upid);
-      if (task?.type === type && !goes.includes(Number(task.id))) vmids.add(task.id);
+  const guestsWithTask = async (action: string): Promise<Set<number>> => {
+    const vmids = new Set<number>();
+    for (const type of [guestTaskType('lxc', action), guestTaskType('qemu', action)]) {
+      for (const { upid } of await fetchAnswer(client, apiReads.tasksOfType(node, since, type), TasksAnswer)) {
+        const task = readUpid(upid);
+        if (task?.type === type) vmids.add(Number(task.id));
+      }
     }
-  }
-  return vmids.size;
+    return vmids;
+  };
+  const unplanned = [...(await guestsWithTask('shutdown'))].filter((vmid) => !goes.includes(vmid));
+  if (unplanned.length === 0) return 0;
+  // HA shuts a container down to move it, and the last of those may have left only seconds before the order.
+  const moved = await guestsWithTask('migrate');
+  return unplanned.filter((vmid) => !moved.has(vmid)).length;
 }

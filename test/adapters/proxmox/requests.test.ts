@@ -123,7 +123,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
     ['ovh1', 'qemu', 200],
   ],
   tasks: [['ovh1', 103, 1_795_220_989]],
-  shutdowns: [['ovh1', 1, 'vzshutdown']],
+  tasksOfType: [['ovh1', 1, 'vzshutdown']],
   taskStatus: [['ovh1', upid]],
   taskHistory: [
     ['ovh1', { since: 0 }, 500],

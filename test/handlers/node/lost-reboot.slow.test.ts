@@ -46,6 +46,15 @@ test('an update whose reboot never reached the node says so, and a second approv
   expect(reboots()).toBe(1);
 });
 
+test('a reboot whose answer is lost is found, and a guest that HA has just moved did not go down with it', async () => {
+  world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
+  world.simulator.loseAnswer(ORDER);
+  await approve('node update ovh2', 'update node ovh2');
+  const card = await world.oscar.reads('Updated: ovh2', 'All guests that moved are home again');
+  expect(card).not.toContain('went DOWN');
+  expect(reboots()).toBe(1);
+});
+
 test('a reboot that Proxmox refuses is not blamed on the kernel, and no guest is missed', async () => {
   world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
   world.simulator.failNext(ORDER, { status: 403, reason: 'Permission check failed (/nodes/ovh4, Sys.PowerMgmt)' });
