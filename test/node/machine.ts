@@ -67,24 +67,35 @@ class Machine extends RootShell {
     }
   }
 
-  /** Reboots the machine, logs in again, and prepares it as after its first boot, so that other tests can go on. */
-  async reboot(): Promise<void> {
-    const bootId = () => this.sh('cat /proc/sys/kernel/random/boot_id');
+  bootId(): Promise<string> {
+    return this.sh('cat /proc/sys/kernel/random/boot_id');
+  }
+
+  /**
+   * Reboots the machine and logs in again. `whenGone` is called once it no longer answers. It comes back without pools
+   * and bridge, which other tests need: call {@link prepare} then.
+   */
+  async reboot(whenGone: () => Promise<void>): Promise<void> {
     if ((await this.sh('cat /proc/cmdline')).includes('panic=-1'))
       throw new Error('This machine was started by an older checkout, and a reboot would end it. Start it again.');
-    const before = await bootId();
+    const before = await this.bootId();
     const closed = this.untilClosed();
     await this.tries('systemctl reboot');
     await closed;
+    await whenGone();
     const end = performance.now() + 10 * 60_000;
     while (performance.now() < end) {
       const now = await this.logIn(port, join(folder, 'root'))
-        .then(bootId)
+        .then(() => this.bootId())
         .catch(() => before);
-      if (now !== before) return void (await this.sh(guestFile('prepare.sh'), { seconds: 900 }));
+      if (now !== before) return;
       await sleep(1000);
     }
     throw new Error(`The machine did not come back. See ${join(folder, 'console.log')}`);
+  }
+
+  async prepare(): Promise<void> {
+    await this.sh(guestFile('prepare.sh'), { seconds: 900 });
   }
 
   override async close(): Promise<void> {

@@ -1,11 +1,19 @@
-import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { MINUTE } from '../../src/core/time-units.ts';
+import { openStage, until } from '../system/crash-world.ts';
 import { machine, NODE } from './machine.ts';
 import { PREPARE_PACKAGES, removePackagesAfterAll, withRepository } from './repository.ts';
-import { worldOnMachine } from './world.ts';
+import { installHaManager, removeHaManager, SimulatedNodeOfMachine } from './simulated-node.ts';
+import { clusterAroundMachine } from './world.ts';
 
-/** An update from chat with real apt and dpkg, and the reboot that it makes due. The second test needs the first. */
+/** One update from chat with real apt and dpkg, a bot that is killed meanwhile, and the real reboot that it makes due. */
+
+const PATIENCE = 4 * MINUTE;
+const COUNT_PROBES = "journalctl -b -t bascule-node | grep -c 'verb=update.install mode=probe'";
 
 beforeAll(async () => {
+  await installHaManager();
   await machine.sh(
     withRepository(`${PREPARE_PACKAGES}
     pack intel-microcode 1; pack_app 1
@@ -14,39 +22,81 @@ beforeAll(async () => {
     pack intel-microcode 2; pack_app 2
     publish stable app_2 intel-microcode_2
     sources '127.0.0.1:8099 stable'; serve
+    truncate -s 0 /var/log/dpkg.log
     touch /run/app-waits`),
   );
 });
 removePackagesAfterAll('app intel-microcode');
+afterAll(removeHaManager);
 
-test('the bot ends while dpkg runs, and the next one sees the update to its end', async () => {
-  // An update waits for a working master of HA, so HA's rounds must run.
-  const world = await worldOnMachine({ simulator: { speed: 10 } });
-  onTestFinished(() => world.close());
-  const { oscar, nina } = world;
-  await oscar.says(`node update ${NODE} reboot:no`);
-  await oscar.reads(`update node ${NODE}`, 'intel-microcode');
-  await nina.clicks('Approve', `update node ${NODE}`);
-  await machine.until('grep -x 2 /var/log/app-installs');
+const countBoots = async (): Promise<number> => Number(await machine.sh('journalctl -q --list-boots | wc -l'));
 
-  await world.restart();
-  expect(await machine.sh('pgrep -cx dpkg; rm /run/app-waits')).toBe('1\n');
-  await world.becomes('done', 'node update');
-  await oscar.reads('/etc/app.conf');
-  expect(await machine.sh('dpkg-query -W app intel-microcode; cat /var/log/app-installs')).toBe(
-    'app\t2\nintel-microcode\t2\n1\n2\n',
+test('the bot is killed while dpkg runs, and the next one installs, empties, reboots and brings the guests home', async () => {
+  const stage = await openStage(60, 0, { world: clusterAroundMachine(), shell: machine.shell });
+  onTestFinished(() => stage.close());
+  const { simulator } = stage;
+  const cards = () => stage.seen('oscar');
+  onTestFailed(() => console.error([...cards(), ...(stage.started().at(-1)?.lines.slice(-20) ?? [])].join('\n---\n')));
+  const reads = (text: string) => until(text, () => cards().findLast((card) => card.includes(text)), PATIENCE);
+  const places = () => [103, 104].map((vmid) => simulator.world.guest(vmid)!.node);
+  const node = new SimulatedNodeOfMachine(simulator);
+  await node.mirror();
+  const bootsBefore = await countBoots();
+  const store = { file: join(stage.folder, 'update.sqlite') };
+
+  const first = await stage.bot(store);
+  await stage.says('oscar', `node update ${NODE}`);
+  expect(await reads(`Approval needed: update node ${NODE}`)).toContain(
+    `${NODE}: 2 updates, REBOOT for intel-microcode, moves 2 guests away and back.`,
   );
-});
+  await stage.clicks('nina', 'Approve', `update node ${NODE}`);
+  await machine.until('grep -x 2 /var/log/app-installs');
+  await first.kill();
+  expect(first.process.signalCode).toBe('SIGKILL');
 
-test('after a real reboot the node has another boot id, none is due, and the record is still there', async () => {
+  const probesAtKill = await machine.sh(`${COUNT_PROBES} || true`);
+  await stage.bot(store);
+  // One more probe may be of the first bot. The second is of the next, which finds dpkg still at work.
+  await machine.until(`test $(${COUNT_PROBES}) -ge ${Number(probesAtKill) + 2}`);
+  expect(await machine.sh('pgrep -cx dpkg; rm /run/app-waits')).toBe('1\n');
+  // Until HA has the order for the maintenance, the node stays up and can be asked.
+  await machine.until('ls /etc/pve/ha');
   const run = (await machine.sh('basename -s .json /var/lib/bascule-updates/runs/*.json')).trim();
   const before = await machine.reader.updateStatus(NODE, run);
   expect(before).toMatchObject({ state: 'done', rebootDue: true, rebootFor: ['intel-microcode'] });
+  await node.passOnMaintenance('enable');
 
-  await machine.reboot();
-  // The bot's own connection has ended too, and it may take a moment to make the next.
-  const status = () => machine.reader.updateStatus(NODE, run);
-  await expect.poll(status, { timeout: 120_000, interval: 2000 }).toMatchObject({ state: 'done', rebootDue: false });
-  expect((await status()).bootId).not.toBe(before.bootId);
+  await until('the bot orders the reboot', () => node.reboots.length > 0, PATIENCE);
+  const placesAtReboot = places();
+  await node.reboots[0];
+  try {
+    expect(placesAtReboot).toEqual(['ovh3', 'ovh1']);
+    // The machine is up without its bridge and its pool, so the bot looks again and again, and sends no guest there.
+    const since = simulator.requests.length;
+    const looks = () => simulator.requests.slice(since).filter(({ path }) => path === `/nodes/${NODE}/network`);
+    await until('the bot looks for the network three times', () => looks().length >= 3, PATIENCE);
+    expect(places()).toEqual(placesAtReboot);
+  } finally {
+    await machine.prepare();
+  }
+  await node.mirror();
+  // The reboot has ended the bot's SSH connection, and this order needs one.
+  await node.passOnMaintenance('disable');
+
+  const card = await reads(`Updated: ${NODE}, in `);
+  console.log(card); // PRINT
+  expect(card).toContain(`${NODE}: 2 packages updated, rebooted`);
+  expect(card).toContain(`${NODE} keeps its own /etc/app.conf`);
+  expect(card).toContain('All guests that moved are home again.');
+  expect(card).not.toContain('went DOWN');
+  for (const vmid of [103, 104]) expect(simulator.world.guest(vmid)).toMatchObject({ node: NODE, running: true });
+  expect(await machine.sh('dpkg-query -W app intel-microcode; cat /var/log/app-installs')).toBe(
+    'app\t2\nintel-microcode\t2\n1\n2\n',
+  );
+  expect(await machine.sh("grep -c 'startup archives unpack' /var/log/dpkg.log")).toBe('1\n');
+  expect([node.reboots.length, (await countBoots()) - bootsBefore]).toEqual([1, 1]);
+  const after = await machine.reader.updateStatus(NODE, run);
+  expect(after).toMatchObject({ state: 'done', rebootDue: false });
+  expect(after.bootId).not.toBe(before.bootId);
   expect(await machine.sh('zpool list -H -o name')).toBe('rpool\ntank\n');
 });

@@ -1,16 +1,18 @@
 import { demoWorld } from '../../adapters/simulator/cluster/demo-world.ts';
-import type { StorageSpec } from '../../adapters/simulator/cluster/types.ts';
+import type { SimulatedPveVersion, StorageSpec, WorldSpec } from '../../adapters/simulator/cluster/types.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { machine, NODE } from './machine.ts';
 
-/**
- * The whole bot, with the simulator as Proxmox's API. SSH leads to the machine, and to no other node. The simulated
- * cluster has the machine's second pool. Its CT 103 and 104 lie on the machine's node.
- */
-export function worldOnMachine(options: WorldOptions = {}): Promise<World> {
-  const demo = demoWorld(options.pve ?? '9.2');
+/** The simulated cluster has the machine's second pool. Its CT 103 and 104 lie on the machine's node. */
+export function clusterAroundMachine(pve: SimulatedPveVersion = '9.2'): WorldSpec {
+  const demo = demoWorld(pve);
   const tank: StorageSpec = { id: 'tank', type: 'zfspool', content: ['images', 'rootdir'], nodes: [NODE] };
-  const world = { ...demo, storages: [...demo.storages, tank] };
+  return { ...demo, storages: [...demo.storages, tank] };
+}
+
+/** The whole bot, with the simulator as Proxmox's API. SSH leads to the machine, and to no other node. */
+export function worldOnMachine(options: WorldOptions = {}): Promise<World> {
+  const world = clusterAroundMachine(options.pve);
   return openWorld({
     ...options,
     ssh: true,

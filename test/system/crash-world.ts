@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
+import { type Simulator, startSimulator, type WorldSpec } from '../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
 import type { KeptRecord } from '../../src/core/kept-records.ts';
@@ -46,11 +46,19 @@ export interface BotProcess {
   kill(): Promise<void>;
 }
 
+/** A cluster of which SSH reaches nodes that are not the simulator's. */
+interface RealNodes {
+  readonly world: WorldSpec;
+  /** `shell:` of the config. */
+  readonly shell: object;
+}
+
 /** `strangers`: nodes over SSH, containers with a past, and so many people `p1`, `p2` … whose GitHub login is `p1-hub` … */
-export async function openStage(taskMs = 60, strangers = 0): Promise<Stage> {
+export async function openStage(taskMs = 60, strangers = 0, real?: RealNodes): Promise<Stage> {
   const simulator = await startSimulator({
     pve: '9.2',
     taskMs,
+    world: real?.world,
     ...(strangers > 0 ? { speed: 0, past: true, ssh: { programSha256: nodeProgramSha256() } } : {}),
   });
   const github = await githubPlatform(() => Date.now());
@@ -67,7 +75,7 @@ export async function openStage(taskMs = 60, strangers = 0): Promise<Stage> {
     folder,
     async bot(store, env = {}, hookSecret = undefined) {
       const file = join(folder, `config-${started.length}.json`);
-      const config = configFor(simulator, slack, github, store, hookSecret);
+      const config = configFor(simulator, slack, github, store, hookSecret, real?.shell);
       const whole = strangers > 0 ? withNodes(config, simulator, names) : config;
       writeFileSync(file, JSON.stringify(whole), { mode: 0o600 });
       const bot = launch([join(import.meta.dirname, 'bot-process.ts'), file], {
@@ -108,6 +116,7 @@ function configFor(
   { apiUrl, webUrl, token }: GithubPlatform,
   store: StoreConfig,
   hookSecret?: string,
+  shell?: object,
 ) {
   return {
     ...(hookSecret === undefined ? {} : { hooks: { port: 0 } }),
@@ -117,6 +126,7 @@ function configFor(
         urls: simulator.urls,
         token: simulator.token('bascule@pve!operate'),
         fingerprints: [simulator.fingerprint],
+        shell,
         house: { ct: { replicateTo: ['ovh3', 'ovh1'] } },
         ...(hookSecret === undefined ? {} : { watch: { hookSecret }, alerts: [{ slack: OPS }] }),
       },
