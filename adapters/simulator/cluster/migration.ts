@@ -102,8 +102,9 @@ function replicate(
   for (const volid of volumes)
     for (const listener of world.onReplicated) listener(job.id, volid, node.name, job.target, started);
   node.replication.delete(job.id);
-  const lastNode = job.target;
-  world.node(job.target).replication.set(job.id, { ...state, lastSync: started, lastTry: started, lastNode });
+  // This is a run of the job like any other, so it ends its earlier failures too (PVE 9.2, source).
+  const synced = { lastSync: started, lastTry: started, lastNode: job.target, failCount: 0, error: undefined };
+  world.node(job.target).replication.set(job.id, { ...state, ...synced });
   Object.assign(job, { source: job.target, target: node.name });
   return volumes;
 }

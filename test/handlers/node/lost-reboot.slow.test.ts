@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
-import { MINUTE, toMs } from '../../../src/core/time-units.ts';
+import { replicationStateOn } from '../../../adapters/simulator/cluster/replication.ts';
+import { MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** The journal says that the order was about to be sent, and no answer is known, as after a kill of the bot. */
@@ -49,6 +50,12 @@ test('an update whose reboot never reached the node says so, and a second approv
 test('a reboot whose answer is lost is found, and a guest that HA has just moved did not go down with it', async () => {
   world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
   world.simulator.loseAnswer(ORDER);
+  // A replication to the node fails while it is down. The move home is its next run, so nobody waits for a retry.
+  const { world: cluster } = world.simulator;
+  cluster.onPowerLoss.push(() => {
+    const failed = { failCount: 1, lastTry: toSeconds(world.tasks.now()) };
+    Object.assign(replicationStateOn(cluster.node('ovh3'), '103-0'), failed);
+  });
   await approve('node update ovh2', 'update node ovh2');
   const card = await world.oscar.reads('Updated: ovh2', 'All guests that moved are home again');
   expect(card).not.toContain('went DOWN');
