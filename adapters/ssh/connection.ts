@@ -85,6 +85,10 @@ export class PersistentSshConnection {
     return this.#generation;
   }
 
+  get isConnected(): boolean {
+    return this.#live !== undefined;
+  }
+
   /**
    * Opens a channel. A refused one is asked for again where that helps (sshd frees a session late), and one
    * connection that turns out to be dead is replaced: nothing was sent on it yet. Throws NoConnection.

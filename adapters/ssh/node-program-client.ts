@@ -151,7 +151,8 @@ export class NodeProgramClient {
   async #openCheckedChannel<C extends Destroyable>(summary: RequestSummary, opener: ChannelOpener<C>): Promise<C> {
     if (this.#sha256 === undefined) return this.#line.openChannel(opener);
     for (let tries = 0; tries < 3; tries += 1) {
-      if (this.#checkedGeneration !== this.#line.generation) await this.#checkProgramOnce(summary, this.#sha256);
+      const isChecked = this.#line.isConnected && this.#checkedGeneration === this.#line.generation;
+      if (!isChecked) await this.#checkProgramOnce(summary, this.#sha256);
       const channel = await this.#line.openChannel(opener);
       if (this.#checkedGeneration === this.#line.generation) return channel;
       // The connection was replaced since the check. The program got no request, so it does nothing.

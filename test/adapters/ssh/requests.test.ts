@@ -181,6 +181,16 @@ describe('the helper on the node', () => {
     expect(verbs().filter((verb) => verb === 'hello')).toHaveLength(2);
   });
 
+  test('is not started in vain after a reboot of its node, which would log that as bad input', async () => {
+    const server = await node({ behaviour: says(sum) });
+    const { shell, logged } = to(server, { sha256: sum });
+    await shell.ask('ovh1', run());
+    server.cut();
+    await expect.poll(() => logged.map(({ text }) => text)).toContain('the connection was lost');
+    await shell.ask('ovh1', run());
+    expect([server.started, server.calls.length]).toEqual([4, 4]);
+  });
+
   test('altered, it gets no request until it is the expected one again', async () => {
     let sha256 = 'b'.repeat(64);
     const server = await node({ behaviour: (call) => says(sha256)(call) });

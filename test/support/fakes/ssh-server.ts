@@ -19,6 +19,8 @@ export interface ShellServer {
   readonly knocks: number;
   /** Most sessions open at once. */
   readonly peak: number;
+  /** Commands started so far, whether they got a request or not. */
+  readonly started: number;
   /** Sessions refused so far. */
   readonly refusals: number;
   readonly calls: readonly Call[];
@@ -91,7 +93,7 @@ export async function startSshServer(options: ShellServerOptions): Promise<Shell
   const authorized = parse(options.authorized);
   const calls: Call[] = [];
   const connections = new Set<Connection>();
-  const count = { logins: 0, knocks: 0, open: 0, peak: 0, refusals: 0 };
+  const count = { logins: 0, knocks: 0, open: 0, peak: 0, started: 0, refusals: 0 };
   let refuse = options.refuseFirst ?? 0;
   let cut = options.cutFirst ?? 0;
 
@@ -136,6 +138,7 @@ export async function startSshServer(options: ShellServerOptions): Promise<Shell
       session.on('exec', (accepted, _rejected, info) => {
         client.off('close', forget);
         const channel = accepted();
+        count.started += 1;
         channel.on('close', () => {
           count.open -= 1;
         });
@@ -198,6 +201,9 @@ export async function startSshServer(options: ShellServerOptions): Promise<Shell
     },
     get peak() {
       return count.peak;
+    },
+    get started() {
+      return count.started;
     },
     get refusals() {
       return count.refusals;
