@@ -24,8 +24,5 @@ export function interpretInstallProbe(node: string, answer: Json): ProbeAnswer {
   if (state === 'absent') return { state, evidence };
   if (state === 'running') return { state, evidence, underWay: true };
   if (state === 'partial') return { state, evidence, result, gaveUp: evidence };
-  if (result.keptConfigs.length === 0) return { state, evidence, result };
-  const files = result.keptConfigs.join(', ');
-  const warning = `${node} keeps its own version of ${files}. The package's new one lies beside each, as .dpkg-dist or .ucf-dist`;
-  return { state, evidence, result, warning };
+  return { state, evidence, result };
 }

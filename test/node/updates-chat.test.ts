@@ -84,7 +84,6 @@ test('the bot is killed while dpkg runs, and the next one installs, empties, reb
   await node.passOnMaintenance('disable');
 
   const card = await reads(`Updated: ${NODE}, in `);
-  console.log(card); // PRINT
   expect(card).toContain(`${NODE}: 2 packages updated, rebooted`);
   expect(card).toContain(`${NODE} keeps its own /etc/app.conf`);
   expect(card).toContain('All guests that moved are home again.');

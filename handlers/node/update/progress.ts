@@ -93,7 +93,7 @@ function keptConfigLines(states: readonly TurnState[]): readonly string[] {
   byFiles.delete('');
   return [...byFiles].map(([files, same]) => {
     const keeps = same.length > 1 ? 'keep their' : 'keeps its';
-    return `${nodeNames(same)} ${keeps} own ${files}. Compare with the new version, *.dpkg-dist.`;
+    return `${nodeNames(same)} ${keeps} own ${files}. Compare with the new version, *.dpkg-dist or *.ucf-dist.`;
   });
 }
 

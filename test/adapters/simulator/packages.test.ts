@@ -31,8 +31,7 @@ test('the step waits for apt and names a kept config file, and the new kernel ru
   await clock.advance(1000);
   expect(await probe()).toMatchObject({
     state: 'done',
-    result: { rebootDue: true },
-    warning: expect.stringContaining('keeps its own version of /etc/issue'),
+    result: { rebootDue: true, keptConfigs: ['/etc/issue'] },
   });
   const { bootId, kernel } = await ask('update.list');
   await reboot();
