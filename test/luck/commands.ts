@@ -47,6 +47,8 @@ function whatPresses({ nodes, world }: Simulator, dice: Dice): readonly string[]
 function forMany({ nodes, world }: Simulator, dice: Dice): readonly string[] {
   const vmids = [...world.state.guests.keys()];
   return [
+    // Only a move leaves an unused disk, which several commands need.
+    ...[1, 2].map(() => moveOfFirstDisk(dice.pick([...world.state.guests.values()]))),
     `node drain ${dice.pick(nodes)}`,
     `node drain ${dice.pick(nodes)} down:yes`,
     `node ${dice.pick(['reboot', 'shutdown'])} ${dice.pick(nodes)} down:yes`,
@@ -89,7 +91,12 @@ function forDisks(guest: SimulatedGuest, dice: Dice): readonly string[] {
   const path = kind === 'lxc' ? ` path:/srv/new${dice.below(10_000)}` : '';
   return [
     `disk add ${vmid} size:1${path}`,
-    `disk move ${vmid} ${dice.pick(['tank', 'tank', 'local-zfs'])} volume:${firstDiskOf(kind)}`,
+    moveOfFirstDisk(guest),
     `${nounOf(guest)} ${config['protection'] === 1 ? 'unprotect' : 'protect'} ${vmid}`,
   ];
+}
+
+function moveOfFirstDisk({ config, kind, vmid }: SimulatedGuest): string {
+  const key = firstDiskOf(kind);
+  return `disk move ${vmid} ${String(config[key]).startsWith('tank:') ? 'local-zfs' : 'tank'} volume:${key}`;
 }
