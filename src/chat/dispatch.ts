@@ -1,6 +1,7 @@
-import { type Command, shownCommandName } from '../core/command.ts';
+import { type CardWithOffers, type Command, shownCommandName } from '../core/command.ts';
 import { Failed } from '../core/failure.ts';
 import { applyOrdersToCard, applyOrdersToFailure } from '../core/keep-off.ts';
+import { failureCard } from '../requests/failures.ts';
 import { assertRolesKnownUnlessStopping } from './command-guards.ts';
 import type { ChatParts } from './dependencies.ts';
 import type { HandlerContexts } from './handler-contexts.ts';
@@ -62,7 +63,9 @@ export class CommandDispatcher {
     const name = command.shortFor ? shownCommandName(command) : command.name;
     await auditNotRun(asked, auditKindOfFailure(command), { command: name, failure: { ...failure } }, this.#parts);
     const shown = applyOrdersToFailure(failure, await nodeOrdersFor(asked, this.#parts));
-    return new FailedWithButtons(shown, await storeOfferButtons(offers, asked, this.#parts));
+    const card: CardWithOffers = { ...failureCard(shown), offers };
+    const fitted = asked.cluster === undefined ? card : await this.#parts.setups.fit(asked.cluster, card);
+    return new FailedWithButtons(shown, await storeOfferButtons(fitted.offers ?? [], asked, this.#parts));
   }
 
   /** Says whether the command was refused because the bot is not set up for it at that cluster. */

@@ -151,7 +151,10 @@ test('whatever makes buttons of offers fits its card first', () => {
   const source = join(import.meta.dirname, '../../src');
   const files = readdirSync(source, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
   const texts = files.map((name) => ({ name, text: readFileSync(join(source, name), 'utf8') }));
-  const makers = texts.filter(({ text }) => text.includes('.saveOffers('));
+  // The file that defines `storeOfferButtons` stores for its callers, so it is they who must fit.
+  const makers = texts
+    .filter(({ text }) => /\.saveOffers\(|storeOfferButtons\(/.test(text))
+    .filter(({ text }) => !text.includes('function storeOfferButtons('));
   expect(makers.length).toBeGreaterThan(0);
   expect(makers.filter(({ text }) => !text.includes('.fit(')).map(({ name }) => name)).toEqual([]);
 });
