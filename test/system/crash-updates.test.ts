@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packagesOf } from '../../adapters/simulator/systems/packages.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
+import { beginAt } from '../setup/time.ts';
 import { lookInto, openStage, until } from './crash-world.ts';
 
 /**
@@ -39,6 +41,25 @@ test('a bot that is killed at every step installs once, reboots once and brings 
     for (const vmid of [103, 104]) expect(simulator.world.guest(vmid)).toMatchObject({ node: 'ovh2', running: true });
   } finally {
     clearInterval(haRounds);
+    await stage.close();
+  }
+});
+
+test('a bot that is killed between noting a reboot and sending it reboots nothing, and the next one says so', async () => {
+  const stage = await openStage();
+  const store = { file: join(stage.folder, 'reboot.sqlite') };
+  try {
+    const first = await stage.bot(store, { KILL_AT: '1', KILL_WHEN: 'after', KILL_OF: 'steps' });
+    await stage.says('oscar', 'node reboot ovh4 down:yes');
+    await stage.clicks('alice', 'Approve', 'reboot node ovh4');
+    await first.ended;
+    // The next bot starts when a reboot would have shown itself.
+    beginAt(Date.now() + toMs(5 * MINUTE));
+    await stage.bot(store);
+    const card = await until('the card', () => stage.seen().find((text) => text.includes('FAILED: reboot node ovh4')));
+    expect(card).toContain('ovh4 was NOT rebooted');
+    expect(stage.simulator.effects.count('node.reboot')).toBe(0);
+  } finally {
     await stage.close();
   }
 });
