@@ -11,7 +11,6 @@ import {
 import type { Json } from '../../src/core/plan.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
-import { maskPrintedEnd } from './printed-lines.ts';
 
 /** The answers of the verbs `update.*` that only read. The fields that have a default are unknown to the program 1.7.0. */
 
@@ -23,10 +22,6 @@ const said = z
   .transform((text) => new SecretMasker().mask(text));
 const count = z.number().nonnegative();
 const list = <T extends z.ZodType>(item: T) => z.array(item).max(20_000);
-/** The node takes these lines from the last 16 KiB. That cut reaches them only if one is so long that it was shortened. */
-const logEnd = list(z.string().max(4000)).transform((lines) =>
-  maskPrintedEnd({ text: lines.join('\n'), cut: lines.some((line) => line.endsWith('…')) }),
-);
 
 export const needrestartSchema = z
   .object({ services: list(said), oldMicrocode: z.boolean(), failed: said.nullable() })
@@ -70,7 +65,6 @@ const updateStatusSchema: z.ZodType<UpdateStatus> = z.object({
   keptConfigs: list(said),
   unfinished: list(name),
   logFile: name.nullable(),
-  log: logEnd,
   ...boot,
 });
 

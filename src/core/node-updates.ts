@@ -122,9 +122,8 @@ export interface UpdateStatus {
   readonly keptConfigs: readonly string[];
   /** The packages that dpkg has left half installed or half configured. */
   readonly unfinished: readonly string[];
-  /** The path of the whole log on the node, and its last lines. */
+  /** The path of the whole log on the node. The node also tells its last lines, which the bot does not take. */
   readonly logFile: string | null;
-  readonly log: readonly string[];
   /** These five are as they are now, and mean the same as in {@link NodeUpdates}. */
   readonly rebootDue: boolean | null;
   readonly rebootFor: readonly string[];

@@ -78,7 +78,7 @@ function finish({ world, node }: AgentState, installation: SimulatedInstallation
   installation.why = `${first}: installed ${first} package post-installation script subprocess returned error exit status 1`;
 }
 
-function statusOf(run: string, agent: AgentState): UpdateStatus {
+function statusOf(run: string, agent: AgentState): UpdateStatus & { readonly log: readonly string[] } {
   const packages = packagesOf(agent.world, agent.node);
   const installation = packages.installations.get(run);
   const boot = bootFactsOf(agent);
