@@ -5,7 +5,7 @@ import { asText } from '../../src/core/json.ts';
 import type { SiteScriptResult, UnitLog } from '../../src/core/node-allowances.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
-import { maskPrintedEnd, type PrintedEnd } from './printed-lines.ts';
+import { maskPrintedEnd, maskScriptOutput } from './printed-lines.ts';
 
 /** Reads the answers of `script.run`, `unit.restart` and `unit.log`, and what `hello` tells of their lists. */
 
@@ -43,12 +43,15 @@ export const reportedAllowancesSchema = z
   })
   .catch({ siteScripts: [], units: [], faults: ['the node tells its lists in a form that cannot be read'] });
 
-const maskedLines = (end: PrintedEnd): string[] =>
-  maskPrintedEnd(end).map((printed) => truncate(printed, MAX_LINE_LENGTH));
+export const unitLogSchema = z.object({ output }).transform((answer): UnitLog => {
+  const lines = maskPrintedEnd(answer.output).map((printed) => truncate(printed, MAX_LINE_LENGTH));
+  return { lines, cut: answer.output.cut };
+});
 
-export const unitLogSchema = z
-  .object({ output })
-  .transform((answer): UnitLog => ({ lines: maskedLines(answer.output), cut: answer.output.cut }));
+const PIECE_OF_LINE = new RegExp(`.{1,${MAX_LINE_LENGTH}}`, 'gsu');
+
+/** The output of a script can be read nowhere else, so a long line is broken and not shortened. */
+const breakLongLine = (printed: string): string[] => printed.match(PIECE_OF_LINE) ?? [''];
 
 /** A change that the node carried out, and that ended badly. `log` is what it printed. */
 export class EndedBadly extends FailedWithResult {
@@ -78,9 +81,10 @@ function whyScriptFailed({ end, exit }: z.output<typeof scriptEndSchema>, { args
 export function readSiteScriptEnd(answer: Json, call: NodeCall): CallResult {
   const ended = scriptEndSchema.parse(answer);
   const { node, args } = call;
-  const printed = maskedLines({ ...ended.output, wasInterrupted: ended.end !== 'exit' });
-  const kept = printed.slice(-MAX_LINES);
-  if (ended.output.cut || printed.length > MAX_LINES) kept.unshift(`… only the end of ${ended.output.bytes} bytes`);
+  const printed = maskScriptOutput({ ...ended.output, wasInterrupted: ended.end !== 'exit' });
+  const pieces = printed.flatMap(breakLongLine);
+  const kept = pieces.slice(-MAX_LINES);
+  if (ended.output.cut || pieces.length > MAX_LINES) kept.unshift(`… only the end of ${ended.output.bytes} bytes`);
   const lastLines = printed.slice(-RESULT_LINES).map((text) => truncate(text, RESULT_LINE_LENGTH));
   const cut = ended.output.cut || printed.length > RESULT_LINES;
   const result: SiteScriptResult = { ...ended, output: kept, lastLines, cut };

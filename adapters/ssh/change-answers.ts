@@ -7,7 +7,7 @@ import { countOf } from '../../src/core/text/format.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { readSiteScriptEnd, readUnitRestart } from './allowance-answers.ts';
-import { maskPrintedEnd } from './printed-lines.ts';
+import { maskScriptOutput } from './printed-lines.ts';
 
 /** Turns the node program's answer to each verb that changes something (agent/README.md) into the result of a step. */
 
@@ -260,7 +260,7 @@ function describeScriptEnd({ sha256, exit, unready, stdout, stderr }: ScriptEnd,
 
 function outputLines(output: z.output<typeof scriptOutput>, masker: SecretMasker, heading?: string): readonly string[] {
   if (output.text === '') return [];
-  const printed = maskPrintedEnd(output, masker);
+  const printed = maskScriptOutput(output, masker);
   const lines: string[] = [];
   if (heading) lines.push(heading);
   if (output.cut || printed.length > MAX_LINES) lines.push(`… only the end of ${output.bytes} bytes`);

@@ -25,3 +25,20 @@ export function maskPrintedEnd({ text, cut, wasInterrupted }: PrintedEnd, masker
   if (masked.trim() === '') return [NO_WHOLE_LINE];
   return visibleBlock(masked).trimEnd().split('\n');
 }
+
+const RETURNS = /(?:\\x0d)+/g;
+/** This marks a line that the next one overwrites. It differs from the return before a line's end, which is removed. */
+const OVERWRITTEN = String.raw`\x0d.`;
+
+/**
+ * A progress bar overwrites itself with returns, in one line that may be longer than all that the node keeps. Only its
+ * last state is shown, as on a terminal. A journal is not read so, since strangers could hide parts of its lines.
+ */
+export function maskScriptOutput(end: PrintedEnd, masker?: SecretMasker): string[] {
+  const plain = end.text.replace(TERMINAL_CODES, '');
+  const text = plain.replace(RETURNS, (returns, index: number) => {
+    const next = plain[index + returns.length] ?? '\n';
+    return next === '\n' ? '' : `${OVERWRITTEN}\n`;
+  });
+  return maskPrintedEnd({ ...end, text }, masker).filter((line) => !line.endsWith(OVERWRITTEN));
+}

@@ -47,11 +47,15 @@ export const serviceLog = defineCommand({
     const { page, hasEarlier } = pageFromEnd(log.lines, back);
     if (page.length === 0) return { title, tone: 'plain', lines: ['Its journal is empty.'], private: true };
     const options = { vmid: String(guest.vmid), unit, lines: String(count), back: String(back + 1) };
-    const isPart = log.cut || page.length < log.lines.length;
+    const lines: string[] = [];
+    if (page.length < log.lines.length)
+      lines.push(`These are ${page.length} of its last ${countOf(log.lines.length, 'line')}.`);
+    if (log.cut)
+      lines.push(`You asked for ${countOf(count, 'line')}, but the node sends only the end of so much text.`);
     return {
       title,
       tone: 'plain',
-      lines: isPart ? [`These are ${page.length} of its last ${countOf(log.lines.length, 'line')}.`] : [],
+      lines,
       code: [page.join('\n')],
       offers: hasEarlier ? [{ label: 'Earlier lines', command: 'service log', options }] : [],
       footer: 'What looks like a secret is masked',

@@ -5,6 +5,7 @@ import { cachePerObject } from '../core/cache-per-object.ts';
 import type { CompletionChoice, CompletionQuery } from '../core/chat.ts';
 import type { ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import { type CommandOption, shownCommandName } from '../core/command.ts';
+import { shortUnitName } from '../core/node-allowances.ts';
 import type { Person } from '../core/person.ts';
 import { describeRequestState } from '../core/request.ts';
 import { toMs } from '../core/time-units.ts';
@@ -163,7 +164,7 @@ const choicesFromCluster: Readonly<
     if (typedGuest === undefined) return [];
     const { vmid } = await reader.findGuest(typedGuest);
     const rules = parts.planning.defaults(reader.name).units?.filter(({ guests }) => guests.includes(vmid)) ?? [];
-    const units = rules.flatMap(({ restart, log }) => [...restart, ...log]);
+    const units = rules.flatMap(({ restart, log }) => [...restart, ...log]).map(shortUnitName);
     return [...new Set(units)].map(plainChoice);
   },
   // The names in a folder count as its contents for the policies. The versions of a known path do not.

@@ -282,7 +282,7 @@ describe('a script', () => {
     await approved([script('#!/bin/sh\nprintf "one\\n\\033[31mtwo\\n"; echo bad >&2\n')]);
     expect((await finish()).state).toBe('done');
     const { step, log } = ended.at(-1)!;
-    expect(log).toEqual(['one', '\\x1b[31mtwo', 'on standard error:', 'bad']);
+    expect(log).toEqual(['one', 'two', 'on standard error:', 'bad']);
     expect(step).toMatchObject({ note: 'the script ended OK', result: { exit: 0 } });
   });
 

@@ -29,7 +29,7 @@ const SCRIPTS = {
   report: { summary: 'Report on the node', file, nodes: ['ovh1'], risk: 'routine' },
 };
 const UNITS = [
-  { guests: [104], restart: ['mongod'], log: ['mongod', 'cron'] },
+  { guests: [104], restart: ['mongod'], log: ['mongod', 'cron', 'cron.service'] },
   { guests: [102, 200], restart: ['query'] },
 ];
 
@@ -83,6 +83,16 @@ describe('a script of the site', () => {
     await nina.clicks('Approve');
     await oscar.reads('Script OK: tidy in CT 103', 'Exit code 0', "tidied images of it's; $(id)");
     expect(runs()).toHaveLength(1);
+  });
+
+  test('offers the whole of a line that is too long for its card', async () => {
+    const { oscar, nina } = await open();
+    simulatedScriptsOf(world.simulator.world).set('tidy', () => ({ output: `${'x '.repeat(750)}the end\n` }));
+    await oscar.says('script tidy 103 site:a');
+    await nina.clicks('Approve');
+    await oscar.reads('Script OK: tidy', 'Long lines are shortened');
+    await oscar.clicks('Show output');
+    await oscar.reads('Output of', 'the end');
   });
 
   test('runs in a VM', async () => {
@@ -334,6 +344,9 @@ describe('a unit that root has listed', () => {
     expect(await oscar.reads('of its last 30 lines')).not.toContain('the cause');
     await oscar.clicks('Earlier lines');
     await oscar.reads('the cause');
+    unitJournalsOf(world.guest(104)!).set('cron', [...Array<string>(199).fill('retry '.repeat(30)), 'gave up']);
+    await oscar.says('service log 104 cron lines:200');
+    await oscar.reads('You asked for 200 lines, but the node sends only the end', 'gave up');
     await vera.says('service log 104 cron');
     await vera.reads('You may not read files there');
     await vera.says('service log 102 cron');

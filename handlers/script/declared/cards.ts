@@ -67,6 +67,8 @@ function withOutput(card: Card, intent: ScriptIntent, result: SiteScriptResult, 
     return { ...card, details, offers, lines: [...lines, 'Its output is only for those who may read files.'] };
   const shown = lastLinesForCard(result.lastLines);
   const code = [shown.join('\n')];
-  if (!result.cut && shown.length === result.lastLines.length) return { ...card, details, code };
-  return { ...card, details, code, offers, lines: [...lines, 'Only its last lines are shown.'] };
+  if (shown.join('\n') === result.output.join('\n')) return { ...card, details, code };
+  const lacksLines = result.cut || shown.length < result.lastLines.length;
+  const note = lacksLines ? 'Only its last lines are shown.' : 'Long lines are shortened.';
+  return { ...card, details, code, offers, lines: [...lines, note] };
 }

@@ -43,10 +43,12 @@ export class SecretMasker {
   maskCutText(text: string): string {
     const margin = Math.floor(text.length / 4);
     if (lengthOfHeadlessBlock(text) > margin) return this.maskLastLines(text);
-    const linesInMargin = text.slice(0, margin).split('\n').length;
+    const marginEnd = text.indexOf('\n', margin);
+    if (marginEnd < 0) return '';
     // With the blank, the rest of the first line is not taken for a heading that ends an indented block.
     const masked = this.mask(` ${text}`);
-    // Masking never adds a line, so at least the margin goes.
+    // A masked key is one line, so the lines of the margin are counted after masking too.
+    const linesInMargin = new SecretMasker().maskBlocks(` ${text.slice(0, marginEnd)}`).split('\n').length;
     return masked.split('\n').slice(linesInMargin).join('\n');
   }
 

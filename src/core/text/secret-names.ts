@@ -55,7 +55,9 @@ export function isSecretName(name: string): boolean {
   });
 }
 
-const TRIVIAL_VALUE = /^(?:|yes|no|true|false|on|off|none|null|nil|undefined|~|-|\*+|x|!+\*?|prompt|ask|default|0|1)$/i;
+/** `cannot` begins a complaint about a file with such a name: `tar: ./etc/passwd: Cannot write`. */
+const TRIVIAL_VALUE =
+  /^(?:|yes|no|true|false|on|off|none|null|nil|undefined|~|-|\*+|x|!+\*?|prompt|ask|default|cannot|0|1)$/i;
 /** These refer to a value, and do not hold it: `${DB_PASSWORD}`, `$DB_PASSWORD`, `{{ vault_pw }}`, `os.environ["X"]`, `<password>`. */
 const REFERENCE =
   /^(?:\$\{[^}]*\}|\$\([^)]*\)|\{\{.*\}\}|%\([^)]*\)s|<[^<>]*>|process\.env\.\w+;?|[\w.]{0,60}(?:env|environ|getpass|lookup|prompt|vault|secrets?|config|settings)[\w.]{0,60}[([].*[)\]];?|!(?:vault|secret|env|reference)\b.*|ENC\[.*\])$/is;

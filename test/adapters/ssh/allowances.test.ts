@@ -105,6 +105,46 @@ describe('wherever the last 16 KiB of an output begin, no secret is shown', () =
   });
 });
 
+describe('the end of what a script printed is kept', () => {
+  const outputOf = (text: string, cut = false) => {
+    const answer = { sha256: 'ab', end: 'exit', exit: 0, seconds: 5, output: { text, bytes: 20_000, cut } };
+    return readSiteScriptEnd(answer, { cluster: 'off', node: 'ovh1', verb: 'script.run', args: {} }).log;
+  };
+  const key = `${'HUNTER2x'.repeat(8)}\n`.repeat(50);
+
+  test.each(['', 'a\n-----BEGIN PRIVATE KEY-----\n'])('after a key near the cut, which becomes one line', (start) => {
+    const rest = `${`${'step '.repeat(180)}\n`.repeat(14)}the cause\n`;
+    const lines = outputOf(`${start}${key}-----END PRIVATE KEY-----\n${rest}`, true);
+    expect(lines?.join()).not.toContain('HUNTER2');
+    expect(lines).toHaveLength(15);
+    expect(lines?.at(-1)).toBe('the cause');
+  });
+
+  test('after a progress bar, of which the last state is shown', () => {
+    const bar = String.raw`7% 12MB/s\x0d`.repeat(1500);
+    expect(outputOf(`${bar}disk full\n`, true)).toEqual(['… only the end of 20000 bytes', 'disk full']);
+    expect(outputOf(`start\n${bar}ghp_${'a'.repeat(30)}\\x0d\nend\n`)).toEqual(['start', '***secret-1***', 'end']);
+  });
+
+  test('in lines that end with several returns, as through two terminals', () => {
+    expect(outputOf('one\\x0d\\x0d\ntwo\\x0d\\x1b[0m')).toEqual(['one', 'two']);
+  });
+
+  test('in a long line', () => {
+    expect(outputOf(`${'a'.repeat(1000)}the cause\n\nb\n`)).toEqual(['a'.repeat(1000), 'the cause', '', 'b']);
+  });
+});
+
+test('checksums, base64 and complaints about /etc/passwd stay readable', () => {
+  const lines = [
+    `${'0123456789abcdef'.repeat(4)}  debian-13.qcow2`,
+    'done: SHA256:nThbg6kXUpJWGl7E1IGOCspRomTxdCARLviKw6E5SY8 root@web',
+    'QUJDREVGR0hJSktMTU5PUFFSU1RVVldYWVo=',
+    'tar: ./etc/passwd: Cannot change ownership to uid 70000, gid 0: Invalid argument',
+  ];
+  expect(maskPrintedEnd({ text: lines.join('\n'), cut: false })).toEqual(lines);
+});
+
 test('neither colours, returns nor the times of a journal hide a secret from the masker', () => {
   const linesOf = (...printed: string[]) =>
     unitLogSchema.parse({ output: { text: printed.join('\n'), bytes: 200, cut: false } }).lines;
