@@ -41,7 +41,8 @@ export async function fetchTaskState(client: ReadOnlyClient, upid: string, node:
   const read = apiReads.taskStatus(node, upid);
   const { status, exitstatus } = await fetchAnswer(client, read, TaskStatus);
   if (status === 'running') return { running: true, exit: exitstatus ?? '' };
-  return { running: false, exit: exitstatus ?? 'unknown' };
+  // The status of a failed task quotes the command that failed, with its arguments.
+  return { running: false, exit: new SecretMasker().mask(exitstatus ?? 'unknown') };
 }
 
 /** A task is followed at the node in its UPID, which may not be the node that was asked. */

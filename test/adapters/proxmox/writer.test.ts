@@ -321,6 +321,13 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
     expect(JSON.stringify(end)).not.toContain('hunter2');
   });
 
+  test('the status of a failed task is masked as its log is', async () => {
+    world.sim.onTask(ofCreate, { fail: "command 'hook.sh --password hunter2secret' failed: exit code 1" });
+    const { end } = await done(create.call);
+    expect(end.exit).toContain("command 'hook.sh --password ***secret-1***' failed: exit code 1");
+    expect(JSON.stringify(end)).not.toContain('hunter2');
+  });
+
   test('no failure ever holds the secret of the token', async () => {
     const secret = world.sim.token('bascule@pve!operate').split('=')[1]!;
     world.sim.failNext(postLxc, { status: 500, reason: `bad ${secret}` });
