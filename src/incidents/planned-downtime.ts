@@ -37,6 +37,8 @@ export interface PlannedDowntime {
 
 /** Monitoring sees the return of a node some polls after the run does, so its turn counts this much longer. */
 const MONITORING_LAG = 2 * MINUTE;
+/** A guest that has come home has this long to answer again. */
+const GUEST_STARTS_WITHIN = 5 * MINUTE;
 const PLANNED_PREFIX = 'planned: ';
 /** This is the key of the alert that the cluster does not answer. */
 const NO_ANSWER_ALERT = 'blind';
@@ -69,13 +71,17 @@ async function downtimesOfRun({ id, plan }: RequestRecord, store: Pick<Store, 's
     const begun = steps.filter((step) => (rowOf(step)?.sent ?? 0) > 0);
     const rebootStep = begun.find(isReboot);
     const reboot = rowOf(rebootStep);
+    // The last step of a turn only waits for the cluster, for up to an hour. A guest that fails then is no part of it.
+    const { endedAt: homeAt = now } = rowOf(steps.at(-2)) ?? {};
+    const areGuestsHome = hasStages(plan) && now - homeAt > toMs(GUEST_STARTS_WITHIN);
+    const changes = areGuestsHome ? [] : changesOfPlan({ steps: begun });
     downtimes.push({
       run: id,
       node,
       isUpdate: hasStages(plan),
       isSole: rebootStep?.probe.kind === 'node-power' && rebootStep.probe.sole === true,
       losesQuorum: rebootStep?.gate?.probes.some((probe) => probe.kind === 'node-empty' && probe.losesQuorum) ?? false,
-      vmids: changesOfPlan({ steps: begun }).flatMap((change) => ('vmid' in change ? [change.vmid] : [])),
+      vmids: changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])),
       rebootedAt: reboot?.startedAt,
       backAt: reboot?.state === 'done' ? reboot.endedAt : undefined,
     });
@@ -112,16 +118,18 @@ function isPlanned(news: News, downtime: PlannedDowntime, now: number): boolean 
   const { node, vmids, rebootedAt, backAt } = downtime;
   const { kind, severity, facts = {} } = news;
   const hasRebooted = rebootedAt !== undefined;
+  const mayLookAway = hasRebooted && now - (backAt ?? now) <= toMs(MONITORING_LAG);
   if (NODE_AWAY.includes(kind) && news.node === node) {
     // Its services restart during an installation, but a node that is proved lost then was reset or has crashed.
-    return severity !== 'critical' || (hasRebooted && backAt === undefined);
+    if (severity === 'critical') return hasRebooted && backAt === undefined;
+    // That is how the loss of an emptied node is reported.
+    return severity !== 'error' || mayLookAway;
   }
   if (GUEST_AWAY.includes(kind)) {
     const guests = guestsWithProblem(news);
     return guests.length > 0 && guests.every(({ vmid }) => vmids.includes(vmid));
   }
   if (!hasRebooted) return false;
-  const mayLookAway = now - (backAt ?? now) <= toMs(MONITORING_LAG);
   if (news.incident === NO_ANSWER_ALERT) return downtime.isSole && mayLookAway;
   if (kind === 'quorum-lost') return downtime.losesQuorum && mayLookAway;
   if (kind === 'ceph-health') return severity !== 'critical';

@@ -3,6 +3,7 @@ import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
 import { homeLabWorld } from '../../../adapters/simulator/cluster/site-worlds.ts';
 import type { WorldSpec } from '../../../adapters/simulator/cluster/types.ts';
 import { packagesOf } from '../../../adapters/simulator/systems/packages.ts';
+import { DAY, toMs } from '../../../src/core/time-units.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 let world: World;
@@ -50,6 +51,19 @@ test('an emptied node that loses power is posted, but wakes nobody', async () =>
   await world.oscar.reads('UNREACHABLE: ovh2', 'No guest ran there');
   await timePasses(60, 20);
   expect(await alerts('node/ovh2')).toMatchObject([{ state: 'open', severity: 'error', reminders: 0 }]);
+});
+
+test('an emptied node that loses power while it installs updates is posted', async () => {
+  await drain();
+  const packages = packagesOf(world.simulator.world, 'ovh2');
+  packages.installMs = toMs(DAY);
+  await approve('node update ovh2', 'update node ovh2');
+  await world.slack.waitFor(() => packages.installations.size > 0, 'the installation');
+  await world.simulator.unplug('ovh2');
+  await timePasses(5);
+  const [alert] = await alerts('node/ovh2');
+  expect([alert?.severity, alert?.held]).toEqual(['error', undefined]);
+  await world.oscar.reads('UNREACHABLE: ovh2');
 });
 
 test('a node in maintenance that loses power with a guest on it is critical', async () => {
