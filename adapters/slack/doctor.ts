@@ -54,7 +54,7 @@ function examineScopes(granted: readonly string[] | undefined): DoctorFinding {
   const consequences: string[] = [];
   if (missing.some((scope) => scope !== FILES_SCOPE))
     consequences.push('archived channels and some names stay unknown');
-  if (missing.includes(FILES_SCOPE)) consequences.push('the recovery plan comes without its files');
+  if (missing.includes(FILES_SCOPE)) consequences.push('long plans and the recovery plan come without their files');
   return { about, state: 'warning', says: `missing: ${missing.join(', ')}. So ${consequences.join(', and ')}`, remedy };
 }
 

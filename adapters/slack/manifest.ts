@@ -24,7 +24,7 @@ export const REQUIRED_SCOPES: readonly string[] = [
 export const OPTIONAL_SCOPES: readonly string[] = [
   'channels:read', // whether a channel is archived, and its name
   'groups:read', // the same of private ones, and their new id when they are shared
-  'files:write', // the recovery plan as a page to print, and pictures
+  'files:write', // plans that are too long for a card, the recovery plan as a page to print, and pictures
   'users:read', // what people are called whose roles come from a user group
 ];
 

@@ -39,6 +39,6 @@ test('an app of before, which may not describe channels, still passes, with a wa
   const findings = await examineSlack({ botToken, apiUrl, channels: [], groups: [] });
   expect(findings.find(({ about }) => about === 'Slack: scopes')).toMatchObject({
     state: 'warning',
-    says: 'missing: channels:read, groups:read, files:write, users:read. So archived channels and some names stay unknown, and the recovery plan comes without its files',
+    says: 'missing: channels:read, groups:read, files:write, users:read. So archived channels and some names stay unknown, and long plans and the recovery plan come without their files',
   });
 });

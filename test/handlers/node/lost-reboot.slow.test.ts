@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { replicationStateOn } from '../../../adapters/simulator/cluster/replication.ts';
+import { packagesOf } from '../../../adapters/simulator/systems/packages.ts';
 import { MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
@@ -65,9 +66,12 @@ test('a reboot whose answer is lost is found, and a guest that HA has just moved
 test('a reboot that Proxmox refuses is not blamed on the kernel, and no guest is missed', async () => {
   world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
   world.simulator.failNext(ORDER, { status: 403, reason: 'Permission check failed (/nodes/ovh4, Sys.PowerMgmt)' });
+  const needrestart = { services: ['pveproxy.service'], oldMicrocode: false, failed: null };
+  packagesOf(world.simulator.world, 'ovh4').needrestart = needrestart;
   await approve('node update ovh4 reboot:yes move:no down:yes', 'update node ovh4');
   const card = await world.oscar.reads('FAILED in part', 'ovh4: 3 packages updated, NOT rebooted');
   expect(card).not.toMatch(/boot menu|not all back/);
+  expect(card).toContain('ovh4: old libraries are still in use by pveproxy');
 });
 
 test.each([
