@@ -54,6 +54,16 @@ function assertMayDiscard({ vmid, marker }: DiscardArgs, vm: SimulatedGuest, loc
     forbidden(`its lock may be that of ${task?.type} by ${user}, not of a ${lock} by a token of ${BOT_USER}`);
 }
 
+function assertDisksUnused(vmid: number, disks: readonly string[], { agent }: AgentCall): void {
+  for (const other of agent.world.state.guests.values()) {
+    const words = Object.values(other.config).flatMap((value) => String(value).split(/[,=]/));
+    const used = disks.find((volid) => words.includes(volid));
+    if (other.vmid === vmid || used === undefined) continue;
+    const why = `${used} has its number, and guest ${other.vmid} uses it`;
+    fault('forbidden', `VM ${vmid} was not removed`, why, `check it on the node: qm config ${vmid}`);
+  }
+}
+
 function vmDiscardProbe({ vmid }: DiscardArgs, call: AgentCall): object {
   const vm = findLocalVm(call, vmid);
   if (vm?.lock !== undefined) return { state: 'absent', evidence: `it is there, locked (${oneLine(vm.lock)})` };
@@ -72,6 +82,7 @@ function vmDiscard(args: DiscardArgs, call: AgentCall): object {
   if (vm?.lock === undefined)
     return { vmid, changed: false, evidence: vm ? 'it is not locked' : 'it is not on this node' };
   assertMayDiscard(args, vm, vm.lock, call);
+  assertDisksUnused(vmid, disks, call);
   runOrRecord(call, 'qm', ['destroy', String(vmid), '--skiplock', '1', '--purge', '1'], '', () => {
     for (const volid of disks) world.dropVolume(volid, node);
     world.state.guests.delete(vmid);

@@ -134,6 +134,15 @@ test('nothing is removed outside vmids, without a lock, or while the task or its
   expect(node.read('changes')).toBe('');
 });
 
+test('nothing is removed while another guest uses a disk with that number, be it only in a snapshot', async () => {
+  leaveBehind(BARE_CLONE, clone);
+  node.write('nodes/ovh1/qemu-server/250.conf', 'name: a\n[before]\nscsi1: tank:vm-150-disk-0,size=8G\n');
+  expect((await discard()).error.why).toBe('tank:vm-150-disk-0 has its number, and guest 250 uses it');
+  expect(node.read('changes')).toBe('');
+  node.write('nodes/ovh1/qemu-server/250.conf', 'scsi1: tank:vm-150-disk-01\nscsi2: big-tank:vm-150-disk-0\n');
+  expect((await discard()).result.changed).toBe(true);
+});
+
 test('a rehearsal finds the disks that an earlier guest has left under the free number', async () => {
   expect((await discard('dry-run')).error.why).toContain('tank:vm-150-cloudinit, tank:vm-150-disk-0');
   expect(node.read('changes')).toBe('');

@@ -82,6 +82,19 @@ sub disks_with_number {
     return map { ($_->{volid} // '') =~ m{\A(\Q$storage\E:(?:$vmid/)?vm-$vmid-(?:disk-[0-9]+|cloudinit)(?:[.][a-z0-9]+)?)\z}x } @{$rows};
 }
 
+# A disk keeps its number when root gives it to another guest, and Proxmox deletes it without asking who uses it.
+sub must_be_unused {
+    my ($vmid, @disks) = @_;
+    for my $path (glob "$NODES/*/qemu-server/*.conf $NODES/*/lxc/*.conf") {
+        my ($other) = $path =~ m{/([0-9]+)[.]conf\z}x or next;
+        next if $other == $vmid;
+        my $text = read_pve_file($path);
+        my ($used) = grep { $text =~ /[\s=,]\Q$_\E(?:,|$)/mx } @disks or next;
+        fault('forbidden', "VM $vmid was not removed", "$used has its number, and guest $other uses it", "check it on the node: qm config $vmid");
+    }
+    return;
+}
+
 sub discard_with {
     my ($vmid, $program, @arguments) = @_;
     my $result = $DRY_RUN ? record_dry_run($program, \@arguments) : command($program, \@arguments, { wait => 120 });
@@ -117,8 +130,10 @@ sub vm_discard {
         sleep 1;
     }
     my %named = map { (split /,/x, $_)[0] // '' => 1 } values %{ $config->{now} };
+    my @disks = disks_with_number($args);
+    must_be_unused($vmid, @disks);
     # The lock stays until the end, so that nobody starts the VM or takes its number meanwhile.
-    discard_with($vmid, 'pvesh', 'delete', "/nodes/$NODE/storage/$args->{storage}/content/$_") for grep { !$named{$_} } disks_with_number($args);
+    discard_with($vmid, 'pvesh', 'delete', "/nodes/$NODE/storage/$args->{storage}/content/$_") for grep { !$named{$_} } @disks;
     discard_with($vmid, 'qm', 'set', $vmid, qw(--skiplock 1 --protection 0)) if $config->{now}{protection};
     discard_with($vmid, 'qm', 'destroy', $vmid, qw(--skiplock 1 --purge 1));
     # Where a disk cannot be deleted, qm only warns.
