@@ -36,7 +36,8 @@ function guessWhatWasMeant(word: string, optionName: string, line: PartialLine):
     };
   }
   const hyphenated = `${value}-${word}`;
-  if (isFreeName(option) && option.schema.safeParse(hyphenated).success) {
+  // `a.org-b.org` is a valid domain, and never what was meant.
+  if (isFreeName(option) && !value.includes('.') && option.schema.safeParse(hyphenated).success) {
     return {
       why: `A name has no blanks (${optionName})`,
       next: `for example ${lineWith(hyphenated)}; or ${suggestUnusedOptions(line)}`,

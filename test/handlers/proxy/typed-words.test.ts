@@ -27,6 +27,14 @@ test.each([
   ['a.org address:10.9.0.5 5000', 'domain:a.org address:10.9.0.5 port:5000'],
   ['a.org 117:80', 'domain:a.org vmid:117 port:80'],
   ['a.org wiki:8080 template:password', 'domain:a.org vmid:wiki port:8080 template:password'],
+  ['a.org to CT 117:80', 'domain:a.org vmid:117 port:80'],
+  ['a.org -> 10.9.0.5:5000', 'domain:a.org vmid:10.9.0.5 port:5000'],
+  ['a.org 117 port 80', 'domain:a.org vmid:117 port:80'],
+  ['a.org wiki.lan on port 80', 'domain:a.org vmid:wiki.lan port:80'],
+  ['a.org address:10.9.0.5 port 80', 'domain:a.org address:10.9.0.5 port:80'],
+  ['a.org port 80', 'domain:a.org vmid:port port:80'],
+  ['a.org to port 80', 'domain:a.org vmid:port port:80'],
+  ['a.org on 117 80', 'domain:a.org vmid:117 port:80'],
   ['a.org vm:200 80', 'domain:a.org vmid:200 port:80'],
 ])('proxy add %s is %s', (typed, clean) => {
   expect(read(typed)).toEqual(read(clean));
@@ -39,8 +47,15 @@ test.each([
   ['a.org address:10.9.0.5:5000 port:5000', 'address:10.9.0.5 port:5000'],
   ['a.org:8080 117 80', 'has a port: give the domain alone'],
   ['a.org vm:200', 'port: is missing'],
+  ['a.org container:117', 'port: is missing'],
+  ['a.org 117 prot:80', '"prot:80" is not a port'],
+  ['a.org wiki.lan 80/tcp', '"80/tcp" is not a port'],
 ])('proxy add %s is refused with its cause', (typed, cause) => {
   expect(failureNow(() => read(typed)).why).toContain(cause);
+});
+
+test('two domains are never joined with a hyphen as advice', () => {
+  expect(failureNow(() => parse('proxy remove a.org b.org')).next).not.toContain('a.org-b.org');
 });
 
 test('the source of a new guest may be called as in the twin command', () => {
