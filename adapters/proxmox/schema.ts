@@ -86,9 +86,9 @@ export const MigrationAbilitiesAnswer = z.object({ 'has-dbus-vmstate': orElse(fl
 /** Proxmox runs four workers unless the datacenter's options say otherwise (PVE 8.4 and 9.2). */
 export const DatacenterOptionsAnswer = z.object({ max_workers: z.coerce.number().int().positive().catch(4) });
 
-/** The time is in epoch seconds. */
 export const NodeServicesAnswer = z.array(z.object({ name, state: maybe(text) }));
 
+/** The time is in epoch seconds. */
 export const NodeTimeAnswer = z.object({ time: num });
 
 export const StoragesAnswer = z.array(
