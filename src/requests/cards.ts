@@ -75,7 +75,7 @@ function runningCard(request: RequestRecord, scene: RequestCardContext): Card {
   const isUndoing = request.state === 'undoing';
 
   const lines: string[] = [];
-  if (isUndoing) lines.push(capitalizeUnlessName(request.note));
+  if (isUndoing) lines.push(...request.note.split('\n').map(capitalizeUnlessName));
   if (scene.stopping) lines.push(describeStopping(request, underWay.length));
   const details = [...begunStepLines(scene.steps)];
   if (scene.log) details.push(scene.log);
@@ -166,7 +166,7 @@ function neverRanCard(request: RequestRecord, scene: RequestCardContext): Card {
   if (state === 'superseded') result = 'Outdated, see the newer card';
 
   const lines = [...quotedReasonLines(denial?.reason)];
-  if (note && !denial && endedBy === undefined) lines.push(capitalizeUnlessName(note));
+  if (note && !denial && endedBy === undefined) lines.push(...note.split('\n').map(capitalizeUnlessName));
   lines.push('Nothing was changed.');
   const command = `${scene.root}${formatCommandLine(request.command, request.options)}`;
   if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH)

@@ -45,7 +45,7 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   return {
     title: `${resultInWords(aftermath, isStopped)}: ${titleInSentence(request.plan)}`,
     tone: aftermath.isClosed ? 'plain' : 'bad',
-    lines,
+    lines: lines.flatMap((line) => line.split('\n')),
     code: commands.length > 0 ? commands : undefined,
     details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),
     footer: requestFooter(request, scene),
@@ -92,7 +92,7 @@ export function unknownResultCard(request: RequestRecord, scene: RequestCardCont
   const label = target.vmid === undefined ? target.name : `${target.vmid} ${target.name}`;
   const lines = [
     ...request.note.split('\n').map(capitalizeUnlessName),
-    ...stillThere,
+    ...stillThere.flatMap((line) => line.split('\n')),
     ...stepWarningLines(request, scene.steps),
     `Next: check ${label} in Proxmox, then close this: ${scene.root}run cancel id:${request.id}`,
   ];

@@ -178,6 +178,7 @@ describe('a vm create that fails', () => {
     world.simulator.onSsh({ verb: 'vm.discard', mode: 'run' }, { kind: 'hang', execute: true });
     await approve('vm create builder image:docker');
     await expect.poll(() => world.simulator.effects.all.map(({ kind }) => kind)).toContain('vm.discard');
+    await world.oscar.reads('Undoing', 'unexpected status\nVM 202 on ovh4 is half made');
     await world.restart();
     expect(await ended()).toMatchObject({ state: 'failed', left: [] });
     expect(remains()).toEqual([]);
@@ -202,6 +203,18 @@ describe('a vm create that fails', () => {
     world.simulator.onTask({ type: 'qmclone' }, { kill: true, stage: 'copying' });
     expect((await create('vm create builder image:docker')).state).toBe('failed');
     await world.oscar.reads('locked (clone)', 'ssh root@ovh4 qm unlock 202', 'pvesm list local-zfs --vmid 202');
+  });
+
+  test('by a killed clone keeps a disk that another guest has got meanwhile, and says so in whole lines', async () => {
+    await open({ ssh: true });
+    world.simulator.onTask({ type: 'qmclone' }, { kill: true, stage: 'copying' });
+    world.guest(200)!.config['unused0'] = 'local-zfs:vm-202-disk-0';
+    expect((await create('vm create builder image:docker')).state).toBe('failed');
+    await world.oscar.reads('and guest 200 uses it\nNext: check it on the node');
+    expect(volumesOf(202).map(({ volid }) => volid)).toContain('local-zfs:vm-202-disk-0');
+    await world.oscar.says(`run show ${(await world.request()).id}`);
+    await world.oscar.reads('shows all records of it');
+    expect(world.oscar.sees().join()).not.toContain('u{A}');
   });
 
   test('by a killed clone says what to type where the bot has no SSH access', async () => {
