@@ -16,6 +16,8 @@ interface Aftermath {
   /** Some step that does not depend on the others has begun and was not undone. */
   readonly keepsIndependentSteps: boolean;
   readonly isUndone: boolean;
+  /** What the steps said that were undone as a whole. */
+  readonly undoneSteps: readonly string[];
   readonly stillThere: readonly string[];
 }
 
@@ -64,6 +66,7 @@ function aftermathOf({ plan }: RequestRecord, steps: readonly StepRecord[], stil
       plan.steps.some(({ alone, name }) => alone && notUndone.includes(name)) ||
       (hasStages(plan) && steps.some(({ state }) => state === 'done')),
     isUndone: steps.some((step) => step.state === 'undone' || (step.state === 'done' && isUndoStep(step))),
+    undoneSteps: steps.filter(({ state }) => state === 'undone').map(({ says }) => says),
     stillThere,
   };
 }
@@ -80,7 +83,11 @@ function resultInWords(aftermath: Aftermath, isStopped: boolean): string {
 
 function aftermathLines(aftermath: Aftermath): readonly string[] {
   if (aftermath.isClosed) return aftermath.stillThere;
-  if (aftermath.stillThere.length > 0) return ['Still there:', ...aftermath.stillThere];
+  if (aftermath.stillThere.length > 0) {
+    // The title says only "partly done", and the cause above may speak of a guest that is gone by now.
+    const undone = aftermath.undoneSteps.length > 0 ? [`Undone: ${aftermath.undoneSteps.join('; ')}`] : [];
+    return [...undone, 'Still there:', ...aftermath.stillThere];
+  }
   if (aftermath.isUntouched || aftermath.isUndone) return [];
   if (aftermath.keepsIndependentSteps) return ['What was done stays.'];
   return ['There is nothing to clean up.'];

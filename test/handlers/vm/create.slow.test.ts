@@ -170,6 +170,7 @@ describe('a vm create that fails', () => {
     expect(remains()).toEqual([]);
     const card = await world.oscar.reads('the task was killed', 'Removing the half-made VM 202');
     expect(card).not.toContain('qm unlock');
+    expect(card).toMatch(/FAILED, undone|Undone: Creating VM 202/);
   });
 
   test('by a killed clone is undone although the bot ends while the node removes the VM', async () => {
