@@ -21,7 +21,7 @@ import { guestPrivileges, POWER_PRIVILEGES } from '../operations/privileges.ts';
 import { withProtectionLifted } from '../operations/protection-steps.ts';
 import { diskBackupOption, diskReplicateOption, mountPointOption, unusedDiskOption } from '../options/disks.ts';
 import { guestOption, optional, timeoutOption, volumeOption } from '../options/index.ts';
-import { chooseDiskToReplace, readSettingsToTakeOver } from './changes/exchange.ts';
+import { assertFitsPlace, chooseDiskToReplace, readSettingsToTakeOver } from './changes/exchange.ts';
 import {
   assertOwnDisk,
   chooseUnusedDisk,
@@ -154,11 +154,12 @@ async function chooseTakenPlace(
     readDiskSize(guest, unused, reader),
     readDiskSize(guest, replaced, reader),
   ]);
+  assertFitsPlace(unused, size, replaced, what);
   const settings = await readSettingsToTakeOver(guest, replaced, size, reader, what);
   const risks = [
     {
       code: 'older-data',
-      says: `The newer data stays on ${volid}, which becomes an unused disk. Backups leave those out.`,
+      says: `The present data of ${key} stays on ${volid}, which becomes an unused disk. Backups leave those out.`,
     },
     {
       code: 'disk-role-unknown',

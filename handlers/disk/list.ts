@@ -1,12 +1,14 @@
 import type { BackupJob, GuestDetail, ReplicationJob, Storage, Volume } from '../../src/core/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
+import { fail } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { describeNodePathKind, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { countOf } from '../../src/core/text/format.ts';
+import { jobsWorkingFor } from '../backup/losses/ended-jobs.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { volumesNotBackedUp } from '../guest/backups.ts';
 import { describeDiskSize, readDiskSize } from '../guest/resize/disk.ts';
+import { GUEST_NOUN } from '../guest/type-words.ts';
 import { guestOption } from '../options/index.ts';
 import { isUnusedDisk } from './changes/guest.ts';
 
@@ -29,7 +31,7 @@ interface Surroundings {
   readonly storages: readonly Storage[] | undefined;
 }
 
-async function listDisks(wanted: string, { reader, root }: ReadContext): Promise<CardWithOffers> {
+async function listDisks(wanted: string, { may, reader, root }: ReadContext): Promise<CardWithOffers> {
   const found = await reader.findGuest(wanted);
   const [guest, backupJobs, replicationJobs, storages] = await Promise.all([
     reader.guestDetail(found),
@@ -37,8 +39,10 @@ async function listDisks(wanted: string, { reader, root }: ReadContext): Promise
     attempt(() => reader.replicationJobs()),
     attempt(() => reader.storages(found.node)),
   ]);
+  assertMayShowGuest(guest, may);
+  const storagesByNode = new Map('value' in storages ? [[guest.node, storages.value]] : []);
   const around: Surroundings = {
-    backupJobs: answerOf(backupJobs)?.filter((job) => job.enabled && backupJobIncludes(job, guest)),
+    backupJobs: 'value' in backupJobs ? jobsWorkingFor(guest, backupJobs.value, storagesByNode) : undefined,
     replicationJobs: answerOf(replicationJobs)?.filter((job) => job.guest === guest.vmid && !job.removing),
     storages: answerOf(storages),
   };
@@ -86,6 +90,17 @@ async function listDisks(wanted: string, { reader, root }: ReadContext): Promise
     table: rows.length > 0 ? { columns, rows } : undefined,
     private: true,
   };
+}
+
+/** `ct show` and `vm show` name disks too, so the rules that a site has for them also hold here. */
+function assertMayShowGuest(guest: GuestDetail, may: ReadContext['may']): void {
+  const action = `${GUEST_NOUN[guest.type]}.show`;
+  if (may(action) && may(action, guest)) return;
+  fail('forbidden', {
+    what: `The disks of ${guestLabel(guest)} are not shown`,
+    why: `You may not see its settings (${action})`,
+    next: 'ask an operator',
+  });
 }
 
 /** The root disk comes first and unused disks last. The rest stay in the order of their keys. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
-import { answerOf, refusalOf } from '../support/views/call-command.ts';
+import { answerOf, planOf, refusalOf } from '../support/views/call-command.ts';
 import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 import { changed } from '../support/views/normal-cases.ts';
 
@@ -34,6 +34,24 @@ describe('disk list', () => {
     const card = await answerOf('disk list', { vmid: '103' }, { ...worldWith(), backupJobs: [] });
     expect(card.table?.rows[0]).toContain('NO backup job');
   });
+
+  test('does not call a disk backed up whose job has no storage on that node', async () => {
+    const world = worldWith();
+    const backupJobs = world.backupJobs.map((job) => ({ ...job, storage: 'elsewhere' }));
+    const card = await answerOf('disk list', { vmid: '103' }, { ...world, backupJobs });
+    expect(card.table?.rows[0]).toContain('NO backup job');
+  });
+
+  test.each([
+    ['103', 'ct.show', 'cluster'],
+    ['103', 'ct.show', 'guest'],
+    ['200', 'vm.show', 'cluster'],
+  ])('shows nothing of %s to somebody who is denied %s on the %s', async (vmid, denied, where) => {
+    const may = (action: string, on?: unknown) => action !== denied || (on ? 'guest' : 'cluster') !== where;
+    await expect(answerOf('disk list', { vmid }, worldWith(), { may })).rejects.toMatchObject({
+      failure: { kind: 'forbidden', why: `You may not see its settings (${denied})` },
+    });
+  });
 });
 
 describe('disk attach', () => {
@@ -47,6 +65,20 @@ describe('disk attach', () => {
     [{ instead: 'rootfs' }, { unused0: 'local-zfs:subvol-110-disk-0' }, 'only a guest’s own disks are attached'],
   ])('refuses %o with %o', async (options, disks, why) => {
     expect((await refusalOf('disk attach', { vmid: '103', ...options }, worldWith(disks))).why).toContain(why);
+  });
+
+  test.each(['efidisk0', 'tpmstate0'])('takes no disk of data as %s, but the old copy of it', async (instead) => {
+    const world = fourNodes();
+    const disks = {
+      [instead]: 'local-zfs:vm-200-disk-1,size=4M',
+      unused0: 'local-zfs:vm-200-disk-2,size=32G',
+      unused1: 'local-zfs:vm-200-disk-3,size=4M',
+    };
+    changed(200, { volumes: parseGuestSetup(disks).volumes })(world);
+    const { why } = await refusalOf('disk attach', { vmid: '200', volume: 'unused0', instead }, world);
+    expect(why).toContain(`is 32 GiB, so it may hold data, which the VM would overwrite as ${instead}`);
+    const plan = await planOf('disk attach', { vmid: '200', volume: 'unused1', instead }, world);
+    expect(plan.title).toContain(`in place of its ${instead}`);
   });
 
   test('refuses a volume that is gone, which Proxmox would take as a root disk', async () => {

@@ -1,7 +1,7 @@
 import type { ClusterReader, GuestDetail, Volume } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
-import type { CurrentDiskSize } from '../../guest/resize/disk.ts';
+import { type CurrentDiskSize, describeDiskSize } from '../../guest/resize/disk.ts';
 import { assertOwnDisk, describeDiskChoices, disksInUse, findDisk } from './guest.ts';
 
 /** An unused disk takes the place of one that is in use. */
@@ -15,6 +15,19 @@ export function chooseDiskToReplace(guest: GuestDetail, wanted: string, what: st
   }
   assertOwnDisk(guest, disk, 'Proxmox would not keep it as an unused disk', what);
   return disk;
+}
+
+/** The state of EFI or a TPM takes 4 MiB at most, which a storage may round up. */
+const MOST_FIRMWARE_BYTES = 128 * 1024 ** 2;
+
+/** Proxmox takes any volume for the state of EFI or a TPM, and the VM then writes over its start (qemu-server 9.2, source). */
+export function assertFitsPlace(unused: Volume, size: CurrentDiskSize, { key }: Volume, what: string): void {
+  if (!/^(efidisk|tpmstate)/.test(key) || (typeof size === 'number' && size <= MOST_FIRMWARE_BYTES)) return;
+  fail('conflict', {
+    what,
+    why: `The size of ${unused.volid} is ${describeDiskSize(size)}, so it may hold data, which the VM would overwrite as ${key}`,
+    next: `name the old copy of ${key} with volume:, or another disk with instead:`,
+  });
 }
 
 /** These describe the volume itself, and not its place in the guest. */
