@@ -8,10 +8,9 @@ import {
   type PlanContext,
 } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { GuestType, Plan, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
+import type { GuestType, Plan, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
-import { MINUTE } from '../../src/core/time-units.ts';
 import { POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { assertDiskExists } from '../guest/missing-disks.ts';
 import { describeDiskSize, readDiskSize } from '../guest/resize/disk.ts';
@@ -44,7 +43,7 @@ const options = {
   path: optional(mountPointOption),
   backup: optional(diskBackupOption),
   replicate: optional(diskReplicateOption),
-  timeout: optional(timeoutOption, 'How long the guest may take to shut down; default: 1 min'),
+  timeout: optional(timeoutOption, 'How long the guest may take to shut down; default: 1 min, for a VM 3 min'),
 };
 
 type Wanted = ParsedOptions<typeof options>;
@@ -96,16 +95,16 @@ async function plan(wanted: Wanted, context: PlanContext<DiskAttachIntent>): Pro
   const size = await readDiskSize(guest, unused, context.reader);
   const step = attachDiskStep(guest, place.disk);
   // The protection of a VM forbids only to remove disks (qemu-server 9.2, tried).
-  let steps: readonly PlannedStep[] = guest.type === 'lxc' ? withProtectionLifted(guest, step) : [step];
-  if (replaces !== undefined && guest.status !== 'stopped')
-    steps = whileShutDown(guest, steps, wanted.timeout ?? MINUTE);
+  const work = { risks: place.risks, steps: guest.type === 'lxc' ? withProtectionLifted(guest, step) : [step] };
+  const goesDown = replaces !== undefined && guest.status !== 'stopped';
+  const { risks, steps } = goesDown ? await whileShutDown(guest, work, wanted.timeout, context, what) : work;
   const role = replaces === undefined ? `as ${key}` : `in place of its ${key}`;
   return {
     ...planBasics,
     title: `Attach ${unused.volid} to ${guestLabel(guest)} ${role}`,
     intent: { type: guest.type, key, volid: unused.volid, path: wanted.path, replaces },
     observations: [{ label: `Size of ${unused.key}`, value: describeDiskSize(size) }, ...place.facts],
-    risks: place.risks,
+    risks,
     steps,
   };
 }

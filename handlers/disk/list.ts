@@ -99,7 +99,7 @@ function assertMayShowGuest(guest: GuestDetail, may: ReadContext['may']): void {
   fail('forbidden', {
     what: `The disks of ${guestLabel(guest)} are not shown`,
     why: `You may not see its settings (${action})`,
-    next: 'ask an operator',
+    next: 'ask an admin about that rule',
   });
 }
 

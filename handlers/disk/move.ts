@@ -75,16 +75,17 @@ async function plan(
   if (disk.storage === storage)
     fail('conflict', { what, why: `Its ${disk.key} is on ${storage} already`, next: 'nothing to do' });
   const running = guest.status !== 'stopped';
-  const move = moveDiskStep(guest, disk, storage);
+  const move = { risks: [], steps: [moveDiskStep(guest, disk, storage)] };
   // Proxmox moves no disk of a running container. Protection forbids no move (pve-container 6.1, source).
   const goesDown = running && guest.type === 'lxc';
+  const { risks, steps } = goesDown ? await whileShutDown(guest, move, wanted.timeout, context, what) : move;
   return {
     ...planBasics,
     title: `Move ${disk.key} of ${guestLabel(guest)} to ${storage}`,
     intent: { type: guest.type, key: disk.key, from: disk.volid, storage, running },
     observations: [{ label: goesDown ? 'Down for' : 'Takes', value: describeCopyTime(bytesToCopy(guest, disk)) }],
-    risks: [],
-    steps: goesDown ? whileShutDown(guest, [move], wanted.timeout ?? MINUTE) : [move],
+    risks,
+    steps,
   };
 }
 

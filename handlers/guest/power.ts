@@ -20,6 +20,7 @@ import { requireGuestReachable } from '../operations/preconditions.ts';
 import { POWER_PRIVILEGES } from '../operations/privileges.ts';
 import { ctOption, optional, timeoutOption, vmOption } from '../options/index.ts';
 import { readHaService } from './ha-and-tags.ts';
+import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, FORCED_OFF_IF_LATE, IF_LATE_UNDER_HA } from './shutdown.ts';
 import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from './type-words.ts';
 
 /** Start, shutdown, stop and reboot of containers and VMs are eight commands that differ in one row of a table. */
@@ -42,8 +43,6 @@ interface VerbRow {
 }
 
 const NOT_FORCED = 'It is not forced off.';
-const HA_GIVES_UP = 'If that takes longer, it runs on, but HA gives up on it (state "error").';
-const FORCED = 'If that takes longer, it is FORCED OFF: unsaved data is lost.';
 
 const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
   start: {
@@ -65,11 +64,9 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
       qemu: 'cleanly; only where HA manages it, it may be forced off',
     },
     needs: 'running',
-    // HA shuts a VM down with forceStop, and a container without (pve-ha-manager 5, source).
     effect: (seconds, type, managed) => {
       const asks = `Asks it to shut down and waits ${formatWholeDuration(seconds)}.`;
-      if (!managed) return `${asks} ${NOT_FORCED}`;
-      return type === 'qemu' ? `${asks} ${FORCED}` : `${asks} ${HA_GIVES_UP}`;
+      return `${asks} ${managed ? IF_LATE_UNDER_HA[type] : NOT_FORCED}`;
     },
     result: 'is shut down',
     step: shutdownStep,
@@ -95,15 +92,13 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
     needs: 'running',
     // lxc-stop kills what is left after the time, QEMU gives up (pve-container 6.1, qemu-server 9.1, source).
     effect: (seconds, type) => {
-      const afterTimeout = type === 'lxc' ? FORCED : NOT_FORCED;
+      const afterTimeout = type === 'lxc' ? FORCED_OFF_IF_LATE : NOT_FORCED;
       return `Asks it to shut down, waits up to ${formatWholeDuration(seconds)}, then starts it again. ${afterTimeout}`;
     },
     result: 'was rebooted and runs',
     step: rebootStep,
   },
 };
-
-const DEFAULT_TIMEOUT = { lxc: 60, qemu: 180 } as const;
 
 /** The other verbs act at once, and so take no `timeout:`. */
 const waitsForShutdown = (verb: PowerVerb): boolean => verb === 'shutdown' || verb === 'reboot';
@@ -146,7 +141,7 @@ export function powerCommand(type: GuestType, verb: PowerVerb): ChangeCommand<Pl
     version: 1,
     plan(values, context) {
       const timeoutSeconds = (values as { readonly timeout?: number }).timeout;
-      return planPower(type, verb, values.vmid, timeoutSeconds ?? DEFAULT_TIMEOUT[type], context);
+      return planPower(type, verb, values.vmid, timeoutSeconds ?? DEFAULT_SHUTDOWN_SECONDS[type], context);
     },
     preview: (plan) => preview(plan, type, verb),
     result: (plan, run) => resultCard(`${label(type, plan)} ${row.result} on ${plan.target.node ?? 'its node'}`, run),
@@ -213,14 +208,7 @@ function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | un
       next: paused ? 'resume it in Proxmox' : 'nothing to do',
     });
   }
-  // Proxmox refuses both: a paused guest could not react (qemu-server 9.2, source).
-  if (paused && waitsForShutdown(verb)) {
-    fail('conflict', {
-      what,
-      why: 'It is paused, and cannot shut down by itself',
-      next: `resume it in Proxmox first, or force it off: {root}${GUEST_NOUN[guest.type]} stop vmid:${guest.vmid}`,
-    });
-  }
+  if (waitsForShutdown(verb)) assertNotPaused(guest, what);
   if (VERBS[verb].needs === 'stopped' || running) return;
   if (haIsStarting(service))
     fail('conflict', {

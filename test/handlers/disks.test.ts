@@ -69,16 +69,40 @@ describe('disk attach', () => {
 
   test.each(['efidisk0', 'tpmstate0'])('takes no disk of data as %s, but the old copy of it', async (instead) => {
     const world = fourNodes();
-    const disks = {
+    const { volumes } = parseGuestSetup({
       [instead]: 'local-zfs:vm-200-disk-1,size=4M',
       unused0: 'local-zfs:vm-200-disk-2,size=32G',
       unused1: 'local-zfs:vm-200-disk-3,size=4M',
-    };
-    changed(200, { volumes: parseGuestSetup(disks).volumes })(world);
+    });
+    changed(200, { volumes })(world);
+    const stored = { vmid: 200, content: 'images', at: 0, protected: false };
+    world.contents = { 'ovh3/local-zfs': volumes.map(({ bytes = 0, volid }) => ({ ...stored, volid, size: bytes })) };
     const { why } = await refusalOf('disk attach', { vmid: '200', volume: 'unused0', instead }, world);
     expect(why).toContain(`is 32 GiB, so it may hold data, which the VM would overwrite as ${instead}`);
     const plan = await planOf('disk attach', { vmid: '200', volume: 'unused1', instead }, world);
     expect(plan.title).toContain(`in place of its ${instead}`);
+  });
+
+  function worldWithVm(status: 'running' | 'paused') {
+    const world = fourNodes();
+    const disks = { scsi0: 'local-zfs:vm-200-disk-0,size=32G', unused0: 'local-zfs:vm-200-disk-1,size=32G' };
+    changed(200, { status, volumes: parseGuestSetup(disks).volumes })(world);
+    return world;
+  }
+
+  test('gives a VM as long to shut down as vm shutdown does, and says that HA then forces it off', async () => {
+    const options = { vmid: '200', instead: 'scsi0' };
+    const world = worldWithVm('running');
+    const lateRisk = async () =>
+      (await planOf('disk attach', options, world)).risks.find(({ code }) => code === 'ha-shutdown-late')?.says;
+    expect(await lateRisk()).toBeUndefined();
+    world.services = [{ sid: 'vm:200', node: 'ovh3', state: 'started' }];
+    expect(await lateRisk()).toMatch(/^HA waits 3 min .* FORCED OFF/);
+  });
+
+  test('refuses to exchange a disk of a paused VM, which cannot shut down', async () => {
+    const { why } = await refusalOf('disk attach', { vmid: '200', instead: 'scsi0' }, worldWithVm('paused'));
+    expect(why).toBe('It is paused, and cannot shut down by itself');
   });
 
   test('refuses a volume that is gone, which Proxmox would take as a root disk', async () => {

@@ -1,18 +1,32 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
-import type { PlannedStep } from '../../../src/core/plan.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { formatWholeDuration } from '../../../src/core/text/format.ts';
+import { readHaService } from '../../guest/ha-and-tags.ts';
+import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, IF_LATE_UNDER_HA } from '../../guest/shutdown.ts';
 import { shutdownStep, startStep } from '../../operations/guest-power-steps.ts';
 
-/** Shuts the guest down for these steps. It is started again however the run ends. */
-export function whileShutDown(
+type DiskWork = Pick<PlanBody<never>, 'risks' | 'steps'>;
+
+/** Shuts the guest down for this work. It is started again however the run ends. */
+export async function whileShutDown(
   guest: GuestDetail,
-  steps: readonly PlannedStep[],
-  seconds: number,
-): readonly PlannedStep[] {
+  { risks, steps }: DiskWork,
+  timeout: number | undefined,
+  context: Pick<PlanContext, 'reader'>,
+  what: string,
+): Promise<DiskWork> {
+  assertNotPaused(guest, what);
+  const seconds = timeout ?? DEFAULT_SHUTDOWN_SECONDS[guest.type];
+  const waits = `HA waits ${formatWholeDuration(seconds)} for it to shut down. ${IF_LATE_UNDER_HA[guest.type]}`;
+  const haRisks = (await readHaService(context, guest)) ? [{ code: 'ha-shutdown-late', says: waits }] : [];
   const start = startStep(guest);
   const { call, probe, says, settle } = start;
-  return [
-    { ...shutdownStep(guest, seconds), undo: [{ says, call, probe, settle, needsMarker: false }], temporary: true },
-    ...steps,
-    { ...start, goesWith: 'shutdown' },
-  ];
+  return {
+    risks: [...risks, ...haRisks],
+    steps: [
+      { ...shutdownStep(guest, seconds), undo: [{ says, call, probe, settle, needsMarker: false }], temporary: true },
+      ...steps,
+      { ...start, goesWith: 'shutdown' },
+    ],
+  };
 }

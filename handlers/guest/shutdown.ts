@@ -1,0 +1,26 @@
+import type { Guest } from '../../src/core/cluster.ts';
+import { fail } from '../../src/core/failure.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
+import { GUEST_NOUN } from './type-words.ts';
+
+/** This holds for every shutdown of one guest, whether it was asked for or a change of its disks needs it. */
+
+export const DEFAULT_SHUTDOWN_SECONDS = { lxc: MINUTE, qemu: 3 * MINUTE } as const;
+
+export const FORCED_OFF_IF_LATE = 'If that takes longer, it is FORCED OFF: unsaved data is lost.';
+
+/** HA shuts a VM down with forceStop, and a container without (pve-ha-manager 5, source). */
+export const IF_LATE_UNDER_HA = {
+  lxc: 'If that takes longer, it runs on, but HA gives up on it (state "error").',
+  qemu: FORCED_OFF_IF_LATE,
+} as const;
+
+/** Proxmox refuses a shutdown and a reboot: a paused guest could not react (qemu-server 9.2, source). */
+export function assertNotPaused({ status, type, vmid }: Guest, what: string): void {
+  if (status !== 'paused') return;
+  fail('conflict', {
+    what,
+    why: 'It is paused, and cannot shut down by itself',
+    next: `resume it in Proxmox first, or force it off: {root}${GUEST_NOUN[type]} stop vmid:${vmid}`,
+  });
+}
