@@ -5,7 +5,7 @@ import { readAuditHead } from './audit.ts';
 import type { StoreLocation } from './location.ts';
 import { migrate } from './migrations.ts';
 import { acquireLeaderSession, openPostgres } from './postgres.ts';
-import { explainPostgresError, storeNotOpenedError } from './postgres-problems.ts';
+import { asStoreNotOpened, storeNotOpenedError } from './postgres-problems.ts';
 import type { Tables } from './schema.ts';
 import { type AcquireLead, SqlStore } from './sql-store.ts';
 import { lockStoreFile, openSqlite } from './sqlite.ts';
@@ -33,9 +33,7 @@ async function openPostgresStore(url: string, sealerOf?: AuditSealerFactory): Pr
     return new SqlStore('postgres', db, acquireLead, undefined, await sealerFor(db, sealerOf));
   } catch (error) {
     await db.destroy();
-    // The cause is left out, because the error about an unreadable URL contains the password.
-    const problem = explainPostgresError(error);
-    throw problem ? storeNotOpenedError(problem) : error;
+    throw asStoreNotOpened(error);
   }
 }
 

@@ -11,6 +11,15 @@ export interface PostgresProblem {
 export const storeNotOpenedError = (problem: PostgresProblem): Failed =>
   new Failed({ kind: 'unavailable', what: 'The store was not opened', ...problem });
 
+/**
+ * Words an error of the database, or of the way to it, as Failed (unavailable), and returns any other as it is. The
+ * cause is left out, because the error about an unreadable URL contains the password.
+ */
+export function asStoreNotOpened(error: unknown): unknown {
+  const problem = explainPostgresError(error);
+  return problem ? storeNotOpenedError(problem) : error;
+}
+
 const CHECK_ADDRESS = 'check store.url, and that this machine may connect';
 
 /** These are SQLSTATEs, from the appendix "PostgreSQL Error Codes" of its manual. */
@@ -23,7 +32,8 @@ const ADVICE_BY_CODE: Readonly<Record<string, string>> = {
 };
 
 /** The driver has no codes for these. */
-const CONNECTION_LOST = /^(Connection terminated|timeout expired|timeout exceeded|Query read timeout)/;
+const CONNECTION_LOST =
+  /^(Connection terminated|timeout expired|timeout exceeded|Query read timeout|Client .* is not queryable)/;
 
 /** The result is undefined for an error that does not come from the database or the way to it. */
 export function explainPostgresError(error: unknown): PostgresProblem | undefined {

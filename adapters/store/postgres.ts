@@ -2,7 +2,7 @@ import { createRequire } from 'node:module';
 import { CompiledQuery, type DatabaseConnection, Kysely, PostgresDialect } from 'kysely';
 import type pg from 'pg';
 import { trustMachineCas } from '../../src/core/network/machine-cas.ts';
-import { explainPostgresError, storeNotOpenedError } from './postgres-problems.ts';
+import { asStoreNotOpened } from './postgres-problems.ts';
 import type { Tables } from './schema.ts';
 
 /**
@@ -101,7 +101,7 @@ export function acquireLeaderSession(url: string, onLost: (why: string) => void)
 /**
  * Opens a connection outside the pool, and keeps it if `acquireLocks` succeeds. The connection is the proof of life:
  * when it ends, PostgreSQL gives the locks to the next process, and `onLost` is called here. Throws Failed
- * (unavailable) when it cannot connect.
+ * (unavailable) when it cannot connect, or when the connection ends or falls silent before it has the locks.
  */
 export async function openLockSession(
   url: string,
@@ -109,8 +109,7 @@ export async function openLockSession(
   onLost: (why: string) => void,
 ): Promise<LockSession | undefined> {
   const client = await connectPostgresClient(url).catch((error: unknown) => {
-    const problem = explainPostgresError(error);
-    throw problem ? storeNotOpenedError(problem) : error;
+    throw asStoreNotOpened(error);
   });
   let holdsLocks = false;
   const reportLost = (why: string) => {
@@ -130,12 +129,17 @@ export async function openLockSession(
       await client.end();
     },
   };
+  // A question to a machine that has vanished stays open for a quarter of an hour. Ending the client fails it.
+  const deadline = setTimeout(() => void client.end(), HEARTBEAT_TIMEOUT_MS);
   try {
     await client.query(SESSION_SETTINGS);
     holdsLocks = await acquireLocks(session);
     if (holdsLocks) startHeartbeat(client, () => holdsLocks, reportLost);
     return holdsLocks ? session : undefined;
+  } catch (error) {
+    throw asStoreNotOpened(error);
   } finally {
+    clearTimeout(deadline);
     if (!holdsLocks) await client.end();
   }
 }

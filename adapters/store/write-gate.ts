@@ -3,6 +3,7 @@ import type { JoinOptions } from '../../src/core/spread.ts';
 import { LostLead, type Store } from '../../src/core/store.ts';
 import { recountRequestsAndVotes } from './counts.ts';
 import type { JoinedMember, OwnerFence } from './members.ts';
+import { asStoreNotOpened } from './postgres-problems.ts';
 import type { Tables } from './schema.ts';
 import { limitIdleTransaction } from './transactions.ts';
 
@@ -27,25 +28,46 @@ export class WriteGate {
     this.#fence = fence;
   }
 
+  /** Throws Failed (unavailable) when PostgreSQL goes away meanwhile, and may then be called again. */
   async lead(lost: (why: string) => void): Promise<boolean> {
-    if (this.#joined) {
-      if (!(await this.#joined.lead())) return false;
-      this.#epoch = await this.#beginEpoch();
-      return true;
+    try {
+      return await (this.#joined ? this.#leadAmongMembers(this.#joined) : this.#leadAlone(lost));
+    } catch (error) {
+      throw this.#kind === 'postgres' ? asStoreNotOpened(error) : error;
     }
-    let isLost = false;
-    this.#leadLock = await this.#acquireLead((why) => {
-      isLost = true;
+  }
+
+  async #leadAmongMembers(member: JoinedMember): Promise<boolean> {
+    if (!(await member.lead())) return false;
+    this.#epoch = await this.#beginEpoch();
+    return true;
+  }
+
+  async #leadAlone(lost: (why: string) => void): Promise<boolean> {
+    let hasSessionEnded = false;
+    let leads = false;
+    const lock = await this.#acquireLead((why) => {
+      hasSessionEnded = true;
+      // A process that has not led yet has done nothing that it must stop, so it stays a standby.
+      if (!leads) return;
       this.#epoch = -1;
       lost(why);
     });
-    if (!this.#leadLock || isLost) return false;
-    const epoch = await this.#beginEpoch();
-    // An owner may not know yet that its session has ended.
-    await this.#db.deleteFrom('owners').execute();
-    if (isLost) return false;
-    this.#epoch = epoch;
-    return true;
+    if (!lock) return false;
+    try {
+      if (hasSessionEnded) return false;
+      const epoch = await this.#beginEpoch();
+      // An owner may not know yet that its session has ended.
+      await this.#db.deleteFrom('owners').execute();
+      if (hasSessionEnded) return false;
+      this.#epoch = epoch;
+      this.#leadLock = lock;
+      leads = true;
+      return true;
+    } finally {
+      // A lock that stayed with a standby would keep everybody from leading, itself included.
+      if (!leads) await lock.release();
+    }
   }
 
   async #beginEpoch(): Promise<number> {

@@ -1,12 +1,18 @@
 import { once } from 'node:events';
-import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { examineStore } from '../../../adapters/store/doctor.ts';
 import { openStore } from '../../../adapters/store/index.ts';
 import { connectPostgresClient } from '../../../adapters/store/postgres.ts';
 import type { Failed } from '../../../src/core/failure.ts';
 import { openWorld } from '../../support/fakes/bot-world.ts';
 import { startPostgres } from '../../support/fakes/postgres.ts';
-import { hasHaproxy, hasPgbouncer, startHaproxy, startPgbouncer } from '../../support/fakes/postgres-proxies.ts';
+import {
+  hasHaproxy,
+  hasPgbouncer,
+  startBreakingLine,
+  startHaproxy,
+  startPgbouncer,
+} from '../../support/fakes/postgres-proxies.ts';
 
 /** PostgreSQL as sites run it: behind HAProxy or PgBouncer, with time limits, and set up by somebody else. */
 
@@ -58,28 +64,72 @@ describe.skipIf(!started)('PostgreSQL', () => {
     await expectLeadToOutlastIdleLimit((await startHaproxy(await postgres.fresh(), 4000)).url);
   });
 
+  /** The bot reaches the database by `way` and stands by for another process. Meanwhile `trouble` happens. */
+  async function expectStandbyToLeadAfter(
+    url: string,
+    way: string,
+    trouble: (endLeader: () => Promise<void>, standbyComplains: () => Promise<void>) => Promise<void>,
+  ): Promise<void> {
+    const world = await openWorld({ store: { url: way } });
+    onTestFinished(() => world.close());
+    const other = await openStore({ url });
+    const logs = (text: string) => expect.poll(() => world.logged.join('')).toContain(text);
+    let turning: NodeJS.Timeout | undefined;
+    onTestFinished(() => clearInterval(turning));
+    await Promise.all([
+      world.restart(async () => void (await expect.poll(() => other.lead(() => undefined)).toBe(true))),
+      logs('standing by').then(() => {
+        turning = setInterval(() => world.clock.passes(5000), 50);
+        return trouble(
+          () => other.close(),
+          () => logs('the standby cannot reach the store'),
+        );
+      }),
+    ]);
+    expect(world.bot.connected).toBe(true);
+    expect(world.logged.join('')).not.toContain('BROKEN');
+    await world.store.saveSetting('seen', 'after');
+  }
+
   test.skipIf(!hasHaproxy)('a standby waits while HAProxy is away, and leads afterwards', async () => {
     const url = await postgres.fresh();
     const haproxy = await startHaproxy(url, 60_000);
-    const world = await openWorld({ store: { url: haproxy.url } });
-    onTestFinished(() => world.close());
-    const other = await openStore({ url });
-    const restarted = world.restart(async () => void (await expect.poll(() => other.lead(() => undefined)).toBe(true)));
-    const logs = (text: string) =>
-      expect
-        .poll(() => {
-          world.clock.passes(5000);
-          return world.logged.join('');
-        })
-        .toContain(text);
-    await logs('standing by');
-    await haproxy.stop();
-    await logs('the standby cannot reach the store');
-    await other.close();
-    await startHaproxy(url, 60_000, Number(new URL(haproxy.url).port));
-    const turning = setInterval(() => world.clock.passes(5000), 50);
-    await restarted.finally(() => clearInterval(turning));
-    expect(world.bot.connected).toBe(true);
+    await expectStandbyToLeadAfter(url, haproxy.url, async (endLeader, standbyComplains) => {
+      await haproxy.stop();
+      await standbyComplains();
+      await endLeader();
+      await startHaproxy(url, 60_000, Number(new URL(haproxy.url).port));
+    });
+  });
+
+  test.each([
+    ['set tcp_keepalives_idle', 'all are cut'],
+    ['pg_try_advisory_lock', 'all are cut'],
+    ['update leader set epoch = epoch + 1', 'all are cut'],
+    ['update leader set epoch = epoch + 1', 'it is cut'],
+    ['request_counts', 'all are cut'],
+    ['delete from "owners"', 'it is cut'],
+  ] as const)('a standby whose line breaks at %j, where %s, tries again and leads', async (statement, fault) => {
+    const url = await postgres.fresh();
+    const line = await startBreakingLine(url);
+    await expectStandbyToLeadAfter(url, line.url, async (endLeader, standbyComplains) => {
+      await Promise.all([line.breakAt(statement, fault), endLeader()]);
+      await standbyComplains();
+    });
+  });
+
+  test('a question for the lead that gets no answer is given up, and the next one is answered', async () => {
+    const line = await startBreakingLine(await postgres.fresh());
+    const store = await useStore(line.url);
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const silence = line.breakAt('pg_try_advisory_lock', 'it falls silent');
+    await Promise.all([
+      expect(store.lead(() => undefined)).rejects.toMatchObject({ failure: { kind: 'unavailable' } }),
+      silence.then(() => vi.advanceTimersByTime(20_000)),
+    ]);
+    vi.useRealTimers();
+    expect(await store.lead(() => undefined)).toBe(true);
   });
 
   test

@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { freePort } from './postgres.ts';
 
-/** Debian's HAProxy and PgBouncer before a PostgreSQL of a test. They end with that test. */
+/** Debian's HAProxy and PgBouncer, and a line that breaks, before a PostgreSQL of a test. They end with that test. */
 
 const HAPROXY = '/usr/sbin/haproxy';
 const PGBOUNCER = '/usr/sbin/pgbouncer';
@@ -52,6 +52,57 @@ auth_file = ${join(folder, 'users')}
 ${settings}
 `;
   });
+}
+
+/** What becomes of a line that breaks: it is closed, with all the others or alone, or it carries nothing more. */
+export type LineFault = 'all are cut' | 'it is cut' | 'it falls silent';
+
+/** Passes everything on until a client sends the statement that `breakAt` names. That resolves when it has happened. */
+export async function startBreakingLine(database: string) {
+  const url = new URL(database);
+  const server = { host: url.hostname, port: Number(url.port) };
+  const sockets = new Set<Socket>();
+  const cutAll = () => {
+    for (const socket of sockets) socket.destroy();
+  };
+  let due: { statement: string; fault: LineFault; happened(): void } | undefined;
+  const line = createServer((client) => {
+    const upstream = connect(server);
+    for (const socket of [client, upstream]) {
+      sockets.add(socket);
+      // A socket that fails is closed as well.
+      socket.on('error', () => undefined);
+      socket.on('close', () => {
+        sockets.delete(socket);
+        client.destroy();
+        upstream.destroy();
+      });
+    }
+    upstream.pipe(client);
+    let isSilent = false;
+    client.on('data', (data) => {
+      if (isSilent) return;
+      if (!due || !data.includes(due.statement)) return void upstream.write(data);
+      if (due.fault === 'all are cut') cutAll();
+      if (due.fault === 'it is cut') client.destroy();
+      isSilent = true;
+      due.happened();
+      due = undefined;
+    });
+  });
+  await once(line.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => {
+    line.close();
+    cutAll();
+  });
+  url.port = String((line.address() as AddressInfo).port);
+  return {
+    url: url.href,
+    breakAt: (statement: string, fault: LineFault) =>
+      new Promise<void>((happened) => {
+        due = { statement, fault, happened };
+      }),
+  };
 }
 
 async function startProgram(
