@@ -5,6 +5,7 @@ import { num } from '../../src/core/pve/answers/fields.ts';
 import { maskRawLxcLineInLog } from '../../src/core/pve/raw-lxc-lines.ts';
 import { TaskFindings } from '../../src/core/pve/task-findings.ts';
 import { readUpid, taskSucceeded, taskWasKilled, type Upid } from '../../src/core/pve/upid.ts';
+import { GrowingLogMasker } from '../../src/core/text/mask-growing-log.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
@@ -114,7 +115,8 @@ class LogReader {
   readonly #onLog: ((line: string) => void) | undefined;
   readonly #migration: MigrationLog | undefined;
   readonly #findings = new TaskFindings();
-  readonly #masker = new SecretMasker();
+  /** Hook scripts print what they like, and the lines go on into the thread, the card and the audit. */
+  #masker = new GrowingLogMasker();
   #nextLine = 0;
   #totalLines = 0;
   #tail: string[] = [];
@@ -162,7 +164,12 @@ class LogReader {
     try {
       await this.#catchUp();
       if (this.#totalLines > this.#nextLine) {
-        this.#nextLine = Math.max(this.#nextLine, this.#totalLines - PAGE_LINES);
+        const lastPage = this.#totalLines - PAGE_LINES;
+        if (lastPage > this.#nextLine) {
+          this.#nextLine = lastPage;
+          // A secret may have begun or ended in the lines that are skipped.
+          this.#masker = new GrowingLogMasker();
+        }
         await this.#readPage();
       }
     } catch (error) {
@@ -175,7 +182,7 @@ class LogReader {
   async #readPage(): Promise<number> {
     const page = await this.#fetchLines(this.#nextLine, PAGE_LINES);
     this.#nextLine += page.length;
-    const lines = this.#maskSecrets(page.filter((line) => !line.startsWith(AFTER_EVERY_ERROR)));
+    const lines = this.#masker.maskNextLines(page.filter((line) => !line.startsWith(AFTER_EVERY_ERROR)));
     this.#tail = [...this.#tail, ...lines].slice(-TAIL_LINES);
     for (const line of lines) {
       this.#onLog?.(line);
@@ -183,12 +190,6 @@ class LogReader {
       this.#findings.readLine(line);
     }
     return page.length;
-  }
-
-  /** Hook scripts print what they like, and the lines go on into the thread, the card and the audit. */
-  #maskSecrets(lines: readonly string[]): readonly string[] {
-    if (lines.length === 0) return lines;
-    return this.#masker.maskLastLines(lines.join('\n')).split('\n');
   }
 
   async #fetchLines(start: number, limit: number): Promise<string[]> {

@@ -1,3 +1,4 @@
+import { lengthBeforeEndMark, lengthOfUnmarkedKey } from './secret-blocks.ts';
 import { canBeSecretValue, isSecretName } from './secret-names.ts';
 
 /**
@@ -31,9 +32,7 @@ export class SecretMasker {
 
   /** Masks whole lines from the end of a text, which may begin inside a key. */
   maskLastLines(text: string): string {
-    const length = lengthOfHeadlessBlock(text);
-    if (length === 0) return this.mask(text);
-    return this.#placeholderFor(text.slice(0, length)) + this.mask(text.slice(length));
+    return this.#maskWithHeadlessBlock(text, lengthOfHeadlessBlock(text, 0));
   }
 
   /**
@@ -42,7 +41,8 @@ export class SecretMasker {
    */
   maskCutText(text: string): string {
     const margin = Math.floor(text.length / 4);
-    if (lengthOfHeadlessBlock(text) > margin) return this.maskLastLines(text);
+    const blockLength = lengthOfHeadlessBlock(text, margin);
+    if (blockLength > margin) return this.#maskWithHeadlessBlock(text, blockLength);
     const marginEnd = text.indexOf('\n', margin);
     if (marginEnd < 0) return '';
     // With the blank, the rest of the first line is not taken for a heading that ends an indented block.
@@ -52,7 +52,13 @@ export class SecretMasker {
     return masked.split('\n').slice(linesInMargin).join('\n');
   }
 
-  #placeholderFor(secret: string): string {
+  #maskWithHeadlessBlock(text: string, blockLength: number): string {
+    if (blockLength === 0) return this.mask(text);
+    return this.placeholderFor(text.slice(0, blockLength)) + this.mask(text.slice(blockLength));
+  }
+
+  /** Gives what stands in the place of a text that is known to be secret. */
+  placeholderFor(secret: string): string {
     const number = this.#numbers.get(secret) ?? this.#numbers.size + 1;
     this.#numbers.set(secret, number);
     return `***secret-${number}***`;
@@ -65,7 +71,7 @@ export class SecretMasker {
       const whole = match[0] as string;
       if (secret.trim() === '' || MASKED.test(secret)) return whole;
       if (when && !when(groups)) return whole;
-      return `${head}${this.#placeholderFor(secret)}${tail}`;
+      return `${head}${this.placeholderFor(secret)}${tail}`;
     });
   }
 
@@ -82,7 +88,7 @@ export class SecretMasker {
         return line.replace(/^(\s+[^\s:]+:\s*)(\S.*)$/, (_all, head: string, value: string) => {
           const beginsBlock = /^[|>]/.test(value);
           if (beginsBlock) return `${head}${value}`;
-          return `${head}${this.#placeholderFor(value)}`;
+          return `${head}${this.placeholderFor(value)}`;
         });
       })
       .join('\n');
@@ -105,21 +111,15 @@ export class SecretMasker {
       const value = line.slice(start, end);
       ASSIGNMENT.lastIndex = Math.max(end, at);
       if (value === '' || !canBeSecretValue(value) || MASKED.test(value)) continue;
-      masked += `${line.slice(copiedUpTo, start)}${this.#placeholderFor(value)}`;
+      masked += `${line.slice(copiedUpTo, start)}${this.placeholderFor(value)}`;
       copiedUpTo = end;
     }
     return masked + line.slice(copiedUpTo);
   }
 }
 
-const KEY_LABEL = String.raw`(?!(?:[\w ]|-(?!-))*PUBLIC)(?:[\w ]|-(?!-))*KEY(?: BLOCK| V\d+)?-----`;
-const BLOCK_MARK = new RegExp(`-----(?:BEGIN|END) ${KEY_LABEL}|</?(?:auth-user-pass|pkcs12)>`, 'i');
-
-/** If the first mark of a secret block is that of its end, all that stands before it may belong to the block. */
-function lengthOfHeadlessBlock(text: string): number {
-  const mark = BLOCK_MARK.exec(text);
-  return mark && /^(?:-----END|<\/)/i.test(mark[0]) ? mark.index : 0;
-}
+const lengthOfHeadlessBlock = (text: string, margin: number): number =>
+  lengthBeforeEndMark(text) || lengthOfUnmarkedKey(text, margin);
 
 /** This matches a value that is already masked. It holds nothing that ends a value, so later rules see it whole. */
 const MASKED = /^["']?\*{3}secret-\d+\*{3}["']?[;,]?$/;
