@@ -1,3 +1,5 @@
+import { LONGEST_CARD_DETAILS, LONGEST_CARD_LINE } from '../../src/core/card-limits.ts';
+
 /** Slack's limits. It counts code points, and we count UTF-16 units, which are never fewer. */
 
 /** This limits the text of one message over all blocks. It is undocumented; a message of 11,341 was refused. */
@@ -21,12 +23,12 @@ export const INPUT_TEXT_MAX = 2_000;
 export const TYPED_MAX = 3_000;
 
 /** This limit is ours, so that one endless line does not push out all others. */
-export const LINE_MAX = 600;
+export const LINE_MAX = LONGEST_CARD_LINE;
 export const FOOTER_MAX = 400;
 /** An error stands below its field in a form. Slack names no limit for it. */
 export const FIELD_ERROR_MAX = 300;
 /** Slack folds nothing: details are small print, and there is not much of it. */
-export const DETAILS_MAX = 1_500;
+export const DETAILS_MAX = LONGEST_CARD_DETAILS;
 /** The column names count as a row. A message holds one table. */
 export const TABLE_ROWS_MAX = 100;
 export const TABLE_CELLS_MAX = 20;

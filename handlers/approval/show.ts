@@ -1,4 +1,5 @@
 import type { Card, Tone } from '../../src/core/card.ts';
+import { LONGEST_CARD_DETAILS, LONGEST_CARD_LINE } from '../../src/core/card-limits.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { titleInSentence } from '../../src/core/plan-title.ts';
 import type { RequestState } from '../../src/core/request.ts';
@@ -11,10 +12,6 @@ const part = defineOption<number>({
   example: 'part:2',
   read: (text) => (/^[1-9]\d{0,3}$/.test(text) ? { value: Number(text) } : { problem: 'part is a number from 1' }),
 });
-
-/** Risks and facts of more characters than these would be cut beside the first part, so they go into the parts. */
-const LONGEST_FINDINGS = 1500;
-const LONGEST_LINE = 600;
 
 const wrapWords = (line: string): readonly string[] => line.match(/\S.{0,199}(?=\s|$)|\S{200}/gu) ?? [];
 
@@ -34,8 +31,9 @@ export const approvalShow = defineCommand({
     // This is what people approve, so it is split into parts that no card has to cut.
     const risks = plan.risks.map((risk) => `Risk: ${risk.says}`);
     const findings = [...risks, ...plan.observations.map(({ label, value }) => `${label}: ${value}`)];
+    // Longer risks and facts would be cut beside the first part, so they go into the parts.
     const areFindingsLong =
-      findings.join().length > LONGEST_FINDINGS || findings.some((line) => line.length > LONGEST_LINE);
+      findings.join().length > LONGEST_CARD_DETAILS || findings.some((line) => line.length > LONGEST_CARD_LINE);
     const paragraphs = plan.steps.map(({ says, call }) => `${says}\n${describeEffect(call)}`);
     if (areFindingsLong)
       paragraphs.unshift(findings.flatMap((line) => wrapWords(line.replaceAll('{root}', root))).join('\n'));
