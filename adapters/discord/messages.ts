@@ -24,10 +24,13 @@ async function retryWithoutFiles<T>(card: Card, show: (card: Card) => Promise<T>
   try {
     return await show(card);
   } catch (error) {
-    const { details = [], files = [], ...rest } = withPictureAsText(card);
-    if ((!card.picture && files.length === 0) || discordErrorCode(error) !== MISSING_PERMISSIONS) throw error;
-    const missing = files.map(({ name }) => `${name} is missing: the bot lacks Attach Files in this channel.`);
-    return await show({ ...rest, files: [], details: [...details, ...missing] });
+    const { details = [], files = [], wholePlan, ...rest } = withPictureAsText(card);
+    const wanted = wholePlan?.file ? [...files, wholePlan.file] : files;
+    if ((!card.picture && wanted.length === 0) || discordErrorCode(error) !== MISSING_PERMISSIONS) throw error;
+    const missing = wanted.map(({ name }) => `${name} is missing: the bot lacks Attach Files in this channel.`);
+    const withoutFile = wholePlan && { command: wholePlan.command };
+    // Details that find no room are left out from their end.
+    return await show({ ...rest, files: [], wholePlan: withoutFile, details: [...missing, ...details] });
   }
 }
 

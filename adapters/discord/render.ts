@@ -9,18 +9,20 @@ import {
   type MessageFlags,
   TextInputStyle,
 } from 'discord.js';
-import type {
-  ButtonForm,
-  ButtonFormField,
-  Card,
-  CardButton,
-  CardFact,
-  CardFile,
-  CardProgress,
-  Tone,
+import {
+  type ButtonForm,
+  type ButtonFormField,
+  type Card,
+  type CardButton,
+  type CardFact,
+  type CardFile,
+  type CardProgress,
+  pointToWholePlan,
+  type Tone,
 } from '../../src/core/card.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Picture } from '../../src/core/picture.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { moreItemsNote, truncate } from '../../src/core/text/untrusted.ts';
 import {
   BUTTON_LABEL_MAX,
@@ -38,8 +40,22 @@ import {
   MODAL_TITLE_MAX,
   ROWS_MAX,
 } from './limits.ts';
-import { escapeForDiscordWithin, renderLineWithin, unformattedText } from './markdown.ts';
-import { codeSection, type EmbedSection, embedSection, renderSectionsWithin, tableSection } from './section.ts';
+import {
+  escapeForDiscord,
+  escapeForDiscordWithin,
+  fencedLines,
+  renderLineWithin,
+  unformattedText,
+} from './markdown.ts';
+import {
+  CODE_LINE_MAX,
+  codeSection,
+  type EmbedSection,
+  embedSection,
+  renderSectionsWithin,
+  sectionsFitWithin,
+  tableSection,
+} from './section.ts';
 
 /**
  * Cards are rendered as classic embeds with action rows, not Components V2: an embed may hold 6,000 characters instead of 4,000,
@@ -108,7 +124,8 @@ interface Button {
  * The message body of a card, for creating and for editing alike. `mark` goes into the footer as `ref …`, so that
  * the message can be found again by what it was posted for.
  */
-export function renderEmbedMessage(card: Card, mark?: string): DiscordMessageBody {
+export function renderEmbedMessage(whole: Card, mark?: string): DiscordMessageBody {
+  const card = withPointerIfCut(whole, EMBED_DESCRIPTION_MAX);
   const description = renderSectionsWithin(cardSections(card), EMBED_DESCRIPTION_MAX);
   const footer = renderFooter(card.footer, mark);
   const embed: APIEmbed = {
@@ -137,8 +154,27 @@ export function renderTextMessage(card: Card, mark?: string): DiscordMessageBody
   const footerLine = smallPrint(escapeForDiscordWithin(footer ?? '', FOOTER_MAX));
   const joinLines = (...lines: (string | undefined)[]) => lines.filter(Boolean).join('\n');
   const room = CONTENT_MAX - joinLines(content, title, footerLine).length - 2;
-  const description = renderSectionsWithin(cardSections(card), room);
-  return { ...rest, embeds: [], content: joinLines(content, title, description, footerLine) };
+  const shown = withPointerIfCut(card, room);
+  const description = renderSectionsWithin(cardSections(shown), room);
+  return {
+    ...rest,
+    ...renderAttachments(shown),
+    embeds: [],
+    content: joinLines(content, title, description, footerLine),
+  };
+}
+
+/** A plan that does not fit `room` says so in its first line, which is never left out, and comes as a file too. */
+function withPointerIfCut(card: Card, room: number): Card {
+  const { wholePlan, lines = [], files = [] } = card;
+  if (!wholePlan || (sectionsFitWithin(cardSections(card), room) && !hasOverlongLine(card))) return card;
+  const shortened = { ...card, lines: [pointToWholePlan(wholePlan), ...lines] };
+  return wholePlan.file ? { ...shortened, files: [...files, wholePlan.file] } : shortened;
+}
+
+function hasOverlongLine({ lines = [], details = [], code = [] }: Card): boolean {
+  if ([...lines, ...details].some((line) => escapeForDiscord(cardTextAsString(line)).length > LINE_MAX)) return true;
+  return code.some((block) => fencedLines(block, Infinity).some((line) => line.length > CODE_LINE_MAX));
 }
 
 const renderTitle = ({ title }: Card): string => escapeForDiscordWithin(title, EMBED_TITLE_MAX).trim() || PLACEHOLDER;

@@ -30,7 +30,7 @@ export function embedSection<T>(
 const FENCE_OPEN = '```\n';
 const FENCE_CLOSE = '\n```';
 const SEPARATOR = '\n';
-const CODE_LINE_MAX = 1000;
+export const CODE_LINE_MAX = 1000;
 /** More parts than this would each get too little room to say anything. */
 const SECTIONS_MAX = 16;
 
@@ -48,6 +48,12 @@ export const codeSection = (text: string): EmbedSection => ({
   ...embedSection(fencedLines(text.replace(/\s+$/, ''), CODE_LINE_MAX), 'line', (line) => line),
   fenced: true,
 });
+
+/** Whether `max` characters show every item of the sections. */
+export function sectionsFitWithin(sections: readonly EmbedSection[], max: number): boolean {
+  if (sections.length > SECTIONS_MAX || sections.some(({ omitted = 0 }) => omitted > 0)) return false;
+  return sections.map(renderWhole).join(SEPARATOR).length <= max;
+}
 
 /** Renders all sections in at most `max` characters. Small ones stay whole, and the large ones share what is left. */
 export function renderSectionsWithin(sections: readonly EmbedSection[], max: number): string {

@@ -30,6 +30,8 @@ export interface Card {
   readonly mentions?: readonly string[];
   /** Attachments of the message. An empty list removes those that it had. A private card never has any. */
   readonly files?: readonly CardFile[];
+  /** People decide on this card, so a chat that has to cut it must say so first, and lead them to all of it. */
+  readonly wholePlan?: WholePlan;
   /** Only the person who asked may see it, because it holds addresses, keys or a refusal. */
   readonly private?: boolean;
 }
@@ -66,6 +68,19 @@ export interface CardFile {
   /** A media type such as `text/html`. */
   readonly type: string;
   readonly text: string;
+}
+
+/** The ways to read a plan that its card does not show whole. */
+export interface WholePlan {
+  /** It is left out where the bot may not attach files. */
+  readonly file?: CardFile;
+  /** The command that shows the plan, as people type it. */
+  readonly command: string;
+}
+
+export function pointToWholePlan({ file, command }: WholePlan): string {
+  const ways = file ? `in ${file.name}, or with ${command}` : `with ${command}`;
+  return `This card is SHORTENED. Read the whole plan ${ways}`;
 }
 
 /** `busy` means that work goes on and the card will be edited. */

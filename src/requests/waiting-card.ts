@@ -34,9 +34,10 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
   if (foldedGuests > 0 && facts.slice(0, roomForFacts).some(isAmongGuests))
     shown.push(`… and ${countOf(foldedGuests, 'more guest')} under Details`);
   const folded = [...factLines.slice(roomForFacts), ...details];
-  const planText = fitPlanToCard({ lines: shown, details: folded, code: card.code }, request, scene.root);
+  const text = { lines: shown, details: folded, code: card.code, table: card.table };
+  const planText = fitPlanToCard(text, askedAgainLines(request.note), request, scene.root);
 
-  const lines = [...askedAgainLines(request.note), ...planText.lines];
+  const lines = [...planText.lines];
   if (scene.isHiddenFromApprovers)
     lines.push(
       'Nobody else sees this card. Next: ask in a channel, or ask an admin to add one under alerts: in the config',
