@@ -1,3 +1,4 @@
+import { MIB } from '../../../src/core/byte-units.ts';
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { ParallelLimit, Plan } from '../../../src/core/plan.ts';
@@ -8,7 +9,6 @@ import type { MigrationTarget } from './facts.ts';
 
 /** This file estimates how long a guest is down while it moves, and says why. */
 
-const MIB = 1024 ** 2;
 /** A link of 1 Gbit/s carries this many bytes a second. */
 const GIGABIT_SPEED = 112 * MIB;
 /** A copy that was over at once says nothing about the speed. */

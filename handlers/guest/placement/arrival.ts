@@ -1,3 +1,4 @@
+import { MIB } from '../../../src/core/byte-units.ts';
 import type { Guest, GuestDetail, GuestSetup, GuestType, MigrationObstacles } from '../../../src/core/cluster.ts';
 
 /** A guest that is put on a node: by a move, a failover, a restore or its creation. */
@@ -15,8 +16,6 @@ export interface ArrivingGuest {
   /** Whether a node has the mapped device with that key, or undefined when nobody can tell. */
   readonly mappedOn?: (key: string, node: string) => boolean | undefined;
 }
-
-const MIB = 1024 ** 2;
 
 type ListedGuest = Pick<Guest, 'type' | 'cores' | 'memoryTotal' | 'memoryUsed'> & { readonly node?: string };
 

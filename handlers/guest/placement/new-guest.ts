@@ -1,3 +1,4 @@
+import { GIB } from '../../../src/core/byte-units.ts';
 import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { ClusterReader, GuestSetup, Node, Volume } from '../../../src/core/cluster.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
@@ -89,8 +90,6 @@ function setupOf({ given, archived }: GuestToCreate): GuestSetup {
     volumes: [...givenSetup.volumes, ...kept],
   };
 }
-
-const GIB = 1024 ** 3;
 
 /** A new disk is asked for as `local-zfs:16`, in GiB. */
 function checkFreeSpace(

@@ -1,4 +1,5 @@
 import type { ArchivedCard, ArchivedDisk, ArchivedGuest } from '../../../src/core/backups.ts';
+import { GIB } from '../../../src/core/byte-units.ts';
 import type { ApiCall, GuestType } from '../../../src/core/plan.ts';
 import { type GuestAddress, isInSameNetwork } from '../address.ts';
 
@@ -19,8 +20,6 @@ export interface CopySettings {
   readonly pool: string | undefined;
   readonly description: string;
 }
-
-const GIB = 1024 ** 3;
 
 /** `unique=1` would give a container the old addresses back, so each network card is sent. */
 export function copyParameters(archived: ArchivedGuest, copy: CopySettings): ApiCall['params'] {

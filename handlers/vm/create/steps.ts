@@ -1,3 +1,4 @@
+import { GIB } from '../../../src/core/byte-units.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { type PlannedStep, RUN_MARKER, type UndoCall } from '../../../src/core/plan.ts';
 import { parseGuestSetup, parsePropertyString, VOLUME_KEY } from '../../../src/core/pve/guest-config.ts';
@@ -27,7 +28,6 @@ export interface NewVm {
 
 type Settings = Record<string, string>;
 
-const GIB = 1024 ** 3;
 /** The start waits this long for the VM to answer a ping. One that does not is started all the same. */
 const ANSWER_WAIT = 90;
 /** A clone must not keep these: a password would be a way in that nobody approved, and the rest go with other sizes. */

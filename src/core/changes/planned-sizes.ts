@@ -1,4 +1,5 @@
 import type { ArchivedGuest } from '../backups.ts';
+import { GIB } from '../byte-units.ts';
 import type { ClusterReader } from '../cluster.ts';
 import { Failed } from '../failure.ts';
 import type { GuestDetail } from '../guests.ts';
@@ -10,7 +11,6 @@ import type { ChangeOf, GuestChange, PlannedSizes } from './change.ts';
 /** This stands for a size without a limit, and for one that is not known. It is above every cap. */
 export const UNLIMITED_SIZE = 1_000_000_000;
 
-const GIB = 1024 ** 3;
 /** Containers and VMs have the same default (pve-container 6, qemu-server 9, source). */
 const DEFAULT_MEMORY_MIB = 512;
 

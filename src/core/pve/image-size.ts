@@ -1,6 +1,5 @@
+import { GIB } from '../byte-units.ts';
 import type { Failure } from '../failure.ts';
-
-const GIB = 1024 ** 3;
 
 /** Says why a disk of that size cannot be made from an image. It is undefined if the image fits. */
 export function whyImageIsTooLarge(imageBytes: number, diskGiB: number): Pick<Failure, 'why' | 'next'> | undefined {

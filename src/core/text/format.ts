@@ -1,9 +1,8 @@
 import { DateTime } from 'luxon';
+import { GIB } from '../byte-units.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../time-units.ts';
 
 /** These functions write sizes and times with their units, as cards and the command line show them. */
-
-const GIB = 1024 ** 3;
 
 /** Writes bytes as `412 GiB`, `1.5 GiB` or `300 MiB`. */
 export function formatBytes(bytes: number): string {
@@ -147,4 +146,10 @@ export function formatFileSize(bytes: number): string {
   if (bytes < 10 * 1024) return `${oneDecimal(bytes / 1024)} KiB`;
   if (bytes < 1024 ** 2) return `${Math.round(bytes / 1024)} KiB`;
   return formatBytes(bytes);
+}
+
+/** Gives `a, b and 3 more`. */
+export function listFirstNames(names: readonly string[], most: number): string {
+  const first = names.slice(0, most).join(', ');
+  return names.length > most ? `${first} and ${names.length - most} more` : first;
 }

@@ -1,3 +1,4 @@
+import { MIB } from '../../../core/byte-units.ts';
 import { formatBytes, formatMiB } from '../../../core/text/format.ts';
 import { vmidAndName } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
@@ -7,8 +8,6 @@ import type { MemoryShortage, OomKillsMemory } from './oom-kills.ts';
 /**
  * Words the alert of a container or node in which processes were killed. It blames only the memory that did run out.
  */
-
-const MIB = 1024 ** 2;
 
 export function oomKillTroubles({ shortages }: OomKillsMemory, context: SystemContext): DetectedTrouble[] {
   return Object.entries(shortages).map(([key, shortage]) => {

@@ -1,3 +1,4 @@
+import { GIB } from '../../../core/byte-units.ts';
 import type { CommandOffer } from '../../../core/card.ts';
 import type { DetectorWorld, GuestName } from '../../../core/news.ts';
 import { formatBytes } from '../../../core/text/format.ts';
@@ -88,8 +89,6 @@ export function findLimitingStorage(
   if (withSameFree || !hasShrunk) return withSameFree;
   return pools.find(mayLimit);
 }
-
-const GIB = 1024 ** 3;
 
 export interface FullGuestDisk {
   readonly disk: MeasuredGuestDisk;
