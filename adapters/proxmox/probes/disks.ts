@@ -24,6 +24,16 @@ async function findConfigTask(client: ReadOnlyClient, spot: ProbedGuest, trace: 
   return spot.type === 'qemu' ? findOurTask(client, spot, ['qmconfig'], trace) : undefined;
 }
 
+/** Gives the probe's `answer` instead while the task still runs, or where the guest is gone. */
+async function readChangedSettings(client: ReadOnlyClient, spot: ProbedGuest, trace: TimedTrace) {
+  const task = await findConfigTask(client, spot, trace);
+  if (task?.running) return { answer: stillRunning(task) };
+  const guest = guestTypeAndVmid(spot.type, spot.vmid);
+  const found = await readWhereGuestIs(client, spot, fetchGuestSettings);
+  if (!found) return { answer: probeAnswer('unknown', `${guest} is not there`) };
+  return { found, guest, task };
+}
+
 /** Proxmox tries a pending change again at the next start. A container keeps none that was refused (9.2, tried). */
 function leftPending({ node, type, vmid }: ProbedGuest, key: string): ProbeAnswer {
   return {
@@ -38,11 +48,9 @@ export async function probeDiskAdded(
   wanted: ProbeOfKind<'disk-added'>,
   trace: TimedTrace,
 ): Promise<ProbeAnswer> {
-  const task = await findConfigTask(client, wanted, trace);
-  if (task?.running) return stillRunning(task);
-  const guest = guestTypeAndVmid(wanted.type, wanted.vmid);
-  const found = await readWhereGuestIs(client, wanted, fetchGuestSettings);
-  if (!found) return probeAnswer('unknown', `${guest} is not there`);
+  const read = await readChangedSettings(client, wanted, trace);
+  if (read.answer) return read.answer;
+  const { found, guest, task } = read;
   const { key, storage } = wanted;
   const { now, next } = found.seen.get(key) ?? {};
   const line = now ?? next;
@@ -60,11 +68,9 @@ export async function probeDiskAttached(
   wanted: ProbeOfKind<'disk-attached'>,
   trace: TimedTrace,
 ): Promise<ProbeAnswer> {
-  const task = await findConfigTask(client, wanted, trace);
-  if (task?.running) return stillRunning(task);
-  const guest = guestTypeAndVmid(wanted.type, wanted.vmid);
-  const found = await readWhereGuestIs(client, wanted, fetchGuestSettings);
-  if (!found) return probeAnswer('unknown', `${guest} is not there`);
+  const read = await readChangedSettings(client, wanted, trace);
+  if (read.answer) return read.answer;
+  const { found, guest, task } = read;
   const { key, volid } = wanted;
   const { now, next } = found.seen.get(key) ?? {};
   if (now !== undefined && volidOfLine(now) === volid) return describeArrival(wanted, volid, true, task);
@@ -120,11 +126,9 @@ export async function probeDiskRemoved(
   wanted: ProbeOfKind<'disk-removed'>,
   trace: TimedTrace,
 ): Promise<ProbeAnswer> {
-  const task = await findConfigTask(client, wanted, trace);
-  if (task?.running) return stillRunning(task);
-  const guest = guestTypeAndVmid(wanted.type, wanted.vmid);
-  const found = await readWhereGuestIs(client, wanted, fetchGuestSettings);
-  if (!found) return probeAnswer('unknown', `${guest} is not there`);
+  const read = await readChangedSettings(client, wanted, trace);
+  if (read.answer) return read.answer;
+  const { found, guest, task } = read;
   const current = Object.fromEntries([...found.seen].flatMap(([key, { now }]) => (now ? [[key, now]] : [])));
   const disk = parseGuestSetup(current).volumes.find(({ volid }) => volid === wanted.volid);
   if (!disk) return probeAnswer('done', `${guest} no longer has ${wanted.volid}`, task?.upid);
