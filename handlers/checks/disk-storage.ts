@@ -8,6 +8,7 @@ import { diskContentType } from '../../src/core/pve/volumes.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { bytesToCopy } from '../guest/disk-contents.ts';
+import { judgeDiskReplication } from '../guest/replicated-disks.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
 /** A disk that comes onto a storage must fit there, and must reach the nodes that replication and HA count on. */
@@ -62,7 +63,7 @@ async function inspectArrival(change: Arrival, context: CheckContext): Promise<C
   };
   assertRoom(disk, storage, guest.node);
   const targets = jobs.filter((job) => job.guest === guest.vmid && !job.removing).map(({ target }) => target);
-  const isCopied = targets.length > 0 && disk.replicate && !storage.shared;
+  const isCopied = targets.length > 0 && judgeDiskReplication(disk, storage) === 'copied';
   const risks = [...(await replicationRisks(disk, targets, context)), ...(await haRisks(disk, isCopied, context))];
   if (change.kind === 'attach-disk') return { risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })) };
   if (disk.bytes === undefined || storage.free === undefined)
@@ -88,8 +89,6 @@ function assertRoom({ bytes, guest, what }: ArrivingDisk, { free, id }: Storage,
   fail('conflict', { what, why, next: `free space there: {root}storage space node:${node} storage:${id}` });
 }
 
-const canReplicate = ({ type }: Storage): boolean => type === 'zfspool';
-
 /** One disk that cannot be replicated ends the replication of the whole guest, and a move does not check that. */
 async function replicationRisks(
   disk: ArrivingDisk,
@@ -99,16 +98,17 @@ async function replicationRisks(
   const { guest, source, storage, what } = disk;
   if (targets.length === 0) return [];
   const risks: PlanRisk[] = [];
-  if (source && !source.shared && !canReplicate(source)) {
+  if (source && judgeDiskReplication({ replicate: true }, source) === 'fails-job') {
     const says = `Its replication FAILS until the old disk is removed: an unused disk on ${source.id} cannot be left out.`;
     risks.push({ code: 'old-disk-stops-replication', says });
   }
-  if (storage.shared) return risks;
-  if (!disk.replicate) {
+  const replication = judgeDiskReplication(disk, storage);
+  if (replication === 'shared') return risks;
+  if (replication === 'left-out') {
     const says = `This disk is NOT replicated: after a failover to ${targets.join(' or ')}, the guest cannot start with it.`;
     return [...risks, { code: 'disk-not-replicated', says }];
   }
-  if (!canReplicate(storage))
+  if (replication === 'fails-job')
     fail('conflict', {
       what,
       why: `It is replicated to ${targets.join(' and ')}, and disks on ${storage.id} (${storage.type}) cannot be`,

@@ -3,11 +3,12 @@ import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/
 import { fail } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { describeNodePathKind, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
-import { countOf } from '../../src/core/text/format.ts';
+import { countOf, formatBytes } from '../../src/core/text/format.ts';
 import { jobsWorkingFor } from '../backup/losses/ended-jobs.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { volumesNotBackedUp } from '../guest/backups.ts';
-import { describeDiskSize, readDiskSize } from '../guest/resize/disk.ts';
+import { type DiskReplication, judgeDiskReplication } from '../guest/replicated-disks.ts';
+import { readDiskSize } from '../guest/resize/disk.ts';
 import { GUEST_NOUN } from '../guest/type-words.ts';
 import { guestOption } from '../options/index.ts';
 import { isUnusedDisk } from './changes/guest.ts';
@@ -52,42 +53,35 @@ async function listDisks(wanted: string, { may, reader, root }: ReadContext): Pr
   const disks = [...guest.volumes, ...waiting]
     .filter(({ volid }) => !isCdOrCloudInit(volid))
     .toSorted((a, b) => rankOf(a) - rankOf(b));
-  const rows = await Promise.all(
+  const failing = guest.volumes.filter((disk) => disks.includes(disk) && replicationOf(disk, around) === 'fails-job');
+  const isFailing = failing.length > 0 && (around.replicationJobs ?? []).length > 0;
+  // A table of all this is wider than a card. The text of a fact is wrapped, and each part of it is clear by itself.
+  const facts = await Promise.all(
     disks.map(async (disk) => {
-      const size = disk.storage === undefined ? '' : describeDiskSize(await readDiskSize(guest, disk, reader));
-      const key = waiting.includes(disk) ? `${disk.key}, from its next start` : disk.key;
-      const mount = guest.type === 'lxc' ? [disk.mountpoint ?? ''] : [];
-      return [
-        key,
-        describePlace(guest, disk),
-        size,
-        ...mount,
-        describeBackup(disk, around),
-        describeReplication(disk, around),
-      ];
+      let what = await describeSizeOrKind(guest, disk, reader);
+      if (disk.mountpoint) what += ` at ${disk.mountpoint}`;
+      if (waiting.includes(disk)) what += ', from its next start';
+      const parts = [what, describeBackup(disk, around), describeReplication(disk, around, isFailing), disk.volid];
+      return { label: disk.key, value: parts.join(' · ') };
     }),
   );
   const unused = disks.filter(isUnusedDisk);
   let counts = countOf(disks.length - unused.length, 'disk');
   if (unused.length > 0) counts += `, ${unused.length} unused`;
-  const columns = [
-    'Disk',
-    'Storage and volume',
-    'Size',
-    ...(guest.type === 'lxc' ? ['Mounted at'] : []),
-    'Backed up',
-    'Replicated',
-  ];
   const lines = unused.flatMap(({ key, volid }) => {
     // The key of an unused disk may later belong to another one, so the commands name the volume.
     const options = `vmid:${guest.vmid} volume:${volid}`;
     return [`To delete ${key}: ${root}disk remove ${options}`, `To use it again: ${root}disk attach ${options}`];
   });
+  if (isFailing) {
+    const keys = failing.map(({ key }) => key).join(', ');
+    lines.unshift(`Its replication FAILS for all disks, because of ${keys}: only ZFS can be replicated.`);
+  }
   return {
     title: `${counts}: ${guestLabel(guest)} on ${guest.node}`,
-    tone: 'plain',
+    tone: isFailing ? 'warning' : 'plain',
     lines,
-    table: rows.length > 0 ? { columns, rows } : undefined,
+    facts,
     private: true,
   };
 }
@@ -109,25 +103,34 @@ function rankOf(disk: Volume): number {
   return isUnusedDisk(disk) ? 2 : 1;
 }
 
-function describePlace({ type }: GuestDetail, { volid }: Volume): string {
-  return volid.startsWith('/') ? `${volid} (${describeNodePathKind(type, volid)})` : volid;
+async function describeSizeOrKind(guest: GuestDetail, disk: Volume, reader: ReadContext['reader']): Promise<string> {
+  if (disk.storage === undefined) return describeNodePathKind(guest.type, disk.volid);
+  const size = await readDiskSize(guest, disk, reader);
+  return typeof size === 'number' ? formatBytes(size) : `size ${size}`;
 }
 
 function describeBackup(disk: Volume, { backupJobs }: Surroundings): string {
-  if (isUnusedDisk(disk)) return 'no';
+  if (isUnusedDisk(disk)) return 'not in backups';
   if (volumesNotBackedUp([disk]).length > 0) return 'NOT in backups';
-  if (!backupJobs) return 'unknown';
-  return backupJobs.length > 0 ? `by job ${backupJobs.map(({ id }) => id).join(', ')}` : 'NO backup job';
+  if (!backupJobs) return 'backup job unknown';
+  return backupJobs.length > 0 ? `backup job ${backupJobs.map(({ id }) => id).join(', ')}` : 'NO backup job';
 }
 
-/** Replication also takes unused disks, and leaves out those on shared storage (pve-container 6.1, source). */
-function describeReplication(disk: Volume, { replicationJobs, storages }: Surroundings): string {
+/** It is undefined where it depends on a storage that cannot be read. */
+function replicationOf(disk: Volume, { storages }: Surroundings): DiskReplication | undefined {
   const storage = storages?.find(({ id }) => id === disk.storage);
-  if (storage?.shared) return 'shared storage';
-  if (!replicationJobs) return 'unknown';
-  if (replicationJobs.length === 0) return 'no';
-  if (!disk.replicate) return 'NOT replicated';
-  if (disk.storage !== undefined && !storage) return 'unknown';
-  if (storage?.type !== 'zfspool') return 'NOT replicated: not on ZFS';
-  return replicationJobs.map(({ disabled, target }) => `to ${target}${disabled ? ' (DISABLED)' : ''}`).join(', ');
+  if (disk.replicate && disk.storage !== undefined && !storage) return undefined;
+  return judgeDiskReplication(disk, storage);
+}
+
+function describeReplication(disk: Volume, around: Surroundings, isFailing: boolean): string {
+  const { replicationJobs } = around;
+  const replication = replicationOf(disk, around);
+  if (replication === 'shared') return 'on shared storage';
+  if (replicationJobs?.length === 0) return 'not replicated';
+  if (!replicationJobs || !replication) return 'replication unknown';
+  if (replication === 'left-out') return 'NOT replicated';
+  if (replication === 'fails-job') return 'NOT replicated: not on ZFS';
+  const targets = replicationJobs.map(({ disabled, target }) => `${target}${disabled ? ' (DISABLED)' : ''}`).join(', ');
+  return isFailing ? `replication FAILS to ${targets}` : `replicated to ${targets}`;
 }

@@ -19,27 +19,41 @@ function worldWith(more: Readonly<Record<string, string>> = {}) {
 
 describe('disk list', () => {
   test('says of each disk where it is, and whether backups and replication hold it', async () => {
-    const card = await answerOf('disk list', { vmid: '103' }, worldWith());
+    const card = await answerOf('disk list', { vmid: '103' }, worldWith({ mp1: `${DISKS.mp1},replicate=0` }));
     expect(card.title).toBe('3 disks, 1 unused: CT 103 robotoff on ovh1');
-    expect(card.table?.rows).toEqual([
-      ['rootfs', 'local-zfs:subvol-103-disk-0', '8 GiB', '/', 'by job nightly', 'to ovh3'],
-      ['mp0', 'local-zfs:subvol-103-disk-1', '20 GiB', '/srv/cache', 'NOT in backups', 'NOT replicated'],
-      ['mp1', '/tank/photos (bind mount)', '', '/photos', 'NOT in backups', 'NOT replicated: not on ZFS'],
-      ['unused0', 'local-zfs:subvol-103-disk-2', '4 GiB', '', 'no', 'to ovh3'],
+    expect(card.table).toBeUndefined();
+    expect(card.facts?.map(({ label, value }) => [label, value])).toEqual([
+      ['rootfs', '8 GiB at / · backup job nightly · replicated to ovh3 · local-zfs:subvol-103-disk-0'],
+      ['mp0', '20 GiB at /srv/cache · NOT in backups · NOT replicated · local-zfs:subvol-103-disk-1'],
+      ['mp1', 'bind mount at /photos · NOT in backups · NOT replicated · /tank/photos'],
+      ['unused0', '4 GiB · not in backups · replicated to ovh3 · local-zfs:subvol-103-disk-2'],
     ]);
     expect(card.lines?.[0]).toMatch(/disk remove vmid:103 volume:local-zfs:subvol-103-disk-2$/);
   });
 
+  test.each([
+    ['mp1', DISKS.mp1],
+    ['unused1', 'local:103/vm-103-disk-3.raw,size=1G'],
+  ])('calls no disk replicated while %s, which is not on ZFS, makes the job fail', async (key, line) => {
+    const card = await answerOf(
+      'disk list',
+      { vmid: '103' },
+      worldWith({ mp1: `${DISKS.mp1},replicate=0`, [key]: line }),
+    );
+    expect(card.lines?.[0]).toBe(`Its replication FAILS for all disks, because of ${key}: only ZFS can be replicated.`);
+    expect(card.facts?.[0]?.value).toContain('replication FAILS');
+  });
+
   test('does not call a disk backed up whose guest has no job', async () => {
     const card = await answerOf('disk list', { vmid: '103' }, { ...worldWith(), backupJobs: [] });
-    expect(card.table?.rows[0]).toContain('NO backup job');
+    expect(card.facts?.[0]?.value).toContain('NO backup job');
   });
 
   test('does not call a disk backed up whose job has no storage on that node', async () => {
     const world = worldWith();
     const backupJobs = world.backupJobs.map((job) => ({ ...job, storage: 'elsewhere' }));
     const card = await answerOf('disk list', { vmid: '103' }, { ...world, backupJobs });
-    expect(card.table?.rows[0]).toContain('NO backup job');
+    expect(card.facts?.[0]?.value).toContain('NO backup job');
   });
 
   test.each([

@@ -11,6 +11,7 @@ import {
   type PlacementVerdict,
   riskVerdict,
 } from '../placement/verdict.ts';
+import { judgeDiskReplication } from '../replicated-disks.ts';
 import type { MigrationFacts, MigrationTarget } from './facts.ts';
 
 /** This file works out what becomes of the disks when a guest moves (pve-container 6.1 and qemu-server 9.2, source). */
@@ -43,8 +44,9 @@ export function planDiskMove(guest: GuestDetail, node: string, facts: MigrationF
   const volumes = volumesOf(guest);
   const local = volumes.filter(isLocal);
   const disks = local.filter(({ volid }) => !isCdOrCloudInit(volid));
-  const isReplicated = ({ replicate, storage }: Volume) =>
-    replica !== undefined && replicate && sourceStorages.find(({ id }) => id === storage)?.type === 'zfspool';
+  const storageOf = ({ storage }: Volume) => sourceStorages.find(({ id }) => id === storage);
+  const isReplicated = (disk: Volume) =>
+    replica !== undefined && judgeDiskReplication(disk, storageOf(disk)) === 'copied';
   const unreplicated = disks.filter((disk) => !isReplicated(disk));
   const toCopy = synced ? unreplicated : disks;
   const copied = toCopy.map((disk) => ({ ...disk, holds: bytesIn(disk, guest, facts) }));

@@ -11,6 +11,7 @@ import { attempt } from '../../cluster/reading/attempt.ts';
 import { migrateStep } from '../../operations/migration-step.ts';
 import { requireGuestReachable, requireNode } from '../../operations/preconditions.ts';
 import { findHaService } from '../ha-and-tags.ts';
+import { judgeDiskReplication } from '../replicated-disks.ts';
 import { describeDowntime, estimateBytesToCopy, lastMigrationSpeed, migrationTimeout } from './downtime.ts';
 import type { MigrationFacts, MigrationTarget } from './facts.ts';
 import { readMigrationFacts } from './read-facts.ts';
@@ -182,9 +183,9 @@ function suggestReplication(
 ): readonly Fact[] {
   const { node, status, type, vmid, volumes } = guest;
   const here = storages.get(node) ?? [];
-  const canReplicate = volumes.every(({ storage, replicate }) => {
-    const found = here.find(({ id }) => id === storage);
-    return found?.shared || (replicate && found?.type === 'zfspool');
+  const canReplicate = volumes.every((disk) => {
+    const storage = here.find(({ id }) => id === disk.storage);
+    return ['shared', 'copied'].includes(judgeDiskReplication(disk, storage));
   });
   if (
     type === 'qemu' ||

@@ -6,6 +6,7 @@ import { describeNodePathKind, isCdOrCloudInit } from '../../../src/core/pve/vol
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import type { DiskSize } from '../../options/index.ts';
+import { judgeDiskReplication } from '../replicated-disks.ts';
 import type { ResizeIntent } from './intent.ts';
 
 /** This file finds the disk that is meant, and works out its new size. */
@@ -119,7 +120,7 @@ export async function requireRoomToGrow(
   { everything }: PlanContext,
   what: string,
 ): Promise<readonly PlanGuard[]> {
-  const isReplicated = disk.replicate && storage.type === 'zfspool';
+  const isReplicated = judgeDiskReplication(disk, storage) === 'copied';
   const [nodes, jobs] = await Promise.all([everything.nodes(), isReplicated ? everything.replicationJobs() : []]);
   const targets = jobs.filter((job) => job.guest === guest.vmid && !job.removing).map(({ target }) => target);
   // Nothing can be known of a node that is off, and the guest may need the room now.
