@@ -1,8 +1,10 @@
 import { type Command, type CommandOption, shownCommandName } from '../core/command.ts';
+import { Failed } from '../core/failure.ts';
 import { failExtraWord } from './extra-word.ts';
+import { assertNoMistypedOption, mayBeMistypedOption, type NamedWord } from './mistyped-option.ts';
 import { isFreeName, isGuestOption, isOneWordOption } from './option-kinds.ts';
 import { CLUSTER_OPTION, type CommandRegistry } from './registry.ts';
-import { assertOptionExists, nearestName } from './suggest-names.ts';
+import { assertOptionExists } from './suggest-names.ts';
 import { assertQuoteClosed, type CommandToken, failOptionGivenTwice, tokenizeCommand } from './tokens.ts';
 
 /**
@@ -49,10 +51,20 @@ export function readOptions(
   root: string,
 ): Readonly<OptionTexts> {
   const reader = new LineReader(command, text, registry, root);
-  return reader.read(nameLength);
+  let options: Readonly<OptionTexts>;
+  try {
+    options = reader.read(nameLength);
+  } catch (error) {
+    if (error instanceof Failed) assertNoMistypedOption(command, reader.doubtfulWords, undefined, root);
+    throw error;
+  }
+  assertNoMistypedOption(command, reader.doubtfulWords, options, root);
+  return options;
 }
 
 class LineReader {
+  /** These were read as words, and might as well be mistyped options. */
+  readonly doubtfulWords: NamedWord[] = [];
   readonly #command: Command;
   readonly #text: string;
   readonly #registry: CommandRegistry;
@@ -76,7 +88,8 @@ class LineReader {
     let mayBelongTo: string | undefined;
     let index = 0;
     while (index < this.#tokens.length) {
-      const token = this.#asWordIfNoOption(this.#tokenAt(index));
+      const typed = this.#tokenAt(index);
+      const token = nameWordsSeen === nameLength ? this.#asWordIfNoOption(typed) : typed;
       if (token.name !== undefined) {
         const { nextIndex, mayContinue } = this.#readNamedOption(index, token.name, nameWordsSeen === nameLength);
         mayBelongTo = mayContinue ? token.name : undefined;
@@ -140,9 +153,9 @@ class LineReader {
     const isHostAndPort = this.#hasOption('port') && /^\d+$/.test(token.value);
     const mayBeWord = sources.includes('version') || isFile || isHostAndPort;
     if (!mayBeWord) return token;
-    const isMistypedOption = nearestName(name, Object.keys(this.#command.options)) !== undefined;
-    if (isMistypedOption) return token;
-    return { ...unnamed, value: this.#text.slice(token.from, token.to) };
+    const word = { name, value: token.value, text: this.#text.slice(token.from, token.to) };
+    if (mayBeMistypedOption(this.#command, word)) this.doubtfulWords.push(word);
+    return { ...unnamed, value: word.text };
   }
 
   /**

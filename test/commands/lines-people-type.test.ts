@@ -20,6 +20,7 @@ const guests = [
   { vmid: 110, name: 'metabase', type: 'lxc' },
   { vmid: 115, name: 'matomo', type: 'lxc' },
   { vmid: 120, name: 'staging', type: 'lxc' },
+  { vmid: 121, name: 'math', type: 'lxc' },
   { vmid: 200, name: 'docker-staging', type: 'qemu' },
   { vmid: 205, name: 'vm102', type: 'qemu' },
 ];
@@ -152,6 +153,11 @@ const right: Readonly<Record<string, Right>> = {
     'ct stop 102 on ovh2': ['"ovh2" is one word too many'],
     'ssh grant @oscar @nina 103': ['"@nina" is one word too many'],
     'file show nutrition:/etc/hosts': 'file show path={"path":"/etc/hosts"} vmid=103',
+    'file show math:/etc/hosts': 'file show path={"path":"/etc/hosts"} vmid=121',
+    'file show 103 /etc/hosts prom:before-upgrade': 'file show from=prom:before-upgrade path={"path":"/etc/hosts"} vmid=103',
+    'file show 103 pth:/etc/hosts': ['did you mean path:?'],
+    'file show vmd:103 /etc/hosts': ['did you mean vmid:?'],
+    'file restore 103 /etc/hosts overwite:yes': ['did you mean overwrite:?'],
     'file show 103 /etc/hosts ovh2:before-upgrade': 'file show from=ovh2:before-upgrade path={"path":"/etc/hosts"} vmid=103',
   },
   'durations and sizes have the units that people use': {

@@ -27,6 +27,9 @@ test.each([
   ['a.org address:10.9.0.5 5000', 'domain:a.org address:10.9.0.5 port:5000'],
   ['a.org 117:80', 'domain:a.org vmid:117 port:80'],
   ['a.org wiki:8080 template:password', 'domain:a.org vmid:wiki port:8080 template:password'],
+  ['a.org main:8080', 'domain:a.org vmid:main port:8080'],
+  ['a.org post:8080', 'domain:a.org vmid:post port:8080'],
+  ['domain:a.org to temple:80 template:password', 'domain:a.org vmid:temple port:80 template:password'],
   ['a.org to CT 117:80', 'domain:a.org vmid:117 port:80'],
   ['a.org -> 10.9.0.5:5000', 'domain:a.org vmid:10.9.0.5 port:5000'],
   ['a.org 117 port 80', 'domain:a.org vmid:117 port:80'],
@@ -52,6 +55,15 @@ test.each([
   ['a.org wiki.lan 80/tcp', '"80/tcp" is not a port'],
 ])('proxy add %s is refused with its cause', (typed, cause) => {
   expect(failureNow(() => read(typed)).why).toContain(cause);
+});
+
+test.each([
+  ['a.org 117 prt:80', 'port'],
+  ['a.org vmd:117 port:80', 'vmid'],
+  ['a.org vmd:117 80', 'vmid'],
+  ['a.org 117 80 templte:1', 'template'],
+])('proxy add %s has a mistyped %s', (typed, option) => {
+  expect(failureNow(() => read(typed)).next).toBe(`did you mean ${option}:?`);
 });
 
 test('two domains are never joined with a hyphen as advice', () => {
