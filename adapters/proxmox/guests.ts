@@ -90,10 +90,8 @@ export function guestStatusFrom(status: string | undefined, qmp: string | undefi
   return 'paused';
 }
 
-function setupAtNextStart(now: GuestConfig, next: GuestConfig): GuestDetail['next'] {
-  const hasPendingChanges = Object.keys({ ...now, ...next }).some((key) => now[key] !== next[key]);
-  return hasPendingChanges ? parseGuestSetup(next) : undefined;
-}
+export const hasPendingChanges = (now: GuestConfig, next: GuestConfig): boolean =>
+  Object.keys({ ...now, ...next }).some((key) => now[key] !== next[key]);
 
 function haStateOf({ ha }: z.output<typeof GuestStatusAnswer>, row: Guest | undefined): string | undefined {
   if (!ha?.managed) return undefined;
@@ -125,7 +123,7 @@ export function guestDetailFrom(
     diskTotal: status.maxdisk,
     uptime: status.uptime,
     ...parseGuestSetup(config),
-    next: setupAtNextStart(config, next),
+    next: hasPendingChanges(config, next) ? parseGuestSetup(next) : undefined,
   };
 }
 

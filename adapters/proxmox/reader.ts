@@ -34,7 +34,14 @@ import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { apiReads } from './endpoints.ts';
-import { guestDetailFrom, guestsFrom, guestTemplatesFrom, isGuestResource, moveObjectionsFrom } from './guests.ts';
+import {
+  guestDetailFrom,
+  guestsFrom,
+  guestTemplatesFrom,
+  hasPendingChanges,
+  isGuestResource,
+  moveObjectionsFrom,
+} from './guests.ts';
 import { haHomesFrom, haManagerFrom, haSetupFrom } from './ha.ts';
 import { historySamplesFrom } from './history.ts';
 import { readMembership } from './membership.ts';
@@ -203,6 +210,17 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
 
   async settings({ node, type, vmid }: GuestAddress): Promise<GuestSettings> {
     return guestSettingsFrom(await this.get(apiReads.guestSettings(node, type, vmid), schema.PendingSettingsAnswer));
+  }
+
+  async pendingSettings(guest: GuestAddress): Promise<GuestSettings> {
+    const { node, type, vmid } = guest;
+    // A plan has mostly read both already, which spares a call for each guest of a node.
+    const [now, next] = await Promise.all([
+      this.get(apiReads.currentConfig(node, type, vmid), schema.GuestConfigAnswer),
+      this.get(apiReads.guestConfig(node, type, vmid), schema.GuestConfigAnswer),
+    ]);
+    if (!hasPendingChanges(now, next)) return new Map();
+    return new Map([...(await this.settings(guest))].filter(([, setting]) => setting.next !== undefined));
   }
 
   async bridges(node: string): Promise<readonly string[]> {

@@ -25,6 +25,7 @@ import { nodeMissedCheck } from './node-missed.ts';
 import { nodeOnlineCheck } from './node-online.ts';
 import { nodeSpareCheck } from './node-spare.ts';
 import { oldDisksCheck } from './old-disks.ts';
+import { pendingSettingsCheck } from './pending-settings.ts';
 import { productionCheck } from './production.ts';
 import { protectedDiskCheck } from './protected-disk.ts';
 import { prunedBackupsCheck } from './pruned-backups.ts';
@@ -68,6 +69,9 @@ export const checks: readonly PlanCheck[] = [
   emptiedNodeCheck,
   canRunThereCheck,
   haCanStartCheck,
+
+  // What else takes effect with it.
+  pendingSettingsCheck,
 
   // Who else depends on a guest or a node.
   gatewayCheck,

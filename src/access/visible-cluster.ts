@@ -184,6 +184,7 @@ function guestReads(reader: ClusterReader, scope: Scope) {
     guestDetail: (guest) => scope.ifGuestVisible(guest, () => reader.guestDetail(guest)),
     guestDetailFromConfig: (guest) => scope.ifGuestVisible(guest, () => reader.guestDetailFromConfig(guest)),
     settings: (guest) => scope.ifGuestVisible(guest, () => reader.settings(guest)),
+    pendingSettings: (guest) => scope.ifGuestVisible(guest, () => reader.pendingSettings(guest)),
     containerInterfaces: (guest) => scope.ifGuestVisible(guest, () => reader.containerInterfaces(guest)),
     migrationObstacles: (guest) => scope.ifGuestVisible(guest, () => reader.migrationObstacles(guest)),
     snapshots: (guest) => scope.ifGuestVisible(guest, () => reader.snapshots(guest)),

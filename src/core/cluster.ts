@@ -81,6 +81,8 @@ export interface ClusterReader {
   guestDetailFromConfig(guest: Guest): Promise<GuestDetail>;
   /** The current settings, and those that wait for the next start of a running guest. */
   settings(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestSettings>;
+  /** Only the settings that wait. Of a guest that has none, nothing is asked that `guestDetail` does not ask too. */
+  pendingSettings(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestSettings>;
   /**
    * Whether a running VM can take along the connections that the node's firewall tracks. Proxmox VE 8 cannot do that.
    */
@@ -304,6 +306,8 @@ export interface Storage {
   readonly content: readonly string[];
   readonly shared: boolean;
   readonly active: boolean;
+  /** It is switched off, or meant for other nodes. Any other storage that is not active has failed. */
+  readonly disabled?: true;
   /** Both are in bytes. */
   readonly free?: number;
   readonly total?: number;

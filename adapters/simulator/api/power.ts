@@ -97,6 +97,7 @@ export async function stopGuest(
   await run.pass(verb === 'stop' ? 0.4 : 0.8, 'stopping');
   if (!guest.running) return;
   haltGuest(guest);
+  applyPendingSettings(guest);
   recordPowerChange(context, verb, guest, run);
 }
 

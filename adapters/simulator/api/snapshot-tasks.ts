@@ -188,6 +188,7 @@ export async function rollBackToSnapshot(
   const kept = Object.entries(guest.config).filter(([key]) => key === 'description' || /^unused\d+$/.test(key));
   const { description: _description, ...before } = wanted.config;
   guest.config = { ...before, ...Object.fromEntries(kept) };
+  delete guest.pending;
   guest.parent = name;
   guest.lock = undefined;
   for (const listener of call.world.onRollback) listener(guest, name);

@@ -1,5 +1,6 @@
 import { type PowerContext, startGuest } from '../api/power.ts';
 import { nowInSeconds } from './clock.ts';
+import { applyPendingSettings } from './pending-settings.ts';
 import { replicatableVolumes, replicationStateOn } from './replication.ts';
 import { sendVolumes } from './replication-run.ts';
 import { assertGuestCanStart, hostDevicesOf, unmappedDevicesOn } from './start-requirements.ts';
@@ -149,6 +150,7 @@ export async function migrateGuest(
       log(`shutdown ${guestLabel}`);
       await run.pass(0.2, 'stopping');
       haltGuest(guest);
+      applyPendingSettings(guest);
     }
     log(`starting migration of ${guestLabel} to node '${target}' (${world.node(target).ip})`);
     guest.lock = 'migrate';

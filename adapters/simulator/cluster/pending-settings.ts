@@ -22,7 +22,8 @@ export function setGuestSetting(guest: SimulatedGuest, key: string, value: strin
 }
 
 /**
- * A start applies the pending settings, and so does a reboot through Proxmox. A reboot from inside the guest does not.
+ * Proxmox applies the pending settings when it starts a guest and when it stops one, also for a reboot or to move a
+ * container. A loss of power leaves them pending (pve-container 6.1, qemu-server 9.2, source).
  */
 export function applyPendingSettings(guest: SimulatedGuest): void {
   for (const [key, value] of Object.entries(guest.pending ?? {})) assign(guest, key, value);

@@ -407,6 +407,8 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       const told = Object.entries(now).map(([key, value]) => [key, { now: String(value) }] as const);
       return new Map<string, GuestSetting>([...told, ...Object.entries(world.settings?.[vmid] ?? {})]);
     },
+    pendingSettings: async ({ vmid }) =>
+      new Map(Object.entries(world.settings?.[vmid] ?? {}).filter(([, { next }]) => next !== undefined)),
     async contents(node, storage) {
       nodeUp(node);
       return (

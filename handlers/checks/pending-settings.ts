@@ -1,0 +1,97 @@
+import type { ChangeOf } from '../../src/core/changes/change.ts';
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import type { Guest } from '../../src/core/cluster.ts';
+import type { GuestSetting, GuestSettings } from '../../src/core/guest-settings.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { mapWithLimit } from '../../src/core/slices.ts';
+import { listFirstNames } from '../../src/core/text/format.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { guestsOfChanges } from './changes/guests.ts';
+import { makesHaStart, makesHaStop } from './changes/ha-state.ts';
+
+const MOST_GUESTS_NAMED = 4;
+
+/** Only the values of these settings are shown, with their units. Any other may hold a password, as `args` can. */
+const SHOWN_NUMBERS: ReadonlyMap<string, string> = new Map([
+  ['balloon', ' MiB'],
+  ['cores', ''],
+  ['memory', ' MiB'],
+  ['sockets', ''],
+  ['swap', ' MiB'],
+  ['vcpus', ''],
+]);
+
+/**
+ * Proxmox applies all pending settings of a guest when it stops it and when it starts it, whoever set them and however
+ * long ago (pve-container 6.1, qemu-server 9.2, source).
+ */
+export const pendingSettingsCheck = defineCheck({
+  name: 'pending-settings',
+  kinds: ['start', 'stop', 'move', 'ha'],
+  concerns(change) {
+    if (change.kind === 'move') return change.running;
+    return change.kind !== 'ha' || makesHaStart(change) || makesHaStop(change);
+  },
+  async inspect(changes, context) {
+    const applying = changes.filter((change) => appliesPendingSettings(change, context));
+    const guests = guestsOfChanges(applying, context).filter((guest) => !losesItsSettings(guest, context));
+    const read = await mapWithLimit(guests, async (guest) => ({
+      guest,
+      pending: await tryReadPending(guest, context),
+    }));
+    const unread = read.filter(({ pending }) => !pending).map(({ guest }) => guest);
+    return {
+      risks: read.flatMap(({ guest, pending }) => (pending?.size ? [pendingRisk(guest, pending, context)] : [])),
+      // This is no risk, since a node that answers only now and then would void approvals.
+      notes: unread.length > 0 ? [describeUnread(unread, context)] : [],
+    };
+  },
+});
+
+function appliesPendingSettings(change: ChangeOf<'start' | 'stop' | 'move' | 'ha'>, context: CheckContext): boolean {
+  const guest = context.guest(change.vmid);
+  // A VM goes on running while it moves.
+  if (change.kind === 'move') return guest?.type === 'lxc';
+  if (change.kind === 'stop') return true;
+  if (makesHaStop(change)) return guest?.status !== 'stopped';
+  // A VM that wakes from hibernation goes on with the settings that it had.
+  if (context.configured(change.vmid)?.vmstate !== undefined) return false;
+  return change.kind === 'start' || guest?.status !== 'running';
+}
+
+/** A rollback or a restore puts other settings in their place, and none of those is pending. */
+const losesItsSettings = ({ vmid }: Guest, { changes }: CheckContext): boolean =>
+  changes.some(
+    (change) =>
+      (change.kind === 'destroy' || change.kind === 'replace' || change.kind === 'rollback') && change.vmid === vmid,
+  );
+
+async function tryReadPending(guest: Guest, context: CheckContext): Promise<GuestSettings | undefined> {
+  // A node that is off, or has just failed to answer, is not waited for once more.
+  if (!context.configured(guest.vmid)) return undefined;
+  return answerOf(await attempt(() => context.everything.pendingSettings(guest)));
+}
+
+/** Each setting is an item, so one that becomes pending after the approval needs a new one. */
+function pendingRisk(guest: Guest, pending: GuestSettings, { label, sees }: CheckContext): PlanRisk {
+  const risk = { code: 'pending-settings', vmid: guest.vmid };
+  const says = `This also applies the PENDING settings of ${label(guest)}`;
+  if (!sees(guest.vmid)) return { ...risk, says: `${says}.` };
+  const items = [...pending].map(([key, setting]) => describeSetting(key, setting)).sort(naturalOrder);
+  return { ...risk, says: `${says}: ${items.join(', ')}.`, items };
+}
+
+function describeSetting(key: string, { now, next }: GuestSetting): string {
+  if (next === null || next === undefined) return `${key} removed`;
+  const unit = SHOWN_NUMBERS.get(key);
+  const areNumbers = [now ?? '0', next].every((value) => /^\d+$/.test(value));
+  if (unit !== undefined && areNumbers) return `${key} ${now ?? 'default'} → ${next}${unit}`;
+  return now === undefined ? `${key} added` : `${key} changed`;
+}
+
+function describeUnread(guests: readonly Guest[], { label }: CheckContext): string {
+  const names = [...new Set(guests.map(label))];
+  const who = `${listFirstNames(names, MOST_GUESTS_NAMED)} ${names.length > 1 ? 'have' : 'has'}`;
+  return `Whether ${who} pending settings is not known. If so, this applies them too.`;
+}
