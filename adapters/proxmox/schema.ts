@@ -98,6 +98,7 @@ export const StoragesAnswer = z.array(
     content: maybe(text),
     shared: orElse(flag, false),
     active: orElse(flag, false),
+    enabled: orElse(flag, true),
     avail: maybe(num),
     total: maybe(num),
   }),

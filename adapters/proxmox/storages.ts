@@ -17,6 +17,7 @@ export function storageFrom(row: z.output<typeof StoragesAnswer>[number]): Stora
     content: splitContent(row.content).sort(),
     shared: row.shared,
     active: row.active,
+    disabled: row.enabled ? undefined : true,
     // An inactive storage reports zeroes, which would read as full.
     free: row.active ? row.avail : undefined,
     total: row.active ? row.total : undefined,

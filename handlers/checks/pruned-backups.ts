@@ -1,5 +1,6 @@
 import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
+import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Backup, BackupJob, Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
@@ -157,7 +158,9 @@ function pruningFindings(
   return {
     risks: [
       ...named.flatMap(({ risks }) => risks),
-      ...unknown.map((pruning) => unknownRisk(pruning, context)),
+      ...unknown
+        .filter(({ guest }) => !wasReadForApproval(guest, context))
+        .map((pruning) => unknownRisk(pruning, context)),
       ...otherJobRisks(known.filter(({ guest }) => context.sees(guest.vmid))),
     ],
     observations: [
@@ -188,6 +191,14 @@ const goesOnAsBefore = ({ guest, first }: Pruning, { changes }: CheckContext): b
 
 const isMadeOrRecovered = ({ vmid }: Guest, { changes }: CheckContext): boolean =>
   changes.some((change) => (change.kind === 'create' || change.kind === 'recover') && change.vmid === vmid);
+
+/** The number of a new guest gets no backups while its plan waits, so what was read for the approval still holds. */
+const wasReadForApproval = ({ vmid }: Guest, { changes, previous }: CheckContext): boolean =>
+  previous !== undefined &&
+  [changes, changesOfPlan(previous)].every((all) =>
+    all.some((change) => change.kind === 'create' && change.vmid === vmid),
+  ) &&
+  !previous.risks.some((risk) => risk.code === 'may-delete-backups' && risk.vmid === vmid);
 
 const riskItemOf = ({ storage, at }: Backup): string => `${storage}@${at}`;
 

@@ -1,7 +1,9 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { countOf, formatDateWithYear } from '../../src/core/text/format.ts';
+import { countOf, formatDateWithYear, listFirstNames } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { readVmidTraces, restoresOwnVmid, type VmidTrace } from '../guest/used-vmids.ts';
+
+const MOST_PLACES_NAMED = 4;
 
 /** Commands avoid the vmid of a destroyed guest. Where it is asked for, or no other is free, the card says what is left of that guest. */
 export const usedNumberCheck = defineCheck({
@@ -12,9 +14,9 @@ export const usedNumberCheck = defineCheck({
     const replicas = context.changes
       .filter((change) => change.kind === 'replication')
       .flatMap(({ target }) => target ?? []);
-    const used = await readVmidTraces(context, [...changes.map(({ node }) => node), ...replicas]);
+    const { byVmid, unread } = await readVmidTraces(context, [...changes.map(({ node }) => node), ...replicas]);
     const risks = changes.flatMap(({ vmid }) => {
-      const traces = used.get(vmid);
+      const traces = byVmid.get(vmid);
       if (!traces) return [];
       const left = [...Map.groupBy(traces, describePlace)].map(([place, group]) =>
         describeTraces(place, group, context.zone),
@@ -23,9 +25,14 @@ export const usedNumberCheck = defineCheck({
       const brief = `The number ${vmid} was another guest's. Ask without it, and an unused one is chosen.`;
       return [{ code: 'used-number', vmid, says, brief }];
     });
-    return { risks };
+    // This is no risk, since a storage that answers only now and then would void approvals.
+    const notes = unread.length > 0 ? changes.map(({ vmid }) => describeUnread(vmid, unread)) : [];
+    return { risks, notes };
   },
 });
+
+const describeUnread = (vmid: number, places: readonly string[]): string =>
+  `Not readable: ${listFirstNames(places, MOST_PLACES_NAMED)}. If an earlier guest left something there under the number ${vmid}, the new one inherits it, and its jobs may DELETE those backups or disks.`;
 
 function describePlace(trace: VmidTrace): string {
   switch (trace.kind) {

@@ -1,7 +1,8 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import type { ClusterReader, Storage } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
-import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
 import { askEachNode } from '../cluster/reading/per-node.ts';
 import { takesBackups } from './backups.ts';
 
@@ -14,77 +15,120 @@ export type VmidTrace =
   | { readonly kind: 'disk'; readonly vmid: number; readonly storage: string; readonly node: string }
   | { readonly kind: 'backup-job' | 'excluded' | 'replication' | 'ha'; readonly vmid: number; readonly id: string };
 
+/** Something that may hold traces and cannot be read. `name` is for people: `storage pbs`. */
+interface UnreadPlace {
+  readonly kind: 'unread';
+  readonly name: string;
+}
+
+type Findings = readonly (VmidTrace | UnreadPlace)[];
+
+export interface VmidTraces {
+  /** Those of existing guests are included. */
+  readonly byVmid: ReadonlyMap<number, readonly VmidTrace[]>;
+  /** While this names anything, a vmid without traces is not known to be unused. */
+  readonly unread: readonly string[];
+}
+
+interface NodeStorage {
+  readonly node: string;
+  readonly storage: Storage;
+}
+
 /** In a cluster with more nodes, only the storages of the nodes that a new guest uses are looked at. */
 const FEW_NODES = 16;
 
-/**
- * Returns the traces by vmid, those of existing guests included. `relevantNodes` are the nodes that the new guest uses.
- * What cannot be read does not prevent a new guest; the checks name it where a job would delete something.
- */
+/** `relevantNodes` are the nodes that the new guest uses. What cannot be read does not prevent a new guest. */
 export async function readVmidTraces(
   { everything }: Pick<PlanContext, 'everything'>,
   relevantNodes: readonly string[],
-): Promise<ReadonlyMap<number, readonly VmidTrace[]>> {
-  const traces = await Promise.all([tracesOnStorages(everything, relevantNodes), tracesInJobs(everything)]);
-  return Map.groupBy(traces.flat(), ({ vmid }) => vmid);
+): Promise<VmidTraces> {
+  const found = (await Promise.all([tracesOnStorages(everything, relevantNodes), tracesInJobs(everything)])).flat();
+  const traces = found.filter((finding) => finding.kind !== 'unread');
+  const unread = found.filter((finding) => finding.kind === 'unread').map(({ name }) => name);
+  return { byVmid: Map.groupBy(traces, ({ vmid }) => vmid), unread: [...new Set(unread)] };
 }
 
-/** A command avoids these when it chooses a vmid. */
+/** A command avoids these when it chooses a vmid. The check `used-number` says what could not be read. */
 export const readUsedVmids = async (
   context: Pick<PlanContext, 'everything'>,
   relevantNodes: readonly string[] = [],
-): Promise<ReadonlySet<number>> => new Set((await readVmidTraces(context, relevantNodes)).keys());
+): Promise<ReadonlySet<number>> => new Set((await readVmidTraces(context, relevantNodes)).byVmid.keys());
 
-async function tracesOnStorages(
-  reader: ClusterReader,
-  relevantNodes: readonly string[],
-): Promise<readonly VmidTrace[]> {
-  const up = (await reader.nodes()).filter(({ online }) => online).map(({ name }) => name);
-  const nodes = up.length <= FEW_NODES ? up : up.filter((name) => relevantNodes.includes(name));
-  const places = [...(await askEachNode(nodes, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
-    storages.filter(({ active }) => active).map((storage) => ({ node, storage })),
+async function tracesOnStorages(reader: ClusterReader, relevantNodes: readonly string[]): Promise<Findings> {
+  const all = await reader.nodes();
+  const areFew = all.filter(({ online }) => online).length <= FEW_NODES;
+  const nodes = all.filter(({ name }) => areFew || relevantNodes.includes(name));
+  const up = nodes.filter(({ online }) => online).map(({ name }) => name);
+  const storagesByNode = await askEachNode(up, (node) => reader.storages(node));
+  const places = [...storagesByNode].flatMap(([node, storages]) =>
+    storages.filter(({ disabled }) => !disabled).map((storage) => ({ node, storage })),
   );
-  const distinct = Map.groupBy(places, ({ node, storage }) => (storage.shared ? storage.id : `${node}/${storage.id}`));
-  const lists = [...distinct.values()].flatMap((group) => {
-    const { node, storage } = group[0]!;
-    return [backupsOn(node, storage, reader), disksOn(node, storage, reader)];
+  // Shared storages come first, so that a card which names only a few names the Backup Server.
+  const sharedFirst = places.toSorted((a, b) => Number(b.storage.shared) - Number(a.storage.shared));
+  const lists = [...Map.groupBy(sharedFirst, nameStorage).values()].flatMap((group) => {
+    const place = group.find(({ storage }) => storage.active) ?? group[0];
+    return place ? [backupsOn(place, reader), disksOn(place, reader)] : [];
   });
-  return (await Promise.all(lists)).flat();
+  const unanswered = nodes.filter(({ name }) => !storagesByNode.has(name));
+  return [
+    ...(await Promise.all(lists)).flat(),
+    ...unanswered.map(({ name }) => unreadPlace(`the storages of ${name}`)),
+  ];
 }
 
-async function backupsOn(node: string, storage: Storage, reader: ClusterReader): Promise<readonly VmidTrace[]> {
+const unreadPlace = (name: string): UnreadPlace => ({ kind: 'unread', name });
+
+const nameStorage = ({ node, storage }: NodeStorage): string =>
+  storage.shared ? `storage ${storage.id}` : `storage ${storage.id} of ${node}`;
+
+async function backupsOn(place: NodeStorage, reader: ClusterReader): Promise<Findings> {
+  const { node, storage } = place;
   if (!takesBackups(storage)) return [];
-  const backups = await emptyIfUnreadable(() => reader.storedBackups(node, storage.id));
-  return backups.map(({ vmid, at }) => ({ kind: 'backup', vmid, storage: storage.id, at }));
+  if (!storage.active) return [unreadPlace(nameStorage(place))];
+  const [found, areHidden] = await Promise.all([
+    findIn(nameStorage(place), reader.storedBackups(node, storage.id), ({ vmid, at }) => [
+      { kind: 'backup', vmid, storage: storage.id, at },
+    ]),
+    tokenCannotSeeBackups(reader, storage.id),
+  ]);
+  // Proxmox answers such a token with an empty list, and not with an error.
+  return areHidden ? [...found, unreadPlace(nameStorage(place))] : found;
 }
 
 const isDisk = (content: string): boolean => content === 'rootdir' || content === 'images';
 
-async function disksOn(node: string, storage: Storage, reader: ClusterReader): Promise<readonly VmidTrace[]> {
+async function disksOn(place: NodeStorage, reader: ClusterReader): Promise<Findings> {
+  const { node, storage } = place;
   if (!storage.content.some(isDisk)) return [];
-  const volumes = await emptyIfUnreadable(() => reader.contents(node, storage.id));
-  return volumes.flatMap(({ vmid, content }): VmidTrace[] => {
+  if (!storage.active) return [unreadPlace(nameStorage(place))];
+  return findIn(nameStorage(place), reader.contents(node, storage.id), ({ vmid, content }) => {
     if (vmid === undefined || !isDisk(content)) return [];
     return [{ kind: 'disk', vmid, storage: storage.id, node }];
   });
 }
 
-async function tracesInJobs(reader: ClusterReader): Promise<readonly VmidTrace[]> {
-  const [backups, replications, services] = await Promise.all([
-    emptyIfUnreadable(() => reader.backupJobs()),
-    emptyIfUnreadable(() => reader.replicationJobs()),
-    emptyIfUnreadable(() => reader.haServices()),
+async function tracesInJobs(reader: ClusterReader): Promise<Findings> {
+  const lists = await Promise.all([
+    findIn('the backup jobs', reader.backupJobs(), ({ id, vmids, exclude }) => [
+      ...vmids.map((vmid) => ({ kind: 'backup-job' as const, vmid, id })),
+      ...exclude.map((vmid) => ({ kind: 'excluded' as const, vmid, id })),
+    ]),
+    findIn('the replication jobs', reader.replicationJobs(), ({ id, guest }) => [
+      { kind: 'replication', vmid: guest, id },
+    ]),
+    findIn('HA', reader.haServices(), ({ sid }) => [{ kind: 'ha', vmid: Number(sid.split(':')[1]), id: sid }]),
   ]);
-  return [
-    ...backups.flatMap(({ id, vmids }) => vmids.map((vmid) => ({ kind: 'backup-job' as const, vmid, id }))),
-    ...backups.flatMap(({ id, exclude }) => exclude.map((vmid) => ({ kind: 'excluded' as const, vmid, id }))),
-    ...replications.map(({ id, guest }) => ({ kind: 'replication' as const, vmid: guest, id })),
-    ...services.map(({ sid }) => ({ kind: 'ha' as const, vmid: Number(sid.split(':')[1]), id: sid })),
-  ];
+  return lists.flat();
 }
 
-async function emptyIfUnreadable<T>(read: () => Promise<readonly T[]>): Promise<readonly T[]> {
-  return answerOf(await attempt(read)) ?? [];
+async function findIn<T>(
+  name: string,
+  list: Promise<readonly T[]>,
+  tracesOf: (item: T) => readonly VmidTrace[],
+): Promise<Findings> {
+  const answer = await attempt(() => list);
+  return 'value' in answer ? answer.value.flatMap(tracesOf) : [unreadPlace(name)];
 }
 
 /** A destroyed guest is restored from its own backup under its own number, so all that the number has is its own. */
