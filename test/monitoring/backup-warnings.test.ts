@@ -149,3 +149,26 @@ test.each([
     ].join('\n'),
   );
 });
+
+describe('the news of a backup holds no secret', () => {
+  const said = 'cannot reach https://bob:hunter2secret@example.org/';
+  const started = 'INFO: Starting Backup of VM 102 (lxc)';
+  const failed = "ERROR: Backup of VM 102 failed - command '/usr/bin/hook backup-start stop 102' failed: exit code 7";
+  const jobFailed = "command '/usr/bin/hook job-start' failed: exit code 7";
+  const key = ['-----BEGIN PRIVATE KEY-----', 'hunter2secret'].map((line) => `INFO: ${line}`);
+
+  test.each<[string, string, readonly string[]]>([
+    ['that the hook of a guest printed', 'job errors', [started, `INFO: ${said}`, failed]],
+    ['of a key that it printed', 'job errors', [started, ...key, failed]],
+    ['that the hook of the job printed', jobFailed, [`INFO: ${said}`, `ERROR: ${jobFailed}`]],
+    ['of a key that the hook of the job printed', jobFailed, [...key, `ERROR: ${jobFailed}`]],
+    ['of the error of a guest', 'job errors', [started, `ERROR: Backup of VM 102 failed - ${said}`]],
+    ['of the error of the job', 'job errors', [`ERROR: ${said}`]],
+    ['of a warning', 'WARNINGS: 1', frozen(102, `WARN: ${said}`)],
+  ])('%s', (_, exit, log) => {
+    const last = exit.startsWith('WARNINGS') ? `TASK ${exit}` : `TASK ERROR: ${exit}`;
+    const news = JSON.stringify(ran(new Living(), NOW, exit, [...log, last]));
+    expect(news).toContain('***secret-1***');
+    expect(news).not.toContain('hunter2');
+  });
+});

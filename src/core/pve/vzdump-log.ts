@@ -1,3 +1,4 @@
+import { SecretMasker } from '../text/mask-secrets.ts';
 import { HOUR, MINUTE, toSeconds } from '../time-units.ts';
 import {
   failedStepAfterArchive,
@@ -86,7 +87,8 @@ interface ParserState {
   lastTime?: number;
   exit?: string;
   errors: string[];
-  printed?: string | undefined;
+  /** A hook script of the job has printed these lines since the last guest began. */
+  printed: string[];
 }
 
 /** These lines are not worth storing: progress, volumes, the client's command line. */
@@ -106,6 +108,7 @@ export function readVzdumpLog(lines: readonly string[]): VzdumpLog {
     warnings: [],
     protected: false,
     errors: [],
+    printed: [],
   };
   for (const line of lines) {
     const [, stamp = '', text = line] = /^\d+: (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d) (.*)$/.exec(line) ?? [];
@@ -113,7 +116,8 @@ export function readVzdumpLog(lines: readonly string[]): VzdumpLog {
   }
   closeGuest(state);
 
-  const { command, pruned, warnings, firstTime, lastTime, exit, errors, printed } = state;
+  const { command, pruned, warnings, firstTime, lastTime, exit, errors } = state;
+  const printed = maskLines(state.printed).at(-1);
   const guests: GuestBackup[] = state.guests.map(({ startedAt: _, diskBytes: __, ...guest }) => guest);
   const accountedFor = new Set([...guests.map(({ vmid }) => vmid), ...state.vmidsOnOtherNodes]);
   for (const vmid of command?.vmids ?? []) {
@@ -174,7 +178,20 @@ function parseLine(state: ParserState, line: string, at: number | undefined): vo
   }
   if (!/\S/.test(line)) return;
   if (state.current) keepAsPossibleCause(state, line);
-  else if (state.errors.length === 0) state.printed = hookOutputInLine(line) ?? state.printed;
+  else if (state.errors.length === 0) keepIfPrintedByHook(state, line);
+}
+
+function keepIfPrintedByHook(state: ParserState, line: string): void {
+  const output = hookOutputInLine(line);
+  if (output !== undefined) state.printed = [...state.printed.slice(1 - MAX_LINES_ABOVE), output];
+}
+
+/** Hook scripts print what they like, and alerts quote it. Only what may be quoted is masked, since logs are many and long. */
+const maskLine = (line: string): string => new SecretMasker().mask(line.trim());
+
+function maskLines(lines: readonly string[]): readonly string[] {
+  if (lines.length === 0) return lines;
+  return new SecretMasker().maskLastLines(lines.join('\n')).split('\n');
 }
 
 function keepAsPossibleCause(state: ParserState, line: string): void {
@@ -205,13 +222,13 @@ function onProtected(state: ParserState): void {
 }
 
 function onExit(state: ParserState, [, exit]: Captures): void {
-  state.exit = exit.trim();
+  state.exit = maskLine(exit);
 }
 
 function onGuestStarted(state: ParserState, [, vmid, type]: Captures, at: number | undefined): void {
   closeGuest(state);
   state.linesAbove = [];
-  state.printed = undefined;
+  state.printed = [];
   state.current = {
     vmid: Number(vmid),
     type: type as 'lxc' | 'qemu',
@@ -232,7 +249,7 @@ function onUploaded({ current }: ParserState, [, amount, unit]: Captures): void 
 }
 
 function onWarning({ current, warnings }: ParserState, [, text]: Captures): void {
-  const warning = text.trim();
+  const warning = maskLine(text);
   warnings.push(warning);
   if (current) current.warnings = [...(current.warnings ?? []), warning];
 }
@@ -247,8 +264,8 @@ function onGuestFinished(state: ParserState, [, vmid, hours, minutes, seconds]: 
 
 function onGuestFailed(state: ParserState, [, vmid, text]: Captures, at: number | undefined): void {
   const guest = switchToGuest(state, Number(vmid));
-  const error = text.trim() || 'no reason given';
-  const cause = findCauseInLinesAbove(state.linesAbove, error);
+  const error = maskLine(text) || 'no reason given';
+  const cause = findCauseInLinesAbove(maskLines(state.linesAbove), error);
   const step = failedStepAfterArchive(error);
   if (step) {
     guest.bytes ??= guest.diskBytes ?? null;
@@ -275,7 +292,7 @@ function onFailedAt(state: ParserState, [, time]: Captures): void {
 /** An error that belongs to a guest is reported with it, also when its backup succeeds in the end. */
 function onError(state: ParserState, [line, text]: Captures): void {
   const { current } = state;
-  const error = text.trim();
+  const error = maskLine(text);
   if (!current || /^Backup job failed - /.test(error)) {
     state.errors.push(error.replace(/^Backup job failed - /, ''));
     return;
