@@ -40,7 +40,9 @@ export class ProgramVersions {
   }
 }
 
+/** A version that cannot be read counts as old. */
 function isBefore(version: string, other: string): boolean {
+  if (!/^\d+\.\d+(?:\.|$)/.test(version)) return true;
   const [major = 0, minor = 0] = version.split('.').map(Number);
   const [otherMajor = 0, otherMinor = 0] = other.split('.').map(Number);
   if (major !== otherMajor) return major < otherMajor;

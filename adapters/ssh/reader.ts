@@ -109,7 +109,7 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
   return {
     has: (node) => ssh?.has(node) ?? false,
     hello,
-    ...nodeUpdateReader(read),
+    ...nodeUpdateReader(read, versions),
     zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }, zfsSnapshotsSchema),
     users: async (node, vmid) => (await read(node, 'ct.users', { vmid }, containerUsersSchema)).users,
     jumpKeys: async (node, account) => (await read(node, 'jump.keys', { user: account }, jumpKeysSchema)).keys,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { cephUpgradeObstacles } from '../../src/core/ceph-upgrade.ts';
-import { Failed } from '../../src/core/failure.ts';
+import { Failed, fail } from '../../src/core/failure.ts';
 import {
   type MajorUpgradeCheck,
   type NodeUpdateReader,
@@ -11,6 +11,7 @@ import {
 import type { Json } from '../../src/core/plan.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
+import type { ProgramVersions } from './program-versions.ts';
 
 /** The answers of the verbs `update.*` that only read. The fields that have a default are unknown to the program 1.7.0. */
 
@@ -89,14 +90,27 @@ type Read = <S extends z.ZodType>(
   seconds?: number,
 ) => Promise<z.output<S>>;
 
-export function nodeUpdateReader(read: Read): NodeUpdateReader {
+export function nodeUpdateReader(read: Read, versions: Pick<ProgramVersions, 'isAtLeast'>): NodeUpdateReader {
   const ask: Read = (node, ...rest) => read(node, ...rest).catch((error) => explainOldProgram(node, error));
   return {
     updates: (node) => ask(node, 'update.list', {}, nodeUpdatesSchema).then(withCephObstacle),
     refreshUpdates: (node) => ask(node, 'update.refresh', {}, nodeUpdatesSchema, SLOW_READ).then(withCephObstacle),
     updateStatus: (node, run) => ask(node, 'update.status', { run }, updateStatusSchema),
-    checkMajorUpgrade: (node) => ask(node, 'update.check', {}, majorUpgradeCheckSchema, SLOW_READ),
+    async checkMajorUpgrade(node) {
+      if (!(await versions.isAtLeast(node, '1.8'))) refuseHarmfulCheck(node);
+      return ask(node, 'update.check', {}, majorUpgradeCheckSchema, SLOW_READ);
+    },
   };
+}
+
+/** The program 1.7.0 runs the checker with `--full`, and a command that only reads is approved by nobody. */
+function refuseHarmfulCheck(node: string): never {
+  return fail('unavailable', {
+    what: `${node} was not checked`,
+    why: `The program on ${node} must be updated first. This needs 1.8.0: with 1.7.0 the checker mounts stopped containers without their locks`,
+    next: `an admin runs, where the bot is installed: bascule node update ${node}`,
+    sent: 'no',
+  });
 }
 
 /** The program 1.7.0 would install the next major version of Ceph, but it names the packages. */

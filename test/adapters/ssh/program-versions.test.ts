@@ -25,3 +25,7 @@ test('an update counts at once, and a step back after half a minute', async () =
   node.now += 30_000;
   expect(await isNew()).toBe(false);
 });
+
+test.each(['', 'unknown', 'v1.4.0', '1.x', '2'])('a version that reads "%s" is not new enough', async (version) => {
+  expect(await nodeWith(version).isNew()).toBe(false);
+});

@@ -46,7 +46,9 @@ test('another major version of Ceph is refused also where the program 1.7.0 sees
   const offering = (name: string) => {
     const install = [{ name, from: '18.2.7-pve1', to: '19.2.3-pve1', security: false }];
     const { needrestart: _, missingSuites: __, ...oldAnswer } = waitingUpdates({ install });
-    const reader = nodeUpdateReader(async (_node, _verb, _args, schema) => schema.parse(oldAnswer));
+    const reader = nodeUpdateReader(async (_node, _verb, _args, schema) => schema.parse(oldAnswer), {
+      isAtLeast: async () => false,
+    });
     return { nodes: fakeNodes(['ovh1'], { ...reader, dryRun: async () => ({ would: [] }) }) };
   };
   const wanted = { node: 'ovh1', reboot: 'no' };
