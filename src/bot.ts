@@ -165,6 +165,7 @@ export class Bot {
       clock,
       log,
       card: (incident, escalation) => incidents.card(incident, escalation),
+      isStale: (incident) => incidents.isStale(incident),
       marks: seen.marks,
       // A reader in no channel of ours gets the first card that has a public address.
       findLink: (alert) => links({ alert }, { platform: 'slack', channel: '' }),

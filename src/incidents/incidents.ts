@@ -15,6 +15,7 @@ import { toSeconds } from '../core/time-units.ts';
 import { incidentCardKey, incidentKeyPrefix } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { BackupNightRecorder } from './backup-nights.ts';
+import { CatchUp } from './catch-up.ts';
 import { DailyReport } from './daily-report.ts';
 import { addEscalation, findNotifiableChange, withoutPendingEscalation } from './escalation.ts';
 import { FLAP_WINDOW_MS, groupNews, groupNewsInSlices, resolveIfExpired } from './grouping.ts';
@@ -51,14 +52,14 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   readonly #dailyReport: DailyReport;
   readonly #quietSummary: QuietSummary;
   readonly #nights: BackupNightRecorder;
-  /** Monitoring has completed a check of these clusters since this process began. */
-  readonly #checkedClusters = new Set<string>();
+  readonly #catchUp: CatchUp;
 
   /** A test alert reaches these services as well. */
   pagers: Pick<Pagers, 'test'> | undefined;
 
   constructor(parts: IncidentParts) {
     this.#parts = parts;
+    this.#catchUp = new CatchUp(parts);
     this.#orders = new KeepOffOrders(parts);
     this.#messages = new IncidentMessages(parts, this.#orders);
     this.#monitoringStarted = new MonitoringStarted(parts, this.#orders);
@@ -80,7 +81,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       await this.#monitoringStarted.show(cluster, at);
       if (news.length > 0) return;
       await this.#monitoringStarted.recordFirstCheck(cluster, at);
-      this.#checkedClusters.add(cluster);
+      this.#catchUp.noteCheck(cluster);
     });
   }
 
@@ -92,7 +93,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const { changed, newsById, notes } = await groupNewsInSlices(known, news, at);
 
     const silences = changed.length > 0 ? await this.silences(cluster) : [];
-    const downtimes = changed.length > 0 ? await readPlannedDowntimes(store, cluster, open, at) : [];
+    const downtimes = changed.length > 0 ? await this.#readDowntimes(cluster, open, at) : [];
     for await (const incident of eachInSlices(changed)) {
       const before = known.find(({ id }) => id === incident.id);
       const change = before && findNotifiableChange(before, incident, at);
@@ -119,6 +120,15 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     }
   }
 
+  #readDowntimes(cluster: string, open: readonly Incident[], at: number): Promise<readonly PlannedDowntime[]> {
+    return readPlannedDowntimes(this.#parts.store, cluster, open, at, (node) => this.#catchUp.mayBeBack(cluster, node));
+  }
+
+  /** Whether the alert is from before the start, and monitoring has yet to see that its problem is still there. */
+  isStale(incident: Incident): boolean {
+    return this.#catchUp.isStale(incident);
+  }
+
   /** The card of an alert without news changes too when a keep-off order comes or goes, or a failover leaves more to do. */
   async #updateOrdersAndFindAffected(cluster: string, known: readonly Incident[], changed: readonly Incident[]) {
     const changedIds = new Set(changed.map(({ id }) => id));
@@ -141,15 +151,16 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   /** The open incidents are read once for the whole tick, since news wait in the queue meanwhile. */
   async #tickCluster(cluster: string): Promise<void> {
-    const { clock, config, store } = this.#parts;
+    const { clock, store } = this.#parts;
     const at = clock.now();
     const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
     await this.#orders.update(cluster, open);
     const silences = open.length > 0 ? await this.silences(cluster) : [];
-    const downtimes = open.length > 0 ? await readPlannedDowntimes(store, cluster, open, at) : [];
+    const downtimes = open.length > 0 ? await this.#readDowntimes(cluster, open, at) : [];
     const overdue = overdueRebootNews(cluster, open, downtimes, at);
     const others = open.filter(({ key }) => !overdue.some(({ incident }) => incident === key));
     for await (const incident of eachInSlices(others)) {
+      if (this.isStale(incident)) continue;
       await this.#runIsolated(incident.id, () => this.#tickIncident(incident, silences, downtimes, at));
     }
     if (overdue.length > 0)
@@ -159,11 +170,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     }
     await this.#runIsolated('the first look', () => this.#monitoringStarted.show(cluster, at));
     await this.#runIsolated('quiet hours', () => this.#quietSummary.postIfDue(cluster, at));
+    // Monitoring has yet to see the backups of a night in which the bot was down.
+    if (this.#catchUp.awaitsCheck(cluster)) return;
     await this.#runIsolated('the backups of the night', () => this.#nights.recordMissing(cluster, at));
-    // A report that was missed while the bot was down is about a night that monitoring has yet to see.
-    if (this.#checkedClusters.has(cluster) || !config.clusters[cluster]?.watch.enabled) {
-      await this.#runIsolated('the daily report', () => this.#dailyReport.postIfDue(cluster, at));
-    }
+    await this.#runIsolated('the daily report', () => this.#dailyReport.postIfDue(cluster, at));
   }
 
   async #tickIncident(
@@ -322,14 +332,22 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const { store } = this.#parts;
     const open = await store.incidents({ states: ['open'], limit: 5000 });
     const resolved = await store.incidents({ states: ['resolved'], limit: 5000 });
+    this.#catchUp.begin(open);
     const withLostChanges = resolved.filter((incident) => replicasAtRisk(incident).length > 0);
     for await (const { id, cluster } of eachInSlices([...open, ...withLostChanges]))
       await this.#clusterQueue.run(cluster, async () => {
         // It is read again, since somebody may have acknowledged it meanwhile.
         const incident = await this.get(id);
-        await this.#messages.show(incident);
+        if (!this.isStale(incident) || !this.#mayHaveWaited(incident)) await this.#messages.show(incident);
         if (incident.state === 'open') await this.#messages.postInThread(incident, incident.news);
       });
+  }
+
+  /** Quiet hours or a snooze may have kept its card from some place, and have ended while no bot ran. */
+  #mayHaveWaited(incident: Incident): boolean {
+    return this.#messages
+      .routes(incident)
+      .some((route) => !this.#messages.mayPost(incident, route, incident.changedAt));
   }
 
   settled(): Promise<void> {

@@ -34,6 +34,8 @@ export interface PagersParts extends Pick<IncidentMessagesParts, 'marks'> {
   readonly card: (incident: Incident, escalation?: Escalation) => Promise<Card>;
   /** Returns the address of the alert's card in a chat, once that is posted. */
   readonly findLink?: (alert: string) => Promise<string | undefined>;
+  /** Whether the alert is from before the start, and its problem may have ended unseen. */
+  readonly isStale?: (incident: Incident) => boolean;
   /** People type this before a command. */
   readonly root?: string;
 }
@@ -106,7 +108,7 @@ export class Pagers {
     const concerned = this.#pagers().filter(([, pager]) => coversClusterAndSeverity(pager, incident));
     return concerned.map(async ([name, pager]) => {
       const place = `pager ${name}`;
-      const quietUntil = this.#quietUntil(pager, incident.cluster, incident.severity);
+      const quietUntil = this.#quietUntil(pager, incident.cluster, incident.severity, this.#parts.clock.now());
       if (quietUntil !== undefined) return { place, quietUntil };
       const alarm = await this.#send(name, pager, { incident, call: { state: 'alerting', round: 0, count: 1 } });
       if (!alarm.isTaken) return { place, failed: alarm.says };
@@ -160,7 +162,9 @@ export class Pagers {
       // A service that has heard of an alert hears all the rest of it, also if the tags of its guest change.
       if (!call || (!lastCall && !this.#passesFilters(pager, incident))) continue;
       const { severity } = (lastCall && escalation) ?? incident;
-      const isQuiet = this.#quietUntil(pager, incident.cluster, severity) !== undefined;
+      // Quiet hours that ended while no bot ran last until monitoring has looked again.
+      const times = this.#parts.isStale?.(incident) ? [clock.now(), incident.changedAt] : [clock.now()];
+      const isQuiet = times.some((at) => this.#quietUntil(pager, incident.cluster, severity, at) !== undefined);
       if (call.state !== 'alerting' || !isQuiet) dueCalls.push({ key, incident, call, lastCall, escalation });
     }
     const refusedAt = ({ key }: DueCall) => this.#refusedAt.get(key) ?? 0;
@@ -172,9 +176,8 @@ export class Pagers {
     return whyRouteRejects(filters, incident, (vmid) => this.#parts.marks?.(incident.cluster, vmid)) === undefined;
   }
 
-  #quietUntil(pager: Pager, cluster: string, severity: Severity): number | undefined {
-    const { clock, config } = this.#parts;
-    return routeQuietUntil(pager, severity, config.clusters[cluster]?.zone ?? 'UTC', clock.now());
+  #quietUntil(pager: Pager, cluster: string, severity: Severity, at: number): number | undefined {
+    return routeQuietUntil(pager, severity, this.#parts.config.clusters[cluster]?.zone ?? 'UTC', at);
   }
 
   async #remember(key: string, call: LastPagerCall): Promise<void> {

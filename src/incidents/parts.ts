@@ -40,6 +40,8 @@ export interface IncidentParts extends IncidentMessagesParts {
   /** Returns the oldest copies of a cluster, as monitoring knows them. */
   readonly vitals?: (cluster: string) => OldestCopies | undefined;
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
+  /** Returns the nodes that monitoring has seen online within the last minute. */
+  readonly nodesUp?: (cluster: string) => readonly string[] | undefined;
   /** Returns undefined until monitoring has completed its first check. */
   readonly size?: (cluster: string) => { readonly nodes: number; readonly guests: number } | undefined;
 }

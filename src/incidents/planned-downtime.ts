@@ -33,6 +33,8 @@ export interface PlannedDowntime {
   /** When the node was told to reboot, and when the run saw it back, in epoch milliseconds. */
   readonly rebootedAt: number | undefined;
   readonly backAt: number | undefined;
+  /** It should be back by now, and is not. */
+  readonly isOverdue: boolean;
 }
 
 /** Monitoring sees the return of a node some polls after the run does, so its turn counts this much longer. */
@@ -43,25 +45,34 @@ const PLANNED_PREFIX = 'planned: ';
 /** This is the key of the alert that the cluster does not answer. */
 const NO_ANSWER_ALERT = 'blind';
 
-/** Runs that are done are read only while one of `incidents` is still held for a run. */
+/**
+ * Runs that are done are read only while one of `incidents` is still held for a run. `mayBeBack` names the nodes about
+ * which the journal may be behind.
+ */
 export async function readPlannedDowntimes(
   store: Pick<Store, 'requests' | 'steps'>,
   cluster: string,
   incidents: readonly Incident[],
   now: number,
+  mayBeBack: (node: string) => boolean = () => false,
 ): Promise<readonly PlannedDowntime[]> {
   const runs = [...(await store.requests({ states: ['running'], cluster }))];
   if (incidents.some(({ state, held }) => state === 'open' && held?.startsWith(PLANNED_PREFIX)))
     runs.push(...(await store.requests({ states: ['done'], cluster, limit: 20 })));
   const found = runs
     .filter(({ plan }) => hasStages(plan) || plan.steps.some(isReboot))
-    .map((request) => downtimesOfRun(request, store, now));
+    .map((request) => downtimesOfRun(request, store, now, mayBeBack));
   return (await Promise.all(found)).flat();
 }
 
 const isReboot = ({ probe }: PlannedStep): boolean => probe.kind === 'node-power' && probe.want === 'rebooted';
 
-async function downtimesOfRun({ id, plan }: RequestRecord, store: Pick<Store, 'steps'>, now: number) {
+async function downtimesOfRun(
+  { id, plan }: RequestRecord,
+  store: Pick<Store, 'steps'>,
+  now: number,
+  mayBeBack: (node: string) => boolean,
+) {
   const rows = new Map((await store.steps(id)).map((row) => [row.name, row]));
   const rowOf = (step: PlannedStep | undefined) => step && rows.get(step.name);
   const downtimes: PlannedDowntime[] = [];
@@ -75,6 +86,9 @@ async function downtimesOfRun({ id, plan }: RequestRecord, store: Pick<Store, 's
     const { endedAt: homeAt = now } = rowOf(steps.at(-2)) ?? {};
     const areGuestsHome = hasStages(plan) && now - homeAt > toMs(GUEST_STARTS_WITHIN);
     const changes = areGuestsHome ? [] : changesOfPlan({ steps: begun });
+    const rebootedAt = reboot?.startedAt;
+    const backAt = reboot?.state === 'done' ? reboot.endedAt : undefined;
+    const isLate = rebootedAt !== undefined && backAt === undefined && now - rebootedAt > toMs(LONGEST_REBOOT);
     downtimes.push({
       run: id,
       node,
@@ -82,8 +96,9 @@ async function downtimesOfRun({ id, plan }: RequestRecord, store: Pick<Store, 's
       isSole: rebootStep?.probe.kind === 'node-power' && rebootStep.probe.sole === true,
       losesQuorum: rebootStep?.gate?.probes.some((probe) => probe.kind === 'node-empty' && probe.losesQuorum) ?? false,
       vmids: changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])),
-      rebootedAt: reboot?.startedAt,
-      backAt: reboot?.state === 'done' ? reboot.endedAt : undefined,
+      rebootedAt,
+      backAt,
+      isOverdue: isLate && !mayBeBack(node),
     });
   }
   return downtimes;
@@ -99,15 +114,12 @@ export function plannedReason(
   // Lines that only inform, as of a replication that has turned round, say nothing about what is wrong.
   const members = newestPerMember(incident.news.filter(({ severity }) => severity !== 'info'));
   // Monitoring recognises a plain reboot by itself, as long as another node can report it.
-  const inTime = downtimes.filter((downtime) => (downtime.isUpdate || downtime.isSole) && !isOverdue(downtime, now));
+  const inTime = downtimes.filter(({ isUpdate, isSole, isOverdue }) => (isUpdate || isSole) && !isOverdue);
   const covering = members.map((news) => inTime.find((downtime) => isPlanned(news, downtime, now)));
   const [first] = covering;
   if (first === undefined || covering.includes(undefined)) return undefined;
   return `${PLANNED_PREFIX}${first.node} is being ${first.isUpdate ? 'updated' : 'rebooted'} by run ${first.run}`;
 }
-
-const isOverdue = ({ rebootedAt, backAt }: PlannedDowntime, now: number): boolean =>
-  rebootedAt !== undefined && backAt === undefined && now - rebootedAt > toMs(LONGEST_REBOOT);
 
 const NODE_AWAY: readonly NewsKind[] = ['node-lost', 'node-reboot', 'node-shutdown', 'node-maintenance'];
 const GUEST_AWAY: readonly NewsKind[] = ['guest-down', 'guest-restarted', 'site-down'];
@@ -147,7 +159,7 @@ export function overdueRebootNews(
   now: number,
 ): readonly News[] {
   const overdue: News[] = [];
-  for (const downtime of downtimes.filter((one) => isOverdue(one, now))) {
+  for (const downtime of downtimes.filter(({ isOverdue }) => isOverdue)) {
     const { node, isSole, isUpdate, rebootedAt = now } = downtime;
     const key = isSole ? NO_ANSWER_ALERT : `node/${node}`;
     const alert = open.find((incident) => incident.key === key);

@@ -2,6 +2,7 @@ import type { Observation } from '../core/news.ts';
 import { LostLead } from '../core/store.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { ClusterPoller } from './cluster-poller.ts';
+import { nodesOnlineSince } from './detectors/ha/index.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import type { PollCounts, PollerParts } from './poller-types.ts';
 import { systemReports } from './systems/index.ts';
@@ -73,6 +74,11 @@ export class Poller {
     const nodes = Object.keys(memory).length;
     if (nodes === 0) return undefined;
     return { nodes, guests: Object.keys(guests).length };
+  }
+
+  /** Lists the nodes that were seen online within the last minute. */
+  nodesUp(cluster: string): readonly string[] {
+    return nodesOnlineSince(this.memory(cluster)?.parts ?? {}, toSeconds(this.#parts.clock.now()) - MINUTE);
   }
 
   /** Finds the oldest replica among the jobs that were seen recently. */

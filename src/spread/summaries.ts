@@ -15,6 +15,7 @@ interface Pulse {
   /** This counts monitoring's checks of the cluster. */
   readonly looks?: number;
   readonly size?: ReturnType<MonitoringFacts['size']>;
+  readonly nodesUp?: ReturnType<MonitoringFacts['nodesUp']>;
   readonly systems?: ReturnType<MonitoringFacts['systems']>;
   readonly vitals?: ReturnType<MonitoringFacts['vitals']>;
 }
@@ -40,6 +41,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
   const pulse: Pulse = {
     looks: poller.counts().get(cluster)?.looks,
     size: facts.size(cluster),
+    nodesUp: facts.nodesUp(cluster),
     vitals: facts.vitals(cluster),
     systems: facts.systems(cluster),
   };
@@ -68,6 +70,7 @@ export class ClusterSummaries {
     lastGood: (cluster, vmid) => this.#byCluster.get(cluster)?.guests.get(vmid)?.lastGood,
     marks: (cluster, vmid) => this.#byCluster.get(cluster)?.guests.get(vmid),
     size: (cluster) => this.#byCluster.get(cluster)?.pulse.size,
+    nodesUp: (cluster) => this.#byCluster.get(cluster)?.pulse.nodesUp,
     guests: (cluster) => [...(this.#byCluster.get(cluster)?.guests.values() ?? [])].filter(({ template }) => !template),
     systems: (cluster) => this.#byCluster.get(cluster)?.pulse.systems,
     vitals: (cluster) => this.#byCluster.get(cluster)?.pulse.vitals,

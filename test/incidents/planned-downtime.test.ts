@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
+import { configSchema } from '../../src/config/schema.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { StoredStep } from '../../src/core/store.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
+import { CatchUp } from '../../src/incidents/catch-up.ts';
 import { readPlannedDowntimes } from '../../src/incidents/planned-downtime.ts';
 import { planOf } from '../support/views/call-command.ts';
 import { fourNodes } from '../support/views/fake-cluster-reader.ts';
@@ -17,4 +19,28 @@ test('a guest that is home again may alarm while the update still waits for the 
 
   expect(await excusedAfter(4)).toEqual([expect.arrayContaining([103])]);
   expect(await excusedAfter(6)).toEqual([[]]);
+});
+
+test('after a start, a node that monitoring sees online is not overdue while its run has yet to look', async () => {
+  const plan = await planOf('node update', { node: 'ovh1' }, allowReboots(fourNodes()), { nodes: nodesWithUpdates() });
+  const sent = { request: 'run', state: 'intent', note: '', sent: 1, ours: true, startedAt: 0 } as const;
+  const upToReboot = plan.steps.slice(0, plan.steps.findIndex(({ name }) => name === 'reboot-ovh1') + 1);
+  const rows = upToReboot.map(({ name, says }, n): StoredStep => ({ ...sent, n, name, says }));
+  const store = { requests: async () => [{ id: 'run', plan } as RequestRecord], steps: async () => rows };
+  const config = configSchema.parse({ clusters: { off: { urls: ['https://127.0.0.1:8006'], token: 'a@pve!b=c' } } });
+  let now = toMs(20 * MINUTE);
+  let up: string[] = [];
+  const catchUp = new CatchUp({ config, clock: { now: () => now }, nodesUp: () => up });
+  const isOverdue = async () =>
+    (await readPlannedDowntimes(store, 'off', [], now, (node) => catchUp.mayBeBack('off', node)))[0]?.isOverdue;
+
+  catchUp.begin([]);
+  expect(await isOverdue()).toBe(false);
+  catchUp.noteCheck('off');
+  expect(await isOverdue()).toBe(true);
+  up = ['ovh1'];
+  expect(await isOverdue()).toBe(false);
+  // A node that hangs while it shuts down is online, too.
+  now += toMs(2 * MINUTE);
+  expect(await isOverdue()).toBe(true);
 });

@@ -44,3 +44,17 @@ test('one that is back was alive when its outage ended', async () => {
   expect(known.aliveAt).toBeGreaterThan(T0 + 290);
   expect(known).not.toHaveProperty('fencedAt');
 });
+
+test('fencing that a bot saw begin before it went down is stuck only if HA still says so', () => {
+  const stuckAfterPause = (hasEnded: boolean) => {
+    const line = lose(three(), 110).until(140);
+    if (hasEnded) {
+      recover(line, 'ovh2', 'ovh3');
+      run(line, 'ovh3');
+    }
+    line.at = T0 + 1200;
+    return told(line.until(1210).observations).filter(({ kind }) => kind === 'fencing-stalled');
+  };
+  expect(stuckAfterPause(true)).toEqual([]);
+  expect(stuckAfterPause(false)).toHaveLength(1);
+});

@@ -142,3 +142,38 @@ test('the quorum that two nodes lose by an approved update raises no alarm', asy
   await timePasses(12, 2);
   await world.oscar.reads('quorum', 'critical');
 });
+
+/** The bot goes down while ovh2 boots, and is started again 20 minutes later. */
+async function missReboot({ comesBack }: { readonly comesBack: boolean }): Promise<void> {
+  await drain();
+  packagesOf(world.simulator.world, 'ovh2').rebootFault = 'stays-off';
+  await approve('node reboot ovh2', 'reboot node ovh2');
+  await goesOff('ovh2');
+  await timePasses(4, 2);
+  await world.restart(async () => {
+    world.clock.passes(20 * 60_000);
+    world.tasks.passes(20 * 60_000);
+    if (!comesBack) return;
+    world.simulator.mendFailedBoot('ovh2');
+    await world.slack.waitFor(() => !isOff('ovh2'), 'ovh2 to boot');
+  });
+  await world.bot.incidents.tick();
+  await timePasses(0.1, 0.1);
+}
+
+const everSaid = async () =>
+  (await world.store.incidents({})).flatMap(({ news }) => news.map(({ text }) => text)).join();
+
+test('a node that came back while the bot was down is not called NOT BACK', async () => {
+  await missReboot({ comesBack: true });
+  await world.oscar.reads('Rebooted: ovh2');
+  await timePasses(3);
+  expect(await everSaid()).not.toContain('NOT BACK');
+  expect((await alerts('node/ovh2')).map(({ severity }) => severity)).not.toContain('critical');
+});
+
+test('a node that is still away when the bot returns is critical after the first check', async () => {
+  await missReboot({ comesBack: false });
+  expect(await alerts('node/ovh2')).toMatchObject([{ severity: 'critical' }]);
+  await world.oscar.reads('NOT BACK: ovh2');
+});

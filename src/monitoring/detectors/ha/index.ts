@@ -180,3 +180,11 @@ export const nodeSummaries = (memory: HaMemory): DetectorWorld['nodes'] => nodeT
 
 /** Returns the nodes with an open incident, each with its start. */
 export const outageStartByNode = (memory: HaMemory): DetectorWorld['trouble'] => nodeTables(memory).trouble;
+
+/** Lists the nodes that were members by the last answer, if that came after `since`. */
+export function nodesOnlineSince(memories: Readonly<Record<string, object>>, since: number): readonly string[] {
+  const { nodes } = (memories[haDetector.name] ?? haDetector.initialMemory) as HaMemory;
+  return Object.entries(nodes)
+    .filter(([, { online, onlineAt = 0 }]) => online && onlineAt >= since)
+    .map(([name]) => name);
+}

@@ -155,6 +155,9 @@ export interface AbsenceEvidence {
 
 export const isGivenUpByHa = ({ state }: NodeMemory) => state === 'unknown' || state === 'fence';
 
+/** After a pause, in which there was no quorum anywhere or the bot was away, what is remembered proves nothing yet. */
+export const isGraceOver = ({ at, memory }: HaContext): boolean => at - (memory.resumedAt ?? 0) >= GRACE_AFTER_PAUSE;
+
 /** Weighs the evidence that a node is alive against the evidence that it is away. The newer one wins. */
 export function weighAbsence(node: NodeMemory, context: HaContext): AbsenceEvidence {
   const seenAliveAt = newestSignOfLife(node);
@@ -163,9 +166,7 @@ export function weighAbsence(node: NodeMemory, context: HaContext): AbsenceEvide
   const silentFor = secondsSinceSignOfLife(node, context);
   const { online, onlineAt, alive = 0, cut, cutSince, refusedAt = 0 } = node;
   const isOnlineAfterLastStamp = online === true && onlineAt !== undefined && onlineAt > alive + 15;
-  // After a pause, in which there was no quorum anywhere or the bot was away, old timestamps prove nothing yet.
-  const isGraceOver = context.at - (context.memory.resumedAt ?? 0) >= GRACE_AFTER_PAUSE;
-  const isSilent = silentFor > SILENT_AFTER && !isOnlineAfterLastStamp && isGraceOver;
+  const isSilent = silentFor > SILENT_AFTER && !isOnlineAfterLastStamp && isGraceOver(context);
   const isStillCut = cut === true && cutSince !== undefined && seenAliveAt <= cutSince + 5 && !isOnlineAfterLastStamp;
   const takesNoConnection = refusedAt > seenAliveAt;
   return {

@@ -5,7 +5,7 @@ import { followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import type { DetectedNews, NewsFacts } from '../step.ts';
 import { nodeOutageText } from './alert-text.ts';
-import { isCutOff } from './evidence.ts';
+import { isCutOff, isGraceOver } from './evidence.ts';
 import { guestsLeftDown, noteGuestsRecoveredByHand, willHaveToStayOff } from './guests.ts';
 
 /** Reports a node that is away, once for each stage of its outage. */
@@ -127,6 +127,9 @@ function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, o
   const services = Object.values(memory.services).filter((service) => service.node === name);
   const isFencing = services.some(({ crm }) => crm === 'fence') || (services.length === 0 && node.state === 'fence');
   if (!isFencing) return;
+  // The first answer after a pause is not that of HA, which may have fenced the node long ago.
+  const readAt = (services.length > 0 ? memory.currentAt : node.stateAt) ?? 0;
+  if (readAt < (memory.resumedAt ?? 0) && !isGraceOver(context)) return;
   outage.stalledSince = at;
   const text = [
     `Fencing STUCK: ${name}, for ${formatDuration(at - fenceSince)}`,
