@@ -2,13 +2,16 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type NodeCall, RUN_MARKER } from '../../src/core/plan.ts';
+import { hasMarker } from '../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { CREATING_TASK_TYPES, readUpid, taskBeganBefore } from '../../src/core/pve/upid.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { unlockByHand } from '../operations/by-hand/guests.ts';
 import { nodeProgramStep } from '../operations/node-and-record-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
+import { tokenHasPrivilege } from '../operations/token-rights.ts';
 import { ctOption } from '../options/index.ts';
 
 /** `run` and `upid` are those of the create that left the lock. */
@@ -53,10 +56,10 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Unlo
   assertLockedByCreate(guest, what);
   assertSshAccess(guest, context, what);
   const creation = await findInterruptedCreate(guest, context, what);
-  const args: Record<string, string | number> = {
-    vmid: guest.vmid,
-    marker: RUN_MARKER.replace('{run}', creation.request.id),
-  };
+  const marker = RUN_MARKER.replace('{run}', creation.request.id);
+  const isMarked = hasMarker((await reader.guestDetail(guest)).description, marker);
+  if (!isMarked) await requireNoLaterCreate(guest, creation, context, what);
+  const args: Record<string, string | number> = { vmid: guest.vmid, marker };
   if (creation.upid !== undefined) args['upid'] = creation.upid;
   const call: NodeCall = { cluster: reader.name, node: guest.node, verb: 'ct.unlock', args };
   // The node checks for running tasks and for proof that this run made the container, and throws what it would refuse.
@@ -153,4 +156,41 @@ async function findInterruptedCreate(
   const create = request.plan.steps.find(({ probe }) => probe.kind === 'ct-created');
   const upid = steps.find(({ name }) => name === create?.name)?.upid;
   return { request, upid };
+}
+
+/**
+ * Until it is unpacked, a container is only its lock, and the node takes any ended create of that number as proof of whose
+ * it is. But that create may be months old, and somebody else may have taken the number since.
+ */
+async function requireNoLaterCreate(
+  { node, vmid }: Guest,
+  { request, upid }: InterruptedCreate,
+  context: PlanContext,
+  what: string,
+): Promise<void> {
+  const ours = readUpid(upid);
+  // Without a task the node refuses by itself.
+  if (upid === undefined || !ours) return;
+  const next = `ask who created it. If no task still uses it, on ${node}: pct unlock ${vmid}`;
+  const failAsUnknown = (cause: string) =>
+    fail('forbidden', { what, why: `Whose lock it is cannot be seen: ${cause}`, next });
+  if (!(await tokenHasPrivilege(context, 'Sys.Audit', `/nodes/${node}`)))
+    failAsUnknown(`without Sys.Audit on ${node} the bot's token sees only its own tasks`);
+  const { tasks, cutAt } = await context.everything.tasks(node, { vmid, since: ours.start });
+  const later = tasks.find(
+    (task) =>
+      task.id === String(vmid) &&
+      CREATING_TASK_TYPES.includes(task.type) &&
+      task.upid !== upid &&
+      !taskBeganBefore(task.upid, upid),
+  );
+  if (later)
+    fail('forbidden', {
+      what,
+      why: `Its lock is not that of run ${request.id}: ${later.who} has used the number since (${later.type})`,
+      next,
+    });
+  // Proxmox forgets its oldest tasks, and with ours it may have forgotten a later one.
+  if (cutAt !== undefined || !tasks.some((task) => task.upid === upid))
+    failAsUnknown(`the list of tasks on ${node} does not reach back to run ${request.id}`);
 }

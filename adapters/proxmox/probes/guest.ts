@@ -1,9 +1,17 @@
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
 import { firstMacOf, type GuestConfig, parseTags } from '../../../src/core/pve/guest-config.ts';
-import { readUpid, taskSucceeded, taskWasKilled } from '../../../src/core/pve/upid.ts';
+import {
+  CREATING_TASK_TYPES,
+  readUpid,
+  taskBeganBefore,
+  taskSucceeded,
+  taskWasKilled,
+} from '../../../src/core/pve/upid.ts';
+import { toMs } from '../../../src/core/time-units.ts';
 import type { ReadOnlyClient } from '../client.ts';
 import { guestTypeAndVmid } from '../endpoints.ts';
 import { guestStatusFrom } from '../guests.ts';
+import { listGuestTasks } from '../tasks.ts';
 import { describeTaskEnd, hasMarkOfRun, matchesMark, type ProbeOfKind, stillRunning, withTaskEnd } from './evidence.ts';
 import {
   fetchGuestConfig,
@@ -49,8 +57,26 @@ export async function probeCreation(
   const task = await findOurTask(client, spot, [taskType], trace);
   if (task?.running) return stillRunning(task);
   const config = await fetchGuestConfig(client, spot);
-  if (config) return judgeExistingCreation(spot, config, task, trace);
-  return judgeMissingCreation(client, spot, task, trace);
+  if (!config) return judgeMissingCreation(client, spot, task, trace);
+  const isUnmarkedLock = config['lock'] === 'create' && !hasMarkOfRun(config['description'], trace);
+  if (task && isUnmarkedLock && (await isLockOfAnother(client, spot, config, task)))
+    return probeAnswer('already', `${describeSpot(spot)} is locked by a later create, not by ours`, task.upid);
+  return judgeExistingCreation(spot, config, task, trace);
+}
+
+/** A create that fails frees its number, and somebody else may have taken it while the bot was down. */
+async function isLockOfAnother(
+  client: ReadOnlyClient,
+  { node, vmid }: ProbedGuest,
+  config: GuestConfig,
+  { upid }: OurTask,
+): Promise<boolean> {
+  const ours = readUpid(upid);
+  if (!ours) return false;
+  // A create writes its mark with the other settings. Settings without it are those of a clone (PVE 9.2, source).
+  if (ours.type === 'vzcreate' && config['hostname'] !== undefined) return true;
+  const upids = await listGuestTasks(client, node, vmid, CREATING_TASK_TYPES, toMs(ours.start));
+  return upids.some((other) => taskBeganBefore(upid, other));
 }
 
 export function judgeExistingCreation(

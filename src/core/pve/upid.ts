@@ -61,3 +61,16 @@ export function taskSucceeded(exit: string): boolean {
  */
 export const taskWasKilled = (exit: string): boolean =>
   /^(unexpected status$|unable to read tail|unable to get last line from task log)/.test(exit);
+
+/**
+ * These tasks put a guest under their number and lock it with `create`; a tunnel receives one from another cluster. The
+ * task of a clone is not among them, since it has the number of its original.
+ */
+export const CREATING_TASK_TYPES: readonly string[] = [
+  'vzcreate',
+  'vzrestore',
+  'vzmtunnel',
+  'qmcreate',
+  'qmrestore',
+  'qmtunnel',
+];

@@ -3,12 +3,13 @@ import { fail } from '../../../src/core/failure.ts';
 import { type Around, refusalOf } from '../../support/views/call-command.ts';
 import { type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/views/fake-nodes.ts';
-import { killed } from '../../support/views/killed-create.ts';
+import { createTask, killed } from '../../support/views/killed-create.ts';
 
 describe('ct unlock', () => {
   const locked = (lock?: string) => {
     const world = fourNodes();
     world.guests[1] = { ...world.guests[1]!, ...(lock ? { lock } : {}) };
+    world.tasks = [createTask(110)];
     return world;
   };
   const refusal = (world: FakeWorld, around: Around) => refusalOf('ct unlock', { vmid: '110' }, world, around);
@@ -29,6 +30,19 @@ describe('ct unlock', () => {
       why: 'The result of run r-7 is unknown, and it holds the container until that run is closed',
       next: expect.stringContaining('run cancel id:r-7'),
     });
+  });
+
+  test.each(['vzcreate', 'vzrestore', 'vzmtunnel'])(
+    'a later %s of that number may have made the lock',
+    async (type) => {
+      const world = { ...locked('create'), tasks: [createTask(110, type), createTask(110)] };
+      expect((await refusal(world, killed(110))).why).toContain(`root@pam has used the number since (${type})`);
+    },
+  );
+
+  test('tasks that cannot all be seen prove nothing', async () => {
+    expect((await refusal({ ...locked('create'), tasks: [] }, killed(110))).why).toContain('does not reach back');
+    expect((await refusal({ ...locked('create'), permissions: {} }, killed(110))).why).toContain('Sys.Audit');
   });
 
   test('without access to the node it says what to type there', async () => {

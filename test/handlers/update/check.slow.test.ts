@@ -6,7 +6,8 @@ afterEach(() => world.close());
 
 test('a program that would mount stopped containers is not asked to check, and all else goes on', async () => {
   world = await openWorld({ ssh: true });
-  const checked = () => world.simulator.sshCalls.filter(({ verb }) => verb === 'update.check').map(({ node }) => node);
+  const checked = () =>
+    world.simulator.sshCalls.filter(({ request }) => request?.verb === 'update.check').map(({ node }) => node);
   world.simulator.agent('ovh1').version = '1.7.0';
   world.simulator.agent('ovh3').version = 'unknown';
 

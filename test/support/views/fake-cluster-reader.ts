@@ -27,6 +27,7 @@ import type { GuestSetup } from '../../../src/core/guests.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import type { BackupRetention } from '../../../src/core/pve/retention.ts';
 import { readStorageUse } from '../../../src/core/pve/volume-use.ts';
+import type { ProxmoxTask } from '../../../src/core/tasks.ts';
 
 /** A guest of the fake world; everything a detail adds has a default. */
 export interface FakeGuest extends Partial<GuestDetail> {
@@ -108,6 +109,8 @@ export interface FakeWorld {
   permissions: Record<string, string[]>;
   /** Milliseconds that the nodes' clocks are ahead; undefined: nobody may look. */
   ahead?: number;
+  /** What every node has done lately. */
+  tasks?: ProxmoxTask[];
   /** Methods that throw, with the reason. */
   broken: Partial<Record<keyof VisibleCluster, string>>;
   /** Names of the methods that were called. */
@@ -500,7 +503,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     serverPruneJobs: Array.isArray(world.serverPruneJobs)
       ? async () => world.serverPruneJobs as ServerPruneJob[]
       : undefined,
-    tasks: async () => ({ tasks: [] }),
+    tasks: async () => ({ tasks: world.tasks ?? [] }),
     taskWithLog: (upid) => Promise.reject(new Error(`this view has no task ${upid}`)),
     async runningBackups(name) {
       nodeUp(name);

@@ -15,7 +15,7 @@ import { filesOn, fileVersion, restoredBefore } from './fake-files.ts';
 import { fakeGrant, handKey, handUser, NEW_KEY, OLD_KEY, withGrants } from './fake-grants.ts';
 import { fakeNodes } from './fake-nodes.ts';
 import { allowReboots, nodesWithUpdates } from './fake-updates.ts';
-import { killed } from './killed-create.ts';
+import { createTask, killed } from './killed-create.ts';
 
 const scheduled = [
   snapshot('bascule-hourly-20261113T2007', 41, { description: 'scheduled hourly\nbascule:r-0' }),
@@ -104,7 +104,14 @@ export const normal: Readonly<Record<string, Normal>> = {
   'node reboot': [{ node: 'ovh1', down: 'yes' }, () => {}],
   'node update': [{ node: 'ovh1' }, allowReboots, { nodes: nodesWithUpdates() }],
   'node shutdown': [{ node: 'ovh4' }, () => {}],
-  'ct unlock': [{ vmid: '110' }, (world) => (world.guests[1] = { ...world.guests[1]!, lock: 'create' }), killed(110)],
+  'ct unlock': [
+    { vmid: '110' },
+    (world) => {
+      world.guests[1] = { ...world.guests[1]!, lock: 'create' };
+      world.tasks = [createTask(110)];
+    },
+    killed(110),
+  ],
   'ct unprotect': [{ vmid: '103' }, changed(103, { protection: true })],
   'disk add': [{ vmid: '103', size: '50', path: '/srv/data' }, changed(103, { protection: true })],
   'disk attach': [{ vmid: '103', instead: 'rootfs' }, withUnusedDisk],
