@@ -2,6 +2,11 @@ import { ALL_VERBS } from './world.ts';
 
 const GOOD = `ssh-ed25519 ${Buffer.concat([Buffer.from([0, 0, 0, 11]), Buffer.from('ssh-ed25519'), Buffer.from([0, 0, 0, 32]), Buffer.alloc(32, 7)]).toString('base64')}`;
 
+/** Longer than any field may be. Perl's JSON reader takes as long for it as for 150 other requests. */
+const TOO_LONG = 'x'.repeat(70_000);
+/** Longer than a path may be. */
+const LONG = 'x'.repeat(4100);
+
 /** Requests made to hurt, from a seed: valid ones with one or more parts replaced by something evil. */
 const EVIL: readonly unknown[] = [
   '$(touch /tmp/bascule-was-here)',
@@ -20,7 +25,7 @@ const EVIL: readonly unknown[] = [
   ' ',
   '\u202eevil',
   '\ud800',
-  'x'.repeat(70_000),
+  TOO_LONG,
   '٣٠١',
   '１０３',
   '103\n',
@@ -205,17 +210,30 @@ const SHELL = [
   '#',
 ];
 
-export function hostileRequests(count: number, seed: number): (string | Uint8Array)[] {
+/**
+ * `triedTooLong` collects the places that have had the longest text as the only fault of a request. From then on they get
+ * a shorter one instead. Several calls may share it.
+ */
+export function hostileRequests(count: number, seed: number, triedTooLong = new Set<string>()): Uint8Array[] {
   const random = numbers(seed);
   const one = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)]!;
+  let placeOfTooLong: string | undefined;
+  const evilFor = (place: string): unknown => {
+    const value = one(EVIL);
+    if (value !== TOO_LONG) return value;
+    if (triedTooLong.has(place)) return LONG;
+    placeOfTooLong = place;
+    return value;
+  };
   /** A right value with something planted in it: the nearest a hostile one comes to passing. */
-  const planted = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(planted);
-    if (typeof value !== 'string') return one(EVIL);
+  const planted = (value: unknown, place: string): unknown => {
+    if (Array.isArray(value)) return value.map((item) => planted(item, `${place} item`));
+    if (typeof value !== 'string') return evilFor(place);
     const at = Math.floor(random() * (value.length + 1));
     return value.slice(0, at) + one(SHELL) + (random() < 0.3 ? 'touch /tmp/bascule-was-here' : '') + value.slice(at);
   };
   return Array.from({ length: count }, () => {
+    placeOfTooLong = undefined;
     const verb = one(ALL_VERBS);
     const names = FIELDS[verb]!.split(' ').filter(Boolean);
     const args: Record<string, unknown> = {};
@@ -224,15 +242,22 @@ export function hostileRequests(count: number, seed: number): (string | Uint8Arr
     const request: Record<string, unknown> = { v: 1, id: 'run-1', verb, mode: one(['run', 'probe', 'dry-run']), args };
     const hits = random() < 0.01 ? 0 : 1 + Math.floor(random() * 2);
     for (let hit = 0; hit < hits; hit++) {
-      if (names.length === 0 || random() < 0.15) request[one(['v', 'id', 'verb', 'mode', 'args', 'extra'])] = one(EVIL);
-      else if (random() < 0.1) args[one([...Object.keys(NORMAL), String(one(EVIL))])] = one(EVIL);
-      else {
+      if (names.length === 0 || random() < 0.15) {
+        const name = one(['v', 'id', 'verb', 'mode', 'args', 'extra']);
+        request[name] = evilFor(name);
+      } else if (random() < 0.1) {
+        const name = one([...Object.keys(NORMAL), String(one(EVIL))]);
+        args[name] = evilFor(names.includes(name) ? `${verb} ${name}` : 'another field');
+      } else {
         const name = one(names);
-        args[name] = random() < 0.5 ? planted(args[name]) : one(EVIL);
+        args[name] = random() < 0.5 ? planted(args[name], `${verb} ${name}`) : evilFor(`${verb} ${name}`);
       }
     }
     const text = Buffer.from(JSON.stringify(request));
-    if (random() < 0.05) text[Math.floor(random() * text.length)] = Math.floor(random() * 256);
-    return random() < 0.02 ? text.subarray(0, Math.floor(random() * text.length)) : text;
+    const isGarbled = random() < 0.05;
+    if (isGarbled) text[Math.floor(random() * text.length)] = Math.floor(random() * 256);
+    if (random() < 0.02) return text.subarray(0, Math.floor(random() * text.length));
+    if (placeOfTooLong !== undefined && hits === 1 && !isGarbled) triedTooLong.add(placeOfTooLong);
+    return text;
   });
 }

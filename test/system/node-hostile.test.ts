@@ -33,8 +33,9 @@ describe.skipIf(unfit() !== undefined)('what is made to hurt', () => {
   test('100,000 requests each get an answer, and leave the host as it was', async () => {
     const before = host();
     const kinds: Record<string, number> = {};
+    const triedTooLong = new Set<string>();
     for (let batch = 0; batch < 20; batch += 1) {
-      const lines = hostileRequests(5000, 1000 + batch).map((request) => {
+      const lines = hostileRequests(5000, 1000 + batch, triedTooLong).map((request) => {
         const here = Buffer.from(request).toString('latin1').replace('"vmid":103', `"vmid":${VMID}`);
         return Buffer.from(here, 'latin1').toString('base64');
       });
