@@ -11,7 +11,8 @@ import { systemClock } from '../../src/core/clock.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { fingerprint } from '../bench/openssh.ts';
 import { asRoot, host, makeNeighbour, NEIGHBOUR, portrait, snatching, swapping } from './node/file-tree-checks.ts';
-import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, unfit, VMID } from './node/real-node.ts';
+import { openManyCalls } from './node/many-calls.ts';
+import { openStage, ROOTFS, STAGE_TIMEOUT, type Stage, unfit, VMID } from './node/real-node.ts';
 
 /**
  * Files that come from elsewhere: packed out of a snapshot by the helper of one node, unpacked by that of another, with
@@ -277,6 +278,7 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
         'mkdir evil; echo x > evil/bascule-victim; tar --numeric-owner --owner=0 --group=0 -cf a.tar evil',
       );
       const ends = new Map<string, number>();
+      const call = openManyCalls();
       for (const attack of [() => swapping(race, `${race}.link`), () => snatching(race, '/etc')]) {
         const stop = await attack();
         for (let tries = 0; tries < 50; tries += 1) {
@@ -287,8 +289,7 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
             mode: 'run',
             args: argsOf('/etc/race/evil', archive),
           };
-          const { stdout } = await ran('/usr/local/sbin/bascule-node', [], framed(request, archive));
-          const { ok, error } = JSON.parse(stdout);
+          const { ok, error } = JSON.parse(await call(framed(request, archive)));
           const end = ok ? 'restored' : error.kind;
           ends.set(end, (ends.get(end) ?? 0) + 1);
         }

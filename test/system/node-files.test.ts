@@ -1,7 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { asRoot, host, makeNeighbour, NEIGHBOUR, portrait, swapping } from './node/file-tree-checks.ts';
-import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
+import { openManyCalls } from './node/many-calls.ts';
+import { openStage, ROOTFS, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
 
 /**
  * Files back from a snapshot, into a real unprivileged container, running and stopped, also where somebody in it plants
@@ -236,10 +237,10 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
       const stop = await swapping(`${ROOTFS}/etc/race`, `${ROOTFS}/etc/race.link`);
       const seen = { text: 0, refused: 0 };
       const look = { vmid: VMID, path: '/etc/race/hostname', from: 'live' };
+      const call = openManyCalls();
       for (let tries = 0; tries < 300; tries += 1) {
         const text = JSON.stringify({ v: 1, id: 'look', verb: 'file.show', mode: 'run', args: look });
-        const { stdout } = await ran('/usr/local/sbin/bascule-node', [], text);
-        const answer = JSON.parse(stdout);
+        const answer = JSON.parse(await call(text));
         if (answer.ok) expect([answer.result.text, secret === 'inside']).toEqual(['inside\n', false]);
         else expect(answer.error.kind).toBe('refused');
         seen[answer.ok ? 'text' : 'refused'] += 1;
@@ -309,9 +310,9 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
           },
         });
       const ends = new Map<string, number>();
+      const call = openManyCalls();
       for (let tries = 0; tries < 300; tries += 1) {
-        const { stdout } = await ran('/usr/local/sbin/bascule-node', [], helper(`race-${state}-${tries}`, tries));
-        const answer = JSON.parse(stdout);
+        const answer = JSON.parse(await call(helper(`race-${state}-${tries}`, tries)));
         const end = answer.ok ? 'restored' : answer.error.kind;
         ends.set(end, (ends.get(end) ?? 0) + 1);
         expect(existsSync('/etc/bascule-victim')).toBe(false);
