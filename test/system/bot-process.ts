@@ -10,6 +10,7 @@ import type { Clock } from '../../src/core/clock.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { Store } from '../../src/core/store.ts';
+import { disableWasmOptimiser } from '../../src/core/v8-flags.cjs';
 
 /**
  * The whole bot in a process of its own, to be killed. Argument: a JSON config file. With KILL_AT=n and
@@ -85,6 +86,8 @@ const clusters = Object.entries(config.clusters).map(([name, entry]) =>
     clock,
   }),
 );
+// As `bascule start` does.
+disableWasmOptimiser();
 const bot = assembleBot({
   config,
   chats: [chat],

@@ -13,6 +13,7 @@ import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
 import { type GithubPlatform, githubPlatform } from '../support/platforms/github.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
+import { bundleBot } from './bundle-bot.ts';
 
 /** A cluster and a Slack that stay, and bots in processes of their own that come and go. */
 export interface Stage {
@@ -67,6 +68,7 @@ export async function openStage(taskMs = 60, strangers = 0, real?: RealNodes): P
   const slack = await startSlack();
   slack.clock.freeze();
   const folder = mkdtempSync(join(tmpdir(), 'bascule-stage-'));
+  const program = await bundleBot(join(folder, 'bundle'));
   const started: BotProcess[] = [];
   const user = (who: keyof typeof PEOPLE) => slack.user(PEOPLE[who].slack, { name: who });
   return {
@@ -78,10 +80,7 @@ export async function openStage(taskMs = 60, strangers = 0, real?: RealNodes): P
       const config = configFor(simulator, slack, github, store, hookSecret, real?.shell);
       const whole = strangers > 0 ? withNodes(config, simulator, names) : config;
       writeFileSync(file, JSON.stringify(whole), { mode: 0o600 });
-      const bot = launch([join(import.meta.dirname, 'bot-process.ts'), file], {
-        NODE_COMPILE_CACHE: join(folder, 'compiled'),
-        ...env,
-      });
+      const bot = launch([program, file], { NODE_COMPILE_CACHE: join(folder, 'compiled'), ...env });
       started.push(bot);
       await Promise.race([bot.prints('ready'), bot.ended]);
       return bot;
