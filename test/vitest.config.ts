@@ -9,7 +9,7 @@ export default defineConfig({
     include: ['test/**/*.test.ts'],
     // `*.slow.test.ts` go through every case of one subject, or start many processes; they run with the system tests.
     exclude: ['test/system/**', 'test/attacks/**', 'test/fuzz/**', 'test/node/**', 'test/**/*.slow.test.ts'],
-    globalSetup: ['test/setup/memory-disk.ts'],
+    globalSetup: ['test/setup/memory-disk.ts', 'test/setup/compile-cache.ts'],
     setupFiles: ['test/setup/fixed-moment.ts', 'test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
     retry,
     expect: patience,

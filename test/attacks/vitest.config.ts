@@ -7,7 +7,7 @@ export default defineConfig({
   test: {
     root: new URL('../..', import.meta.url).pathname,
     include: ['test/attacks/**/*.attack.test.ts'],
-    globalSetup: ['test/setup/memory-disk.ts'],
+    globalSetup: ['test/setup/memory-disk.ts', 'test/setup/compile-cache.ts'],
     setupFiles: ['test/setup/fixed-moment.ts', 'test/setup/no-garbled-text.ts'],
     maxWorkers: 2,
     testTimeout: 40_000,

@@ -15,6 +15,7 @@ export default defineConfig({
       ],
     ],
     env: { BASCULE_THOROUGH: '1' },
+    globalSetup: ['test/setup/compile-cache.ts'],
     setupFiles: ['test/setup/fixed-moment.ts', 'test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
     retry,
     expect: patience,
