@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
+import { awaitedLater } from '../support/awaited-later.ts';
 import { type Name, OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
@@ -44,7 +45,7 @@ attack(
 attack('while one account floods, another asks, approves, denies and withdraws at once', async (scene) => {
   const { world, says, told } = scene;
   await says('oscar', 'ct stop vmid:120', 'stop CT 120');
-  const flood = floods(scene, 'vera', 2000);
+  const flood = awaitedLater(floods(scene, 'vera', 2000));
   await world.nina.denies('not now', 'stop CT 120');
   await told('oscar', 'DENIED by nina');
   await says('nina', 'ct start vmid:115', 'start CT 115');

@@ -2,6 +2,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { setAllowancesScript } from '../../adapters/ssh/setup-allowances.ts';
+import { awaitedLater } from '../support/awaited-later.ts';
 import { all, allow, both, eachTestHasBoth, modes, real, request, stopped } from './both.ts';
 import { EVERY_KIND_OF_ARGUMENT, listedScript, ODD_VALUE, REFUSED_VALUES } from './listed-scripts.ts';
 import { OPEN_CONFIG, run } from './world.ts';
@@ -118,7 +119,7 @@ describe('a script', () => {
   test('is seen to run, and then to have ended', async () => {
     const gate = join(real.folder, 'gate');
     const args = list(`until [ -e ${gate} ]; do sleep 0.1; done`);
-    const running = ask(args);
+    const running = awaitedLater(ask(args));
     await expect.poll(async () => (await ask(args, 'probe')).state).toBe('running');
     writeFileSync(gate, '');
     await running;

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
 import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { awaitedLater } from '../support/awaited-later.ts';
 import { cards, destroyPrompt, hostile, OUR_URL } from '../support/fakes/sample-cards.ts';
 import { NODES, type ScriptedDesk, scriptedDesk } from './scripted-receiver.ts';
 
@@ -178,7 +179,7 @@ export function chatSuite(name: string, open: () => Promise<ChatDriver>, lacks: 
     has('429')('a 429 is waited out and does not hold up other channels', async () => {
       const arrived: string[] = [];
       const refused = driver.refuse429();
-      const here = post(cards.quorum, 'slow').then(() => arrived.push('here'));
+      const here = awaitedLater(post(cards.quorum, 'slow').then(() => arrived.push('here')));
       await driver.until(refused);
       const there = driver.chat.post(driver.elsewhere, cards.bare, 'fast', false).then(() => arrived.push('there'));
       await Promise.all([here, there]);

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
+import { awaitedLater } from '../support/awaited-later.ts';
 import { failureOf } from '../support/fakes/failures.ts';
 import { cards } from '../support/fakes/sample-cards.ts';
 import { openRoom, type Room } from './discord-server-with-bot.ts';
@@ -123,7 +124,7 @@ test('an edit waits out a 429, survives a lost answer, and the last content wins
 test('stopping sends the last content without waiting for its turn', async () => {
   const posted = await room.chat.post(room.place, cards.progress, 'run', false);
   await room.chat.update(posted, plain('first'));
-  const last = room.chat.update(posted, plain('last'));
+  const last = awaitedLater(room.chat.update(posted, plain('last')));
   await room.chat.stop();
   await last;
   expect(titles()).toEqual(['last']);

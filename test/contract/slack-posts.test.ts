@@ -3,6 +3,7 @@ import type { SlackApi } from '../../adapters/slack/api.ts';
 import { groupLookup } from '../../adapters/slack/groups.ts';
 import type { Card } from '../../src/core/card.ts';
 import type { ChatPlace } from '../../src/core/chat.ts';
+import { awaitedLater } from '../support/awaited-later.ts';
 import { failureOf } from '../support/fakes/failures.ts';
 import { cards } from '../support/fakes/sample-cards.ts';
 import { type ScriptedDesk, scriptedDesk } from './scripted-receiver.ts';
@@ -118,7 +119,7 @@ describe('posts, edits and groups', () => {
   test('an edit outlives 429s and lost answers', async () => {
     const posted = await driver.chat.post(driver.place, card('0'), 'run', false);
     driver.slack.failNext('chat.update', { kind: 'rate-limited', retryAfter: 1 }, { kind: 'reset', stored: false });
-    const first = driver.chat.update(posted, card('first'));
+    const first = awaitedLater(driver.chat.update(posted, card('first')));
     await driver.until(() => driver.slack.calls('chat.update').length === 1);
     await Promise.all([first, driver.chat.update(posted, card('last'))]);
     expect(driver.seen('bob')).toEqual(['last']);

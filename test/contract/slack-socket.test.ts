@@ -5,6 +5,7 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import { createSlack } from '../../adapters/slack/index.ts';
 import { socketReceiver } from '../../adapters/slack/socket.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { awaitedLater } from '../support/awaited-later.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
 import { type ScriptedDesk, scriptedDesk } from './scripted-receiver.ts';
 import { type SlackDriver, slackDriver } from './slack-driver.ts';
@@ -48,16 +49,20 @@ describe('Socket Mode', () => {
     const sent: ReturnType<typeof alice.says>[] = [];
     let saying = true;
     let refreshes = 0;
-    const refreshing = (async () => {
-      while (saying) {
-        await slack.waitFor(() => slack.sockets.connections.filter((one) => !one.leaving).length >= 2 || !saying);
-        // Whoever answers a ping has read the hello before it: only then does an hour make a connection old.
-        await Promise.all(slack.sockets.connections.filter((one) => !one.leaving).map(({ socket }) => pinged(socket)));
-        driver.later(3_600_000);
-        await slack.sockets.refresh({ graceMs: 20 });
-        refreshes++;
-      }
-    })();
+    const refreshing = awaitedLater(
+      (async () => {
+        while (saying) {
+          await slack.waitFor(() => slack.sockets.connections.filter((one) => !one.leaving).length >= 2 || !saying);
+          // Whoever answers a ping has read the hello before it: only then does an hour make a connection old.
+          await Promise.all(
+            slack.sockets.connections.filter((one) => !one.leaving).map(({ socket }) => pinged(socket)),
+          );
+          driver.later(3_600_000);
+          await slack.sockets.refresh({ graceMs: 20 });
+          refreshes++;
+        }
+      })(),
+    );
     for (let number = 0; number < 300; number++) {
       sent.push(alice.says(`/pve whoami ${number}`));
       if (number % 20 === 19) await slack.waitFor(() => refreshes >= Math.floor(number / 20));

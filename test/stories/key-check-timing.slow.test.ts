@@ -4,6 +4,7 @@ import { accessReconcile } from '../../handlers/schedules/access-reconcile.ts';
 import { rulesWeekly } from '../../handlers/schedules/rules-weekly.ts';
 import { snapshots } from '../../handlers/schedules/snapshots.ts';
 import { beginAt, moment } from '../setup/time.ts';
+import { awaitedLater } from '../support/awaited-later.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';
 import { accessIn, HOUR } from './ssh-access.ts';
@@ -163,7 +164,7 @@ test('access that is granted while the nightly check is looking is not taken for
     return accessReconcile.run({ ...context, nodes: { ...context.nodes, users } });
   };
   await openAt('2027-01-16T03:39', { ssh: true, automations: [{ ...accessReconcile, run: slowly }] });
-  const checked = turnTo(moment('2027-01-16T03:40'));
+  const checked = awaitedLater(turnTo(moment('2027-01-16T03:40')));
   await looking.promise;
   try {
     await world.oscar.says('ssh grant person:@alice vmid:103');

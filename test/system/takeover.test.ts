@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { awaitedLater } from '../support/awaited-later.ts';
 import { type Postgres, startPostgres } from '../support/fakes/postgres.ts';
 import { type BotProcess, lookInto, openStage, type Stage, until } from './crash-world.ts';
 
@@ -23,7 +24,7 @@ test('a second bot takes over an approved run when the first is killed, and fini
   const store = { url: postgres.url };
   const before = creates();
   const first = await stage.bot(store);
-  const second = stage.bot(store);
+  const second = awaitedLater(stage.bot(store));
   await stage.says('oscar', 'ct create hostname:takeover-1 node:ovh1');
   await stage.clicks('alice', 'Approve', 'takeover-1');
   await until('the create has begun', () => (creates() > before ? true : undefined));
@@ -48,7 +49,7 @@ test('a leader whose session PostgreSQL ends stops writing, and the run is finis
   const store = { url: postgres.url };
   const before = creates();
   const first = await stage.bot(store);
-  const second = stage.bot(store);
+  const second = awaitedLater(stage.bot(store));
   await stage.says('oscar', 'ct create hostname:takeover-2 node:ovh1');
   await stage.clicks('alice', 'Approve', 'takeover-2');
   await until('the create has begun', () => (creates() > before ? true : undefined));
@@ -70,7 +71,7 @@ test('a webhook that reaches the standby is answered at once, and told by the le
   const store = { url: await postgres.fresh() };
   const secret = 'correct-horse-battery';
   const leader = await stage.bot(store, {}, secret);
-  const standby = stage.bot(store, {}, secret);
+  const standby = awaitedLater(stage.bot(store, {}, secret));
   const hook = await until('the standby listens', () => hookOf(stage.started().at(-1)!));
   expect(hook).not.toBe(hookOf(leader));
   const fencing = {

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { GithubUserSshKeys } from '../../../adapters/github/index.ts';
+import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { type GithubDesk, githubDesk, MINUTE, START } from '../../support/platforms/github-client.ts';
 import { ed25519, fingerprint, rsa } from '../../support/platforms/github-keys.ts';
@@ -166,7 +167,7 @@ describe('while GitHub is down', () => {
   test('a GitHub that accepts and never answers is given up after its time', async () => {
     there.person('alice', ed25519('a'));
     there.faults.next('user', { kind: 'hang', stored: false });
-    const asking = open().keys('alice');
+    const asking = awaitedLater(open().keys('alice'));
     await expect.poll(() => there.asked.length).toBe(1);
     clock.turn(15_000);
     expect((await asking).via).toBe('page');
@@ -177,7 +178,7 @@ describe('while GitHub is down', () => {
   test('closing does not wait for an answer that never comes', async () => {
     there.faults.next('user', { kind: 'hang', stored: false });
     const github = open();
-    const asking = failureOf(github.keys('alice'));
+    const asking = awaitedLater(failureOf(github.keys('alice')));
     await expect.poll(() => there.asked.length).toBe(1);
     await github.close();
     expect((await asking).why).toContain('the bot is stopping');

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { eachTestHasContainer, expectKind, MARKER, node, openInstead, result } from '../../bascule-node/container.ts';
 import { OPEN_CONFIG } from '../../bascule-node/world.ts';
+import { awaitedLater } from '../../support/awaited-later.ts';
 
 /** Each verb of the node's program, apart from accounts and files. */
 eachTestHasContainer();
@@ -227,7 +228,7 @@ describe('ct.script', () => {
       put('proc/net/route', route);
       put('etc/apt/sources.list', '# http://old.invalid\ndeb http://packages.invalid/debian trixie main\n');
       put('etc/hosts', '10.1.0.5 packages.invalid\n');
-      const ran = result('ct.script', script);
+      const ran = awaitedLater(result('ct.script', script));
       await vi.waitFor(() => expect(asked('/proc/net/route')).toBeGreaterThan(1), 100_000);
       const chmodOnly = 1;
       expect(asked('/var/lib/bascule/scripts/run-1/script')).toBe(chmodOnly);

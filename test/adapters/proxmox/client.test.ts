@@ -2,6 +2,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { ProxmoxClient, type ProxmoxEvent } from '../../../adapters/proxmox/client.ts';
 import { Failed } from '../../../src/core/failure.ts';
+import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { connect, nobody, open, pinned, read, replay, token, write } from '../../support/fakes/proxmox-connection.ts';
 import { json, refusal } from '../../support/fakes/proxmox-recordings.ts';
@@ -210,7 +211,7 @@ test('a server that accepts but never shakes hands has certainly not got a write
 test('a connection that we close ourselves fails what still waits', async () => {
   const server = await replay(() => 'hang');
   const client = connect([server], pinned(server));
-  const question = failureOf(client.get(read));
+  const question = awaitedLater(failureOf(client.get(read)));
   await expect.poll(() => server.heard.length).toBe(1);
   await client.close();
   expect(await question).toMatchObject({ kind: 'internal' });

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { describe, expect, test } from 'vitest';
+import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { botKey, nodesAndShells, run } from '../../support/fakes/ssh-client.ts';
 import { answer, type Call, newKey, type ShellServerOptions } from '../../support/fakes/ssh-server.ts';
@@ -65,7 +66,7 @@ describe('through a jump host', () => {
     const { shell, gate } = await behind({
       behaviour: (call) => (held.length === 0 ? held.push(call) : answer(call, 'ok')),
     });
-    const failure = failureOf(shell.ask('ovh1', run()));
+    const failure = awaitedLater(failureOf(shell.ask('ovh1', run())));
     await expect.poll(() => held).toHaveLength(1);
     gate.cut();
     expect(await failure).toMatchObject(doubt);

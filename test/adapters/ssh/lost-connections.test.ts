@@ -1,5 +1,6 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
+import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { botKey, nodesAndShells, type Opened, probe, run } from '../../support/fakes/ssh-client.ts';
 import { answer, type Call, newKey, startSshServer } from '../../support/fakes/ssh-server.ts';
@@ -23,7 +24,9 @@ describe('a connection that dies', () => {
     const held: Call[] = [];
     const server = await node({ behaviour: (call) => held.push(call) });
     const { shell } = to(server);
-    const failures = Promise.all(['r1', 'r2', 'r3'].map((id) => failureOf(shell.ask('ovh1', run({}, id)))));
+    const failures = awaitedLater(
+      Promise.all(['r1', 'r2', 'r3'].map((id) => failureOf(shell.ask('ovh1', run({}, id))))),
+    );
     await expect.poll(() => held).toHaveLength(3);
     server.cut();
     for (const failure of await failures) expect(failure).toMatchObject(doubt);
@@ -83,7 +86,7 @@ describe('a connection that dies', () => {
     const held: Call[] = [];
     const server = await node({ behaviour: (call) => held.push(call) });
     const { shell } = to(server, { timings: { keepaliveMs: 20 } });
-    const failure = failureOf(shell.ask('ovh1', run()));
+    const failure = awaitedLater(failureOf(shell.ask('ovh1', run())));
     await expect.poll(() => held).toHaveLength(1);
     server.freeze();
     expect(await failure).toMatchObject(doubt);
@@ -93,9 +96,9 @@ describe('a connection that dies', () => {
     const held: Call[] = [];
     const server = await node({ behaviour: (call) => held.push(call) });
     const { shell } = to(server);
-    const running = ['r1', 'r2', 'r3'].map((id) => failureOf(shell.ask('ovh1', run({}, id))));
+    const running = ['r1', 'r2', 'r3'].map((id) => awaitedLater(failureOf(shell.ask('ovh1', run({}, id)))));
     await expect.poll(() => held).toHaveLength(3);
-    const waiting = failureOf(shell.ask('ovh1', run({}, 'r4')));
+    const waiting = awaitedLater(failureOf(shell.ask('ovh1', run({}, 'r4'))));
     await shell.close();
     for (const failure of await Promise.all(running)) expect(failure).toMatchObject(doubt);
     expect(await waiting).toMatchObject({ sent: 'no' });
@@ -111,7 +114,7 @@ describe('an answer that does not come', () => {
       behaviour: (call) => (call.request.id === 'r1' ? held.push(call) : answer(call, 'ok')),
     });
     const { shell, clock } = to(server);
-    const failure = failureOf(shell.ask('ovh1', run(), { seconds: 30 }));
+    const failure = awaitedLater(failureOf(shell.ask('ovh1', run(), { seconds: 30 })));
     await expect.poll(() => held).toHaveLength(1);
     const hungUp = new Promise((resolve) => held[0]!.channel.once('close', resolve));
     clock.pass(29_999);
@@ -127,7 +130,7 @@ describe('an answer that does not come', () => {
     const held: Call[] = [];
     const server = await node({ behaviour: (call) => (held.length === 0 ? held.push(call) : answer(call, 'mine')) });
     const { shell, clock } = to(server);
-    const failure = failureOf(shell.ask('ovh1', run(), { seconds: 1 }));
+    const failure = awaitedLater(failureOf(shell.ask('ovh1', run(), { seconds: 1 })));
     await expect.poll(() => held).toHaveLength(1);
     clock.pass(1000);
     expect(await failure).toMatchObject(doubt);
@@ -140,7 +143,7 @@ describe('an answer that does not come', () => {
     const { shell, clock } = to(server);
     await shell.ask('ovh1', run());
     server.freeze();
-    const failure = failureOf(shell.ask('ovh1', run()));
+    const failure = awaitedLater(failureOf(shell.ask('ovh1', run())));
     await expect.poll(() => clock.pending()).toContain(15_000);
     clock.pass(15_000);
     expect(await failure).toMatchObject(notSent);
@@ -174,7 +177,7 @@ describe('refused channels', () => {
   test('are asked for again, a little later each time', async () => {
     const server = await node({ refuseFirst: 3 });
     const { shell, clock } = to(server);
-    const asked = shell.ask('ovh1', run({ n: 1 }));
+    const asked = awaitedLater(shell.ask('ovh1', run({ n: 1 })));
     expect(await letPausesPass(clock, asked)).toEqual([50, 100, 200]);
     expect(await asked).toEqual({ n: 1 });
     expect(server.refusals).toBe(3);
@@ -184,7 +187,7 @@ describe('refused channels', () => {
   test('for ten seconds: then nothing was sent', async () => {
     const server = await node({ sessions: 0 });
     const { shell, clock } = to(server);
-    const failure = failureOf(shell.ask('ovh1', run()));
+    const failure = awaitedLater(failureOf(shell.ask('ovh1', run())));
     const pauses = await letPausesPass(clock, failure);
     expect(await failure).toMatchObject(notSent);
     expect(pauses.reduce((sum, ms) => sum + ms)).toBeLessThanOrEqual(10_000);
@@ -194,7 +197,9 @@ describe('refused channels', () => {
   test('of a node with few sessions lose no request', async () => {
     const server = await node({ sessions: 2 });
     const { shell, clock } = to(server, { timings: { refusedMs: 1e9, queueMs: 1e9 } });
-    const asked = Promise.all(Array.from({ length: 30 }, (_, n) => shell.ask('ovh1', probe({ n }, `p${n}`))));
+    const asked = awaitedLater(
+      Promise.all(Array.from({ length: 30 }, (_, n) => shell.ask('ovh1', probe({ n }, `p${n}`)))),
+    );
     await letPausesPass(clock, asked);
     expect(await asked).toEqual(Array.from({ length: 30 }, (_, n) => ({ n })));
     expect(server.calls).toHaveLength(30);
@@ -273,7 +278,9 @@ describe('no SSH there', () => {
         knocks += 1;
       }),
     );
-    const failures = Promise.all(['r1', 'r2', 'r3'].map((id) => failureOf(shell.ask('ovh1', run({}, id)))));
+    const failures = awaitedLater(
+      Promise.all(['r1', 'r2', 'r3'].map((id) => failureOf(shell.ask('ovh1', run({}, id))))),
+    );
     await expect.poll(() => knocks).toBe(1);
     clock.pass(10_000);
     for (const failure of await failures) expect(failure).toMatchObject(notSent);
@@ -298,7 +305,7 @@ describe('no SSH there', () => {
         knocks += 1;
       }),
     );
-    const failure = failureOf(shell.ask('ovh1', run()));
+    const failure = awaitedLater(failureOf(shell.ask('ovh1', run())));
     await expect.poll(() => knocks).toBe(1);
     await shell.close();
     expect(await failure).toMatchObject({ sent: 'no' });

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { afterEach, describe, expect, test } from 'vitest';
 import { FORCED_COMMAND, openSsh, type SshAccessOptions } from '../../../adapters/ssh/index.ts';
+import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { botKey, type Opened, openTo, probe, run, turnedClock } from '../../support/fakes/ssh-client.ts';
 import {
@@ -59,7 +60,9 @@ describe('requests and answers', () => {
     const { behaviour, held } = holding();
     const server = await node({ behaviour });
     const { shell } = to(server);
-    const answers = Promise.all(Array.from({ length: 40 }, (_, n) => shell.ask('ovh1', probe({ n }, `p${n}`))));
+    const answers = awaitedLater(
+      Promise.all(Array.from({ length: 40 }, (_, n) => shell.ask('ovh1', probe({ n }, `p${n}`)))),
+    );
     for (let done = 0; done < 40; done += 1) {
       await expect.poll(() => held.length).toBeGreaterThan(0);
       const call = held.shift()!;
@@ -74,9 +77,9 @@ describe('requests and answers', () => {
     const { behaviour, held } = holding();
     const server = await node({ behaviour });
     const { shell } = to(server);
-    const work = Promise.all([1, 2, 3, 4, 5].map((n) => shell.ask('ovh1', run({}, `r${n}`))));
+    const work = awaitedLater(Promise.all([1, 2, 3, 4, 5].map((n) => shell.ask('ovh1', run({}, `r${n}`)))));
     await expect.poll(() => held.length).toBe(3);
-    const look = shell.ask('ovh1', probe({}, 'look'));
+    const look = awaitedLater(shell.ask('ovh1', probe({}, 'look')));
     await expect.poll(() => held.length).toBe(4);
     expect(held.map((call) => call.request.id)).toEqual(['r1', 'r2', 'r3', 'look']);
     answer(held[3]!, 'seen');
@@ -93,7 +96,7 @@ describe('requests and answers', () => {
     const { behaviour, held } = holding();
     const server = await node({ behaviour });
     const { shell, clock } = to(server);
-    const work = [1, 2, 3].map((n) => shell.ask('ovh1', run({}, `r${n}`), { seconds: 600 }));
+    const work = [1, 2, 3].map((n) => awaitedLater(shell.ask('ovh1', run({}, `r${n}`), { seconds: 600 })));
     await expect.poll(() => held.length).toBe(3);
     const fourth = shell.ask('ovh1', run({}, 'r4'));
     clock.pass(60_000);
