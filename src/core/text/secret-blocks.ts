@@ -22,7 +22,7 @@ const MAX_LINES_BETWEEN = 3;
 /** A journal or a task puts a time or a level before each line, and YAML an indent. */
 const lastWordOf = (line: string): string => line.slice(line.lastIndexOf(' ') + 1);
 
-/** A checksum is not such a line: in hex its letters have one case, and in base64 it ends with `=`. */
+/** A checksum is not such a line: in hex its letters have one case, and in base64 all but SHA-384 end with `=`. */
 function isFullKeyLine(line: string): boolean {
   const word = lastWordOf(line);
   return KEY_LINE_WIDTHS.includes(word.length) && /^[A-Za-z0-9+/]+$/.test(word) && hasBothCases(word);
@@ -74,9 +74,15 @@ export interface OpenSecretBlock {
 /** This matches a line of one word at most, behind the times, levels and names that a log puts before it. */
 const ONE_WORD = /^(?:\S*[\d:\]] +)*\S*$/;
 
+/** Behind any other words, a line of a key is known by its length, and its short last line by its letters. */
+function hasKeyText(line: string): boolean {
+  const word = lastWordOf(line.trim());
+  return /[A-Za-z0-9+/]{60}/.test(line) || (/^[A-Za-z0-9+/]{12,}={0,2}$/.test(word) && hasBothCases(word));
+}
+
 /** A key may never end, as when its program is killed. So sentences pass, which may say why a task failed. */
 const OPEN_KEY: OpenSecretBlock = {
-  holds: (line) => (ONE_WORD.test(line.trim()) || /[A-Za-z0-9+/]{60}/.test(line)) && !secretBlockOpenedBy(line),
+  holds: (line) => (ONE_WORD.test(line.trim()) || hasKeyText(line)) && !secretBlockOpenedBy(line),
   endsAt: (line) => line.includes('Private-MAC: ') || blockMarksIn(line).some(isEndMark),
 };
 

@@ -34,6 +34,9 @@ describe('however the polls divide a log, nothing is passed on', () => {
       'a key': [...KEY, END],
       'a key that the hook of a backup prints': [...KEY, END].map((line) => `INFO: ${line}`),
       'a key in the log of a move': [...KEY, END].map((line) => `2026-12-22 19:23:38 [ovh2] ${line}`),
+      'a key behind other words': [...KEY.slice(0, -1), 'HUNTER2xaB3/aQ==', END].map(
+        (line) => `Dec 22 19:23:38 web hook[7]: ${line}`,
+      ),
       'a key after a certificate': ['-----BEGIN CERTIFICATE-----', '-----END CERTIFICATE-----', ...KEY, END],
       'a key of PuTTY': ['Private-Lines: 3', ...body, 'Private-MAC: 0'],
       'a login of OpenVPN': ['<auth-user-pass>', 'bob', 'HUNTER2x and more', '</auth-user-pass>'],
