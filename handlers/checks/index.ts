@@ -70,9 +70,6 @@ export const checks: readonly PlanCheck[] = [
   canRunThereCheck,
   haCanStartCheck,
 
-  // What else takes effect with it.
-  pendingSettingsCheck,
-
   // Who else depends on a guest or a node.
   gatewayCheck,
   leavesGatewayCheck,
@@ -103,4 +100,7 @@ export const checks: readonly PlanCheck[] = [
   // Who gets access.
   fileAccessCheck,
   fileCopiesCheck,
+
+  // What else takes effect. This comes last, so that a line for each of many guests pushes no danger off the card.
+  pendingSettingsCheck,
 ];
