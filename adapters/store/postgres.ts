@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { CompiledQuery, type DatabaseConnection, Kysely, PostgresDialect } from 'kysely';
+import { Kysely, PostgresDialect } from 'kysely';
 import type pg from 'pg';
 import { trustMachineCas } from '../../src/core/network/machine-cas.ts';
 import { asStoreNotOpened } from './postgres-problems.ts';
@@ -61,14 +61,31 @@ export async function connectPostgresClient(url: string): Promise<pg.Client> {
 export function openPostgres(url: string): { db: Kysely<Tables>; pool: pg.Pool } {
   const pool = new (loadPg().Pool)({ ...connectionOptions(url), max: 8 });
   const releasedAt = new WeakMap<pg.PoolClient, number>();
+  const withSettings = new WeakSet<pg.PoolClient>();
   pool.on('error', ignoreError);
   pool.on('connect', (client) => client.on('error', ignoreError));
   pool.on('release', (_error, client) => releasedAt.set(client, performance.now()));
+
+  /**
+   * This is not left to Kysely's `onCreateConnection`, which never gives back a connection for which it has failed. The
+   * pool would then wait for that one forever when it closes.
+   */
+  async function applySettings(client: pg.PoolClient): Promise<pg.PoolClient> {
+    try {
+      await client.query(SESSION_SETTINGS);
+    } catch (error) {
+      client.release(true);
+      throw error;
+    }
+    withSettings.add(client);
+    return client;
+  }
 
   /** A proxy may cut an idle connection in the moment in which it is used, and a failed write ends the bot. */
   async function connect(): Promise<pg.PoolClient> {
     for (;;) {
       const client = await pool.connect();
+      if (!withSettings.has(client)) return applySettings(client);
       const now = performance.now();
       if (now - (releasedAt.get(client) ?? now) < TRY_AFTER_IDLE_MS) return client;
       try {
@@ -79,11 +96,8 @@ export function openPostgres(url: string): { db: Kysely<Tables>; pool: pg.Pool }
       }
     }
   }
-  const onCreateConnection = async (connection: DatabaseConnection) => {
-    await connection.executeQuery(CompiledQuery.raw(SESSION_SETTINGS));
-  };
   const triedPool = { connect, end: () => pool.end(), options: pool.options };
-  return { db: new Kysely<Tables>({ dialect: new PostgresDialect({ pool: triedPool, onCreateConnection }) }), pool };
+  return { db: new Kysely<Tables>({ dialect: new PostgresDialect({ pool: triedPool }) }), pool };
 }
 
 export interface LockSession {

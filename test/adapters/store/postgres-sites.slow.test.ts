@@ -118,6 +118,14 @@ describe.skipIf(!started)('PostgreSQL', () => {
     });
   });
 
+  test('a connection of the pool that breaks at its first statement is given back, so that the store can close', async () => {
+    const line = await startBreakingLine(await postgres.fresh());
+    await Promise.all([
+      line.breakAt('set tcp_keepalives_idle', 'it is cut'),
+      expect(openStore({ url: line.url })).rejects.toMatchObject({ failure: { kind: 'unavailable' } }),
+    ]);
+  });
+
   test('a question for the lead that gets no answer is given up, and the next one is answered', async () => {
     const line = await startBreakingLine(await postgres.fresh());
     const store = await useStore(line.url);
