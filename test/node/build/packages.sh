@@ -12,9 +12,10 @@ unset APT_CONFIG
 
 both=(acl attr curl dbus iproute2 libcap2-bin nginx-light openssh-client openssh-server openssl passwd procps sudo
   systemd-sysv)
-node=(busybox-static chrony corosync corosync-qdevice corosync-qnetd e2fsprogs gdisk iputils-ping kmod libatomic1 lvm2
-  lxc multipath-tools nfs-kernel-server nftables open-iscsi openvpn openvswitch-switch parted perl psmisc smartmontools
-  tgt thin-provisioning-tools udev uidmap wireguard-tools zfs-zed zfsutils-linux)
+node=(btrfs-progs busybox-static chrony corosync corosync-qdevice corosync-qnetd e2fsprogs gdisk iputils-ping kmod
+  libatomic1 lvm2 lxc lzop multipath-tools nfs-kernel-server nftables open-iscsi openvpn openvswitch-switch parted perl
+  psmisc qemu-guest-agent smartmontools tgt thin-provisioning-tools udev uidmap wireguard-tools zfs-zed zfsutils-linux
+  zstd)
 
 install() {
   local archive=$1
@@ -24,4 +25,4 @@ install() {
     bookworm "$archive" - < "$sources"
 }
 install node.tar "${both[@]}" "${node[@]}"
-install container.tar "${both[@]}"
+install container.tar "${both[@]}" qemu-guest-agent
