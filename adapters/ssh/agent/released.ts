@@ -131,6 +131,21 @@ const RELEASED_PROGRAMS: readonly ReleasedAgent[] = [
       'update.status', 'zfs.snapshots',
     ],
   },
+  {
+    version: '1.8.0',
+    sha256: '15f02eb49cd27e2f684653b33744520dbeb1b75f98245ea08ffaf90aeb1913f2',
+    // biome-ignore format: this is a table
+    verbs: [
+      'backup.add', 'backup.cover', 'backup.remove', 'backup.retention', 'backup.schedule', 'ceph.noout', 'ct.detach',
+      'ct.features', 'ct.keys.set', 'ct.ports', 'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure',
+      'ct.user.remove', 'ct.users', 'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack',
+      'file.versions', 'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule',
+      'ha.set', 'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance', 'proxy.certificate',
+      'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites', 'quorum.facts', 'script.run', 'setup.facts',
+      'system.facts', 'unit.log', 'unit.restart', 'update.check', 'update.install', 'update.list', 'update.refresh',
+      'update.status', 'vm.discard', 'zfs.snapshots',
+    ],
+  },
 ];
 
 export const releasedAgent = (sha256: string): ReleasedAgent | undefined =>
