@@ -55,6 +55,7 @@ export const fileRestore = defineCommand({
   result,
 });
 
+const HOW_TO_REPLACE = 'To put it in place instead, ask again with overwrite:yes.';
 const NEEDS_RESTART = 'A service that uses the old one needs a restart to see the restored one.';
 
 /** The node program copies for at most half an hour, and then puts the copy in place. */
@@ -63,6 +64,7 @@ const TIMEOUT = 40 * MINUTE;
 function preview(plan: Plan<FileRestoreIntent>): Card {
   const { intent } = plan;
   const lines = [describePlacement(intent)];
+  if (!intent.inPlace) lines.push(HOW_TO_REPLACE);
   if (intent.onNode !== undefined)
     lines.push(`It is in a bind mount: this changes ${intent.onNode} of ${intent.node} itself.`);
   lines.push(`${intent.keeps}.`, ...rootOnlyLines(intent));
@@ -75,7 +77,18 @@ function result(plan: Plan<FileRestoreIntent>, run: RunRecord): Card {
   const { intent } = plan;
   const lines = [...resultLines(plan, run), ...loadedCopyWarnings(plan)];
   if (intent.replaces) lines.push(NEEDS_RESTART);
-  return resultCard(`Restored: ${intent.path} in ${intent.guest}, from ${intent.from}`, run, lines);
+  if (!intent.inPlace) lines.push(HOW_TO_REPLACE);
+  return resultCard(resultTitle(intent), run, lines);
+}
+
+function resultTitle({ path, guest, from, inPlace, replaces }: FileRestoreIntent): string {
+  if (!inPlace) return `Copy saved, ${path} unchanged: ${guest}, from ${from}`;
+  return `${replaces ? 'Replaced' : 'Restored'}: ${path} in ${guest}, from ${from}`;
+}
+
+function planVerb(inPlace: boolean, replaces: boolean): string {
+  if (!inPlace) return 'Save a copy of';
+  return replaces ? 'Replace' : 'Restore';
 }
 
 async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanBody<FileRestoreIntent>> {
@@ -109,7 +122,7 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
-    title: `Restore ${shown} of ${label} from ${version.from}`,
+    title: `${planVerb(inPlace, replaces)} ${shown} of ${label} from ${version.from}`,
     intent: {
       guest: label,
       node: guest.node,

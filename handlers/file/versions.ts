@@ -1,5 +1,4 @@
 import type { CommandOffer } from '../../src/core/card.ts';
-import type { Guest } from '../../src/core/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
@@ -9,6 +8,7 @@ import { displayPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { ctOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
+import { restoreOffers, versionOptions } from './restore/offers.ts';
 import { fileInBindMountLines, mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
 import {
   type FoundVersions,
@@ -74,10 +74,16 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
     listedVersions,
     listed.map(([, label]) => label),
   );
+  const rows = withUnopenedLabels(perContent);
+  const unopened = versions.filter(isUnopened).length;
   const tooOld = versions.length - kept.length - alike;
   const firstTooOld = tooOld > 0 ? versions[Math.max(...kept) + 1] : undefined;
   const newestLeftOut = Math.max(firstTooOld?.taken ?? 0, found.unopened ?? 0);
   const lines = [...searchLines(found), ...notComparedLines(listedVersions, perContent)];
+  if (unopened > 0)
+    lines.push(
+      `Not opened yet, since that takes time: ${unopened}. The one that you choose is opened, and may lack it.`,
+    );
   if (newestLeftOut > 0) lines.push(`Older versions: ${olderVersionsCommand(guest, path, newestLeftOut + 1, context)}`);
 
   const mayReadContents = context.may('file.contents', guest) && !mayHoldSecrets(path, found);
@@ -89,31 +95,33 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
     details.push(`Without it: ${countOf(found.absent, 'snapshot')} or ${found.absent === 1 ? 'backup' : 'backups'}`);
 
   return {
-    title: `${countVersions(labels)} of ${displayPath(path)} in ${guestLabel(guest)}${limit}`,
-    tone: found.missing.length > 0 || found.versions[0]?.source !== 'live' ? 'warning' : 'plain',
+    title: `${countVersions(labels, unopened)} of ${displayPath(path)} in ${guestLabel(guest)}${limit}`,
+    tone: found.obstacle || found.missing.length > 0 || found.versions[0]?.source !== 'live' ? 'warning' : 'plain',
     lines,
     table: {
       columns: ['Version', 'Changed', 'Size', 'From'],
-      rows: perContent.map(([version, label]) => tableRow(version, label, context)),
+      rows: rows.map(([version, label]) => tableRow(version, label, context)),
     },
     details,
     footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteIfNeeded(suggestedVersion(versions, labels))}`,
-    offers: versionOffers(perContent, { guest, path, mayReadContents }, context),
+    offers: versionOffers(rows, found, { path, mayReadContents }, context),
     private: true,
   };
 }
 
 /** Counts the contents that surely differ or, when none could be compared, all versions. */
-function countVersions(labels: readonly string[]): string {
+function countVersions(labels: readonly string[], unopened: number): string {
   const different = new Set(labels.filter((label) => label !== '' && !label.endsWith('?'))).size;
-  if (different > 0) return countOf(different, 'version');
-  return countOf(labels.length, 'possible version');
+  if (different === 0) return countOf(labels.length, 'possible version');
+  if (unopened > 0) return countOf(different + unopened, 'possible version');
+  return countOf(different, 'version');
 }
 
 /** These lines say what the search ran into, and what it could not check. */
 function searchLines(found: FoundVersions): readonly string[] {
   const lines: string[] = [];
-  if (isDeleted(found)) lines.push('There is no current version.');
+  if (found.isDeleted) lines.push('There is no current version.');
+  if (found.obstacle) lines.push(`${found.obstacle.why}.`, `Next: ${found.obstacle.next}`);
   lines.push(...fileInBindMountLines(found));
   for (const { from, why, real } of found.troubles.slice(0, 3)) {
     const realPath = real ? `, real path ${real}` : '';
@@ -128,43 +136,58 @@ const MAX_OFFERED = 2;
 
 /** The buttons compare and restore the newest older contents, as far as the asker may and the bot can. */
 function versionOffers(
-  perContent: readonly (readonly [SourcedVersion, string])[],
-  {
-    guest,
-    path,
-    mayReadContents,
-  }: { readonly guest: Guest; readonly path: FilePath; readonly mayReadContents: boolean },
+  rows: readonly Row[],
+  { guest, isDeleted = false, obstacle, failure }: FoundVersions,
+  { path, mayReadContents }: { readonly path: FilePath; readonly mayReadContents: boolean },
   { mayRun, nodes }: ReadContext,
 ): readonly CommandOffer[] {
-  const [current] = perContent;
-  const older = perContent.filter(
-    ([{ source, type }, label]) => source !== 'live' && type !== 'unread' && label !== '',
-  );
-  const canCompare = mayReadContents && current?.[0].source === 'live';
-  const canRestore = nodes.has(guest.node) && mayRun('file restore');
-  return older.slice(0, MAX_OFFERED).flatMap(([{ name }, label]) => {
-    const version = older.length > 1 ? ` ${label.replace('?', '')}` : '';
-    const options = {
-      vmid: String(guest.vmid),
-      path: 'path' in path ? path.path : `base64:${path.pathBase64}`,
-      from: name,
-    };
-    const offers: CommandOffer[] = [];
-    if (canCompare)
-      offers.push({ label: version ? `Compare${version}` : 'Show difference', command: 'file show', options });
-    if (canRestore) offers.push({ label: `Restore${version}…`, command: 'file restore', options });
-    return offers;
+  const older = rows.filter(([{ source }, label]) => source !== 'live' && label !== '');
+  // What is known to differ comes before what may not even hold the file.
+  const offered = older.toSorted(([a], [b]) => Number(isUnopened(a)) - Number(isUnopened(b))).slice(0, MAX_OFFERED);
+  const hasCurrent = rows[0]?.[0].source === 'live';
+  const canRestore = !obstacle && !failure && nodes.has(guest.node) && mayRun('file restore');
+  const offers: CommandOffer[] = [];
+  for (const [version, rowLabel] of offered) {
+    const label = older.length > 1 ? rowLabel.replace('?', '') : undefined;
+    const options = versionOptions(guest, path, version.name);
+    if (isUnopened(version) && mayRun('file show'))
+      offers.push({ label: `Open ${rowLabel}`, command: 'file show', options });
+    else if (mayReadContents && hasCurrent)
+      offers.push({ label: label ? `Compare ${label}` : 'Show difference', command: 'file show', options });
+    if (canRestore) offers.push(...restoreOffers(options, isDeleted, label));
+  }
+  return [...offers, ...(obstacle?.offers ?? []).filter(({ command }) => mayRun(command))];
+}
+
+/** A version with its label. */
+type Row = readonly [SourcedVersion, string];
+
+const isUnopened = ({ type }: SourcedVersion): boolean => type === 'unopened';
+
+/** So many unopened snapshots get a row, and as many backups. The details name the others. */
+const MAX_UNOPENED_ROWS = 4;
+
+/** Labels what is not opened as `backup 1` or `snapshot 1`, so that a button can name it. */
+function withUnopenedLabels(rows: readonly Row[]): readonly Row[] {
+  const counts = new Map<string, number>();
+  return rows.flatMap(([version, label]): Row[] => {
+    if (!isUnopened(version)) return [[version, label]];
+    const number = (counts.get(version.source) ?? 0) + 1;
+    counts.set(version.source, number);
+    return number > MAX_UNOPENED_ROWS ? [] : [[version, `${version.source} ${number}`]];
   });
 }
 
 /** Each content has one row, which says where to take it from. A version that cannot be compared has its own. */
 function tableRow(version: SourcedVersion, label: string, { clock, zone }: ReadContext): readonly string[] {
-  const { mtime, source } = version;
+  const { mtime, name, source, taken } = version;
+  const dayOf = (seconds: number) => formatDayNear(toMs(seconds), clock.now(), zone);
+  if (isUnopened(version)) return [label, `before ${dayOf(taken)}`, 'not opened', name];
   return [
     label || fallbackLabel(version),
-    mtime === undefined ? '' : formatDayNear(toMs(mtime), clock.now(), zone),
+    mtime === undefined ? '' : dayOf(mtime),
     sizeOf(version),
-    source === 'live' ? '' : version.name,
+    source === 'live' ? '' : name,
   ];
 }
 
@@ -182,6 +205,7 @@ function detailLine(version: SourcedVersion, label: string, showsHashes: boolean
 
 function fallbackLabel({ type }: SourcedVersion): string {
   if (type === 'unread') return 'not checked';
+  if (type === 'unopened') return 'not opened';
   return type === 'file' ? '?' : type;
 }
 
@@ -192,16 +216,6 @@ function describeUnlisted(alike: number, tooOld: number): string {
   if (alike === 0) return `${tooOld} older`;
   const same = `${alike} with the same content as those before and after them`;
   return tooOld > 0 ? `${same}, ${tooOld} even older` : same;
-}
-
-/** Whether the container's node was asked, and has no current version. */
-function isDeleted({ versions, failure, troubles }: FoundVersions): boolean {
-  return (
-    failure === undefined &&
-    !troubles.some(({ from }) => from === 'live') &&
-    versions.some(({ source }) => source === 'snapshot') &&
-    !versions.some(({ source, type }) => source === 'live' || type === 'unread')
-  );
 }
 
 /** The footer suggests the newest version that differs from the first, or else the last in the list. */

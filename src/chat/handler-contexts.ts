@@ -13,7 +13,7 @@ import { botHome } from '../config/bot-home.ts';
 import { configuredSites } from '../config/sites.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import type { ClusterConnection, Guest, VisibleCluster } from '../core/cluster.ts';
-import type { Command, CommandContext, ReadContext, RequestHistory } from '../core/command.ts';
+import type { Command, CommandContext, ReadContext, RequestHistory, ShowProgress } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import { redactHiddenGuestsInJson } from '../core/guest-visibility.ts';
 import type { JudgedGuest } from '../core/guests.ts';
@@ -115,7 +115,13 @@ export class HandlerContexts {
     };
   }
 
-  readContext(command: Command, person: Person, place: ChatPlace, cluster: string | undefined): ReadContext {
+  readContext(
+    command: Command,
+    person: Person,
+    place: ChatPlace,
+    cluster: string | undefined,
+    showProgress?: ShowProgress,
+  ): ReadContext {
     const { clusters, config, github, judge, people, planning, readOnly, registry, store } = this.#parts;
     const scene = planning.scene(person, place, cluster ?? '');
     const kept = recordsWithCurrentIds(store, people);
@@ -140,6 +146,7 @@ export class HandlerContexts {
       });
     return {
       ...this.askContext(person, place, cluster),
+      showProgress,
       get reader() {
         reader ??= planning.viewFor(person, place, requireCluster().reader());
         return reader;

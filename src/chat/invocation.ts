@@ -1,5 +1,6 @@
 import type { ParsedCommand } from '../commands/parse.ts';
 import type { IncomingCommand } from '../core/chat.ts';
+import type { ShowProgress } from '../core/command.ts';
 import { NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
 import type { Person } from '../core/person.ts';
 import type { NewAuditEntry } from '../core/store.ts';
@@ -33,6 +34,17 @@ export interface DispatchTools {
 export async function nodeOrdersFor({ cluster }: CommandInvocation, { incidents }: ChatParts): Promise<NodeOrders> {
   if (cluster === undefined) return NO_ORDERS;
   return incidents.orders(cluster);
+}
+
+/** The work goes on when its progress cannot be delivered. */
+export function progressFor({ ask }: CommandInvocation, { log }: ChatParts): ShowProgress {
+  return async (card) => {
+    try {
+      await ask.reply({ ...card, private: true });
+    } catch (error) {
+      log.warn({ error: String(error) }, 'the progress of a command could not be delivered');
+    }
+  };
 }
 
 export async function auditNotRun(

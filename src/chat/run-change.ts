@@ -6,7 +6,7 @@ import type { Person } from '../core/person.ts';
 import { againIfReservationLost } from '../requests/reservation-lost.ts';
 import { assertRolesKnownUnlessStopping } from './command-guards.ts';
 import type { ChatParts } from './dependencies.ts';
-import type { CommandInvocation, DispatchTools } from './invocation.ts';
+import { type CommandInvocation, type DispatchTools, progressFor } from './invocation.ts';
 import { earlyDenial, refuseByPolicy, replyNotAllowed } from './policy-refusals.ts';
 
 export async function runChangeCommand(
@@ -26,7 +26,12 @@ export async function runChangeCommand(
   const reply = asked.isFromButton ? undefined : ask.reply;
   const submitter = { person, actor: ask.actor, place: ask.place, reply };
   const submitted = await againIfReservationLost(async () => {
-    const plan = await planning.plan(command, values, { person, place: ask.place, cluster: asked.cluster ?? '' });
+    const plan = await planning.plan(command, values, {
+      person,
+      place: ask.place,
+      cluster: asked.cluster ?? '',
+      showProgress: progressFor(asked, tools.parts),
+    });
     if (plan.target.vmid !== undefined) {
       const exceeded = tools.limits.countGuestChange(person.id, plan.cluster, plan.target.vmid);
       if (exceeded) throw new Failed(exceeded.failure);

@@ -4,7 +4,14 @@ import { applyOrdersToCard } from '../core/keep-off.ts';
 import type { PolicyVerdict } from '../core/policy.ts';
 import type { ChatParts } from './dependencies.ts';
 import { askEveryCluster } from './every-cluster.ts';
-import { auditBody, auditHeader, type CommandInvocation, type DispatchTools, nodeOrdersFor } from './invocation.ts';
+import {
+  auditBody,
+  auditHeader,
+  type CommandInvocation,
+  type DispatchTools,
+  nodeOrdersFor,
+  progressFor,
+} from './invocation.ts';
 import { storeOfferButtons, withActions } from './offer-buttons.ts';
 import { earlyDenial, refuseByPolicy } from './policy-refusals.ts';
 import { withWholeOutput } from './whole-output.ts';
@@ -52,7 +59,7 @@ async function getAnswer(
   const values = checkOptions(parsed, tools.root);
   const answered = await command.answer(
     values as never,
-    tools.contexts.readContext(command, person, ask.place, cluster),
+    tools.contexts.readContext(command, person, ask.place, cluster, progressFor(asked, tools.parts)),
   );
   // The card of an alert already respects the orders to keep a node off, and may be the one that gives them.
   if (command.needsCluster === false) return answered;

@@ -1,4 +1,5 @@
 import type { AuditFilter } from './audit-chain.ts';
+import type { Card } from './card.ts';
 import type { MenuEntry } from './chat.ts';
 import type { Clock } from './clock.ts';
 import type { ClusterReader, Guest, GuestDetail, VisibleCluster } from './cluster.ts';
@@ -31,7 +32,12 @@ export interface CommandContext {
   readonly root: string;
   /** The IANA time zone of the cluster, or of the bot if there is no cluster. */
   readonly zone: string;
+  /** It is there while a person waits for an answer or a plan. */
+  readonly showProgress?: ShowProgress | undefined;
 }
+
+/** Shows the asker alone a card ahead of the answer. Each is a new message, so there should be few. It never throws. */
+export type ShowProgress = (card: Card) => Promise<void>;
 
 /** What commands need to know about the monitoring of a cluster. */
 export interface MonitoringSetup {

@@ -26,7 +26,7 @@ import { isRiskAbove } from '../core/changes/risk.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
-import type { ChangeCommand, PlanContext, RequestHistory } from '../core/command.ts';
+import type { ChangeCommand, PlanContext, RequestHistory, ShowProgress } from '../core/command.ts';
 import type { Defaults } from '../core/defaults.ts';
 import { fail } from '../core/failure.ts';
 import type { Github } from '../core/github.ts';
@@ -188,7 +188,14 @@ export class Planning {
   async plan(
     command: ChangeCommand,
     values: Readonly<Record<string, unknown>>,
-    asking: { person: Person; place: ChatPlace; cluster: string; except?: string; previous?: Plan },
+    asking: {
+      person: Person;
+      place: ChatPlace;
+      cluster: string;
+      except?: string;
+      previous?: Plan;
+      showProgress?: ShowProgress;
+    },
   ): Promise<Plan> {
     const { clusters, clock, config, github, people, store } = this.#parts;
     const connection = clusters.get(asking.cluster);
@@ -213,6 +220,7 @@ export class Planning {
       bot: botHome(config),
       reserved: await store.reserved(asking.cluster, asking.except),
       underWay: () => (underWay ??= plansUnderWay(store, asking.cluster, asking.except)),
+      showProgress: asking.showProgress,
       previous: asking.previous,
       heldBack: asking.person.automation ? this.heldBack(asking.person, asking.place, asking.cluster) : undefined,
       nodes: this.nodes(asking.cluster),

@@ -12,7 +12,7 @@ const COMES_TO: readonly (readonly [step: string, shown?: string])[] = [
   ['Ask for one, with SSH access for Alice', 'create CT 105 hello on ovh1'],
   ['Approve it as Oscar', 'ssh -J bascule-jump@ovh1.example.org alice@10.1.0.105'],
   ['Find its older versions', 'manual-by-admin'],
-  ['Restore one, then press Run it', 'Restored: /etc/nginx/nginx.conf'],
+  ['Restore one, then press Run it', 'Copy saved, /etc/nginx/nginx.conf unchanged'],
   ['Let a log fill the disk of container 102', 'Run prune-logs in 102'],
   ['Press Run prune-logs in 102', 'run script prune-logs in CT 102 off-query'],
   ['Approve the script as Oscar', 'Script OK: prune-logs in CT 102 off-query'],

@@ -64,7 +64,7 @@ test.each(['stopped', 'running'])(
     await oscar.reads(`REPLACES the current ${CONF}`);
     await nina.clicks('Approve', 'restore');
     const { id } = await world.becomes('done', 'file restore');
-    await oscar.reads(`Restored: ${CONF}`);
+    await oscar.reads(`Replaced: ${CONF}`);
     expect(await texts()).toBe('root now\ndata then\n');
 
     await oscar.says(`file undo run:${id}`);

@@ -107,7 +107,7 @@ test('only root can read what lies beside, and an undo opens the previous one ag
   expect(modeOf(beside(SECRET, 'restored'))).toBe('600');
 
   const folder = await restore('/var/www/html');
-  await world.oscar.clicks('Run it', 'restore /var/www/html of');
+  await world.oscar.clicks('Run it', 'save a copy of /var/www/html of');
   await ends(folder.id);
   expect(modeOf(beside('/var/www/html', 'restored'))).toBe('700');
 

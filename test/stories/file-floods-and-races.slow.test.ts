@@ -59,7 +59,7 @@ describe('while a restore is under way', () => {
     expect((await world.becomes('failed', 'file restore')).note).toContain('is another one now (guid 4711)');
     expect(text()).toBe(before);
     await oscar.reads(
-      'FAILED: restore /etc/nginx/nginx.conf',
+      'FAILED: replace /etc/nginx/nginx.conf',
       'Next: list the versions again',
       'There is nothing to clean up',
     );

@@ -173,7 +173,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await steps.nth(6).click();
     await page.keyboard.press('Enter');
     await press(page, 'Restore', 'Run it');
-    await shows(page, 'Restored: /etc/nginx/nginx.conf');
+    await shows(page, 'Copy saved, /etc/nginx/nginx.conf unchanged');
     await steps.nth(7).click();
     await shows(page, 'Disk FULL', 'Run prune-logs in 102');
     await steps.nth(8).click();

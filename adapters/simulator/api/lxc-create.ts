@@ -251,7 +251,7 @@ async function buildContainer(
 
 function volumeName({ id, type }: SimulatedStorage, vmid: number, disk: number): { volid: string; format: string } {
   if (type === 'zfspool') return { volid: `${id}:subvol-${vmid}-disk-${disk}`, format: 'subvol' };
-  if (type === 'rbd' || type === 'lvmthin') return { volid: `${id}:vm-${vmid}-disk-${disk}`, format: 'raw' };
+  if (['rbd', 'lvm', 'lvmthin'].includes(type)) return { volid: `${id}:vm-${vmid}-disk-${disk}`, format: 'raw' };
   return { volid: `${id}:${vmid}/vm-${vmid}-disk-${disk}.raw`, format: 'raw' };
 }
 

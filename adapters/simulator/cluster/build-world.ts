@@ -276,7 +276,7 @@ function rootVolume(spec: GuestSpec, kind: SimulatedGuest['kind'], storage: Simu
   const zfs = storage.type === 'zfspool';
   const isSubvolume = kind === 'lxc' && zfs;
   const name = `${isSubvolume ? 'subvol' : 'vm'}-${spec.vmid}-disk-0`;
-  const isFile = !zfs && storage.type !== 'rbd' && storage.type !== 'lvmthin';
+  const isFile = ['dir', 'nfs', 'btrfs'].includes(storage.type);
   const volid = isFile ? `${storage.id}:${spec.vmid}/${name}.raw` : `${storage.id}:${name}`;
   return {
     volid,
@@ -329,6 +329,6 @@ function guestConfig(
 }
 
 function defaultPath({ id, type }: StorageSpec): string | undefined {
-  if (type !== 'dir' && type !== 'nfs') return undefined;
+  if (!['dir', 'nfs', 'btrfs'].includes(type)) return undefined;
   return `/mnt/pve/${id}`;
 }

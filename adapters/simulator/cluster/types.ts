@@ -74,8 +74,8 @@ export interface MappingSpec {
 
 export interface StorageSpec {
   id: string;
-  /** Proxmox's type. Only `zfspool` replicates; `dir` has no snapshots. */
-  type: 'dir' | 'zfspool' | 'btrfs' | 'lvmthin' | 'nfs' | 'rbd' | 'pbs';
+  /** Proxmox's type. Only `zfspool` replicates; containers on `dir`, `nfs` and `lvm` have no snapshots. */
+  type: 'dir' | 'zfspool' | 'btrfs' | 'lvm' | 'lvmthin' | 'nfs' | 'rbd' | 'pbs';
   content: string[];
   shared?: boolean;
   /** Nodes that have it; all when missing. */

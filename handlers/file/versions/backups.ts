@@ -94,24 +94,18 @@ export async function findVersionInBackup(
   const { reader } = context;
   const parent = splitPath(path);
   if (!parent || 'pathBase64' in parent.folder) return undefined;
-  const { storage, volid, at } = backup;
+  const { storage, volid } = backup;
   const node = await nodeForBackupQueries(guest, context);
   const found = await reader.backupFiles(node, storage, volid, parent.folder.path).catch(emptyIfNotFound);
   const entry = found.find(({ name }) => Buffer.from(name).equals(parent.name));
   if (!entry) return undefined;
-  return {
-    name: backupVersionName(backup),
-    source: 'backup',
-    node,
-    from: volid,
-    kind: 'backup',
-    taken: at,
-    storage,
-    volid,
-    type: entry.type,
-    size: entry.size,
-    mtime: entry.mtime,
-  };
+  return { ...unopenedBackup(backup, node), type: entry.type, size: entry.size, mtime: entry.mtime };
+}
+
+export function unopenedBackup(backup: Backup, node: string): SourcedVersion {
+  const { storage, volid, at } = backup;
+  const name = backupVersionName(backup);
+  return { name, source: 'backup', node, from: volid, kind: 'backup', taken: at, storage, volid, type: 'unopened' };
 }
 
 /** A folder that is not in the backup holds no files. */

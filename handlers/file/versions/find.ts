@@ -9,6 +9,7 @@ import { describeNodeRefusal } from '../../cards/node-refusals.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { displayPath, locateOnVolume, type PathOnVolume, typedPath } from '../../guest/file-paths.ts';
 import { snapshotMadeBy } from '../../guest/snapshots.ts';
+import type { RestoreObstacle } from '../restore/offers.ts';
 import { type BackupFileVersions, findVersionsInBackups } from './backups.ts';
 import {
   type ReplicaVersions,
@@ -20,7 +21,7 @@ import {
 
 /** These functions find the versions of a container's file, and say which sources could not be asked. */
 
-export type FileReadContext = Pick<ReadContext, 'reader' | 'nodes' | 'root'>;
+export type FileReadContext = Pick<ReadContext, 'reader' | 'nodes' | 'root' | 'clock' | 'showProgress'>;
 
 export interface FoundVersions extends MountSharing {
   readonly guest: Guest;
@@ -37,6 +38,9 @@ export interface FoundVersions extends MountSharing {
   readonly anyChecked: boolean;
   /** The refusal of the guest's own node. */
   readonly failure?: Failure;
+  /** The guest is known to have no current version. */
+  readonly isDeleted?: boolean;
+  readonly obstacle?: RestoreObstacle | undefined;
 }
 
 /** Finds a container. Throws for a VM, whose disks the bot does not open. */
@@ -84,14 +88,20 @@ export async function findAllVersions(
     anyChecked:
       listing !== undefined || replicas.found.length > 0 || backupResult.versions.length + backupResult.absent > 0,
     failure: own.failure,
+    isDeleted: listing !== undefined && lacksCurrentVersion(listing),
   };
 }
 
 /** Replicas and backups are left out: under that path they have only what the mount covers. */
-function bindMountVersions(guest: Guest, { versions, absent, troubles, bind, sharers }: FileVersions): FoundVersions {
+function bindMountVersions(guest: Guest, listing: FileVersions): FoundVersions {
+  const { versions, absent, troubles, bind, sharers } = listing;
+  const isDeleted = lacksCurrentVersion(listing);
   const own = sortVersions(versions.map((version) => toSourcedVersion(version, guest.node, false)));
-  return { guest, versions: own, absent, troubles, bind, sharers, missing: [], anyChecked: true };
+  return { guest, versions: own, absent, troubles, bind, sharers, missing: [], anyChecked: true, isDeleted };
 }
+
+const lacksCurrentVersion = ({ versions, troubles }: FileVersions): boolean =>
+  ![...versions, ...troubles].some(({ from }) => from === 'live');
 
 interface OwnNodeResult {
   readonly listing?: FileVersions;

@@ -13,7 +13,10 @@ export interface SourcedVersion {
   readonly kind: string;
   /** When it was saved, in epoch seconds; 0 when that is unknown. */
   readonly taken: number;
-  /** It is `unread` when the snapshot exists, but nobody could check whether it holds the file. */
+  /**
+   * Two types say that the snapshot or backup exists, but not whether it holds the file. `unread` cannot be checked,
+   * and `unopened` is slow to open, so that waits until somebody chooses it.
+   */
   readonly type: string;
   readonly size?: number;
   /** When the file was last changed, in epoch seconds. */

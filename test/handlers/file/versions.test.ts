@@ -90,15 +90,22 @@ describe('file versions', () => {
     const labels = async (asked: Promise<Card>) => ((await asked) as CardWithOffers).offers?.map(({ label }) => label);
     expect(await labels(versions())).toEqual([
       'Compare older 1',
-      'Restore older 1…',
+      'Replace with older 1',
+      'Save a copy of older 1',
       'Compare older 2',
-      'Restore older 2…',
+      'Replace with older 2',
+      'Save a copy of older 2',
     ]);
-    expect(((await versions()) as CardWithOffers).offers?.[3]).toMatchObject({
+    expect(((await versions()) as CardWithOffers).offers?.[4]).toMatchObject({
       command: 'file restore',
-      options: { vmid: '103', path: CONF, from: 'ovh3:gone' },
+      options: { vmid: '103', path: CONF, from: 'ovh3:gone', overwrite: 'yes' },
     });
-    expect(await labels(versions({ may: () => false }))).toEqual(['Restore older 1…', 'Restore older 2…']);
+    expect(await labels(versions({ may: () => false }))).toEqual([
+      'Replace with older 1',
+      'Save a copy of older 1',
+      'Replace with older 2',
+      'Save a copy of older 2',
+    ]);
     expect(await labels(versions({ menu: [] }))).toEqual(['Compare older 1', 'Compare older 2']);
     // Without access to its node nothing can be put back.
     expect(await labels(versions({ nodes: fakeNodes([]) }))).toEqual([]);
