@@ -242,6 +242,14 @@ export class Simulator {
     }
   }
 
+  /** Allows SSH access and files in these VMs on every node, as root does with `bascule setup node --vms`. */
+  allowVms(...vms: string[]): void {
+    for (const node of this.world.nodes.keys()) {
+      const agent = this.agent(node);
+      if (agent.config) agent.config = { ...agent.config, vms };
+    }
+  }
+
   /** From now on notifications go to that webhook: of backups, of failed replication and of fencing. */
   notifyTo(url: string, secret: string): void {
     this.world.onNotice.push((notice) => void this.notify(url, secret, notice));

@@ -35,6 +35,7 @@ const helloSchema = z.object({
   known: nameList.default([]),
   verbs: nameList.default([]),
   vmids: nameList.default([]),
+  vms: nameList.optional(),
   sudo: z.boolean().default(false),
   jump: nameList.default([]),
   binds: z.array(z.string().max(255)).max(10_000).optional(),

@@ -51,6 +51,8 @@ export interface NodeProgramInfo {
   readonly verbs: readonly string[];
   /** The vmids that the node's own config allows: `100`, `200-299`. */
   readonly vmids: readonly string[];
+  /** The VMs in which it may touch accounts, keys and files. A program from before 1.9.0 knows none. */
+  readonly vms?: readonly string[] | undefined;
   readonly sudo: boolean;
   /** The jump accounts that it allows. */
   readonly jump: readonly string[];

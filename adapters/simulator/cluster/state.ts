@@ -45,6 +45,10 @@ export interface SimulatedGuest {
   filled?: Record<string, number>;
   /** Its guest agent is configured, and does not answer. */
   isAgentSilent?: boolean;
+  /** Its guest agent answers, but may run no commands, runs in Windows, or is confined by SELinux. */
+  agentTrouble?: 'blocked' | 'windows' | 'selinux';
+  /** Its guest agent carries out this many changing commands, and falls silent before it has answered the last. */
+  agentStopsAfter?: number;
   /** It runs, and answers no ping. */
   dropsPings?: boolean;
 }

@@ -194,9 +194,9 @@ export class SimulatedDisks {
     return this.on(guest.node, guest.vmid);
   }
 
-  /** The volume of a guest's `rootfs`. Throws for a guest that has none in this world. */
+  /** The volume of a container's `rootfs`, or a VM's first disk. Throws for a guest that has none in this world. */
   root(guest: SimulatedGuest): SimulatedDisk {
-    const volid = String(guest.config.rootfs ?? '').split(',')[0];
+    const volid = rootVolid(guest);
     const disk = this.ofGuest(guest).find((candidate) => candidate.volume.volid === volid);
     if (!disk) throw new Error(`guest ${guest.vmid} has no rootfs in this world`);
     return disk;
@@ -285,6 +285,8 @@ export class SimulatedDisks {
     const isMounted = config.some(
       ([key, value]) => /^mp\d+$/.test(key) && String(value).startsWith(`${volume.volid},`),
     );
+    const guest = this.#world.guest(vmid);
+    if (guest?.kind === 'qemu') return rootVolid(guest) === volume.volid;
     return /-disk-0(\.raw)?$/.test(name) && !isMounted;
   }
 
@@ -311,7 +313,7 @@ export class SimulatedDisks {
 
   /** A backup keeps the root disk's files once somebody has changed them; until then they are the seed. */
   backUp(guest: SimulatedGuest, backup: SimulatedVolume): void {
-    const volid = String(guest.config.rootfs ?? '').split(',')[0];
+    const volid = rootVolid(guest);
     const volume = this.#world.volumes.find(
       (candidate) => candidate.volid === volid && (candidate.node ?? guest.node) === guest.node,
     );
@@ -360,6 +362,9 @@ export class SimulatedDisks {
     this.#folder = undefined;
   }
 }
+
+const rootVolid = ({ config }: SimulatedGuest) =>
+  String(config.rootfs ?? config.scsi0 ?? config['virtio0'] ?? '').split(',')[0];
 
 const isDisk = ({ content }: SimulatedVolume): boolean => content === 'rootdir' || content === 'images';
 

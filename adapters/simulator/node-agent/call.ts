@@ -1,5 +1,6 @@
 import type { NodeAllowances } from '../../../src/core/node-allowances.ts';
 import type { EffectLog } from '../cluster/faults.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
 import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
 import type { SimulatedDisks } from '../disks/index.ts';
@@ -84,6 +85,8 @@ export interface AgentLogins {
 export interface AgentConfig {
   /** Each entry is a range such as `"100-199"`, or one guest such as `205`. */
   vmids: readonly (string | number)[];
+  /** Accounts, keys and files may be touched in these VMs. */
+  vms?: readonly string[];
   verbs: readonly string[];
   sudo: boolean;
   jump: readonly string[];
@@ -118,6 +121,8 @@ export interface AgentLogLine {
 export interface AgentCall {
   readonly agent: AgentState;
   readonly config: AgentConfig;
+  /** This is set if the call is about a VM, which root has allowed. */
+  readonly vm?: SimulatedGuest | undefined;
   /** This is set in a dry run, and collects the commands that would have changed something. */
   readonly would?: { command: string[]; stdin: number }[];
   /** This archive followed the request. */
@@ -134,6 +139,8 @@ export interface AgentVerb {
   readonly changes: boolean;
   /** An archive follows its request. */
   readonly archive?: boolean;
+  /** It works in VMs too, or only in them. */
+  readonly vms?: true | 'only';
   readonly run: (args: never, call: AgentCall) => object | Promise<object>;
   readonly probe?: (args: never, call: AgentCall) => object;
 }
@@ -144,6 +151,7 @@ export function defineVerb<Needs extends FieldChecks, May extends FieldChecks>(d
   may: May;
   changes?: boolean;
   archive?: boolean;
+  vms?: true | 'only';
   run: (args: ArgsOf<Needs, May>, call: AgentCall) => object | Promise<object>;
   probe?: (args: ArgsOf<Needs, May>, call: AgentCall) => object;
 }): AgentVerb {

@@ -35,6 +35,8 @@ export function requireLocalConfig(call: AgentCall, vmid: number): LocalGuestCon
   );
 }
 
+export const guestLabelOf = ({ vm }: AgentCall, vmid: number): string => `${vm ? 'VM' : 'CT'} ${vmid}`;
+
 export const isRunning = (config: LocalGuestConfig): boolean => config.guest.running;
 
 /** If `mac` is given, net0 must have that address, so that another container with the same number is refused. */

@@ -25,6 +25,7 @@ import type {
   ScriptResult,
 } from './call.ts';
 import * as field from './fields.ts';
+import { allowedVm } from './guest-agent.ts';
 import { defaultOutsideNetwork, type OutsideNetwork } from './outside-network.ts';
 import { mayTouch } from './vmid-ranges.ts';
 
@@ -196,7 +197,7 @@ export class NodeAgent implements AgentState {
     const hasArchive = parts.archive !== undefined;
     if (needsArchive && !hasArchive) badInput(`an archive must follow a run of ${name}`);
     if (hasArchive && !needsArchive) badInput(`no archive belongs to a ${mode} of ${name}`);
-    const call = { ...parts, config };
+    const call = { ...parts, config, vm: allowedVm(this, config, verb, Number(args.vmid)) };
     if (mode === 'probe') {
       if (!verb.probe) return badInput(`${name} changes nothing, so there is nothing to probe`);
       return verb.probe(args as never, call);

@@ -21,8 +21,8 @@ export function mustSupportExpiry(inside: RunningContainer, what: string): boole
     fault(
       'conflict',
       what,
-      `the sshd of CT ${inside.vmid} is older than OpenSSH 7.7, so no key in it would expire by itself`,
-      'update openssh-server in the container',
+      `the sshd of ${inside.label} is older than OpenSSH 7.7, so no key in it would expire by itself`,
+      `update openssh-server in the ${inside.noun}`,
     );
   return version >= 9001;
 }

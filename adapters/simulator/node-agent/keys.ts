@@ -3,7 +3,7 @@ import { type ContainerAccount, usersOf } from './accounts.ts';
 import { badInput, fault, oneLine, visibleBytes } from './answer.ts';
 import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
-import { runOrRecord } from './guest.ts';
+import { guestLabelOf, runOrRecord } from './guest.ts';
 import { withBorrowedOptions, withoutBorrowedOptions } from './jump-lines.ts';
 import { localizeExpiry } from './key-expiry.ts';
 import {
@@ -51,10 +51,11 @@ export function readKeyFileAsUser(
 function keysNow(args: ContainerKeysArgs, call: AgentCall) {
   const { vmid, user: name } = args;
   const inside = new RunningContainer(call, vmid, args.mac);
-  const what = `the keys of ${name} in CT ${vmid} were not changed`;
+  const what = `the keys of ${name} in ${guestLabelOf(call, vmid)} were not changed`;
   const user =
-    usersOf(inside, `the users of CT ${vmid} are unknown`, call.agent.now()).find((account) => account.name === name) ??
-    fault('not-found', what, 'there is no such account', 'ct.user.ensure makes it');
+    usersOf(inside, `the users of ${guestLabelOf(call, vmid)} are unknown`, call.agent.now()).find(
+      (account) => account.name === name,
+    ) ?? fault('not-found', what, 'there is no such account', 'ct.user.ensure makes it');
   if (!/^\/[^\n]+$/.test(user.home) || /\/\.\.?\//.test(`${user.home}/`))
     fault('refused', what, 'its home folder has a name that cannot be used', 'correct it in /etc/passwd');
   const folder = `${user.home}/.ssh`;
@@ -64,12 +65,17 @@ function keysNow(args: ContainerKeysArgs, call: AgentCall) {
     if (!stat) continue;
     const hasRightType = path === folder ? stat.isDirectory() : stat.isFile();
     if (!hasRightType)
-      fault('refused', what, `${visibleBytes(path, 300)} is a ${statTypeName(stat)}`, 'check it inside the container');
+      fault(
+        'refused',
+        what,
+        `${visibleBytes(path, 300)} is a ${statTypeName(stat)}`,
+        `check it inside the ${inside.noun}`,
+      );
   }
   if (!inside.stat(file)) return { inside, user, folder, file, text: '' };
   const read = readKeyFileAsUser(inside, user, file);
   if ('why' in read)
-    return fault('refused', what, `${visibleBytes(file, 300)}: ${read.why}`, 'check it inside the container');
+    return fault('refused', what, `${visibleBytes(file, 300)}: ${read.why}`, `check it inside the ${inside.noun}`);
   return { inside, user, folder, file, text: read.text };
 }
 
@@ -81,12 +87,12 @@ function wantedLines(args: ContainerKeysArgs): string[] {
 }
 
 /** Adopting never grants access: a key that has been removed meanwhile is not written again. */
-function mustHaveAdoptedAll(args: ContainerKeysArgs, text: string, lines: readonly string[]): void {
+function mustHaveAdoptedAll(args: ContainerKeysArgs, label: string, text: string, lines: readonly string[]): void {
   const { state, evidence } = probeMarkerChange(text, args.marker, 'adopt', lines);
   if (state !== 'done')
     fault(
       'changed',
-      `the keys of ${args.user} in CT ${args.vmid} were not changed`,
+      `the keys of ${args.user} in ${label} were not changed`,
       `${evidence}: the others are gone, or have options`,
       'check who has which keys, then ask again',
     );
@@ -103,11 +109,15 @@ function ctKeysSet(args: ContainerKeysArgs, call: AgentCall): object {
   const { vmid, user: name, marker, foreign } = args;
   const wanted = wantedLines(args);
   const current = keysNow(args, call);
-  const lines = localizeExpiry(current.inside, `the keys of ${name} in CT ${vmid} were not changed`, wanted);
+  const lines = localizeExpiry(
+    current.inside,
+    `the keys of ${name} in ${guestLabelOf(call, vmid)} were not changed`,
+    wanted,
+  );
   const text = foreign
     ? addOrRemoveMarker(current.text, marker, foreign, lines)
     : replaceMarkedLines(current.text, marker, lines);
-  if (foreign === 'adopt') mustHaveAdoptedAll(args, text, lines);
+  if (foreign === 'adopt') mustHaveAdoptedAll(args, current.inside.label, text, lines);
   const { inside, folder, file } = current;
   // A file that is about to be replaced gets the right mode, so only one that stays is checked.
   const filesToCheck = text === current.text && inside.stat(file) ? [file] : [];
@@ -122,9 +132,9 @@ function ctKeysSet(args: ContainerKeysArgs, call: AgentCall): object {
   if (!inside.stat(current.user.home))
     fault(
       'refused',
-      `the keys of ${name} in CT ${vmid} were not changed`,
+      `the keys of ${name} in ${guestLabelOf(call, vmid)} were not changed`,
       `its home folder ${visibleBytes(current.user.home, 300)} is missing`,
-      `make it inside the container, owned by ${name}`,
+      `make it inside the ${inside.noun}, owned by ${name}`,
     );
   const asUser = ['runuser', '-u', name, '--'];
   const token = createHash('sha256').update(`${marker} ${call.agent.log.length}`).digest('hex').slice(0, 16);
@@ -197,6 +207,7 @@ const wanted = { user: field.aUser, marker: field.aMarker, lines: field.someLine
 
 export const keyVerbs: AgentVerbs = {
   'ct.keys.set': defineVerb({
+    vms: true,
     needs: { ...wanted, vmid: field.aVmid },
     may: { foreign: field.adoptOrRelease, mac: field.aMac },
     changes: true,

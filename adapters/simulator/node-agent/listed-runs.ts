@@ -4,6 +4,7 @@ import { badInput, fault, visibleBytes } from './answer.ts';
 import type { AgentCall, AgentState } from './call.ts';
 import type { FieldCheck } from './fields.ts';
 import { localConfig, mustRun } from './guest.ts';
+import { assertVmReachable } from './guest-agent.ts';
 
 /** What `script.run` and the verbs for units share: where they run, and that they run once. */
 
@@ -37,27 +38,8 @@ export function reachableTarget(
   const guest = world.guest(vmid);
   if (guest?.node !== node)
     return fault('not-found', what, `guest ${vmid} is not on this node`, 'ask the node it is on');
-  const its = /=((?:[0-9A-F]{2}:){5}[0-9A-F]{2})(?:,|$)/i.exec(String(guest.config['net0']))?.[1]?.toUpperCase();
-  if (mac !== undefined && its !== mac) {
-    const why = `its network card net0 is ${its ?? 'GONE'}, not ${mac}: it is another VM`;
-    fault('changed', what, why, 'check the guest number and ask again');
-  }
-  if (guest.lock !== undefined)
-    fault('conflict', what, `VM ${vmid} is locked (${guest.lock})`, 'wait until the lock is gone');
-  assertAgentAnswers(guest, what);
+  assertVmReachable(guest, mac, what);
   return { name: `VM ${vmid}`, guest };
-}
-
-function assertAgentAnswers({ vmid, config, running, isAgentSilent }: SimulatedGuest, what: string): void {
-  const isEnabled = /(?:^|,)(?:enabled=)?(?:1|on|yes|true)(?:,|$)/i.test(String(config.agent));
-  if (isEnabled && running && !isAgentSilent) return;
-  let why = 'QEMU guest agent is not running';
-  let next = 'in the VM, install qemu-guest-agent or start it: systemctl start qemu-guest-agent';
-  if (!running) [why, next] = [`VM ${vmid} is not running`, 'start the VM'];
-  if (config.agent === undefined) why = 'No QEMU guest agent configured';
-  if (!isEnabled)
-    next = `enable the agent (qm set ${vmid} --agent 1), install qemu-guest-agent in the VM, then shut it down and start it`;
-  fault('conflict', what, `the guest agent of VM ${vmid} does not answer: ${why}`, next);
 }
 
 /** Keeps the last 16 KiB. */

@@ -2,7 +2,8 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, type Stats, writeFileSync }
 import { hostPath, lstatOf, resolveInVolume } from '../disks/tree.ts';
 import { fault, visibleBytes } from './answer.ts';
 import type { AgentCall } from './call.ts';
-import { mustRun, runOrRecord } from './guest.ts';
+import { guestLabelOf, mustRun, runOrRecord } from './guest.ts';
+import { assertVmFit, countAgentCommand } from './guest-agent.ts';
 
 /** Programs in a running container see its files this way: links are followed, but never out of the container. */
 
@@ -20,6 +21,9 @@ export function statTypeName(stat: Stats): string {
 
 export class RunningContainer {
   readonly vmid: number;
+  /** `CT 103`, or `VM 200` for a verb that reaches VMs. */
+  readonly label: string;
+  readonly noun: 'container' | 'VM';
   readonly #call: AgentCall;
   #root: string | undefined;
 
@@ -27,7 +31,10 @@ export class RunningContainer {
   constructor(call: AgentCall, vmid: number, mac?: string) {
     this.vmid = vmid;
     this.#call = call;
-    mustRun(call, vmid, mac);
+    this.label = guestLabelOf(call, vmid);
+    this.noun = call.vm ? 'VM' : 'container';
+    if (call.vm) assertVmFit(call.vm, mac);
+    else mustRun(call, vmid, mac);
   }
 
   /** This folder on this machine is the container's `/`. */
@@ -92,7 +99,9 @@ export class RunningContainer {
 
   /** Runs a command in the container that changes something, which `work` simulates. */
   run(argv: readonly string[], stdin: string, work: () => void): void {
-    runOrRecord(this.#call, `CT ${this.vmid}:`, argv, stdin, work);
+    runOrRecord(this.#call, `${this.label}:`, argv, stdin, work);
+    const { vm, would } = this.#call;
+    if (vm && !would) countAgentCommand(vm, argv[0] ?? '');
   }
 
   /** Ends the call as if a program in the container had failed. */
@@ -100,8 +109,8 @@ export class RunningContainer {
     return fault(
       'refused',
       what,
-      `${program} in CT ${this.vmid} said: ${message} (exit code ${code})`,
-      'check it inside the container',
+      `${program} in ${this.label} said: ${message} (exit code ${code})`,
+      `check it inside the ${this.noun}`,
     );
   }
 

@@ -2,6 +2,7 @@ import { addAccount, type ContainerAccount, removeAccount, usersOf } from './acc
 import { fault, visibleBytes } from './answer.ts';
 import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
+import { guestLabelOf } from './guest.ts';
 import { expiryInUtc, mustSupportExpiry } from './key-expiry.ts';
 import { keyFacts } from './key-lines.ts';
 import { readKeyFileAsUser } from './keys.ts';
@@ -19,9 +20,10 @@ const ADMIN_GROUPS = ['sudo', 'wheel', 'admin', 'root'];
 
 function ctUsers({ vmid }: { vmid: number }, call: AgentCall): object {
   const inside = new RunningContainer(call, vmid);
-  const what = `the users of CT ${vmid} are unknown`;
+  const what = `the users of ${guestLabelOf(call, vmid)} are unknown`;
   const users = usersOf(inside, what, call.agent.now());
-  if (users.length > 2000) fault('refused', what, 'its passwd names more than 2000', 'check it inside the container');
+  if (users.length > 2000)
+    fault('refused', what, 'its passwd names more than 2000', `check it inside the ${inside.noun}`);
   let reads = 0;
   const reported: object[] = [];
   for (const user of users) {
@@ -30,7 +32,7 @@ function ctUsers({ vmid }: { vmid: number }, call: AgentCall): object {
       .filter((path) => inside.stat(path));
     if (files.length === 0 && !isPerson(user)) continue;
     reads += files.length;
-    if (reads > 100) fault('refused', what, 'more than 100 key files are in it', 'check it inside the container');
+    if (reads > 100) fault('refused', what, 'more than 100 key files are in it', `check it inside the ${inside.noun}`);
     reported.push(userFacts(inside, user, files));
   }
   return { vmid, users: reported };
@@ -70,13 +72,13 @@ function keyFactsInUtc(inside: RunningContainer, text: string): Record<string, u
 }
 
 const namedUser = (inside: RunningContainer, name: string, call: AgentCall): ContainerAccount | undefined =>
-  usersOf(inside, `the users of CT ${inside.vmid} are unknown`, call.agent.now()).find((user) => user.name === name);
+  usersOf(inside, `the users of ${inside.label} are unknown`, call.agent.now()).find((user) => user.name === name);
 
-function personOrFault(vmid: number, user: ContainerAccount): void {
+function personOrFault({ label }: RunningContainer, user: ContainerAccount): void {
   if (!isPerson(user))
     fault(
       'forbidden',
-      `${user.name} in CT ${vmid} was not changed`,
+      `${user.name} in ${label} was not changed`,
       `it is a system account (uid ${user.uid})`,
       'choose another name',
     );
@@ -107,13 +109,13 @@ function ctUserEnsureProbe(args: EnsureArgs, call: AgentCall): object {
 
 function ctUserEnsure(args: EnsureArgs, call: AgentCall): object {
   const { vmid, user: name, marker, sudo } = args;
-  const what = `${name} was not set up in CT ${vmid}`;
+  const what = `${name} was not set up in ${guestLabelOf(call, vmid)}`;
   if (sudo && !call.config.sudo)
     fault('forbidden', what, 'this node does not allow sudo for people', 'set sudo to true in /etc/bascule-node.json');
   const inside = new RunningContainer(call, vmid, args.mac);
   const user = namedUser(inside, name, call);
   if (user) {
-    personOrFault(vmid, user);
+    personOrFault(inside, user);
     if (!isOurs(user) && !args.adopt)
       fault(
         'conflict',
@@ -123,7 +125,7 @@ function ctUserEnsure(args: EnsureArgs, call: AgentCall): object {
       );
   }
   if (sudo && !inside.stat('/etc/sudoers.d'))
-    fault('conflict', what, `CT ${vmid} has no sudo`, 'install sudo in it, or grant without sudo');
+    fault('conflict', what, `${guestLabelOf(call, vmid)} has no sudo`, 'install sudo in it, or grant without sudo');
   if (!user) {
     mustSupportExpiry(inside, what);
     const shell = inside.stat('/bin/bash') ? '/bin/bash' : '/bin/sh';
@@ -174,11 +176,11 @@ function ctUserRemoveProbe(args: RemoveArgs, call: AgentCall): object {
 
 function ctUserRemove(args: RemoveArgs, call: AgentCall): object {
   const { vmid, user: name, home } = args;
-  const what = `${name} was not removed from CT ${vmid}`;
+  const what = `${name} was not removed from ${guestLabelOf(call, vmid)}`;
   const inside = new RunningContainer(call, vmid, args.mac);
   const user = namedUser(inside, name, call);
   if (user) {
-    personOrFault(vmid, user);
+    personOrFault(inside, user);
     if (!isOurs(user) && !args.adopt)
       fault(
         'conflict',
@@ -203,8 +205,9 @@ function ctUserRemove(args: RemoveArgs, call: AgentCall): object {
 const userFields = { vmid: field.aVmid, user: field.aUser };
 
 export const userVerbs: AgentVerbs = {
-  'ct.users': defineVerb({ needs: { vmid: field.aVmid }, may: {}, run: ctUsers }),
+  'ct.users': defineVerb({ vms: true, needs: { vmid: field.aVmid }, may: {}, run: ctUsers }),
   'ct.user.ensure': defineVerb({
+    vms: true,
     needs: { ...userFields, marker: field.aMarker, sudo: field.aFlag },
     may: { adopt: field.aFlag, mac: field.aMac },
     changes: true,
@@ -212,6 +215,7 @@ export const userVerbs: AgentVerbs = {
     probe: ctUserEnsureProbe,
   }),
   'ct.user.remove': defineVerb({
+    vms: true,
     needs: { ...userFields, home: field.keepOrRemove },
     may: { adopt: field.aFlag, mac: field.aMac },
     changes: true,

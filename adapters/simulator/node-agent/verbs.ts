@@ -7,6 +7,7 @@ import { detachVerbs } from './detach.ts';
 import { discardVmVerbs } from './discard-vm.ts';
 import { configVerbs } from './features-and-unlock.ts';
 import { fileVersionVerbs } from './file-versions.ts';
+import { knowsVms } from './guest-agent.ts';
 import { haVerbs } from './ha.ts';
 import { keyVerbs } from './keys.ts';
 import { loginVerbs } from './logins.ts';
@@ -38,6 +39,7 @@ function hello(_args: object, call: AgentCall): object {
     known: agent.known,
     verbs: [...config.verbs].sort(),
     vmids: config.vmids.map(parseVmidRange).map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)),
+    ...(knowsVms(agent) ? { vms: config.vms ?? [] } : {}),
     sudo: config.sudo,
     jump: [...config.jump].sort(),
     scripts: config.scripts?.toSorted() ?? null,

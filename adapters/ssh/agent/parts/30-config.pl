@@ -45,11 +45,11 @@ sub read_all {
     return $text;
 }
 
-my %CONFIG_KEYS = map { $_ => 1 } qw(v vmids verbs sudo jump scripts binds siteScripts units);
+my %CONFIG_KEYS = map { $_ => 1 } qw(v vmids vms verbs sudo jump scripts binds siteScripts units);
 
 # /etc/bascule-node.json: {"v":1, "vmids":["100-199",205], "verbs":["hello",…], "sudo":false, "jump":["name"],
 # "scripts":["sha256 of a script that ct.script may run",…] or left out for any, "binds":["tank/photos"],
-# "siteScripts":[…], "units":[…]}
+# "siteScripts":[…], "units":[…], "vms":["200-299"] for the VMs in which accounts, keys and files may be touched}
 sub node_config {
     my $text = trusted_text($CONFIG, 262_144);
     fault('forbidden', 'nothing was done', "$CONFIG is missing", 'run what bascule setup node --script prints') if !defined $text;
@@ -61,6 +61,7 @@ sub node_config {
     config_fault('is not of version 1') if !defined $config->{v} || ref $config->{v} || $config->{v} ne '1';
     return {
         vmids   => [map { vmid_range($_) } config_list($config, 'vmids')],
+        vms     => [map { vmid_range($_, 'vms') } config_list($config, 'vms', 1)],
         verbs   => { map { $_ => 1 } map { known_verb($_) } config_list($config, 'verbs') },
         sudo    => exists $config->{sudo} ? config_flag($config->{sudo}) : 0,
         jump    => { map { $_ => 1 } map { config_name($_, qr/\A([a-z_][a-z0-9_-]{0,31})\z/x, 'jump') } config_list($config, 'jump', 1) },
@@ -104,10 +105,11 @@ sub known_verb {
 }
 
 sub vmid_range {
-    my ($text) = @_;
+    my ($text, $key) = @_;
+    $key //= 'vmids';
     my ($from, $to) = defined $text && !ref $text && $text =~ /\A([1-9][0-9]{2,8})(?:-([1-9][0-9]{2,8}))?\z/x ? ($1, $2) : ();
     $to //= $from;
-    config_fault('has no valid range in vmids: write 103 or "100-199"') if !defined $from || $from > $to;
+    config_fault(qq{has no valid range in $key: write 103 or "100-199"}) if !defined $from || $from > $to;
     return [$from + 0, $to + 0];
 }
 

@@ -1,6 +1,18 @@
 
 # ---- guests -------------------------------------------------------------------------------------------------
 
+# These name the guest of the call. It can be a VM only for a verb whose entry has `vms`: 1 for both kinds, or 'only'.
+our $KIND = 'CT';
+our $NOUN = 'container';
+
+# qm passes at most this many bytes to a command in a VM.
+our $AGENT_INPUT = 1_048_576;
+
+sub guest_label {
+    my ($vmid) = @_;
+    return "$KIND $vmid";
+}
+
 # Reads a container's config on this node: {now => {key => value}, idmap, entries, description, sections => {snapshot =>
 # 1}}.
 sub guest_config {
@@ -61,6 +73,7 @@ sub guest_state {
 
 sub must_run {
     my ($vmid, $mac) = @_;
+    return reachable_vm($vmid, $mac, "VM $vmid was not changed") if $KIND eq 'VM';
     my $config = guest_config($vmid);
     must_have_mac($vmid, $config, $mac) if defined $mac;
     my $state = guest_state($vmid);
@@ -77,12 +90,13 @@ sub must_have_mac {
     return fault('changed', "CT $vmid was not changed", 'its network card net0 is ' . (defined $its ? uc $its : 'gone') . ", not $mac: it is another container", 'check the guest number and ask again');
 }
 
-# Runs argv inside a container. The container controls the output and the exit code, so neither can be trusted. `timeout`
+# Runs argv inside a guest. The guest controls the output and the exit code, so neither can be trusted. `timeout`
 # runs inside as well, so the command ends even when this program is gone. `pct exec` runs the same lxc-attach, but first
 # loads all of Proxmox, which takes half a second each time.
 sub inside {
     my ($vmid, $argv, $opt) = @_;
     $opt ||= {};
+    return inside_vm($vmid, $argv, $opt) if $KIND eq 'VM';
     my $wait = $opt->{wait} || $COMMAND_WAIT;
     my $result = command('lxc-attach', ['-n', $vmid, '--clear-env', '--', 'timeout', '-k', '5', $wait, @{$argv}], { %{$opt}, wait => $wait + 10 });
     $result->{late} = 1 if defined $result->{code} && $result->{code} == 124;
@@ -98,18 +112,18 @@ sub ok {
     return defined $result->{code} && $result->{code} == 0 && !$result->{late} && !$result->{cut};
 }
 
-# Runs a command inside a container, and ends the call if it fails. $what says what did not happen then.
+# Runs a command inside a guest, and ends the call if it fails. $what says what did not happen then.
 sub must_inside {
     my ($vmid, $argv, $opt, $what) = @_;
-    my $result = $opt->{changes} && $DRY_RUN ? record_dry_run("CT $vmid:", $argv, $opt) : inside($vmid, $argv, $opt);
+    my $result = $opt->{changes} && $DRY_RUN ? record_dry_run(guest_label($vmid) . ':', $argv, $opt) : inside($vmid, $argv, $opt);
     return $result if ok($result);
     missing_inside($vmid, $argv, $what) if defined $result->{code} && $result->{code} == 127;
-    return fault($result->{late} && $opt->{changes} ? 'in-doubt' : 'refused', $what, "$argv->[0] in CT $vmid said: " . failure_reason($result), 'check it inside the container');
+    return fault($result->{late} && $opt->{changes} ? 'in-doubt' : 'refused', $what, "$argv->[0] in $KIND $vmid said: " . failure_reason($result), "check it inside the $NOUN");
 }
 
 sub missing_inside {
     my ($vmid, $argv, $what) = @_;
-    return fault('unavailable', $what, "CT $vmid has no $argv->[0], or it could not start a program it needs", "install $argv->[0] in the container");
+    return fault('unavailable', $what, "$KIND $vmid has no $argv->[0], or it could not start a program it needs", "install $argv->[0] in the $NOUN");
 }
 
 # The lock allows one change at a time per guest on this node, also between two callers.

@@ -8,6 +8,11 @@ sub own_sha256 {
     return $sum;
 }
 
+sub range_texts {
+    my ($ranges) = @_;
+    return [map { $_->[0] == $_->[1] ? "$_->[0]" : "$_->[0]-$_->[1]" } @{$ranges}];
+}
+
 sub hello {
     my (undef, $config) = @_;
     return {
@@ -15,7 +20,8 @@ sub hello {
         sha256  => own_sha256(),
         known   => [sort keys %VERB],
         verbs   => [sort keys %{ $config->{verbs} }],
-        vmids   => [map { $_->[0] == $_->[1] ? "$_->[0]" : "$_->[0]-$_->[1]" } @{ $config->{vmids} }],
+        vmids   => range_texts($config->{vmids}),
+        vms     => range_texts($config->{vms}),
         sudo    => flag($config->{sudo}),
         jump    => [sort keys %{ $config->{jump} }],
         binds   => [sort keys %{ $config->{binds} }],

@@ -14,7 +14,7 @@ sub sshd_version {
 sub must_support_expiry {
     my ($vmid, $what) = @_;
     my $version = sshd_version($vmid) // return 1;
-    fault('conflict', $what, "the sshd of CT $vmid is older than OpenSSH 7.7, so no key in it would expire by itself", 'update openssh-server in the container')
+    fault('conflict', $what, "the sshd of $KIND $vmid is older than OpenSSH 7.7, so no key in it would expire by itself", "update openssh-server in the $NOUN")
       if $version < 7007;
     return $version >= 9001;
 }
@@ -27,7 +27,7 @@ sub localize_expiry {
     my @asked = map { $_ =~ $option ? "$1 " . clock_time($2) . ' UTC' : () } @lines;
     my $there = must_inside($vmid, ['date', '-f', '-', '+%Y%m%d%H%M%S'], { stdin => join "\n", @asked, '' }, $what);
     my @local = $there->{out} =~ /([0-9]{14})\n/gx;
-    fault('refused', $what, "date in CT $vmid does not answer with its local time", 'check it inside the container') if @local != @asked;
+    fault('refused', $what, "date in $KIND $vmid does not answer with its local time", "check it inside the $NOUN") if @local != @asked;
     return map { $_ =~ $option ? s/$option/'expiry-time="' . shift(@local) . q{"}/erx : $_ } @lines;
 }
 

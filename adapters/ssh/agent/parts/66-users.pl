@@ -4,7 +4,7 @@
 # Reads a container's passwd, shadow and group in one round trip. The number of colons shows which file a line is from.
 sub users_of {
     my ($vmid) = @_;
-    my $read = must_inside($vmid, ['cat', '--', '/etc/passwd', '-', '/etc/shadow', '/etc/group'], { stdin => "\n" }, "the users of CT $vmid are unknown");
+    my $read = must_inside($vmid, ['cat', '--', '/etc/passwd', '-', '/etc/shadow', '/etc/group'], { stdin => "\n" }, "the users of $KIND $vmid are unknown");
     my (@users, %shadow, %member);
     for my $line (split /\n/x, $read->{out}) {
         my @field = split /:/x, $line, -1;
@@ -43,7 +43,7 @@ sub stat_inside {
     return {} if !@paths;
     my $seen = inside($vmid, ['stat', '-c', '%F|%a|%u|%n', '--', @paths], {});
     missing_inside($vmid, ['stat'], 'nothing was done') if defined $seen->{code} && $seen->{code} == 127;
-    fault('refused', 'nothing was done', "stat in CT $vmid said: " . failure_reason($seen), 'check it inside the container')
+    fault('refused', 'nothing was done', "stat in $KIND $vmid said: " . failure_reason($seen), "check it inside the $NOUN")
       if !defined $seen->{code} || $seen->{late} || $seen->{cut} || $seen->{code} > 1;
     my %found;
     for my $line (split /\n/x, $seen->{out}) {
@@ -57,7 +57,7 @@ sub ct_users {
     my $vmid = $args->{vmid};
     must_run($vmid);
     my @users = users_of($vmid);
-    fault('refused', "the users of CT $vmid are unknown", 'its passwd names more than 2000', 'check it inside the container') if @users > 2000;
+    fault('refused', "the users of $KIND $vmid are unknown", 'its passwd names more than 2000', "check it inside the $NOUN") if @users > 2000;
     my %file;
     for my $user (@users) { $file{ $user->{home} . $_ } = 1 for '', map { "/.ssh$_" } '', '/authorized_keys', '/authorized_keys2' }
     my $there = stat_inside($vmid, (sort keys %file), map { sudo_file($_->{name}) } grep { $_->{uid} >= 1000 } @users);
@@ -69,7 +69,7 @@ sub ct_users {
         next if !@files && !$person;
         # Each file is one more round trip, and a container decides how many there are.
         $reads += @files;
-        fault('refused', "the users of CT $vmid are unknown", 'more than 100 key files are in it', 'check it inside the container') if $reads > 100;
+        fault('refused', "the users of $KIND $vmid are unknown", 'more than 100 key files are in it', "check it inside the $NOUN") if $reads > 100;
         push @found, user_facts($vmid, $user, $there, @files);
     }
     return { vmid => $vmid, users => \@found };
@@ -115,7 +115,7 @@ sub strict_troubles {
 sub key_file {
     my ($vmid, $user, $file) = @_;
     my $read = inside($vmid, ['runuser', '-u', $user->{name}, '--', 'head', '-c', '262145', '--', $file], { wait => 10 });
-    missing_inside($vmid, ['runuser'], "the keys in CT $vmid were not read") if defined $read->{code} && $read->{code} == 127;
+    missing_inside($vmid, ['runuser'], "the keys in $KIND $vmid were not read") if defined $read->{code} && $read->{code} == 127;
     return { why => failure_reason($read) } if !ok($read);
     return { why => 'it is larger than 262144 bytes' } if length $read->{out} > 262_144;
     return { text => $read->{out} };
@@ -129,7 +129,7 @@ sub named_user {
 
 sub person_or_fault {
     my ($vmid, $user) = @_;
-    fault('forbidden', "$user->{name} in CT $vmid was not changed", "it is a system account (uid $user->{uid})", 'choose another name')
+    fault('forbidden', "$user->{name} in $KIND $vmid was not changed", "it is a system account (uid $user->{uid})", 'choose another name')
       if $user->{uid} < 1000 || $user->{uid} >= 65_534;
     return;
 }
@@ -152,7 +152,7 @@ sub ct_user_ensure_probe {
 sub ct_user_ensure {
     my ($args, $config) = @_;
     my ($vmid, $name) = @{$args}{qw(vmid user)};
-    my $what = "$name was not set up in CT $vmid";
+    my $what = "$name was not set up in $KIND $vmid";
     fault('forbidden', $what, 'this node does not allow sudo for people', "set sudo to true in $CONFIG") if $args->{sudo} && !$config->{sudo};
     must_run($vmid, $args->{mac});
     my $user = named_user($vmid, $name);
@@ -162,7 +162,7 @@ sub ct_user_ensure {
         fault('conflict', $what, 'an account of this name is there already and was not made by Bascule', 'import it first (ssh import), or choose another name')
           if $user->{gecos} !~ /\Abascule=/x && !$args->{adopt};
     }
-    fault('conflict', $what, "CT $vmid has no sudo", 'install sudo in it, or grant without sudo') if $args->{sudo} && !$there->{'/etc/sudoers.d'};
+    fault('conflict', $what, "$KIND $vmid has no sudo", 'install sudo in it, or grant without sudo') if $args->{sudo} && !$there->{'/etc/sudoers.d'};
     my $made = 0;
     if (!$user) {
         must_support_expiry($vmid, $what);
@@ -206,7 +206,7 @@ sub ct_user_remove_probe {
 sub ct_user_remove {
     my ($args) = @_;
     my ($vmid, $name) = @{$args}{qw(vmid user)};
-    my $what = "$name was not removed from CT $vmid";
+    my $what = "$name was not removed from $KIND $vmid";
     must_run($vmid, $args->{mac});
     my $user = named_user($vmid, $name);
     my $there = stat_inside($vmid, sudo_file($name));
@@ -227,23 +227,23 @@ sub remove_account {
     if ($DRY_RUN) { must_inside($vmid, $delete, { changes => 1 }, $what); return }
     for my $try (1 .. 5) {
         my $killed = inside($vmid, ['pkill', '-KILL', '-u', $name], {});
-        fault('unavailable', $what, "CT $vmid has no pkill, so the account's processes cannot be ended", 'install procps in the container')
+        fault('unavailable', $what, "$KIND $vmid has no pkill, so the account's processes cannot be ended", "install procps in the $NOUN")
           if defined $killed->{code} && $killed->{code} == 127;
         my $result = inside($vmid, $delete, { wait => 120 });
         return if ok($result) || (defined $result->{code} && ($result->{code} == 6 || $result->{code} == 12));
         next if defined $result->{code} && $result->{code} == 8;
-        fault('refused', $what, "userdel in CT $vmid said: " . failure_reason($result), 'check it inside the container');
+        fault('refused', $what, "userdel in $KIND $vmid said: " . failure_reason($result), "check it inside the $NOUN");
     }
-    return fault('conflict', $what, 'its processes do not end', 'restart the container, then try again');
+    return fault('conflict', $what, 'its processes do not end', "restart the $NOUN, then try again");
 }
 
 my %USER = (vmid => [\&a_vmid, 1], mac => [\&a_mac, 0], user => [\&a_user, 1]);
-$VERB{'ct.users'} = { args => { vmid => [\&a_vmid, 1] }, run => \&ct_users };
+$VERB{'ct.users'} = { args => { vmid => [\&a_vmid, 1] }, vms => 1, run => \&ct_users };
 $VERB{'ct.user.ensure'} = {
     args => { %USER, marker => [\&a_marker, 1], sudo => [\&a_flag, 1], adopt => [\&a_flag, 0] },
-    changes => 'vmid', run => \&ct_user_ensure, probe => \&ct_user_ensure_probe,
+    vms => 1, changes => 'vmid', run => \&ct_user_ensure, probe => \&ct_user_ensure_probe,
 };
 $VERB{'ct.user.remove'} = {
     args => { %USER, home => [sub { return a_text(@_, qr/\A(keep|remove)\z/x, 'keep or remove') }, 1], adopt => [\&a_flag, 0] },
-    changes => 'vmid', run => \&ct_user_remove, probe => \&ct_user_remove_probe,
+    vms => 1, changes => 'vmid', run => \&ct_user_remove, probe => \&ct_user_remove_probe,
 };

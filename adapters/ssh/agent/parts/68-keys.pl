@@ -15,19 +15,19 @@ sub keys_now {
     my ($args) = @_;
     my ($vmid, $name) = @{$args}{qw(vmid user)};
     must_run($vmid, $args->{mac});
-    my $user = named_user($vmid, $name) or fault('not-found', "the keys of $name in CT $vmid were not changed", 'there is no such account', 'ct.user.ensure makes it');
-    fault('refused', "the keys of $name in CT $vmid were not changed", 'its home folder has a name that cannot be used', 'correct it in /etc/passwd')
+    my $user = named_user($vmid, $name) or fault('not-found', "the keys of $name in $KIND $vmid were not changed", 'there is no such account', 'ct.user.ensure makes it');
+    fault('refused', "the keys of $name in $KIND $vmid were not changed", 'its home folder has a name that cannot be used', 'correct it in /etc/passwd')
       if $user->{home} !~ m{\A/[^\n]+\z}x || "$user->{home}/" =~ m{/[.][.]?/}x;
     my $folder = "$user->{home}/.ssh";
     my $file = "$folder/authorized_keys";
     my $there = stat_inside($vmid, $user->{home}, $folder, $file);
     for my $path ($folder, $file) {
         my $kind = $there->{$path} ? $there->{$path}{kind} : next;
-        fault('refused', "the keys of $name in CT $vmid were not changed", visible($path, 300) . " is a $kind", 'check it inside the container')
+        fault('refused', "the keys of $name in $KIND $vmid were not changed", visible($path, 300) . " is a $kind", "check it inside the $NOUN")
           if $kind ne ($path eq $folder ? 'directory' : 'regular file') && $kind ne 'regular empty file';
     }
     my $read = $there->{$file} ? key_file($vmid, $user, $file) : { text => '' };
-    fault('refused', "the keys of $name in CT $vmid were not changed", visible($file, 300) . ": $read->{why}", 'check it inside the container') if !defined $read->{text};
+    fault('refused', "the keys of $name in $KIND $vmid were not changed", visible($file, 300) . ": $read->{why}", "check it inside the $NOUN") if !defined $read->{text};
     return { user => $user, folder => $folder, file => $file, text => $read->{text}, there => $there };
 }
 
@@ -43,7 +43,7 @@ sub must_have_adopted_all {
     my ($args, $text, @lines) = @_;
     my $state = markers_state($text, $args->{marker}, 'adopt', @lines);
     return if $state->{state} eq 'done';
-    return fault('changed', "the keys of $args->{user} in CT $args->{vmid} were not changed", "$state->{evidence}: the others are gone, or have options", 'check who has which keys, then ask again');
+    return fault('changed', "the keys of $args->{user} in $KIND $args->{vmid} were not changed", "$state->{evidence}: the others are gone, or have options", 'check who has which keys, then ask again');
 }
 
 sub ct_keys_probe {
@@ -60,7 +60,7 @@ sub ct_keys_set {
     my ($vmid, $name) = @{$args}{qw(vmid user)};
     my @lines = wanted_lines($args);
     my $now = keys_now($args);
-    my $what = "the keys of $name in CT $vmid were not changed";
+    my $what = "the keys of $name in $KIND $vmid were not changed";
     @lines = localize_expiry($vmid, $what, @lines);
     my $text = $args->{foreign} ? change_markers($now->{text}, $args->{marker}, $args->{foreign}, @lines) : replace_marked_lines($now->{text}, $args->{marker}, @lines);
     must_have_adopted_all($args, $text, @lines) if ($args->{foreign} // '') eq 'adopt';
@@ -77,7 +77,7 @@ sub write_keys {
     my ($vmid, $name, $now, $text, $what, $marker) = @_;
     my @as = ('runuser', '-u', $name, '--');
     my $home = $now->{user}{home};
-    fault('refused', $what, 'its home folder ' . visible($home, 300) . ' is missing', "make it inside the container, owned by $name") if !$now->{there}{$home};
+    fault('refused', $what, 'its home folder ' . visible($home, 300) . ' is missing', "make it inside the $NOUN, owned by $name") if !$now->{there}{$home};
     my $new = "$now->{folder}/.authorized_keys." . substr Digest::SHA::sha256_hex("$marker $$ " . Time::HiRes::time()), 0, 16;
     must_inside($vmid, [@as, 'mkdir', '-p', '-m', '700', '--', $now->{folder}], { changes => 1 }, $what) if !$now->{there}{ $now->{folder} };
     my $written = eval {
@@ -93,7 +93,7 @@ sub write_keys {
     }
     return if $DRY_RUN;
     my $read = key_file($vmid, $now->{user}, $now->{file});
-    fault('in-doubt', $what, 'the file reads differently from what was written', 'check it inside the container') if !defined $read->{text} || $read->{text} ne $text;
+    fault('in-doubt', $what, 'the file reads differently from what was written', "check it inside the $NOUN") if !defined $read->{text} || $read->{text} ne $text;
     return;
 }
 
@@ -169,6 +169,6 @@ sub replace_file {
 }
 
 my %KEYS = (user => [\&a_user, 1], marker => [\&a_marker, 1], lines => [\&some_lines, 1]);
-$VERB{'ct.keys.set'} = { args => { %KEYS, vmid => [\&a_vmid, 1], mac => [\&a_mac, 0], foreign => [sub { return a_text(@_, qr/\A(adopt|release)\z/x, 'adopt or release') }, 0] }, changes => 'vmid', run => \&ct_keys_set, probe => \&ct_keys_probe };
+$VERB{'ct.keys.set'} = { args => { %KEYS, vmid => [\&a_vmid, 1], mac => [\&a_mac, 0], foreign => [sub { return a_text(@_, qr/\A(adopt|release)\z/x, 'adopt or release') }, 0] }, vms => 1, changes => 'vmid', run => \&ct_keys_set, probe => \&ct_keys_probe };
 $VERB{'jump.keys'} = { args => { user => [\&a_user, 1] }, run => \&jump_keys };
 $VERB{'jump.keys.set'} = { args => {%KEYS}, changes => 'jump', run => \&jump_keys_set, probe => \&jump_keys_probe };

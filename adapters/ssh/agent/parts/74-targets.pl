@@ -20,6 +20,13 @@ sub reachable_target {
         must_run($vmid, $mac);
         return { kind => 'ct', vmid => $vmid, name => "CT $vmid" };
     }
+    reachable_vm($vmid, $mac, $what);
+    return { kind => 'vm', vmid => $vmid, name => "VM $vmid" };
+}
+
+# Returns the config of a VM. Ends the call unless its agent would start a command now.
+sub reachable_vm {
+    my ($vmid, $mac, $what) = @_;
     my $config = local_vm_config($vmid);
     fault('not-found', $what, "guest $vmid is not on this node", 'ask the node it is on') if !$config;
     my ($its) = ($config->{now}{net0} // '') =~ /=((?:[0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2})(?:,|\z)/x;
@@ -28,7 +35,7 @@ sub reachable_target {
     # A locked VM may be frozen for its backup, and its agent is needed to thaw it.
     fault('conflict', $what, "VM $vmid is locked (" . one_line($config->{now}{lock}) . ')', 'wait until the lock is gone') if defined $config->{now}{lock};
     must_have_agent($vmid, $config, $what);
-    return { kind => 'vm', vmid => $vmid, name => "VM $vmid" };
+    return $config;
 }
 
 # The agent is asked what it allows, so that a plan is refused before anybody approves it. Distributions such as RHEL
@@ -81,7 +88,7 @@ sub through_agent {
     }
     # Each qm loads all of Proxmox, so the pauses grow.
     for (my $pause = 1; time <= $end; $pause += $pause < 10 ? 1 : 0) {    ## no critic (ProhibitCStyleForLoops)
-        $said = command('qm', ['guest', 'exec-status', $vmid, $pid], { limit => $WATCH_OUTPUT });
+        $said = command('qm', ['guest', 'exec-status', $vmid, $pid], { limit => $opt->{limit} });
         my $status = agent_answer($said);
         if ($status->{exited}) {
             my ($out, $err) = map { bytes_of(ref $_ ? '' : $_ // '') } @{$status}{qw(out-data err-data)};

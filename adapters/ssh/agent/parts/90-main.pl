@@ -71,6 +71,8 @@ sub authorize_and_run {
     fault('forbidden', 'nothing was done', "this node does not allow guest $args->{vmid}", "add it to vmids in $CONFIG")
       if defined $args->{vmid} && !may_touch($config, $args->{vmid});
     my $entry = $VERB{$verb};
+    local $KIND = allowed_kind($entry, $args->{vmid}, $config);
+    local $NOUN = $KIND eq 'VM' ? 'VM' : 'container';
     my $brings = $entry->{archive} && $mode eq 'run';
     bad_input($brings ? "an archive must follow a run of $verb" : "no archive belongs to a $mode of $verb") if !$brings != !$ARCHIVE;
     if ($mode eq 'probe') {

@@ -1,0 +1,84 @@
+import { isAmongGuests } from '../../../src/core/node-allowances.ts';
+import { allowVmsLine } from '../../../src/core/vm-allowance.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
+import { fault } from './answer.ts';
+import type { AgentConfig, AgentState, AgentVerb } from './call.ts';
+
+/** The way into a VM: what root allows, and how its guest agent fails. */
+
+export const knowsVms = ({ version }: AgentState): boolean => !/^1\.[0-8]\./.test(version);
+
+/** Returns the VM that a call is about, or undefined if the verb is to look for a container. */
+export function allowedVm(
+  agent: AgentState,
+  config: AgentConfig,
+  verb: AgentVerb,
+  vmid: number,
+): SimulatedGuest | undefined {
+  if (!verb.vms || !knowsVms(agent)) return undefined;
+  const guest = agent.world.guest(vmid);
+  if (guest?.kind !== 'qemu' || guest.node !== agent.node) {
+    if (verb.vms !== 'only') return undefined;
+    return fault('not-found', `VM ${vmid} was not read`, 'it is not on this node', 'ask the node it is on');
+  }
+  if (isAmongGuests(config.vms ?? [], vmid)) return guest;
+  const why = `this node does not allow SSH access and files in VM ${vmid}`;
+  return fault('forbidden', 'nothing was done', why, `an admin runs: ${allowVmsLine(vmid, agent.node)}`);
+}
+
+/** Ends the call unless the agent would start a command now. */
+export function assertVmReachable(guest: SimulatedGuest, mac: string | undefined, what: string): void {
+  const { vmid } = guest;
+  const its = /=((?:[0-9A-F]{2}:){5}[0-9A-F]{2})(?:,|$)/i.exec(String(guest.config['net0']))?.[1]?.toUpperCase();
+  if (mac !== undefined && its !== mac) {
+    const why = `its network card net0 is ${its ?? 'GONE'}, not ${mac}: it is another VM`;
+    fault('changed', what, why, 'check the guest number and ask again');
+  }
+  if (guest.lock !== undefined)
+    fault('conflict', what, `VM ${vmid} is locked (${guest.lock})`, 'wait until the lock is gone');
+  assertAgentAnswers(guest, what);
+  if (guest.agentTrouble === 'blocked')
+    fault(
+      'conflict',
+      what,
+      `the guest agent of VM ${vmid} does not allow guest-exec and guest-exec-status`,
+      'allow that in the settings of qemu-guest-agent in the VM and restart it; during a snapshot of the VM, only ask again',
+    );
+}
+
+function assertAgentAnswers({ vmid, config, running, isAgentSilent }: SimulatedGuest, what: string): void {
+  const isEnabled = /(?:^|,)(?:enabled=)?(?:1|on|yes|true)(?:,|$)/i.test(String(config.agent));
+  if (isEnabled && running && !isAgentSilent) return;
+  let why = 'QEMU guest agent is not running';
+  let next = 'in the VM, install qemu-guest-agent or start it: systemctl start qemu-guest-agent';
+  if (!running) [why, next] = [`VM ${vmid} is not running`, 'start the VM'];
+  if (config.agent === undefined) why = 'No QEMU guest agent configured';
+  if (!isEnabled)
+    next = `enable the agent (qm set ${vmid} --agent 1), install qemu-guest-agent in the VM, then shut it down and start it`;
+  fault('conflict', what, `the guest agent of VM ${vmid} does not answer: ${why}`, next);
+}
+
+/** Ends the call unless accounts and files can be touched in the VM now. */
+export function assertVmFit(guest: SimulatedGuest, mac: string | undefined): void {
+  const what = `VM ${guest.vmid} was not changed`;
+  assertVmReachable(guest, mac, what);
+  const refuse = (why: string) => fault('conflict', what, why, 'do this in the VM by hand');
+  if (guest.agentTrouble === 'windows') refuse('it runs Windows, and this works only in Linux');
+  if (guest.agentTrouble === 'selinux')
+    refuse('SELinux confines its guest agent, which may not touch accounts or files');
+}
+
+/** Counts a command that has changed the VM, and loses its answer if the agent is to stop now. */
+export function countAgentCommand(guest: SimulatedGuest, program: string): void {
+  if (guest.agentStopsAfter === undefined) return;
+  guest.agentStopsAfter -= 1;
+  if (guest.agentStopsAfter > 0) return;
+  delete guest.agentStopsAfter;
+  guest.isAgentSilent = true;
+  fault(
+    'in-doubt',
+    `the result in VM ${guest.vmid} is UNKNOWN`,
+    `no result of ${program} came back: its guest agent told none in time, and it may still run`,
+    'check the agent in the VM (systemctl status qemu-guest-agent), then ask again',
+  );
+}
