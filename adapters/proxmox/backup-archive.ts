@@ -16,13 +16,13 @@ export async function* backupDownloadAsTar(
 ): AsyncGenerator<Uint8Array> {
   try {
     if (source.file) yield* packFile(source, source.file, download);
-    else yield* decompressFolder(download);
+    else yield* decompressDownload(download);
   } catch (error) {
     throw error instanceof Failed ? error : brokenDownloadError(error);
   }
 }
 
-function decompressFolder(download: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+export function decompressDownload(download: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const zstd = createZstdDecompress();
   // Whatever breaks the download breaks what is read here, too.
   pipeline(Readable.from(download), zstd).catch(() => undefined);
@@ -39,7 +39,13 @@ function packFile(
   const { readable, controller } = createTarPacker();
   const fill = async (): Promise<void> => {
     const writer = controller.add({ name, size, mode, uid, gid, mtime: new Date(toMs(mtime)) }).getWriter();
-    for await (const piece of download) await writer.write(piece);
+    let length = 0;
+    for await (const piece of download) {
+      length += piece.length;
+      await writer.write(piece);
+    }
+    // Proxmox ends a download that failed like one that is whole.
+    if (length < size) throw new Error(`${length} of ${size} bytes arrived`);
     await writer.close();
     controller.finalize();
   };

@@ -100,6 +100,10 @@ const KNOWN_MESSAGES: readonly (readonly [RegExp, FailureKind, string])[] = [
   [/storage '.*' does not exist/,                             'not-found', 'choose another storage'],
   [/binary not installed: .*ceph|ceph (configuration )?not /,  'not-found', 'there is no Ceph here'],
   [/not found in catalog|parent is not a directory/,          'not-found', 'it is not in this backup: {root}file versions shows where it is'],
+  // Backups with split metadata say it so. Any other `lookup failed` is an archive that could not be read.
+  [/lookup failed - error opening/,                           'not-found', 'it is not in this backup: {root}file versions shows where it is'],
+  [/cannot run file-restore VM/,                              'unavailable', 'on that node: apt install proxmox-backup-restore-image'],
+  [/starting VM (failed|timed out)|VM exited before connection/i, 'unavailable', 'Proxmox opens this backup in a small VM, which needs KVM and free memory: read /var/log/proxmox-backup/file-restore/qemu.log on that node'],
   [/already (exists|defined|running|used|a pool member)/,     'conflict',  'check what has this name or number now'],
   // Of a container that is on another node by now, its old node says the same.
   [/(CT|VM) \d+ not running/,                                 'conflict',  'check where it is: it was stopped, moved or destroyed in the meantime'],

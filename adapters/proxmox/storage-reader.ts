@@ -18,6 +18,7 @@ import { type BackupRetention, retentionFromProxmox } from '../../src/core/pve/r
 import { diskContentType } from '../../src/core/pve/volumes.ts';
 import { inSlices } from '../../src/core/slices.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
+import type { OpenVmBackup } from '../../src/core/vm-backups.ts';
 import { weighBackupOnce } from './archive-size.ts';
 import { parseArchivedConfig } from './archived-guest.ts';
 import { backupDownloadAsTar } from './backup-archive.ts';
@@ -28,6 +29,7 @@ import { apiReads } from './endpoints.ts';
 import * as schema from './schema.ts';
 import { storedVolumesFrom } from './settings.ts';
 import { backupPlacesFrom, offeredTemplateFrom, storageFrom, templatesFrom } from './storages.ts';
+import { openVmBackup } from './vm-backup.ts';
 
 const newestFirst = (a: { readonly name: string }, b: { readonly name: string }): number =>
   naturalOrder(b.name, a.name);
@@ -160,13 +162,25 @@ export class StorageReader extends CachingReader {
     return this.client.download(apiReads.backupFile(name, storage, volid, encodeArchivePath(archive, path)), limit);
   }
 
+  async openVmBackup(node: string, storage: string, volid: string): Promise<OpenVmBackup> {
+    const { name } = await this.findNode(node);
+    const { client, clock } = this;
+    return openVmBackup({
+      node: name,
+      storage,
+      volid,
+      client,
+      clock,
+      list: (read) => this.get(read, schema.BackupFilesAnswer),
+    });
+  }
+
   async *backupArchive(source: BackupSource): AsyncGenerator<Uint8Array> {
     const { node, storage, volid, pathBase64, file } = source;
     const { name } = await this.findNode(node);
-    const path = encodeArchivePath(
-      await this.#findArchive(name, storage, volid),
-      Buffer.from(pathBase64, 'base64').toString(),
-    );
+    const path = source.inVm
+      ? pathBase64
+      : encodeArchivePath(await this.#findArchive(name, storage, volid), Buffer.from(pathBase64, 'base64').toString());
     const read = (file ? apiReads.backupFile : apiReads.backupFolder)(name, storage, volid, path);
     yield* backupDownloadAsTar(source, this.client.stream(read));
   }

@@ -271,6 +271,8 @@ function backupContentReads(reader: ClusterReader, scope: Scope) {
       scope.ifBackupVisible(volid, () => reader.backupFiles(node, storage, volid, path)),
     backupFile: (node, storage, volid, path, limit) =>
       scope.ifBackupVisible(volid, () => reader.backupFile(node, storage, volid, path, limit)),
+    openVmBackup: (node, storage, volid) =>
+      scope.ifBackupVisible(volid, () => reader.openVmBackup(node, storage, volid)),
     backupOwner: (node, volid) => scope.ifBackupVisible(volid, () => reader.backupOwner(node, volid)),
     summarizeBackupArchive: (source) =>
       scope.ifBackupVisible(source.volid, () => reader.summarizeBackupArchive(source)),

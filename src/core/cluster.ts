@@ -23,6 +23,7 @@ import type { Observation } from './news.ts';
 import type { Probe, ProbeAnswer, StepTrace } from './probe.ts';
 import type { BackupRetention } from './pve/retention.ts';
 import type { NodeTasks, TaskFilter, TaskWithLog } from './tasks.ts';
+import type { OpenVmBackup } from './vm-backups.ts';
 
 export type { Backup, BackupArchiveSummary, BackupFile, BackupJob, BackupStorage, RunningBackup } from './backups.ts';
 export type {
@@ -194,6 +195,8 @@ export interface ClusterReader {
   backupOwner(node: string, volid: string): Promise<{ readonly name?: string; readonly mac?: string }>;
   /** Reads the guest's configuration from a backup of any kind. It throws if that node cannot read the backup. */
   backupGuest(node: string, volid: string): Promise<ArchivedGuest>;
+  /** Opens a VM's backup on PBS, which may take minutes. */
+  openVmBackup(node: string, storage: string, volid: string): Promise<OpenVmBackup>;
   /** Reads at most `limit` bytes of a file from a backup on PBS. */
   backupFile(node: string, storage: string, volid: string, path: string, limit: number): Promise<Uint8Array>;
   /**

@@ -62,6 +62,8 @@ export interface BackupSource {
   readonly volid: string;
   /** The path inside the container. */
   readonly pathBase64: string;
+  /** The backup is a VM's, and the path begins with that of a file system in it. */
+  readonly inVm?: true;
   /** For a single file the API gives only the bytes, so the archive gets its metadata from here. */
   readonly file?: {
     readonly size: number;

@@ -259,7 +259,8 @@ export function parseGuestConfigFile(file: string): GuestConfig {
 export function hostnameAndMacIn(file: string): { readonly name?: string; readonly mac?: string } {
   const config = parseGuestConfigFile(file);
   const owner: { name?: string; mac?: string } = {};
-  if (config['hostname']) owner.name = config['hostname'];
+  const name = config['hostname'] ?? config['name'];
+  if (name) owner.name = name;
   const mac = firstMacOf(config);
   if (mac) owner.mac = mac;
   return owner;

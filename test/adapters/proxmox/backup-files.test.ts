@@ -82,6 +82,9 @@ describe('a folder in a backup', () => {
 
   test.for([
     [500, 'path "root.pxar.didx/nope" not found in catalog', 'not-found'],
+    [500, `lookup failed - error opening '"/nope"'`, 'not-found'],
+    [500, 'lookup failed - unexpected end of file', 'refused'],
+    [500, 'Starting VM failed. See output above for more information.', 'unavailable'],
     [500, 'parent is not a directory - internal error', 'not-found'],
     [503, 'list not finished in time', 'unavailable'],
     [403, 'Permission check failed (/vms/103, VM.Backup)', 'no-privilege'],

@@ -558,6 +558,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         return fail('not-found', { what: `${path} was not read`, why: 'no such file', next: 'look elsewhere' });
       return Buffer.from(found.text ?? '').subarray(0, limit);
     },
+    openVmBackup: async () => fail('internal', { what: 'w', why: 'only the simulator has disks of VMs', next: 'n' }),
     async *backupArchive() {
       yield await fail('internal', { what: 'w', why: 'no plan reads an archive itself', next: 'n' });
     },
