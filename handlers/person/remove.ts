@@ -10,6 +10,7 @@ import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { recordStep } from '../operations/node-and-record-steps.ts';
 import { personOption } from '../options/index.ts';
+import { commonGuestNoun } from '../ssh/grants/granted-guest.ts';
 import {
   allGrants,
   countAccessElsewhere,
@@ -124,7 +125,7 @@ async function plan(
   const andLink = hasLink ? ' and the GitHub link' : '';
   return {
     target: { kind: 'person', id, name },
-    title: `Remove all access: ${name}, ${countOf(revocations.length, 'container')}${andLink}`,
+    title: `Remove all access: ${name}, ${countOf(revocations.length, commonGuestNoun(revocations.map(({ grant }) => grant)))}${andLink}`,
     intent: { person: id, name, ends, left },
     guards: [],
     observations: unchecked,

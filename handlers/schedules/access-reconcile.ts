@@ -17,6 +17,7 @@ import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { moreItemsNote } from '../../src/core/text/untrusted.ts';
+import { readGuestAccounts, withoutForbiddenVms } from '../ssh/accounts/guest-accounts.ts';
 import { describeStrayJumpKey, readStrayJumpKeys, runIdOfJumpKey } from '../ssh/accounts/stray-jump-keys.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import {
@@ -25,6 +26,7 @@ import {
   accessFinding,
   compareAccountsWithGrants,
 } from '../ssh/grants/compare.ts';
+import { containerOrVm, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
 import { findMisledGrants } from '../ssh/grants/jump-address.ts';
 import { queuedAccessSchema } from '../ssh/grants/queue.ts';
 import { expiryInKeyOptions, jumpKeyLines, jumpMarker, toPlannedGrant } from '../ssh/grants/steps.ts';
@@ -68,15 +70,16 @@ async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
   const guests = await reader.guests();
   const findings: AccessFinding[] = [];
   const skipped = new Set<string>();
-  for (const guest of guests.filter(({ type }) => type === 'lxc')) {
+  const allowed = new Set(await withoutForbiddenVms(guests, context.nodes));
+  for (const guest of guests) {
     const own = grants.get(guest.vmid) ?? [];
     grants.delete(guest.vmid);
-    if (before.isBusy(guest.vmid)) skipped.add(`${guest.vmid}`);
+    if (before.isBusy(guest.vmid) || (own.length === 0 && !allowed.has(guest))) skipped.add(`${guest.vmid}`);
     else findings.push(...(await checkGuest(guest, own, context, skipped)));
   }
   for (const [vmid, left] of grants) {
     // Without the right to see a guest, Proxmox answers as if there were none.
-    const isGone = guests.some((guest) => guest.vmid === vmid) || (await reader.vmidFree(vmid));
+    const isGone = await reader.vmidFree(vmid);
     for (const grant of left) {
       const subject = `${vmid} ${grant.guest}, granted to ${grant.person}`;
       if (isGone) findings.push(accessFinding('gone', vmid, `${subject}, is gone`, { grant }));
@@ -149,18 +152,24 @@ async function checkGuest(
     const others = grants.filter(({ identity }) => identity !== mac);
     const own = grants.filter(({ identity }) => identity === mac);
     const changed = others.map((grant) =>
-      accessFinding('gone', vmid, `${guestLabel(guest)} is another container than the one granted to ${grant.person}`, {
-        grant,
-      }),
+      accessFinding(
+        'gone',
+        vmid,
+        `${guestLabel(guest)} is another ${containerOrVm(guest)} than the one granted to ${grant.person}`,
+        {
+          grant,
+        },
+      ),
     );
-    if (guest.status !== 'running') {
+    const isOtherKind = grants.length > 0 && !grants.some((grant) => mayBeGrantedGuest(guest, grant));
+    if (guest.status !== 'running' || (isOtherKind && guest.type === 'qemu')) {
       skipped.add(`${vmid}`);
       return changed;
     }
-    const inside = compareAccountsWithGrants(vmid, await nodes.users(node, vmid), own, clock.now());
+    const inside = compareAccountsWithGrants(vmid, await readGuestAccounts(guest, nodes), own, clock.now());
     const active = own.filter((grant) => isGrantActive(grant, clock.now()));
     const misled = (detail ? await findMisledGrants(active, detail, reader) : []).map(({ grant, address }) => {
-      const says = `${vmid} ${grant.user}: the jump host leads to ${address}, which the container no longer has. Grant the access again, or remove it`;
+      const says = `${vmid} ${grant.user}: the jump host leads to ${address}, which the ${containerOrVm(guest)} no longer has. Grant the access again, or remove it`;
       return accessFinding('wrong', vmid, says, { grant });
     });
     return [...changed, ...inside, ...misled, ...(await checkJumpHosts(own, context))];
@@ -249,7 +258,7 @@ const HEADINGS: Readonly<Record<AccessFindingKind, string>> = {
   wrong: 'DIFFERENT from what was granted',
   unknown: 'Marked as ours, but NOT granted',
   lost: 'Granted, but missing',
-  gone: 'Container is gone',
+  gone: 'Guest is gone',
   ended: 'Access that has ended',
   foreign: 'Added by hand; the bot never changes these',
   unseen: 'Could not be checked',
@@ -272,7 +281,7 @@ async function postFindings(news: readonly AccessFinding[], known: number, conte
     if (ofKind.length > MAX_LINES) lines.push(moreItemsNote(ofKind.length - MAX_LINES, 'line'));
   }
   const vmidOption = container === undefined ? '' : ` vmid:${container}`;
-  let footer = `${root}ssh who${vmidOption} shows all access to a container`;
+  let footer = `${root}ssh who${vmidOption} shows all access to a guest`;
   if (known > 0) footer = `${countOf(known, 'older finding')} ${known === 1 ? 'is' : 'are'} still there; ${footer}`;
   const headline = alarming ? 'SSH access NOT as granted' : 'SSH access check';
   await context.postNotice({

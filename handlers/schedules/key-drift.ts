@@ -31,6 +31,7 @@ import {
   keepDecisionSchema,
   lookUpGrantedKeys,
 } from '../ssh/github/key-changes.ts';
+import { kindAndVmid } from '../ssh/grants/granted-guest.ts';
 import { queuedAccessSchema } from '../ssh/grants/queue.ts';
 
 export const keyDrift = defineSchedule({
@@ -222,7 +223,7 @@ class KeyCheck {
     const { kept, cluster } = this.#context;
     const places = (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema))
       .filter(({ kind, grant }) => kind === 'keys' && grant.person === person && grant.cluster === cluster)
-      .map(({ grant }) => `CT ${grant.vmid}`);
+      .map(({ grant }) => `${kindAndVmid(grant)}`);
     if (places.length === 0) return '';
     return `; in ${places.join(', ')} once it runs`;
   }

@@ -7,15 +7,17 @@ import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
+import { whyVmIsClosed } from '../ssh/accounts/guest-accounts.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import type { KeySyncIntent } from '../ssh/github/plan-queued-removal.ts';
+import { containerOrVm, kindAndVmid, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
 import type { GrantIntent } from '../ssh/grants/intent.ts';
 import { canReachJumpHost } from '../ssh/grants/plan-revoke.ts';
 import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queuedAccessSchema } from '../ssh/grants/queue.ts';
 
 export const queuedGrants = defineSchedule({
   name: GRANT_QUEUE_SCHEDULE,
-  summary: 'Carries out what was approved for containers that did not run, once they do',
+  summary: 'Carries out what was approved for guests that did not run, once they do',
   schedule: '*/2 * * * *',
   budget: 100,
   run: (context) => run(context),
@@ -26,6 +28,8 @@ const triedSchema = z.record(z.string(), z.strictObject({ run: z.string(), at: z
 
 /** The bot waits this long after a refusal or a failed run. */
 const RETRY_AFTER_MS = toMs(30 * MINUTE);
+/** The agent of a VM answers only once the VM has booted. For this long its silence is no failure. */
+const VM_BOOT_TIME = 10 * MINUTE;
 const OPEN_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
 
 async function run(context: ScheduleContext): Promise<void> {
@@ -78,14 +82,15 @@ async function readinessOf(
 ): Promise<Readiness> {
   if (kind !== 'revoke' && !isGrantActive(grant, context.clock.now())) return 'lapsed';
   if (kind === 'revoke' && grant.jump && !(await canReachJumpHost(grant.jump.node, context))) return 'waiting';
-  if (guest?.type === 'qemu') return 'gone';
+  if (guest && !mayBeGrantedGuest(guest, grant)) return 'gone';
   // Without the right to see a guest, Proxmox answers as if there were none.
   if (!guest) return (await context.reader.vmidFree(grant.vmid)) ? 'gone' : 'waiting';
   const ifNotRunning = kind === 'revoke' && grant.jump ? 'jump-only' : 'waiting';
   if (guest.status === 'unknown') return ifNotRunning;
   if ((await context.reader.guestDetail(guest)).mac !== grant.identity) return 'gone';
-  if (guest.status === 'running' && context.nodes.has(guest.node)) return 'runs';
-  return ifNotRunning;
+  if (guest.status !== 'running' || !context.nodes.has(guest.node)) return ifNotRunning;
+  const isBooting = (guest.uptime ?? 0) < VM_BOOT_TIME && (await whyVmIsClosed(guest, context.nodes)) !== undefined;
+  return isBooting ? ifNotRunning : 'runs';
 }
 
 const WORK: Readonly<
@@ -96,16 +101,16 @@ const WORK: Readonly<
   keys: { command: 'ssh sync', what: 'removing old keys', done: 'Old keys removed' },
 };
 
-const DROP_REASONS: Partial<Record<Readiness, string>> = {
-  lapsed: 'its time ran out before the container started',
-  gone: 'the container is gone',
-};
+const dropReasons = (noun: string): Partial<Record<Readiness, string>> => ({
+  lapsed: `its time ran out before the ${noun} started`,
+  gone: `the ${noun} is gone`,
+});
 
 /** These texts say why access is removed now although the container does not run. */
-const REVOKE_REASONS: Partial<Record<Readiness, string>> = {
-  'jump-only': 'The jump host can be reached again. The keys in the container end once it runs.',
-  gone: 'The container is gone.',
-};
+const revokeReasons = (noun: string): Partial<Record<Readiness, string>> => ({
+  'jump-only': `The jump host can be reached again. The keys in the ${noun} end once it runs.`,
+  gone: `The ${noun} is gone.`,
+});
 
 /** A grant and a removal of keys may find that nothing is left to do. */
 const mayBeMoot = (plan: Plan): plan is Plan<GrantIntent | KeySyncIntent> =>
@@ -127,21 +132,22 @@ async function carryOut(
   // A policy may want an approval, which the request's own card asks for.
   if (request?.state === 'waiting') return;
 
-  const revokeReason = kind === 'revoke' ? REVOKE_REASONS[state] : undefined;
+  const noun = containerOrVm(grant);
+  const revokeReason = kind === 'revoke' ? revokeReasons(noun)[state] : undefined;
   const moot = request && whyMoot(request.plan);
-  const dropReason = revokeReason === undefined ? (DROP_REASONS[state] ?? moot) : undefined;
-  const place = `${grant.person}, CT ${grant.vmid} ${grant.guest}`;
+  const dropReason = revokeReason === undefined ? (dropReasons(noun)[state] ?? moot) : undefined;
+  const place = `${grant.person}, ${kindAndVmid(grant)} ${grant.guest}`;
   const approval = `Approved in run ${entry.run}`;
   const post = (card: Notice['card']) => context.postNotice({ key: `queued-grants/${entry.key}/${entry.run}`, card });
 
   if (request && dropReason === undefined) {
     // If the request fails later, its own card says so.
     const headline = state === 'jump-only' ? 'Jump host access removed' : done;
-    const why = revokeReason ?? 'It was approved earlier, and the container runs now.';
+    const why = revokeReason ?? `It was approved earlier, and the ${noun} runs now.`;
     const lines = [why, `To check: ${context.root}ssh who vmid:${grant.vmid}`];
     return post({ title: `${headline}: ${place}`, tone: 'plain', lines, details: [approval] });
   }
-  let why = revokeReason ?? 'The container runs now.';
+  let why = revokeReason ?? `The ${noun} runs now.`;
   if (dropReason !== undefined) why = `${capitalize(dropReason)}.`;
   if (request)
     return post({

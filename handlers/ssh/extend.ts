@@ -9,7 +9,7 @@ import { toMs } from '../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { addressesOfCard } from '../checks/network/cards.ts';
 import { requireGuestReachable, requireUnlocked } from '../operations/preconditions.ts';
-import { accessExpiresOption, ctOption, meOrPersonOption } from '../options/index.ts';
+import { accessExpiresOption, guestOption, meOrPersonOption } from '../options/index.ts';
 import {
   describeAccessLength,
   describeTimeLimit,
@@ -17,8 +17,10 @@ import {
   noExpiryRisks,
   requireTimeLimit,
 } from '../options/time-limits.ts';
+import { readGuestAccounts } from './accounts/guest-accounts.ts';
 import { assertRunsForAccountChange } from './accounts/preconditions.ts';
 import { findKeyChanges, keyDiffLines, lookUpGrantedKeys } from './github/key-changes.ts';
+import { containerOrVm } from './grants/granted-guest.ts';
 import { findMisledGrants, leasedJumpAddressRisk } from './grants/jump-address.ts';
 import { dryRunAccessSteps } from './grants/plan-grant.ts';
 import { queuedForGrant, readHeldAccess } from './grants/plan-revoke.ts';
@@ -45,11 +47,11 @@ type ExtendIntent = {
 
 export const sshExtend = defineCommand({
   name: 'ssh extend',
-  summary: "Extend a person's SSH access to a container, with the same keys",
+  summary: "Extend a person's SSH access to a guest, with the same keys",
   examples: ['ssh extend person:@alice vmid:103 expires:8h'],
   options: {
     person: meOrPersonOption,
-    vmid: ctOption,
+    vmid: guestOption,
     expires: { ...accessExpiresOption, summary: 'How long it lasts, from the approval, or never' },
   },
   positional: ['person', 'vmid', 'expires'],
@@ -73,7 +75,7 @@ export const sshExtend = defineCommand({
 
 async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBody<ExtendIntent>> {
   const { reader, kept, nodes, defaults, clock, zone, findPerson } = context;
-  const guest = await reader.findGuest(wanted.vmid, 'lxc');
+  const guest = await reader.findGuest(wanted.vmid);
   const label = guestLabel(guest);
   const who = await findPerson(wanted.person);
   const name = who?.name ?? wanted.person;
@@ -91,18 +93,19 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
   if (!firstGrant) refuseAndSuggestGrant(what, `${name} has no access to it`, wanted, context);
   for (const grant of grants) assertExtensible(grant, timeLimit, what, wanted, context);
   const forEarlierGuest = grants.find((grant) => grant.identity !== detail.mac);
-  if (forEarlierGuest) refuseAndSuggestGrant(what, 'Another container has its number now', wanted, context);
+  if (forEarlierGuest)
+    refuseAndSuggestGrant(what, `Another ${containerOrVm(guest)} has its number now`, wanted, context);
   if (grants.some((grant) => queuedForGrant(held, grant)?.kind === 'revoke'))
     refuseAndSuggestGrant(what, 'Removing that access was approved already, and waits', wanted, context);
   const [misled] = await findMisledGrants(grants, detail, reader);
   if (misled)
     refuseAndSuggestGrant(
       what,
-      `The jump host leads to ${misled.address}, which the container no longer has`,
+      `The jump host leads to ${misled.address}, which the ${containerOrVm(guest)} no longer has`,
       wanted,
       context,
     );
-  const users = await nodes.users(guest.node, guest.vmid);
+  const users = await readGuestAccounts(guest, nodes);
   const missing = grants.find((grant) => !users.some((user) => user.name === grant.user));
   if (missing) refuseAndSuggestGrant(what, `The account ${missing.user} no longer exists`, wanted, context);
   const steps = grants.flatMap((grant) => {

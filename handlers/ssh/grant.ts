@@ -8,7 +8,7 @@ import { previewCard, resultCard } from '../cards/change-cards.ts';
 import {
   accessExpiresOption,
   choiceOption,
-  ctOption,
+  guestOption,
   meOrPersonOption,
   optional,
   yesNoOption,
@@ -24,13 +24,13 @@ import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
 import { describeEndOfAccess } from './grants/time-limit.ts';
 
 const stopped = choiceOption(['refuse', 'wait'], {
-  summary: 'If the container does not run: refuse (default), or wait until it does',
+  summary: 'If the guest does not run: refuse (default), or wait until it does',
   example: 'stopped:wait',
 });
 
 export const sshGrant = defineCommand({
   name: 'ssh grant',
-  summary: 'Give a person SSH access to a container with their GitHub keys, for a limited time',
+  summary: 'Give a person SSH access to a container or VM with their GitHub keys, for a limited time',
   examples: [
     'ssh grant person:@alice vmid:103',
     'ssh grant person:@bob vmid:103 github:bob-hub',
@@ -38,7 +38,7 @@ export const sshGrant = defineCommand({
   ],
   options: {
     person: meOrPersonOption,
-    vmid: ctOption,
+    vmid: guestOption,
     github: optional(githubLoginOption, 'Their login on GitHub, if they are not linked to one yet'),
     expires: optional(
       accessExpiresOption,
@@ -64,7 +64,7 @@ export const sshGrant = defineCommand({
 function preview(plan: Plan<GrantIntent>) {
   const { intent } = plan;
   const { keys } = intent;
-  if (intent.moot) return previewCard(plan, [`Nothing is changed in the container: ${intent.moot}.`]);
+  if (intent.moot) return previewCard(plan, [`Nothing is changed in the guest: ${intent.moot}.`]);
   const sudo = intent.sudo ? 'WITH sudo' : 'no sudo';
   const card = previewCard(plan, [
     ...githubLinkLines(plan),
@@ -94,7 +94,7 @@ const hasEnd = ({ until, lease }: GrantIntent): boolean => until !== undefined |
 function describeRoute(plan: Plan<GrantIntent>): string {
   const { noJump, address, jump } = plan.intent;
   if (jump === undefined) return `Without a jump host: ${noJump ?? 'none is set up'}.`;
-  const route = `Via jump host ${jump}, only to ${address === undefined ? 'the container' : sshTarget(address)}`;
+  const route = `Via jump host ${jump}, only to ${address === undefined ? 'the guest' : sshTarget(address)}`;
   return hasEnd(plan.intent) ? `${route} and only until then.` : `${route}.`;
 }
 

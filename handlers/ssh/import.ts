@@ -17,7 +17,8 @@ import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
 import { nodeProgramStep, nodeProgramUndo, recordStep } from '../operations/node-and-record-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
-import { ctOption, defineOption, optional, personOption } from '../options/index.ts';
+import { defineOption, guestOption, optional, personOption } from '../options/index.ts';
+import { readGuestAccounts } from './accounts/guest-accounts.ts';
 import {
   type AccountMatch,
   type AccountMatches,
@@ -25,11 +26,12 @@ import {
   type PersonWithKeys,
 } from './accounts/match-owners.ts';
 import { shortKeyType } from './github/key-changes.ts';
+import { callTimeLimit, grantTypeField, kindAndVmid, startGuestCommand } from './grants/granted-guest.ts';
 import { dryRunAccessSteps } from './grants/plan-grant.ts';
 import { NEW_GRANT_ID } from './grants/steps.ts';
 
 const user = defineOption<string>({
-  summary: 'Only this account of the container',
+  summary: 'Only this account of the guest',
   example: 'user:alice',
   read: (text) =>
     /^[a-z_][a-z0-9_-]{0,31}$/.test(text)
@@ -44,6 +46,7 @@ interface ImportOptions {
 }
 
 type ImportIntent = {
+  readonly type?: 'qemu';
   /** Whose each account is. Plans of earlier versions have only `matches`. */
   readonly accounts?: readonly string[];
   /** Whose each account is, with its keys. */
@@ -58,7 +61,7 @@ export const sshAdopt = defineCommand({
   shownAs: 'ssh import',
   summary: 'Let the bot manage accounts made by hand, if their keys are those of a person on GitHub',
   examples: ['ssh import vmid:103', 'ssh import vmid:103 user:alice person:@alice'],
-  options: { vmid: ctOption, user: optional(user), person: optional(personOption, 'Only keys of this person') },
+  options: { vmid: guestOption, user: optional(user), person: optional(personOption, 'Only keys of this person') },
   positional: ['vmid', 'user'],
   action: 'ssh.adopt',
   risk: 'disruptive',
@@ -76,11 +79,11 @@ export const sshAdopt = defineCommand({
     return { ...card, details };
   },
   result: (plan, run) => ({
-    ...resultCard(`Accounts imported: CT ${plan.target.id} ${plan.target.name}`, run, [
-      ...ownerLines(plan),
-      'Their access has no end.',
-      'Next: to set one, {root}ssh extend',
-    ]),
+    ...resultCard(
+      `Accounts imported: ${kindAndVmid({ type: plan.intent.type, vmid: Number(plan.target.id) })} ${plan.target.name}`,
+      run,
+      [...ownerLines(plan), 'Their access has no end.', 'Next: to set one, {root}ssh extend'],
+    ),
     details: plan.intent.matches,
   }),
 });
@@ -97,16 +100,20 @@ function shortened(lines: readonly string[]): readonly string[] {
 
 async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBody<ImportIntent>> {
   const { kept, nodes, root, reader } = context;
-  const guest = await reader.findGuest(wanted.vmid, 'lxc');
+  const guest = await reader.findGuest(wanted.vmid);
   const label = guestLabel(guest);
   const what = `No account of ${label} was imported`;
   const nodeGuard = await requireGuestReachable(guest, context, what);
   if (guest.status !== 'running')
-    fail('conflict', { what, why: `It is ${guest.status}`, next: `start it first: ${root}ct start ${guest.vmid}` });
+    fail('conflict', {
+      what,
+      why: `It is ${guest.status}`,
+      next: `start it first: ${root}${startGuestCommand(guest)}`,
+    });
   const { mac } = await reader.guestDetail(guest);
   if (mac === undefined)
     fail('conflict', { what, why: 'It has no network card, by which the bot would recognise it', next: 'add net0' });
-  const users = await nodes.users(guest.node, guest.vmid);
+  const users = await readGuestAccounts(guest, nodes);
   const withKeys = await fetchPeopleWithKeys(wanted.person, context, what);
   const recorded = await readRecords(kept, GRANT_RECORDS, grantSchema);
   const grants = recorded.filter(({ cluster, vmid }) => cluster === reader.name && vmid === guest.vmid);
@@ -125,6 +132,7 @@ async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBo
     target: guestTarget(guest, { identity: mac }),
     title: `Import accounts: ${found.matches.map(({ account }) => account.name).join(', ')} of ${label}`,
     intent: {
+      ...grantTypeField(guest),
       accounts: found.matches.map(describeOwner),
       matches: found.matches.map(describeOwnerWithKeys),
       stays: [...found.stays, ...withKeys.unconfirmed],
@@ -214,7 +222,7 @@ function importSteps(
   mac: string,
   cluster: string,
 ): readonly PlannedStep[] {
-  const label = `${account.name} in CT ${guest.vmid}`;
+  const label = `${account.name} in ${kindAndVmid(guest)}`;
   const call = (foreign: 'adopt' | 'release'): NodeCall => ({
     cluster,
     node: guest.node,
@@ -227,11 +235,13 @@ function importSteps(
       lines: keys.map(({ line }) => `${line} ${RUN_MARKER}`),
       foreign,
     },
+    ...callTimeLimit(guest),
   });
   const grant: Grant = {
     id: NEW_GRANT_ID,
     cluster,
     vmid: guest.vmid,
+    ...grantTypeField(guest),
     identity: mac,
     guest: guest.name,
     person: who.id,

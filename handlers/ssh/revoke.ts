@@ -2,8 +2,9 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk, PlanTarget } from '../../src/core/plan.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { choiceOption, ctOption, optional, personOption } from '../options/index.ts';
+import { choiceOption, guestOption, optional, personOption } from '../options/index.ts';
 import { isGrantActive } from './github/key-changes.ts';
+import { commonGuestNoun, kindAndVmid } from './grants/granted-guest.ts';
 import {
   allGrants,
   dropQueuedGrantSteps,
@@ -46,11 +47,11 @@ type RevokeIntent = {
 
 export const sshRevoke = defineCommand({
   name: 'ssh revoke',
-  summary: "Remove a person's SSH access: to one container, or to all of this cluster",
+  summary: "Remove a person's SSH access: to one guest, or to all of this cluster",
   examples: ['ssh revoke person:@alice vmid:103', 'ssh revoke person:@alice account:keep'],
   options: {
     person: personOption,
-    vmid: optional(ctOption, 'Which container; default: all'),
+    vmid: optional(guestOption, 'Which guest; default: all'),
     account: optional(account),
   },
   positional: ['person', 'vmid'],
@@ -138,7 +139,7 @@ function refuseWithoutAccess(
     });
   return fail('not-found', {
     what,
-    why: `${name} was given no access to CT ${vmid}`,
+    why: `${name} was given no access to guest ${vmid}`,
     next: `see who may log in: ${root}ssh who vmid:${vmid}`,
   });
 }
@@ -150,7 +151,7 @@ function askerRisks(
   takesAccess: boolean,
 ): PlanRisk[] {
   if (asker.automation === GRANT_QUEUE_SCHEDULE)
-    return [{ code: 'queued', says: 'Approved while the container did not run.' }];
+    return [{ code: 'queued', says: 'Approved while the guest did not run.' }];
   if (asker.automation === RECONCILE_SCHEDULE)
     return [{ code: 'ended', says: 'All of this access has ended already.' }];
   if (takesAccess && !asker.automation && asker.id !== holder.id)
@@ -195,16 +196,18 @@ function canRevokeMore({ when, unreachableJump }: Revocation, { queued }: HeldAc
 async function resolveVmid(wanted: string, { reader, everything }: PlanContext): Promise<number> {
   if (/^\d+$/.test(wanted)) {
     const guests = await everything.guests();
-    const exists = guests.some(({ vmid, type }) => vmid === Number(wanted) && type === 'lxc');
+    const exists = guests.some(({ vmid }) => vmid === Number(wanted));
     if (!exists) return Number(wanted);
   }
-  return (await reader.findGuest(wanted, 'lxc')).vmid;
+  return (await reader.findGuest(wanted)).vmid;
 }
 
 function listContainers(revocations: readonly Revocation[], { queued }: HeldAccess): string {
   const labels = revocations.map(revokedGuestLabel);
-  if (labels.length === 0) return queued.map(({ grant }) => `CT ${grant.vmid} ${grant.guest}`).join(', ');
-  return labels.length <= 3 ? labels.join(', ') : `${labels.length} containers`;
+  if (labels.length === 0) return queued.map(({ grant }) => `${kindAndVmid(grant)} ${grant.guest}`).join(', ');
+  return labels.length <= 3
+    ? labels.join(', ')
+    : `${labels.length} ${commonGuestNoun(revocations.map(({ grant }) => grant))}s`;
 }
 
 function revokeTarget(

@@ -14,10 +14,12 @@ import {
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
-import { choiceOption, ctOption, optional, personOption } from '../options/index.ts';
+import { choiceOption, guestOption, optional, personOption } from '../options/index.ts';
+import { whyVmIsClosed } from './accounts/guest-accounts.ts';
 import { fetchConfirmedKeyChanges, type GrantHolder, requireGrantHolder } from './github/grant-holder.ts';
 import { type GrantKeyChange, keyDiffLines, listGrantedPlaces } from './github/key-changes.ts';
 import { type KeySyncIntent, planQueuedKeyRemoval } from './github/plan-queued-removal.ts';
+import { containerOrVm, kindAndVmid, mayBeGrantedGuest, onceItIsBack } from './grants/granted-guest.ts';
 import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queueAccessStep, readQueuedAccess } from './grants/queue.ts';
 import { syncKeysSteps } from './grants/steps.ts';
 
@@ -33,7 +35,7 @@ export const sshSync = defineCommand({
   examples: ['ssh sync person:@alice', 'ssh sync person:@alice vmid:103', 'ssh sync person:@alice only:removals'],
   options: {
     person: personOption,
-    vmid: optional(ctOption, 'Only to this container; default: to all of this cluster'),
+    vmid: optional(guestOption, 'Only to this guest; default: to all of this cluster'),
     only: optional(
       choiceOption(['removals'], { summary: 'Only remove old keys, add no new ones', example: 'only:removals' }),
     ),
@@ -75,7 +77,7 @@ async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): 
   const { reader } = context;
   const what = 'No key was changed';
   const everywhere = await requireGrantHolder(person, context, what);
-  const chosen = vmid === undefined ? undefined : await reader.findGuest(vmid, 'lxc');
+  const chosen = vmid === undefined ? undefined : await reader.findGuest(vmid);
   const holder = chosen ? restrictToGuest(everywhere, chosen, context, what) : everywhere;
   const { seen, changes } = await fetchConfirmedKeyChanges(holder, context, what);
   const wanted = changes
@@ -89,7 +91,7 @@ async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): 
     fail('conflict', {
       what,
       why: left.join('; '),
-      next: 'start the containers, or wait until they run; then ask again',
+      next: 'start the guests, or wait until they run; then ask again',
     });
   const applied = syncs.map(({ change, reachable }) => (reachable ? change : { ...change, added: [] }));
   return {
@@ -159,38 +161,45 @@ async function planEachGrant(
   let hidden = false;
   for (const change of changes) {
     const { grant } = change;
-    const guest = shown.find(({ vmid, type }) => vmid === grant.vmid && type === 'lxc');
+    const guest = shown.find((candidate) => mayBeGrantedGuest(candidate, grant));
     if (!guest) {
-      if (all.some(({ vmid, type }) => vmid === grant.vmid && type === 'lxc')) hidden = true;
-      else left.push(`CT ${grant.vmid} ${grant.guest} is gone`);
+      if (all.some((candidate) => mayBeGrantedGuest(candidate, grant))) hidden = true;
+      else left.push(`${kindAndVmid(grant)} ${grant.guest} is gone`);
       continue;
     }
-    const reachable = guest.status === 'running' && nodes.has(guest.node);
     if (guest.status !== 'unknown' && (await reader.guestDetail(guest)).mac !== grant.identity) {
-      left.push(`${guestLabel(guest)} is another container now: its number was given again`);
+      left.push(`${guestLabel(guest)} is another ${containerOrVm(guest)} now: its number was given again`);
       continue;
     }
+    const obstacle = await whyUnreachable(guest, nodes);
+    const reachable = obstacle === undefined;
     const keys = keysToWrite(change, seen, reachable && !only);
     const queued = reachable ? undefined : await readQueuedAccess(kept, grant);
     syncs.push({ change, guest, reachable, keys, steps: grantSyncSteps({ change, guest, reachable, keys }, queued) });
-    if (!reachable) left.push(describeUnreachable(guest, change, nodes.has(guest.node), queued));
+    if (!reachable) left.push(describeUnreachable(guest, change, obstacle, queued));
   }
   if (hidden) left.push('There is more that you may not see: ask an admin to run this');
   return { syncs, left };
 }
 
+async function whyUnreachable(guest: Guest, nodes: PlanContext['nodes']): Promise<string | undefined> {
+  if (!nodes.has(guest.node)) return `is on ${guest.node}, to which the bot has no SSH access`;
+  if (guest.status !== 'running') return `is ${guest.status}`;
+  const closed = await whyVmIsClosed(guest, nodes);
+  return closed === undefined ? undefined : `cannot be reached (${closed})`;
+}
+
 function describeUnreachable(
   guest: Guest,
   change: GrantKeyChange,
-  hasSsh: boolean,
+  why: string,
   queued: QueuedAccess | undefined,
 ): string {
-  const why = hasSsh ? `is ${guest.status}` : `is on ${guest.node}, to which the bot has no SSH access`;
   const consequences: string[] = [];
   if (change.removed.length > 0) {
     const jump = change.grant.jump ? 'jump host access changes now, and ' : '';
     const fate = queued?.kind === 'grant' ? 'need another sync' : 'are removed';
-    consequences.push(`${jump}old keys ${fate} once it runs`);
+    consequences.push(`${jump}old keys ${fate} ${onceItIsBack(guest)}`);
   }
   if (change.added.length > 0) consequences.push('new keys need another sync then');
   return `${guestLabel(guest)} ${why}: ${consequences.join('; ')}`;

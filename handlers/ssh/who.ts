@@ -7,18 +7,20 @@ import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { readAllAddresses } from '../guest/current-address.ts';
-import { ctOption } from '../options/index.ts';
+import { guestOption } from '../options/index.ts';
 import { describeTimeLimit } from '../options/time-limits.ts';
 import { type AccountFacts, describeAccount, describeKeyExpiry } from './accounts/describe.ts';
+import { readGuestAccounts } from './accounts/guest-accounts.ts';
 import { describeStrayJumpKey, jumpKeyLeadsTo, readStrayJumpKeys } from './accounts/stray-jump-keys.ts';
+import { containerOrVm } from './grants/granted-guest.ts';
 import { queuedAccessSchema, readQueuedAccess } from './grants/queue.ts';
 
 export const sshWho = defineCommand({
   name: 'ssh who',
   aliases: ['ssh list', 'ssh list {vmid}'],
-  summary: 'Who has SSH access to a container: since when, until when, with which keys',
+  summary: 'Who has SSH access to a guest: since when, until when, with which keys',
   examples: ['ssh who vmid:103'],
-  options: { vmid: ctOption },
+  options: { vmid: guestOption },
   positional: ['vmid'],
   action: 'ssh.who',
   risk: 'read',
@@ -28,7 +30,7 @@ export const sshWho = defineCommand({
 
 async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const { reader, kept, clock, zone, root, findPerson } = context;
-  const guest = await reader.findGuest(wanted, 'lxc');
+  const guest = await reader.findGuest(wanted);
   const grants = (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(
     ({ cluster, vmid }) => cluster === reader.name && vmid === guest.vmid,
   );
@@ -64,7 +66,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const warnings = shown.reduce((sum, account) => sum + account.warnings, 0) + jumpKeys.lines.length;
 
   const lines: string[] = [];
-  if (container.why) lines.push(`The container itself could not be checked: ${container.why}.`);
+  if (container.why) lines.push(`The ${containerOrVm(guest)} itself could not be checked: ${container.why}.`);
   lines.push(...jumpKeys.unseen);
   for (const { grant } of queuedGrants)
     lines.push(
@@ -113,7 +115,7 @@ async function readAccounts(
 ): Promise<{ readonly users?: readonly CtUser[]; readonly why?: string }> {
   if (guest.status === 'unknown') return { why: `its node ${guest.node} is offline` };
   if (guest.status !== 'running') return { why: `it is ${guest.status}` };
-  const users = await attempt(() => nodes.users(guest.node, guest.vmid));
+  const users = await attempt(() => readGuestAccounts(guest, nodes));
   if ('failed' in users) return { why: users.failed };
   return { users: users.value };
 }

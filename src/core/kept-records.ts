@@ -58,13 +58,15 @@ export const grantSchema = z.strictObject({
   id: z.string(),
   cluster: z.string(),
   vmid: z.number(),
+  /** A grant for a container has none. */
+  type: z.literal('qemu').optional(),
   /** The MAC of the guest's net0, so that the grant does not pass to a later guest with the same vmid. */
   identity: z.string(),
   guest: z.string(),
   person: z.string(),
   login: z.string(),
   githubId: z.number(),
-  /** The Linux account inside the container. */
+  /** The Linux account inside the guest. */
   user: z.string(),
   sudo: z.boolean(),
   /** The keys as `type base64`, and their fingerprints in the same order. */

@@ -4,6 +4,7 @@ import { Failed } from '../../../src/core/failure.ts';
 import { GRANT_RECORDS, grantSchema, readRecords } from '../../../src/core/kept-records.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { withoutForbiddenVms } from '../../ssh/accounts/guest-accounts.ts';
 import { grantMarker, type UnrecordedKeys } from '../../ssh/grants/steps.ts';
 
 /**
@@ -40,7 +41,7 @@ export async function findUnmanagedKeys(
   const strays: UnrecordedKeys[] = [];
   const unseen: [vmid: number, line: string][] = [];
   const theirKeysIn = (user: CtUser) => user.keys.filter(({ fingerprint }) => theirFingerprints.has(fingerprint ?? ''));
-  const checkContainer = async (guest: Guest) => {
+  const checkGuest = async (guest: Guest) => {
     const label = guestLabel(guest);
     if (guest.status !== 'running') {
       unseen.push([guest.vmid, `${label} (${guest.status})`]);
@@ -68,8 +69,8 @@ export async function findUnmanagedKeys(
       unseen.push([guest.vmid, `${label} (${error.failure.why})`]);
     }
   };
-  const guests = (await listContainers(cluster)).filter(({ node }) => cluster.nodes.has(node));
-  await forEachByNode(guests, checkContainer);
+  const guests = (await listGuests(cluster)).filter(({ node }) => cluster.nodes.has(node));
+  await forEachByNode(guests, checkGuest);
   const linesByVmid = (rows: readonly [number, string][]) => rows.toSorted(([a], [b]) => a - b).map(([, line]) => line);
   const sortKey = ({ guest, user, marker }: UnrecordedKeys) => `${guest.vmid} ${user} ${marker}`;
   return {
@@ -97,9 +98,9 @@ const removableMarker = ({ ours, marker, file }: CtUser['keys'][number], { home 
   ours && marker && file === `${home}/.ssh/authorized_keys` ? marker : undefined;
 
 /** When the guests cannot be listed, the grants must still be revoked, so this does not fail. */
-async function listContainers({ reader }: PlanContext['clusters'][number]): Promise<readonly Guest[]> {
+async function listGuests({ reader, nodes }: PlanContext['clusters'][number]): Promise<readonly Guest[]> {
   try {
-    return (await reader.guests()).filter(({ type }) => type === 'lxc');
+    return await withoutForbiddenVms(await reader.guests(), nodes);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return [];

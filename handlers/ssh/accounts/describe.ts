@@ -3,6 +3,7 @@ import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
 import { parseStamp } from '../../../src/core/plan.ts';
 import { describeTimeLimit, fullDateOfStamp, fullDateText } from '../../options/time-limits.ts';
 import { shortKeyType } from '../github/key-changes.ts';
+import { containerOrVm } from '../grants/granted-guest.ts';
 import type { QueuedAccess } from '../grants/queue.ts';
 import { expiryInKeyOptions, grantMarker } from '../grants/steps.ts';
 
@@ -70,11 +71,11 @@ function grantLines(grant: Grant, facts: AccountFacts, now: number, zone: string
     `  ${route}`,
   ];
   if (grant.jump && !ended && facts.addresses && !facts.addresses.includes(grant.jump.address))
-    lines.push('! the container no longer has that address: grant the access again');
+    lines.push(`! the ${containerOrVm(grant)} no longer has that address: grant the access again`);
   if (facts.isForEarlierGuest) lines.push('! granted for another guest that had this number before');
   if (facts.queuedKind === 'revoke') lines.push('! removing it is approved, and waits until the bot can reach it');
   if (facts.queuedKind === 'keys') lines.push('! old keys stay in it until it runs');
-  if (facts.queuedKind === 'grant') lines.push('  new access waits until the container runs');
+  if (facts.queuedKind === 'grant') lines.push(`  new access waits until the ${containerOrVm(grant)} runs`);
   if (facts.wasChecked && !facts.user && facts.queuedKind !== 'revoke')
     lines.push('! the account is missing: somebody removed it');
   return [...lines, ...missingKeyLines(grant, facts.user)];

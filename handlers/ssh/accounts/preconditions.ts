@@ -7,6 +7,7 @@ import type { PlanGuard, PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { findCurrentAddress } from '../../guest/current-address.ts';
+import { containerOrVm, execInGuest, startGuestCommand } from '../grants/granted-guest.ts';
 import { grantMarker } from '../grants/key-lines.ts';
 
 /** These functions check what a grant needs of its container: an identity, a route to it, and a usable account. */
@@ -24,7 +25,7 @@ export function requireMacAddress(detail: GuestDetail, what: string): string {
 /** Throws conflict unless the container runs. `alternative` is what people can do instead of starting it. */
 export function assertRunsForAccountChange(guest: Guest, what: string, alternative?: string): PlanGuard {
   if (guest.status === 'running') return { code: 'running', says: 'it runs' };
-  let next = `start it first: {root}ct start ${guest.vmid}`;
+  let next = `start it first: {root}${startGuestCommand(guest)}`;
   if (alternative) next += `; or ${alternative}`;
   return fail('conflict', {
     what,
@@ -54,7 +55,7 @@ export async function chooseSshRoute(
   const current = await findCurrentAddress(detail, [4, 6], context);
   const address = 'ip' in current ? current.ip : undefined;
   if (!jump) return { none: 'the config names none (house.ssh.jump)', address };
-  if ('none' in current) return { none: `the container ${current.none}` };
+  if ('none' in current) return { none: `the ${containerOrVm(detail)} ${current.none}` };
   if (!wantsJump) return { none: 'as asked for (jump:no)', address };
   const withoutJump = `ask with jump:no, if they can reach ${current.ip} without it`;
   const isOffline = (await reader.nodes()).some(({ name, online }) => name === jump.node && !online);
@@ -132,7 +133,7 @@ export function checkExistingAccount(
     fail('conflict', {
       what,
       why: `The account ${name} in ${guestLabel(guest)} has expired, so no key works`,
-      next: `on ${guest.node}: pct exec ${guest.vmid} -- usermod --expiredate '' ${name}`,
+      next: `on ${guest.node}: ${execInGuest(guest)} usermod --expiredate '' ${name}`,
     });
   }
   const risks: PlanRisk[] = [];

@@ -4,6 +4,7 @@ import { Failed } from '../../../src/core/failure.ts';
 import type { FetchedGithubKeys, Github, GithubKey } from '../../../src/core/github.ts';
 import type { Grant } from '../../../src/core/kept-records.ts';
 import { parseStamp } from '../../../src/core/plan.ts';
+import { kindAndVmid } from '../grants/granted-guest.ts';
 
 /** These functions compare a person's keys on GitHub with those that were granted. */
 
@@ -166,7 +167,7 @@ export async function lookUpGrantedKeys(
     if (!otherAccountGrant) return { state: 'seen', seen };
     return {
       state: 'stranger',
-      why: `${seen.login} is GitHub account ${seen.id}, but CT ${otherAccountGrant.vmid} was granted to account ${otherAccountGrant.githubId} (${otherAccountGrant.login})`,
+      why: `${seen.login} is GitHub account ${seen.id}, but ${kindAndVmid(otherAccountGrant)} was granted to account ${otherAccountGrant.githubId} (${otherAccountGrant.login})`,
       next: 'call the person, do not ask in chat; then remove the access of the other account, and grant it again',
     };
   } catch (error) {

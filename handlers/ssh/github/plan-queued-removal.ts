@@ -3,6 +3,8 @@ import { grantKey } from '../../../src/core/kept-records.ts';
 import type { CtKey } from '../../../src/core/nodes.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { readGuestAccounts } from '../accounts/guest-accounts.ts';
+import { kindAndVmid, mayBeGrantedGuest } from '../grants/granted-guest.ts';
 import { readGrant } from '../grants/plan-grant.ts';
 import { requireQueuedAccess } from '../grants/plan-queued-grant.ts';
 import { dequeueAccessStep } from '../grants/queue.ts';
@@ -31,16 +33,16 @@ export async function planQueuedKeyRemoval(
 ): Promise<PlanBody<KeySyncIntent>> {
   const { kept, clock, nodes, reader } = context;
   const vmid = Number(wanted.vmid);
-  const what = `What waited for CT ${vmid} was not done`;
+  const what = `What waited for guest ${vmid} was not done`;
   const entry = await requireQueuedAccess('keys', { person: wanted.person, vmid }, context, what);
   const { person, guest: guestName } = entry.grant;
-  const guest = (await reader.guests()).find((candidate) => candidate.vmid === vmid && candidate.type === 'lxc');
+  const guest = (await reader.guests()).find((candidate) => mayBeGrantedGuest(candidate, entry.grant));
   const grant = await readGrant(kept, grantKey(reader.name, vmid, entry.grant.user));
 
   let oldKeys: readonly CtKey[] = [];
   const steps: PlannedStep[] = [];
   if (guest && grant && (await reader.guestDetail(guest)).mac === grant.identity && isGrantActive(grant, clock.now())) {
-    const users = await nodes.users(guest.node, vmid);
+    const users = await readGuestAccounts(guest, nodes);
     oldKeys = users
       .filter(({ name }) => name === grant.user)
       .flatMap(({ keys }) => keys)
@@ -55,14 +57,14 @@ export async function planQueuedKeyRemoval(
     left: [],
   };
   if (oldKeys.length === 0) intent = { ...intent, moot: 'none of these keys is in it any more' };
-  const label = guest ? guestLabel(guest) : `CT ${vmid} ${guestName}`;
+  const label = guest ? guestLabel(guest) : `${kindAndVmid(entry.grant)} ${guestName}`;
   return {
     target: { kind: 'person', id: person, name: person },
     title: `Remove old keys: ${person} in ${label}, which runs now`,
     intent,
     guards: [],
     observations: [],
-    risks: [{ code: 'queued', says: 'Approved while the container did not run.' }],
+    risks: [{ code: 'queued', says: 'Approved while the guest did not run.' }],
     steps: [...steps, { ...dequeueAccessStep(entry.grant, entry, 'queue'), needs: steps.map(({ name }) => name) }],
     reserves: [],
     locks: [`guest/${reader.name}/${vmid}`],

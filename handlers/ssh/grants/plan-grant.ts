@@ -14,6 +14,7 @@ import {
 } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { countOf } from '../../../src/core/text/format.ts';
+import { assertVmAllowed } from '../../../src/core/vm-allowance.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
@@ -29,6 +30,7 @@ import {
 } from '../accounts/preconditions.ts';
 import { describeGithubKey, fetchLinkedKeys, githubKeyRisks, type LinkedPerson } from '../github/linked-people.ts';
 import { findGrantee, withGithubLink } from './first-access.ts';
+import { grantTypeField, startGuestCommand } from './granted-guest.ts';
 import type { GrantIntent, SshRouteIntent } from './intent.ts';
 import { leasedJumpAddressRisk } from './jump-address.ts';
 import { type AccessReaders, canReachJumpHost } from './plan-revoke.ts';
@@ -88,7 +90,7 @@ export async function planGrant(wanted: GrantOptions, context: PlanContext): Pro
 
 async function readGrantFacts(wanted: GrantOptions, context: PlanContext): Promise<GrantFacts> {
   const { reader, defaults, github, kept } = context;
-  const guest = await reader.findGuest(wanted.vmid, 'lxc');
+  const guest = await reader.findGuest(wanted.vmid);
   const { link, who } = await findGrantee(wanted, context, `No SSH access to ${guestLabel(guest)} was granted`);
   const what = `SSH access of ${who.name} to ${guestLabel(guest)} was not granted`;
   const user = linuxAccountName(who.login, who.alias);
@@ -97,6 +99,7 @@ async function readGrantFacts(wanted: GrantOptions, context: PlanContext): Promi
   if (sudo && !defaults.ssh.sudo)
     fail('forbidden', { what, why: 'The config allows no sudo (house.ssh.sudo)', next: 'ask without sudo:yes' });
   const guards = [await requireGuestReachable(guest, context, what), requireUnlocked(guest, what)];
+  await assertVmAllowed(context.nodes, guest, what);
   const [detail, seen] = await Promise.all([reader.guestDetail(guest), fetchLinkedKeys(who, github, what)]);
   const identity = requireMacAddress(detail, what);
   const before = await readGrant(kept, grantKey(reader.name, guest.vmid, user));
@@ -115,6 +118,7 @@ async function readGrantFacts(wanted: GrantOptions, context: PlanContext): Promi
     id: sameGuestGrant?.id ?? NEW_GRANT_ID,
     cluster: reader.name,
     vmid: guest.vmid,
+    ...grantTypeField(guest),
     identity,
     guest: guest.name,
     person: who.id,
@@ -209,7 +213,7 @@ async function planForLater(facts: GrantFacts, context: PlanContext): Promise<Pl
     fail('conflict', {
       what,
       why: `Removing ${removed} was approved, and waits until it runs`,
-      next: `start it with ${context.root}ct start ${guest.vmid}, and ask again once that is done`,
+      next: `start it with ${context.root}${startGuestCommand(guest)}, and ask again once that is done`,
     });
   }
   const timeLimitNote = access.ends ? ' The time limit starts at the approval.' : '';

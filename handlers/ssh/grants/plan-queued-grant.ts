@@ -5,10 +5,12 @@ import { type Grant, grantKey, QUEUED_GRANT_RECORDS, readRecords } from '../../.
 import { type PlanRisk, parseStamp } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
+import { assertVmAllowed } from '../../../src/core/vm-allowance.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
 import { assertRunsForAccountChange, checkExistingAccount, requireMacAddress } from '../accounts/preconditions.ts';
 import { lookUpGrantedKeys, shortKeyType } from '../github/key-changes.ts';
+import { containerOrVm, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
 import type { GrantIntent } from './intent.ts';
 import { dryRunAccessSteps, findUnreachableJumpHost, readGrant, sshRouteIntent } from './plan-grant.ts';
 import { dequeueAccessStep, type QueuedAccess, queuedAccessSchema } from './queue.ts';
@@ -40,21 +42,20 @@ export async function planQueuedGrant(
 ): Promise<PlanBody<GrantIntent>> {
   const { reader, clock } = context;
   const vmid = Number(wanted.vmid);
-  const guest = (await reader.guests()).find((candidate) => candidate.vmid === vmid && candidate.type === 'lxc');
-  const label = guest ? guestLabel(guest) : `CT ${vmid}`;
+  const guest = (await reader.guests()).find((candidate) => candidate.vmid === vmid);
+  const label = guest ? guestLabel(guest) : `guest ${vmid}`;
   const what = `What waited for ${label} was not done`;
   const entry = await requireQueuedAccess('grant', { person: wanted.person, vmid }, context, what);
   const { grant } = entry;
   const drop = (moot: string) => planDrop(entry, guest, moot, context);
   if (grant.until !== undefined && parseStamp(grant.until) <= clock.now())
     return drop('the time ran out while it waited');
-  if (!guest) {
+  if (!guest || !mayBeGrantedGuest(guest, grant)) {
     // Without the right to see a guest, Proxmox answers as if there were none.
-    const isVm = (await reader.guests()).some((candidate) => candidate.vmid === vmid);
-    if (isVm || (await reader.vmidFree(vmid))) return drop('the container is gone');
+    if (guest || (await reader.vmidFree(vmid))) return drop(`the ${containerOrVm(grant)} is gone`);
     return fail('unavailable', {
       what,
-      why: 'The bot cannot see the container',
+      why: `The bot cannot see the ${containerOrVm(grant)}`,
       next: "an admin checks the rights of the bot's token",
     });
   }
@@ -62,13 +63,14 @@ export async function planQueuedGrant(
   const detail = await reader.guestDetail(guest);
   const recheck = await recheckGrant(grant, requireMacAddress(detail, what), context);
   if ('moot' in recheck) return drop(recheck.moot);
+  await assertVmAllowed(context.nodes, guest, what);
   const guards = [nodeGuard, requireUnlocked(guest, what), assertRunsForAccountChange(guest, what)];
   return { ...(await planCarryOut(entry, recheck, { guest, detail }, context, what)), guards };
 }
 
 const commonPlanFields = ({ grant }: QueuedAccess, { reader }: PlanContext) => ({
   observations: [],
-  risks: [{ code: 'queued', says: `Approved as request ${grant.id}, while the container did not run.` }],
+  risks: [{ code: 'queued', says: `Approved as request ${grant.id}, while the ${containerOrVm(grant)} did not run.` }],
   reserves: [grantReservation(grant)],
   locks: [`guest/${reader.name}/${grant.vmid}`, `link/${grant.person}`],
 });
@@ -84,7 +86,7 @@ function planDrop(
   return {
     ...commonPlanFields(entry, context),
     target: { kind: 'person', id: grant.person, name: grant.person },
-    title: `Drop approved SSH access: ${grant.person} to CT ${grant.vmid} ${grant.guest}, ${moot}`,
+    title: `Drop approved SSH access: ${grant.person} to ${kindAndVmid(grant)} ${grant.guest}, ${moot}`,
     intent: { ...queuedGrantIntent(grant, guest), moot },
     guards: [],
     steps: [dequeueAccessStep(grant, entry, 'queue')],

@@ -12,7 +12,9 @@ import type { CtUser, NodeReader } from '../../../src/core/nodes.ts';
 import type { Json, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
+import { readGuestAccounts } from '../accounts/guest-accounts.ts';
 import { rootGroups } from '../accounts/preconditions.ts';
+import { containerOrVm, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
 import { grantMarker } from './key-lines.ts';
 import { dequeueAccessStep, type QueuedAccess, queueAccessStep, queuedAccessSchema } from './queue.ts';
 import { revokeSteps } from './steps.ts';
@@ -153,16 +155,17 @@ async function planInContainer(grant: Grant, readers: AccessReaders, options: Op
   const guests = await attempt(() => readers.reader.guests());
   if ('failed' in guests) return revokeLater(grant, undefined, guests.failed, options);
   const guest = guests.value.find(({ vmid }) => vmid === grant.vmid);
-  if (!guest) return revokeGone(grant, options, 'the container no longer exists');
-  if (guest.type !== 'lxc') return revokeGone(grant, options, 'a VM has its number now');
+  if (!guest) return revokeGone(grant, options, `the ${containerOrVm(grant)} no longer exists`);
+  if (!mayBeGrantedGuest(guest, grant))
+    return revokeGone(grant, options, `a ${containerOrVm(guest)} has its number now`);
 
   const obstacle = await whyNotNow(guest, readers);
   if (obstacle !== undefined) return revokeLater(grant, guest, obstacle, options);
   const { mac } = await readers.reader.guestDetail(guest);
   if (mac !== grant.identity)
-    return revokeGone(grant, options, 'another container has its number now, and is not changed');
+    return revokeGone(grant, options, `another ${containerOrVm(guest)} has its number now, and is not changed`);
 
-  const users = await attempt(() => readers.nodes.users(guest.node, guest.vmid));
+  const users = await attempt(() => readGuestAccounts(guest, readers.nodes));
   if ('failed' in users) return revokeLater(grant, guest, users.failed, options);
   const user = users.value.find(({ name }) => name === grant.user);
   return revokeNow(grant, guest, user, options);
@@ -234,7 +237,7 @@ function revokeNow(grant: Grant, guest: Guest, user: CtUser | undefined, options
   };
   if (foreign.length === 0) return revocation;
 
-  const otherKeys = `${countOf(foreign.length, 'other key')} of ${grant.user} in CT ${grant.vmid}`;
+  const otherKeys = `${countOf(foreign.length, 'other key')} of ${grant.user} in ${kindAndVmid(grant)}`;
   if (remove) {
     const says = `${otherKeys} ${foreign.length === 1 ? 'is' : 'are'} removed with the account.`;
     return { ...revocation, risks: [{ code: 'foreign-lines', says }] };
@@ -255,7 +258,7 @@ function shouldRemoveAccount(
   if (user.ours || grant.adopted) return true;
   return fail('conflict', {
     what,
-    why: `The bot did not make the account ${user.name} in CT ${grant.vmid}`,
+    why: `The bot did not make the account ${user.name} in ${kindAndVmid(grant)}`,
     next: 'ask with account:keep, which removes its keys, then remove the account by hand',
   });
 }

@@ -9,6 +9,7 @@ import {
 } from '../../../src/core/kept-records.ts';
 import type { Json, PlannedStep, RecordWrite } from '../../../src/core/plan.ts';
 import { recordStep } from '../../operations/node-and-record-steps.ts';
+import { kindAndVmid } from './granted-guest.ts';
 
 /**
  * The queue holds what was approved for a container that did not run. Once it runs, the schedule
@@ -30,7 +31,7 @@ export const queuedAccessSchema = z.strictObject({
 });
 export type QueuedAccess = z.infer<typeof queuedAccessSchema>;
 
-type QueueKey = Pick<Grant, 'cluster' | 'vmid' | 'user'>;
+type QueueKey = Pick<Grant, 'cluster' | 'vmid' | 'type' | 'user'>;
 
 /** Reads what is queued for an account. Throws internal for a format that this version does not write. */
 export async function readQueuedAccess(
@@ -42,7 +43,7 @@ export async function readQueuedAccess(
   const parsed = queuedAccessSchema.safeParse(entry.value);
   if (parsed.success) return parsed.data;
   return fail('internal', {
-    what: 'What waits for this container cannot be read',
+    what: 'What waits for this guest cannot be read',
     why: `Entry ${entry.key} has a format that this version of Bascule does not know`,
     next: 'an admin checks whether a newer version has used this store',
   });
@@ -63,7 +64,7 @@ export function queueAccessStep(
 ): PlannedStep {
   return recordStep(queueWrite(key, value as unknown as Json), asJson(before), {
     name,
-    says: `Saving it until CT ${key.vmid} runs`,
+    says: `Saving it until ${kindAndVmid(key)} runs`,
   });
 }
 

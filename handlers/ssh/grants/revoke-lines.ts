@@ -2,6 +2,7 @@ import type { Grant } from '../../../src/core/kept-records.ts';
 import { type Plan, parseStamp } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { fullDateOfStamp } from '../../options/time-limits.ts';
+import { kindAndVmid, onceItIsBack } from './granted-guest.ts';
 import { type HeldAccess, queuedWithoutGrant, type Revocation } from './plan-revoke.ts';
 
 /** These lines tell people what becomes of each grant that is revoked. */
@@ -10,7 +11,7 @@ export const grantStepSuffix = ({ vmid, user }: Pick<Grant, 'vmid' | 'user'>): s
 
 export function revokedGuestLabel({ guest, grant }: Pick<Revocation, 'guest' | 'grant'>): string {
   if (guest) return guestLabel(guest);
-  return `CT ${grant.vmid} ${grant.guest}`;
+  return `${kindAndVmid(grant)} ${grant.guest}`;
 }
 
 export function revocationLines(
@@ -22,7 +23,7 @@ export function revocationLines(
   return [
     ...revocations.map((revocation) => describeRevocation(revocation, now, zone)),
     ...queuedWithoutGrant(held).map(
-      ({ grant }) => `CT ${grant.vmid} ${grant.guest}: the approved access that waits for it is dropped`,
+      ({ grant }) => `${kindAndVmid(grant)} ${grant.guest}: the approved access that waits for it is dropped`,
     ),
   ];
 }
@@ -42,7 +43,7 @@ function describeInContainer(revocation: Revocation, now: number, zone: string):
   if (when === 'gone') return `${label}: ${why}${jumpNote}`;
   if (when === 'later') {
     const opening = endsJump ? 'Jump host access ends now, the' : 'The';
-    const line = `${label}: ${why}. ${opening} keys of ${grant.user} end once it runs`;
+    const line = `${label}: ${why}. ${opening} keys of ${grant.user} end ${onceItIsBack(revocation.guest)}`;
     if (grant.until !== undefined && parseStamp(grant.until) > now)
       return `${line}, at the latest ${fullDateOfStamp(grant.until, zone)}`;
     return line;

@@ -4,6 +4,7 @@ import type { CtUser } from '../../../src/core/nodes.ts';
 import { isRecordWrite, type Json, type NodeCall, type PlannedStep, type UndoCall } from '../../../src/core/plan.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { nodeProgramStep, nodeProgramUndo, recordStep } from '../../operations/node-and-record-steps.ts';
+import { callTimeLimit, execInGuest, kindAndVmid } from './granted-guest.ts';
 import {
   type AccessEnd,
   containerKeyLines,
@@ -30,14 +31,14 @@ const containerArgs = ({ vmid, identity }: PlannedGrant) => ({ vmid, mac: identi
 function ensureUserCall(access: PlannedGrant, sudo: boolean, adopt = false): NodeCall {
   let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, marker: grantMarker(access), sudo };
   if (adopt) args = { ...args, adopt };
-  return { cluster: access.cluster, node: access.node, verb: 'ct.user.ensure', args };
+  return { cluster: access.cluster, node: access.node, verb: 'ct.user.ensure', args, ...callTimeLimit(access) };
 }
 
 /** The home folder stays: what is in it may be all that is left of somebody's work. */
 function removeUserCall(access: PlannedGrant, adopt = false): NodeCall {
   let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, home: 'keep' };
   if (adopt) args = { ...args, adopt };
-  return { cluster: access.cluster, node: access.node, verb: 'ct.user.remove', args };
+  return { cluster: access.cluster, node: access.node, verb: 'ct.user.remove', args, ...callTimeLimit(access) };
 }
 
 const setKeysCall = (access: PlannedGrant, lines: readonly string[]): NodeCall => ({
@@ -45,6 +46,7 @@ const setKeysCall = (access: PlannedGrant, lines: readonly string[]): NodeCall =
   node: access.node,
   verb: 'ct.keys.set',
   args: { ...containerArgs(access), user: access.user, marker: grantMarker(access), lines },
+  ...callTimeLimit(access),
 });
 
 type Jump = NonNullable<Grant['jump']>;
@@ -91,8 +93,8 @@ function applyStepOptions(
 }
 
 /** This command shows the bot's lines in the key file, for people who check by hand. */
-const showKeysByHand = ({ node, vmid, user }: PlannedGrant): readonly string[] => [
-  `ssh root@${node} pct exec ${vmid} -- grep -n bascule: /home/${user}/.ssh/authorized_keys`,
+const showKeysByHand = ({ node, user, ...guest }: PlannedGrant): readonly string[] => [
+  `ssh root@${node} ${execInGuest(guest)} grep -n bascule: /home/${user}/.ssh/authorized_keys`,
 ];
 
 export interface GrantStepOptions extends AccessStepOptions {
@@ -110,7 +112,7 @@ export interface GrantStepOptions extends AccessStepOptions {
 export function grantSteps(access: PlannedGrant, options: GrantStepOptions = {}): readonly PlannedStep[] {
   const { before, keepJump } = options;
   const old = before && toPlannedGrant(before, access.node);
-  const label = `${access.user} in CT ${access.vmid}`;
+  const label = `${access.user} in ${kindAndVmid(access)}`;
   // Lines with another id are those of another guest that had this vmid.
   const oldLines = old?.id === access.id ? containerKeyLines(old) : [];
   const recorded = keepJump && old?.jump ? { ...access, jump: old.jump } : access;
@@ -238,7 +240,7 @@ function revokeAccountSteps(
   madeByHand: boolean,
   options: RevokeStepOptions,
 ): readonly PlannedStep[] {
-  const label = `${access.user} in CT ${access.vmid}`;
+  const label = `${access.user} in ${kindAndVmid(access)}`;
   const steps: PlannedStep[] = [
     nodeProgramStep(setKeysCall(access, []), {
       name: stepName('keys', options),
@@ -293,7 +295,7 @@ export function writeRecordedKeysStep(grant: Grant, node: string): PlannedStep {
   const access = toPlannedGrant(grant, node);
   return nodeProgramStep(setKeysCall(access, containerKeyLines(access)), {
     name: 'keys',
-    says: `Removing old keys of ${grant.user} in CT ${grant.vmid}`,
+    says: `Removing old keys of ${grant.user} in ${kindAndVmid(grant)}`,
     byHand: showKeysByHand(access),
   });
 }
@@ -309,8 +311,14 @@ export interface UnrecordedKeys {
 
 export function removeUnrecordedKeysStep({ cluster, guest, mac, user, marker }: UnrecordedKeys): PlannedStep {
   const { node, vmid } = guest;
-  const call: NodeCall = { cluster, node, verb: 'ct.keys.set', args: { vmid, mac, user, marker, lines: [] } };
-  const says = `Removing unknown keys of ${user} in CT ${vmid}`;
+  const call: NodeCall = {
+    cluster,
+    node,
+    verb: 'ct.keys.set',
+    args: { vmid, mac, user, marker, lines: [] },
+    ...callTimeLimit(guest),
+  };
+  const says = `Removing unknown keys of ${user} in ${kindAndVmid(guest)}`;
   return { ...nodeProgramStep(call, { name: `stray ${cluster} ${vmid} ${user} ${marker}`, says }), alone: true };
 }
 
@@ -322,7 +330,7 @@ function rewriteSteps(
   reachable = true,
 ): readonly PlannedStep[] {
   const old = toPlannedGrant(grant, access.node);
-  const label = `${grant.user} in CT ${grant.vmid}`;
+  const label = `${grant.user} in ${kindAndVmid(grant)}`;
   const extending = changed === 'end';
   const steps: PlannedStep[] = [];
   if (reachable) {

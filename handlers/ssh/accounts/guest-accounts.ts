@@ -1,0 +1,31 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { CtUser, NodeReader } from '../../../src/core/nodes.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { allowsVm, assertVmAllowed } from '../../../src/core/vm-allowance.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { kindAndVmid } from '../grants/granted-guest.ts';
+
+/** The accounts of any running container can be read. A VM also needs root's permission, and an agent that answers. */
+
+export async function readGuestAccounts(guest: Guest, nodes: NodeReader): Promise<readonly CtUser[]> {
+  await assertVmAllowed(nodes, guest, `The accounts of ${kindAndVmid(guest)} were not read`);
+  return nodes.users(guest.node, guest.vmid);
+}
+
+/** Says why the accounts of a running VM are out of reach now. */
+export async function whyVmIsClosed(guest: Guest, nodes: NodeReader): Promise<string | undefined> {
+  if (guest.type !== 'qemu') return undefined;
+  const read = await attempt(() => readGuestAccounts(guest, nodes));
+  return 'failed' in read ? read.failed : undefined;
+}
+
+/** Leaves out the VMs that root has not allowed. A running one stays if its node does not say, so that it is not missed. */
+export async function withoutForbiddenVms(guests: readonly Guest[], nodes: NodeReader): Promise<readonly Guest[]> {
+  const vms = guests.filter(({ type, node, status }) => type === 'qemu' && status !== 'unknown' && nodes.has(node));
+  const byNode = await mapWithLimit([...Map.groupBy(vms, ({ node }) => node)], async ([node, onNode]) => {
+    const program = answerOf(await attempt(() => nodes.hello(node)));
+    return onNode.filter(({ vmid, status }) => (program ? allowsVm(program, vmid) : status === 'running'));
+  });
+  const allowed = new Set(byNode.flat());
+  return guests.filter((guest) => guest.type === 'lxc' || allowed.has(guest));
+}

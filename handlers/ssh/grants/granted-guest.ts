@@ -1,0 +1,39 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { Grant } from '../../../src/core/kept-records.ts';
+import type { NodeCall } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { MINUTE } from '../../../src/core/time-units.ts';
+
+/** A grant is for a container or a VM. These functions take a guest as well as a grant, whose guest may be gone. */
+
+type OfGuest = Pick<Guest, 'vmid'> & Partial<Pick<Guest, 'type'>>;
+
+/** Only the record of a VM has a type, so that those of containers stay as earlier versions read them. */
+export const grantTypeField = ({ type }: Guest): Pick<Grant, 'type'> => (type === 'qemu' ? { type } : {});
+
+/** Whether the guest has the number and the kind of the granted one. Only its MAC address can say more. */
+export const mayBeGrantedGuest = (guest: Guest, { vmid, type = 'lxc' }: OfGuest): boolean =>
+  guest.vmid === vmid && guest.type === type;
+
+/** Writes `CT 103` or `VM 200`. */
+export const kindAndVmid = ({ type = 'lxc', vmid }: OfGuest): string => guestLabel({ type, vmid, name: '' });
+
+export const containerOrVm = ({ type }: OfGuest): string => (type === 'qemu' ? 'VM' : 'container');
+
+/** The noun for several of them. */
+export const commonGuestNoun = (all: readonly OfGuest[]): string =>
+  all.some(({ type }) => type === 'qemu') ? 'guest' : 'container';
+
+export const startGuestCommand = ({ type, vmid }: OfGuest): string => `${type === 'qemu' ? 'vm' : 'ct'} start ${vmid}`;
+
+/** Each command in a VM takes seconds, so a call of the node program gets more than its usual minute there. */
+export const callTimeLimit = ({ type }: OfGuest): Pick<NodeCall, 'seconds'> =>
+  type === 'qemu' ? { seconds: 5 * MINUTE } : {};
+
+/** Says what a change in a guest waits for. A VM may run while its agent is silent. */
+export const onceItIsBack = (guest: Guest | undefined): string =>
+  guest?.type === 'qemu' && guest.status === 'running' ? 'once it can be reached' : 'once it runs';
+
+/** Root on the node types this before a command that is to run in the guest. */
+export const execInGuest = ({ type, vmid }: OfGuest): string =>
+  `${type === 'qemu' ? 'qm guest' : 'pct'} exec ${vmid} --`;
