@@ -5,6 +5,7 @@ import type { SeenNames } from './access/seen-names.ts';
 import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot-parts.ts';
 import { connectChats } from './chat/connect.ts';
 import { ChatReceiver } from './chat/receiver.ts';
+import { registerMenus } from './chat/register-menu.ts';
 import type { Platform } from './core/chat.ts';
 import { Failed } from './core/failure.ts';
 import type { Observation } from './core/news.ts';
@@ -94,9 +95,9 @@ export class Bot {
   #leading = false;
 
   constructor(given: BotParts) {
-    const nameOf = (id: string) => side.people.nameOf(id);
+    const names = (): People => side.people;
     const links = linkFinder(given);
-    const chats = given.chats.map((chat) => chatWithPrefix(chat, commandPrefixAt(chat, given.config), nameOf, links));
+    const chats = given.chats.map((chat) => chatWithPrefix(chat, commandPrefixAt(chat, given.config), names, links));
     const parts = { ...given, chats };
     this.#parts = parts;
     const { config, store, clock, log, onBroken } = parts;
@@ -224,6 +225,7 @@ export class Bot {
       log,
       known: (command) => registry.commands.has(command),
       setups,
+      adminsOn: (platform) => people.mentionsForRole('admin', platform, []),
       nameOf: (id) => people.nameOf(id),
       ...seen,
     });
@@ -328,6 +330,8 @@ export class Bot {
     if (!this.#spread && this.#parts.polls !== 'by hand') this.poller.start();
     this.#heartbeat?.start();
     this.#anchors.start();
+    const { signal } = this.#stopping;
+    await registerMenus({ ...this.#parts, menu: this.receiver.menu, notices: this.#notices, signal });
   }
 
   async #postMonitoringGap(gap: MonitoringGap | undefined): Promise<void> {

@@ -94,6 +94,7 @@ export function createDiscordApi(apiUrl: string, botToken: string, log: DiscordL
     unarchiveThread: (thread: string) =>
       asBot<unknown>(rest.patch(Routes.channel(checkSnowflake(thread)), { body: { archived: false } })),
     botUser: () => asBot<APIUser>(rest.get(Routes.user('@me'))),
+    user: (id: string) => asBot<APIUser>(rest.get(Routes.user(checkSnowflake(id)))),
     member: (guild: string, user: string) =>
       asBot<APIGuildMember>(rest.get(Routes.guildMember(checkSnowflake(guild), checkSnowflake(user)))),
     close(): void {

@@ -18,9 +18,9 @@ export interface DiscordCommand {
   /** A slash command has no type. */
   readonly type?: ApplicationCommandType.User;
   readonly description: string;
-  readonly options?: readonly (StringOption | Subcommand)[];
-  /** A bit set; 0 hides the command from everyone but admins until an admin shows it to others. */
-  readonly default_member_permissions: 0;
+  readonly options?: readonly (ValueOption | Subcommand)[];
+  /** Every member sees the command, and policies decide. Admins could lift any other value only command by command. */
+  readonly default_member_permissions: null;
   readonly contexts: readonly InteractionContextType[];
 }
 
@@ -28,11 +28,11 @@ interface Subcommand {
   readonly type: ApplicationCommandOptionType.Subcommand;
   readonly name: string;
   readonly description: string;
-  readonly options?: readonly StringOption[];
+  readonly options?: readonly ValueOption[];
 }
 
-interface StringOption {
-  readonly type: ApplicationCommandOptionType.String;
+interface ValueOption {
+  readonly type: ApplicationCommandOptionType.String | ApplicationCommandOptionType.User;
   readonly name: string;
   readonly description: string;
   readonly required?: true;
@@ -67,7 +67,7 @@ const PERSON_MENU_COMMAND: DiscordCommand = {
   name: PERSON_MENU_LABEL,
   type: ApplicationCommandType.User,
   description: '',
-  default_member_permissions: 0,
+  default_member_permissions: null,
   contexts: [InteractionContextType.Guild],
 };
 
@@ -104,7 +104,7 @@ function buildRootCommand(root: string, paths: readonly CommandPath[]): DiscordC
     name: checkName(root, root),
     description: fitDescription(summary, root),
     ...(options.length > 0 && { options: checkCount(options, COMMAND_OPTIONS_MAX, root) }),
-    default_member_permissions: 0,
+    default_member_permissions: null,
     contexts: [InteractionContextType.Guild],
   };
   const size = countCommandCharacters(command);
@@ -116,7 +116,7 @@ function buildRootCommand(root: string, paths: readonly CommandPath[]): DiscordC
 function contentOfRoot(
   root: string,
   paths: readonly CommandPath[],
-): { summary: string; options: (StringOption | Subcommand)[] } {
+): { summary: string; options: (ValueOption | Subcommand)[] } {
   const subcommands: Subcommand[] = [];
   for (const { verb, entry } of paths) {
     if (verb === undefined) return { summary: entry.summary, options: buildOptions(entry) };
@@ -139,19 +139,39 @@ function buildSubcommand(verb: string, entry: MenuEntry): Subcommand {
 const DISPENSABLE_OPTION = 'gateway6';
 
 /** Required options come first, or Discord refuses the command. */
-function buildOptions(entry: MenuEntry): StringOption[] {
+function buildOptions(entry: MenuEntry): ValueOption[] {
   const isTooMany = entry.options.length > COMMAND_OPTIONS_MAX;
   const offered = entry.options.filter(({ name }) => !isTooMany || name !== DISPENSABLE_OPTION);
-  const sorted = offered.toSorted((a, b) => Number(b.required) - Number(a.required));
-  return checkCount(
-    sorted.map((option) => buildOption(option, entry.name)),
-    COMMAND_OPTIONS_MAX,
-    entry.name,
-  );
+  const hasPicker = optionWithPicker(entry) !== undefined;
+  const built = offered.flatMap((option) => {
+    if (!option.takesPerson) return [buildOption(option, entry.name)];
+    if (hasPicker) return [PICKER, buildOption({ ...option, required: false }, entry.name)];
+    // Discord offers its members after an @ only in a text that has no suggestions of ours.
+    return [buildOption({ ...option, completes: false }, entry.name)];
+  });
+  const sorted = built.toSorted((a, b) => Number(b.required ?? false) - Number(a.required ?? false));
+  return checkCount(sorted, COMMAND_OPTIONS_MAX, entry.name);
 }
 
-function buildOption(option: MenuOption, owner: string): StringOption {
-  let built: StringOption = {
+/**
+ * Discord's picker takes only its own accounts. So it stands beside the text option, which still takes people of the
+ * config and those who have left. Neither can be required then, and the bot itself says when both are missing.
+ */
+export const PICKER_OPTION = 'member';
+const PICKER: ValueOption = {
+  type: ApplicationCommandOptionType.User,
+  name: PICKER_OPTION,
+  description: 'Who: choose a member of this server, instead of typing person',
+};
+
+/** The name of the option that the picker fills, if the command has one and room for the picker. */
+export function optionWithPicker({ options }: MenuEntry): string | undefined {
+  if (options.length >= COMMAND_OPTIONS_MAX) return undefined;
+  return options.find(({ takesPerson }) => takesPerson)?.name;
+}
+
+function buildOption(option: MenuOption, owner: string): ValueOption {
+  let built: ValueOption = {
     type: ApplicationCommandOptionType.String,
     name: checkName(option.name, `${owner} ${option.name}`),
     description: fitDescription(option.summary, `${owner} ${option.name}`),
@@ -171,7 +191,7 @@ function fixedChoices({ choices }: MenuOption): readonly string[] | undefined {
 }
 
 /** Counts the characters of a root command as Discord does: every name, description and choice value in it. */
-export function countCommandCharacters(part: DiscordCommand | Subcommand | StringOption): number {
+export function countCommandCharacters(part: DiscordCommand | Subcommand | ValueOption): number {
   let characters = part.name.length + part.description.length;
   if ('options' in part) for (const option of part.options ?? []) characters += countCommandCharacters(option);
   if ('choices' in part) for (const { name, value } of part.choices ?? []) characters += name.length + value.length;

@@ -80,7 +80,7 @@ async function examineCommands(
     const { changed, added, altered, removed } = await compareCommands(rest, application, guildId, menu);
     if (!changed) return { about, state: 'ok', says: 'as this version has them' };
     const says = `${added.length} missing, ${altered.length} of another version, ${removed.length} too many`;
-    return { about, state: 'wrong', says, remedy: 'bascule setup discord' };
+    return { about, state: 'warning', says, remedy: 'the bot registers them at its next start' };
   } catch (error) {
     return failedFinding(about, error);
   }

@@ -1,6 +1,7 @@
-import { DiscordAPIError, HTTPError } from 'discord.js';
+import { DiscordAPIError, HTTPError, RateLimitError } from 'discord.js';
 import { Failed, type Failure, failure, type SentState } from '../../src/core/failure.ts';
 import { explainConnectionError } from '../../src/core/network/explain.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import {
   discordRefusal,
   INVALID_WEBHOOK_TOKEN,
@@ -54,6 +55,10 @@ export function failedFromDiscordError(error: unknown, what: string): Failed {
   if (error instanceof DiscordAPIError) return new Failed(explainApiError(error, what));
   if (error instanceof HTTPError)
     return new Failed(outage(what, `Discord answered ${error.status}`, 'unknown', error.status));
+  if (error instanceof RateLimitError) {
+    const why = `Discord takes no more of these calls for ${Math.ceil(error.retryAfter / toMs(MINUTE))} min`;
+    return new Failed(failure('refused', { what, why, next: 'wait until then', sent: 'refused', status: 429 }));
+  }
   const problem = explainConnectionError(error);
   if (problem)
     return new Failed(
@@ -83,7 +88,8 @@ function explainApiError(error: DiscordAPIError, what: string): Failure {
     const why = `${listed.why} (Discord: ${error.message}, ${error.code})`;
     return failure(listed.kind, { ...common, why, next: listed.next });
   }
-  const text = { ...common, why: `Discord says: ${error.message} (${error.code})` };
+  // A proxy or firewall in front of Discord refuses without a code.
+  const text = { ...common, why: `Discord says: ${error.message} (${error.code ?? error.status})` };
   if (isInteractionExpired(error) && error.code !== 0) {
     return failure('refused', { ...text, next: 'ask again: an answer must come within 15 minutes' });
   }

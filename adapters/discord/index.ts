@@ -4,6 +4,7 @@ import type { Chat, ChatListener } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Failure } from '../../src/core/failure.ts';
 import type { DrawPicture } from '../../src/core/picture.ts';
+import { beforeDeadline } from './acknowledge.ts';
 import { createDiscordApi } from './api.ts';
 import { examineChannels } from './channels.ts';
 import { RecentIds } from './deduplicate.ts';
@@ -14,9 +15,10 @@ import { connectGateway, createGatewayClient, watchConnection, watchMembership }
 import { createIdentifyThrottler } from './identify-throttler.ts';
 import { interactionHandler } from './interactions.ts';
 import type { DiscordLog } from './log.ts';
-import { createRoleLookup } from './members.ts';
+import { createRoleLookup, fetchMemberName } from './members.ts';
 import { discordChannelId } from './messages.ts';
 import { createDiscordPoster } from './posts.ts';
+import { registerCommands } from './register.ts';
 import { closeRest, DISCORD_API, logRateLimits, newRest } from './rest.ts';
 import { createMessageUpdater } from './updates.ts';
 
@@ -119,6 +121,18 @@ export function createDiscord(options: DiscordOptions): Chat {
         throw error;
       });
       void logUnusableChannels();
+    },
+    async registerMenu(menu, signal) {
+      const applicationId = options.applicationId ?? client?.application?.id;
+      const { changed } = await registerCommands({ botToken, applicationId, guildId, apiUrl, signal }, menu);
+      if (changed) log({ level: 'info', says: 'the commands of this version are registered' });
+    },
+    nameOf(userId) {
+      const name = fetchMemberName(api, guildId, userId).catch((error: unknown) => {
+        warn('the name of a person is not known', error);
+        return undefined;
+      });
+      return beforeDeadline(name, clock);
     },
     post,
     async update(posted, card) {

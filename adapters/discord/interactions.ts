@@ -10,7 +10,7 @@ import {
 import type { Card } from '../../src/core/card.ts';
 import type { IncomingCommand } from '../../src/core/chat.ts';
 import { acknowledge, beforeDeadline, deferAnswer } from './acknowledge.ts';
-import { createCommandFinder, PERSON_COMMAND } from './commands.ts';
+import { createCommandFinder, optionWithPicker, PERSON_COMMAND, PICKER_OPTION } from './commands.ts';
 import { completeOption } from './completion.ts';
 import { cannotViewChannel } from './edit-tokens.ts';
 import { discordActor, discordPlace, readModalAnswers, readSlashCommand } from './inputs.ts';
@@ -37,6 +37,12 @@ const FORM_TOO_LATE: Card = {
   title: 'Nothing was done',
   tone: 'warning',
   lines: ['The form was open for too long.', 'Next: press the button again'],
+};
+
+const PERSON_TWICE: Card = {
+  title: 'Nothing was done',
+  tone: 'bad',
+  lines: ['Both member and person say who is meant.', 'Next: ask again with one of them'],
 };
 
 /** The handler resolves when the interaction has been answered, and never rejects. */
@@ -73,9 +79,16 @@ async function replyPrivately(interaction: RepliableInteraction, card: Card): Pr
 }
 
 async function handleSlashCommand(context: InteractionContext, interaction: ChatInputCommandInteraction) {
-  const { root, verb, options } = readSlashCommand(interaction);
+  const { root, verb, options: given } = readSlashCommand(interaction);
   const entry = context.findCommand(root, verb);
   const command = entry?.name ?? [root, verb].filter(Boolean).join(' ');
+  const { [PICKER_OPTION]: member, ...typed } = given;
+  const personOption = entry && optionWithPicker(entry);
+  let options = given;
+  if (personOption !== undefined && member !== undefined) {
+    if (personOption in typed) return replyPrivately(interaction, PERSON_TWICE);
+    options = { ...typed, [personOption]: `<@${member}>` };
+  }
   // The core refuses a command that we no longer have, and only the asker needs to see that.
   await runCommand(context, interaction, { command, options }, entry?.private ?? true);
 }

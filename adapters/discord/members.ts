@@ -62,3 +62,15 @@ export function createRoleLookup(
     },
   };
 }
+
+/** Reads what somebody is called on the server, or on Discord if they have left the server. */
+export async function fetchMemberName(api: DiscordApi, guildId: string, userId: string): Promise<string> {
+  try {
+    const { nick, user } = await api.member(guildId, userId);
+    return nick ?? user.global_name ?? user.username;
+  } catch (error) {
+    if (discordErrorCode(error) !== UNKNOWN_MEMBER) throw error;
+    const user = await api.user(userId);
+    return user.global_name ?? user.username;
+  }
+}

@@ -1,11 +1,12 @@
 import { ApplicationCommandType, type REST, Routes } from 'discord.js';
 import type { MenuEntry } from '../../src/core/chat.ts';
-import { fail } from '../../src/core/failure.ts';
+import { Failed, fail } from '../../src/core/failure.ts';
 import { canonicalJson } from '../../src/core/plan.ts';
 import { checkSnowflake } from './api.ts';
 import { type DiscordCommand, discordCommands, PERSON_MENU_LABEL } from './commands.ts';
-import { failedFromDiscordError } from './errors.ts';
-import { closeRest, DISCORD_API, newRest } from './rest.ts';
+import { failedFromDiscordError, isMissingPermission } from './errors.ts';
+import { inviteUrl } from './invitation.ts';
+import { closeRest, DISCORD_API, newImpatientRest } from './rest.ts';
 
 export interface RegisterOptions {
   readonly botToken: string;
@@ -13,6 +14,7 @@ export interface RegisterOptions {
   readonly applicationId?: string;
   readonly guildId: string;
   readonly apiUrl?: string;
+  readonly signal?: AbortSignal;
 }
 
 /** The sorted names of the root commands that differ. `changed` is false when Discord had everything and was left alone. */
@@ -34,15 +36,20 @@ type StoredCommand = Partial<DiscordCommand> & { readonly name: string };
  * allows 200 new commands a day (test/support/oracles/limits.json, discord.128). Throws Failed.
  */
 export async function registerCommands(options: RegisterOptions, menu: readonly MenuEntry[]): Promise<Registered> {
-  const rest = newRest(options.apiUrl ?? DISCORD_API, options.botToken);
+  const { signal } = options;
+  const rest = newImpatientRest(options.apiUrl ?? DISCORD_API, options.botToken);
+  let application = options.applicationId;
   try {
-    const application = options.applicationId ?? (await fetchApplicationId(rest));
-    const difference = await compareCommands(rest, application, options.guildId, menu);
+    application ??= await fetchApplicationId(rest, signal);
+    const difference = await compareCommands(rest, application, options.guildId, menu, signal);
     if (difference.changed)
-      await rest.put(commandsRoute(application, options.guildId), { body: discordCommands(menu) });
+      await rest.put(commandsRoute(application, options.guildId), { body: discordCommands(menu), signal });
     return { ...difference, application };
   } catch (error) {
-    throw failedFromDiscordError(error, 'Slash commands NOT registered on Discord');
+    const failed = failedFromDiscordError(error, 'Slash commands NOT registered on Discord');
+    if (application === undefined || !isMissingPermission(error)) throw failed;
+    const why = 'The bot may not add commands to this server';
+    throw new Failed({ ...failed.failure, why, next: `invite it again: ${inviteUrl(application)}` });
   } finally {
     closeRest(rest);
   }
@@ -57,12 +64,14 @@ export async function compareCommands(
   application: string,
   guild: string,
   menu: readonly MenuEntry[],
+  signal?: AbortSignal,
 ): Promise<CommandChanges> {
-  return diffCommands((await rest.get(commandsRoute(application, guild))) as StoredCommand[], discordCommands(menu));
+  const stored = (await rest.get(commandsRoute(application, guild), { signal })) as StoredCommand[];
+  return diffCommands(stored, discordCommands(menu));
 }
 
-async function fetchApplicationId(rest: REST): Promise<string> {
-  const { id } = (await rest.get(Routes.currentApplication())) as { id?: string };
+async function fetchApplicationId(rest: REST, signal?: AbortSignal): Promise<string> {
+  const { id } = (await rest.get(Routes.currentApplication(), { signal })) as { id?: string };
   if (id) return id;
   return fail('unavailable', {
     what: 'Slash commands NOT registered on Discord',
@@ -90,7 +99,7 @@ function diffCommands(stored: readonly StoredCommand[], wanted: readonly Discord
 function comparable(command: StoredCommand): string {
   const { name, type = ApplicationCommandType.ChatInput, description, options = [] } = command;
   // Discord answers with the bit set as text, and with no contexts for a server's own commands.
-  const permissions = String(command.default_member_permissions);
+  const permissions = String(command.default_member_permissions ?? null);
   return canonicalJson(withoutDefaults({ name, type, description, options, permissions }));
 }
 

@@ -1,4 +1,4 @@
-import { REST } from 'discord.js';
+import { type RateLimitData, REST } from 'discord.js';
 import { setGlobalDispatcher } from 'undici';
 import { outsideDispatcher } from '../../src/core/http.ts';
 import type { DiscordLog } from './log.ts';
@@ -21,6 +21,14 @@ export function restOptions(apiUrl: string, retries = RETRIES) {
 
 export function newRest(apiUrl: string, botToken: string, retries = RETRIES): REST {
   return new REST(restOptions(apiUrl, retries)).setToken(botToken);
+}
+
+const LONGEST_WAIT_MS = 60_000;
+
+/** This client fails at a long rate limit, where discord.js would wait for hours without a word. */
+export function newImpatientRest(apiUrl: string, botToken: string): REST {
+  const rejectOnRateLimit = ({ retryAfter }: RateLimitData) => retryAfter > LONGEST_WAIT_MS;
+  return new REST({ ...restOptions(apiUrl), rejectOnRateLimit }).setToken(botToken);
 }
 
 export function logRateLimits(rest: REST, log: DiscordLog): void {

@@ -15,6 +15,7 @@ import { SlackPictures } from './pictures.ts';
 import { createSlackPoster } from './posting.ts';
 import { createReplies } from './replies.ts';
 import { socketReceiver } from './socket.ts';
+import { createUserNameLookup } from './user-names.ts';
 
 export type { SlackEvent, SlackLog } from './log.ts';
 export { type SlackConnectionMode, type SlackManifest, slackManifest } from './manifest.ts';
@@ -81,6 +82,7 @@ export function createSlack(options: SlackOptions): SlackChat {
   };
   const { post } = createSlackPoster(api, log, attach, pictures);
   const groups = groupLookup(api, now);
+  const nameOf = createUserNameLookup(api, log);
   let botIdentity: Identity | undefined;
   let isRunning = false;
 
@@ -113,6 +115,7 @@ export function createSlack(options: SlackOptions): SlackChat {
         root,
         log,
         channels,
+        nameOf,
       });
       await receiver.start().catch(failToStart);
       isRunning = true;
@@ -128,6 +131,7 @@ export function createSlack(options: SlackOptions): SlackChat {
       return permalink(botIdentity.url, posted);
     },
     ...groups,
+    nameOf,
     connectionFailure: () => socket.lost(),
     async stop() {
       if (isRunning) await receiver.stop();

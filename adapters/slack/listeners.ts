@@ -24,7 +24,6 @@ import { BUTTON_ID_PREFIX, homeBlocks } from './render.ts';
 import type { createReplies, ReplyOrigin } from './replies.ts';
 import { listenToShortcuts } from './shortcuts.ts';
 import { fitPlainText, typedText } from './text.ts';
-import { createUserNameLookup } from './user-names.ts';
 
 export interface ListenerParts {
   readonly receiver: ChatListener;
@@ -33,6 +32,7 @@ export interface ListenerParts {
   readonly root: string;
   readonly log: SlackLog;
   readonly channels: MovedChannels;
+  readonly nameOf: (userId: string) => Promise<string | undefined>;
 }
 
 /** Slack waits three seconds for suggestions and for the errors of a form, and takes no later ones. */
@@ -229,13 +229,12 @@ function findBlankFields(
 }
 
 /** Takes commands from direct messages and mentions. Inside a thread, Slack runs no slash commands. */
-function listenToEvents(app: App, { receiver, api, replies, log, channels }: ListenerParts): void {
-  const nameOf = createUserNameLookup(api, log);
+function listenToEvents(app: App, { receiver, api, replies, log, channels, nameOf }: ListenerParts): void {
   const runTypedCommand = async (delivery: string, user: string, channel: string, raw: string, thread?: string) => {
     const text = typedText(raw.replace(/^\s*<@[^<>]+>/, '')).trim();
     const place = slackPlace(channel, thread);
     const origin: ReplyOrigin = { delivery, user, place };
-    const actor = slackActor({ id: user, name: await nameOf(user) });
+    const actor = slackActor({ id: user, name: (await nameOf(user)) ?? user });
     await receiver.command({ delivery, actor, place, input: { text }, reply: replies.toAsk(origin) });
   };
   // A corrected typo comes as a new event with a new id: only channel and time name the message. What was typed once never

@@ -8,10 +8,10 @@ const NAME_WITHIN_MS = 1_000;
 const MAX_NAMES = 1_000;
 
 /**
- * Looks up a person's name for display, since events hold only their id. The id stands in where Slack does not answer in
+ * Looks up a person's name for display, since events hold only their id. It is undefined where Slack does not answer in
  * time, or the app may not ask (`users:read`).
  */
-export function createUserNameLookup(api: SlackApi, log: SlackLog): (id: string) => Promise<string> {
+export function createUserNameLookup(api: SlackApi, log: SlackLog): (id: string) => Promise<string | undefined> {
   const names = new Map<string, string>();
   let mayAsk = true;
   const fetchName = async (id: string): Promise<void> => {
@@ -26,6 +26,6 @@ export function createUserNameLookup(api: SlackApi, log: SlackLog): (id: string)
   };
   return async (id) => {
     if (!names.has(id) && mayAsk) await resultWithin(fetchName(id), NAME_WITHIN_MS, undefined);
-    return names.get(id) ?? id;
+    return names.get(id);
   };
 }

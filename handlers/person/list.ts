@@ -44,7 +44,8 @@ async function answer(context: ReadContext): Promise<Card> {
       const isListed = listed.some((person) => person.id === id);
       const alias = link?.name ? ` as ${link.name}` : '';
       const cells = [
-        name === id ? id : `${name} (${id})`,
+        // Only a key of the config is worth showing: the id of an account is a number.
+        name === id || id.includes(':') ? name : `${name} (${id})`,
         `${github ?? '?'}${alias}`,
         linkSource(github, link, isListed),
       ];

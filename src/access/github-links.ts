@@ -56,7 +56,9 @@ export function personFinder(people: People, kept: KeptRecords, platform: Platfo
   return async (text) => {
     let found = people.find(text, platform);
     if (!found && /^@?(me|myself)$/i.test(text.trim())) found = people.find(askerId, platform);
-    return found && withGithubLogin(found, kept);
+    if (!found) return undefined;
+    await people.learnName(found.id);
+    return withGithubLogin({ ...found, name: people.nameOf(found.id) }, kept);
   };
 }
 

@@ -1,9 +1,11 @@
 import type { Config } from '../config/schema.ts';
 import type { Actor, Chat, Platform } from '../core/chat.ts';
 import { Failed } from '../core/failure.ts';
+import { forgetOldest } from '../core/forget-oldest.ts';
 import type { Person, RoleSource } from '../core/person.ts';
 import { CHAT_SERVICES, isChatService, PLATFORM_IDS, PLATFORMS } from '../core/platforms.ts';
 import type { PolicyVerdict } from '../core/policy.ts';
+import { MINUTE, toMs } from '../core/time-units.ts';
 import { SeenNames } from './seen-names.ts';
 
 /** Each built-in role includes these others, whether the config says so or not. */
@@ -29,6 +31,10 @@ export const joinWithOr = (names: readonly string[]): string =>
 
 /** More names than these say less than the role. */
 const MAX_NAMES = 3;
+
+/** A name that a platform did not give is not asked for again at every edit of a card. */
+const NAME_RETRY_MS = toMs(MINUTE);
+const MAX_NAME_LOOKUPS = 1_000;
 
 /** Somebody who is not listed in the config has the id of their account, such as `slack:U0123456789`. */
 const ACCOUNT_ID = new RegExp(`^(${PLATFORM_IDS.join('|')}):([A-Za-z0-9._-]{1,64})$`);
@@ -66,6 +72,8 @@ export class People {
   readonly #chats: ReadonlyMap<Platform, Chat>;
   readonly #roleTable: ReturnType<typeof roleTable>;
   readonly #names: SeenNames;
+  /** The last question to a platform about each name that was unknown. */
+  readonly #nameLookups = new Map<string, { readonly atMs: number; readonly done: Promise<void> }>();
 
   constructor(
     config: Pick<Config, 'people' | 'roles' | 'everyone'>,
@@ -158,11 +166,12 @@ export class People {
 
   /**
    * Finds a person by their key in the config, by `@key`, by a mention of their account on this platform, or by
-   * `<platform>:<id>`, which is the id of somebody who is not listed. Display names decide nothing.
+   * `<platform>:<id>` or the handle of somebody who is not listed. Display names decide nothing.
    */
   find(text: string, platform: Platform): FoundPerson | undefined {
     const mentioned = /^<@!?([A-Za-z0-9]+)(\|[^>]*)?>$/.exec(text.trim())?.[1];
-    const [, accountPlatform = platform, account = mentioned] = ACCOUNT_ID.exec(text.trim()) ?? [];
+    const typedId = this.#names.idOfHandle(text.trim()) ?? text.trim();
+    const [, accountPlatform = platform, account = mentioned] = ACCOUNT_ID.exec(typedId) ?? [];
     if (account !== undefined) {
       const listedId = this.#listedIdOf(accountPlatform as Platform, account);
       if (listedId !== undefined) return this.#listedPerson(listedId);
@@ -279,10 +288,33 @@ export class People {
   /** Cards show the name in the config, or else what the platform calls them, or the id where neither is known. */
   nameOf(id: string): string {
     if (id.startsWith(SCHEDULE_PREFIX)) return `schedule ${id.slice(SCHEDULE_PREFIX.length)}`;
-    const entry = this.#config.people[id];
-    if (entry) return entry.name ?? id;
+    const listedId = this.currentId(id);
+    const entry = this.#config.people[listedId];
+    if (entry) return entry.name ?? listedId;
     const taken = Object.entries(this.#config.people).flatMap(([key, { name }]) => [key, name ?? key]);
     return this.#names.displayName(id, taken) ?? id;
+  }
+
+  /** Writes a person for a command on a card, so that {@link find} finds them and a reader knows who it is. */
+  handleOf(id: string): string {
+    const currentId = this.currentId(id);
+    return this.#names.handleOf(currentId) ?? currentId;
+  }
+
+  /** Asks the platform for the name of somebody who is not listed and has never used the bot. */
+  async learnName(id: string): Promise<void> {
+    const [, platform, account] = ACCOUNT_ID.exec(id) ?? [];
+    if (account === undefined || this.nameOf(id) !== id) return;
+    const last = this.#nameLookups.get(id);
+    if (last && performance.now() - last.atMs < NAME_RETRY_MS) return last.done;
+    const ask = async () => {
+      const name = await this.#chats.get(platform as Platform)?.nameOf?.(account);
+      if (name !== undefined) this.#names.learn(id, name);
+    };
+    const done = ask();
+    this.#nameLookups.set(id, { atMs: performance.now(), done });
+    forgetOldest(this.#nameLookups, MAX_NAME_LOOKUPS);
+    return done;
   }
 
   /** Lists each role with the groups of that platform that give it. */

@@ -118,7 +118,7 @@ export class SecondFactor {
           `Next: call ${person}, do not ask in chat.`,
           'If it was not them, somebody else uses the account: end its sessions on the platform, then remove it from people: in the config.',
         ],
-        details: [`Account ${account}, last code for request ${request.id}`],
+        details: [`Account ${account.replace(':', ' ')}, last code for request ${request.id}`],
       },
     });
   }

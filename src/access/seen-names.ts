@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store.ts';
 import { capitalize } from '../core/text/format.ts';
@@ -50,7 +51,7 @@ export class SeenNames {
   }
 
   /**
-   * Nobody may pass for somebody else, so the id is added to a name that is `taken`, or that another account on the same
+   * Nobody may pass for somebody else, so a tag is added to a name that is `taken`, or that another account on the same
    * platform has. If the name also exists on another platform, only the platform is added: it is often the same human.
    */
   displayName(id: string, taken: readonly string[]): string | undefined {
@@ -61,9 +62,30 @@ export class SeenNames {
       .filter(([other, otherName]) => other !== id && isSameName(otherName))
       .map(([other]) => other);
     const platform = platformOf(id);
-    if (taken.some(isSameName) || others.some((other) => platformOf(other) === platform)) return `${name} (${id})`;
+    if (taken.some(isSameName) || others.some((other) => platformOf(other) === platform))
+      return `${name} (${capitalize(platform)} #${tagOf(id)})`;
     return others.length > 0 ? `${name} (${capitalize(platform)})` : name;
   }
+
+  /** Writes a person as a command takes them: `nina#3fa91c`. The tag says who it is, and the name is for the reader. */
+  handleOf(id: string): string | undefined {
+    const name = this.#names.get(id);
+    if (name === undefined) return undefined;
+    const words = name.match(/[\p{L}\p{N}]+/gu) ?? [platformOf(id)];
+    const handle = `${words.join('-')}#${tagOf(id)}`;
+    return this.idOfHandle(handle) === id ? handle : undefined;
+  }
+
+  /** A tag that two accounts share names nobody. */
+  idOfHandle(handle: string): string | undefined {
+    const tag = /#([0-9a-f]{6})$/.exec(handle)?.[1];
+    if (tag === undefined) return undefined;
+    const ids = [...this.#names.keys()].filter((id) => tagOf(id) === tag);
+    return ids.length === 1 ? ids[0] : undefined;
+  }
 }
+
+/** Unlike a name, the tag follows from the account, so nobody can choose theirs. */
+const tagOf = (id: string): string => createHash('sha256').update(id).digest('hex').slice(0, 6);
 
 const platformOf = (id: string): string => id.split(':')[0] ?? '';

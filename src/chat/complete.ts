@@ -1,4 +1,5 @@
 import { distance } from 'fastest-levenshtein';
+import { listKnownPeople, recordsWithCurrentIds } from '../access/github-links.ts';
 import { guestResource, policyQuestion, readingContext } from '../access/policy-questions.ts';
 import { commandNamed } from '../commands/registry.ts';
 import { cachePerObject } from '../core/cache-per-object.ts';
@@ -111,10 +112,12 @@ const choicesFromBot: Readonly<
       plainChoice(shownCommandName(command)),
     );
   },
-  async person({ contexts, parts: { config, people }, person, query }) {
+  async person({ contexts, parts: { people, store }, person, query }) {
     // Only a person who may see some cluster learns who else there is.
     if (contexts.visibleClusters(person, query.place).length === 0) return [];
-    return Object.keys(config.people).map((id) => ({ label: people.nameOf(id), value: id }));
+    // No picker of a platform offers somebody who has left it, but their link to GitHub stays until they are removed.
+    const known = await listKnownPeople(people, recordsWithCurrentIds(store, people));
+    return known.map(({ id, name }) => ({ label: name, value: people.handleOf(id) }));
   },
   async request({ contexts, person, query }) {
     const requests = await contexts.records(person, query.place).requests({ limit: 50 });

@@ -19,7 +19,7 @@ export async function prefilledOptions(
   parts: ChatParts,
 ): Promise<Readonly<Record<string, string>>> {
   const values: Record<string, string> = {};
-  const personId = parts.people.currentId(`${actor.platform}:${actor.id}`);
+  const personId = parts.people.handleOf(`${actor.platform}:${actor.id}`);
   for (const [name, option] of Object.entries(options)) if (option.defaultsToAsker) values[name] = personId;
   if ('vmid' in options) {
     const vmid = await visibleVmidOfThread(actor, place, parts);

@@ -142,7 +142,7 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
   },
   'setup discord': {
     group: SETUP,
-    says: 'Registers the slash commands on your Discord server.',
+    says: 'Registers the slash commands on Discord, as each start does.',
     options: { config },
     examples: ['bascule setup discord'],
     run: async (_, options) => (await import('./setup/discord.ts')).setupDiscord(options),

@@ -83,6 +83,7 @@ function menuOption(name: string, option: CommandOption): MenuOption {
     required: isOptionRequired(option),
     choices: option.choices,
     completes: option.completes !== undefined,
+    takesPerson: option.completes === 'person' || undefined,
   };
 }
 

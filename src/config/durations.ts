@@ -20,7 +20,7 @@ function durationSchema(loneM: LoneM, problem: string, isInRange: (seconds: numb
     .string({ error: ({ input }) => (input === undefined ? undefined : problem) })
     .meta({ pattern: EDITOR_PATTERN, 'x-unit': 's', ...extraMeta })
     .transform((text, context) => {
-      const seconds = readConfigDuration(text, loneM);
+      const seconds = /^0 ?(s|m|min)$/.test(text) ? 0 : readConfigDuration(text, loneM);
       if (seconds !== undefined && isInRange(seconds)) return seconds;
       context.addIssue({ code: 'custom', message: problem, input: text });
       return z.NEVER;
@@ -30,6 +30,12 @@ function durationSchema(loneM: LoneM, problem: string, isInRange: (seconds: numb
 /** A setting of at least a minute, in which `10m` is ten minutes. */
 export const durationSetting = (about: string) =>
   durationSchema('minutes', NEEDS_UNIT, (seconds) => seconds >= MINUTE, { 'x-m': 'minutes' }).describe(about);
+
+/** A wait in which `10m` is ten minutes, and `0min` is none. */
+export const delaySetting = (about: string) =>
+  durationSchema('minutes', NEEDS_UNIT, (seconds) => seconds === 0 || seconds >= MINUTE, { 'x-m': 'minutes' }).describe(
+    about,
+  );
 
 /** A setting for what is kept or allowed for long. Here `2m` is two months, as it always was. */
 export const longDurationSetting = (about: string) =>

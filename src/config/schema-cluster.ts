@@ -1,7 +1,13 @@
 import { IANAZone } from 'luxon';
 import { z } from 'zod';
 import { DAY, HOUR, MINUTE, WEEK } from '../core/time-units.ts';
-import { durationOrNeverSetting, durationSetting, intervalSetting, longDurationSetting } from './durations.ts';
+import {
+  delaySetting,
+  durationOrNeverSetting,
+  durationSetting,
+  intervalSetting,
+  longDurationSetting,
+} from './durations.ts';
 import { channelSchemaWith, mentionIdsSchema } from './schema-channels.ts';
 import { houseRulesSchema, withImpliedHouseRules } from './schema-house-rules.ts';
 import { containerNetworkSettings, settleContainerNetwork } from './schema-network.ts';
@@ -169,9 +175,9 @@ const approvals = z
       .describe(
         'More channels that show requests for approval, with their buttons. Default: the first of `channels` on each platform that does not show them yet; for a request in a direct message, otherwise where alerts about the guest go. A request that was made in a channel is always shown there too.',
       ),
-    remind: durationSetting('After this long without an answer, the people who can approve are mentioned.').prefault(
-      '10min',
-    ),
+    remind: delaySetting(
+      'After this long without an answer, the people who can approve are mentioned. `init` writes 0min: at once.',
+    ).prefault('10min'),
     escalate: durationSetting('After this long without an answer, the request is also shown where alerts go.').prefault(
       '30min',
     ),
@@ -197,6 +203,10 @@ export const alertRule = {
   mentions: mentionIdsSchema
     .default([])
     .describe('Who is mentioned. Slack: U…, S… (group) or here. Discord: a user id or role:ID.'),
+  mentionAdmins: z
+    .boolean()
+    .default(false)
+    .describe('Whether critical alerts also mention the admins. `init` switches it on.'),
   quiet: z
     .strictObject({
       from: timeOfDaySchema.describe('Local time of the cluster.'),

@@ -78,6 +78,10 @@ export const GROUP_MEMORY_MS = toMs(WEEK);
 export interface Chat {
   readonly platform: Platform;
   start(receiver: ChatListener): Promise<void>;
+  /** Gives the platform the list of commands, where it keeps one. It throws Failed, and works without `start`. */
+  registerMenu?(menu: readonly MenuEntry[], signal: AbortSignal): Promise<void>;
+  /** What the platform calls an account. It is undefined where the platform does not say so within a moment. */
+  nameOf?(userId: string): Promise<string | undefined>;
   /**
    * Posts a message once for each `key`. With `mayBePosted`, an earlier attempt may have reached the platform, so the
    * adapter looks the key up there before it sends (in Slack's message metadata, or as Discord's nonce).
@@ -161,6 +165,8 @@ export interface MenuOption {
   readonly choices?: readonly string[];
   /** {@link ChatListener.complete} has values for this option. */
   readonly completes: boolean;
+  /** A mention is a value of this option, so a platform may offer its own picker of people. */
+  readonly takesPerson?: true;
 }
 
 export interface CommandForm {

@@ -265,7 +265,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       }
       const key = incidentCardKey(incident.id, route.place);
       if (!(await store.message(key))) {
-        await outbox.show(key, route.place, withRouteMentions(await this.card(incident), route));
+        const card = withRouteMentions(await this.card(incident), route, severity, this.#parts.adminsOn);
+        await outbox.show(key, route.place, card);
       }
       results.push(outbox.firstTryResult(key).then(({ posted, why }) => ({ place, note: posted?.note, failed: why })));
     }

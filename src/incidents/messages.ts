@@ -77,7 +77,8 @@ export class IncidentMessages {
     const routedPlaces = new Set(this.routes(incident).map(({ place }) => placeKey(place)));
     for (const route of this.#clusterRoutes(incident.cluster)) {
       const key = incidentCardKey(incident.id, route.place);
-      const shown = await this.#withOffers(incident, scene, withRouteMentions(incidentCard(incident, scene), route));
+      const card = withRouteMentions(incidentCard(incident, scene), route, incident.severity, this.#parts.adminsOn);
+      const shown = await this.#withOffers(incident, scene, card);
       const mayPost = routedPlaces.has(placeKey(route.place)) && this.mayPost(incident, route, scene.now);
       const hasChanged = await this.#showIfChanged(key, shown, mayPost ? route.place : undefined);
       if (hasChanged) await this.#editReminders(incident, route);
@@ -151,7 +152,8 @@ export class IncidentMessages {
       await this.#showIfChanged(key, { card, offers: [] });
       return;
     }
-    const shown = await this.#withOffers(incident, scene, withRouteMentions(card, route));
+    const mentioning = withRouteMentions(card, route, escalation.severity, this.#parts.adminsOn);
+    const shown = await this.#withOffers(incident, scene, mentioning);
     const isQuiet = routeQuietUntil(route, escalation.severity, scene.zone, scene.now) !== undefined;
     const mayPost = incident.held === undefined && !isQuiet && !isEscalationAnswered(incident, escalation, scene.now);
     await this.#showIfChanged(key, shown, mayPost ? route.place : undefined);
@@ -269,7 +271,7 @@ export class IncidentMessages {
   async #showReminder(incident: Incident, route: AlertRoute, number: number): Promise<void> {
     const { outbox, store } = this.#parts;
     const scene = await this.scene(incident);
-    const card = withRouteMentions(reminderCard(incident, scene), route);
+    const card = withRouteMentions(reminderCard(incident, scene), route, incident.severity, this.#parts.adminsOn);
     const isUnanswered = incident.state === 'open' && incident.acknowledged === undefined;
     const shown = isUnanswered ? await this.#withOffers(incident, scene, card) : { card, offers: [] };
     await store.saveOffers(shown.offers);

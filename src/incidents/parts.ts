@@ -6,7 +6,7 @@ import type { SystemReport } from '../core/systems.ts';
 import type { ClusterSetups } from '../messages/cluster-setups.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import type { OldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
-import type { GuestRoutingFacts } from './routes.ts';
+import type { AdminLookup, GuestRoutingFacts } from './routes.ts';
 
 /** These types say what the classes of this folder need from the rest of the bot. */
 
@@ -20,6 +20,7 @@ export interface IncidentMessagesParts {
   /** Without it, as in a replay, cards are written for a bot that can do everything. */
   readonly setups?: Pick<ClusterSetups, 'fit'>;
   readonly nameOf: (person: string) => string;
+  readonly adminsOn?: AdminLookup;
   /** Returns the time of a guest's last successful backup, in epoch seconds. */
   readonly lastGood?: (cluster: string, vmid: number) => number | undefined;
   /** Returns a guest's tags, pool and node as monitoring last saw them. */

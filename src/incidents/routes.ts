@@ -4,7 +4,7 @@ import type { ChatPlace } from '../core/chat.ts';
 import type { GuestType } from '../core/guests.ts';
 import type { Incident } from '../core/incident.ts';
 import type { Severity } from '../core/news.ts';
-import type { ChatService } from '../core/platforms.ts';
+import type { ChatService, Platform } from '../core/platforms.ts';
 import { noticePlaces, placeKey, placeOfSetting } from '../messages/places.ts';
 import { guestsWithProblem, hasSeverityAtLeast, kindWithAliases } from './kinds.ts';
 import { type QuietHours, quietHoursEnd } from './quiet-hours.ts';
@@ -20,6 +20,7 @@ export interface AlertRoute {
   readonly pools: readonly string[];
   /** These are ids of the platform, as in {@link Card.mentions}. */
   readonly mentions: readonly string[];
+  readonly mentionAdmins?: boolean;
   readonly quiet?: QuietHours;
   /** Whether the place gets the daily report. */
   readonly digest: boolean;
@@ -45,8 +46,8 @@ export function clusterAlertRoutes(
   const { alerts = [] } = config.clusters[cluster] ?? {};
   if (alerts.length === 0) return noticePlaces(config, cluster).map((place) => ({ place, ...DEFAULT_RULES }));
   return alerts.map((alert) => {
-    const { severity, kinds, tags, pools, mentions, quiet, digest } = alert;
-    return { place: placeOfSetting(alert), severity, kinds, tags, pools, mentions, digest, quiet };
+    const { severity, kinds, tags, pools, mentions, mentionAdmins, quiet, digest } = alert;
+    return { place: placeOfSetting(alert), severity, kinds, tags, pools, mentions, mentionAdmins, digest, quiet };
   });
 }
 
@@ -72,7 +73,8 @@ function mergeByPlace(routes: readonly AlertRoute[]): readonly AlertRoute[] {
       continue;
     }
     const mentions = [...new Set([...earlier.mentions, ...route.mentions])];
-    byPlace.set(key, { ...earlier, mentions, quiet: route.quiet ? earlier.quiet : undefined });
+    const mentionAdmins = earlier.mentionAdmins || route.mentionAdmins;
+    byPlace.set(key, { ...earlier, mentions, mentionAdmins, quiet: route.quiet ? earlier.quiet : undefined });
   }
   return [...byPlace.values()];
 }
@@ -120,6 +122,16 @@ export function routeQuietUntil(
   return quietHoursEnd(quiet, zone, now);
 }
 
-export function withRouteMentions(card: Card, { mentions }: AlertRoute): Card {
+/** Lists the accounts and groups by which the admins are mentioned on a platform. */
+export type AdminLookup = (platform: Platform) => readonly string[];
+
+export function withRouteMentions(
+  card: Card,
+  route: AlertRoute,
+  severity: Severity,
+  adminsOn: AdminLookup = () => [],
+): Card {
+  const admins = route.mentionAdmins && severity === 'critical' ? adminsOn(route.place.platform) : [];
+  const mentions = [...new Set([...route.mentions, ...admins])];
   return mentions.length > 0 ? { ...card, mentions } : card;
 }

@@ -10,28 +10,53 @@ import { type FindLink, withLinks } from './links.ts';
  */
 export const withRoot = (text: string, root: string): string => text.replaceAll('{root}', root);
 
-/** Gives the name of a person by their id. */
-type NameOf = (id: string) => string;
+/** Knows what people are called in a text and in a command. Both are the id while the name is unknown. */
+export interface PersonNames {
+  nameOf(id: string): string;
+  handleOf(id: string): string;
+  learnName(id: string): Promise<void>;
+}
+
+const NO_NAMES: PersonNames = { nameOf: (id) => id, handleOf: (id) => id, learnName: async () => undefined };
 
 const ACCOUNTS = PLATFORM_IDS.map((platform) => `${platform}:${PLATFORMS[platform].accountId.source}`);
-/** This matches the id of a person who is not listed in the config, except within a command (`person:slack:U0…`). */
-const PERSON_ID = new RegExp(`(?<![\\w:(])(?:${ACCOUNTS.join('|')})`, 'g');
+/** This matches the id of a person who is not listed in the config, with `person:` or a comma before it in a command. */
+const PERSON_ID = new RegExp(`(\\bperson:|,|(?<![\\w:]))(${ACCOUNTS.join('|')})`, 'g');
+/** One card makes at most so many calls to a platform. */
+const MAX_LOOKUPS = 20;
+
+/** Records may name people whom the bot has never met, so their names are asked for first. */
+async function cardWithNames(card: Card, root: string, names: PersonNames): Promise<Card> {
+  const unknown = new Set<string>();
+  const writePerson = (_match: string, before: string, id: string) => {
+    const name = names.nameOf(id);
+    if (name === id) unknown.add(id);
+    return before === '' ? name : `${before}${names.handleOf(id)}`;
+  };
+  const filled = cardWithPrefix(card, root, writePerson);
+  if (unknown.size === 0) return filled;
+  await Promise.all([...unknown].slice(0, MAX_LOOKUPS).map((id) => names.learnName(id)));
+  return cardWithPrefix(card, root, writePerson);
+}
+
+type WritePerson = (match: string, before: string, id: string) => string;
 
 /** Fills in the command prefix and the names of people. Blocks of code stay as they are, since they quote files. */
-function cardWithPrefix(card: Card, root: string, nameOf: NameOf): Card {
+function cardWithPrefix(card: Card, root: string, writePerson: WritePerson): Card {
   const withNames = (text: string) => {
     // A table may have thousands of cells, and few hold an id.
     if (!text.includes(':')) return text;
-    return text.replace(PERSON_ID, (id) => nameOf(id));
+    return text.replace(PERSON_ID, writePerson);
   };
   const fill = (text: string) => withNames(withRoot(text, root));
   const fillText = (text: CardText) => mapCardTextWords(text, fill);
 
-  const { details, facts, footer, lines, progress, table, title } = card;
+  const { actions, details, facts, footer, lines, progress, table, title } = card;
   const filled = { ...card, title: fill(title) };
   if (table) filled.table = { ...table, rows: table.rows.map((row) => row.map(withNames)) };
+  if (actions) filled.actions = actions.map((button) => ({ ...button, label: withNames(button.label) }));
   if (lines) filled.lines = lines.map(fillText);
-  if (facts) filled.facts = facts.map(({ label, value }) => ({ label, value: fillText(value) }));
+  if (facts) filled.facts = facts.map(({ label, value }) => ({ label: withNames(label), value: fillText(value) }));
   if (progress) filled.progress = { ...progress, says: fill(progress.says) };
   if (details) filled.details = details.map(fillText);
   if (footer !== undefined) filled.footer = fill(footer);
@@ -42,11 +67,11 @@ function cardWithPrefix(card: Card, root: string, nameOf: NameOf): Card {
 export function chatWithPrefix(
   chat: Chat,
   root: string,
-  nameOf: NameOf = (id) => id,
+  names: () => PersonNames = () => NO_NAMES,
   findLink: FindLink = async () => undefined,
 ): Chat {
-  const prepare = (card: Card, reader: Pick<ChatPlace, 'platform' | 'channel'>) =>
-    withLinks(cardWithPrefix(card, root, nameOf), reader, findLink);
+  const prepare = async (card: Card, reader: Pick<ChatPlace, 'platform' | 'channel'>) =>
+    withLinks(await cardWithNames(card, root, names()), reader, findLink);
   const withPreparedReplies = <T extends { readonly place: ChatPlace; readonly reply: Reply }>(ask: T): T => ({
     ...ask,
     reply: async (card: Card, key?: string) => ask.reply(await prepare(card, ask.place), key),
@@ -73,6 +98,8 @@ export function chatWithPrefix(
       }),
     post: async (place, card, key, perhaps) => chat.post(place, await prepare(card, place), key, perhaps),
     update: async (posted, card) => chat.update(posted, await prepare(card, posted)),
+    registerMenu: async (menu, signal) => chat.registerMenu?.(menu, signal),
+    nameOf: async (userId) => chat.nameOf?.(userId),
     linkTo: (posted) => chat.linkTo?.(posted),
     groupsOf: (userId, groups) => chat.groupsOf(userId, groups),
     lastKnownGroupsOf: (userId, groups) => chat.lastKnownGroupsOf(userId, groups),

@@ -179,22 +179,20 @@ export class RequestMessages {
     });
   }
 
-  /** Posts below every message that shows the request by now. Resolves whether there was one. */
-  async postBelow(request: RequestRecord, name: string, card: (place: ChatPlace) => Card): Promise<boolean> {
-    const { outbox, store } = this.#parts;
-    const keys = [
-      requestCardKey(request.id),
-      ...approvalPlaces(this.#parts.config, request).map((place) => mirroredCardKey(request.id, place)),
-    ];
-    let wasPosted = false;
-    for (const key of keys) {
-      const posted = (await store.message(key))?.posted;
-      if (!posted) continue;
-      const place = threadOf(posted);
-      await outbox.show(`${name}/${request.id}/${placeKey(place)}`, place, card(place));
-      wasPosted = true;
-    }
-    return wasPosted;
+  /** Posts below every message that shows the request by now. Resolves false while one is still on its way. */
+  postBelow(request: RequestRecord, name: string, card: (place: ChatPlace) => Card): Promise<boolean> {
+    const { config, outbox, store } = this.#parts;
+    const copies = approvalPlaces(config, request).map((place) => mirroredCardKey(request.id, place));
+    return this.#drawing.run(request.id, async () => {
+      const stored = await Promise.all([requestCardKey(request.id), ...copies].map((key) => store.message(key)));
+      const messages = stored.filter((message) => message !== undefined);
+      for (const { posted } of messages) {
+        if (!posted) continue;
+        const place = threadOf(posted);
+        await outbox.show(`${name}/${request.id}/${placeKey(place)}`, place, card(place));
+      }
+      return messages.length > 0 && messages.every(({ posted }) => posted);
+    });
   }
 
   /** A schedule's request gets no card until it needs people. From then on its card is kept up to date to the end. */

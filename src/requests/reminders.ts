@@ -90,14 +90,15 @@ export class Reminders {
   }
 
   #reminderCard(request: RequestRecord, needs: readonly PolicyNeed[], mentions: readonly string[]): Card {
-    const { people } = this.#parts;
+    const { config, people } = this.#parts;
+    const isAtOnce = config.clusters[request.cluster]?.approvals.remind === 0;
     const missing = describeMissingVotes(request, {
       verdict: { needs, why: '' },
       nameOf: (id) => people.nameOf(id),
       approvers: (role) => describeApprovers(request, role, this.#parts),
     });
     return {
-      title: `Still waiting, nobody answered: ${titleForApprovers(request.plan)}`,
+      title: `${isAtOnce ? 'Please decide' : 'Still waiting, nobody answered'}: ${titleForApprovers(request.plan)}`,
       tone: 'warning',
       lines: [`Waiting for ${missing.join(', and for ')}`, 'Next: decide with the buttons on the card above.'],
       mentions,

@@ -33,13 +33,13 @@ test('nobody passes for somebody else by calling themselves so', async () => {
   const people = new People(config, []);
   for (const name of ['Alice', 'ALICE', 'oscar']) {
     await people.identify({ platform: 'slack', id: 'U0MALLORY', name });
-    expect(people.nameOf('slack:U0MALLORY')).toBe(`${name} (slack:U0MALLORY)`);
+    expect(people.nameOf('slack:U0MALLORY')).toBe(`${name} (Slack #7d998d)`);
   }
   await people.identify(nina);
   await people.identify({ platform: 'discord', id: '42', name: 'Nina' });
   expect([people.nameOf('slack:U0NINA'), people.nameOf('discord:42')]).toEqual(['nina (Slack)', 'Nina (Discord)']);
   await people.identify({ platform: 'slack', id: 'U0OTHER', name: 'nina' });
-  expect(people.nameOf('slack:U0NINA')).toBe('nina (slack:U0NINA)');
+  expect(people.nameOf('slack:U0NINA')).toBe('nina (Slack #3d85dc)');
   expect(people.nameOf('alice')).toBe('Alice');
 });
 

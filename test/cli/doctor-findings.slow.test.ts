@@ -88,7 +88,7 @@ test('a site that is as it should be gets a line for each thing, and no complain
   expect(complaints).toEqual([
     expect.stringMatching(/^WARN {2}second factors: .* → bascule enrol PERSON$/),
     expect.stringMatching(/^WARN {2}approvals: alice is the only person/),
-    expect.stringMatching(/^FAIL {2}Discord: commands: \d+ missing.* → bascule setup discord$/),
+    expect.stringMatching(/^WARN {2}Discord: commands: \d+ missing.* → the bot registers them at its next start$/),
   ]);
   const about = (what: string) => lines.filter((line) => line.includes(`${what}: `)).length;
   for (const what of ['config', 'policies', 'store', 'off: quorum', 'off: token', 'off: clocks'])

@@ -36,8 +36,9 @@ describe('commands on Discord', () => {
     await expect(`${JSON.stringify(commands, null, 2)}\n`).toMatchFileSnapshot('../golden/discord/commands.json');
   });
 
-  test('every command is hidden by default and exists in servers only', () => {
-    for (const command of asJson(menu)) expect(command).toMatchObject({ default_member_permissions: 0, contexts: [0] });
+  test('every command is shown to every member and exists in servers only', () => {
+    for (const command of asJson(menu))
+      expect(command).toMatchObject({ default_member_permissions: null, contexts: [0] });
   });
 
   test('required options come first, whatever the order in the menu', () => {
@@ -189,7 +190,7 @@ describe('bascule setup discord', () => {
     });
     discord.world.commands.guild = discord.world.commands.guild.map((one) => ({
       ...filledIn(one),
-      default_member_permissions: '0',
+      default_member_permissions: null,
       contexts: null,
     }));
     expect((await registerCommands(options, menu)).changed).toBe(false);
@@ -214,6 +215,7 @@ describe('bascule setup discord', () => {
     expect(JSON.stringify(failed)).not.toContain('secret');
     expect(await failureOf(registerCommands({ ...options, guildId: '100000000000000001' }, menu))).toMatchObject({
       status: 403,
+      next: expect.stringContaining('invite it again'),
     });
     expect(await failureOf(registerCommands({ ...options, guildId: '../../users' }, menu))).toMatchObject({
       kind: 'bad-input',

@@ -6,6 +6,12 @@ import { chatWithPrefix } from '../../src/messages/command-prefix.ts';
 const place: ChatPlace = { platform: 'slack', channel: 'C1' };
 const names: Readonly<Record<string, string>> = { 'slack:U0NINA': 'nina', 'discord:42': 'vera' };
 
+const known = {
+  nameOf: (id: string) => names[id] ?? id,
+  handleOf: (id: string) => `${names[id]}#tag`,
+  learnName: async () => undefined,
+};
+
 /** What reaches the platform of a card. */
 async function posted(card: Card): Promise<Card | undefined> {
   let shown: Card | undefined;
@@ -13,7 +19,7 @@ async function posted(card: Card): Promise<Card | undefined> {
     shown = made;
     return { ...place, message: '1' };
   };
-  await chatWithPrefix({ platform: 'slack', post } as never as Chat, '/pve ', (id) => names[id] ?? id).post(
+  await chatWithPrefix({ platform: 'slack', post } as never as Chat, '/pve ', () => known).post(
     place,
     card,
     'k',
@@ -29,6 +35,7 @@ test('no card shows a number for a person whose name is known', async () => {
     lines: ['Next: call slack:U0NINA, do not ask in chat.', 'Asked for by discord:42'],
     facts: [{ label: 'Asked by', value: 'slack:U0NINA on slack' }],
     table: { columns: ['who'], rows: [['slack:U0NINA (github nina)']] },
+    actions: [{ ref: 'r', label: 'Remove slack:U0NINA' }],
     footer: 'asked by slack:U0NINA.',
   };
   const shown = JSON.stringify(await posted(card));
@@ -37,10 +44,10 @@ test('no card shows a number for a person whose name is known', async () => {
   expect(shown).toContain('Asked for by vera');
 });
 
-test('commands to type, places and code keep the ids', async () => {
-  const lines = ['Next: {root}ssh revoke person:slack:U0NINA', 'slack:C000OPS: posted', 'mallory (slack:U0NINA)'];
+test('commands to type get handles, and places and code keep the ids', async () => {
+  const lines = ['Next: {root}ct create person:slack:U0NINA,discord:42', 'slack:C000OPS: posted'];
   expect(await posted({ title: 't', tone: 'plain', lines, code: ['slack:U0NINA'] })).toMatchObject({
-    lines: ['Next: /pve ssh revoke person:slack:U0NINA', 'slack:C000OPS: posted', 'mallory (slack:U0NINA)'],
+    lines: ['Next: /pve ct create person:nina#tag,vera#tag', 'slack:C000OPS: posted'],
     code: ['slack:U0NINA'],
   });
 });

@@ -321,7 +321,7 @@ describe('a schedule', () => {
 describe('somebody who was let in before the config listed them', () => {
   test('is the same person afterwards: found, compared with GitHub, and taken out with all they had', async () => {
     await open();
-    await approved('person add person:<@U0MALLORY|alice> github:mallory-hub', 'link slack:U0MALLORY');
+    await approved('person add person:<@U0MALLORY|alice> github:mallory-hub', 'link mallory');
     await approved('ssh grant person:<@U0MALLORY> vmid:103', 'CT 103');
     await approved('ssh grant person:slack:U0MALLORY vmid:115 stopped:wait', 'CT 115');
     Object.assign(world.config.people, { mallory: { slack: 'U0MALLORY', roles: [] } });
@@ -345,7 +345,7 @@ describe('somebody who was let in before the config listed them', () => {
 
   test('is not asked about again: keys that were kept for them stay kept', async () => {
     await open();
-    await approved('person add person:<@U0MALLORY|alice> github:mallory-hub', 'link slack:U0MALLORY');
+    await approved('person add person:<@U0MALLORY|alice> github:mallory-hub', 'link mallory');
     await approved('ssh grant person:<@U0MALLORY> vmid:103', 'CT 103');
     world.github.change('mallory-hub', ed25519('new'));
     await world.runs('key-drift');

@@ -303,8 +303,8 @@ describe('a link', () => {
 test('who leaves and is an operator by a group still is one, and the card says so', async () => {
   await open({ config: { roles: { operator: { slackGroups: ['S000OPS'] } } } });
   world.slack.group('S000OPS', ['U0MALLORY']);
-  await approved('person add person:slack:U0MALLORY github:mallory-hub', 'link slack:U0MALLORY');
-  await approved('person remove person:slack:U0MALLORY', 'remove all access: slack:U0MALLORY');
+  await approved('person add person:slack:U0MALLORY github:mallory-hub', 'link mallory');
+  await approved('person remove person:slack:U0MALLORY', 'remove all access: mallory');
   await world.oscar.reads('but NOT everywhere', 'their role operator, from a group on Slack');
 });
 

@@ -78,7 +78,7 @@ async function changeChannel(prompter: Prompter, draft: ConfigDraft): Promise<vo
       continue;
     }
     const changed = alerts.map((route) => (route === only ? { ...route, ...alert } : route));
-    draft.set(['clusters', name, 'alerts'], only ? changed : [...alerts, alert]);
+    draft.set(['clusters', name, 'alerts'], only ? changed : [...alerts, { ...alert, mentionAdmins: true }]);
     prompter.say(`Alerts of cluster ${name} go to ${channel}.`);
   }
 }

@@ -26,7 +26,12 @@ export const chatStep: InitStep = {
     const { alert, channel, person } = await SERVICE_SETUPS[platform].setUp(prompter, draft, !hasPeople(draft));
     if (person) addPerson(draft, person, 'admin');
     await askForPager(prompter, draft);
-    for (const name of clustersWithoutAlerts(draft)) draft.set(['clusters', name, 'alerts'], [alert]);
+    for (const name of clustersWithoutAlerts(draft)) {
+      // Many people set their chat to notify them of mentions only.
+      draft.set(['clusters', name, 'alerts'], [{ ...alert, mentionAdmins: true }]);
+      const remind = ['clusters', name, 'approvals', 'remind'];
+      if (draft.get(remind) === undefined) draft.set(remind, '0min');
+    }
     draft.save();
     if (person) prompter.say(`Alerts go to ${channel}, and ${person.name} is an admin of the bot.`);
     else prompter.say(`Alerts go to ${channel}.`);

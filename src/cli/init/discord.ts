@@ -31,11 +31,7 @@ export async function setUpDiscordChat(
     const clusters = (draft.get(['clusters']) ?? {}) as Config['clusters'];
     const { menu } = commandRegistryFor({ clusters });
     await registerCommands({ botToken: token, applicationId: self.application, guildId: server, apiUrl }, menu);
-    prompter.say(
-      'The commands are registered. At first only administrators of the server see them: Server Settings, Integrations, then the bot, lets others see them too.',
-    );
-    if (draft.get(['scripts']))
-      prompter.say('Your own scripts are not among them. Afterwards run: bascule setup discord');
+    prompter.say('The commands are registered. Every member sees them, and the bot decides who may use which.');
     const channelSetup = await askForChannel(prompter, bot, server);
     if (!asksPerson) return channelSetup;
     return { ...channelSetup, person: await askForAdmin(prompter, bot, server, self) };

@@ -38,7 +38,8 @@ test('one token and two names are all it takes: server, application and commands
     botToken: '${env:DISCORD_BOT_TOKEN}',
     guild: discord.guildId,
   });
-  expect(draft.get(['clusters', 'home', 'alerts'])).toEqual([{ discord: discord.channel('ops') }]);
+  expect(draft.get(['clusters', 'home', 'alerts'])).toEqual([{ discord: discord.channel('ops'), mentionAdmins: true }]);
+  expect(draft.get(['clusters', 'home', 'approvals'])).toEqual({ remind: '0min' });
   expect(discord.world.commands.guild.map(({ name }) => name)).toContain('quorum');
   expect(terminal.config() + shown).not.toContain(discord.token);
   expect(chatStep.isDone(draft)).toBe(true);

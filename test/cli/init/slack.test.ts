@@ -54,7 +54,8 @@ test('two tokens and two names are all it takes, and no id is copied', async () 
     botToken: '${env:SLACK_BOT_TOKEN}',
     appToken: '${env:SLACK_APP_TOKEN}',
   });
-  expect(draft.get(['clusters', 'home', 'alerts'])).toEqual([{ slack: 'C00PUBLIC' }]);
+  expect(draft.get(['clusters', 'home', 'alerts'])).toEqual([{ slack: 'C00PUBLIC', mentionAdmins: true }]);
+  expect(draft.get(['clusters', 'home', 'approvals'])).toEqual({ remind: '0min' });
   expect(draft.get(['people'])).toEqual({
     'alice.martin': { name: 'Alice Martin', slack: 'U00ALICE', roles: ['admin'] },
   });
@@ -218,7 +219,7 @@ test('of 5,000 channels the last one is found by its name', async () => {
   for (let n = 0; n < 5000; n++) slack.world.listed.set(`C1${n}`, { name: `team-${n}` });
   slack.world.enforceTiers = false;
   await terminal.runs(chatStep, answers({ 'slack-channel': ['team-4999'] }));
-  expect(terminal.draft().get(['clusters', 'home', 'alerts'])).toEqual([{ slack: 'C14999' }]);
+  expect(terminal.draft().get(['clusters', 'home', 'alerts'])).toEqual([{ slack: 'C14999', mentionAdmins: true }]);
 });
 
 test('a Slack that cannot be reached is a sentence, and the question stays', async () => {

@@ -1,4 +1,3 @@
-import { registerCommands } from '../../../adapters/discord/index.ts';
 import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
@@ -13,11 +12,10 @@ import { slackDriver } from '../../contract/slack-driver.ts';
 import { webDriver } from '../../contract/web-driver.ts';
 import { hurried } from './bot-world.ts';
 
-/** A wire with Alice and Bob on it. `ready` runs once the bot is there, before anybody speaks. */
+/** A wire with Alice and Bob on it. */
 interface Wire {
   readonly driver: ChatDriver;
   readonly ids: Readonly<Record<Who, string>>;
-  ready?(bot: Bot): Promise<void>;
 }
 
 export const WIRES: Readonly<Record<string, () => Promise<Wire>>> = {
@@ -25,13 +23,7 @@ export const WIRES: Readonly<Record<string, () => Promise<Wire>>> = {
   'Slack over signed HTTP': () => slack('http'),
   Discord: async () => {
     const driver = await discordDriver();
-    const { token: botToken, guildId, apiUrl } = driver.discord;
-    return {
-      driver,
-      ids: driver.ids,
-      // What `bascule setup discord` does; the driver's own commands are gone after it.
-      ready: async (bot) => void (await registerCommands({ botToken, guildId, apiUrl }, bot.receiver.menu)),
-    };
+    return { driver, ids: driver.ids };
   },
   'the web page': async () => ({ driver: await webDriver(), ids: { alice: 'alice', bob: 'bob' } }),
 };
@@ -96,7 +88,6 @@ export async function openWired(
     onBroken: (error) => logged.push(`BROKEN ${String(error)}`),
   });
   await bot.start();
-  await wire.ready?.(bot);
   const find = (who: Who, ...parts: string[]) =>
     driver.seen(who).findLast((text) => parts.every((part) => text.includes(part)));
   return {

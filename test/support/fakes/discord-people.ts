@@ -1,4 +1,3 @@
-import { registered } from '../../contract/discord-server-with-bot.ts';
 import type { DiscordMessage, FakeDiscord } from '../platforms/discord.ts';
 import type { World } from './bot-world.ts';
 
@@ -15,9 +14,7 @@ export interface OnDiscord {
   sees(): string[];
 }
 
-/** Puts the bot's commands where `bascule setup discord` leaves them. */
 export function atDiscord(discord: FakeDiscord, world: World): (name: string) => OnDiscord {
-  registered(discord, world.bot.receiver.menu);
   const channels = ['ops', 'alerts'].map((name) => discord.channel(name));
   return (name) => {
     const user = discord.user(name);

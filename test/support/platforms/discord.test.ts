@@ -16,7 +16,6 @@ describe('the Discord stand-in, with a raw discord.js client', () => {
     {
       name: 'ct',
       description: 'containers',
-      defaultMemberPermissions: 0n,
       options: [
         {
           name: 'create',
@@ -77,6 +76,16 @@ describe('the Discord stand-in, with a raw discord.js client', () => {
     discord.permit([]);
     expect(() => olga.uses('ct create', { hostname: 'a' })).toThrow('does not see');
     expect(() => discord.user('root', { administrator: true }).uses('ct create', { hostname: 'a' })).not.toThrow();
+  });
+
+  test('a command for administrators stays hidden until its own rule shows it, whatever the rule of the app says', () => {
+    const olga = discord.user('olga', { roles: ['team'] });
+    discord.world.commands.guild.push({ type: 1, id: '1', name: 'ban', default_member_permissions: '0' });
+    expect(() => olga.uses('ban')).toThrow('does not see');
+    discord.permit([discord.role('team')]);
+    expect(() => olga.uses('ban')).toThrow('does not see');
+    discord.permit([discord.role('team')], 'ban');
+    expect(() => olga.uses('ban')).not.toThrow();
   });
 
   test('autocomplete, a button, its modal and the edit of the card in place', async () => {

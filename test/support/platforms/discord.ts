@@ -48,8 +48,11 @@ export interface FakeDiscord {
   deny(channel: string, ...permissions: Permission[]): void;
   /** A thread that members began without a message, in `ops`. */
   thread(name: string): string;
-  /** Whom the server's admin lets use commands that are hidden by default_member_permissions: all, or these ids. */
-  permit(who: 'everyone' | string[]): void;
+  /**
+   * Whom the server's admin lets use the app, or one root command: all, or these ids. Only the rule of a command lifts
+   * its default_member_permissions (Discord's change log on command permissions, in force since 2023).
+   */
+  permit(who: 'everyone' | string[], command?: string): void;
 
   /** Hands the same interaction over once more, as after a reconnect. */
   again(exchange: DiscordExchange): void;
@@ -81,11 +84,21 @@ export async function startDiscord(): Promise<FakeDiscord> {
   const loopback = await listen((request) => rest(request, world));
   world.origin = `http://127.0.0.1:${loopback.port}`;
   const gateway = discordGateway(world, loopback);
-  let permitted: 'everyone' | string[] = 'everyone';
+  /** The rule of the whole app has no command as its key. */
+  const permitted = new Map<unknown, 'everyone' | string[]>([[undefined, 'everyone']]);
 
   const sees = (member: DiscordMember, command: Json): boolean => {
-    if (command.default_member_permissions === null || member.administrator || permitted === 'everyone') return true;
-    return permitted.includes(member.id) || permitted.some((one) => member.roles.has(one));
+    const isAmong = (who: 'everyone' | string[] = []) =>
+      who === 'everyone' || who.some((id) => id === member.id || member.roles.has(id));
+    if (member.administrator || isAmong(permitted.get(command.name))) return true;
+    if (!isAmong(permitted.get(undefined))) return false;
+    if ((command.default_member_permissions ?? null) === null) return true;
+    const needed = BigInt(String(command.default_member_permissions));
+    const held = [world.guildId, ...member.roles].reduce(
+      (bits, id) => bits | BigInt(world.roles.get(id)?.permissions ?? 0),
+      0n,
+    );
+    return needed !== 0n && (held & needed) === needed;
   };
   const role = (name: string): string => {
     const old = [...world.roles.values()].find((one) => one.name === name || one.id === name);
@@ -130,8 +143,8 @@ export async function startDiscord(): Promise<FakeDiscord> {
       world.channels.set(id, { id, name, type: 11, parentId: channel(), ownerId: world.newId() });
       return id;
     },
-    permit(who) {
-      permitted = who;
+    permit(who, command) {
+      permitted.set(command, who);
     },
     again: ({ interaction }) => void world.dispatch('INTERACTION_CREATE', interaction.payload),
     messages(where, { as } = {}) {

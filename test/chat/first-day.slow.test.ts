@@ -1,0 +1,128 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
+import { atDiscord, type OnDiscord } from '../support/fakes/discord-people.ts';
+import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
+import { ed25519 } from '../support/platforms/github-keys.ts';
+
+/** A team on Slack and Discord, with the settings that `init` writes. Nobody is an administrator of the server. */
+
+let discord: FakeDiscord;
+let world: World;
+let alice: OnDiscord;
+let oscar: OnDiscord;
+
+beforeAll(async () => {
+  discord = await startDiscord();
+  const alerts = [{ slack: OPS }, { discord: discord.channel('ops') }].map((to) => ({ ...to, mentionAdmins: true }));
+  world = await openWorld({
+    ssh: true,
+    discord,
+    automations: [],
+    cluster: { alerts, house: { ssh: { longest: 'never' } }, approvals: { remind: '0min' } },
+  });
+  world.github.person('zoe-hub', ed25519('zoe'));
+  alice = atDiscord(discord, world)('alice');
+  oscar = atDiscord(discord, world)('oscar');
+});
+afterAll(async () => {
+  await world.close();
+  await discord.stop();
+});
+
+const onDiscord = (text: string) => discord.world.messages.findLast((one) => discord.visibleText(one).includes(text));
+
+function hideAsReleased(): void {
+  for (const command of discord.world.commands.guild) command.default_member_permissions = '0';
+}
+
+test('a start shows members the commands that an earlier release hid, and the next start changes nothing', async () => {
+  hideAsReleased();
+  expect(() => oscar.uses('quorum')).toThrow('does not see');
+  await world.restart();
+  oscar.uses('quorum');
+  await oscar.reads('Quorum OK');
+  const puts = discord.calls('put-commands').length;
+  await world.restart();
+  expect(discord.calls('put-commands')).toHaveLength(puts);
+});
+
+test.each([
+  { kind: 'http', status: 403, stored: false },
+  { kind: 'rate-limited', retryAfter: 40_000 },
+] as const)('a registration that fails ($kind) is posted, and tried until it works', async (fault) => {
+  hideAsReleased();
+  world.clock.passes(1000);
+  const before = discord.calls('create-message').length;
+  discord.failNext('put-commands', ...Array.from({ length: 2 }, () => fault));
+  await world.restart();
+  const posted = () => JSON.stringify(discord.calls('create-message').slice(before));
+  await expect.poll(posted).toContain('Commands NOT registered on Discord');
+  expect(posted()).not.toContain('an error in Bascule');
+  await expect.poll(() => oscar.sees().at(-1)).toContain('Resolved: the commands are registered');
+  expect(discord.world.commands.guild[0]?.default_member_permissions).toBeNull();
+});
+
+test('a picked member who never used the bot is named on every card, and approvers are mentioned at once', async () => {
+  const zoe = discord.user('Zoe K');
+  alice.uses('ssh grant', { member: zoe.id, vmid: '103', github: 'zoe-hub', expires: 'never' });
+  await alice.reads('Approval needed', 'Zoe K');
+  await expect.poll(() => onDiscord('Please decide')?.pings.join()).toContain(discord.user('oscar').id);
+  expect(onDiscord('Please decide')?.pings.join()).not.toContain(discord.user('alice').id);
+  const onSlack = () => world.slack.calls('chat.postMessage').map((call) => JSON.stringify(call));
+  await expect.poll(() => onSlack().find((text) => text.includes('Please decide'))).toContain(PEOPLE.oscar.slack);
+  await oscar.clicks('Approve');
+  await alice.reads('SSH access granted', 'Zoe K');
+
+  // Earlier releases stored no name for her.
+  await world.store.saveSetting('people/names', '{}');
+  await world.restart();
+  alice.uses('person list');
+  alice.uses('ssh who', { vmid: '103' });
+  alice.uses('audit show');
+  await alice.reads('may log in', 'Zoe K');
+  await alice.reads('oscar-hub', 'Zoe K');
+  await alice.reads('Audit');
+  expect([...alice.sees(), ...world.alice.sees()].join('\n')).not.toContain(zoe.id);
+});
+
+test('after she has left, she is still suggested, and the command on her card works as printed', async () => {
+  discord.world.members.delete(discord.user('Zoe K').id);
+  const suggested = await discord.user('alice').types('ssh revoke', { person: 'zo' });
+  expect(suggested.map(({ name }) => name)).toEqual(['Zoe K']);
+  const [line = ''] = /ssh revoke person:Zoe\S+ vmid:103/.exec(await world.alice.reads('SSH access granted')) ?? [];
+  await world.alice.says(line);
+  await world.alice.reads('emove SSH access: Zoe K');
+});
+
+test('a name alone finds only people of the config, and one person must be named exactly once', async () => {
+  alice.uses('ssh keys', { person: 'oscar' });
+  await alice.reads('oscar-hub', 'SHA256');
+  alice.uses('ssh keys', { person: 'Zoe-K' });
+  await alice.reads('Nobody here is called Zoe-K');
+  alice.uses('ssh revoke', { member: 'oscar', person: 'nina' });
+  await alice.reads('Both member and person');
+  alice.uses('ssh revoke', { vmid: '103' });
+  await alice.reads('person is missing');
+});
+
+test('somebody who is only mentioned on Slack is named too', async () => {
+  world.slack.user('U00000YAN', { name: 'yan' });
+  await world.alice.says('person add person:<@U00000YAN> github:vera-hub');
+  expect(await world.alice.reads('link yan')).not.toContain('U00000YAN');
+});
+
+test('admins are mentioned on critical alerts only', async () => {
+  for (const severity of ['error', 'critical']) {
+    const before = discord.messages('ops').length;
+    await world.alice.says(`alert test severity:${severity}`);
+    const alert = await discord.waitFor(
+      () =>
+        discord
+          .messages('ops')
+          .slice(before)
+          .find((one) => /test/i.test(discord.visibleText(one))),
+      'the alert',
+    );
+    expect(alert.content).toBe(severity === 'critical' ? `<@${discord.user('alice').id}>` : '');
+  }
+});
