@@ -126,6 +126,7 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
       const found = await read(node, 'file.versions', fileArgs(vmid, path, volume), fileVersionsSchema);
       return withoutUntrustedHashes(found, () => isVersion15OrLater(node));
     },
+    openVersion: (node, vmid, path, from) => read(node, 'file.versions', { vmid, ...path, from }, fileVersionsSchema),
     stat: (node, vmid, path, from, volume) =>
       read(node, 'file.stat', { ...fileArgs(vmid, path, volume), from }, fileFactsSchema),
     show: (node, vmid, path, from, volume) =>
@@ -139,6 +140,7 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     reportsNodeTies: isVersion13OrLater,
     knowsStorages: isVersion15OrLater,
     opensBindMounts: isVersion15OrLater,
+    opensAnyStorage: (node) => versions.isAtLeast(node, '1.9'),
     measureArchive: (node, args) => read(node, 'file.pack', args, packedArchiveSchema),
     async *streamArchive(node, args) {
       const access = requireAccess(node, 'what a replica holds');

@@ -177,6 +177,9 @@ export const fileVersionsSchema: z.ZodType<FileVersions> = z.object({
   dataset: name,
   volume: name,
   absent: count,
+  unopened: list(z.object({ from: name, class: text(40), taken: countOrZero, hidden: booleanOrFalse })).optional(),
+  stopped: z.boolean().optional(),
+  opening: z.object({ read: count, total: count }).optional(),
   troubles: list(z.object({ from: name, why: text(4000), real: optionalText(20_000) })),
   versions: list(
     z.object({

@@ -26,6 +26,7 @@ import {
 } from './restore/restorable.ts';
 import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
 import { requireContainer } from './versions/find.ts';
+import { shownVersionName } from './versions/open-on-node.ts';
 
 interface RestoreOptions {
   readonly vmid: string;
@@ -102,13 +103,14 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
     findRestorableVersion(guest, wanted.path, wanted.from, what, context),
   );
   const { version, live, archive } = found;
+  const from = shownVersionName(version.from);
   // Where nothing is, nothing can be in the way: a deleted file comes back under its own name.
   const inPlace = wanted.overwrite ?? live === undefined;
   const replaces = inPlace && live !== undefined;
   if (replaces && version.identity === live.identity && version.type === 'file')
     fail('conflict', {
       what,
-      why: `${shown} has not changed since ${version.from}`,
+      why: `${shown} has not changed since ${from}`,
       next: 'choose another version: {root}file versions',
     });
   const location = { cluster: reader.name, node: guest.node };
@@ -122,12 +124,12 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
-    title: `${planVerb(inPlace, replaces)} ${shown} of ${label} from ${version.from}`,
+    title: `${planVerb(inPlace, replaces)} ${shown} of ${label} from ${from}`,
     intent: {
       guest: label,
       node: guest.node,
       path: shown,
-      from: version.from,
+      from,
       ...(archive ? {} : { guid: version.guid }),
       ...(found.bind ? { onNode: found.bind.path } : {}),
       keeps: describeKeptMetadata(found, isRootOnly && !inPlace),
@@ -157,7 +159,7 @@ function sourceGuard({ version, archive }: RestorableVersion): PlanGuard {
   if (archive) return { code: `archive:${archive.sha256}`, says: `${version.from} holds the same as when it was read` };
   return {
     code: `snapshot:${version.from}@${version.guid}`,
-    says: `snapshot ${version.from} is the one that was seen`,
+    says: `${version.class === 'backup' ? 'backup' : 'snapshot'} ${version.from} is the one that was seen`,
   };
 }
 

@@ -1,6 +1,6 @@
-import type { Card, Fact } from '../../src/core/card.ts';
+import type { Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
-import { defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
@@ -13,8 +13,12 @@ import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { ctOption, fileVersionOption, optional, pathOption } from '../options/index.ts';
 import { diffTexts, firstLinesForCard } from './contents/diff.ts';
 import { type FileContents, readFileVersion } from './contents/read.ts';
+import { findStorageObstacle, refuseForObstacle } from './restore/obstacles.ts';
+import { restoreOffers, versionOptions } from './restore/offers.ts';
 import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
 import { requireContainer } from './versions/find.ts';
+import { openVersionOnNode } from './versions/open-on-node.ts';
+import { whileOpening } from './versions/opening.ts';
 import { type PickedVersion, pickFileVersion } from './versions/pick.ts';
 
 export const fileShow = defineCommand({
@@ -39,14 +43,20 @@ export const fileShow = defineCommand({
 
 const MAX_NAMES = 60;
 
-async function answer(wanted: string, path: FilePath, from: string, context: ReadContext): Promise<Card> {
+async function answer(wanted: string, path: FilePath, from: string, context: ReadContext): Promise<CardWithOffers> {
   const what = `${displayPath(path)} was not shown`;
   const guest = await requireContainer(wanted, what, context);
   const mayRead = !isSecretPath(path) && context.may('file.contents', guest);
   const versionsCommand = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`;
   const { picked, file } = await withBindMountCheck({ guest, path, from, what }, context, async () => {
     const chosen = await pickFileVersion(guest, path, from, what, context);
-    const read = () => readFileVersion(guest, chosen, path, mayRead, context);
+    const obstacle = chosen.source === 'backup' ? undefined : await findStorageObstacle(guest, path, context);
+    if (obstacle) refuseForObstacle(obstacle, what);
+    const read = async () => {
+      if (chosen.source === 'vzdump') await openVersionOnNode(guest, path, chosen.from, context);
+      const contents = () => readFileVersion(guest, chosen, path, mayRead, context);
+      return chosen.source === 'snapshot' ? whileOpening(context, from, contents) : contents();
+    };
     return { picked: chosen, file: await withRefusalTitle(what, read, `${versionsCommand} lists what there is`) };
   });
   const isSecret = mayHoldSecrets(path, file);
@@ -63,8 +73,9 @@ async function answer(wanted: string, path: FilePath, from: string, context: Rea
 
   const code = sections.flatMap((section) => section.code);
   const version = picked.source === 'live' ? '' : `, ${from}`;
+  const canRestore = sections.some(({ differs }) => differs) && context.mayRun('file restore');
   let footer = versionsCommand;
-  if (picked.source === 'snapshot' || picked.source === 'replica')
+  if (picked.source !== 'live' && picked.source !== 'backup')
     footer = `${context.root}file restore vmid:${guest.vmid} path:${typedPath(path)} from:${quoteIfNeeded(from)}`;
   return {
     title: `${displayPath(path)} in ${guestLabel(guest)}${version}`,
@@ -73,6 +84,7 @@ async function answer(wanted: string, path: FilePath, from: string, context: Rea
     facts: fileFacts(file, context.zone),
     code: code.length > 0 ? code : undefined,
     footer,
+    offers: canRestore ? restoreOffers(versionOptions(guest, path, from), false) : undefined,
     private: true,
   };
 }
@@ -95,6 +107,8 @@ function fileFacts(file: FileContents, zone: string): readonly Fact[] {
 interface Section {
   readonly lines: readonly string[];
   readonly code: readonly string[];
+  /** The current version is within reach, and is another. */
+  readonly differs?: true;
 }
 
 function contentSection(file: FileContents, masker: SecretMasker): Section {
@@ -144,10 +158,11 @@ async function compareWithCurrent(
     return { lines: ['Same content as the current one.'], code: [] };
   }
   const diff = diffTexts(masker.mask(file.text), masker.mask(current.value.text));
-  if (!diff) return { lines: ['Too many lines have changed since then to show them.'], code: [] };
+  if (!diff) return { lines: ['Too many lines have changed since then to show them.'], code: [], differs: true };
   const more = diff.more > 0 ? `, ${countOf(diff.more, 'line')} not shown` : '';
   return {
     lines: [`Changed since then: ${countOf(diff.added, 'line')} added (+), ${diff.removed} removed (-)${more}.`],
     code: [diff.text],
+    differs: true,
   };
 }

@@ -4,7 +4,7 @@ import type { FilePath } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf, formatDayNear, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
-import { displayPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
+import { displayPath, quoteIfNeeded, splitPath, typedPath } from '../guest/file-paths.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { ctOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
@@ -64,7 +64,8 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   );
   const versions = found.versions.filter(({ source, taken }) => !end || (source !== 'live' && taken < end));
   const limit = end === undefined ? '' : ` before ${formatIsoDateTime(toMs(end), context.zone)}`;
-  if (versions.length === 0) refuseWithoutVersions(found, path, what, context, limit);
+  const leadsElsewhere = found.troubles.some(({ real }) => real !== undefined) && versions.every(isUnopened);
+  if (versions.length === 0 || leadsElsewhere) refuseWithoutVersions(found, path, what, context, limit);
 
   const labels = labelContents(versions);
   const { kept, alike } = thinOutVersions(labels, MAX_LISTED);
@@ -121,6 +122,7 @@ function countVersions(labels: readonly string[], unopened: number): string {
 function searchLines(found: FoundVersions): readonly string[] {
   const lines: string[] = [];
   if (found.isDeleted) lines.push('There is no current version.');
+  if (found.isDeleted && found.versions.every(isUnopened)) lines.push('It was found nowhere yet: check the spelling.');
   if (found.obstacle) lines.push(`${found.obstacle.why}.`, `Next: ${found.obstacle.next}`);
   lines.push(...fileInBindMountLines(found));
   for (const { from, why, real } of found.troubles.slice(0, 3)) {
@@ -145,7 +147,8 @@ function versionOffers(
   // What is known to differ comes before what may not even hold the file.
   const offered = older.toSorted(([a], [b]) => Number(isUnopened(a)) - Number(isUnopened(b))).slice(0, MAX_OFFERED);
   const hasCurrent = rows[0]?.[0].source === 'live';
-  const canRestore = !obstacle && !failure && nodes.has(guest.node) && mayRun('file restore');
+  const canRestore =
+    !obstacle && !failure && nodes.has(guest.node) && mayRun('file restore') && splitPath(path) !== undefined;
   const offers: CommandOffer[] = [];
   for (const [version, rowLabel] of offered) {
     const label = older.length > 1 ? rowLabel.replace('?', '') : undefined;

@@ -21,7 +21,7 @@ export const pastTimeOption = (name: string, summary: string) =>
   });
 
 export const fileVersionOption = defineOption<string>({
-  summary: 'Which version: current, a snapshot, node:snapshot or pbs:time, as file versions lists them',
+  summary: 'Which version: current, a snapshot, a replica or a backup, as file versions names it',
   example: 'from:autodaily261114020001',
   completes: 'version',
   read: (text) => {

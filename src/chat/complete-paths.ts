@@ -47,8 +47,8 @@ export class PathCompleter {
     const path = options['path']?.trim();
     if (path === undefined || !path.startsWith('/')) return Promise.resolve([]);
     return this.#cached(`${cluster}/${guest.node}/${guest.vmid}${path}//versions`, async () => {
-      const { versions } = await nodes.versions(guest.node, guest.vmid, { path });
-      return versions
+      const { versions, unopened = [] } = await nodes.versions(guest.node, guest.vmid, { path });
+      return [...versions, ...unopened]
         .filter(({ from }) => from !== 'live')
         .map(({ from, taken }) => ({
           label: `${from} (${formatIsoDateTimeWithZone(toMs(taken), zone)})`,

@@ -48,10 +48,16 @@ export interface FileVersions extends MountSharing {
   readonly troubles: readonly { readonly from: string; readonly why: string; readonly real?: string }[];
   /** `live` comes first, and then the snapshots from the newest on. */
   readonly versions: readonly FileVersion[];
+  /** Snapshots that would have to be mounted first, newest first. Whether they hold the path is unknown. */
+  readonly unopened?: readonly Pick<FileVersion, 'from' | 'class' | 'taken' | 'hidden'>[] | undefined;
+  /** The container does not run, and its storage gives no other way to its current files. */
+  readonly stopped?: boolean | undefined;
+  /** The node is still reading a vzdump file. Both are bytes. */
+  readonly opening?: { readonly read: number; readonly total: number } | undefined;
 }
 
 export interface FileVersion {
-  /** It is `live` for the current file, or else the name of a snapshot. */
+  /** It is `live` for the current file, or else the name of a snapshot or the volid of a vzdump file. */
   readonly from: string;
   readonly class: string;
   readonly guid: string;

@@ -169,6 +169,11 @@ export interface NodeReader extends NodeUpdateReader {
    * read.
    */
   versions(node: string, vmid: number, path: FilePath, volume?: string): Promise<FileVersions>;
+  /**
+   * Lists the current version and the one in `from`: an unopened snapshot, or the volid of a vzdump file. While the
+   * answer has `opening`, ask again.
+   */
+  openVersion(node: string, vmid: number, path: FilePath, from: string): Promise<FileVersions>;
   stat(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FileFacts>;
   show(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<ShownFileContent>;
   /** Every name inside a folder, or undefined if there are too many. A program from before 1.3.0 refuses. */
@@ -192,6 +197,8 @@ export interface NodeReader extends NodeUpdateReader {
   knowsStorages(node: string): Promise<boolean>;
   /** Whether the node's program reads inside bind mounts, as it does since 1.5.0. */
   opensBindMounts(node: string): Promise<boolean>;
+  /** Whether the node's program reaches files that are not on ZFS, and reads vzdump files, as it does since 1.9.0. */
+  opensAnyStorage(node: string): Promise<boolean>;
   /** The length and SHA-256 that a file or folder of a snapshot has as an archive. */
   measureArchive(node: string, args: PackArgs): Promise<PackedArchive>;
   /** Streams that archive. `args` are those of the verb `file.pack`, including `bytes`. */

@@ -37,6 +37,8 @@ export function nodesWithoutSsh(cluster: string): NodeReader {
     refreshUpdates: refusing('updates'),
     updateStatus: refusing('updates'),
     checkMajorUpgrade: refusing('updates'),
+    openVersion: refusing('restoring files'),
+    opensAnyStorage: refusing('restoring files'),
     opensBindMounts: refusing('restoring files'),
     measureArchive: refusing('reading a replica'),
     async *streamArchive() {

@@ -42,7 +42,7 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   expect(world.guest(104)).toMatchObject({ node: 'ovh1', running: true });
 
   await world.oscar.fills('Restore a file of 104…', { path: '/etc/hostname' });
-  await world.oscar.reads('restore /etc/hostname of CT 104 mongodb from ovh2:live');
+  await world.oscar.reads('save a copy of /etc/hostname of CT 104 mongodb from ovh2:live');
   await world.oscar.clicks('Enable replication 104-0');
   await world.nina.clicks('Approve', 'enable replication 104-0');
   await world.becomes('done', 'replication enable');

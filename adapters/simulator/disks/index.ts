@@ -326,9 +326,9 @@ export class SimulatedDisks {
     if (kept !== undefined) this.root(guest).fill(kept);
   }
 
-  /** The files in a container's backup; backups are as old as the world, or older. */
+  /** The files in a container's backup: those that it kept, or else the seed of its time. */
   archived(backup: SimulatedVolume): string {
-    let folder = this.#archives.get(backup);
+    let folder = this.#backedUpFolders.get(backup) ?? this.#archives.get(backup);
     if (folder === undefined) {
       folder = this.#seed(this.#factsOf(backup.vmid ?? 0, true, backup.ctime), backup.ctime, true);
       this.#archives.set(backup, folder);

@@ -165,3 +165,5 @@ export const isBefore130 = ({ agent }: AgentCall): boolean => /^1\.[0-2]\./.test
 
 /** A program from before 1.5.0 identifies a volume by the last part of its data set's name. */
 export const isBefore150 = ({ agent }: AgentCall): boolean => /^1\.[0-4]\./.test(agent.version);
+
+export const isBefore190 = ({ agent }: AgentCall): boolean => /^1\.[0-8]\./.test(agent.version);

@@ -4,9 +4,10 @@ import { toSeconds } from '../../../src/core/time-units.ts';
 import type { DiskSnapshot } from '../disks/index.ts';
 import { hostPath, joinRelative, listFolderNames, lookUpPath, lstatOf, resolveInVolume } from '../disks/tree.ts';
 import { badInput, fault, tryDecodeUtf8, visibleBytes } from './answer.ts';
-import { type AgentCall, type AgentVerbs, defineVerb, isBefore130, isBefore150 } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb, isBefore130, isBefore150, isBefore190 } from './call.ts';
 import * as field from './fields.ts';
 import { localConfig } from './guest.ts';
+import { aVersionOrBackup, whyOutOfReach, withVzdumpFile } from './other-storages.ts';
 import {
   type PathArgs,
   type PathPlace,
@@ -176,8 +177,11 @@ function cachingHasher(call: AgentCall): (entry: OpenedEntry, identity: string) 
   };
 }
 
-function fileVersions(args: PathArgs, call: AgentCall): object {
-  const place = placeOfPath(args, call);
+function fileVersions(args: PathArgs & { readonly from?: string }, call: AgentCall): object {
+  const { from } = args;
+  if (from !== undefined && isBefore190(call)) badInput('file.versions has no argument from');
+  const place = withVzdumpFile(placeOfPath(args, call), from, call);
+  if (from !== undefined && from !== 'live') requireSnapshot(place, from);
   const versions: object[] = [];
   const troubles: object[] = [];
   let absent = 0;
@@ -186,7 +190,11 @@ function fileVersions(args: PathArgs, call: AgentCall): object {
     .toReversed()
     .map((snapshot) => ({ ...snapshotFacts(place.config, snapshot), name: versionName(snapshot) }));
   const live = { name: 'live', class: 'live', guid: null, taken: null, hidden: null };
-  for (const { name, ...facts } of [live, ...snapshots]) {
+  const { storageType } = place;
+  const opened = snapshots.filter(({ name }) => (from === undefined ? storageType === undefined : name === from));
+  const outOfReach = whyOutOfReach(place);
+  if (outOfReach) troubles.push({ from: 'live', why: outOfReach });
+  for (const { name, ...facts } of outOfReach ? opened : [live, ...opened]) {
     const root = versionRoot(place, name);
     const found = lookUpPath(root, place.relative);
     if ('missing' in found) absent += 1;
@@ -209,7 +217,11 @@ function fileVersions(args: PathArgs, call: AgentCall): object {
     ...sharedFacts(place, call),
   };
   if (isBefore150(call)) return answer;
-  return { ...answer, storage: place.storage };
+  if (storageType === undefined) return { ...answer, storage: place.storage };
+  const unopened = snapshots
+    .filter(({ name }) => name !== from)
+    .map(({ name, ...facts }) => ({ from: name, ...facts }));
+  return { ...answer, storage: place.storage, storageType, unopened, stopped: outOfReach ? true : undefined };
 }
 
 /** Counts the entries below a folder, their bytes, and the space that they take on this machine's disk. */
@@ -234,7 +246,7 @@ export function measureTree(root: string, relative: string): { entries: number; 
 type VersionArgs = PathArgs & { readonly from: string };
 
 function openVersion(args: VersionArgs, call: AgentCall, what: string) {
-  const place = placeOfPath(args, call);
+  const place = withVzdumpFile(placeOfPath(args, call), args.from, call);
   if (args.from !== 'live') requireSnapshot(place, args.from);
   const root = versionRoot(place, args.from);
   const entry = mustOpenEntry(place, root, args.from, place.relative, what);
@@ -308,11 +320,15 @@ function shownFolder({ root, relative }: OpenedEntry): object {
 }
 
 const pathFields = { path: field.aPath, pathBase64: field.aPath64, volume: field.aVolume };
-const versionFields = { vmid: field.aVmid, from: field.aVersion };
+const versionFields = { vmid: field.aVmid, from: aVersionOrBackup };
 
 export const fileVersionVerbs: AgentVerbs = {
   'zfs.snapshots': defineVerb({ needs: { vmid: field.aVmid }, may: {}, run: zfsSnapshots }),
-  'file.versions': defineVerb({ needs: { vmid: field.aVmid }, may: pathFields, run: fileVersions }),
+  'file.versions': defineVerb({
+    needs: { vmid: field.aVmid },
+    may: { ...pathFields, from: aVersionOrBackup },
+    run: fileVersions,
+  }),
   'file.stat': defineVerb({ needs: versionFields, may: { ...pathFields, list: field.aFlag }, run: fileStat }),
   'file.show': defineVerb({ needs: versionFields, may: pathFields, run: fileShow }),
 };

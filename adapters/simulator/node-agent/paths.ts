@@ -3,6 +3,7 @@ import { badInput, fault, visibleBytes } from './answer.ts';
 import { bindPlace, mustNotBeRaw } from './bind-mounts.ts';
 import { type AgentCall, isBefore150, type RestoreRecord } from './call.ts';
 import { type LocalGuestConfig, localConfig, requireLocalConfig } from './guest.ts';
+import { mustBeInReach, namesVzdumpFile, volumeOnOtherStorage } from './other-storages.ts';
 import type { PathPlace } from './place.ts';
 import { diskSettings, parsedVolume, requireVolume, snapshotsOf } from './volumes.ts';
 
@@ -12,6 +13,7 @@ import { diskSettings, parsedVolume, requireVolume, snapshotsOf } from './volume
 function snapshotClass(name: string): string {
   if (/^__replicate_[0-9]+-[0-9]+_[0-9]+__$/.test(name)) return 'replication';
   if (/^auto(?:hourly|daily|weekly|monthly)[0-9]{12}$/.test(name)) return 'autosnap';
+  if (namesVzdumpFile(name)) return 'backup';
   if (name === 'vzdump') return 'vzdump';
   if (name === '__base__') return 'base';
   return 'manual';
@@ -22,7 +24,7 @@ export function snapshotFacts(config: LocalGuestConfig | undefined, snapshot: Di
   return {
     name: snapshot.name,
     class: snapshotClass(snapshot.name),
-    hidden: !config?.sections.has(snapshot.name),
+    hidden: !namesVzdumpFile(snapshot.name) && !config?.sections.has(snapshot.name),
     taken: snapshot.at,
     guid: snapshot.guid,
   };
@@ -87,6 +89,8 @@ export function placeOfPath(where: PathArgs, call: AgentCall): PathPlace {
   mustNotBeRaw(vmid, config, path);
   const isBindMount = /^\/(?!dev\/)/.test(mount.settings.volume);
   if (isBindMount) return bindPlace(pathInContainer, key, call);
+  const other = volumeOnOtherStorage(vmid, mount.settings.volume, call);
+  if (other) return { ...pathInContainer, ...other };
   return volumePlace(pathInContainer, key, call);
 }
 
@@ -158,8 +162,9 @@ export function requireSnapshot(place: PathPlace, from: string, guid?: string): 
 
 /** Returns the folder on this machine that holds the current files or a snapshot. */
 export function versionRoot(place: PathPlace, from: string): string {
-  if (from === 'live') return place.disk.live();
-  return place.disk.version(requireSnapshot(place, from));
+  if (from !== 'live') return place.disk.version(requireSnapshot(place, from));
+  mustBeInReach(place);
+  return place.disk.live();
 }
 
 export const visiblePathInContainer = (place: PathPlace, relative: string): string =>

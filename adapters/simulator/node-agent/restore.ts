@@ -7,6 +7,7 @@ import { type AgentCall, type AgentVerbs, defineVerb, isBefore130, isBefore150 }
 import * as field from './fields.ts';
 import { measureTree, mustOpenEntry, type OpenedEntry, realPathAdvice, shownRealPath } from './file-versions.ts';
 import { isRunning, mustNotBeLocked, runOrRecord } from './guest.ts';
+import { aVersionOrBackup, withVzdumpFile } from './other-storages.ts';
 import {
   configOfPlace,
   isPlaceOfRecord,
@@ -86,7 +87,7 @@ export function restorePathsOf(place: PathPlace, { run, stamp }: { run: string; 
 
 /** Returns the current entry of this name, if there is one. */
 export function currentEntry(place: PathPlace, relative: string): Stats | undefined {
-  const found = lookUpPath(place.disk.live(), relative);
+  const found = lookUpPath(versionRoot(place, 'live'), relative);
   if ('stat' in found) return found.stat;
   if ('missing' in found) return undefined;
   const why = `${visibleBytes(`${place.point}/${relative}`, 500)}: it goes through a symbolic link`;
@@ -142,14 +143,14 @@ function commandPaths(place: PathPlace, from: string, call: AgentCall, where?: '
   const config = configOfPlace(place);
   const isPrivileged = config.now['unprivileged'] !== '1';
   const mayEnter = isBefore150(call) || (place.bind === undefined && isPrivileged);
-  if (where === 'sandbox' || !mayEnter || !isRunning(config))
+  if (where === 'sandbox' || place.storageType !== undefined || !mayEnter || !isRunning(config))
     return { runsOn: 'sandbox:', live: '/dst/', snapshot: '/src/' };
   return { runsOn: `CT ${place.vmid}:`, live: `${place.point}/`, snapshot: `${place.point}/.zfs/snapshot/${from}/` };
 }
 
 function fileRestore(args: FileRestoreArgs, call: AgentCall): object {
   const what = 'nothing was restored';
-  const place = placeOfPath(args, call);
+  const place = withVzdumpFile(placeOfPath(args, call), args.from, call);
   const names = restorePathsOf(place, args);
   mustNotBeLocked(configOfPlace(place), what, `CT ${args.vmid}`);
   if (args.from === 'live') badInput('from is live: there is nothing to restore');
@@ -352,7 +353,7 @@ export function mustFit(place: PathPlace, neededBytes: number, what: string, cal
 
 export const restoreVerbs: AgentVerbs = {
   'file.restore': defineVerb({
-    needs: { vmid: field.aVmid, run: field.anId, from: field.aVersion, overwrite: field.aFlag, stamp: field.aStamp },
+    needs: { vmid: field.aVmid, run: field.anId, from: aVersionOrBackup, overwrite: field.aFlag, stamp: field.aStamp },
     may: { path: field.aPath, pathBase64: field.aPath64, guid: field.aGuid },
     changes: true,
     run: fileRestore,

@@ -9,6 +9,7 @@ import { asText } from '../../../src/core/json.ts';
 import type { FilePath, FileVersion, MountSharing } from '../../../src/core/nodes.ts';
 import { type BackupSource, formatStamp } from '../../../src/core/plan.ts';
 import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { needsOpening, openVersionOnNode } from '../../file/versions/open-on-node.ts';
 import { pathFromBytes, pathToBytes } from '../../guest/file-paths.ts';
 
 /** What a restore or its undo does in one folder of a container. There is one for each path that the same data has. */
@@ -45,7 +46,7 @@ async function movesOfRestore(
   context: CheckContext,
 ): Promise<FileMove[]> {
   const { path, inPlace, from } = change;
-  const versions = await readVersions({ ...guest, path }, context);
+  const versions = await readVersions({ ...guest, path }, context, typeof from === 'string' ? from : undefined);
   const restored = typeof from === 'string' ? versions.items.get(from) : await itemInArchive(from, guest, context);
   // A copy has one name, however many its original had.
   const copy = restored && { ...restored, links: 1 };
@@ -114,11 +115,16 @@ interface ItemVersions extends MountSharing {
   readonly items: ReadonlyMap<string, MovedItem>;
 }
 
+/** Of the versions that are slow to open, only `chosen` is among them. */
 async function readVersions(
   { node, vmid, path, volume }: FileLocation,
-  { nodes }: CheckContext,
+  { clock, nodes }: CheckContext,
+  chosen?: string,
 ): Promise<ItemVersions> {
-  const { versions, bind, sharers } = await nodes.versions(node, vmid, path, volume);
+  let listing = await nodes.versions(node, vmid, path, volume);
+  if (chosen !== undefined && needsOpening(chosen, listing))
+    listing = await openVersionOnNode({ node, vmid }, path, chosen, { clock, nodes });
+  const { versions, bind, sharers } = listing;
   const below = async (from: string) => {
     const listed = await attempt(() => nodes.folderContents(node, vmid, path, from, volume));
     return answerOf(listed)?.map((entry) => entry.path);

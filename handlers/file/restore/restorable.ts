@@ -6,15 +6,18 @@ import type { FileFacts, FilePath, FileVersion, FileVersions, MountSharing } fro
 import { formatStamp, type Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { DAY, toSeconds } from '../../../src/core/time-units.ts';
-import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { displayPath, quoteIfNeeded, splitPath, typedPath } from '../../guest/file-paths.ts';
+import { needsOpening, openVersionOnNode, shownVersionName } from '../versions/open-on-node.ts';
 import { type PickedVersion, pickFileVersion } from '../versions/pick.ts';
+import type { SourcedVersion } from '../versions/version.ts';
 import {
   type ArchiveTransfer,
   planArchiveFromBackup,
   planArchiveFromReplica,
   refuseRestoreWithoutSsh,
 } from './archive.ts';
+import { findStorageObstacle, refuseForObstacle, stoppedContainerObstacle } from './obstacles.ts';
 
 /** These functions find the version that a restore would bring back, or say why it cannot be restored. */
 
@@ -73,10 +76,27 @@ export async function findRestorableVersion(
       next: 'choose an older one: {root}file versions lists them',
     });
   if (picked.source === 'backup' && !nodes.has(guest.node)) refuseRestoreWithoutSsh(picked, guest, path, what, context);
-  const ownVersions = await withRefusalTitle(what, () => nodes.versions(guest.node, guest.vmid, path));
+  const obstacle = await findStorageObstacle(guest, path, context);
+  if (obstacle) refuseForObstacle(obstacle, what);
+  let ownVersions = await withRefusalTitle(what, () => nodes.versions(guest.node, guest.vmid, path));
+  if (ownVersions.stopped) refuseForObstacle(stoppedContainerObstacle(guest), what);
+  const open = (name: string) => withRefusalTitle(what, () => openVersionOnNode(guest, path, name, context));
+  if (picked.source === 'backup') {
+    const snapshot = snapshotForOwner(picked.version, ownVersions);
+    // A snapshot that cannot be opened must not keep a backup from coming back. The plan names the owner it gets.
+    if (snapshot !== undefined) ownVersions = answerOf(await attempt(() => open(snapshot))) ?? ownVersions;
+  } else if (picked.source !== 'replica' && needsOpening(picked.from, ownVersions)) {
+    ownVersions = await open(picked.from);
+  }
   const live = ownVersions.versions.find((candidate) => candidate.from === 'live');
   const found = await resolveVersion(picked, ownVersions, guest, path, what, context);
   return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live };
+}
+
+/** A Backup Server does not give the owner of a file. For a deleted one, the snapshot nearest in time may know it. */
+function snapshotForOwner(backup: SourcedVersion, { versions, unopened = [] }: FileVersions): string | undefined {
+  if (backup.type !== 'file' || versions.some(({ type }) => type === 'file')) return undefined;
+  return unopened.toSorted((a, b) => Math.abs(a.taken - backup.taken) - Math.abs(b.taken - backup.taken))[0]?.from;
 }
 
 async function resolveVersion(
@@ -116,12 +136,12 @@ async function refuseMissingVersion(
   if (redirect)
     return fail('bad-input', {
       what,
-      why: `${displayPath(path)} in ${from}: ${redirect.why}`,
+      why: `${displayPath(path)} in ${shownVersionName(from)}: ${redirect.why}`,
       next: redirect.real ? `use the real path: path:${redirect.real}` : 'check it inside the container',
     });
-  const similar = ownVersions.versions
+  const similar = [...ownVersions.versions, ...(ownVersions.unopened ?? [])]
     .map((candidate) => candidate.from)
-    .filter((name) => name !== 'live' && name.toLowerCase().startsWith(from.toLowerCase().slice(0, 3)))
+    .filter((name) => name !== 'live' && name !== from && name.toLowerCase().startsWith(from.toLowerCase().slice(0, 3)))
     .slice(0, 3);
   let next = `${root}file versions vmid:${guest.vmid} path:${typedPath(path)} lists what there is`;
   if (similar.length > 0) next = `did you mean from:${similar.map(quoteIfNeeded).join(' or from:')}?`;

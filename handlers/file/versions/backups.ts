@@ -25,9 +25,20 @@ export interface BackupFileVersions {
   readonly unopened?: number;
 }
 
-/** `pbs:2026-11-12T01:00:01Z`: the time is in the volume's own name, in UTC. */
-export const backupVersionName = ({ volid }: Pick<Backup, 'volid'>): string =>
-  `pbs:${/\/([^/]+)$/.exec(volid)?.[1] ?? volid}`;
+const VZDUMP_FILE = /:backup\/vzdump-lxc-\d+-(\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d)\.(?:tgz|tar(?:\.(?:gz|lzo|zst|bz2))?)$/;
+const SHORT_NAME = /^(?:pbs:\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ|vzdump:\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d)$/;
+
+/** Whether it is the vzdump file of a container, under the name that Proxmox gave it. */
+export const isVzdumpFile = (volid: string): boolean => VZDUMP_FILE.test(volid);
+
+export const meansBackup = (from: string): boolean => SHORT_NAME.test(from) || from.includes('/');
+
+/** `pbs:2026-11-12T01:00:01Z` or `vzdump:2026_11_12-02_00_01`: the time is as the volume's own name has it. */
+export function backupVersionName({ volid }: Pick<Backup, 'volid'>): string {
+  const time = VZDUMP_FILE.exec(volid)?.[1];
+  if (time !== undefined) return `vzdump:${time}`;
+  return `pbs:${/\/([^/]+)$/.exec(volid)?.[1] ?? volid}`;
+}
 
 /** Any node reaches a PBS, so another one is asked when the container's own is down. */
 export async function nodeForBackupQueries(guest: Guest, { reader }: Reader): Promise<string> {

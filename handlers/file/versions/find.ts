@@ -9,6 +9,7 @@ import { describeNodeRefusal } from '../../cards/node-refusals.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { displayPath, locateOnVolume, type PathOnVolume, typedPath } from '../../guest/file-paths.ts';
 import { snapshotMadeBy } from '../../guest/snapshots.ts';
+import { findStorageObstacle, refuseForObstacle, stoppedContainerObstacle } from '../restore/obstacles.ts';
 import type { RestoreObstacle } from '../restore/offers.ts';
 import { type BackupFileVersions, findVersionsInBackups } from './backups.ts';
 import {
@@ -16,8 +17,11 @@ import {
   type SourcedVersion,
   sortVersions,
   toSourcedVersion,
+  unopenedSnapshots,
   versionsOnlyOnReplicas,
+  withDistinctNames,
 } from './version.ts';
+import { findVzdumpVersions } from './vzdump-files.ts';
 
 /** These functions find the versions of a container's file, and say which sources could not be asked. */
 
@@ -64,15 +68,19 @@ export async function findAllVersions(
   context: FileReadContext,
   before?: number,
 ): Promise<FoundVersions> {
-  const [own, replicas, backups] = await Promise.all([
+  const [own, replicas, backups, files] = await Promise.all([
     readOwnNode(guest, path, context),
     readReplicas(guest, path, context),
     attempt(() => findVersionsInBackups(guest, path, context, before)),
+    attempt(() => findVzdumpVersions(guest, path, context)),
   ]);
   const listing = own.listing;
   if (listing?.bind) return bindMountVersions(guest, listing);
   const backupResult: BackupFileVersions =
     'value' in backups ? backups.value : { versions: [], absent: 0, missing: [`backups: ${backups.failed}`] };
+  const vzdump = 'value' in files ? files.value : { versions: [], missing: [`vzdump files: ${files.failed}`] };
+  // A node that refuses to list the versions would not open one either.
+  const unopened = listing ? [...unopenedSnapshots(listing, guest.node), ...vzdump.versions] : [];
   const onOwnNode = listing
     ? listing.versions.map((version) => toSourcedVersion(version, guest.node, false))
     : own.unread;
@@ -80,14 +88,19 @@ export async function findAllVersions(
   return {
     guest,
     sharers: listing?.sharers,
-    versions: sortVersions([...onOwnNode, ...onReplicas, ...backupResult.versions]),
+    versions: sortVersions([
+      ...onOwnNode,
+      ...onReplicas,
+      ...withDistinctNames([...backupResult.versions, ...unopened]),
+    ]),
     absent: (listing?.absent ?? 0) + backupResult.absent,
-    troubles: listing?.troubles ?? [],
-    missing: [...own.missing, ...replicas.missing, ...backupResult.missing],
+    troubles: listing?.troubles.filter(({ from }) => !(listing.stopped && from === 'live')) ?? [],
+    missing: [...own.missing, ...replicas.missing, ...backupResult.missing, ...vzdump.missing],
     unopened: backupResult.unopened,
     anyChecked:
       listing !== undefined || replicas.found.length > 0 || backupResult.versions.length + backupResult.absent > 0,
     failure: own.failure,
+    obstacle: listing?.stopped ? stoppedContainerObstacle(guest) : own.obstacle,
     isDeleted: listing !== undefined && lacksCurrentVersion(listing),
   };
 }
@@ -109,6 +122,7 @@ interface OwnNodeResult {
   readonly unread: readonly SourcedVersion[];
   readonly missing: readonly string[];
   readonly failure?: Failure;
+  readonly obstacle?: RestoreObstacle;
 }
 
 async function readOwnNode(guest: Guest, path: FilePath, context: FileReadContext): Promise<OwnNodeResult> {
@@ -118,6 +132,8 @@ async function readOwnNode(guest: Guest, path: FilePath, context: FileReadContex
       return { listing: await nodes.versions(guest.node, guest.vmid, path), unread: [], missing: [] };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
+    const obstacle = await findStorageObstacle(guest, path, context);
+    if (obstacle) return { unread: [], missing: [], obstacle };
     return {
       unread: [],
       missing: [describeNodeRefusal({ node: guest.node, why: error.failure.why })],
@@ -232,6 +248,7 @@ export function refuseWithoutVersions(
   limit = '',
 ): never {
   const { guest, troubles, missing, unopened, failure } = found;
+  if (found.obstacle) refuseForObstacle(found.obstacle, what);
   const redirect = troubles.find((trouble) => trouble.real) ?? troubles[0];
   if (redirect)
     return fail('bad-input', {

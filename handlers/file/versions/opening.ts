@@ -1,34 +1,41 @@
 import type { Card } from '../../../src/core/card.ts';
 import type { CommandContext } from '../../../src/core/command.ts';
-import { formatDuration } from '../../../src/core/text/format.ts';
+import { formatDuration, formatPercent } from '../../../src/core/text/format.ts';
 import { MINUTE, toMs } from '../../../src/core/time-units.ts';
 
 export type OpeningContext = Pick<CommandContext, 'clock' | 'showProgress'>;
 
 /** A private card cannot be edited, so each report is a message, and they become rarer. */
-const REPORT_AFTER = [2, 30, 2 * MINUTE, 5 * MINUTE, 10 * MINUTE, 20 * MINUTE];
+const REPORT_AFTER = [2, 20, MINUTE, 2 * MINUTE, 5 * MINUTE, 10 * MINUTE, 20 * MINUTE];
 
-/** Returns what `open` returns. If that takes a while, the asker sees what is being opened, and `whySlow`. */
+/**
+ * Returns what `open` returns. If that takes a while, the asker sees what is being opened, and `whySlow`. Where
+ * `open` knows how far it has come, it says so with a fraction of 1.
+ */
 export async function whileOpening<T>(
   { clock, showProgress }: OpeningContext,
   name: string,
-  open: () => Promise<T>,
+  open: (onProgress: (fraction: number) => void) => Promise<T>,
   whySlow?: string,
 ): Promise<T> {
-  if (!showProgress) return open();
+  let done = '';
+  const onProgress = (fraction: number) => {
+    done = `, ${formatPercent(fraction)} read`;
+  };
+  if (!showProgress) return open(onProgress);
   const ended = new AbortController();
   const report = async () => {
     let waited = 0;
     for (const seconds of REPORT_AFTER) {
       await clock.wait(toMs(seconds - waited), ended.signal);
       if (ended.signal.aborted) return;
-      await showProgress(waited === 0 ? openingCard(name, whySlow) : stillOpeningCard(name, seconds));
+      await showProgress(waited === 0 ? openingCard(name, whySlow) : stillOpeningCard(name, seconds, done));
       waited = seconds;
     }
   };
   const reporting = report();
   try {
-    return await open();
+    return await open(onProgress);
   } finally {
     ended.abort();
     // A report that is under way must not arrive after the answer.
@@ -42,7 +49,7 @@ const openingCard = (name: string, whySlow = 'That can take a while.'): Card => 
   lines: [whySlow, 'Nothing is changed. The answer follows here.'],
 });
 
-const stillOpeningCard = (name: string, seconds: number): Card => ({
-  title: `Still opening ${name}: ${formatDuration(seconds)} so far`,
+const stillOpeningCard = (name: string, seconds: number, done: string): Card => ({
+  title: `Still opening ${name}: ${formatDuration(seconds)} so far${done}`,
   tone: 'busy',
 });

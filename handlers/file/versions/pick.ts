@@ -3,13 +3,27 @@ import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { displayPath } from '../../guest/file-paths.ts';
-import { backupVersionName, findVersionInBackup, listPbsBackups, nodeForBackupQueries } from './backups.ts';
+import { findVzdumpObstacle, refuseForObstacle } from '../restore/obstacles.ts';
+import {
+  backupVersionName,
+  findVersionInBackup,
+  isVzdumpFile,
+  listPbsBackups,
+  meansBackup,
+  nodeForBackupQueries,
+} from './backups.ts';
 import { type FileReadContext, locateOnReplica } from './find.ts';
 import { meansCurrentVersion, type SourcedVersion } from './version.ts';
+import { listVzdumpFiles } from './vzdump-files.ts';
 
-/** Which version somebody means with `from:`. */
+/** Which version somebody means with `from:`. The source `backup` is a Backup Server. */
 export type PickedVersion =
-  | { readonly source: 'live' | 'snapshot'; readonly node: string; readonly from: string; readonly path: FilePath }
+  | {
+      readonly source: 'live' | 'snapshot' | 'vzdump';
+      readonly node: string;
+      readonly from: string;
+      readonly path: FilePath;
+    }
   | {
       readonly source: 'replica';
       readonly node: string;
@@ -20,8 +34,6 @@ export type PickedVersion =
     }
   | { readonly source: 'backup'; readonly version: SourcedVersion };
 
-const BACKUP_NAME = /^pbs:\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/;
-
 /** Throws not-found for a backup that does not exist. Whether a snapshot exists, its node says when it is asked. */
 export async function pickFileVersion(
   guest: Guest,
@@ -31,7 +43,7 @@ export async function pickFileVersion(
   context: FileReadContext,
 ): Promise<PickedVersion> {
   if (meansCurrentVersion(wanted)) return { source: 'live', node: guest.node, from: 'live', path };
-  if (BACKUP_NAME.test(wanted) || wanted.includes('/')) return pickBackup(guest, path, wanted, what, context);
+  if (meansBackup(wanted)) return pickBackup(guest, path, wanted, what, context);
   const [, prefix = '', snapshot = ''] = /^([^:]+):(.+)$/.exec(wanted) ?? [];
   const node = prefix === '' ? undefined : await findNode(prefix, context);
   if (node === undefined) return { source: 'snapshot', node: guest.node, from: wanted, path };
@@ -42,7 +54,7 @@ export async function pickFileVersion(
 
 /** Whether `from:` means the current one or a snapshot, and no replica or backup. */
 export async function meansVersionOnOwnNode(guest: Guest, wanted: string, context: FileReadContext): Promise<boolean> {
-  if (BACKUP_NAME.test(wanted) || wanted.includes('/')) return false;
+  if (meansBackup(wanted)) return false;
   const [, prefix] = /^([^:]+):./.exec(wanted) ?? [];
   const node = prefix === undefined ? undefined : await findNode(prefix, context);
   return node === undefined || node === guest.node;
@@ -60,13 +72,14 @@ async function pickBackup(
   what: string,
   context: FileReadContext,
 ): Promise<PickedVersion> {
-  const backups = await listPbsBackups(guest, context);
+  const lists = await Promise.all([listPbsBackups(guest, context), listVzdumpFiles(guest, context)]);
+  const backups = lists.flat().sort((a, b) => b.at - a.at);
   const matching = backups.filter((backup) => backup.volid === wanted || backupVersionName(backup) === wanted);
   const [backup] = matching;
   if (!backup)
     return fail('not-found', {
       what,
-      why: `${guestLabel(guest)} has no such backup on PBS that the bot may read`,
+      why: `${guestLabel(guest)} has no such backup that the bot may read`,
       next: backups[0]
         ? `the newest is from:${backupVersionName(backups[0])}`
         : `see what there is: ${context.root}file versions`,
@@ -77,6 +90,12 @@ async function pickBackup(
       why: `${matching.map(({ storage }) => storage).join(' and ')} both have a backup of that time`,
       next: `name one: ${matching.map(({ volid }) => `from:${volid}`).join(' or ')}`,
     });
+  if (isVzdumpFile(backup.volid)) {
+    const obstacle = await findVzdumpObstacle(guest, context);
+    if (obstacle) refuseForObstacle(obstacle, what);
+    await assertBackupOfGuest(guest, backup, what, context);
+    return { source: 'vzdump', node: guest.node, from: backup.volid, path };
+  }
   // Both are asked side by side, but whose backup it is counts first.
   const ownerCheck = assertBackupOfGuest(guest, backup, what, context);
   const search = findVersionInBackup(guest, backup, path, context);
@@ -105,6 +124,6 @@ async function assertBackupOfGuest(
   fail('changed', {
     what,
     why: `${backupVersionName(backup)} is of another container, ${owner.name ?? 'without a name'}, which had the number ${guest.vmid} then`,
-    next: 'if you may see its files, use Proxmox: storage, Backups, File Restore',
+    next: `if you may see its files, use Proxmox: storage, Backups, ${isVzdumpFile(backup.volid) ? 'Restore' : 'File Restore'}`,
   });
 }

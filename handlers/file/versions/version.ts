@@ -1,9 +1,9 @@
-import type { FileVersion } from '../../../src/core/nodes.ts';
+import type { FileVersion, FileVersions } from '../../../src/core/nodes.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 
 /** One version of a file, wherever it is. */
 export interface SourcedVersion {
-  /** What `from:` takes: `live`, a snapshot's name, `ovh3:<snapshot>`, `pbs:<time>`. */
+  /** What `from:` takes: `live`, a snapshot's name, `ovh3:<snapshot>`, `pbs:<time>`, `vzdump:<time>`. */
   readonly name: string;
   readonly source: 'live' | 'snapshot' | 'replica' | 'backup';
   /** The node on which it can be read. */
@@ -59,6 +59,20 @@ export function toSourcedVersion(listed: FileVersion, node: string, replica: boo
     guid: guid || undefined,
     sha256: sha256 || undefined,
   };
+}
+
+export function unopenedSnapshots({ unopened = [] }: FileVersions, node: string): readonly SourcedVersion[] {
+  return unopened.map((listed) => {
+    const { from, taken } = listed;
+    const name = meansCurrentVersion(from) ? `${node}:${from}` : from;
+    return { name, source: 'snapshot', node, from, kind: describeKind(listed), taken, type: 'unopened' };
+  });
+}
+
+/** A backup that was copied to a second storage has the same short name there, so both go by their volids. */
+export function withDistinctNames(backups: readonly SourcedVersion[]): readonly SourcedVersion[] {
+  const byName = Map.groupBy(backups, ({ name }) => name);
+  return backups.map((backup) => (byName.get(backup.name)?.length === 1 ? backup : { ...backup, name: backup.from }));
 }
 
 const AUTOSNAP_NAME = /^auto([a-z]+)\d{12}$/;

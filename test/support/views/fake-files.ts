@@ -97,6 +97,7 @@ export function filesOn(files: FakeFiles, asked: string[] = []): NodeReader {
     folderContents: async () => [],
     restrictsCopiesToRoot: async () => true,
     undoChecksFolders: async () => true,
+    opensAnyStorage: async () => true,
     opensBindMounts: async () => true,
     async dryRun({ verb, node }) {
       asked.push(`dry-run ${verb} ${node}`);

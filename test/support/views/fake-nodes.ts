@@ -39,6 +39,8 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     refreshUpdates: missing('refreshUpdates'),
     updateStatus: missing('updateStatus'),
     checkMajorUpgrade: missing('checkMajorUpgrade'),
+    openVersion: missing('openVersion'),
+    opensAnyStorage: missing('opensAnyStorage'),
     opensBindMounts: missing('opensBindMounts'),
     measureArchive: missing('measureArchive'),
     streamArchive: () => new Blob([]).stream(),

@@ -1,0 +1,54 @@
+import type { Guest, Volume } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import { Failed, failure } from '../../../src/core/failure.ts';
+import type { FilePath } from '../../../src/core/nodes.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { HOW_TO_UPDATE_NODE_PROGRAM } from '../../../src/core/pve/old-zfs-listing.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { findMountOfPath, locateOnVolume } from '../../guest/file-paths.ts';
+import type { RestoreObstacle } from './offers.ts';
+
+/** What keeps the bot from a container's files. Lists and refusals say it in the same words. */
+
+type Sources = Pick<ReadContext, 'reader' | 'nodes'>;
+
+export function refuseForObstacle({ why, next, offers }: RestoreObstacle, what: string): never {
+  throw new Failed(failure('conflict', { what, why, next }), { offers });
+}
+
+export const stoppedContainerObstacle = (guest: Guest): RestoreObstacle => ({
+  why: `${guestLabel(guest)} is stopped, and on its storage files can be restored only while it runs`,
+  next: `start it: {root}ct start vmid:${guest.vmid}`,
+  offers: [{ label: `Start ${guest.vmid}`, command: 'ct start', options: { vmid: String(guest.vmid) } }],
+});
+
+/** It is undefined if the container's configuration cannot be read. */
+export async function findVolumeOfPath(guest: Guest, path: FilePath, { reader }: Sources): Promise<Volume | undefined> {
+  const detail = answerOf(await attempt(() => reader.guestDetail(guest)));
+  return findMountOfPath(detail?.volumes ?? [], path)?.volume;
+}
+
+/** Programs before 1.9.0 reach only ZFS. Where that cannot be checked, the node's own answer says what is wrong. */
+export async function findStorageObstacle(
+  guest: Guest,
+  path: FilePath,
+  sources: Sources,
+): Promise<RestoreObstacle | undefined> {
+  if (guest.type !== 'lxc') return undefined;
+  const volume = await findVolumeOfPath(guest, path, sources);
+  if (volume?.storage === undefined || locateOnVolume([volume], path)) return undefined;
+  const isCurrent = answerOf(await attempt(() => sources.nodes.opensAnyStorage(guest.node)));
+  return isCurrent === false ? oldProgramObstacle(guest.node, `files on ${volume.storage}`) : undefined;
+}
+
+/** The API does not look into vzdump files, so the container's node must. */
+export async function findVzdumpObstacle({ node }: Guest, { nodes }: Sources): Promise<RestoreObstacle | undefined> {
+  if (!nodes.has(node))
+    return { why: `The bot has no SSH access to ${node}`, next: 'an admin gives it access: bascule init --ssh' };
+  return (await nodes.opensAnyStorage(node)) ? undefined : oldProgramObstacle(node, 'vzdump files');
+}
+
+const oldProgramObstacle = (node: string, subject: string): RestoreObstacle => ({
+  why: `The program on ${node} is too old to open ${subject}`,
+  next: HOW_TO_UPDATE_NODE_PROGRAM,
+});
