@@ -46,6 +46,8 @@ export interface AgentState {
   passwd: string;
   /** Each jump account has the text of its file in /etc/ssh/bascule-jump. */
   readonly jumpKeys: Map<string, string>;
+  /** While this is set, reading a vzdump file stands at so many bytes. */
+  vzdumpProgress?: { read: number; total: number } | undefined;
   /** Restores are recorded under the key `VMID-RUN`. */
   readonly records: Map<string, RestoreRecord>;
   /** `setup.facts` reports this. A file that `files` does not name is in order. */

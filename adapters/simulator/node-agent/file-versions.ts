@@ -7,7 +7,7 @@ import { badInput, fault, tryDecodeUtf8, visibleBytes } from './answer.ts';
 import { type AgentCall, type AgentVerbs, defineVerb, isBefore130, isBefore150, isBefore190 } from './call.ts';
 import * as field from './fields.ts';
 import { localConfig } from './guest.ts';
-import { aVersionOrBackup, whyOutOfReach, withVzdumpFile } from './other-storages.ts';
+import { aVersionOrBackup, namesVzdumpFile, whyOutOfReach, withVzdumpFile } from './other-storages.ts';
 import {
   type PathArgs,
   type PathPlace,
@@ -191,7 +191,8 @@ function fileVersions(args: PathArgs & { readonly from?: string }, call: AgentCa
     .map((snapshot) => ({ ...snapshotFacts(place.config, snapshot), name: versionName(snapshot) }));
   const live = { name: 'live', class: 'live', guid: null, taken: null, hidden: null };
   const { storageType } = place;
-  const opened = snapshots.filter(({ name }) => (from === undefined ? storageType === undefined : name === from));
+  const opening = namesVzdumpFile(from ?? '') ? call.agent.vzdumpProgress : undefined;
+  const opened = snapshots.filter(({ name }) => (from === undefined ? !storageType : name === from && !opening));
   const outOfReach = whyOutOfReach(place);
   if (outOfReach) troubles.push({ from: 'live', why: outOfReach });
   for (const { name, ...facts } of outOfReach ? opened : [live, ...opened]) {
@@ -214,6 +215,7 @@ function fileVersions(args: PathArgs & { readonly from?: string }, call: AgentCa
     versions,
     absent,
     troubles,
+    ...(opening && { opening }),
     ...sharedFacts(place, call),
   };
   if (isBefore150(call)) return answer;
@@ -221,7 +223,7 @@ function fileVersions(args: PathArgs & { readonly from?: string }, call: AgentCa
   const unopened = snapshots
     .filter(({ name }) => name !== from)
     .map(({ name, ...facts }) => ({ from: name, ...facts }));
-  return { ...answer, storage: place.storage, storageType, unopened, stopped: outOfReach ? true : undefined };
+  return { ...answer, storage: place.storage, storageType, unopened, ...(outOfReach && { stopped: true }) };
 }
 
 /** Counts the entries below a folder, their bytes, and the space that they take on this machine's disk. */

@@ -63,6 +63,7 @@ export class NodeAgent implements AgentState {
   sha256: string;
   /** A test may set the version of an earlier release, and the verbs then behave as they did. */
   version = '1.9.0';
+  vzdumpProgress: AgentState['vzdumpProgress'];
   /** This is undefined when /etc/bascule-node.json is missing. */
   config: AgentConfig | undefined;
   /** A test may make the forced command of the bot's key fail: the program is missing, or sudo refuses it. */

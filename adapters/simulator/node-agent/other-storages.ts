@@ -5,7 +5,7 @@ import * as field from './fields.ts';
 import { isRunning } from './guest.ts';
 import type { PathPlace } from './place.ts';
 
-/** Since 1.9.0 the file verbs also reach volumes that are not on ZFS, and vzdump files. Here both open at once. */
+/** Since 1.9.0 the file verbs also reach volumes that are not on ZFS, and vzdump files. */
 
 const NOTHING_DONE = 'nothing was done';
 const VZDUMP_FILE = /^[A-Za-z][\w.-]*:backup\/vzdump-lxc-(\d+)-[\d_-]{19}\.(?:tgz|tar(?:\.(?:gz|lzo|zst|bz2))?)$/;

@@ -25,12 +25,11 @@ export async function whileOpening<T>(
   if (!showProgress) return open(onProgress);
   const ended = new AbortController();
   const report = async () => {
-    let waited = 0;
-    for (const seconds of REPORT_AFTER) {
-      await clock.wait(toMs(seconds - waited), ended.signal);
+    const began = clock.now();
+    for (const [index, seconds] of REPORT_AFTER.entries()) {
+      while (!ended.signal.aborted && clock.now() - began < toMs(seconds)) await clock.wait(toMs(1), ended.signal);
       if (ended.signal.aborted) return;
-      await showProgress(waited === 0 ? openingCard(name, whySlow) : stillOpeningCard(name, seconds, done));
-      waited = seconds;
+      await showProgress(index === 0 ? openingCard(name, whySlow) : stillOpeningCard(name, seconds, done));
     }
   };
   const reporting = report();
