@@ -19,9 +19,10 @@ import {
   type SelftestStepResult,
   type Sponsor,
   selftestOutcomeOf,
+  selftestStepsAt,
 } from './progress.ts';
 import { SelftestResources } from './resources.ts';
-import { SELFTEST_STEPS, type SelftestStepContext, STEP_PREREQUISITES } from './steps.ts';
+import { prerequisitesOf, SELFTEST_STEPS, type SelftestStepContext } from './steps.ts';
 
 /**
  * Takes a selftest one move further: from the stored progress to the one to store next. A move that is repeated makes
@@ -67,7 +68,7 @@ async function advanceTesting(
   sponsor: Sponsor,
   parts: SelftestParts,
 ): Promise<SelftestProgress> {
-  const step = SELFTEST_STEP_NAMES.find((name) => !progress.results[name]);
+  const step = selftestStepsAt(progress.site).find((name) => !progress.results[name]);
   if (!step || (progress.interrupted && !progress.current)) return giveUpRemainingSteps(progress, 'interrupted');
   if (!progress.current) return beginStep(step, progress, sponsor, parts);
   const status = await followOrder(progress, progress.interrupted === true, parts);
@@ -124,7 +125,8 @@ async function prepareOrder(
 ): Promise<CommandOrder | SelftestObstacle> {
   const { id, site } = progress;
   if (site.skips[step]) return site.skips[step];
-  if (!STEP_PREREQUISITES[step].every((earlier) => hasStepPassed(progress, earlier))) return { cause: 'needs-earlier' };
+  if (!prerequisitesOf(step, site).every((earlier) => hasStepPassed(progress, earlier)))
+    return { cause: 'needs-earlier' };
   const context = stepContext(progress, sponsor, parts);
   const obstacle =
     findPolicyObstacle(step, await identifySponsor(sponsor, parts), site, parts) ??
@@ -133,7 +135,7 @@ async function prepareOrder(
   // The container is addressed by name, so that a renewed plan cannot hit another guest that has taken its vmid.
   const guest: Record<string, string> = {};
   if (step !== 'create') guest['vmid'] = (await context.made.container()).name;
-  const reason = `selftest ${id}, step ${SELFTEST_STEP_NAMES.indexOf(step) + 1} of ${SELFTEST_STEP_NAMES.length}`;
+  const reason = `selftest ${id}, step ${selftestStepsAt(site).indexOf(step) + 1} of ${SELFTEST_STEP_NAMES.length}`;
   return {
     command: STEP_COMMANDS[step][0],
     options: { ...guest, ...(await SELFTEST_STEPS[step].options(context)), reason },

@@ -52,6 +52,12 @@ export const SELFTEST_STEP_LABELS = {
 export type SelftestStepName = keyof typeof SELFTEST_STEP_LABELS;
 export const SELFTEST_STEP_NAMES = Object.keys(SELFTEST_STEP_LABELS) as readonly SelftestStepName[];
 
+/** The order at one site. A file that comes from the backup has to wait for it. */
+export function selftestStepsAt({ fileFromBackup }: Pick<SelftestSite, 'fileFromBackup'>): readonly SelftestStepName[] {
+  if (!fileFromBackup) return SELFTEST_STEP_NAMES;
+  return [...SELFTEST_STEP_NAMES.filter((step) => step !== 'file'), 'file'];
+}
+
 /** `held` means that the step passed. */
 export type SelftestOutcome = 'held' | 'skipped' | 'failed' | 'not tried';
 
@@ -128,6 +134,8 @@ export interface SelftestSite {
   /** The node that the container is replicated and moved to. */
   readonly target?: string;
   readonly backupStorage?: string;
+  /** The container's storage has no snapshots to take a file from. */
+  readonly fileFromBackup?: boolean;
   readonly skips: Readonly<Partial<Record<SelftestStepName, SelftestObstacle>>>;
   /** What people should know before they start the selftest. */
   readonly notes: readonly string[];

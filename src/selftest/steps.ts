@@ -11,6 +11,7 @@ import {
   hasStepPassed,
   type SelftestObstacle,
   type SelftestProgress,
+  type SelftestSite,
   type SelftestStepName,
   type Sponsor,
 } from './progress.ts';
@@ -37,7 +38,7 @@ interface Step {
 }
 
 /** The earlier steps that must have passed before a step can begin. */
-export const STEP_PREREQUISITES: Readonly<Record<SelftestStepName, readonly SelftestStepName[]>> = {
+const STEP_PREREQUISITES: Readonly<Record<SelftestStepName, readonly SelftestStepName[]>> = {
   create: [],
   grant: ['create'],
   revoke: ['grant'],
@@ -48,6 +49,9 @@ export const STEP_PREREQUISITES: Readonly<Record<SelftestStepName, readonly Self
   backup: ['create'],
   restore: ['backup'],
 };
+
+export const prerequisitesOf = (step: SelftestStepName, site: SelftestSite): readonly SelftestStepName[] =>
+  step === 'file' && site.fileFromBackup ? ['backup'] : STEP_PREREQUISITES[step];
 
 const SNAPSHOT = 'selftest';
 /** Proxmox writes this file into every new container, and it holds no secret. */
@@ -131,7 +135,10 @@ const snapshot: Step = {
 };
 
 const file: Step = {
-  options: async () => ({ path: FILE, from: SNAPSHOT, overwrite: 'no' }),
+  async options({ made, progress }) {
+    const from = progress.site.fileFromBackup ? (await made.backup())?.volid : SNAPSHOT;
+    return { path: FILE, from: from ?? '', overwrite: 'no' };
+  },
   checkResult: async (context) => checkRestoredFile(await context.made.container(), context),
 };
 
@@ -193,6 +200,8 @@ const restore: Step = {
     const copy = await made.guest('restore');
     if (!copy || copy.lock || copy.volumes.length === 0) return 'there is no finished copy with a disk';
     if (!hasStepPassed(progress, 'file') || !made.nodes.has(copy.node)) return undefined;
+    // The copy is stopped, and only ZFS lets the node read the files of such a container.
+    if (progress.site.facts.storage !== 'zfspool') return undefined;
     // No template has the restored file, so finding it proves that data came through the move and the backup.
     try {
       return await checkRestoredFile(copy, context);

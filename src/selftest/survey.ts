@@ -18,8 +18,9 @@ import {
   type SelftestSite,
   type SelftestStepName,
   type SelftestWish,
+  selftestStepsAt,
 } from './progress.ts';
-import { STEP_PREREQUISITES } from './steps.ts';
+import { prerequisitesOf } from './steps.ts';
 
 /** Finds out what the site has and lacks, before any request is made. The survey changes nothing. */
 
@@ -76,12 +77,11 @@ async function inspectCluster(
 
   const skips: Skips = { grant: findProgramObstacle(REQUIRED_VERBS.grant, program) };
   if (!STORAGE_TYPES_WITH_SNAPSHOTS.includes(type)) skips.snapshot = { cause: 'no-snapshots' };
-  if (type === 'zfspool') {
-    skips.file = findProgramObstacle(REQUIRED_VERBS.file, program);
-  } else {
-    skips.file = { cause: 'no-zfs' };
-    skips.replicate = { cause: 'no-zfs' };
-  }
+  if (type !== 'zfspool') skips.replicate = { cause: 'no-zfs' };
+  const fileFromBackup = skips.snapshot !== undefined;
+  // By the time of its backup the container has moved.
+  const fileNode = fileFromBackup ? (target ?? container.node) : container.node;
+  skips.file = await findFileObstacle(fileNode, type, wish.cluster, parts);
   if (target === undefined) {
     const cause = nodes.length === 1 ? 'single-node' : 'no-other-node';
     skips.replicate = { cause };
@@ -99,6 +99,7 @@ async function inspectCluster(
     container,
     target,
     backupStorage: backups?.id,
+    fileFromBackup,
     skips,
     notes,
     facts: {
@@ -116,11 +117,11 @@ function allSkips(site: SelftestSite, parts: SelftestParts): SelftestSite['skips
   // If everybody is refused, the refusal of the person with the most roles says best what is in the way.
   const people = parts.people.possibleClickers.toSorted((a, b) => b.roles.length - a.roles.length);
   const skips: Skips = {};
-  for (const step of SELFTEST_STEP_NAMES) {
+  for (const step of selftestStepsAt(site)) {
     const refusals = people.map((person) => findPolicyObstacle(step, { person, place }, site, parts));
     const forbidden = refusals.includes(undefined) ? undefined : refusals[0];
     if (site.skips[step]) skips[step] = site.skips[step];
-    else if (STEP_PREREQUISITES[step].some((earlier) => skips[earlier])) skips[step] = { cause: 'needs-earlier' };
+    else if (prerequisitesOf(step, site).some((earlier) => skips[earlier])) skips[step] = { cause: 'needs-earlier' };
     else skips[step] = forbidden;
   }
   return skips;
@@ -234,13 +235,20 @@ async function greetNodeProgram(
   }
 }
 
+const OLD_PROGRAM: SelftestObstacle = { cause: 'old-program', detail: 'bascule node update installs the current one' };
+
+async function findFileObstacle(node: string, storageType: string, cluster: string, parts: SelftestParts) {
+  const obstacle = findProgramObstacle(REQUIRED_VERBS.file, await greetNodeProgram(node, cluster, parts));
+  if (obstacle || storageType === 'zfspool') return obstacle;
+  return (await parts.planning.nodes(cluster).opensAnyStorage(node)) ? undefined : OLD_PROGRAM;
+}
+
 function findProgramObstacle(
   verbs: readonly string[],
   program: NodeProgramInfo | SelftestObstacle,
 ): SelftestObstacle | undefined {
   if ('cause' in program) return program;
-  if (verbs.some((verb) => !program.known.includes(verb)))
-    return { cause: 'old-program', detail: 'bascule node update installs the current one' };
+  if (verbs.some((verb) => !program.known.includes(verb))) return OLD_PROGRAM;
   const forbidden = verbs.filter((verb) => !program.verbs.includes(verb));
   if (forbidden.length > 0) return { cause: 'node-forbids', detail: forbidden.join(', ') };
   return undefined;

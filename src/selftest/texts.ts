@@ -11,6 +11,7 @@ import {
   type SelftestStepName,
   type SelftestStepResult,
   selftestOutcomeOf,
+  selftestStepsAt,
   selftestVerdictOf,
 } from './progress.ts';
 
@@ -37,13 +38,13 @@ export function selftestPlanLines(site: SelftestSite): readonly string[] {
     grant: 'Give whoever starts it SSH access, with their GitHub keys',
     revoke: 'End that access',
     snapshot: 'Take a snapshot',
-    file: 'Restore a file from the snapshot',
+    file: `Restore a file from the ${site.fileFromBackup ? 'backup' : 'snapshot'}`,
     replicate: `Replicate it to ${target}`,
     migrate: `Move it to ${target}`,
     backup: `Back it up to ${backupStorage}; no other backup is deleted`,
     restore: 'Restore that backup as a stopped copy',
   };
-  const lines = SELFTEST_STEP_NAMES.map((step, index) => {
+  const lines = selftestStepsAt(site).map((step, index) => {
     const obstacle = skips[step];
     if (obstacle) return `${index + 1}. ${selftestResultLine(step, { obstacle })}`;
     return `${index + 1}. ${descriptions[step]}`;
@@ -87,9 +88,9 @@ export const selftestResultLine = (step: SelftestStepName, result: Pick<Selftest
   outcomeLine(SELFTEST_STEP_LABELS[step], result);
 
 /** Lists the steps and removals that have ended so far, oldest first. Lines are only ever added at the end. */
-export function selftestResultLines({ removals, results }: SelftestProgress): readonly string[] {
+export function selftestResultLines({ removals, results, site }: SelftestProgress): readonly string[] {
   const lines: string[] = [];
-  for (const step of SELFTEST_STEP_NAMES) {
+  for (const step of selftestStepsAt(site)) {
     const result = results[step];
     if (result) lines.push(selftestResultLine(step, result));
   }

@@ -27,6 +27,24 @@ function forbidding(...actions: readonly string[]) {
   return { policy: { directory } };
 }
 
+test.each([
+  ['lvmthin', 'snapshot'],
+  ['dir', 'backup'],
+] as const)('on %s a file comes back from the %s', async (type, source) => {
+  const rich = demoWorld('9.2');
+  const storages = [...rich.storages, { id: 'other', type, content: ['rootdir'] }];
+  const nothing = { guests: [], replication: [], ha: [], haRules: [], backupJobs: [] };
+  const world = await openStage({
+    simulator: { world: { ...rich, ...nothing, nodes: rich.nodes.slice(0, 1), storages } },
+  });
+  expect(await planOf(world, { storage: 'other' })).toContain(`Restore a file from the ${source}`);
+  const terminal = await started(world, { storage: 'other' });
+  await agreeUntil(world);
+  const { report, verdict } = await terminal.ended;
+  expect(report).toMatch(/restore a file +held/);
+  expect(verdict, report).toBe('passed');
+});
+
 test('on one node without ZFS, SSH or a storage for backups, it creates and removes, and says why not more', async () => {
   const rich = demoWorld('8.4');
   const local = { ...rich.storages[0]!, content: ['vztmpl', 'rootdir'] };
@@ -54,7 +72,7 @@ test('on one node without ZFS, SSH or a storage for backups, it creates and remo
   expect(verdict).toBe('passed');
   expect(report).toContain('1 of 9 steps held');
   expect(report).toMatch(/remove container: ct stop +held.*\nremove container: ct destroy +held/);
-  for (const why of ['no SSH access', 'has no snapshots', 'is not ZFS', 'only one node', 'no storage for backups'])
+  for (const why of ['no SSH access', 'has no snapshots', 'only one node', 'no storage for backups'])
     expect(report).toContain(why);
   expect(await clusterOf(world)).toEqual(before);
 });
