@@ -1,25 +1,89 @@
+import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { IS_FULL_RUN } from './setup/extent.ts';
 import { patience, retry, Shaky } from './setup/shaky.ts';
 
-/** The everyday suite: whole bot, real wires on loopback, under three minutes on two cores. */
+const MINUTE = 60_000;
+const root = new URL('..', import.meta.url).pathname;
+
+// The seed is drawn once for the whole run and printed, so that any failure can be repeated.
+if (process.env['BASCULE_SEED'] === 'random') {
+  process.env['BASCULE_SEED'] = String(randomInt(1e9));
+  console.log(`Repeat this run with BASCULE_SEED=${process.env['BASCULE_SEED']}`);
+}
+
+/** These wait for real daemons to notice a failure, which takes minutes. */
+const REAL_DAEMONS = 'test/system/systems/{ceph,external-ceph,vpn,kubernetes}.test.ts';
+
+/** The everyday tests run these on SQLite alone, and with fewer entries. */
+const ALSO_ON_POSTGRES = [
+  'test/adapters/store/{store,requests,messages}.test.ts',
+  'test/audit/chain.test.ts',
+  'test/released/store.test.ts',
+];
+
+const onLoopback = {
+  root,
+  setupFiles: ['test/setup/fixed-moment.ts', 'test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
+  retry,
+  expect: patience,
+  // Files share a process, since loading the bot costs more than most files do. So a test leaves nothing behind.
+  isolate: false,
+  // Tests wait for the network half of their time. A worker takes half a gigabyte.
+  maxWorkers: Math.min(2 * availableParallelism(), 8),
+  testTimeout: 40_000,
+  hookTimeout: 40_000,
+};
+
+const slow = {
+  ...onLoopback,
+  env: { BASCULE_THOROUGH: '1' },
+  testTimeout: (IS_FULL_RUN ? 60 : 5) * MINUTE,
+  hookTimeout: 2 * MINUTE,
+};
+
+const projects = [
+  {
+    ...onLoopback,
+    name: 'everyday',
+    include: ['test/**/*.test.ts'],
+    exclude: ['test/{system,attacks,fuzz,node}/**', 'test/**/*.slow.test.ts'],
+  },
+  { ...onLoopback, name: 'attacks', include: ['test/attacks/**/*.attack.test.ts'] },
+  { ...slow, name: 'slow', include: ['test/**/*.slow.test.ts', 'test/fuzz/**/*.test.ts', ...ALSO_ON_POSTGRES] },
+  {
+    ...slow,
+    name: 'system',
+    include: ['test/system/**/*.test.ts'],
+    exclude: IS_FULL_RUN ? [] : [REAL_DAEMONS],
+    // These start processes of their own. Those that change the machine wait for each other (system/node/real-node.ts).
+    isolate: true,
+    maxWorkers: 3,
+  },
+  {
+    root,
+    name: 'node',
+    include: ['test/node/**/*.test.ts'],
+    globalSetup: ['test/node/global-setup.ts'],
+    setupFiles: ['test/setup/no-garbled-text.ts'],
+    // Where the CPU is emulated, two calls at once trip the program's own time limits.
+    fileParallelism: false,
+    env: { BASCULE_TEST_WAIT: process.env['BASCULE_TEST_WAIT'] ?? String(4 * MINUTE) },
+    testTimeout: 15 * MINUTE,
+    hookTimeout: 15 * MINUTE,
+  },
+];
+
+/** The scripts of package.json choose among the projects, which run one after the other. */
 export default defineConfig({
   test: {
-    root: new URL('..', import.meta.url).pathname,
-    include: ['test/**/*.test.ts'],
-    // `*.slow.test.ts` go through every case of one subject, or start many processes; they run with the system tests.
-    exclude: ['test/system/**', 'test/attacks/**', 'test/fuzz/**', 'test/node/**', 'test/**/*.slow.test.ts'],
+    root,
     globalSetup: ['test/setup/memory-disk.ts', 'test/setup/compile-cache.ts'],
-    setupFiles: ['test/setup/fixed-moment.ts', 'test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
-    retry,
-    expect: patience,
     reporters: ['default', new Shaky()],
-    // Tests wait for the network half of their time. A worker takes half a gigabyte.
-    maxWorkers: Math.min(2 * availableParallelism(), 8),
-    // Files share a process: starting anew for each took a third of the time. So a test leaves nothing of its own behind.
-    isolate: false,
-    // Real time: for machines that do other things as well.
-    testTimeout: 40_000,
-    hookTimeout: 40_000,
+    projects: projects.map((project, groupOrder) => ({
+      extends: false,
+      test: { ...project, sequence: { groupOrder } },
+    })),
   },
 });

@@ -1,7 +1,8 @@
 import { DefaultReporter, type TestModule } from 'vitest/node';
+import { Shaky } from '../setup/shaky.ts';
 
 /** Prints every attack as the sentence it is, and closes with their number. */
-export class Sentences extends DefaultReporter {
+export default class Sentences extends DefaultReporter {
   #failed = 0;
   #held = 0;
 
@@ -19,6 +20,7 @@ export class Sentences extends DefaultReporter {
 
   override onTestRunEnd(...run: Parameters<DefaultReporter['onTestRunEnd']>): void {
     super.onTestRunEnd(...run);
+    new Shaky().onTestRunEnd(run[0]);
     this.ctx.logger.log(`${this.#held} attacks held${this.#failed > 0 ? `, ${this.#failed} DID NOT` : ''}`);
   }
 }

@@ -1,14 +1,16 @@
 import fc from 'fast-check';
+import { sweepSize } from '../setup/extent.ts';
 import { hostileTexts } from '../support/fakes/sample-cards.ts';
 
-/** 50,000 inputs in CI; `npm run fuzz` makes a million, `BASCULE_FUZZ` any number. */
-const TOTAL = Number(process.env['BASCULE_FUZZ'] ?? 50_000);
+/** 5,000 inputs in CI and 50,000 in `npm run test:all`; `npm run fuzz` makes a million, `BASCULE_FUZZ` any number. */
+const TOTAL = Number(process.env['BASCULE_FUZZ'] ?? sweepSize(50_000));
 
 /** How many runs a share of the whole is. */
 export const runs = (share: number): number => Math.max(1, Math.ceil(TOTAL * share));
 
 /** Runs of a whole bot, of which each takes a thousand times as long: twice as many at most. */
-export const wholeBots = (inCi: number): number => Math.ceil(inCi * Math.min(2, Math.max(0.1, TOTAL / 50_000)));
+export const wholeBots = (inFullRun: number): number =>
+  Math.ceil(inFullRun * Math.min(2, Math.max(0.1, TOTAL / 50_000)));
 
 /** What breaks readers: names of JavaScript itself, numbers that are none, halves of markup, and things without end. */
 const SCRAPS = [

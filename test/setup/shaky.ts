@@ -1,10 +1,12 @@
 import type { Reporter, TestModule } from 'vitest/node';
+import { IS_FULL_RUN } from './extent.ts';
 
 /**
  * In CI a test that fails is tried once more: thousands of them, real processes and two busy cores make one miss now
- * and then. It is no secret: `Shaky` names it at the end, with what went wrong. Everywhere else the first failure counts.
+ * and then. It is no secret: `Shaky` names it at the end, with what went wrong. In `npm run test:all` and on your
+ * own machine the first failure counts.
  */
-export const retry = process.env['CI'] || process.env['BASCULE_CI'] ? 1 : 0;
+export const retry = !IS_FULL_RUN && (process.env['CI'] || process.env['BASCULE_CI']) ? 1 : 0;
 
 /** `expect.poll` waits as long as the stand-ins do. By itself it gives up after a second, which a busy machine may lose. */
 export const patience = { poll: { timeout: 30_000 } };

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { RequestRecord } from '../../src/core/request.ts';
+import { killPoints, sweepSize } from '../setup/extent.ts';
 import { lookInto, openStage, type Stage, type StoreConfig, until } from './crash-world.ts';
 
 /**
@@ -82,7 +83,7 @@ async function holdsAgainstTheWorld(request: RequestRecord, hostname: string, be
 
 test('a bot killed before or after any journal write finishes what was approved, once', async () => {
   for (const when of ['before', 'after']) {
-    for (let n = 1; ; n += 1) {
+    for (const n of killPoints(when)) {
       const { killed, request } = await survive({ env: { KILL_AT: String(n), KILL_WHEN: when } });
       expect(request.state, `killed ${when} write ${n}: ${request.note} ${request.left.join('; ')}`).toBe('done');
       if (!killed) {
@@ -94,5 +95,5 @@ test('a bot killed before or after any journal write finishes what was approved,
 });
 
 test('a bot killed at any moment of a create run loses nothing and doubles nothing', async () => {
-  for (let i = 0; i < 25; i += 1) await survive({ afterMs: Math.floor(Math.random() * 900) });
+  for (let i = 0; i < sweepSize(25); i += 1) await survive({ afterMs: Math.floor(Math.random() * 900) });
 });

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { RequestRecord } from '../../src/core/request.ts';
+import { killPoints } from '../setup/extent.ts';
 import { type BotProcess, lookInto, type Stage, until } from './crash-world.ts';
 
 /**
@@ -60,9 +61,11 @@ export class Killing {
 
   async everywhere(): Promise<void> {
     for (const when of this.#extent.beforeOnly ? ['before'] : ['before', 'after']) {
-      let n = 1;
-      while (await this.#killsAt(n, when)) n += 1;
-      expect(n, 'journal writes of such a run').toBeGreaterThan(this.#extent.writes);
+      for (const n of killPoints(when)) {
+        if (await this.#killsAt(n, when)) continue;
+        expect(n, 'journal writes of such a run').toBeGreaterThan(this.#extent.writes);
+        break;
+      }
     }
     await this.#look?.close();
   }

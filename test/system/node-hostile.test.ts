@@ -3,9 +3,10 @@ import { existsSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hostileRequests } from '../bascule-node/hostile.ts';
+import { SEED, sweepSize } from '../setup/extent.ts';
 import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
 
-/** 100,000 hostile requests, and 100,000 hostile argument lists, against the installed helper and a real container. */
+/** Up to 100,000 hostile requests, and as many argument lists, against the installed helper and a real container. */
 const PROGRAM = '/usr/local/sbin/bascule-node';
 const HARNESS = new URL('../bascule-node/harness.pl', import.meta.url).pathname;
 const ARGUMENTS = new URL('node/arguments.pl', import.meta.url).pathname;
@@ -30,12 +31,12 @@ describe.skipIf(unfit() !== undefined)('what is made to hurt', () => {
       { encoding: 'utf8', maxBuffer: 64 << 20 },
     );
 
-  test('100,000 requests each get an answer, and leave the host as it was', async () => {
+  test('hostile requests each get an answer, and leave the host as it was', async () => {
     const before = host();
     const kinds: Record<string, number> = {};
     const triedTooLong = new Set<string>();
-    for (let batch = 0; batch < 20; batch += 1) {
-      const lines = hostileRequests(5000, 1000 + batch, triedTooLong).map((request) => {
+    for (let batch = 0; batch < sweepSize(20); batch += 1) {
+      const lines = hostileRequests(5000, SEED + batch, triedTooLong).map((request) => {
         const here = Buffer.from(request).toString('latin1').replace('"vmid":103', `"vmid":${VMID}`);
         return Buffer.from(here, 'latin1').toString('base64');
       });
@@ -68,9 +69,9 @@ describe.skipIf(unfit() !== undefined)('what is made to hurt', () => {
   );
 
   test.each(['inside', 'sandbox'])(
-    '100,000 argument lists arrive %s as they were sent',
+    'hostile argument lists arrive %s as they were sent',
     async (way) => {
-      const vectors = fc.sample(fc.array(word, { minLength: 1, maxLength: 6 }), { numRuns: 100_000, seed: 20261121 });
+      const vectors = fc.sample(fc.array(word, { minLength: 1, maxLength: 6 }), { numRuns: sweepSize(100_000) });
       const sent: Buffer[][] = [];
       for (let at = 0; at < vectors.length; at += 250)
         sent.push(

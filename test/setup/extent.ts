@@ -1,0 +1,18 @@
+/** `npm run test:all` goes through every case of a sweep. CI and the other scripts take a sample. */
+export const IS_FULL_RUN = process.env['BASCULE_ALL'] === '1';
+
+/** Made-up inputs grow from the same seed in every run unless one is named, so that a commit either passes or fails. */
+export const SEED = Number(process.env['BASCULE_SEED'] ?? 20_261_217);
+
+/** Returns how many of a sweep's made-up cases this run tries: all of them, or a tenth. */
+export const sweepSize = (all: number): number => (IS_FULL_RUN ? all : Math.ceil(all / 10));
+
+/**
+ * Yields the numbers of the journal writes at which a bot is killed, until the caller stops. A sample takes every third:
+ * a step has two writes, so it meets both kinds. Kills before and after a write take different ones.
+ */
+export function* killPoints(when: string): Generator<number> {
+  const stride = IS_FULL_RUN ? 1 : 3;
+  const first = IS_FULL_RUN || when === 'after' ? 1 : 2;
+  for (let write = first; ; write += stride) yield write;
+}
