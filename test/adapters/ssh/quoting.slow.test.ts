@@ -1,6 +1,7 @@
 import { test } from 'vitest';
+import { sweepSize } from '../../setup/extent.ts';
 import { expectThrough } from '../../support/fakes/hostile-arguments.ts';
 
-test('100,000 hostile vectors go through sh and arrive as they were sent', () => {
-  expectThrough(100_000);
+test('many hostile vectors go through sh and arrive as they were sent', () => {
+  expectThrough(sweepSize(100_000));
 });

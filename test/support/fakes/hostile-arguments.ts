@@ -37,7 +37,7 @@ export const vectors = (count: number) =>
       word.filter((text) => text.isWellFormed()),
       { maxLength: 6 },
     ),
-    { numRuns: count, seed: 20261121 },
+    { numRuns: count },
   );
 
 /** Runs many command lines in one shell. Each prints how many words it was given, and then each word, after NULs. */

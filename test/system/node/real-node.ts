@@ -162,6 +162,8 @@ async function made(folder: string, on: 'btrfs' | 'ext4'): Promise<Stage> {
   const known = readFileSync(join(folder, 'host.pub'), 'utf8').split(' ').slice(0, 2).join(' ');
   writeFileSync(join(folder, 'known_hosts'), `[127.0.0.1]:${port} ${known}\n`);
   const client = ['-F', 'none', '-p', String(port), '-o', `UserKnownHostsFile=${join(folder, 'known_hosts')}`];
+  // OpenSSH's default key exchange takes more CPU than the call that follows it.
+  client.push('-o', 'KexAlgorithms=curve25519-sha256');
   const ssh = (argv: readonly string[], stdin?: string | Uint8Array): Promise<Ran> =>
     ran(
       'ssh',
