@@ -5,7 +5,8 @@ import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { ALLOWANCE_VERBS, type NodeAllowances } from '../../src/core/node-allowances.ts';
 import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/nodes.ts';
-import { nodeProgramSha256, nodeVerbs } from './agent/program.ts';
+import { allowVmsLine } from '../../src/core/vm-allowance.ts';
+import { nodeProgramSha256, nodeVerbs, vmOnlyVerbs } from './agent/program.ts';
 import { releasedAgent } from './agent/released.ts';
 import { checkAllowances } from './doctor-allowances.ts';
 import { FORCED_COMMAND } from './forced-command.ts';
@@ -63,6 +64,7 @@ export async function checkNodeSetup(
     checkSudo(about('sudo for people'), hello, expected),
     ...checkJumpAccount(about('jump account'), hello, expected),
     ...checkBindMounts(about('bind mounts'), hello),
+    ...checkVms(about('VMs'), node, hello),
   ];
   if (expected.allowances) findings.push(...checkAllowances(node, hello, expected.allowances));
   if (!hello.verbs.includes('setup.facts')) {
@@ -91,8 +93,9 @@ function checkProgram(about: string, node: string, hello: NodeProgramInfo): Doct
 
 function checkVerbs(about: string, hello: NodeProgramInfo): DoctorFinding {
   const knownVerbs = releasedAgent(hello.sha256)?.verbs ?? nodeVerbs();
-  // Those for scripts and units are only missed where the config has some.
-  const missing = knownVerbs.filter((verb) => !hello.verbs.includes(verb) && !ALLOWANCE_VERBS.includes(verb));
+  // Those for scripts and units are only missed where the config has some, and those for VMs where root allows some.
+  const unneeded = [...ALLOWANCE_VERBS, ...(hello.vms?.length ? [] : vmOnlyVerbs())];
+  const missing = knownVerbs.filter((verb) => !hello.verbs.includes(verb) && !unneeded.includes(verb));
   const guests = `guests ${hello.vmids.join(', ') || 'none'}`;
   if (missing.length === 0) return { about, state: 'ok', says: `all ${hello.verbs.length} allowed, ${guests}` };
   const remedy = 'add them to verbs in /etc/bascule-node.json, unless this node must refuse them';
@@ -117,6 +120,12 @@ function checkBindMounts(about: string, { binds: allowed }: NodeProgramInfo): Do
   if (allowed === undefined) return [];
   if (allowed.length > 0) return [{ about, state: 'ok', says: `file commands work in ${allowed.join(', ')}` }];
   return [{ about, state: 'ok', says: 'file commands work in none: `bascule setup node --binds` allows data sets' }];
+}
+
+function checkVms(about: string, node: string, { vms }: NodeProgramInfo): DoctorFinding[] {
+  if (vms === undefined) return [];
+  if (vms.length > 0) return [{ about, state: 'ok', says: `SSH access and files are allowed in ${vms.join(', ')}` }];
+  return [{ about, state: 'ok', says: `no SSH access or files. To allow them: ${allowVmsLine('200-299', node)}` }];
 }
 
 async function checkSetup(

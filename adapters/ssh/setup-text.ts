@@ -41,6 +41,7 @@ export function describeNodeSetup(setup: NodeSetup): string {
         'one node:    bascule setup node --script | ssh root@NODE sh',
         'many nodes:  bascule setup node --ansible roles/bascule',
         'your scripts and units, also later:  bascule setup node --allow | ssh root@NODE sh',
+        'SSH access and files in VMs, also later:  bascule setup node --vms 200-299 | ssh root@NODE sh',
         'afterwards:  bascule doctor',
       ].join('\n'),
     ),

@@ -12,6 +12,7 @@ import {
 } from './node-paths.ts';
 import { hereDocument } from './setup.ts';
 import { allowancesCommands } from './setup-allowances.ts';
+import { addVmsCommands } from './setup-vms.ts';
 
 const LOCKS = '/run/bascule-node';
 
@@ -57,6 +58,12 @@ for verb in ${nodeVerbs().join(' ')}; do
 done
 [ -z "$closed" ] || echo "still not allowed:$closed. To allow one, add it to verbs in ${NODE_CONFIG_PATH}"
 `,
+  );
+
+export const nodeVmsScript = (vms: readonly string[]): string =>
+  rootScript(
+    `Lets Bascule give SSH access and restore files in these VMs, which makes it root in them. All else stays as it is.`,
+    addVmsCommands(vms),
   );
 
 export const nodeAllowancesScript = (wanted: WantedAllowances): string =>

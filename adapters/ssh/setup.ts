@@ -14,6 +14,7 @@ import {
 } from './node-paths.ts';
 import { allowancesCommands, SET_ALLOWANCES_COMMAND, setAllowancesScript } from './setup-allowances.ts';
 import { ADD_BINDS_SCRIPT, DATASET_NAME_PATTERN } from './setup-binds.ts';
+import { ADD_VMS_SCRIPT, addVmsCommand, addVmsCommands, assertVmidRanges } from './setup-vms.ts';
 
 /** What one site wants of its nodes. Everything is checked, since it ends in a script that root runs. */
 export interface NodeSetupOptions {
@@ -25,6 +26,8 @@ export interface NodeSetupOptions {
   readonly jump?: string;
   /** Guests the nodes allow, each a number or a range such as `100-199`. */
   readonly vmids: readonly string[];
+  /** VMs in which SSH access and files are allowed, written like `vmids`. They are added to those that a node allows. */
+  readonly vms?: readonly string[];
   /** Verbs the nodes allow (agent/README.md). */
   readonly verbs: readonly string[];
   /** Whether people may be given sudo in containers. */
@@ -98,11 +101,8 @@ function checkOptions(options: NodeSetupOptions): Site {
   if (account === jump) failBadOption('the bot and the people cannot share one account');
   const publicKey = options.publicKey.trim();
   if (!PUBLIC_KEY.test(publicKey)) failBadOption('the public key is not one line of a .pub file');
-  for (const range of vmids) {
-    const [first = 0, last = first] = range.split('-').map(Number);
-    if (!/^[1-9]\d{2,8}(?:-[1-9]\d{2,8})?$/.test(range) || first > last)
-      failBadOption(`"${range}" is no range of guests`);
-  }
+  const { vms = [] } = options;
+  assertVmidRanges([...vmids, ...vms]);
   for (const verb of verbs) if (!/^[a-z]+(?:\.[a-z]+){0,2}$/.test(verb)) failBadOption(`"${verb}" is no verb`);
   for (const name of binds)
     if (!DATASET_NAME_PATTERN.test(name))
@@ -114,7 +114,20 @@ function checkOptions(options: NodeSetupOptions): Site {
   if (from.length > 0) keyOptions.push(`from="${from.join(',')}"`);
   if (api) keyOptions.push('port-forwarding,permitopen="127.0.0.1:8006"');
   const keyLine = `${keyOptions.join(',')} ${publicKey}`;
-  return { account, jump, sudo, from, api, binds, vmids, verbs, publicKey, keyLine, allowances: options.allowances };
+  return {
+    account,
+    jump,
+    sudo,
+    from,
+    api,
+    binds,
+    vmids,
+    vms,
+    verbs,
+    publicKey,
+    keyLine,
+    allowances: options.allowances,
+  };
 }
 
 function nodeConfig({ vmids, verbs, sudo, jump, binds }: Site): string {
@@ -214,6 +227,17 @@ function bindsTask({ binds }: Site): string {
 `;
 }
 
+function vmsTask({ vms }: Site): string {
+  if (vms.length === 0) return '';
+  return `- name: The VMs in which SSH access and files are allowed (only added)
+  ansible.builtin.command:
+    argv: ${JSON.stringify(addVmsCommand(vms))}
+    stdin: "{{ lookup('ansible.builtin.file', 'add-vms.pl') }}"
+  register: bascule_vms
+  changed_when: bascule_vms.stdout != ''
+`;
+}
+
 function allowancesTask({ allowances }: Site): string {
   if (!allowances) return '';
   return `- name: The scripts and units that are allowed
@@ -229,10 +253,11 @@ function installScript(site: Site, { helper, helperSha256, config, sudoers, sshd
   return `#!/bin/sh
 # Sets up one Proxmox VE node for Bascule. Run it as root; run again, it changes only what differs.
 # It never replaces ${NODE_CONFIG_PATH}, which is this node's own word on what Bascule may do.
-# Only data sets given with --binds are added to it, and with --allow its scripts and units are set.
+# Only what --binds and --vms name is added to it, and with --allow its scripts and units are set.
 set -eu
 umask 077
 [ "$(id -u)" = 0 ] || { echo 'run this as root' >&2; exit 1; }
+command -v visudo >/dev/null || { echo 'Nothing was changed, as sudo is missing: apt-get install sudo, then run this again' >&2; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 changed=0
@@ -257,11 +282,10 @@ put ${NODE_PROGRAM_PATH} 0755 < "$work/helper"
 if [ ! -e ${NODE_CONFIG_PATH} ]; then
 ${hereDocument(`put ${NODE_CONFIG_PATH} 0644`, config)}
 fi
-${bindsCommands(site)}${site.allowances ? allowancesCommands(site.allowances) : ''}
+${bindsCommands(site)}${addVmsCommands(site.vms)}${site.allowances ? allowancesCommands(site.allowances) : ''}
 # 3. the accounts
 ${accountCommands(site)}
 # 4. sudo, only if sudo itself finds it sound
-command -v visudo >/dev/null || { echo 'sudo is missing: apt-get install sudo' >&2; exit 1; }
 ${hereDocument('cat > "$work/sudoers"', sudoers)}
 visudo -cqf "$work/sudoers"
 put ${SUDOERS_PATH} 0440 < "$work/sudoers"
@@ -297,6 +321,9 @@ function ansibleRole(
   const userTasks = accounts.map(({ name, shell }) => userTask(name, shell)).join('');
   const folderTasks = accounts.map(({ keyFolder }) => folderTask(keyFolder)).join('');
   const tasks = `---
+- name: sudo is installed (if not, apt-get install sudo)
+  ansible.builtin.command: visudo -V
+  changed_when: false
 - name: The helper
   ansible.builtin.copy: { src: bascule-node, dest: ${NODE_PROGRAM_PATH}, owner: root, group: root, mode: '0755', validate: perl -Tc %s }
 - name: The helper's checksum
@@ -308,7 +335,7 @@ function ansibleRole(
     that: ansible_check_mode or bascule_helper.stat.checksum == '${helperSha256}'
 - name: What this node allows (never replaced)
   ansible.builtin.copy: { src: bascule-node.json, dest: ${NODE_CONFIG_PATH}, owner: root, group: root, mode: '0644', force: false }
-${bindsTask(site)}${allowancesTask(site)}${userTasks}${folderTasks}- name: The bot's key, each can only run bascule-node
+${bindsTask(site)}${vmsTask(site)}${allowancesTask(site)}${userTasks}${folderTasks}- name: The bot's key, each can only run bascule-node
   ansible.builtin.copy:
     dest: ${BOT_KEYS_FOLDER}/${account}
     owner: root
@@ -334,6 +361,7 @@ ${indented(`${keyLine}\n`, 6)}- name: The one sudoers line
     'files/bascule-node.json': config,
   };
   if (site.binds.length > 0) role['files/add-binds.pl'] = ADD_BINDS_SCRIPT;
+  if (site.vms.length > 0) role['files/add-vms.pl'] = ADD_VMS_SCRIPT;
   if (site.allowances) role['files/set-allowances.pl'] = setAllowancesScript(site.allowances);
   role['files/sudoers'] = sudoers;
   role['files/sshd.conf'] = sshd;

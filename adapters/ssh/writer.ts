@@ -52,7 +52,9 @@ export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Cl
     async probe(call, run) {
       assertCanSend(call);
       const { node, verb, args } = call;
-      const told = await ssh.ask(node, { verb, mode: 'probe', id: run, args }, { looks: true });
+      // Where a call is given more time, as in a VM, looking is slow too.
+      const seconds = (call.seconds ?? 0) > MINUTE ? 2 * MINUTE : MINUTE;
+      const told = await ssh.ask(node, { verb, mode: 'probe', id: run, args }, { looks: true, seconds });
       if (verb === 'update.install') return interpretInstallProbe(node, told);
       const answer = probeSchema.safeParse(told);
       if (!answer.success) return { state: 'unknown', evidence: `${node} does not tell what became of ${verb}` };

@@ -3,25 +3,29 @@ import type { PlanContext } from '../../src/core/command.ts';
 import { canonicalIp, type IpFamily } from '../../src/core/ip-addresses.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { asksForAddress, readLeasedAddresses, readTakenAddresses } from './taken-addresses.ts';
+import { readAgentAddresses } from './vm-addresses.ts';
 
-/** Where a container is reached, or why that is not known. A leased address came by DHCP or SLAAC, and may change. */
-export type CurrentAddress = { readonly ip: string; readonly isLeased: boolean } | { readonly none: string };
+/** Where a guest is reached, or why that is not known. A leased address came by DHCP or SLAAC, and may change. */
+export type CurrentAddress =
+  | { readonly ip: string; readonly isLeased: boolean }
+  /** Nothing may be opened to an `unchecked` address, but people may try it. */
+  | { readonly none: string; readonly unchecked?: string };
 
 /**
  * Finds the address to which a jump host or a proxy may lead, of the first of `families` that has one. Root in a
- * container can give it any address. So a leased one counts only if no node and no other guest is known to have it.
+ * guest can give it any address. So a leased one counts only if no node and no other guest is known to have it.
  */
 export async function findCurrentAddress(
   guest: GuestDetail,
   families: readonly IpFamily[],
-  context: Pick<PlanContext, 'everything'>,
+  context: Pick<PlanContext, 'everything' | 'nodes'>,
 ): Promise<CurrentAddress> {
   let none = `has no ${families.includes(6) ? 'address' : 'IPv4 address'} in its settings, and asks for none`;
   for (const family of families) {
     const cards = guest.networks.map(({ name, ip, ip6 }) => (family === 4 ? { name, ip } : { name, ip6 }));
     const [fixed] = cards.flatMap(({ ip, ip6 }) => canonicalIp(ip ?? ip6) ?? []);
     if (fixed !== undefined) return { ip: fixed, isLeased: false };
-    if (!cards.some(asksForAddress)) continue;
+    if (guest.type === 'qemu' || !cards.some(asksForAddress)) continue;
     const leased = await attempt(() => readLeasedAddresses(guest, context.everything, cards));
     if ('failed' in leased)
       return { none: `gets its address from the network, and it cannot be read: ${leased.failed}` };
@@ -29,19 +33,36 @@ export async function findCurrentAddress(
     if (ip !== undefined) return checkLease(ip, guest, context);
     none = guest.status === 'running' ? 'has got no address from its network yet' : 'has an address only while it runs';
   }
-  return { none };
+  return guest.type === 'qemu' ? findAddressByAgent(guest, context) : { none };
+}
+
+async function findAddressByAgent(
+  vm: GuestDetail,
+  context: Pick<PlanContext, 'everything' | 'nodes'>,
+): Promise<CurrentAddress> {
+  if (vm.status !== 'running') return { none: 'tells its address only while it runs' };
+  const reported = await readAgentAddresses(vm, context.nodes);
+  if ('failed' in reported) return { none: `has no fixed address by cloud-init, and tells none: ${reported.failed}` };
+  const [ip] = reported.value;
+  return ip === undefined
+    ? { none: 'reports no usable IPv4 address on its network cards' }
+    : checkLease(ip, vm, context);
 }
 
 async function checkLease(
   ip: string,
-  { vmid }: GuestDetail,
+  { vmid, type }: GuestDetail,
   context: Pick<PlanContext, 'everything'>,
 ): Promise<CurrentAddress> {
-  const { byIp, gateways, ofNodes, shared } = await readTakenAddresses(context, true);
+  const { byIp, gateways, ofNodes, shared, unreadInterfaces } = await readTakenAddresses(context, true);
   if (ofNodes.has(ip)) return { none: `reports the address ${ip}, which belongs to a node` };
   const isOfOtherGuest = shared.has(ip) || (byIp.get(ip)?.vmid ?? vmid) !== vmid;
   if (gateways.has(ip) || isOfOtherGuest)
     return { none: `reports the address ${ip}, which belongs to another guest or to a gateway` };
+  if (type === 'qemu' && unreadInterfaces.length > 0) {
+    const nodes = unreadInterfaces.join(', ');
+    return { none: `reports the address ${ip}, and whether ${nodes} has it cannot be read now`, unchecked: ip };
+  }
   return { ip, isLeased: true };
 }
 
@@ -51,4 +72,15 @@ export async function readAllAddresses(guest: GuestDetail, reader: Pick<ClusterR
   const written = [...guest.networks.flatMap(({ ip, ip6 }) => [ip, ip6]), ...(leased ?? [])];
   const isWhole = !guest.networks.some(asksForAddress) || (guest.status === 'running' && leased !== undefined);
   return { ips: written.flatMap((cidr) => canonicalIp(cidr) ?? []), isWhole };
+}
+
+/** Does the same for any guest. What a VM has beyond its settings, only its agent knows. */
+export async function readAddressesWithAgent(
+  guest: GuestDetail,
+  { reader, nodes }: Pick<PlanContext, 'reader' | 'nodes'>,
+) {
+  const known = await readAllAddresses(guest, reader);
+  if (guest.type === 'lxc') return known;
+  const reported = guest.status === 'running' ? (answerOf(await readAgentAddresses(guest, nodes)) ?? []) : [];
+  return { ips: [...known.ips, ...reported], isWhole: reported.length > 0 };
 }

@@ -34,7 +34,7 @@ import { requireNode } from '../operations/preconditions.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { newestUsableBackup, volumesNotBackedUp } from './backups.ts';
 import { haSid } from './ha-and-tags.ts';
-import { readNetworkFacts } from './network-facts.ts';
+import { readAgentAddressFacts, readNetworkFacts } from './network-facts.ts';
 import { GUEST_NOUN, GUEST_WORD } from './type-words.ts';
 
 /** This file answers `list` and `show` for containers and VMs, which differ in little. */
@@ -178,12 +178,16 @@ function usageFacts({ uptime, memoryUsed, memoryTotal, disk, diskTotal }: Guest,
   return facts;
 }
 
-async function configurationFacts(detail: Attempt<GuestDetail>, { reader }: ReadContext): Promise<readonly Fact[]> {
+async function configurationFacts(
+  detail: Attempt<GuestDetail>,
+  { reader, nodes }: ReadContext,
+): Promise<readonly Fact[]> {
   if ('failed' in detail) return [{ label: 'Configuration', value: `cannot be read: ${detail.failed}` }];
   const guest = detail.value;
   const facts: Fact[] = [
     { label: 'Size', value: sizeText(guest) },
     ...(await readNetworkFacts(guest, reader)),
+    ...(await readAgentAddressFacts(guest, nodes)),
     ...guest.volumes.map(volumeFact),
     { label: 'Options', value: optionsText(guest) },
   ];

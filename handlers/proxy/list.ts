@@ -7,8 +7,8 @@ import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { bareIp } from '../guest/address.ts';
 import { readAllAddresses } from '../guest/current-address.ts';
 import { GUEST_NOUN } from '../guest/type-words.ts';
+import { readAgentAddresses } from '../guest/vm-addresses.ts';
 import { doAllTemplatesUseHttps, siteTemplateNames } from './sites/template.ts';
-import { readAgentAddresses } from './sites/vm-addresses.ts';
 import { allNamesOfSite, readWebProxy } from './sites/web-proxy.ts';
 
 export const proxyList = defineCommand({

@@ -168,7 +168,7 @@ async function checkGuest(
     }
     const inside = compareAccountsWithGrants(vmid, await readGuestAccounts(guest, nodes), own, clock.now());
     const active = own.filter((grant) => isGrantActive(grant, clock.now()));
-    const misled = (detail ? await findMisledGrants(active, detail, reader) : []).map(({ grant, address }) => {
+    const misled = (detail ? await findMisledGrants(active, detail, context) : []).map(({ grant, address }) => {
       const says = `${vmid} ${grant.user}: the jump host leads to ${address}, which the ${containerOrVm(guest)} no longer has. Grant the access again, or remove it`;
       return accessFinding('wrong', vmid, says, { grant });
     });

@@ -97,7 +97,7 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
     refuseAndSuggestGrant(what, `Another ${containerOrVm(guest)} has its number now`, wanted, context);
   if (grants.some((grant) => queuedForGrant(held, grant)?.kind === 'revoke'))
     refuseAndSuggestGrant(what, 'Removing that access was approved already, and waits', wanted, context);
-  const [misled] = await findMisledGrants(grants, detail, reader);
+  const [misled] = await findMisledGrants(grants, detail, context);
   if (misled)
     refuseAndSuggestGrant(
       what,

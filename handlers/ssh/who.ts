@@ -6,7 +6,7 @@ import type { CtUser } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
-import { readAllAddresses } from '../guest/current-address.ts';
+import { readAddressesWithAgent } from '../guest/current-address.ts';
 import { guestOption } from '../options/index.ts';
 import { describeTimeLimit } from '../options/time-limits.ts';
 import { type AccountFacts, describeAccount, describeKeyExpiry } from './accounts/describe.ts';
@@ -36,7 +36,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   );
   const detail = await attempt(() => reader.guestDetail(guest));
   const container = await readAccounts(guest, context);
-  const addresses = 'value' in detail ? await readAllAddresses(detail.value, reader) : undefined;
+  const addresses = 'value' in detail ? await readAddressesWithAgent(detail.value, context) : undefined;
   const existingNames = (container.users ?? []).map(({ name }) => name);
   const names = [...new Set([...grants.map(({ user }) => user), ...existingNames])].sort();
   const descriptions = await Promise.all(

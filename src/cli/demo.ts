@@ -74,6 +74,9 @@ export async function startDemo(options: DemoOptions = {}) {
   const hookSecret = randomBytes(16).toString('hex');
   const config = demoConfig(simulator, hookSecret);
   simulator.allowOnNodes(wantedAllowances(config, 'demo'));
+  simulator.allowVms('200-299');
+  const staging = simulator.world.guest(200);
+  if (staging) staging.config.agent = '1';
   simulateDemoScripts(simulator.world);
   await saveBackupNights(store, 'demo', pastBackupNights(simulator.world, zone));
   const bot = assembleBot({

@@ -178,7 +178,11 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
         value: 'FILE',
         says: 'Public SSH key of the bot. Default: the one that belongs to shell.key in the config.',
       },
-      vmids: { value: 'LIST', says: 'Containers the bot may work in, such as 100-199,205. Default: all.' },
+      vmids: { value: 'LIST', says: 'Guests the bot may work on, such as 100-199,205. Default: all.' },
+      vms: {
+        value: 'LIST',
+        says: 'Prints a script that allows SSH access and files in these VMs too, such as 200-299. The bot is then root in them. With --script or --ansible it is added to those. Default: none.',
+      },
       binds: {
         value: 'LIST',
         says: 'ZFS data sets whose bind mounts the file commands may work in, such as tank/photos. They are added to those that the node allows. Default: none.',
@@ -191,6 +195,7 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
     examples: [
       'bascule setup node --script | ssh root@ovh1 sh',
       'bascule setup node --allow | ssh root@ovh1 sh',
+      'bascule setup node --vms 200-299 | ssh root@ovh1 sh',
       'bascule setup node --ansible roles/bascule',
     ],
     run: async (_, options) => (await import('./setup/node.ts')).setupNode(options),

@@ -64,7 +64,6 @@ const table: readonly Row[] = [
   ['a login that changed hands', 'ssh grant', ask, (there) => (there.kept = [linkEntry('alice', 'alice-hub', 6)]), 'conflict', /another GitHub account now \(7\) than the one Alice was linked to \(6\)/, /call Alice, do not ask in chat/],
   ['a login that is no Linux name', 'ssh grant', ask, (there) => { there.people[0]!.github = '4lice'; there.github['4lice'] = seen('4lice', 7, ['alice']) }, 'bad-input', /begins with a letter/, /name:/],
   ['a container that is not there', 'ssh grant', { ...ask, vmid: '999' }, nothing, 'not-found', /no such guest/, /./],
-  ['a VM', 'ssh grant', { ...ask, vmid: '200' }, nothing, 'not-found', /./, /./],
   ['a stopped container', 'ssh grant', ask, ct103({ status: 'stopped' }), 'conflict', /is stopped, and its accounts can be changed only while it runs/, /stopped:wait/],
   ['a paused container, also when one would wait', 'ssh grant', { ...ask, stopped: 'wait' }, ct103({ status: 'paused' }), 'conflict', /is paused/, /start it/],
   ['a locked container', 'ssh grant', ask, ct103({ lock: 'backup' }), 'conflict', /locked \(backup\)/, /backup has ended/],

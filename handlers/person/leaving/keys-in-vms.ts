@@ -4,9 +4,9 @@ import type { GuestSettings } from '../../../src/core/guest-settings.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { readVmOwnerNote } from '../../vm/create/owner.ts';
+import { readCloudInitKeys, readVmOwnerNote } from '../../vm/create/owner.ts';
 
-/** Cloud-init has put keys into VMs, where the bot cannot take them out. So a person's VMs are found and named. */
+/** Cloud-init has put keys into VMs, and may do so again at any boot. So a person's VMs are found and named. */
 
 export interface KeysInVms {
   /** The VMs that have their keys. */
@@ -50,7 +50,8 @@ export async function findKeysInVms(person: Leaver, context: PlanContext): Promi
     );
     for (const { vm, settings } of read) {
       if (!settings) unseen.push(`${label(vm)} (not readable)`);
-      else if (isOwnedBy(person, settings) || hasAnyKey(lines, settings)) found.push(label(vm));
+      else if (isOwnedBy(person, settings) || lines.some((line) => readCloudInitKeys(settings).includes(line)))
+        found.push(label(vm));
     }
   }
   return { found: [...new Set(found)], unseen: [...new Set(unseen)] };
@@ -59,13 +60,4 @@ export async function findKeysInVms(person: Leaver, context: PlanContext): Promi
 function isOwnedBy({ id, login }: Leaver, settings: GuestSettings): boolean {
   const owner = readVmOwnerNote(settings.get('description')?.now ?? '');
   return owner !== undefined && (owner.id === id || owner.login.toLowerCase() === login?.toLowerCase());
-}
-
-/** Proxmox keeps the keys percent-encoded as they were sent, and clients differ in what they encode. */
-function hasAnyKey(lines: readonly string[], settings: GuestSettings): boolean {
-  const { now, next } = settings.get('sshkeys') ?? {};
-  const text = `${now ?? ''} ${next ?? ''}`.replaceAll(/%([0-9a-f]{2})/gi, (_, hex: string) =>
-    String.fromCharCode(Number.parseInt(hex, 16)),
-  );
-  return lines.some((line) => text.includes(line));
 }

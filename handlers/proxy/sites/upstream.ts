@@ -2,13 +2,12 @@ import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { ProxyRules } from '../../../src/core/defaults.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { networkHolds, parseIpAddress, parseIpInNetwork } from '../../../src/core/ip-addresses.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
 import { answerOf } from '../../cluster/reading/attempt.ts';
 import { bareIp } from '../../guest/address.ts';
 import { findCurrentAddress, readAllAddresses } from '../../guest/current-address.ts';
 import { readAddressesOfNodes, readTakenAddresses } from '../../guest/taken-addresses.ts';
-import { readAgentAddresses } from './vm-addresses.ts';
+import { isInNetworks, NO_MACHINES, readAgentAddresses } from '../../guest/vm-addresses.ts';
 
 /** Finds the address to which a new site leads, and refuses those that must not be opened to the internet. */
 
@@ -16,14 +15,6 @@ export interface SiteUpstream {
   readonly address: string;
   /** Who says that the site is there: Proxmox's settings of the guest, the guest itself, or only the person. */
   readonly source: 'settings' | 'lease' | 'agent' | 'typed';
-}
-
-/** Loopback, link-local, "this network", multicast and above: the first two are where a machine keeps its own secrets. */
-const NO_MACHINES = ['127.0.0.0/8', '169.254.0.0/16', '0.0.0.0/8', '224.0.0.0/3'];
-
-function isInNetworks(address: string, networks: readonly string[]): boolean {
-  const ip = parseIpAddress(address);
-  return networks.map(parseIpInNetwork).some((network) => ip && network && networkHolds(network, ip));
 }
 
 export async function findGuestUpstream(
@@ -57,7 +48,7 @@ async function findVmUpstream(
   what: string,
 ): Promise<SiteUpstream> {
   const answer = await readAgentAddresses(vm, nodes);
-  const reported = (answerOf(answer) ?? []).filter((address) => !isInNetworks(address, NO_MACHINES));
+  const reported = answerOf(answer) ?? [];
   if (typed !== undefined) return { address: typed, source: reported.includes(typed) ? 'agent' : 'typed' };
   const [first] = reported;
   if (first !== undefined) return { address: first, source: 'agent' };

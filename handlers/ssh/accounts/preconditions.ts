@@ -53,9 +53,9 @@ export async function chooseSshRoute(
   const { defaults, nodes, reader } = context;
   const { jump } = defaults.ssh;
   const current = await findCurrentAddress(detail, [4, 6], context);
-  const address = 'ip' in current ? current.ip : undefined;
+  const address = 'ip' in current ? current.ip : current.unchecked;
   if (!jump) return { none: 'the config names none (house.ssh.jump)', address };
-  if ('none' in current) return { none: `the ${containerOrVm(detail)} ${current.none}` };
+  if ('none' in current) return { none: `the ${containerOrVm(detail)} ${current.none}`, address };
   if (!wantsJump) return { none: 'as asked for (jump:no)', address };
   const withoutJump = `ask with jump:no, if they can reach ${current.ip} without it`;
   const isOffline = (await reader.nodes()).some(({ name, online }) => name === jump.node && !online);

@@ -1,31 +1,31 @@
 import type { Fact } from '../../../src/core/card.ts';
-import type { ClusterReader, Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/kept-records.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
-import { readAllAddresses } from '../../guest/current-address.ts';
+import { readAddressesWithAgent } from '../../guest/current-address.ts';
 import { isGrantActive } from '../github/key-changes.ts';
 
-/** A line on the jump host opens an address, and not a container. This file says where the two may part. */
+/** A line on the jump host opens an address, and not a guest. This file says where the two may part. */
 
 export function leasedJumpAddressRisk(address: string): PlanRisk {
   const says = `${address} is not a fixed address. Reserve it on the DHCP server: otherwise the jump host lets them reach port 22 of the next machine that gets it.`;
   return { code: 'leased-address', says };
 }
 
-/** Returns the grants whose lines on the jump host lead to an address that the container is known not to have. */
+/** Returns the grants whose lines on the jump host lead to an address that the guest is known not to have. */
 export async function findMisledGrants(
   grants: readonly Grant[],
   guest: GuestDetail,
-  reader: Pick<ClusterReader, 'containerInterfaces'>,
+  context: Pick<PlanContext, 'reader' | 'nodes'>,
 ): Promise<readonly { readonly grant: Grant; readonly address: string }[]> {
   const routed = grants.flatMap((grant) => (grant.jump ? { grant, address: grant.jump.address } : []));
   if (routed.length === 0) return [];
-  const { ips, isWhole } = await readAllAddresses(guest, reader);
+  const { ips, isWhole } = await readAddressesWithAgent(guest, context);
   return isWhole ? routed.filter(({ address }) => !ips.includes(address)) : [];
 }
 
-/** Names the access via the jump host that outlasts a container that is to be destroyed. */
+/** Names the access via the jump host that outlasts a guest that is to be destroyed. */
 export async function leftJumpAccessFacts(
   { vmid }: Guest,
   { clock, kept, reader }: PlanContext,

@@ -4,6 +4,7 @@ import { canonicalIp } from '../../../src/core/ip-addresses.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { countOf, formatMiB } from '../../../src/core/text/format.ts';
+import { allowVmsLine } from '../../../src/core/vm-allowance.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { redundancyLine } from '../../ct/create/cards.ts';
 import { describePlannedAddresses, networkDetailLines } from '../../ct/create/network-lines.ts';
@@ -84,7 +85,10 @@ function aftercareLines(intent: VmCreateIntent, ip: string | undefined): readonl
   const { backupJobs, mac, node, owner, vmid } = intent;
   const lines = [`${owner.user} has its keys in it with no end, and sudo.`];
   if (ip === undefined) lines.push(`Your DHCP server or router shows its address, under ${mac}.`);
-  if (intent.hasJumpHost) lines.push('The jump host does not lead to VMs: log in from a network that reaches it.');
+  if (intent.hasJumpHost) lines.push('The jump host does not take these keys: log in from a network that reaches it.');
+  lines.push(
+    `SSH access for others and file restores need qemu-guest-agent in it, which most cloud images lack, and root’s permission: ${allowVmsLine(vmid, node)}`,
+  );
   if (intent.upgrade) lines.push('Its first boot installs updates, so its package manager is locked for some minutes.');
   if (!intent.replicateTo && !intent.needsNoReplica) lines.push(`It is not replicated: only ${node} has it.`);
   if (backupJobs?.length === 0) lines.push(`No job backs it up: {root}backup cover vmid:${vmid} adds it to one.`);

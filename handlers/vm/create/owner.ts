@@ -1,5 +1,6 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import type { GuestSettings } from '../../../src/core/guest-settings.ts';
 import { type PlanRisk, RUN_MARKER } from '../../../src/core/plan.ts';
 import { formatWholeDuration } from '../../../src/core/text/format.ts';
 import type { VmRules } from '../../../src/core/vm-rules.ts';
@@ -61,4 +62,12 @@ export function readVmOwnerNote(notes: string): Pick<InitialUser, 'id' | 'login'
   const [, id, login] = /^SSH keys of (.+) \(GitHub (\S+)\)\s*$/m.exec(notes) ?? [];
   if (id === undefined || login === undefined) return undefined;
   return { id, login };
+}
+
+/** Proxmox keeps the keys percent-encoded as they were sent, and clients differ in what they encode. */
+export function readCloudInitKeys(settings: GuestSettings): string {
+  const { now, next } = settings.get('sshkeys') ?? {};
+  return `${now ?? ''} ${next ?? ''}`.replaceAll(/%([0-9a-f]{2})/gi, (_, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  );
 }

@@ -32,6 +32,10 @@ export const initFlags = {
   'ssh-host-keys': { value: 'FILE', says: 'File with a line NODE SHA256:… for each node.' },
   'ssh-jump': { value: 'USER@HOST', says: 'Host through which the bot logs in to the nodes, if it cannot directly.' },
   'ssh-jump-key': { value: 'SHA256', says: 'Fingerprint of the host key of that host.' },
+  'ssh-vms': {
+    value: 'LIST',
+    says: 'VMs in which the nodes allow SSH access and files, such as 200-299. Default: none.',
+  },
   'people-jump': { value: 'NODE', says: 'Node through which people log in to containers, if they cannot directly.' },
   'people-jump-address': { value: 'ADDRESS', says: 'Address of that node for people outside.' },
   chat: { value: CHAT_SERVICES.join('|'), says: 'Where people talk to the bot.' },

@@ -86,7 +86,7 @@ async function askQuestions(options: OptionValues): Promise<boolean> {
   if (options.colleague !== undefined) steps.push(colleagueStep);
   // A script gives the other secrets in the environment, and doctor names those that are missing.
   if (terminal) steps.push(otherSecretsStep);
-  if (ssh) steps.push(sshStep(file, options['ssh-jump'] !== undefined));
+  if (ssh) steps.push(sshStep(file, options['ssh-jump'] !== undefined, options['ssh-vms']?.toString().split(',')));
   const isAllDone = steps.every((step) => step.isDone(draft));
   if (isAllDone) print('Everything is set up. To let the bot change things: --changes. SSH to the nodes: --ssh.');
   else if (terminal)

@@ -28,8 +28,8 @@ const SCRIPT_FILE = 'bascule-node.sh';
 
 type Nodes = Readonly<Record<string, { readonly host: string; readonly port: number; readonly hostKeys: [string] }>>;
 
-/** `isJumpHostNamed` says that `--ssh-jump` was given. */
-export const sshStep = (file: string, isJumpHostNamed: boolean): InitStep => ({
+/** `isJumpHostNamed` says that `--ssh-jump` was given. `vms` are those of `--ssh-vms`. */
+export const sshStep = (file: string, isJumpHostNamed: boolean, vms?: readonly string[]): InitStep => ({
   name: 'ssh',
   heading: 'SSH access to the nodes',
   isDone: () => false,
@@ -43,7 +43,7 @@ export const sshStep = (file: string, isJumpHostNamed: boolean): InitStep => ({
     const peopleJump = entry.house.ssh.jump ? undefined : await askForPeopleJumpNode(prompter, addresses);
     const account = entry.house.ssh.jump?.account ?? (peopleJump && JUMP_ACCOUNT);
     const script = join(folder, SCRIPT_FILE);
-    writeFileSync(script, scriptFor(key, entry, account), { mode: 0o644 });
+    writeFileSync(script, scriptFor(key, entry, account, vms), { mode: 0o644 });
     const nodes = await askForHostKeys(prompter, { addresses, entry, jump, key, script });
     const written = Object.entries(nodes).map(([node, host]) => [node, withoutUsualPort(host)]);
     const shell: Record<string, unknown> = { key: `\${file:${KEY_FILE}}`, nodes: Object.fromEntries(written) };
@@ -54,6 +54,10 @@ export const sshStep = (file: string, isJumpHostNamed: boolean): InitStep => ({
     prompter.say(`The bot can log in to ${Object.keys(nodes).sort().join(', ')}.`);
     if (peopleJump)
       prompter.say(`People log in to containers through ${peopleJump.node}: cards show them the whole line.`);
+    if (!vms)
+      prompter.say(
+        `To allow SSH access and files in VMs too, for each node: ${howToCall('setup node --vms 200-299')} | ssh root@NODE sh`,
+      );
   },
 });
 
@@ -93,6 +97,7 @@ async function askForHostKeys(prompter: Prompter, { addresses, entry, jump, key,
     help: `
 The bot gets an account on each node that may run one program and nothing else. ${SCRIPT_FILE} makes that account, one
 line for sudo and a few for sshd; the rest of it is the program. docs/ssh-access.md says what the account can do.
+A node needs sudo, which Proxmox does not install: apt-get install sudo
 Type this here, or run the script in your own way as root on each node. It prints the host key of the node.
 
 ${lines.join('\n')}`,
@@ -146,12 +151,18 @@ function newKey(): string {
   }
 }
 
-function scriptFor(key: string, { house, shell }: ClusterConfig, jump: string | undefined): string {
+function scriptFor(
+  key: string,
+  { house, shell }: ClusterConfig,
+  jump: string | undefined,
+  vms?: readonly string[],
+): string {
   const { script } = nodeSetup({
     publicKey: publicKeyOf(key),
     account: shell?.user,
     jump,
     vmids: ['100-999999999'],
+    vms,
     verbs: nodeVerbs(),
     sudo: house.ssh.sudo,
   });

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import { nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { describeNodeSetup, publicKeyOf, writeAnsibleRole } from '../../../adapters/ssh/setup-text.ts';
-import { nodeAllowancesScript } from '../../../adapters/ssh/setup-upkeep.ts';
+import { nodeAllowancesScript, nodeVmsScript } from '../../../adapters/ssh/setup-upkeep.ts';
 import { readConfig } from '../../config/read.ts';
 import { wantedAllowances } from '../../config/wanted-allowances.ts';
 import { fail } from '../../core/failure.ts';
@@ -12,7 +12,7 @@ import { namedOrOnlyCluster } from './cluster.ts';
 
 /** `bascule setup node` prints, or with --ansible writes, what sets up SSH access to a node. It touches no node. */
 export function setupNode(options: OptionValues): void {
-  if (options.allow && !options.script && options.ansible === undefined) {
+  if ((options.allow || options.vms !== undefined) && !options.script && options.ansible === undefined) {
     printAllowancesScript(options);
     return;
   }
@@ -26,6 +26,7 @@ export function setupNode(options: OptionValues): void {
     account: shell?.user,
     jump: house.ssh.jump?.account,
     vmids: options.vmids?.split(',') ?? ['100-999999999'],
+    vms: options.vms?.split(','),
     verbs: nodeVerbs(),
     sudo: house.ssh.sudo,
     binds: options.binds?.split(','),
@@ -39,15 +40,18 @@ export function setupNode(options: OptionValues): void {
 
 function printAllowancesScript(options: OptionValues): void {
   const other = (['vmids', 'binds', 'from', 'public-key'] as const).find((flag) => options[flag] !== undefined);
+  const alone = options.allow ? '--allow alone sets only scripts and units' : '--vms alone only adds VMs';
   if (other)
     fail('bad-input', {
       what: 'Nothing was printed',
-      why: `--allow alone sets only scripts and units, and has no use for --${other}`,
+      why: `${alone}, and has no use for --${other}`,
       next: 'add --script for the whole set-up, or leave it out',
     });
+  const forVms = options.vms === undefined ? '' : nodeVmsScript(options.vms.split(','));
+  if (!options.allow) return void process.stdout.write(forVms);
   const config = readConfig(options.config, process.env, 'none');
   const { name } = namedOrOnlyCluster(config, options.cluster);
-  process.stdout.write(nodeAllowancesScript(wantedAllowances(config, name)));
+  process.stdout.write(forVms + nodeAllowancesScript(wantedAllowances(config, name)));
 }
 
 function readPublicKey(cluster: string, key: string | undefined, file: string | undefined): string {

@@ -1,0 +1,42 @@
+import { createHash } from 'node:crypto';
+import type { ClusterReader, Guest } from '../../../src/core/cluster.ts';
+import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
+import { readCloudInitKeys, readVmOwnerNote } from '../../vm/create/owner.ts';
+
+/**
+ * `vm create` gives a VM its owner's keys by cloud-init. They carry the bot's marker, but no grant records them. They
+ * are known by the VM's settings in Proxmox, which nobody inside the VM can write.
+ */
+
+export interface OwnerKeys {
+  /** The person whom the notes of the VM name. */
+  readonly person?: string | undefined;
+  has(user: CtUser, key: CtKey): boolean;
+}
+
+export async function readOwnerKeys(guest: Guest, reader: Pick<ClusterReader, 'settings'>): Promise<OwnerKeys> {
+  if (guest.type !== 'qemu') return { has: () => false };
+  const settings = await reader.settings(guest);
+  const marked = [...readCloudInitKeys(settings).matchAll(/(\S+) (bascule:\S+)/g)];
+  // Cloud-init writes the keys for root too, mostly with a command that only names the right account.
+  const accounts = ['root', settings.get('ciuser')?.now];
+  return {
+    person: readVmOwnerNote(settings.get('description')?.now ?? '')?.id,
+    has: ({ name }, key) =>
+      accounts.includes(name) &&
+      marked.some(([, blob = '', marker]) => key.marker === marker && key.fingerprint === fingerprintOfBlob(blob)),
+  };
+}
+
+/** Leaves the keys that are to be compared with the grants. */
+export async function withoutOwnerKeys(
+  users: readonly CtUser[],
+  guest: Guest,
+  reader: Pick<ClusterReader, 'settings'>,
+): Promise<readonly CtUser[]> {
+  const ownerKeys = await readOwnerKeys(guest, reader);
+  return users.map((user) => ({ ...user, keys: user.keys.filter((key) => !ownerKeys.has(user, key)) }));
+}
+
+const fingerprintOfBlob = (blob: string): string =>
+  `SHA256:${createHash('sha256').update(blob, 'base64').digest('base64').replace(/=+$/, '')}`;
