@@ -49,6 +49,8 @@ export interface SimulatedGuest {
   agentTrouble?: 'blocked' | 'windows' | 'selinux';
   /** Its guest agent carries out this many changing commands, and falls silent before it has answered the last. */
   agentStopsAfter?: number;
+  /** Its guest agent claims these addresses, whatever it has. */
+  agentAddresses?: string[];
   /** It runs, and answers no ping. */
   dropsPings?: boolean;
 }

@@ -171,7 +171,7 @@ function vmAddresses(
   if (vm?.kind !== 'qemu' || vm.node !== node) return { state: 'absent', why: 'it is not on this node' };
   if (vm.config.agent === undefined) return { state: 'absent', why: 'it has no guest agent' };
   if (!vm.running || vm.isAgentSilent) return { state: 'failed', why: 'qm failed: QEMU guest agent is not running' };
-  return { state: 'ok', facts: { addresses: ipv4OfGuest(world, vm) } };
+  return { state: 'ok', facts: { addresses: vm.agentAddresses ?? ipv4OfGuest(world, vm) } };
 }
 
 export const webQuestions: FactsQuestions = {

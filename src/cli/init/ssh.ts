@@ -12,6 +12,7 @@ import { systemClock } from '../../core/clock.ts';
 import { Failed, fail } from '../../core/failure.ts';
 import { makeLog } from '../../core/log.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
+import { allowVmsLine } from '../../core/vm-allowance.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import { openClusterSsh } from '../connect-ssh.ts';
 import { commandReadingBotFile, howToCall } from '../how-to-call.ts';
@@ -55,9 +56,7 @@ export const sshStep = (file: string, isJumpHostNamed: boolean, vms?: readonly s
     if (peopleJump)
       prompter.say(`People log in to containers through ${peopleJump.node}: cards show them the whole line.`);
     if (!vms)
-      prompter.say(
-        `To allow SSH access and files in VMs too, for each node: ${howToCall('setup node --vms 200-299')} | ssh root@NODE sh`,
-      );
+      prompter.say(`To allow SSH access and files in VMs too, for each node: ${allowVmsLine('200-299', 'NODE')}`);
   },
 });
 
