@@ -4,10 +4,11 @@ import type { FilePath } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf, formatDayNear, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
-import { displayPath, quoteIfNeeded, splitPath, typedPath } from '../guest/file-paths.ts';
+import { displayPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { ctOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
+import { withoutRefusedRestores } from './restore/obstacles.ts';
 import { restoreOffers, versionOptions } from './restore/offers.ts';
 import { fileInBindMountLines, mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
 import {
@@ -75,7 +76,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
     listedVersions,
     listed.map(([, label]) => label),
   );
-  const rows = withUnopenedLabels(perContent);
+  const rows = withSourceLabels(perContent);
   const unopened = versions.filter(isUnopened).length;
   const tooOld = versions.length - kept.length - alike;
   const firstTooOld = tooOld > 0 ? versions[Math.max(...kept) + 1] : undefined;
@@ -83,7 +84,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   const lines = [...searchLines(found), ...notComparedLines(listedVersions, perContent)];
   if (unopened > 0)
     lines.push(
-      `Not opened yet, since that takes time: ${unopened}. The one that you choose is opened, and may lack it.`,
+      `${unopened} ${unopened === 1 ? 'is' : 'are'} not opened yet, and may not hold it. Choosing one opens it.`,
     );
   if (newestLeftOut > 0) lines.push(`Older versions: ${olderVersionsCommand(guest, path, newestLeftOut + 1, context)}`);
 
@@ -105,7 +106,12 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
     },
     details,
     footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteIfNeeded(suggestedVersion(versions, labels))}`,
-    offers: versionOffers(rows, found, { path, mayReadContents }, context),
+    offers: await withoutRefusedRestores(
+      versionOffers(rows, found, { path, mayReadContents }, context),
+      guest,
+      path,
+      context,
+    ),
     private: true,
   };
 }
@@ -147,13 +153,12 @@ function versionOffers(
   // What is known to differ comes before what may not even hold the file.
   const offered = older.toSorted(([a], [b]) => Number(isUnopened(a)) - Number(isUnopened(b))).slice(0, MAX_OFFERED);
   const hasCurrent = rows[0]?.[0].source === 'live';
-  const canRestore =
-    !obstacle && !failure && nodes.has(guest.node) && mayRun('file restore') && splitPath(path) !== undefined;
+  const canRestore = !obstacle && !failure && nodes.has(guest.node) && mayRun('file restore');
   const offers: CommandOffer[] = [];
   for (const [version, rowLabel] of offered) {
     const label = older.length > 1 ? rowLabel.replace('?', '') : undefined;
     const options = versionOptions(guest, path, version.name);
-    if (isUnopened(version) && mayRun('file show'))
+    if ((isUnopened(version) || version.type === 'directory') && mayRun('file show'))
       offers.push({ label: `Open ${rowLabel}`, command: 'file show', options });
     else if (mayReadContents && hasCurrent)
       offers.push({ label: label ? `Compare ${label}` : 'Show difference', command: 'file show', options });
@@ -170,14 +175,16 @@ const isUnopened = ({ type }: SourcedVersion): boolean => type === 'unopened';
 /** So many unopened snapshots get a row, and as many backups. The details name the others. */
 const MAX_UNOPENED_ROWS = 4;
 
-/** Labels what is not opened as `backup 1` or `snapshot 1`, so that a button can name it. */
-function withUnopenedLabels(rows: readonly Row[]): readonly Row[] {
+/** Labels folders and what is not opened as `backup 1` or `snapshot 1`, so that a button can name it. */
+function withSourceLabels(rows: readonly Row[]): readonly Row[] {
   const counts = new Map<string, number>();
   return rows.flatMap(([version, label]): Row[] => {
-    if (!isUnopened(version)) return [[version, label]];
+    // Replication deletes its snapshots within minutes.
+    const isOldFolder = version.type === 'directory' && version.source !== 'live' && version.kind !== 'replication';
+    if (!isOldFolder && !isUnopened(version)) return [[version, label]];
     const number = (counts.get(version.source) ?? 0) + 1;
     counts.set(version.source, number);
-    return number > MAX_UNOPENED_ROWS ? [] : [[version, `${version.source} ${number}`]];
+    return isUnopened(version) && number > MAX_UNOPENED_ROWS ? [] : [[version, `${version.source} ${number}`]];
   });
 }
 

@@ -124,7 +124,7 @@ class Scope {
 
   /** Calls `read` only if the volume is a backup, on a Backup Server, of a visible guest. */
   async ifBackupVisible<T>(volid: string, read: () => Promise<T>): Promise<T> {
-    if (!(await this.hasGuest(vmidOfPbsBackup(volid)))) return failAsMissing(`backup ${volid}`);
+    if (!(await this.hasGuest(vmidOfAnyBackup(volid)))) return failAsMissing(`backup ${volid}`);
     return read();
   }
 
@@ -290,15 +290,10 @@ const vmidsOf = cachePerObject(
   (guests: readonly Guest[]): ReadonlySet<number> => new Set(guests.map(({ vmid }) => vmid)),
 );
 
-/** Reads the vmid in `pbs:backup/ct/103/2026-11-12T01:00:01Z`. It is NaN for any other volume. */
-function vmidOfPbsBackup(volid: string): number {
-  return Number(/^[^:/]+:backup\/(?:ct|vm)\/(\d+)\//.exec(volid)?.[1]);
-}
-
-/** Also reads the vmid in an archive of vzdump: `backups:backup/vzdump-lxc-103-2026_11_12-02_30_01.tar.zst`. */
+/** Reads the vmid in `pbs:backup/ct/103/…` or `local:backup/vzdump-lxc-103-…`. It is NaN for any other volume. */
 function vmidOfAnyBackup(volid: string): number {
-  const [, vmid] = /^[^:/]+:backup\/vzdump-(?:lxc|qemu)-(\d+)-/.exec(volid) ?? [];
-  return vmid === undefined ? vmidOfPbsBackup(volid) : Number(vmid);
+  const [, onServer, inFile] = /^[^:/]+:backup\/(?:(?:ct|vm)\/(\d+)\/|vzdump-(?:lxc|qemu)-(\d+)-)/.exec(volid) ?? [];
+  return Number(onServer ?? inFile);
 }
 
 function failAsMissing(thing: string): never {

@@ -1,3 +1,4 @@
+import type { CommandOffer } from '../../../src/core/card.ts';
 import type { Guest, Volume } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
@@ -5,7 +6,8 @@ import type { FilePath } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { HOW_TO_UPDATE_NODE_PROGRAM } from '../../../src/core/pve/old-zfs-listing.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { findMountOfPath, locateOnVolume } from '../../guest/file-paths.ts';
+import { normalizeMountpoint } from '../../guest/bind-mounts.ts';
+import { findMountOfPath, locateOnVolume, pathToBytes } from '../../guest/file-paths.ts';
 import type { RestoreObstacle } from './offers.ts';
 
 /** What keeps the bot from a container's files. Lists and refusals say it in the same words. */
@@ -26,6 +28,21 @@ export const stoppedContainerObstacle = (guest: Guest): RestoreObstacle => ({
 export async function findVolumeOfPath(guest: Guest, path: FilePath, { reader }: Sources): Promise<Volume | undefined> {
   const detail = answerOf(await attempt(() => reader.guestDetail(guest)));
   return findMountOfPath(detail?.volumes ?? [], path)?.volume;
+}
+
+/** A whole volume is not restored by its files, and a folder with a mount below it is not replaced. */
+export async function withoutRefusedRestores(
+  offers: readonly CommandOffer[],
+  guest: Guest,
+  path: FilePath,
+  { reader }: Sources,
+): Promise<readonly CommandOffer[]> {
+  const volumes = answerOf(await attempt(() => reader.guestDetail(guest)))?.volumes ?? [];
+  const points = volumes.flatMap(({ mountpoint }) => (mountpoint === undefined ? [] : normalizeMountpoint(mountpoint)));
+  const text = pathToBytes(path).toString();
+  if (text === '/' || points.includes(text)) return offers.filter(({ command }) => command !== 'file restore');
+  if (!points.some((point) => point.startsWith(`${text}/`))) return offers;
+  return offers.filter(({ options }) => options['overwrite'] !== 'yes');
 }
 
 /** Programs before 1.9.0 reach only ZFS. Where that cannot be checked, the node's own answer says what is wrong. */

@@ -80,7 +80,8 @@ export async function findRestorableVersion(
   if (obstacle) refuseForObstacle(obstacle, what);
   let ownVersions = await withRefusalTitle(what, () => nodes.versions(guest.node, guest.vmid, path));
   if (ownVersions.stopped) refuseForObstacle(stoppedContainerObstacle(guest), what);
-  const open = (name: string) => withRefusalTitle(what, () => openVersionOnNode(guest, path, name, context));
+  const next = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)} lists what there is`;
+  const open = (name: string) => withRefusalTitle(what, () => openVersionOnNode(guest, path, name, context), next);
   if (picked.source === 'backup') {
     const snapshot = snapshotForOwner(picked.version, ownVersions);
     // A snapshot that cannot be opened must not keep a backup from coming back. The plan names the owner it gets.
