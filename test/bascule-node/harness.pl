@@ -52,6 +52,9 @@ sub stand_in_for_mounts {
     my ($without_atime, $open_entry) = (\&main::without_atime, \&main::open_entry);
     *main::without_atime = sub { return $without_atime->(@_) // $_[0] };
     *main::is_zfs_mount = sub { return 0 };
+    # A volume on a device is the container's folder here, and has room.
+    *main::running_mount = sub { return (root => ($main::GUESTS =~ s{[^/]+\z}{root}r) . $_[0]{point}) };
+    *main::bytes_free_at = sub { return 2**33 };
     # The sandbox is a plain command here, with the real folders for /src and /dst.
     *main::run_in_sandbox = sub {
         my ($place, $source, $target, $argv, $opt) = @_;

@@ -62,7 +62,7 @@ test('storage.cfg is read as Proxmox reads it', async () => {
   ];
   node.write(STORAGES, sections.join('\n\n'));
   expect(await disks()).toEqual([['mp0', 'tank', `tank2/${NAME}`]]);
-  expect((await ask('file.versions', { path: '/etc' })).why).toContain('not a ZFS volume');
+  expect(await ask('file.versions', { path: '/etc' })).toMatchObject({ storageType: 'dir' });
   rmSync(join(node.folder, STORAGES));
   expect(await ask('zfs.snapshots')).toMatchObject({ kind: 'unavailable', why: expect.stringContaining('missing') });
 });

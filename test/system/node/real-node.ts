@@ -27,6 +27,8 @@ const programs = [
   '/usr/bin/setfattr',
   '/usr/bin/ansible-playbook',
   '/usr/bin/btrfs',
+  '/usr/bin/lzop',
+  '/usr/bin/zstd',
 ];
 
 /** A program of this machine's own in the place of a stand-in. */

@@ -14,7 +14,7 @@ sub guest_label {
 }
 
 # Reads a container's config on this node: {now => {key => value}, idmap, entries, description, sections => {snapshot =>
-# 1}}.
+# {key => value}}}.
 sub guest_config {
     my ($vmid) = @_;
     my $config = local_config($vmid);
@@ -35,8 +35,11 @@ sub local_config {
     my %config = (now => {}, idmap => [], entries => [], sections => {}, description => '');
     my $section;
     for my $line (split /\n/x, $text) {
-        if ($line =~ /\A\[([^\]]+)\]\s*\z/x) { $section = $1; $config{sections}{$section} = 1 unless $section =~ /\Apve:/x; next }
-        next if defined $section;
+        if ($line =~ /\A\[([^\]]+)\]\s*\z/x) { $section = $1; $config{sections}{$section} = {} unless $section =~ /\Apve:/x; next }
+        if (defined $section) {
+            $config{sections}{$section}{$1} = $2 if $config{sections}{$section} && $line =~ /\A([a-z0-9]+):\s*(.*?)\s*\z/x;
+            next;
+        }
         if ($line =~ /\A\#(.*)\z/x) { $config{description} .= uri_decoded($1) . "\n"; next }
         if ($line =~ /\Alxc\.idmap\s*[:=]\s*(.*?)\s*\z/x) { push @{ $config{idmap} }, $1; next }
         if ($line =~ /\Alxc\.mount\.entry\s*[:=]\s*(.*?)\s*\z/x) { push @{ $config{entries} }, $1; next }

@@ -73,7 +73,8 @@ sub mount_table {
         my @fields = $line =~ m{\A(?:[^ ]+[ ]){2}([^ ]+)[ ]([^ ]+)[ ]([^ ]+)[ ]([^ ]+).*?[ ]-[ ]([^ ]+)[ ]([^ ]*)[ ]([^ ]*)}x or next;
         my ($device, $root, $point, $own, $type, $source, $common) = map { unescaped_mount_field($_) } @fields;
         s{\A/\z}{}x for $root, $point;
-        push @table, { device => $device, root => $root, point => $point, read_only => scalar("$own $common" =~ /(?:\A|[ ])ro\b/x), type => $type, source => $source };
+        push @table, { device => $device, root => $root, point => $point, read_only => scalar("$own $common" =~ /(?:\A|[ ])ro\b/x), type => $type, source => $source,
+            read_only_everywhere => scalar($common =~ /\Aro\b/x) };
     }
     return @table;
 }

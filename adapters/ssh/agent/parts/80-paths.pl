@@ -98,11 +98,13 @@ sub place_of {
     my $mount  = $named ? { key => $named->{volume}, point => '', relative => substr $path, 1 } : mount_of($config, $path);
     must_not_be_raw($vmid, $config, $path) if !$named;
     return bind_place($vmid, $config, $path, $mount) if !$named && $mount->{settings}{volume} =~ m{\A/(?!dev/)}x;
-    my $wanted = $named // parsed_volume($mount->{settings}{volume});
+    my $disk   = $named ? undef : parsed_disk($mount->{settings}{volume}, known_storages());
+    my $wanted = $named // $disk // parsed_volume($mount->{settings}{volume});
     my $where  = visible($path, 300) . " is on $mount->{key} of CT $vmid";
     fault('refused', $what, "$where, which belongs to guest $wanted->{owner}", 'only files on its own volumes have versions here') if $wanted && $wanted->{owner} != $vmid;
+    return disk_place($vmid, $config, $path, $mount, $disk) if $disk;
     my $dataset = $wanted && $wanted->{volume} =~ /\A(?:subvol|basevol)-/x && require_volume($what, $vmid, $wanted);
-    fault('unavailable', $what, "$where, which is not a ZFS volume", 'only files on ZFS volumes have versions here') if !$dataset;
+    fault('unavailable', $what, "$where, which is not a volume of a storage that Bascule can read", 'check pct config and pvesm status') if !$dataset;
     my $root = mounted_root($what, $dataset);
     must_be_where_proxmox_looks($what, $dataset, $root) if $config;
     return { vmid => $vmid, config => $config, path => $path, %{$mount}{qw(point relative settings)}, %{$dataset}{qw(storage volume)}, dataset => $dataset, root => $root };
@@ -118,9 +120,9 @@ sub is_place_of_record {
 
 sub require_snapshot {
     my ($place, $from, $guid) = @_;
-    my ($snapshot) = grep { version_name($_) eq $from } snapshots_of($place->{config}, $place->{dataset});
+    my ($snapshot) = is_dump($from) ? require_dump($place, $from) : grep { version_name($_) eq $from } snapshots_at($place);
     fault('not-found', 'nothing was done', "$place->{dataset}{dataset} has no snapshot $from", 'file.versions lists them') if !$snapshot;
-    fault('changed', 'nothing was done', "the snapshot $from is another one now (guid $snapshot->{guid})", 'list the versions again') if defined $guid && $snapshot->{guid} ne $guid;
+    fault('changed', 'nothing was done', (is_dump($from) ? 'the backup' : 'the snapshot') . " $from is another one now (guid $snapshot->{guid})", 'list the versions again') if defined $guid && $snapshot->{guid} ne $guid;
     return $snapshot;
 }
 
@@ -145,6 +147,7 @@ sub open_beneath {
 sub open_entry {
     my ($place, $from, $relative) = @_;
     my $root = open_root($place, $from);
+    return { missing => 1 } if !$root && is_dump($from) && ($!{ENOENT} || $!{ENOTDIR});
     if (!$root && length $place->{below}) {
         return { missing => 1 } if $!{ENOENT} || $!{ENOTDIR};
         return { trouble => 'the source of its bind mount goes through a symbolic link' } if $!{ELOOP};

@@ -181,10 +181,11 @@ sub must_be_open_to_root {
 }
 
 # A folder of the node may hold files whose ids the container does not have. Its root cannot copy such an owner, and the old
-# file that is kept would become root's own. `old` is what is to be moved aside, if anything.
+# file that is kept would become root's own. `old` is what is to be moved aside, if anything. In the sandbox a
+# privileged container too has only the first 65536 ids.
 sub must_keep_owners {
     my ($place, $source, $old, $what) = @_;
-    return if !$place->{bind};
+    return if !$place->{bind} && !($place->{disk} && has_node_root($place->{config}));
     my $shown   = visible($place->{path}, 150);
     my $foreign = (grep { $_ && !is_mapped($place, @{ $_->{stat} }[4, 5]) } $source, $old) ? $shown : undef;
     if (!$foreign && S_ISDIR($source->{stat}[2])) {
@@ -192,6 +193,8 @@ sub must_keep_owners {
         fault('refused', $what, "$shown is too large to check who owns all in it", 'restore parts of it one by one') if !$foreign && !$weight->{complete};
     }
     return if !$foreign;
+    fault('refused', $what, "$foreign has an owner or group above 65535, which a restore would change", 'clone the snapshot, and copy it from there')
+      if $place->{disk};
     my $why = "$foreign has an owner or group of the node that CT $place->{vmid} does not have, and a restore would change that";
     return fault('refused', $what, $why, "as root on the node, copy it from .zfs/snapshot of $place->{dataset}{dataset}");
 }

@@ -9,7 +9,7 @@
 # These system calls have the same numbers on every architecture, and need Linux 5.12.
 my %SYS        = (open_tree => 428, fsopen => 430, fsconfig => 431, fsmount => 432, mount_setattr => 442);
 my %FSCONFIG   = (SET_FLAG => 0, SET_STRING => 1, CREATE => 6);
-my %MOUNT_ATTR = (RDONLY => 1, NOSUID => 2, NODEV => 4, NOATIME => 0x10, ATIME_MASK => 0x70);
+my %MOUNT_ATTR = (RDONLY => 1, NOSUID => 2, NODEV => 4, NOATIME => 0x10, ATIME_MASK => 0x70, IDMAP => 0x10_0000);
 my ($FS_CLOEXEC, $OPEN_TREE_CLONE, $AT_EMPTY_PATH, $MS_PRIVATE) = (1, 1, 0x1000, 0x4_0000);
 
 $PROGRAM{umount} = '/usr/bin/umount';
@@ -37,16 +37,24 @@ sub without_atime {
     return $mount;
 }
 
-# ZFS shares a snapshot among all its mounts, but calls it busy for the moment in which the first is made or the last ends.
-sub mount_snapshot {
-    my ($snapshot) = @_;
+sub open_folder {
+    my ($path) = @_;
+    sysopen my $folder, $path, O_RDONLY | O_DIRECTORY or return;
+    return without_atime($folder);
+}
+
+# All mounts of a source share one file system. ZFS calls a snapshot busy for the moment in which the first is made or the
+# last ends, and a device is busy while it is frozen for a snapshot.
+sub new_mount {
+    my ($type, $source, @flags) = @_;
+    my $attributes = $MOUNT_ATTR{NOSUID} | $MOUNT_ATTR{NODEV} | $MOUNT_ATTR{ (grep { $_ eq 'ro' } @flags) ? 'RDONLY' : 'NOATIME' };
     my $end = Time::HiRes::time() + 5;
-    while (my $context = handle_of(system_call('fsopen', 'zfs', $FS_CLOEXEC))) {
+    while (my $context = handle_of(system_call('fsopen', $type, $FS_CLOEXEC))) {
         my $fd = fileno $context;
-        return if system_call('fsconfig', $fd, $FSCONFIG{SET_STRING}, 'source', $snapshot, 0) < 0;
-        return if system_call('fsconfig', $fd, $FSCONFIG{SET_FLAG}, 'ro', 0, 0) < 0;
+        return if system_call('fsconfig', $fd, $FSCONFIG{SET_STRING}, 'source', $source, 0) < 0;
+        return if grep { system_call('fsconfig', $fd, $FSCONFIG{SET_FLAG}, $_, 0, 0) < 0 } @flags;
         if (system_call('fsconfig', $fd, $FSCONFIG{CREATE}, 0, 0, 0) == 0) {
-            return handle_of(system_call('fsmount', $fd, $FS_CLOEXEC, $MOUNT_ATTR{RDONLY} | $MOUNT_ATTR{NOSUID} | $MOUNT_ATTR{NODEV}));
+            return handle_of(system_call('fsmount', $fd, $FS_CLOEXEC, $attributes));
         }
         return if !$!{EBUSY} || Time::HiRes::time() > $end;
         Time::HiRes::sleep(0.01 + rand 0.04);
@@ -63,22 +71,24 @@ sub is_zfs_mount {
 # Opens one version of a whole data set. Where ZFS is only simulated, a snapshot is the folder of its name.
 sub open_version {
     my ($place, $from) = @_;
+    return open_dump($place, $from) if is_dump($from);
+    return open_disk($place, $from) if $place->{disk};
     my $dataset = $place->{dataset}{dataset};
-    return mount_snapshot("$dataset\@" . snapshot_name($from)) if $from ne 'live' && ($place->{on_zfs} //= is_zfs_mount($dataset));
-    sysopen my $folder, $from eq 'live' ? $place->{root} : "$place->{root}/" . snapshot_folder($from), O_RDONLY | O_DIRECTORY or return;
-    return without_atime($folder);
+    return new_mount('zfs', "$dataset\@" . snapshot_name($from), 'ro') if $from ne 'live' && ($place->{on_zfs} //= is_zfs_mount($dataset));
+    return open_folder($from eq 'live' ? $place->{root} : "$place->{root}/" . snapshot_folder($from));
 }
 
-# Opens the part of such a version that the container has: all of it, or the folder that `below` names.
+# Opens the part of such a version that the container has: all of it, or the folder that `below` names. A backup
+# holds all volumes in one tree.
 sub container_folder {
-    my ($place, $version) = @_;
-    return open_beneath($version, $place->{below} // '', $O_PATH | O_DIRECTORY);
+    my ($place, $version, $from) = @_;
+    return open_beneath($version, is_dump($from) ? "files$place->{point}" : $place->{below} // '', $O_PATH | O_DIRECTORY);
 }
 
 sub open_root {
     my ($place, $from) = @_;
     my $version = open_version($place, $from) or return;
-    return container_folder($place, $version);
+    return container_folder($place, $version, $from);
 }
 
 # A program inside a container finds a snapshot only below .zfs. It is unmounted afterwards unless it was mounted before,

@@ -12,6 +12,8 @@ sub mounts_on_node {
         my $storage = $volume && $storages->{ $volume->{storage} };
         my $whole   = is_zfs_here($storage) && whole_mount("$storage->{pool}/$volume->{volume}", @table);
         my $source  = $written =~ m{\A/}x ? plain_path($written) : undef;
+        my $disk    = parsed_disk($written, $storages);
+        $source = disk_source($disk) if $disk;
         push @mounts, { point => plain_path($point), source => $whole ? $whole->{point} : $source };
     }
     return map { +{ %{$_}, source => defined $_->{source} ? node_path($_->{source}, @table) : undef } } @mounts;
@@ -89,11 +91,14 @@ sub shared_facts {
 # The sandbox could write where the container itself cannot, and it writes for all that have the same data.
 sub must_be_writable {
     my ($place, $what) = @_;
+    must_be_in_reach($place, $what);
     my $mount = visible($place->{point} || q{/}, 200) . " of CT $place->{vmid}";
     my $by_hand = "as root on the node, move the files by hand in $place->{dataset}{dataset}";
     fault('refused', $what, "$mount is mounted read-only", 'ask for it in a container that may write there') if ($place->{settings}{ro} // '') =~ /\A(?:1|on|yes|true)\z/ix;
     fault('refused', $what, "$place->{dataset}{dataset} is mounted read-only on the node", "check zfs get readonly $place->{dataset}{dataset}") if $place->{read_only};
-    fault('refused', $what, "$mount has an id map of its own (idmap), so owners would be wrong", $by_hand) if $place->{bind} && defined $place->{settings}{idmap};
+    fault('refused', $what, "$mount has an id map of its own (idmap), so owners would be wrong", $by_hand) if ($place->{bind} || $place->{disk}) && defined $place->{settings}{idmap};
+    fault('refused', $what, "$mount has become read-only, as after a disk error or on a full storage", 'check dmesg and pvesm status on the node')
+      if $place->{mounted} && $place->{mounted}{read_only};
     my $allowed = node_config();
     return if !grep { !may_touch($allowed, $_->{vmid}) } sharers_of($place);
     return fault('forbidden', $what, 'another container has the same data, and this node does not allow that one', "as root on $NODE, find it by its mounts in $GUESTS, and add it to vmids in $CONFIG");

@@ -40,25 +40,48 @@ sub sha256_of {
     return $sum->hexdigest;
 }
 
+# file.versions waits this many seconds for a backup, and then answers how far it is.
+our $OPENING_WAIT = 3;
+
+# Returns the versions to look into, newest first, and then what the answer says of the others.
+sub versions_to_open {
+    my ($place, $from) = @_;
+    my $disk = $place->{disk};
+    my @all = $disk || !defined $from ? reverse snapshots_at($place) : ();
+    my @slow = $disk && !$disk->{is_folder} ? splice @all : ();
+    my @unopened = map { +{ from => version_name($_), %{$_}{qw(class guid taken hidden)} } } @slow;
+    my %facts = $disk ? (storageType => $disk->{storage}{type}, unopened => [grep { $_->{from} ne ($from // '') } @unopened]) : ();
+    $facts{stopped} = true() if $place->{stopped};
+    return (\@all, %facts) if !defined $from;
+    return ([], %facts) if $from eq 'live';
+    my $chosen = require_snapshot($place, $from);
+    my $opening = is_dump($from) && await_extract($place, $from, $OPENING_WAIT);
+    return $opening ? ([], %facts, opening => $opening) : ([$chosen], %facts);
+}
+
 sub file_versions {
     my ($args) = @_;
     my $place = place_of($args);
     my (%known, @versions, @troubles);
     my $budget = $HASH_BUDGET;
     my $absent = 0;
-    for my $snapshot ({ name => 'live', class => 'live' }, map { +{ %{$_}, name => version_name($_) } } reverse snapshots_of($place->{config}, $place->{dataset})) {
-        my $seen = open_entry($place, $snapshot->{name}, $place->{relative});
+    my ($snapshots, %others) = versions_to_open($place, $args->{from});
+    for my $snapshot ({ name => 'live', class => 'live' }, map { +{ %{$_}, name => version_name($_) } } @{$snapshots}) {
+        my $is_out_of_reach = $place->{stopped} && $snapshot->{name} eq 'live';
+        my $seen = $is_out_of_reach ? { trouble => why_stopped($place) } : open_entry($place, $snapshot->{name}, $place->{relative});
         if ($seen->{missing}) { $absent++; next }
         if (!$seen->{stat}) { push @troubles, { from => $snapshot->{name}, why => $seen->{trouble}, real => $seen->{real} }; next }
         # The current file may be written between its stat and its hash, so no snapshot reuses that hash.
         my $known = $snapshot->{name} eq 'live' ? {} : \%known;
         push @versions, {
             from => $snapshot->{name}, class => $snapshot->{class}, guid => $snapshot->{guid}, taken => $snapshot->{taken}, hidden => $snapshot->{hidden},
-            %{ stat_facts($place, $seen->{stat}) }, sha256 => scalar cached_content_hash($seen, $known, \$budget), identity => identity($seen->{stat}),
+            %{ stat_facts($place, $seen->{stat}) }, sha256 => scalar cached_content_hash($seen, $known, \$budget),
+            # A backup's files get new inodes each time they are unpacked.
+            identity => is_dump($snapshot->{name}) ? sprintf('%016x', "$snapshot->{guid}") : identity($seen->{stat}),
         };
     }
     return { vmid => $args->{vmid}, path => visible($place->{path}, 4000), dataset => $place->{dataset}{dataset}, storage => $place->{storage}, volume => $place->{volume},
-        versions => \@versions, absent => $absent, troubles => \@troubles, shared_facts($place) };
+        versions => \@versions, absent => $absent, troubles => \@troubles, %others, shared_facts($place) };
 }
 
 # Two versions with one identity are the very same file, unchanged between the two snapshots. Snapshots keep inode numbers,
@@ -189,6 +212,6 @@ sub shown_folder {
 }
 
 my %LOOK = (vmid => [\&a_vmid, 1], path => [\&a_path, 0], pathBase64 => [\&a_path64, 0], volume => [\&a_volume, 0]);
-$VERB{'file.versions'} = { args => {%LOOK}, run => \&file_versions };
-$VERB{'file.stat'} = { args => { %LOOK, from => [\&a_version, 1], list => [\&a_flag, 0] }, run => \&file_stat };
-$VERB{'file.show'} = { args => { %LOOK, from => [\&a_version, 1] }, run => \&file_show };
+$VERB{'file.versions'} = { args => { %LOOK, from => [\&a_source, 0] }, run => \&file_versions };
+$VERB{'file.stat'} = { args => { %LOOK, from => [\&a_source, 1], list => [\&a_flag, 0] }, run => \&file_stat };
+$VERB{'file.show'} = { args => { %LOOK, from => [\&a_source, 1] }, run => \&file_show };

@@ -15,13 +15,14 @@ $PROGRAM{unshare} = '/usr/bin/unshare';
 
 # Adds to a place how its files are to be changed: `inside` the container or in the sandbox, and the paths of the volume and
 # the snapshot there. The sandbox shows the snapshot to nobody else. But its root can make neither devices nor trusted
-# attributes, which a privileged container may have. A bind mount need not have a .zfs that its container could read.
+# attributes, which a privileged container may have. A bind mount need not have a .zfs that its container could read, and
+# other storages and backups have none.
 sub with_access {
     my ($place, $from) = @_;
     my $state = guest_state($place->{vmid});
     fault('conflict', 'nothing was done', "CT $place->{vmid} is " . lc $state, 'wait until it runs or is stopped') if $state ne 'RUNNING' && $state ne 'STOPPED';
     my $running = $state eq 'RUNNING';
-    my $inside = $running && !$place->{bind} && ($place->{config}{now}{unprivileged} // '0') ne '1';
+    my $inside = $running && !$place->{bind} && !$place->{disk} && !is_dump($from) && ($place->{config}{now}{unprivileged} // '0') ne '1';
     return { %{$place}, running => $running, inside => $inside, from => $from,
         live => $inside ? $place->{point} : '/dst', snapshot => $inside ? "$place->{point}/" . snapshot_folder($from) : '/src' };
 }
@@ -38,9 +39,14 @@ sub run_on_files {
 # Runs a program of the node's /usr as the container's root. It sees only these two versions, the first of them read-only.
 sub run_in_sandbox {
     my ($place, $source, $target, $argv, $opt) = @_;
-    my @sides = map { sandbox_side($place, $_) } $source, $target;
-    my @handles = map { inheritable_fd($_->{mount}) . ':' . inheritable_fd($_->{folder}) } @sides;
-    my @maps = map { my $which = $_; map { ('-m', "$which:" . join ':', @{$_}) } id_map($place->{config}, $which) } qw(u g);
+    return run_between($place->{config}, [map { sandbox_side($place, $_) } $source, $target], $argv, $opt);
+}
+
+# The sides are the {mount, folder} of /src and /dst. The config gives the id map.
+sub run_between {
+    my ($config, $sides, $argv, $opt) = @_;
+    my @handles = map { inheritable_fd($_->{mount}) . ':' . inheritable_fd($_->{folder}) } @{$sides};
+    my @maps = map { my $which = $_; map { ('-m', "$which:" . join ':', @{$_}) } id_map($config, $which) } qw(u g);
     my ($program, @arguments) = @{$argv};
     my @room = ('/usr/bin/perl', '-e', $SANDBOX);
     return command('unshare', [
@@ -54,7 +60,7 @@ sub run_in_sandbox {
 sub sandbox_side {
     my ($place, $from) = @_;
     my $mount = open_version($place, $from);
-    my $folder = $mount && container_folder($place, $mount);
+    my $folder = $mount && container_folder($place, $mount, $from);
     fault('unavailable', 'nothing was done', "$place->{dataset}{dataset} ($from) cannot be opened: $!", 'check it on the node') if !$folder;
     return { mount => $mount, folder => $folder };
 }
@@ -122,13 +128,13 @@ sub must_hold_no_mount {
     return fault('refused', $what, visible($below, 500) . " is mounted below it$which and would be moved away with it", $next);
 }
 
-# Runs moves.sh. A dry run reports $steps instead.
+# Runs moves.sh. A dry run reports $steps instead. $talk has the callbacks of `command` for its input and output.
 sub run_moves {
-    my ($place, $names, $what, $arguments, $steps) = @_;
+    my ($place, $names, $what, $arguments, $steps, $talk) = @_;
     if ($DRY_RUN) {
         run_on_files($place, $_, {}) for @{$steps};
         return { code => 0, out => '', err => '' };
     }
     my $parent = join q{/}, grep { $_ ne '' } $place->{live}, $names->{parent};
-    return run_on_files($place, ['sh', '-c', $MOVES, 'sh', $what, $parent =~ m{\A(/.*)\z}xs ? $1 : "/$parent", @{$arguments}], { wait => $COPY_WAIT });
+    return run_on_files($place, ['sh', '-c', $MOVES, 'sh', $what, $parent =~ m{\A(/.*)\z}xs ? $1 : "/$parent", @{$arguments}], { wait => $COPY_WAIT, %{ $talk // {} } });
 }

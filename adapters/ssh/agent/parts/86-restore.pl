@@ -112,7 +112,8 @@ sub file_restore {
     my %record = (vmid => $args->{vmid}, run => $args->{run}, from => $args->{from}, overwrite => $args->{overwrite}, stamp => $args->{stamp}, state => 'begun', at => time,
         dataset => $place->{dataset}{dataset}, volume => $place->{volume}, point => MIME::Base64::encode_base64($place->{point}, ''), target => MIME::Base64::encode_base64($names->{target}, ''), kept => $old && $args->{overwrite} ? 1 : 0);
     write_record($args->{vmid}, $args->{run}, \%record);
-    my $result = run_moves($access, $names, 'restore', restore_moves($access, $names, $new, $record{kept}));
+    my $watch = snapshot_watch($access);
+    my $result = run_moves($access, $names, 'restore', restore_moves($access, $names, $new, $record{kept}), $watch);
     return {} if $DRY_RUN;
     my $left = defined $result->{code} && $result->{code} == 26 && !$result->{late};
     restore_failed($access, $names, $result, { new => $new, kept => $record{kept}, old => $old, what => $what }) if !ok($result) && !$left;
@@ -131,8 +132,14 @@ sub must_fit {
     return if defined $free && defined $snapshot->{refer} && $snapshot->{refer} <= $free;
     my $need = $source->{stat}[12] * 512;
     $need = measure_tree($source->{handle})->{space} if S_ISDIR($source->{stat}[2]);
+    return must_have_room($place, $need, $what);
+}
+
+sub must_have_room {
+    my ($place, $need, $what) = @_;
+    my $free = bytes_free_in($place);
     fault('conflict', $what, "the volume is full: it takes $need bytes, $free are free", $FREE_SPACE) if defined $free && $need > $free;
-    return;
+    return must_fit_storage($place, $need, $what);
 }
 
 # The copy is made in its own folder beside the target, so the target is not touched until the copy is complete. Returns the
@@ -144,7 +151,7 @@ sub restore_moves {
     my ($beside) = $names->{kept} =~ m{([^/]+)\z}x;
     my ($temporary) = $names->{temporary} =~ m{([^/]+)\z}x;
     return (
-        [$source, $temporary, $names->{name}, $last, $kept ? $beside : ''],
+        [$source, $temporary, $names->{name}, $last, $kept ? $beside : '', $access->{mounted} ? 'sync' : '', reads_disk_snapshot($access) ? 'ask' : ''],
         [
             ['mkdir', '-m', '700', '--', "$live/$names->{temporary}"],
             ['cp', '-dRx', '--preserve=mode,ownership,timestamps,links,xattr', '--reflink=auto', '--sparse=auto', '--', $source, "$live/$names->{temporary}/"],
@@ -163,11 +170,12 @@ my %MOVES_FAILED = (
     23  => ['changed', 'the old one could not be moved away'],
     24  => ['changed', 'something else has its name meanwhile'],
     25  => ['in-doubt', 'something else has its name meanwhile'],
+    27  => ['changed', 'its source could not be confirmed after the copy'],
 );
 
 sub is_full {
     my ($result) = @_;
-    return scalar $result->{err} =~ /No\sspace\sleft|quota\sexceeded/x;
+    return scalar $result->{err} =~ /No\sspace\sleft|quota\sexceeded|Wrote\sonly\s[0-9]+\sof/x;
 }
 
 # Ends the call with what went wrong, and with what is left of the restore as the node sees it.
@@ -189,6 +197,10 @@ sub restore_failed {
     my $now = open_entry($access, 'live', $wish->{new});
     my $before = $wish->{old} && $wish->{new} eq $names->{target} ? $now->{stat} && $now->{stat}[1] == $wish->{old}{stat}[1] : $now->{missing};
     $kind = 'in-doubt' if $aside || (!$known || $full) && !$before;
+    if ($before && !$left && !$aside) {
+        must_still_have_snapshot($access, snapshot_name($access->{from}), $wish->{what}) if reads_disk_snapshot($access);
+        must_fit_storage($access, 0, $wish->{what});
+    }
     missing_inside($access->{vmid}, ['cp'], $wish->{what}) if $code == 127 && $access->{inside} && $before;
     return fault($kind, $wish->{what}, $why, $full && !$left && $kind ne 'in-doubt' ? $FREE_SPACE : 'check it inside the container');
 }
@@ -243,6 +255,6 @@ sub restore_answer {
 }
 
 $VERB{'file.restore'} = {
-    args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], path => [\&a_path, 0], pathBase64 => [\&a_path64, 0], from => [\&a_version, 1], guid => [\&a_guid, 0], overwrite => [\&a_flag, 1], stamp => [\&a_stamp, 1] },
+    args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], path => [\&a_path, 0], pathBase64 => [\&a_path64, 0], from => [\&a_source, 1], guid => [\&a_guid, 0], overwrite => [\&a_flag, 1], stamp => [\&a_stamp, 1] },
     changes => 'vmid', run => \&file_restore, probe => \&file_restore_probe,
 };

@@ -90,6 +90,7 @@ sub file_undo {
     must_be_undoable($access, $names, $record, $what) if $progress eq 'none';
     # On a full volume ZFS refuses even a rename.
     fault('conflict', $what, 'the volume is full', $FREE_SPACE) if defined $place->{dataset}{free} && $place->{dataset}{free} == 0;
+    must_fit_storage($place, 0, $what);
     write_record($args->{vmid}, $args->{run}, { %{$record}, state => 'undoing' });
     my $before = open_entry($place, 'live', restored_name($record, $names))->{stat};
     my $result = undo_moves($access, $names, $record, $progress);

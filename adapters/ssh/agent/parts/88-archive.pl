@@ -1,10 +1,6 @@
 
 # ---- file.pack, file.unpack: a file or folder that comes from elsewhere, as an archive (tar) --------------------
 
-our $UNPACK = <<'END_OF_UNPACK';
-#include unpack.sh
-END_OF_UNPACK
-
 our $ARCHIVE_LIMIT = 1_073_741_824;
 # After this many seconds without a byte, the sender counts as gone.
 our $ARCHIVE_PAUSE = 120;
@@ -88,7 +84,7 @@ sub write_stdout {
 }
 
 # Returns a callback that passes the archive on as it arrives. If all of it matches the approved SHA-256, the word "sound"
-# follows, which lets unpack.sh put it in place.
+# follows, which lets moves.sh put it in place.
 sub archive_reader {
     my ($args, $seen) = @_;
     my $sum = Digest::SHA->new(256);
@@ -159,8 +155,7 @@ sub file_unpack {
     run_moves($access, $names, 'clean', [$names->{temporary} =~ m{([^/]+)\z}x], []) if $before->{left};
     fault('conflict', $what, shown_path($place, $_) . ' is there already', 'try again with another time') for grep { current_entry($place, $_) } $names->{temporary}, $names->{beside}, $names->{kept};
     must_hold_no_mount($access, $names->{target}, $what, $BESIDE) if $keep;
-    my $free = $place->{dataset}{free};
-    fault('conflict', $what, "the volume is full: it takes $args->{bytes} bytes, $free are free", $FREE_SPACE) if defined $free && $args->{bytes} > $free;
+    must_have_room($place, $args->{bytes}, $what);
     my %record = (vmid => $args->{vmid}, run => $args->{run}, from => $args->{from}, overwrite => $args->{overwrite}, stamp => $args->{stamp}, state => 'begun', at => time,
         dataset => $place->{dataset}{dataset}, volume => $place->{volume}, point => MIME::Base64::encode_base64($place->{point}, ''), target => MIME::Base64::encode_base64($names->{target}, ''), kept => $keep);
     write_record($args->{vmid}, $args->{run}, \%record);
@@ -171,14 +166,13 @@ sub file_unpack {
     return { %{ finish_restore($args, $place, $names, $new, \%record) }, $left ? (left => shown_path($place, $names->{temporary})) : () };
 }
 
-# Runs unpack.sh on what comes in. Ends the call when that was not the approved archive: then nothing was changed.
+# Runs moves.sh on what comes in. Ends the call when that was not the approved archive: then nothing was changed.
 sub unpack_archive {
     my ($args, $access, $names, $new, $keep) = @_;
     my ($temporary, $last, $kept) = map { m{([^/]+)\z}x ? $1 : '' } $names->{temporary}, $new, $names->{kept};
-    my ($parent) = join(q{/}, '/dst', $names->{parent} eq '' ? () : $names->{parent}) =~ /\A(.*)\z/xs;
+    my @arguments = ($args->{bytes}, $temporary, $names->{name}, $last, $keep ? $kept : '', $access->{mounted} ? 'sync' : ());
     my %seen;
-    my $result = run_on_files($access, ['sh', '-c', $UNPACK, 'sh', $parent, $temporary, $names->{name}, $last, $keep ? $kept : '', $args->{bytes}],
-        { wait => $COPY_WAIT, more => archive_reader($args, \%seen) });
+    my $result = run_moves($access, $names, 'unpack', \@arguments, [], { more => archive_reader($args, \%seen) });
     return $result if ok($result) || exists_if_known($access, $names->{temporary}) // 1;
     my $what = 'nothing was restored';
     my $code = $result->{code} // 0;

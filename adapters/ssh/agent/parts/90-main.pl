@@ -95,6 +95,7 @@ sub answer {
     my $started = Time::HiRes::time();
     my $result = eval { handle($text) };
     my $error = $@;
+    release_snapshots();
     my %answer = (v => 1);
     my $code = 0;
     if (ref $result eq 'HASH') {
