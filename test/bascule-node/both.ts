@@ -140,6 +140,8 @@ export function plain(value: unknown): unknown {
     .replace(/dd: failed to open .*?File exists/g, 'dd: exists');
   return JSON.parse(text, (key, inner) => {
     if (['uid', 'gid'].includes(key) && inner !== 1000 && inner !== 1001) return 'an id';
+    // The twin knows the program's fixed scripts only by their names.
+    if (key === 'command') return inner.map((word: string, at: number) => (inner[at - 2] === 'sh' ? '…' : word));
     if (key === 'identity') return 'an identity';
     if (key === 'undoUntil') return `in ${Math.round((inner - Date.now() / 1000) / 3600)} h`;
     if (key === 'size' && inner > 1000) return 'a folder';

@@ -133,7 +133,8 @@ function numbers(seed: number): () => number {
 const FIELDS: Record<string, string> = {
   hello: '',
   'zfs.snapshots': 'vmid',
-  'ct.users': 'vmid',
+  'ct.users': 'vmid homes login',
+  'ct.ssh.prepare': 'vmid users install port',
   'ct.user.ensure': 'vmid user marker sudo adopt',
   'ct.user.remove': 'vmid user home adopt',
   'ct.keys.set': 'vmid user marker lines foreign',

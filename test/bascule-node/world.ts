@@ -45,6 +45,7 @@ export const ALL_VERBS = [
   'hello',
   'zfs.snapshots',
   'ct.users',
+  'ct.ssh.prepare',
   'ct.user.ensure',
   'ct.user.remove',
   'ct.keys.set',

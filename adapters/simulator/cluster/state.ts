@@ -47,6 +47,8 @@ export interface SimulatedGuest {
   isAgentSilent?: boolean;
   /** Its guest agent answers, but may run no commands, runs in Windows, or is confined by SELinux. */
   agentTrouble?: 'blocked' | 'windows' | 'selinux';
+  /** A test may make its package manager fail. */
+  installTrouble?: 'no-network' | 'locked' | 'disk-full';
   /** Its guest agent carries out this many changing commands, and falls silent before it has answered the last. */
   agentStopsAfter?: number;
   /** Its guest agent claims these addresses, whatever it has. */

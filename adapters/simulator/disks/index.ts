@@ -268,6 +268,7 @@ export class SimulatedDisks {
       born: isInitial ? this.#began - 60 * DAY : ctime,
       began: this.#began,
       people: guest && isInitial ? this.#people(guest) : [],
+      template: isInitial ? undefined : guest?.config.ostype?.toString(),
     };
     if (isInitial) this.#facts.set(vmid, facts);
     return facts;

@@ -18,6 +18,8 @@ export interface SeedFacts {
   readonly at: number;
   /** Accounts made by hand, with lines for their authorized_keys. */
   readonly people: readonly SeedPerson[];
+  /** The `ostype` of a container that is as its template made it. Older guests have been given all that access needs. */
+  readonly template?: string | undefined;
 }
 
 export interface SeedPerson {
@@ -141,6 +143,21 @@ function envFileAt(revision: number): string {
   return `${head}DATABASE_PASSWORD=not-a-real-secret-2\nWORKERS=4\n`;
 }
 
+const DEBIAN_PROGRAMS = ['usr/bin/apt-get', 'usr/bin/bash', 'usr/sbin/useradd', 'usr/sbin/sshd'];
+const ALL_PROGRAMS = [...DEBIAN_PROGRAMS, 'usr/bin/sudo'];
+
+/** By their build recipes, Proxmox's stock templates have these of the programs that matter for SSH access. */
+const TEMPLATE_PROGRAMS: Readonly<Record<string, readonly string[]>> = {
+  debian: DEBIAN_PROGRAMS,
+  ubuntu: ALL_PROGRAMS,
+  centos: ['usr/bin/dnf', 'usr/bin/bash', 'usr/sbin/useradd', 'usr/bin/sudo'],
+  alpine: ['usr/sbin/apk', 'usr/bin/busybox'],
+};
+
+/** A simulated sshd is the text of its version. */
+const programContent = (path: string): string | Buffer =>
+  path.endsWith('/sshd') ? 'OpenSSH_10.0p2\n' : binaryContent(path.replace(/.*\//, ''), 4096);
+
 /** The files as they were at `at`. */
 function entries(facts: SeedFacts): Entry[] {
   const { born, hostname, address } = facts;
@@ -165,7 +182,6 @@ function entries(facts: SeedFacts): Entry[] {
     link('bin', 'usr/bin'),
     link('sbin', 'usr/sbin'),
     link('lib', 'usr/lib'),
-    file('usr/bin/bash', binaryContent('bash', 4096), born, 0o755),
     file('etc/debian_version', '13.1\n'),
     file('etc/hostname', `${hostname}\n`),
     file('etc/hosts', `127.0.0.1 localhost\n${address} ${hostname}\n`),
@@ -174,12 +190,14 @@ function entries(facts: SeedFacts): Entry[] {
     file('etc/group', group),
     folder('etc/ssh'),
     file('etc/ssh/sshd_config', 'PermitRootLogin no\nPasswordAuthentication no\nUsePAM yes\n'),
-    folder('etc/sudoers.d', 0o750),
-    file('etc/sudoers.d/README', '# files here are read by sudo\n', born, 0o440),
     folder('etc/nginx'),
     folder('etc/nginx/sites-available'),
     folder('etc/nginx/sites-enabled'),
   ];
+  const programs = TEMPLATE_PROGRAMS[facts.template ?? ''] ?? ALL_PROGRAMS;
+  for (const path of programs) all.push(file(path, programContent(path), born, 0o755));
+  if (programs.includes('usr/bin/sudo'))
+    all.push(folder('etc/sudoers.d', 0o750), file('etc/sudoers.d/README', '# files here are read by sudo\n', born, 0o440));
   if (hostname === 'proxy') all.push(...proxyEntries(nginxConfigAt(revision), since, born));
   else all.push(file('etc/nginx/nginx.conf', nginxConfigAt(revision), since));
   all.push(

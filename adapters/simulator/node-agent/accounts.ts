@@ -49,10 +49,21 @@ export function usersOf(inside: RunningContainer, what: string, now: number): Co
 const withoutRow = (text: string, name: string): string =>
   text.replace(/[^\n]*\n/g, (line) => (line.startsWith(`${name}:`) ? '' : line));
 
+export interface NewAccount extends Pick<ContainerAccount, 'name' | 'gecos' | 'shell' | 'home'> {
+  readonly uid?: number | undefined;
+  /** Without `uid`, it gets one above this and above all that are in use. */
+  readonly above?: number;
+}
+
+export const NO_HOME = '/nonexistent';
+
+/** The simulator cannot give files away, so this file in the guest says who owns each home that useradd has made. */
+export const HOME_OWNERS = '/var/lib/home-owners';
+
 /** Simulates `useradd --create-home --password '*'`. `what` says what did not happen if it refuses. */
 export function addAccount(
   inside: RunningContainer,
-  { name, gecos, shell }: { name: string; gecos: string; shell: string },
+  { name, gecos, shell, home, uid, above = 999 }: NewAccount,
   what: string,
   now: number,
 ): void {
@@ -67,12 +78,12 @@ export function addAccount(
       9,
     );
   const takenIds = [...parseRows(passwd), ...parseRows(group)].map((row) => Number(row[2]));
-  const id = Math.max(999, ...takenIds.filter((takenId) => takenId >= 1000 && takenId < 60_000)) + 1;
-  const home = `/home/${name}`;
+  const id = uid ?? Math.max(above, ...takenIds.filter((takenId) => takenId >= 1000 && takenId < 60_000)) + 1;
   inside.write('/etc/passwd', `${passwd}${name}:x:${id}:${id}:${gecos}:${home}:${shell}\n`);
   inside.write('/etc/shadow', `${shadow}${name}:*:${Math.floor(now / DAY)}:0:99999:7:::\n`, 0o640);
   inside.write('/etc/group', `${group}${name}:x:${id}:\n`);
-  if (!inside.stat(home)) {
+  if (home !== NO_HOME && !inside.stat(home)) {
+    inside.write(HOME_OWNERS, `${inside.read(HOME_OWNERS) ?? ''}${home} ${id}\n`);
     inside.makeFolder(home, 0o700);
     inside.write(`${home}/.bashrc`, '# ~/.bashrc\n');
   }

@@ -16,7 +16,7 @@ import {
   replaceMarkedLines,
   requireKeyLine,
 } from './key-lines.ts';
-import { RunningContainer, statTypeName } from './running-container.ts';
+import { fixedScript, RunningContainer, statTypeName } from './running-container.ts';
 import { strictTroubles } from './strict-modes.ts';
 
 /** ct.keys.set writes a user's keys in a container; jump.keys and jump.keys.set handle those of a jump account. */
@@ -136,14 +136,12 @@ function ctKeysSet(args: ContainerKeysArgs, call: AgentCall): object {
       `its home folder ${visibleBytes(current.user.home, 300)} is missing`,
       `make it inside the ${inside.noun}, owned by ${name}`,
     );
-  const asUser = ['runuser', '-u', name, '--'];
   const token = createHash('sha256').update(`${marker} ${call.agent.log.length}`).digest('hex').slice(0, 16);
   const temporary = `${folder}/.authorized_keys.${token}`;
-  if (!inside.stat(folder))
-    inside.run([...asUser, 'mkdir', '-p', '-m', '700', '--', folder], '', () => inside.makeFolder(folder, 0o700));
-  inside.run([...asUser, 'dd', `of=${temporary}`, 'conv=excl,fsync', 'status=none'], text, () => {});
-  inside.run([...asUser, 'chmod', '600', '--', temporary], '', () => {});
-  inside.run([...asUser, 'mv', '-T', '-f', '--', temporary, file], '', () => inside.write(file, text, 0o600));
+  inside.run(fixedScript('as', name, ...fixedScript('replace', file, temporary, '600')), text, () => {
+    inside.makeFolder(folder, 0o700);
+    inside.write(file, text, 0o600);
+  });
   if (!call.would) call.agent.happened('ct.keys.set', `${vmid}/${name}`);
   return { ...answer, changed: true, replaced: markedLines(current.text, marker).length };
 }

@@ -122,3 +122,6 @@ export class RunningContainer {
     );
   }
 }
+
+/** Stands for one of the real program's fixed scripts in a dry run. */
+export const fixedScript = (name: string, ...args: string[]): string[] => ['sh', '-c', '…', `bascule-${name}`, ...args];

@@ -77,7 +77,7 @@ function ctScript(args: ScriptArgs, call: AgentCall): object {
       );
     inside.makeFolder(folder, 0o700);
   });
-  inside.run(['dd', `of=${folder}/script`, 'conv=excl,fsync', 'status=none'], script, () =>
+  inside.run(['dd', `of=${folder}/script`, 'conv=fsync', 'status=none'], script, () =>
     inside.write(`${folder}/script`, script, 0o600),
   );
   inside.run(['chmod', '700', '--', `${folder}/script`], '', () => inside.write(`${folder}/script`, script, 0o700));
@@ -86,7 +86,7 @@ function ctScript(args: ScriptArgs, call: AgentCall): object {
     call.agent.happened('ct.script', `${vmid}/${args.run}`);
     result = call.agent.script(Buffer.from(script, 'latin1').toString('utf8'), vmid);
   });
-  inside.run(['dd', `of=${folder}/exit`, 'conv=excl,fsync', 'status=none'], `${result.exit}\n`, () =>
+  inside.run(['dd', `of=${folder}/exit`, 'conv=fsync', 'status=none'], `${result.exit}\n`, () =>
     inside.write(`${folder}/exit`, `${result.exit}\n`, 0o600),
   );
   return {

@@ -1,12 +1,14 @@
-import { addAccount, type ContainerAccount, removeAccount, usersOf } from './accounts.ts';
-import { fault, visibleBytes } from './answer.ts';
+import { type ContainerAccount, removeAccount, usersOf } from './accounts.ts';
+import { badInput, fault, visibleBytes } from './answer.ts';
 import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
 import { guestLabelOf } from './guest.ts';
 import { expiryInUtc, mustSupportExpiry } from './key-expiry.ts';
 import { keyFacts } from './key-lines.ts';
 import { readKeyFileAsUser } from './keys.ts';
-import { RunningContainer } from './running-container.ts';
+import { addAccountWithHome, isPlaceholder, keepsUids, reserveUid, strayHomes } from './homes.ts';
+import { fixedScript, RunningContainer } from './running-container.ts';
+import { loginFacts } from './sshd.ts';
 import { strictTroubles } from './strict-modes.ts';
 
 /** ct.users, ct.user.ensure and ct.user.remove work on the container's own passwd, shadow and group. */
@@ -18,7 +20,8 @@ const isPerson = ({ uid }: ContainerAccount): boolean => uid >= 1000 && uid < 65
 const isOurs = ({ gecos }: ContainerAccount): boolean => gecos.startsWith('bascule=');
 const ADMIN_GROUPS = ['sudo', 'wheel', 'admin', 'root'];
 
-function ctUsers({ vmid }: { vmid: number }, call: AgentCall): object {
+function ctUsers({ vmid, homes, login }: { vmid: number; homes?: boolean; login?: string }, call: AgentCall): object {
+  if ((homes || login) && !keepsUids(call)) badInput(`ct.users has no field named ${homes ? 'homes' : 'login'}`);
   const inside = new RunningContainer(call, vmid);
   const what = `the users of ${guestLabelOf(call, vmid)} are unknown`;
   const users = usersOf(inside, what, call.agent.now());
@@ -30,12 +33,17 @@ function ctUsers({ vmid }: { vmid: number }, call: AgentCall): object {
     const files = ['authorized_keys', 'authorized_keys2']
       .map((name) => `${user.home}/.ssh/${name}`)
       .filter((path) => inside.stat(path));
-    if (files.length === 0 && !isPerson(user)) continue;
+    if (files.length === 0 && (!isPerson(user) || (isPlaceholder(user) && keepsUids(call)))) continue;
     reads += files.length;
     if (reads > 100) fault('refused', what, 'more than 100 key files are in it', `check it inside the ${inside.noun}`);
     reported.push(userFacts(inside, user, files));
   }
-  return { vmid, users: reported };
+  return {
+    vmid,
+    users: reported,
+    ...(homes && { homes: strayHomes(inside, users) }),
+    ...(login && { login: loginFacts(inside, login, users) }),
+  };
 }
 
 function userFacts(inside: RunningContainer, user: ContainerAccount, files: readonly string[]): object {
@@ -129,9 +137,7 @@ function ctUserEnsure(args: EnsureArgs, call: AgentCall): object {
   if (!user) {
     mustSupportExpiry(inside, what);
     const shell = inside.stat('/bin/bash') ? '/bin/bash' : '/bin/sh';
-    const gecos = gecosOf(marker);
-    const argv = ['useradd', '--create-home', '--password', '*', '--comment', gecos, '--shell', shell, '--', name];
-    inside.run(argv, '', () => addAccount(inside, { name, gecos, shell }, what, call.agent.now()));
+    addAccountWithHome(inside, { name, gecos: gecosOf(marker), shell }, what, call);
   }
   const changedSudo = setSudo(inside, name, sudo);
   const changed = !user || changedSudo;
@@ -148,12 +154,8 @@ function setSudo(inside: RunningContainer, name: string, wanted: boolean): boole
     inside.run(['rm', '-f', '--', file], '', () => inside.remove(file));
     return true;
   }
-  const temporary = `${file}.new`;
   const line = `${name} ALL=(ALL:ALL) NOPASSWD: ALL\n`;
-  inside.run(['rm', '-f', '--', temporary], '', () => inside.remove(temporary));
-  inside.run(['dd', `of=${temporary}`, 'conv=excl,fsync', 'status=none'], line, () => {});
-  inside.run(['chmod', '0440', '--', temporary], '', () => {});
-  inside.run(['mv', '-T', '-f', '--', temporary, file], '', () => inside.write(file, line, 0o440));
+  inside.run(fixedScript('replace', file, `${file}.new`, '0440'), line, () => inside.write(file, line, 0o440));
   return true;
 }
 
@@ -196,6 +198,7 @@ function ctUserRemove(args: RemoveArgs, call: AgentCall): object {
     if (home === 'remove') argv.push('--remove');
     argv.push('--', name);
     inside.run(argv, '', () => removeAccount(inside, user, home === 'remove'));
+    if (keepsUids(call)) reserveUid(inside, user, what, call);
   }
   const changed = user !== undefined || removedSudo;
   if (changed && !call.would) call.agent.happened('ct.user.remove', `${vmid}/${name}`);
@@ -205,7 +208,7 @@ function ctUserRemove(args: RemoveArgs, call: AgentCall): object {
 const userFields = { vmid: field.aVmid, user: field.aUser };
 
 export const userVerbs: AgentVerbs = {
-  'ct.users': defineVerb({ vms: true, needs: { vmid: field.aVmid }, may: {}, run: ctUsers }),
+  'ct.users': defineVerb({ vms: true, needs: { vmid: field.aVmid }, may: { homes: field.aFlag, login: field.aUser }, run: ctUsers }),
   'ct.user.ensure': defineVerb({
     vms: true,
     needs: { ...userFields, marker: field.aMarker, sudo: field.aFlag },

@@ -21,6 +21,7 @@ import { scriptVerbs } from './script.ts';
 import { setupVerbs } from './setup.ts';
 import { siteScriptVerbs } from './site-scripts.ts';
 import { siteVerbs } from './sites.ts';
+import { sshdVerbs } from './sshd.ts';
 import { systemFactsVerbs } from './system-facts.ts';
 import { undoVerbs } from './undo.ts';
 import { unitVerbs } from './units.ts';
@@ -58,6 +59,7 @@ export const AGENT_VERBS: AgentVerbs = {
   hello: defineVerb({ needs: {}, may: {}, run: hello }),
   ...userVerbs,
   ...keyVerbs,
+  ...sshdVerbs,
   ...configVerbs,
   ...detachVerbs,
   ...discardVmVerbs,

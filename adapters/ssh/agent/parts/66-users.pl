@@ -5,7 +5,7 @@
 sub users_of {
     my ($vmid) = @_;
     my $read = must_inside($vmid, ['cat', '--', '/etc/passwd', '-', '/etc/shadow', '/etc/group'], { stdin => "\n" }, "the users of $KIND $vmid are unknown");
-    my (@users, %shadow, %member);
+    my (@users, %shadow, %member, %group);
     for my $line (split /\n/x, $read->{out}) {
         my @field = split /:/x, $line, -1;
         if (@field == 7) {
@@ -14,12 +14,16 @@ sub users_of {
                 home => $field[5] =~ m{\A(/[^\0]{0,1000})\z}x ? $1 : '/', shell => $field[6], gid => $field[3] };
         }
         elsif (@field == 9) { $shadow{ $field[0] } = { password => $field[1], expires => $field[7] } }
-        elsif (@field == 4) { $member{$_}{ $field[0] } = 1 for split /,/x, $field[3] }
+        elsif (@field == 4) {
+            $group{ $field[2] } //= $field[0];
+            $member{$_}{ $field[0] } = 1 for split /,/x, $field[3];
+        }
     }
     for my $user (@users) {
         my $shadow = $shadow{ $user->{name} } || { password => '', expires => '' };
         $user->{locked} = $shadow->{password} =~ /\A[!*]/x ? 1 : 0;
         $user->{expired} = $shadow->{expires} =~ /\A[0-9]{1,9}\z/x && $shadow->{expires} * 86_400 < time ? 1 : 0;
+        $user->{group}  = $group{ $user->{gid} };
         $user->{groups} = [sort keys %{ $member{ $user->{name} } || {} }];
     }
     return @users;
@@ -66,13 +70,17 @@ sub ct_users {
     for my $user (@users) {
         my @files = grep { $there->{$_} } map { "$user->{home}/.ssh/$_" } qw(authorized_keys authorized_keys2);
         my $person = $user->{uid} >= 1000 && $user->{uid} < 65_534;
-        next if !@files && !$person;
+        next if !@files && (!$person || is_placeholder($user) && $user->{locked});
         # Each file is one more round trip, and a container decides how many there are.
         $reads += @files;
         fault('refused', "the users of $KIND $vmid are unknown", 'more than 100 key files are in it', "check it inside the $NOUN") if $reads > 100;
         push @found, user_facts($vmid, $user, $there, @files);
     }
-    return { vmid => $vmid, users => \@found };
+    my %answer = (vmid => $vmid, users => \@found);
+    my @homes = $args->{homes} || $args->{login} ? read_homes($vmid) : ();
+    $answer{homes} = [stray_homes(\@users, @homes)] if $args->{homes};
+    $answer{login} = login_facts($vmid, $args->{login}, \@users, @homes) if $args->{login};
+    return \%answer;
 }
 
 my %ADMIN = map { $_ => 1 } qw(sudo wheel admin root);
@@ -114,7 +122,7 @@ sub strict_troubles {
 # Reads a user's key file as that user, as sshd does, so a symbolic link there reaches only what they may read anyway.
 sub key_file {
     my ($vmid, $user, $file) = @_;
-    my $read = inside($vmid, ['runuser', '-u', $user->{name}, '--', 'head', '-c', '262145', '--', $file], { wait => 10 });
+    my $read = inside($vmid, [as_user($user->{name}, 'head', '-c', '262145', '--', $file)], { wait => 10 });
     missing_inside($vmid, ['runuser'], "the keys in $KIND $vmid were not read") if defined $read->{code} && $read->{code} == 127;
     return { why => failure_reason($read) } if !ok($read);
     return { why => 'it is larger than 262144 bytes' } if length $read->{out} > 262_144;
@@ -155,7 +163,8 @@ sub ct_user_ensure {
     my $what = "$name was not set up in $KIND $vmid";
     fault('forbidden', $what, 'this node does not allow sudo for people', "set sudo to true in $CONFIG") if $args->{sudo} && !$config->{sudo};
     must_run($vmid, $args->{mac});
-    my $user = named_user($vmid, $name);
+    my @users = users_of($vmid);
+    my ($user) = grep { $_->{name} eq $name } @users;
     my $there = stat_inside($vmid, sudo_file($name), '/etc/sudoers.d', '/bin/bash');
     if ($user) {
         person_or_fault($vmid, $user);
@@ -166,9 +175,8 @@ sub ct_user_ensure {
     my $made = 0;
     if (!$user) {
         must_support_expiry($vmid, $what);
-        # The password is '*' because sshd without PAM refuses an account whose password begins with '!'.
-        must_inside($vmid, ['useradd', '--create-home', '--password', q{*}, '--comment', gecos_of($args->{marker}), '--shell', ($there->{'/bin/bash'} ? '/bin/bash' : '/bin/sh'), '--', $name],
-            { changes => 1 }, $what);
+        my $shell = $there->{'/bin/bash'} ? '/bin/bash' : '/bin/sh';
+        add_account($vmid, { name => $name, gecos => gecos_of($args->{marker}), shell => $shell }, \@users, $what);
         $made = 1;
     }
     my $sudo = set_sudo($vmid, $name, $args->{sudo}, $there->{ sudo_file($name) }, $what);
@@ -185,11 +193,7 @@ sub set_sudo {
         return 1;
     }
     return 0 if $there;
-    my $new = "$file.new";
-    must_inside($vmid, ['rm', '-f', '--', $new], { changes => 1 }, $what);
-    must_inside($vmid, ['dd', "of=$new", 'conv=excl,fsync', 'status=none'], { stdin => "$name ALL=(ALL:ALL) NOPASSWD: ALL\n", changes => 1 }, $what);
-    must_inside($vmid, ['chmod', '0440', '--', $new], { changes => 1 }, $what);
-    must_inside($vmid, ['mv', '-T', '-f', '--', $new, $file], { changes => 1 }, $what);
+    must_inside($vmid, [replace_argv($file, "$file.new", '0440')], { stdin => "$name ALL=(ALL:ALL) NOPASSWD: ALL\n", changes => 1 }, $what);
     return 1;
 }
 
@@ -208,27 +212,37 @@ sub ct_user_remove {
     my ($vmid, $name) = @{$args}{qw(vmid user)};
     my $what = "$name was not removed from $KIND $vmid";
     must_run($vmid, $args->{mac});
-    my $user = named_user($vmid, $name);
+    my @users = users_of($vmid);
+    my ($user) = grep { $_->{name} eq $name } @users;
     my $there = stat_inside($vmid, sudo_file($name));
     if ($user) {
         person_or_fault($vmid, $user);
         fault('conflict', $what, 'the account was not made by Bascule', 'import it first (ssh import), or remove it by hand') if $user->{gecos} !~ /\Abascule=/x && !$args->{adopt};
     }
     set_sudo($vmid, $name, 0, $there->{ sudo_file($name) }, $what);
-    remove_account($vmid, $name, $args->{home}, $what) if $user;
+    if ($user) {
+        remove_account($vmid, $user, $args->{home}, $what);
+        reserve_uid($vmid, $user, @users);
+    }
     return { vmid => $vmid, user => $name, removed => flag($user), home => $args->{home}, changed => flag($user || %{$there}) };
 }
 
+# Not every guest has a pkill that selects by user. A process may end between the two commands.
+my $END_PROCESSES = <<'END';
+cd "$1" && for file in $(grep -lsE "^Uid:([[:space:]][0-9]+)?[[:space:]]$2[[:space:]]" [0-9]*/status); do
+  kill -KILL "${file%/*}"
+done
+END
+
 # Blocks new logins, ends the processes, then deletes the account. userdel exits with 8 while a process is left.
 sub remove_account {
-    my ($vmid, $name, $home, $what) = @_;
+    my ($vmid, $user, $home, $what) = @_;
+    my $name = $user->{name};
     must_inside($vmid, ['usermod', '--expiredate', '1', '--', $name], { changes => 1 }, $what);
     my $delete = ['userdel', ($home eq 'remove' ? '--remove' : ()), '--', $name];
     if ($DRY_RUN) { must_inside($vmid, $delete, { changes => 1 }, $what); return }
     for my $try (1 .. 5) {
-        my $killed = inside($vmid, ['pkill', '-KILL', '-u', $name], {});
-        fault('unavailable', $what, "$KIND $vmid has no pkill, so the account's processes cannot be ended", "install procps in the $NOUN")
-          if defined $killed->{code} && $killed->{code} == 127;
+        inside($vmid, [script_argv('kill', $END_PROCESSES, '/proc', $user->{uid})], {});
         my $result = inside($vmid, $delete, { wait => 120 });
         return if ok($result) || (defined $result->{code} && ($result->{code} == 6 || $result->{code} == 12));
         next if defined $result->{code} && $result->{code} == 8;
@@ -238,7 +252,7 @@ sub remove_account {
 }
 
 my %USER = (vmid => [\&a_vmid, 1], mac => [\&a_mac, 0], user => [\&a_user, 1]);
-$VERB{'ct.users'} = { args => { vmid => [\&a_vmid, 1] }, vms => 1, run => \&ct_users };
+$VERB{'ct.users'} = { args => { vmid => [\&a_vmid, 1], homes => [\&a_flag, 0], login => [\&a_user, 0] }, vms => 1, run => \&ct_users };
 $VERB{'ct.user.ensure'} = {
     args => { %USER, marker => [\&a_marker, 1], sudo => [\&a_flag, 1], adopt => [\&a_flag, 0] },
     vms => 1, changes => 'vmid', run => \&ct_user_ensure, probe => \&ct_user_ensure_probe,

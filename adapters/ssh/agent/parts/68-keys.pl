@@ -75,22 +75,10 @@ sub ct_keys_set {
 
 sub write_keys {
     my ($vmid, $name, $now, $text, $what, $marker) = @_;
-    my @as = ('runuser', '-u', $name, '--');
     my $home = $now->{user}{home};
     fault('refused', $what, 'its home folder ' . visible($home, 300) . ' is missing', "make it inside the $NOUN, owned by $name") if !$now->{there}{$home};
     my $new = "$now->{folder}/.authorized_keys." . substr Digest::SHA::sha256_hex("$marker $$ " . Time::HiRes::time()), 0, 16;
-    must_inside($vmid, [@as, 'mkdir', '-p', '-m', '700', '--', $now->{folder}], { changes => 1 }, $what) if !$now->{there}{ $now->{folder} };
-    my $written = eval {
-        must_inside($vmid, [@as, 'dd', "of=$new", 'conv=excl,fsync', 'status=none'], { stdin => $text, changes => 1 }, $what);
-        must_inside($vmid, [@as, 'chmod', '600', '--', $new], { changes => 1 }, $what);
-        must_inside($vmid, [@as, 'mv', '-T', '-f', '--', $new, $now->{file}], { changes => 1 }, $what);
-        1;
-    };
-    if (!$written) {
-        my $error = $@;
-        inside($vmid, [@as, 'rm', '-f', '--', $new], {});
-        die $error;    # The old file is unchanged, as after a full disk or when it is immutable.
-    }
+    must_inside($vmid, [as_user($name, replace_argv($now->{file}, $new, '600'))], { stdin => $text, changes => 1 }, $what);
     return if $DRY_RUN;
     my $read = key_file($vmid, $now->{user}, $now->{file});
     fault('in-doubt', $what, 'the file reads differently from what was written', "check it inside the $NOUN") if !defined $read->{text} || $read->{text} ne $text;

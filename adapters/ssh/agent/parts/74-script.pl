@@ -52,7 +52,7 @@ sub ct_script {
     must_inside($vmid, ['mkdir', '-p', '-m', '700', '--', '/var/lib/bascule/scripts'], { changes => 1 }, $what);
     my $begun = $DRY_RUN ? record_dry_run("CT $vmid:", ['mkdir', '-m', '700', '--', $folder]) : inside($vmid, ['mkdir', '-m', '700', '--', $folder], {});
     fault('conflict', $what, "it was already started under this id, or its folder cannot be made: " . failure_reason($begun), 'check it, then start a new run') if !ok($begun);
-    must_inside($vmid, ['dd', "of=$folder/script", 'conv=excl,fsync', 'status=none'], { stdin => $args->{script}, changes => 1 }, $what);
+    must_inside($vmid, ['dd', "of=$folder/script", 'conv=fsync', 'status=none'], { stdin => $args->{script}, changes => 1 }, $what);
     must_inside($vmid, ['chmod', '700', '--', "$folder/script"], { changes => 1 }, $what);
     # The folder exists before this wait, so a probe meanwhile sees that the script is under way.
     my ($unready, $patience) = (undef, time + $READY_WAIT);
@@ -61,7 +61,7 @@ sub ct_script {
     my $result = $DRY_RUN ? record_dry_run("CT $vmid:", ["$folder/script"]) : inside($vmid, ["$folder/script"], { wait => $wait, limit => 1_048_576 });
     my $code = $result->{code};
     fault('in-doubt', "the result of the script in CT $vmid is UNKNOWN", failure_reason($result), "check $folder inside the container") if $result->{late} || $result->{cut} || !defined $code;
-    must_inside($vmid, ['dd', "of=$folder/exit", 'conv=excl,fsync', 'status=none'], { stdin => "$code\n", changes => 1 }, "the script ran in CT $vmid (exit $code), but its result was not recorded");
+    must_inside($vmid, ['dd', "of=$folder/exit", 'conv=fsync', 'status=none'], { stdin => "$code\n", changes => 1 }, "the script ran in CT $vmid (exit $code), but its result was not recorded");
     return { vmid => $vmid, sha256 => $sum, exit => $code, unready => $unready, stdout => tail_of($result->{out}), stderr => tail_of($result->{err}) };
 }
 
