@@ -80,6 +80,14 @@ const readers: Readonly<Record<string, Reader>> = {
     const says = answer.removed ? `account removed, home ${home}` : 'no such account';
     return { says, ...alreadyUnless(answer.changed) };
   }),
+  'ct.ssh.prepare': reader(
+    z.object({ installed: z.array(text), port: count, doubts: z.array(text), changed }),
+    ({ installed, port, doubts, changed }) => ({
+      says: `installed ${installed.join(', ') || 'nothing'}; sshd listens on port ${port}`,
+      result: { sshPort: port, doubts },
+      ...alreadyUnless(changed),
+    }),
+  ),
   'ct.keys.set': keysSet,
   'jump.keys.set': keysSet,
   'ct.features': reader(
@@ -174,6 +182,7 @@ const readers: Readonly<Record<string, Reader>> = {
 
 /** These verbs change nothing when they are repeated, and they finish what was half done. */
 const REPEATABLE: ReadonlySet<string> = new Set([
+  'ct.ssh.prepare',
   'ct.user.ensure',
   'ct.user.remove',
   'ct.keys.set',

@@ -31,6 +31,7 @@ const SUBJECTS: Readonly<Record<string, string | undefined>> = {
   'quorum.facts':   'the quorum',
   'setup.facts':    'how the node is set up',
   'zfs.snapshots':  'the snapshots',
+  'ct.ssh.prepare': 'install what SSH access needs',
   'ct.user.ensure': 'add the user',
   'ct.user.remove': 'remove the user',
   'ct.keys.set':    'set the SSH keys',

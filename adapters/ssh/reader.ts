@@ -112,6 +112,15 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     ...nodeUpdateReader(read, versions),
     zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }, zfsSnapshotsSchema),
     users: async (node, vmid) => (await read(node, 'ct.users', { vmid }, containerUsersSchema)).users,
+    async accounts(node, vmid, login) {
+      requireAccess(node, 'the accounts and keys inside containers');
+      const more = (await versions.isAtLeast(node, '1.9')) && { homes: true, ...(login !== undefined && { login }) };
+      return read(node, 'ct.users', { vmid, ...more }, containerUsersSchema);
+    },
+    async accessSupport(node) {
+      if (!(await versions.isAtLeast(node, '1.9'))) return 'old';
+      return (await hello(node)).verbs.includes('ct.ssh.prepare') ? 'installs' : 'looks';
+    },
     jumpKeys: async (node, account) => (await read(node, 'jump.keys', { user: account }, jumpKeysSchema)).keys,
     quorumFacts: (node) => read(node, 'quorum.facts', {}, quorumFactsSchema),
     ports: async (node, vmid) => (await read(node, 'ct.ports', { vmid }, openPortsSchema)).ports,

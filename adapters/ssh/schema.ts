@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { SSH_NEEDS } from '../../src/core/guest-logins.ts';
 import type {
   CtUser,
   DomainReach,
@@ -121,7 +122,21 @@ const user: z.ZodType<CtUser> = z.object({
   troubles: list(text(4000)),
   keys: list(key),
 });
-export const containerUsersSchema = z.object({ users: list(user) });
+const tcpPort = z.number().int().min(1).max(65_535);
+const login = z.object({
+  missing: list(z.enum(SSH_NEEDS)),
+  manager: optionalText(20),
+  listens: list(z.object({ address: text(45), port: tcpPort })),
+  futurePort: tcpPort,
+  sudoIgnores: z.boolean(),
+  obstacles: list(z.object({ why: text(4000), next: text(4000), certain: z.boolean() })),
+  home: z.object({ path, former: z.boolean(), taken: optionalText(1000) }),
+});
+export const containerUsersSchema = z.object({
+  users: list(user),
+  homes: list(z.object({ path, uid: count, owner: optionalText(400) })).optional(),
+  login: login.optional(),
+});
 
 const rootLogin = z.enum(['no', 'command', 'key', 'password']);
 /** Each monitored system checks the form of its own facts. */
@@ -141,7 +156,7 @@ export const nodeLoginsSchema: z.ZodType<NodeLogins> = z.object({
   sudo: list(name),
 });
 
-export const openPortsSchema = z.object({ ports: list(z.number().int().min(1).max(65_535)) });
+export const openPortsSchema = z.object({ ports: list(tcpPort) });
 
 export const quorumFactsSchema: z.ZodType<QuorumFacts> = z.object({
   quorate: z.boolean(),

@@ -68,6 +68,7 @@ import {
   requireSetupScript,
   setupScriptIntent,
 } from './create/setup.ts';
+import { planTemplateReadiness } from './create/ssh-readiness.ts';
 
 const options = {
   hostname: hostnameOption,
@@ -159,6 +160,8 @@ async function resolveContainer(wanted: CreateRequest, context: PlanContext<CtCr
   const network = await chooseContainerNetwork(request, where, taken, context, what);
   let job: PlannedJob | undefined;
   if (place.replicaOn !== undefined) job = await planReplicationJob(vmid, place.replicaOn, context, what);
+  const forAccess = { node: place.node.name, template: place.template.volid, hasScript: setup !== undefined };
+  const readiness = access && (await planTemplateReadiness({ ...forAccess, sudo: access.sudo }, context, what));
   return {
     hostname,
     vmid,
@@ -167,7 +170,7 @@ async function resolveContainer(wanted: CreateRequest, context: PlanContext<CtCr
     docker: wanted.docker ?? false,
     protection: wanted.protection ?? ct.protection,
     setup,
-    access,
+    access: access && readiness && { ...access, readiness, risks: [...access.risks, ...readiness.risks] },
     place,
     taken,
     job,
@@ -189,7 +192,7 @@ async function creationSteps(
   const guest = { node: place.node.name, type: 'lxc', vmid, name: hostname } as const;
   const ip = fixedAddressesOf(network)[0]?.ip;
   const newGuest: PlannedContainer = { ...guest, cluster: context.reader.name, mac: mac ?? '', ip };
-  const { beforeStart, afterStart } = containerSetupSteps(docker, setup, access, newGuest);
+  const { beforeStart, afterStart } = containerSetupSteps(docker, setup, access, newGuest, context.root);
   await dryRunSetupSteps([...beforeStart, ...afterStart], context, what);
   const create = createCtStep(guest.node, vmid, hostname, createParameters(container, context));
   const steps: PlannedStep[] = [];
@@ -199,6 +202,12 @@ async function creationSteps(
   if (start) steps.push(withAddressWait(startStep(guest, { undo: true }), network, guest));
   if (job) steps.push(addReplicationStep(job.id, job.target, job.schedule, `Replicating to ${job.target}`));
   return [...steps, ...afterStart];
+}
+
+/** The container stays if access to it fails, so it joins its backup job before that. */
+function withBackupSteps(steps: readonly PlannedStep[], backup: readonly PlannedStep[]): readonly PlannedStep[] {
+  const firstOfAccess = steps.findIndex(({ sparesRest }) => sparesRest !== undefined);
+  return steps.toSpliced(firstOfAccess < 0 ? steps.length : firstOfAccess, 0, ...backup);
 }
 
 async function plan(wanted: CreateRequest, context: PlanContext<CtCreateIntent>): Promise<PlanBody<CtCreateIntent>> {
@@ -244,7 +253,7 @@ async function plan(wanted: CreateRequest, context: PlanContext<CtCreateIntent>)
     ],
     observations: [...creationFacts(container), ...ofNetwork.observations],
     risks: [...ofNetwork.risks, ...memoryRisks(container), ...(access?.risks ?? [])],
-    steps: [...steps, ...backup.steps],
+    steps: withBackupSteps(steps, backup.steps),
     reserves,
     locks: [`guest/${reader.name}/${vmid}`, ...personLocks],
   };
@@ -278,6 +287,7 @@ function createIntent(container: ResolvedContainer, { defaults: { ct }, zone }: 
     schedule: job?.schedule ?? null,
     mac: mac ?? null,
     access: access ? initialAccessIntent(access) : null,
+    installs: access?.readiness.install.length ? access.readiness.install : undefined,
     zone,
     docker,
     setup: setup ? setupScriptIntent(setup) : null,

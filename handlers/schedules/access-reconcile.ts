@@ -17,7 +17,8 @@ import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { moreItemsNote } from '../../src/core/text/untrusted.ts';
-import { readGuestAccounts, withoutForbiddenVms } from '../ssh/accounts/guest-accounts.ts';
+import { readAccountsAndHomes, withoutForbiddenVms } from '../ssh/accounts/guest-accounts.ts';
+import { describeStrayHome } from '../ssh/accounts/stray-homes.ts';
 import { describeStrayJumpKey, readStrayJumpKeys, runIdOfJumpKey } from '../ssh/accounts/stray-jump-keys.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import {
@@ -166,13 +167,15 @@ async function checkGuest(
       skipped.add(`${vmid}`);
       return changed;
     }
-    const inside = compareAccountsWithGrants(vmid, await readGuestAccounts(guest, nodes), own, clock.now());
+    const { users, homes = [] } = await readAccountsAndHomes(guest, nodes);
+    const strayHomes = homes.map((home) => accessFinding('home', vmid, `${vmid} ${describeStrayHome(home)}`));
+    const inside = compareAccountsWithGrants(vmid, users, own, clock.now());
     const active = own.filter((grant) => isGrantActive(grant, clock.now()));
     const misled = (detail ? await findMisledGrants(active, detail, context) : []).map(({ grant, address }) => {
       const says = `${vmid} ${grant.user}: the jump host leads to ${address}, which the ${containerOrVm(guest)} no longer has. Grant the access again, or remove it`;
       return accessFinding('wrong', vmid, says, { grant });
     });
-    return [...changed, ...inside, ...misled, ...(await checkJumpHosts(own, context))];
+    return [...changed, ...inside, ...strayHomes, ...misled, ...(await checkJumpHosts(own, context))];
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     skipped.add(`${vmid}`);
@@ -257,6 +260,7 @@ async function revokeEnded(
 const HEADINGS: Readonly<Record<AccessFindingKind, string>> = {
   wrong: 'DIFFERENT from what was granted',
   unknown: 'Marked as ours, but NOT granted',
+  home: 'Homes of former accounts',
   lost: 'Granted, but missing',
   gone: 'Guest is gone',
   ended: 'Access that has ended',

@@ -17,10 +17,11 @@ import { fullDateMoment, fullDateOfStamp } from '../options/time-limits.ts';
 import { githubLoginOption } from '../person/link/plan.ts';
 import { githubLinkLines } from './grants/first-access.ts';
 import type { GrantIntent } from './grants/intent.ts';
-import { sshTarget } from './grants/key-lines.ts';
+import { sshLoginLine, sshTarget } from './grants/key-lines.ts';
 import { planGrant } from './grants/plan-grant.ts';
 import { planQueuedGrant } from './grants/plan-queued-grant.ts';
 import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
+import { LOGIN_IN_DOUBT } from './grants/readiness.ts';
 import { describeEndOfAccess } from './grants/time-limit.ts';
 
 const stopped = choiceOption(['refuse', 'wait'], {
@@ -70,11 +71,15 @@ function preview(plan: Plan<GrantIntent>) {
     ...githubLinkLines(plan),
     `Account ${intent.user}, ${countOf(keys.length, 'key')} of ${intent.login} on GitHub, ${sudo}, ${describePlannedEnd(plan)}.`,
     describeRoute(plan),
+    ...portLines(intent),
     describeAccountSetup(intent),
   ]);
   // The fingerprints are whole, for people who compare them.
   return { ...card, details: keys.map((key) => `+ ${key}`) };
 }
+
+const portLines = ({ port }: GrantIntent): readonly string[] =>
+  port === undefined ? [] : [`Its sshd has port ${port}.`];
 
 function describeAccountSetup({ account, waits }: GrantIntent): string {
   if (account === 'new') return 'The account is created, without a password.';
@@ -92,9 +97,9 @@ function describePlannedEnd({ intent }: Plan<GrantIntent>): string {
 const hasEnd = ({ until, lease }: GrantIntent): boolean => until !== undefined || lease !== undefined;
 
 function describeRoute(plan: Plan<GrantIntent>): string {
-  const { noJump, address, jump } = plan.intent;
+  const { noJump, address, jump, port } = plan.intent;
   if (jump === undefined) return `Without a jump host: ${noJump ?? 'none is set up'}.`;
-  const route = `Via jump host ${jump}, only to ${address === undefined ? 'the guest' : sshTarget(address)}`;
+  const route = `Via jump host ${jump}, only to ${address === undefined ? 'the guest' : sshTarget(address, port)}`;
   return hasEnd(plan.intent) ? `${route} and only until then.` : `${route}.`;
 }
 
@@ -114,10 +119,14 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
   const lines: CardText[] = [hasEnd(intent) ? cardText`Ends ${end}. Open sessions are not closed then.` : noEnd];
   if (intent.links) lines.push(`${name} is linked to ${intent.login} on GitHub now.`);
   if (intent.jump === undefined) lines.push(describeRoute(plan));
-  const card = resultCard(`SSH access granted: ${name} to ${guest}`, run, lines);
+  if (intent.address === undefined) lines.push(...portLines(intent));
+  const doubts = plan.risks.filter(({ code }) => code === LOGIN_IN_DOUBT).map(({ says }) => says);
+  const outcome = doubts.length > 0 ? 'SSH keys written, login NOT CERTAIN' : 'SSH access granted';
+  const card = resultCard(`${outcome}: ${name} to ${guest}`, run, [...doubts, ...lines]);
   const keys = countOf(intent.keys.length, 'key');
   return {
     ...card,
+    tone: doubts.length > 0 ? ('warning' as const) : card.tone,
     code: sshCommands(plan),
     details: [`Account ${intent.user}${intent.sudo ? ' with sudo' : ''}, ${keys}`],
   };
@@ -131,12 +140,12 @@ function describeApprovedEnd({ intent }: Plan<GrantIntent>, run: RunRecord): str
 
 /** Gives the ssh command and, with a jump host, a block for ~/.ssh/config that makes it shorter. */
 function sshCommands({ intent, target }: Plan<GrantIntent>): readonly string[] {
-  const { user, address, through } = intent;
+  const { user, address, port, through } = intent;
   const name = target.name || target.id;
   if (address === undefined) return [];
-  if (through === undefined) return [`ssh ${user}@${address}`];
-  return [
-    `ssh -J ${through} ${user}@${address}`,
-    [`Host ${name}`, `  HostName ${address}`, `  User ${user}`, `  ProxyJump ${through}`].join('\n'),
-  ];
+  const line = sshLoginLine(user, address, port, through);
+  if (through === undefined) return [line];
+  const block = [`Host ${name}`, `  HostName ${address}`, `  User ${user}`, `  ProxyJump ${through}`];
+  if (port !== undefined) block.push(`  Port ${port}`);
+  return [line, block.join('\n')];
 }

@@ -2,7 +2,7 @@ import type { Card } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { GRANT_RECORDS, grantSchema, QUEUED_GRANT_RECORDS, readRecords } from '../../src/core/kept-records.ts';
-import type { CtUser } from '../../src/core/nodes.ts';
+import type { GuestAccounts } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
@@ -10,7 +10,8 @@ import { readAddressesWithAgent } from '../guest/current-address.ts';
 import { guestOption } from '../options/index.ts';
 import { describeTimeLimit } from '../options/time-limits.ts';
 import { type AccountFacts, describeAccount, describeKeyExpiry } from './accounts/describe.ts';
-import { readGuestAccounts } from './accounts/guest-accounts.ts';
+import { readAccountsAndHomes } from './accounts/guest-accounts.ts';
+import { describeStrayHome } from './accounts/stray-homes.ts';
 import { describeStrayJumpKey, jumpKeyLeadsTo, readStrayJumpKeys } from './accounts/stray-jump-keys.ts';
 import { containerOrVm } from './grants/granted-guest.ts';
 import { queuedAccessSchema, readQueuedAccess } from './grants/queue.ts';
@@ -63,10 +64,15 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
       !grants.some((granted) => granted.user === user),
   );
   const jumpKeys = await describeJumpKeys(addresses?.ips ?? [], context);
-  const warnings = shown.reduce((sum, account) => sum + account.warnings, 0) + jumpKeys.lines.length;
+  const homes = (container.homes ?? []).map((home) => `! ${describeStrayHome(home)}`);
+  const warnings = shown.reduce((sum, account) => sum + account.warnings, 0) + jumpKeys.lines.length + homes.length;
 
   const lines: string[] = [];
   if (container.why) lines.push(`The ${containerOrVm(guest)} itself could not be checked: ${container.why}.`);
+  if (container.users && !container.homes)
+    lines.push(
+      `Homes of former accounts were not checked: the program on ${guest.node} is too old (bascule node update).`,
+    );
   lines.push(...jumpKeys.unseen);
   for (const { grant } of queuedGrants)
     lines.push(
@@ -75,6 +81,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   if (warnings > 0) lines.push('Check the lines that begin with !');
 
   const code = shown.map(({ text }) => text);
+  if (homes.length > 0) code.push(['homes of former accounts', ...homes].join('\n'));
   if (jumpKeys.lines.length > 0)
     code.push(['keys on the jump host that the bot did not add', ...jumpKeys.lines].join('\n'));
 
@@ -112,10 +119,9 @@ async function describeJumpKeys(addresses: readonly string[], context: ReadConte
 async function readAccounts(
   guest: Guest,
   { nodes }: ReadContext,
-): Promise<{ readonly users?: readonly CtUser[]; readonly why?: string }> {
+): Promise<Partial<GuestAccounts> & { readonly why?: string }> {
   if (guest.status === 'unknown') return { why: `its node ${guest.node} is offline` };
   if (guest.status !== 'running') return { why: `it is ${guest.status}` };
-  const users = await attempt(() => readGuestAccounts(guest, nodes));
-  if ('failed' in users) return { why: users.failed };
-  return { users: users.value };
+  const accounts = await attempt(() => readAccountsAndHomes(guest, nodes));
+  return 'failed' in accounts ? { why: accounts.failed } : accounts.value;
 }

@@ -72,8 +72,10 @@ export const grantSchema = z.strictObject({
   /** The keys as `type base64`, and their fingerprints in the same order. */
   lines: z.array(z.string()).readonly(),
   fingerprints,
-  /** The jump host. Without one, people find their own way to the container. */
-  jump: z.strictObject({ node: z.string(), account: z.string(), address: z.string() }).optional(),
+  /** The jump host, with the guest's `port` unless that is 22. Without one, people find their own way to the container. */
+  jump: z
+    .strictObject({ node: z.string(), account: z.string(), address: z.string(), port: z.number().optional() })
+    .optional(),
   /** Both are stamps (`20261121T003152Z`). An imported grant has no `until`, and lasts until somebody revokes it. */
   from: z.string(),
   until: endStampSchema.optional(),

@@ -1,5 +1,6 @@
 import type { CallResult, ProbeAnswer } from './cluster.ts';
 import type { FilePath } from './effects.ts';
+import type { AccessSupport, LoginFacts, StrayHome } from './guest-logins.ts';
 import type { ReportedAllowances, UnitLog, UnitLogArgs } from './node-allowances.ts';
 import type {
   FileFacts,
@@ -139,6 +140,9 @@ export interface NodeReader extends NodeUpdateReader {
   hello(node: string): Promise<NodeProgramInfo>;
   zfsSnapshots(node: string, vmid: number): Promise<ZfsSnapshots>;
   users(node: string, vmid: number): Promise<readonly CtUser[]>;
+  /** The same, with the stray homes, and with what decides whether the account `login` could log in. */
+  accounts(node: string, vmid: number, login?: string): Promise<GuestAccounts>;
+  accessSupport(node: string): Promise<AccessSupport>;
   /** Every line in the authorized keys of a jump account on this node. */
   jumpKeys(node: string, account: string): Promise<readonly JumpKey[]>;
   quorumFacts(node: string): Promise<QuorumFacts>;
@@ -322,6 +326,13 @@ export interface CtUser {
   /** The reasons why its keys may not work or could not be read. */
   readonly troubles: readonly string[];
   readonly keys: readonly CtKey[];
+}
+
+/** A node program from before 1.9.0 reports only the users. */
+export interface GuestAccounts {
+  readonly users: readonly CtUser[];
+  readonly homes?: readonly StrayHome[] | undefined;
+  readonly login?: LoginFacts | undefined;
 }
 
 /** One line of an authorized_keys file. */

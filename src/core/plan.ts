@@ -218,6 +218,11 @@ export interface PlannedStep<E extends Effect = Effect> {
    */
   readonly goesWith?: string;
   /**
+   * The step belongs to an addition that the rest can do without. If it fails, only the steps that have this are undone,
+   * and people read this text about the rest. The text is not part of the fingerprint.
+   */
+  readonly sparesRest?: string;
+  /**
    * The names of earlier steps that must have succeeded. Otherwise this step is skipped, so that the bot records
    * nothing that did not happen.
    */
@@ -306,6 +311,7 @@ function approvedPartOfStep(step: PlannedStep) {
     settle: settle ?? null,
     alone,
     goesWith,
+    sparesRest: step.sparesRest === undefined ? undefined : true,
     needs,
     whileOff,
     causes,

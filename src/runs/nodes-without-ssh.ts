@@ -15,6 +15,8 @@ export function nodesWithoutSsh(cluster: string): NodeReader {
     hello: refusing('seeing which program is there'),
     zfsSnapshots: refusing('seeing snapshots that Proxmox does not know'),
     users: refusing('seeing who can log in to a container'),
+    accounts: refusing('seeing who can log in to a container'),
+    accessSupport: refusing('giving SSH access'),
     jumpKeys: refusing('seeing the keys of the jump account'),
     quorumFacts: refusing('seeing the votes as a node counts them'),
     ports: refusing('comparing a restored copy with its original'),

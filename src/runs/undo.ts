@@ -59,10 +59,13 @@ export class RunUndo {
 
   /** Undoes, last step first, what is known to be this run's doing. Resolves lines about everything that is still there. */
   async undoAll(): Promise<readonly string[]> {
+    const { steps } = this.#request.plan;
+    const spared = steps.find((step, n) => step.sparesRest && this.#journal.row(n)?.state === 'failed')?.sparesRest;
+    const isToUndo = (step: PlannedStep) => (spared ? step.sparesRest !== undefined : step.goesWith === undefined);
     const left: string[] = [];
-    for (const [n, planned] of [...this.#request.plan.steps.entries()].reverse()) {
+    for (const [n, planned] of [...steps.entries()].reverse()) {
       const row = this.#journal.row(n);
-      if (!row || row.state === 'pending' || planned.alone || planned.goesWith !== undefined) continue;
+      if (!row || row.state === 'pending' || planned.alone || !isToUndo(planned)) continue;
       // What a stage has done stays on purpose, and its command says in what state that leaves each node.
       if (planned.stage !== undefined && (row.state === 'done' || planned.probe.kind === 'book')) continue;
       const leftover = await this.#findLeftover(planned, row);
@@ -79,7 +82,12 @@ export class RunUndo {
       if (remains.length > 0) left.push(...remains);
       else await this.#markUndone(row);
     }
-    left.push(...(await this.#closeDependentSteps()));
+    if (spared) {
+      const notBegun = steps.filter((step, n) => !isToUndo(step) && !this.#journal.hasBegun(n));
+      left.push(...notBegun.map(({ says }) => `Not begun: ${says}`), spared);
+    } else {
+      left.push(...(await this.#closeDependentSteps()));
+    }
     left.push(...(await this.leftByIndependentSteps()));
     return left;
   }

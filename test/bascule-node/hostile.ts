@@ -61,6 +61,10 @@ const NORMAL: Record<string, readonly unknown[]> = {
   marker: ['bascule:run-1'],
   sudo: [true, false],
   adopt: [true],
+  homes: [true],
+  login: ['alice'],
+  users: [['alice']],
+  install: [['sudo'], []],
   foreign: ['adopt', 'release'],
   home: ['keep', 'remove'],
   lines: [

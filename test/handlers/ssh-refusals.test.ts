@@ -46,7 +46,7 @@ const github = (kind: Parameters<typeof fail>[0], why: string): Around => ({
   github: { keys: async () => fail(kind, { what: 'no keys', why, next: 'as GitHub says' }) },
 });
 const nodes = (failure: Parameters<typeof fail>): Around => ({
-  nodes: { ...around(access()).nodes!, users: async () => fail(...failure) },
+  nodes: { ...around(access()).nodes!, accounts: async () => fail(...failure) },
 });
 const ssh = (change: object): Around => ({ defaults: { ...defaults, ssh: { ...defaults.ssh, ...change } } });
 const ask = { person: '@alice', vmid: '103' };

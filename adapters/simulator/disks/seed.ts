@@ -197,7 +197,10 @@ function entries(facts: SeedFacts): Entry[] {
   const programs = TEMPLATE_PROGRAMS[facts.template ?? ''] ?? ALL_PROGRAMS;
   for (const path of programs) all.push(file(path, programContent(path), born, 0o755));
   if (programs.includes('usr/bin/sudo'))
-    all.push(folder('etc/sudoers.d', 0o750), file('etc/sudoers.d/README', '# files here are read by sudo\n', born, 0o440));
+    all.push(
+      folder('etc/sudoers.d', 0o750),
+      file('etc/sudoers.d/README', '# files here are read by sudo\n', born, 0o440),
+    );
   if (hostname === 'proxy') all.push(...proxyEntries(nginxConfigAt(revision), since, born));
   else all.push(file('etc/nginx/nginx.conf', nginxConfigAt(revision), since));
   all.push(

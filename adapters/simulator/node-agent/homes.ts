@@ -1,4 +1,12 @@
-import { addAccount, type ContainerAccount, HOME_OWNERS, type NewAccount, NO_HOME, removeAccount, usersOf } from './accounts.ts';
+import {
+  addAccount,
+  type ContainerAccount,
+  HOME_OWNERS,
+  type NewAccount,
+  NO_HOME,
+  removeAccount,
+  usersOf,
+} from './accounts.ts';
 import { fault } from './answer.ts';
 import type { AgentCall } from './call.ts';
 import { fixedScript, type RunningContainer } from './running-container.ts';
@@ -38,7 +46,12 @@ export function chooseHome(inside: RunningContainer, name: string, users: readon
   return { path, uid: undefined, taken: path === usual ? null : usual };
 }
 
-export function addAccountWithHome(inside: RunningContainer, account: Omit<NewAccount, 'home'>, what: string, call: AgentCall): void {
+export function addAccountWithHome(
+  inside: RunningContainer,
+  account: Omit<NewAccount, 'home'>,
+  what: string,
+  call: AgentCall,
+): void {
   const { name, gecos, shell } = account;
   const now = call.agent.now();
   function add(home: string, options: readonly string[] = [], ids: Pick<NewAccount, 'uid' | 'above'> = {}): void {

@@ -71,13 +71,23 @@ interface PrepareArgs {
 function installNeeds(inside: RunningContainer, needs: readonly Need[], what: string, { agent }: AgentCall): string[] {
   const manager =
     readSshd(inside, []).manager ??
-    fault('conflict', what, `it lacks ${needs.join(' ')}, and has none of apt, dnf and apk`, 'install that in it by hand');
+    fault(
+      'conflict',
+      what,
+      `it lacks ${needs.join(' ')}, and has none of apt, dnf and apk`,
+      'install that in it by hand',
+    );
   const packages = needs.map((need) => manager[need]);
   inside.run(fixedScript('install', ...packages), '', () => {
     const trouble = agent.world.guest(inside.vmid)?.installTrouble;
     if (trouble) {
       const [why, next] = TROUBLES[trouble];
-      fault('refused', what, `${packages.join(', ')} could not be installed, since ${why}`, `${next}, then ask for the access again`);
+      fault(
+        'refused',
+        what,
+        `${packages.join(', ')} could not be installed, since ${why}`,
+        `${next}, then ask for the access again`,
+      );
     }
     // Rocky 9 has an sshd that reads the end of a key only in local time.
     const version = manager.name === 'dnf' ? 'OpenSSH_8.7p1\n' : 'OpenSSH_10.0p2\n';
@@ -90,7 +100,12 @@ function installNeeds(inside: RunningContainer, needs: readonly Need[], what: st
 function prepare(args: PrepareArgs, call: AgentCall): object {
   const { vmid, install } = args;
   if (install.includes('sudo') && !call.config.sudo)
-    fault('forbidden', 'nothing was done', 'this node does not allow sudo for people', 'set sudo to true in /etc/bascule-node.json');
+    fault(
+      'forbidden',
+      'nothing was done',
+      'this node does not allow sudo for people',
+      'set sudo to true in /etc/bascule-node.json',
+    );
   const inside = new RunningContainer(call, vmid, args.mac);
   const what = `${inside.label} is not ready for SSH access`;
   const { missing, port, runs, obstacles } = readSshd(inside, args.users);
@@ -102,7 +117,12 @@ function prepare(args: PrepareArgs, call: AgentCall): object {
   const changed = installed.length > 0 || !runs;
   if (changed) call.agent.happened('ct.ssh.prepare', vmid);
   if (args.port !== undefined && args.port !== port)
-    fault('conflict', what, `its sshd listens on port ${port}, and port ${args.port} was approved`, 'ask for the access again');
+    fault(
+      'conflict',
+      what,
+      `its sshd listens on port ${port}, and port ${args.port} was approved`,
+      'ask for the access again',
+    );
   for (const { why, next } of obstacles) fault('conflict', what, why, `inside the ${inside.noun}, ${next}`);
   return { vmid, installed, started: !runs, changed, port, doubts: [] };
 }

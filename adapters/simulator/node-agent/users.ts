@@ -3,10 +3,10 @@ import { badInput, fault, visibleBytes } from './answer.ts';
 import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
 import { guestLabelOf } from './guest.ts';
+import { addAccountWithHome, isPlaceholder, keepsUids, reserveUid, strayHomes } from './homes.ts';
 import { expiryInUtc, mustSupportExpiry } from './key-expiry.ts';
 import { keyFacts } from './key-lines.ts';
 import { readKeyFileAsUser } from './keys.ts';
-import { addAccountWithHome, isPlaceholder, keepsUids, reserveUid, strayHomes } from './homes.ts';
 import { fixedScript, RunningContainer } from './running-container.ts';
 import { loginFacts } from './sshd.ts';
 import { strictTroubles } from './strict-modes.ts';
@@ -208,7 +208,12 @@ function ctUserRemove(args: RemoveArgs, call: AgentCall): object {
 const userFields = { vmid: field.aVmid, user: field.aUser };
 
 export const userVerbs: AgentVerbs = {
-  'ct.users': defineVerb({ vms: true, needs: { vmid: field.aVmid }, may: { homes: field.aFlag, login: field.aUser }, run: ctUsers }),
+  'ct.users': defineVerb({
+    vms: true,
+    needs: { vmid: field.aVmid },
+    may: { homes: field.aFlag, login: field.aUser },
+    run: ctUsers,
+  }),
   'ct.user.ensure': defineVerb({
     vms: true,
     needs: { ...userFields, marker: field.aMarker, sudo: field.aFlag },

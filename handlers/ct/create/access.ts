@@ -3,7 +3,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/kept-records.ts';
 import { isNodeCall, type PlannedStep, type PlanRisk } from '../../../src/core/plan.ts';
 import { countOf } from '../../../src/core/text/format.ts';
-import { noExpiryRisks, requireTimeLimit } from '../../options/time-limits.ts';
+import { durationAsTyped, noExpiryRisks, requireTimeLimit } from '../../options/time-limits.ts';
 import {
   describeGithubKey,
   fetchLinkedKeys,
@@ -147,7 +147,6 @@ export interface PlannedContainer {
   readonly ip: string | undefined;
 }
 
-/** Accounts and keys are gone with the container when its create is undone; jump host and records need an undo of their own. */
 export function initialAccessSteps(
   { people, sudo, timeLimit, jump, oldGrants }: InitialAccess,
   guest: PlannedContainer,
@@ -173,15 +172,14 @@ export function initialAccessSteps(
     };
     const oldGrant = oldGrants.find(({ vmid, user }) => vmid === guest.vmid && user === person.user);
     const suffix = people.length > 1 ? person.user : undefined;
-    return grantSteps(access, { suffix, before: oldGrant }).map(undoneWithContainer);
+    return grantSteps(access, { suffix, before: oldGrant });
   });
 }
 
-/** A step inside the container needs no undo of its own: undoing the create removes what it did. */
+/** Undoing the create removes what a step did inside the container. The jump host and the records have their own undo. */
 export function undoneWithContainer(step: PlannedStep): PlannedStep {
   if (!isNodeCall(step.call) || !step.call.verb.startsWith('ct.')) return step;
-  const { undo: _, ...rest } = step;
-  return { ...rest, goesWith: 'create' };
+  return { ...step, goesWith: 'create' };
 }
 
 /** These go into the fingerprint: who gets access, with which keys, for how long, through which jump host. */
@@ -192,4 +190,13 @@ export function initialAccessIntent({ people, sudo, timeLimit, jump }: InitialAc
     leaseSeconds: Number.isFinite(timeLimit) ? timeLimit : null,
     jump: jump ? { ...jump } : null,
   };
+}
+
+/** Writes the commands that ask for the same access once the container is there. */
+export function grantAgainCommands(
+  { people, sudo, leaseSeconds }: InitialAccessIntent,
+  vmid: number,
+): readonly string[] {
+  const expires = leaseSeconds === null ? 'never' : durationAsTyped(leaseSeconds);
+  return people.map(({ id }) => `ssh grant person:${id} vmid:${vmid} expires:${expires}${sudo ? ' sudo:yes' : ''}`);
 }

@@ -62,7 +62,7 @@ function whyJobCannotTake(job: BackupJob, { node }: NewContainer): string | unde
 }
 
 /**
- * Joining is the last step, since a job fails on a vmid that has no guest. When it fails, the container is finished all
+ * Joining comes late, since a job fails on a vmid that has no guest. When it fails, the container is finished all
  * the same and stays. When the container is undone, Proxmox takes it out of the job as well.
  */
 async function planJoining(

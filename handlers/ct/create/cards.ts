@@ -6,8 +6,11 @@ import { cardText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB, formatWholeDuration } from '../../../src/core/text/format.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { resultCard } from '../../cards/change-cards.ts';
-import { durationAsTyped, fullDateMoment } from '../../options/time-limits.ts';
-import { JUMP_LATER } from './access.ts';
+import { fullDateMoment } from '../../options/time-limits.ts';
+import { sshLoginLine } from '../../ssh/grants/key-lines.ts';
+import { nameSshNeeds } from '../../ssh/grants/prepare-step.ts';
+import { LOGIN_IN_DOUBT } from '../../ssh/grants/readiness.ts';
+import { grantAgainCommands, JUMP_LATER } from './access.ts';
 import type { CtCreateIntent, InitialAccessIntent, RedundancyIntent } from './intent.ts';
 import {
   addressInTitle,
@@ -15,6 +18,7 @@ import {
   describePlannedAddresses,
   networkDetailLines,
 } from './network-lines.ts';
+import { loginSeenBy } from './ssh-readiness.ts';
 
 /** These are the cards of `ct create`: the plan that people approve, and the result. */
 
@@ -85,8 +89,10 @@ function describeAccess(plan: CreatePlan): { readonly lines: readonly string[]; 
   let terms = leaseSeconds === null ? 'with NO END' : formatWholeDuration(leaseSeconds);
   if (sudo) terms += ', with sudo';
   terms += jump ? ` via jump host ${jump.node}` : ', WITHOUT a jump host';
+  const lines = [`SSH access for ${names}: ${terms}.`];
+  if (plan.intent.installs) lines.push(`Installs ${nameSshNeeds(plan.intent.installs)}, if missing.`);
   return {
-    lines: [`SSH access for ${names}: ${terms}.`],
+    lines,
     details: people.flatMap(({ user, keys }) => keys.map((key) => `Key of ${user}: ${key}`)),
   };
 }
@@ -113,7 +119,13 @@ export function ctCreateResult(plan: CreatePlan, run: RunRecord): Card {
     );
   }
   const { ip, isLacking, lines } = describeAddressOutcome(intent, run);
-  const misfits = plan.risks.filter(({ code }) => code.endsWith('-fits-no-network')).map(({ says }) => says);
+  const { sshPort, doubts } = loginSeenBy(run);
+  const misfits = [
+    ...plan.risks
+      .filter(({ code }) => code.endsWith('-fits-no-network') || code === LOGIN_IN_DOUBT)
+      .map(({ says }) => says),
+    ...doubts.map((why) => `The login may not work: ${why}.`),
+  ];
   let card = resultCard(resultTitle(intent, run), run, [
     ...lines,
     ...misfits,
@@ -122,14 +134,16 @@ export function ctCreateResult(plan: CreatePlan, run: RunRecord): Card {
   ]);
   if (isLacking || misfits.length > 0) card = { ...card, tone: 'warning' };
   if (!access || ip === undefined) return { ...card, details };
-  return { ...card, code: access.people.map(({ user }) => loginLine(user, access, ip)), details };
+  return {
+    ...card,
+    code: access.people.map(({ user }) => sshLoginLine(user, ip, sshPort, jumpHostOf(access))),
+    details,
+  };
 }
 
 function jumpLaterLines({ intent: { access, vmid }, risks }: CreatePlan): readonly string[] {
   if (!access || !risks.some(({ code }) => code === JUMP_LATER)) return [];
-  const expires = access.leaseSeconds === null ? 'never' : durationAsTyped(access.leaseSeconds);
-  const terms = `vmid:${vmid} expires:${expires}${access.sudo ? ' sudo:yes' : ''}`;
-  return access.people.map(({ id }) => `For access via the jump host: {root}ssh grant person:${id} ${terms}`);
+  return grantAgainCommands(access, vmid).map((command) => `For access via the jump host: {root}${command}`);
 }
 
 function resultTitle(intent: CtCreateIntent, run: RunRecord): string {
@@ -163,9 +177,8 @@ function accessLine(
   return cardText`${names} can log in ${until}${withSudo}. Open sessions are not closed then.`;
 }
 
-function loginLine(user: string, { jump }: InitialAccessIntent, ip: string): string {
-  const login = `${user}@${ip}`;
-  if (!jump) return `ssh ${login}`;
+function jumpHostOf({ jump }: InitialAccessIntent): string | undefined {
+  if (!jump) return undefined;
   const port = jump.port === 22 ? '' : `:${jump.port}`;
-  return `ssh -J ${jump.account}@${jump.host}${port} ${login}`;
+  return `${jump.account}@${jump.host}${port}`;
 }

@@ -1,3 +1,4 @@
+import type { SshNeed } from '../../../src/core/guest-logins.ts';
 import type { ThroughNodeIntent } from '../../backup/job-changes/steps.ts';
 
 /** This is everything that people approve of a new container. It is stored with the plan, so its names stay. */
@@ -31,6 +32,8 @@ export type CtCreateIntent = ThroughNodeIntent &
     readonly schedule: string | null;
     readonly mac: string | null;
     readonly access: InitialAccessIntent | null;
+    /** What is installed for that access, if the template lacks it. */
+    readonly installs?: readonly SshNeed[];
     /** The time zone in which the result shows the end of the access. */
     readonly zone: string;
     readonly docker: boolean;

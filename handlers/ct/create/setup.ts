@@ -6,13 +6,16 @@ import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
 import {
+  grantAgainCommands,
   type InitialAccess,
   type InitialAccessRequest,
+  initialAccessIntent,
   initialAccessSteps,
   type PlannedContainer,
   undoneWithContainer,
 } from './access.ts';
 import type { SetupScriptIntent } from './intent.ts';
+import { prepareContainerSteps, type TemplateReadiness } from './ssh-readiness.ts';
 
 /** These steps need SSH access to the node of a new container: the features for Docker, and a script of the config. */
 
@@ -137,15 +140,23 @@ export function optionsNeedingSsh(
 export function containerSetupSteps(
   docker: boolean,
   setup: ContainerSetupScript | undefined,
-  access: InitialAccess | undefined,
+  access: (InitialAccess & { readonly readiness: TemplateReadiness }) | undefined,
   guest: PlannedContainer,
+  root: string,
 ) {
   const beforeStart = docker ? [dockerStep(guest)] : [];
-  const accounts = access ? initialAccessSteps(access, guest) : [];
   const script = setup ? [setupStep(setup, guest)] : [];
-  // With sudo the script comes first, since a template without sudo gets it from there.
-  if (access?.sudo) return { beforeStart, afterStart: [...script, ...accounts] };
-  return { beforeStart, afterStart: [...accounts, ...script] };
+  if (!access) return { beforeStart, afterStart: script };
+  const again = grantAgainCommands(initialAccessIntent(access), guest.vmid).map((command) => `Then: ${root}${command}`);
+  const sparesRest = [`CT ${guest.vmid} ${guest.name} was created and runs, WITHOUT SSH access.`, ...again].join('\n');
+  const asAddition = (step: PlannedStep): PlannedStep => ({ ...undoneWithContainer(step), sparesRest });
+  const prepare = prepareContainerSteps(access.readiness, access, guest).map(asAddition);
+  const accounts = [...prepare, ...initialAccessSteps(access, guest).map(asAddition)];
+  // Where something may have to be installed the script comes first, since it may do that, or name the package sources.
+  if (!setup || access.sudo || access.readiness.isLacking) return { beforeStart, afterStart: [...script, ...accounts] };
+  // Otherwise it may count on the accounts. It may also change sshd, which is therefore checked once more.
+  const check = prepare.map((step) => ({ ...step, name: 'check sshd', says: `Checking sshd in CT ${guest.vmid}` }));
+  return { beforeStart, afterStart: [...accounts, ...script, ...check] };
 }
 
 export const setupScriptIntent = ({ name, sha256, bytes }: ContainerSetupScript): SetupScriptIntent => ({

@@ -1,5 +1,5 @@
 import type { Guest } from '../../../src/core/cluster.ts';
-import type { CtUser, NodeReader } from '../../../src/core/nodes.ts';
+import type { CtUser, GuestAccounts, NodeReader } from '../../../src/core/nodes.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { allowsVm, assertVmAllowed } from '../../../src/core/vm-allowance.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
@@ -10,6 +10,11 @@ import { kindAndVmid } from '../grants/granted-guest.ts';
 export async function readGuestAccounts(guest: Guest, nodes: NodeReader): Promise<readonly CtUser[]> {
   await assertVmAllowed(nodes, guest, `The accounts of ${kindAndVmid(guest)} were not read`);
   return nodes.users(guest.node, guest.vmid);
+}
+
+export async function readAccountsAndHomes(guest: Guest, nodes: NodeReader): Promise<GuestAccounts> {
+  await assertVmAllowed(nodes, guest, `The accounts of ${kindAndVmid(guest)} were not read`);
+  return nodes.accounts(guest.node, guest.vmid);
 }
 
 /** Says why the accounts of a running VM are out of reach now. */

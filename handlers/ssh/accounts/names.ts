@@ -1,4 +1,5 @@
 import { fail } from '../../../src/core/failure.ts';
+import { isPlaceholderName } from '../../../src/core/guest-logins.ts';
 
 /**
  * These are accounts and groups of Debian, Ubuntu and Red Hat. Groups count too, because useradd makes a group with the
@@ -22,7 +23,8 @@ export function whyNotAccountName(name: string): string | undefined {
   if (/^[0-9-]/.test(name)) return `${name} begins with ${name.charAt(0)}, and an account begins with a letter or _`;
   if (!VALID_NAME.test(name)) return 'an account name has lower-case letters, digits, _ and -';
   if (!/[a-z]/.test(name)) return `${name} has no letter`;
-  if (SYSTEM_NAMES.has(name) || name.startsWith('systemd')) return `${name} is an account or group of the system`;
+  if (SYSTEM_NAMES.has(name) || name.startsWith('systemd') || isPlaceholderName(name))
+    return `${name} is an account or group of the system`;
   return undefined;
 }
 

@@ -9,6 +9,7 @@ import { countOf } from '../../../src/core/text/format.ts';
 import { findCurrentAddress } from '../../guest/current-address.ts';
 import { containerOrVm, execInGuest, startGuestCommand } from '../grants/granted-guest.ts';
 import { grantMarker } from '../grants/key-lines.ts';
+import { LOGIN_IN_DOUBT } from '../grants/readiness.ts';
 
 /** These functions check what a grant needs of its container: an identity, a route to it, and a usable account. */
 
@@ -141,7 +142,7 @@ export function checkExistingAccount(
   risks.push(...foreignKeyRisks(user, keys, before));
   if (user.troubles.length > 0)
     risks.push({
-      code: 'keys-may-not-work',
+      code: LOGIN_IN_DOUBT,
       says: `The keys of ${user.name} may not work: ${user.troubles.join('; ')}.`,
     });
   return { user, risks };

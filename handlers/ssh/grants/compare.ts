@@ -13,9 +13,10 @@ import { grantMarker, toPlannedGrant } from './steps.ts';
  * - `foreign`: a line is not the bot's. It is reported and never changed.
  * - `ended`: the access has ended, and lines are left.
  * - `gone`: the granted container is gone.
+ * - `home`: the home of a former account is somebody else's, or may become so.
  * - `unseen`: it could not be checked.
  */
-export type AccessFindingKind = 'lost' | 'wrong' | 'unknown' | 'foreign' | 'ended' | 'gone' | 'unseen';
+export type AccessFindingKind = 'lost' | 'wrong' | 'unknown' | 'foreign' | 'ended' | 'gone' | 'home' | 'unseen';
 
 export interface AccessFinding {
   readonly kind: AccessFindingKind;

@@ -13,6 +13,8 @@ export type GrantIntent = SshRouteIntent & {
   readonly lease?: number;
   readonly until?: string;
   readonly zone?: string;
+  /** The port of its sshd, unless that is 22. */
+  readonly port?: number;
   readonly account?: 'is there' | 'new';
   /** The container is stopped, and gets the keys once it runs. */
   readonly waits?: true;

@@ -69,13 +69,31 @@ export function containerKeyLines(access: Pick<KeyLineFields, 'id' | 'lines' | '
   return access.lines.map((key) => authorizedKeysLine(key, { ends: access.ends, marker: grantMarker(access) }));
 }
 
-/** Writes address and port of a container's sshd: `10.1.0.103:22`, `[fd00::103]:22`. */
-export const sshTarget = (address: string): string => (address.includes(':') ? `[${address}]:22` : `${address}:22`);
+export const SSH_PORT = 22;
+
+/** Writes address and port of a guest's sshd: `10.1.0.103:22`, `[fd00::103]:22`. */
+export const sshTarget = (address: string, port = SSH_PORT): string =>
+  address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+
+/** The usual port is left out of records and intents, so that they stay as earlier versions wrote them. */
+export const sshPortField = (port: number): { readonly port?: number } => (port === SSH_PORT ? {} : { port });
+
+export function withSshPort(access: PlannedGrant, port: number): PlannedGrant {
+  return access.jump ? { ...access, jump: { ...access.jump, ...sshPortField(port) } } : access;
+}
+
+/** Writes the command that logs in. `through` is the jump host, as `-J` takes it. */
+export function sshLoginLine(user: string, address: string, port = SSH_PORT, through?: string): string {
+  const words = ['ssh'];
+  if (through !== undefined) words.push('-J', through);
+  if (port !== SSH_PORT) words.push('-p', String(port));
+  return [...words, `${user}@${address}`].join(' ');
+}
 
 export function jumpKeyLines(access: KeyLineFields): readonly string[] {
   const { jump, ends = { until: NO_END_STAMP } } = access;
   if (!jump) return [];
-  const options = ['restrict', 'port-forwarding', `permitopen="${sshTarget(jump.address)}"`];
+  const options = ['restrict', 'port-forwarding', `permitopen="${sshTarget(jump.address, jump.port)}"`];
   return access.lines.map((key) => authorizedKeysLine(key, { ends, marker: jumpMarker(access), options }));
 }
 

@@ -33,8 +33,10 @@ import { findGrantee, withGithubLink } from './first-access.ts';
 import { grantTypeField, startGuestCommand } from './granted-guest.ts';
 import type { GrantIntent, SshRouteIntent } from './intent.ts';
 import { leasedJumpAddressRisk } from './jump-address.ts';
+import { sshPortField, withSshPort } from './key-lines.ts';
 import { type AccessReaders, canReachJumpHost } from './plan-revoke.ts';
 import { dequeueAccessStep, queueAccessStep, readQueuedAccess } from './queue.ts';
+import { planLoginReadiness } from './readiness.ts';
 import {
   accessEndAfter,
   grantReservation,
@@ -163,24 +165,31 @@ async function planForNow(
 ): Promise<PlanBody<GrantIntent>> {
   const { guest, access, before, sameGuestGrant, keepJump, what, who } = facts;
   const { nodes, kept, root } = context;
-  const users = await nodes.users(guest.node, guest.vmid);
+  const accounts = await nodes.accounts(guest.node, guest.vmid, access.user);
   const { user, risks } = checkExistingAccount(
-    users,
+    accounts.users,
     access.user,
     { guest, person: who.id, keys: access.fingerprints, sudo: access.sudo, before: sameGuestGrant },
     what,
     root,
   );
-  const steps = [...grantSteps(access, { account: user, adopt: user && !user.ours, before, keepJump })];
+  const intent = grantIntent(facts, context);
+  const ready = await planLoginReadiness({ access, address: intent.address, what }, accounts, context);
+  const steps = [
+    ...ready.steps,
+    ...grantSteps(withSshPort(access, ready.port), { account: user, adopt: user && !user.ours, before, keepJump }),
+  ];
   await dryRunAccessSteps(steps, user !== undefined, nodes, what);
   const queued = await readQueuedAccess(kept, access);
   if (queued) steps.push(dequeueAccessStep(access, queued, 'queue'));
+  const common = commonPlanFields(facts, context);
   return {
-    ...commonPlanFields(facts, context),
+    ...common,
+    observations: [...common.observations, ...ready.observations],
     title: `Give SSH access: ${who.name} to ${guestLabel(guest)} ${describeAccessLength(timeLimitSeconds(access))}`,
-    intent: { ...grantIntent(facts, context), account: user ? 'is there' : 'new' },
+    intent: { ...intent, ...sshPortField(ready.port), account: user ? 'is there' : 'new' },
     guards: [...facts.guards, runningGuard],
-    risks: [...grantRisks(facts), ...risks],
+    risks: [...grantRisks(facts), ...ready.risks, ...risks],
     steps,
   };
 }
@@ -196,10 +205,13 @@ export async function dryRunAccessSteps(
   what: string,
 ): Promise<void> {
   const calls = steps.map(({ call }) => call).filter((call): call is NodeCall => isNodeCall(call));
+  const installsSudo = calls.some(({ args: { install } }) => Array.isArray(install) && install.includes('sudo'));
   for (const call of calls) {
     // The node program looks for the account whose keys it would write, and would not find a new one yet.
     if (call.verb === 'ct.keys.set' && !accountExists) continue;
-    await withRefusalTitle(what, () => nodes.dryRun(call));
+    // Nor would it find a sudo that is still to be installed. That step asks whether the node allows sudo.
+    const args = call.verb === 'ct.user.ensure' && installsSudo ? { ...call.args, sudo: false } : call.args;
+    await withRefusalTitle(what, () => nodes.dryRun({ ...call, args }));
   }
 }
 

@@ -12,8 +12,10 @@ import { assertRunsForAccountChange, checkExistingAccount, requireMacAddress } f
 import { lookUpGrantedKeys, shortKeyType } from '../github/key-changes.ts';
 import { containerOrVm, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
 import type { GrantIntent } from './intent.ts';
+import { sshPortField, withSshPort } from './key-lines.ts';
 import { dryRunAccessSteps, findUnreachableJumpHost, readGrant, sshRouteIntent } from './plan-grant.ts';
 import { dequeueAccessStep, type QueuedAccess, queuedAccessSchema } from './queue.ts';
+import { planLoginReadiness } from './readiness.ts';
 import { revokedGuestLabel } from './revoke-lines.ts';
 import { grantReservation, grantSteps, toPlannedGrant } from './steps.ts';
 
@@ -111,11 +113,19 @@ async function planCarryOut(
     sudo: grant.sudo,
     before: sameGuestGrant,
   };
-  const users = await nodes.users(guest.node, guest.vmid);
-  const { user, risks } = checkExistingAccount(users, grant.user, requirements, what, root);
+  const accounts = await nodes.accounts(guest.node, guest.vmid, grant.user);
+  const { user, risks } = checkExistingAccount(accounts.users, grant.user, requirements, what, root);
   const access = toPlannedGrant({ ...grant, ...keys, id: sameGuestGrant?.id ?? grant.id }, guest.node);
   const keepJump = grant.jump === undefined && (await findUnreachableJumpHost(sameGuestGrant, context)) !== undefined;
-  const steps = grantSteps(access, { account: user, adopt: user && !user.ours, before, keepJump });
+  const ready = await planLoginReadiness(
+    { access, address: grant.jump?.address, isUnattended: true, what },
+    accounts,
+    context,
+  );
+  const steps = [
+    ...ready.steps,
+    ...grantSteps(withSshPort(access, ready.port), { account: user, adopt: user && !user.ours, before, keepJump }),
+  ];
   await dryRunAccessSteps(steps, user !== undefined, nodes, what);
   const minutesLeft = Math.floor(toSeconds(parseStamp(grant.until ?? '') - clock.now()) / MINUTE);
   const observations = Number.isFinite(minutesLeft) ? [{ label: 'Time left', value: `${minutesLeft} min` }] : [];
@@ -125,14 +135,15 @@ async function planCarryOut(
     ...base,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
     title: `Give SSH access: ${grant.person} to ${guestLabel(guest)}, which runs now`,
-    risks: [...base.risks, ...keyRisks, ...risks],
+    risks: [...base.risks, ...keyRisks, ...ready.risks, ...risks],
     intent: {
       ...queuedGrantIntent({ ...grant, ...keys }, guest),
       account: user ? 'is there' : 'new',
       ...sshRouteIntent(route, defaults),
+      ...sshPortField(ready.port),
       zone,
     },
-    observations,
+    observations: [...observations, ...ready.observations],
     steps: [...steps, dequeueAccessStep(grant, entry, 'queue')],
   };
 }

@@ -15,6 +15,7 @@ import {
   toGrantRecord,
   toPlannedGrant,
 } from './key-lines.ts';
+import { withPlaceholder } from './placeholders.ts';
 
 export { linuxAccountName, whyNotAccountName } from '../accounts/names.ts';
 export * from './key-lines.ts';
@@ -199,6 +200,8 @@ export interface RevokeStepOptions extends AccessStepOptions {
   readonly account: Pick<CtUser, 'ours'> | 'gone' | undefined;
   /** Whether the account is removed. */
   readonly remove: boolean;
+  /** All accounts of the guest, if its node's program would free the uid of one that it removes. */
+  readonly usersOfOldProgram?: readonly CtUser[] | undefined;
   /** Whether the record stays, because not everything can be reached now. */
   readonly keepEntry?: boolean;
   /** The jump host cannot be reached now. */
@@ -250,12 +253,11 @@ function revokeAccountSteps(
     }),
   ];
   if (options.remove) {
-    steps.push(
-      nodeProgramStep(removeUserCall(access, madeByHand), {
-        name: stepName('account', options),
-        says: `Removing ${label}; its home folder stays`,
-      }),
-    );
+    const removal = nodeProgramStep(removeUserCall(access, madeByHand), {
+      name: stepName('account', options),
+      says: `Removing ${label}; its home folder stays`,
+    });
+    steps.push(...withPlaceholder(removal, access, options.usersOfOldProgram ?? []));
   } else if (access.sudo) {
     steps.push(
       nodeProgramStep(ensureUserCall(access, false, madeByHand), {

@@ -1,5 +1,6 @@
 import { type Effect, filePathIn, type NodeCall } from '../effects.ts';
 import { fail } from '../failure.ts';
+import { isPlaceholderName } from '../guest-logins.ts';
 import { asText, type Json } from '../json.ts';
 import { accessChangeByAccount, accessChangeByKeys } from './access-changes.ts';
 import type { PlanChange } from './change.ts';
@@ -40,6 +41,12 @@ function siteScriptChanges(call: NodeCall): readonly PlanChange[] {
   return [{ ...guestOf(call), kind: 'run-script' }];
 }
 
+/** A placeholder is added where access ends, and removed where it is given again. */
+function accountChanges(call: NodeCall, how: 'give' | 'end'): readonly PlanChange[] {
+  const opposite = how === 'give' ? 'end' : 'give';
+  return [{ ...guestOf(call), kind: 'access', how: isPlaceholderName(asText(call.args['user'])) ? opposite : how }];
+}
+
 const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effect) => readonly PlanChange[]>> = {
   'ceph.noout': ({ args }) => [{ kind: 'ceph-noout', enable: args['on'] === true }],
   'ct.detach': (call) => [{ ...guestOf(call), kind: 'configure', values: {} }],
@@ -55,11 +62,10 @@ const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effec
     },
   ],
   'ct.script': (call) => [{ ...guestOf(call), kind: 'run-script' }],
+  'ct.ssh.prepare': (call) => [{ ...guestOf(call), kind: 'access', how: 'give' }],
   'ct.unlock': (call) => [{ ...guestOf(call), kind: 'unlock' }],
-  'ct.user.ensure': (call, undoCall) => [
-    { ...guestOf(call), kind: 'access', how: accessChangeByAccount(call, undoCall) },
-  ],
-  'ct.user.remove': (call) => [{ ...guestOf(call), kind: 'access', how: 'end' }],
+  'ct.user.ensure': (call, undoCall) => accountChanges(call, accessChangeByAccount(call, undoCall)),
+  'ct.user.remove': (call) => accountChanges(call, 'end'),
   'file.restore': fileRestoreChanges,
   'file.undo': (call) => [{ ...guestOf(call), kind: 'undo-file', run: asText(call.args['run']) }],
   'file.unpack': fileRestoreChanges,

@@ -175,22 +175,22 @@ describe('ct create with people, Docker and a script', () => {
     const names = async (given: Readonly<Record<string, string>>) =>
       (await create(given)).steps.map(({ name }) => name);
     expect(await names({ ...rich, person: 'alice' })).toEqual([
-      ...['create', 'features', 'start', 'replicate', 'setup', 'account', 'keys', 'jump', 'book', 'backup-job'],
+      ...['create', 'features', 'start', 'replicate', 'setup', 'backup-job'],
+      ...['prepare', 'account', 'keys', 'jump', 'book'],
     ]);
     expect(await names({ ...rich, person: 'alice', sudo: 'no' })).toEqual([
-      ...['create', 'features', 'start', 'replicate', 'account', 'keys', 'jump', 'book', 'setup', 'backup-job'],
+      ...['create', 'features', 'start', 'replicate', 'backup-job'],
+      ...['prepare', 'account', 'keys', 'jump', 'book', 'setup', 'check sshd'],
     ]);
-    expect((await names(rich)).slice(5)).toEqual([
+    expect((await names(rich)).slice(7)).toEqual([
       ...['account alice', 'keys alice', 'jump alice', 'book alice', 'account bob', 'keys bob', 'jump bob', 'book bob'],
-      'backup-job',
     ]);
   });
 
   test('what is inside goes with the container; the way in and the book are taken back by themselves', async () => {
     const { steps } = await create({ ...rich, person: 'alice' });
     const gone = steps.filter(({ goesWith }) => goesWith === 'create');
-    expect(gone.map(({ name }) => name)).toEqual(['features', 'setup', 'account', 'keys', 'backup-job']);
-    expect(gone.every(({ undo }) => undo === undefined)).toBe(true);
+    expect(gone.map(({ name }) => name)).toEqual(['features', 'setup', 'backup-job', 'prepare', 'account', 'keys']);
     const jump = steps.find(({ name }) => name === 'jump')!;
     expect(jump.undo?.[0]?.call).toMatchObject({ verb: 'jump.keys.set', args: { lines: [] } });
     expect(steps.find(({ name }) => name === 'book')?.undo?.[0]?.call).toMatchObject({ shelf: 'grants', value: null });

@@ -1,6 +1,17 @@
 import { fail } from '../../../src/core/failure.ts';
+import type { LoginFacts } from '../../../src/core/guest-logins.ts';
 import type { NodeReader, QuorumFacts, ZfsSnapshot, ZfsSnapshots } from '../../../src/core/nodes.ts';
 import { NOW } from './fake-cluster-reader.ts';
+
+export const READY_FOR_LOGIN: LoginFacts = {
+  missing: [],
+  manager: 'apt-get',
+  listens: [{ address: '::', port: 22 }],
+  futurePort: 22,
+  sudoIgnores: false,
+  obstacles: [],
+  home: { path: '/home/alice-hub', former: false },
+};
 
 /** Nodes that answer what a test gives; everything else is a mistake of the test. Nodes that are not named have no access. */
 export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeReader, 'has'>> = {}): NodeReader {
@@ -16,6 +27,12 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
   return {
     zfsSnapshots: missing('zfsSnapshots'),
     users: missing('users'),
+    accounts: async (node, vmid) => ({
+      users: await (answers.users ?? missing('users'))(node, vmid),
+      homes: [],
+      login: READY_FOR_LOGIN,
+    }),
+    accessSupport: async () => 'installs',
     jumpKeys: missing('jumpKeys'),
     quorumFacts: missing('quorumFacts'),
     systemFacts: missing('systemFacts'),

@@ -1,0 +1,45 @@
+import type { AccessSupport, SshNeed } from '../../../src/core/guest-logins.ts';
+import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
+import { MINUTE } from '../../../src/core/time-units.ts';
+import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
+import { kindAndVmid } from './granted-guest.ts';
+import type { PlannedGrant } from './key-lines.ts';
+
+const NEED_NAMES: Readonly<Record<SshNeed, string>> = {
+  accounts: 'useradd',
+  sshd: 'the SSH server (sshd)',
+  sudo: 'sudo',
+};
+
+export const nameSshNeeds = (needs: readonly SshNeed[]): string =>
+  needs
+    .map((need) => NEED_NAMES[need])
+    .join(', ')
+    .replace(/, (?=[^,]*$)/, ' and ');
+
+export function howToAllowInstalls(support: AccessSupport, node: string): string {
+  const update = support === 'old' ? 'runs bascule node update, and ' : '';
+  return `an admin ${update}adds ct.ssh.prepare to verbs in /etc/bascule-node.json on ${node}`;
+}
+
+interface Preparation {
+  readonly says: string;
+  readonly users: readonly string[];
+  /** The node installs those that are missing. With `sshd` it also starts one that does not run. */
+  readonly install: readonly SshNeed[];
+  /** The port on which sshd must listen afterwards. Without it, any will do. */
+  readonly port: number | undefined;
+}
+
+/** The step installs and starts what SSH access needs, and fails unless sshd would then let these accounts in. */
+export function prepareSshStep(
+  guest: Pick<PlannedGrant, 'cluster' | 'node' | 'vmid' | 'identity' | 'type'>,
+  { says, users, install, port }: Preparation,
+): PlannedStep {
+  const { cluster, node, vmid, identity } = guest;
+  const args = { vmid, mac: identity, users, install, ...(port !== undefined && { port }) };
+  // The node waits for the guest's start and network, and then gives the package manager ten minutes.
+  const call: NodeCall = { cluster, node, verb: 'ct.ssh.prepare', args, seconds: 16 * MINUTE };
+  const stays = `What was installed or started in ${kindAndVmid(guest)} for SSH access stays.`;
+  return { ...nodeProgramStep(call, { name: 'prepare', says }), stays };
+}

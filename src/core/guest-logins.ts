@@ -1,0 +1,38 @@
+/** What the node program reports, since 1.9.0, about logging in to a guest. */
+
+/** `accounts` stands for useradd, usermod and userdel. */
+export const SSH_NEEDS = ['accounts', 'sshd', 'sudo'] as const;
+export type SshNeed = (typeof SSH_NEEDS)[number];
+
+/**
+ * - `old`: the program is from before 1.9.0. It does not look at sshd, and frees the uid of an account that it removes.
+ * - `looks`: root has not allowed `ct.ssh.prepare`, so nothing can be installed.
+ */
+export type AccessSupport = 'old' | 'looks' | 'installs';
+
+export interface LoginFacts {
+  readonly missing: readonly SshNeed[];
+  /** The guest's package manager, if the node program knows it. */
+  readonly manager?: string | undefined;
+  /** The sockets of sshd, the best first. */
+  readonly listens: readonly { readonly address: string; readonly port: number }[];
+  /** Where sshd would listen if it were started. */
+  readonly futurePort: number;
+  /** Its sudo does not read /etc/sudoers.d. */
+  readonly sudoIgnores: boolean;
+  /** What keeps the account out. That is not `certain` where it depends on the person's address, for example. */
+  readonly obstacles: readonly { readonly why: string; readonly next: string; readonly certain: boolean }[];
+  /** The home that a new account would get. A `former` account has left it, or the usual one is `taken`. */
+  readonly home: { readonly path: string; readonly former: boolean; readonly taken?: string | undefined };
+}
+
+/** A home whose uid is free, or has been given to the account `owner`. */
+export interface StrayHome {
+  readonly path: string;
+  readonly uid: number;
+  readonly owner?: string | undefined;
+}
+
+/** An account with such a name only keeps a uid from being given out again. Nobody logs in with it. */
+export const placeholderName = (uid: number): string => `bascule-former-${uid}`;
+export const isPlaceholderName = (name: string): boolean => /^bascule-former-\d+$/.test(name);
