@@ -2,6 +2,9 @@
 # ---- ways to work inside any Linux guest ----------------------------------------------------------------------
 # The scripts here are fixed texts that get their values as arguments. They need no more than BusyBox has.
 
+# A container that was just started gets this many seconds to be ready: lxc-start does not wait for its network.
+our $READY_WAIT = 60;
+
 # The name becomes the script's $0.
 sub script_argv {
     my ($name, $script, @arguments) = @_;

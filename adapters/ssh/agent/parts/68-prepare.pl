@@ -52,7 +52,6 @@ my @INSTALL_CAUSES = (
 );
 
 my $INSTALL_WAIT = 600;
-our $READY_WAIT;
 
 sub missing_for_ssh {
     my ($seen) = @_;

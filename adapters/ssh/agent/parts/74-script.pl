@@ -20,8 +20,6 @@ sub ct_script_probe {
     return { state => $code eq '0' ? 'done' : 'partial', evidence => "$folder/exit says $code" };
 }
 
-# A container that was just started gets this many seconds to be ready: lxc-start does not wait for its network.
-our $READY_WAIT = 60;
 # These files name the hosts that packages come from.
 my @SOURCES = qw(/etc/apt/sources.list /etc/apt/sources.list.d /etc/apk/repositories /etc/yum.repos.d);
 
