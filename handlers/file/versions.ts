@@ -155,7 +155,7 @@ function versionOffers(
   const hasCurrent = rows[0]?.[0].source === 'live';
   const canRestore = !obstacle && !failure && nodes.has(guest.node) && mayRun('file restore');
   const offers: CommandOffer[] = [];
-  for (const [version, rowLabel] of offered) {
+  for (const [version, rowLabel] of older.filter((row) => offered.includes(row))) {
     const label = older.length > 1 ? rowLabel.replace('?', '') : undefined;
     const options = versionOptions(guest, path, version.name);
     if ((isUnopened(version) || version.type === 'directory') && mayRun('file show'))
@@ -179,8 +179,9 @@ const MAX_UNOPENED_ROWS = 4;
 function withSourceLabels(rows: readonly Row[]): readonly Row[] {
   const counts = new Map<string, number>();
   return rows.flatMap(([version, label]): Row[] => {
+    if (version.source === 'live') return [[version, 'current']];
     // Replication deletes its snapshots within minutes.
-    const isOldFolder = version.type === 'directory' && version.source !== 'live' && version.kind !== 'replication';
+    const isOldFolder = version.type === 'directory' && version.kind !== 'replication';
     if (!isOldFolder && !isUnopened(version)) return [[version, label]];
     const number = (counts.get(version.source) ?? 0) + 1;
     counts.set(version.source, number);
@@ -196,7 +197,7 @@ function tableRow(version: SourcedVersion, label: string, { clock, zone }: ReadC
   return [
     label || fallbackLabel(version),
     mtime === undefined ? '' : dayOf(mtime),
-    sizeOf(version),
+    version.type === 'directory' ? 'folder' : sizeOf(version),
     source === 'live' ? '' : name,
   ];
 }
@@ -219,8 +220,7 @@ function fallbackLabel({ type }: SourcedVersion): string {
   return type === 'file' ? '?' : type;
 }
 
-const sizeOf = ({ size, type }: SourcedVersion): string =>
-  size === undefined || type === 'directory' ? '' : formatFileSize(size);
+const sizeOf = ({ size }: SourcedVersion): string => (size === undefined ? '' : formatFileSize(size));
 
 function describeUnlisted(alike: number, tooOld: number): string {
   if (alike === 0) return `${tooOld} older`;

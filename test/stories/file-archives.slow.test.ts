@@ -74,12 +74,12 @@ test('a file that only a replica has is sent from its node, and taken back as an
 test('a folder comes out of a backup whole, and the plan says what Proxmox does not send', async () => {
   await world.oscar.says(`file restore vmid:103 path:${NGINX} from:${backup}`);
   await world.oscar.reads(
-    `save a copy of ${NGINX}`,
+    `restore ${NGINX}`,
     'ACLs, extended attributes, capabilities and sockets are LOST',
     'Owner: uid 0, gid 0, mode 0755',
     'unpacked on its node',
   );
-  await world.oscar.clicks('Run it', `save a copy of ${NGINX}`);
+  await world.oscar.clicks('Run it', `restore ${NGINX}`);
   expect((await over()).state).toBe('done');
   expect(text(CONF)).toContain('worker_connections');
   expect(readlinkSync(place(`${NGINX}/sites-enabled/default`))).toBe('/etc/nginx/sites-available/default');
@@ -111,11 +111,11 @@ test('a connection lost before or after it was done ends with one restored file'
 test('a source that fails after it was approved changes nothing, and its reason is told', async () => {
   rmSync(place('/etc/hostname'));
   await world.oscar.says(`file restore vmid:103 path:/etc/hostname from:${backup}`);
-  await world.oscar.reads('save a copy of /etc/hostname', backup);
+  await world.oscar.reads('restore /etc/hostname', backup);
   // Nobody reads a backup twice to plan it twice, so the next one who asks is the run.
   const reason = 'proxmox-file-restore failed: Error: datastore is in maintenance mode';
   world.simulator.onRequest({ path: /file-restore\/download/ }, { kind: 'answer', status: 500, reason });
-  await world.oscar.clicks('Run it', 'save a copy of /etc/hostname');
+  await world.oscar.clicks('Run it', 'restore /etc/hostname');
   const run = await over();
   expect([run.state, existsSync(place('/etc/hostname'))]).toEqual(['failed', false]);
   await world.oscar.reads('what was to be sent broke off', 'maintenance mode');
