@@ -90,6 +90,7 @@ import { rulesExcept } from './rules/except.ts';
 import { rulesFix } from './rules/fix.ts';
 import { runCancel } from './run/cancel.ts';
 import { runShow } from './run/show.ts';
+import { accessAfterStart } from './schedules/access-after-start.ts';
 import { accessReconcile } from './schedules/access-reconcile.ts';
 import { backupTests } from './schedules/backup-tests.ts';
 import { cephNooutEnd } from './schedules/ceph-noout.ts';
@@ -275,6 +276,7 @@ export const commands: readonly Command[] = [
 
 /** Everything that is done on a schedule, sorted by name. */
 export const automations: readonly Schedule[] = [
+  accessAfterStart,
   accessReconcile,
   backupTests,
   cephNooutEnd,

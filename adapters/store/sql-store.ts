@@ -36,6 +36,7 @@ import * as messages from './messages.ts';
 import { readStoreCounts } from './metrics.ts';
 import * as monitoring from './monitoring.ts';
 import * as offers from './offers.ts';
+import { RecordHistory } from './record-history.ts';
 import * as requests from './requests.ts';
 import { SlotTaken } from './requests.ts';
 import { forgetDeliveries, forgetEnded, type RetentionContext } from './retention.ts';
@@ -57,6 +58,7 @@ export class SqlStore implements Store {
   readonly kind: 'sqlite' | 'postgres';
   readonly letters: LetterStore;
   readonly #db: Kysely<Tables>;
+  readonly #recordHistory: RecordHistory;
   readonly #onClosed: () => void;
   readonly #sealer: AuditSealer | undefined;
   #appendAudit: AppendAudit;
@@ -73,6 +75,7 @@ export class SqlStore implements Store {
     this.#sealer = sealer;
     this.#appendAudit = createAuditAppender(sealer);
     this.#db = db;
+    this.#recordHistory = new RecordHistory(db);
     this.letters = createLetterStore(db);
     this.#gate = new WriteGate(kind, db, acquireLead);
     this.#onClosed = onClosed;
@@ -267,6 +270,10 @@ export class SqlStore implements Store {
 
   markDelivered(key: string, posted: PostedMessage, version: number) {
     return messages.markDelivered(this.#db, key, posted, version);
+  }
+
+  recordHistory(shelf: string) {
+    return this.#recordHistory.of(shelf);
   }
 
   keptRecords(shelf: string) {

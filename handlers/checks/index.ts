@@ -24,6 +24,7 @@ import { nodeBusyCheck } from './node-busy.ts';
 import { nodeMissedCheck } from './node-missed.ts';
 import { nodeOnlineCheck } from './node-online.ts';
 import { nodeSpareCheck } from './node-spare.ts';
+import { oldAccessCheck } from './old-access.ts';
 import { oldDisksCheck } from './old-disks.ts';
 import { pendingSettingsCheck } from './pending-settings.ts';
 import { productionCheck } from './production.ts';
@@ -98,6 +99,7 @@ export const checks: readonly PlanCheck[] = [
   sameAddressCheck,
 
   // Who gets access.
+  oldAccessCheck,
   fileAccessCheck,
   fileCopiesCheck,
 

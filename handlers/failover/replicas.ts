@@ -35,11 +35,10 @@ export async function readReplicaOn(node: string, lost: LostGuestArgs, context: 
     copies: lastReplications(zfs.snapshots.filter((snapshot) => nameOf(snapshot) === name)),
   }));
   const last = groups.flatMap(({ copies }) => copies);
-  const times = last.map(({ taken }) => taken);
   return {
     node,
     guest,
-    taken: times.length > 0 ? Math.min(...times) : undefined,
+    taken: oldestReplicationTime(last),
     uneven: new Set(last.map(({ name }) => name)).size > 1,
     missing: groups.flatMap(({ keys, copies }) => missingDisks(keys, copies.length)),
   };
@@ -61,6 +60,12 @@ type VolumeName = Pick<ZfsSnapshot, 'storage' | 'volume'>;
 function lastReplications(snapshots: readonly ZfsSnapshot[]): readonly ZfsSnapshot[] {
   const replications = snapshots.filter((snapshot) => snapshot.class === 'replication');
   return [...Map.groupBy(replications, ({ dataset }) => dataset).values()].map((group) => group.at(-1)!);
+}
+
+/** When the oldest of these data sets was last replicated, in epoch seconds. */
+export function oldestReplicationTime(snapshots: readonly ZfsSnapshot[]): number | undefined {
+  const times = lastReplications(snapshots).map(({ taken }) => taken);
+  return times.length > 0 ? Math.min(...times) : undefined;
 }
 
 /** Media in a drive are no disks, and a folder of the node has no storage. `volume` is the name that ZFS has. */

@@ -132,5 +132,7 @@ async function findIn<T>(
 }
 
 /** A destroyed guest is restored from its own backup under its own number, so all that the number has is its own. */
-export const restoresOwnVmid = ({ vmid, backup = '' }: ChangeOf<'create'>): boolean =>
-  Number(/(?:vzdump-(?:lxc|qemu)-|backup\/(?:ct|vm)\/)(\d+)/.exec(backup)?.[1]) === vmid;
+export const restoresOwnVmid = ({ vmid, backup = '' }: ChangeOf<'create'>): boolean => vmidOfBackup(backup) === vmid;
+
+export const vmidOfBackup = (volid: string): number =>
+  Number(/(?:vzdump-(?:lxc|qemu)-|backup\/(?:ct|vm)\/)(\d+)/.exec(volid)?.[1]);

@@ -5,11 +5,11 @@ import { GITHUB_LINK_RECORDS, IGNORED_KEY_CHANGE_RECORDS, type KeptRecord } from
 import type { RoleSource } from '../../src/core/person.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
 import { PLATFORMS } from '../../src/core/platforms.ts';
-import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { recordStep } from '../operations/node-and-record-steps.ts';
 import { personOption } from '../options/index.ts';
+import { describeUnseenGuest, findUnmanagedKeys, type StrayKeys } from '../ssh/accounts/unmanaged-keys.ts';
 import { commonGuestNoun } from '../ssh/grants/granted-guest.ts';
 import {
   allGrants,
@@ -22,6 +22,7 @@ import {
   type Revocation,
   readHeldAccess,
 } from '../ssh/grants/plan-revoke.ts';
+import { planStrayRemoval } from '../ssh/grants/plan-strays.ts';
 import {
   deferredRevocationRisk,
   grantStepSuffix,
@@ -30,9 +31,7 @@ import {
   notRemovedLines,
   revocationLines,
 } from '../ssh/grants/revoke-lines.ts';
-import { removeUnrecordedKeysStep, type UnrecordedKeys } from '../ssh/grants/steps.ts';
 import { findKeysInVms } from './leaving/keys-in-vms.ts';
-import { findUnmanagedKeys } from './leaving/unmanaged-keys.ts';
 
 const MAX_CONTAINERS_SHOWN = 4;
 
@@ -89,15 +88,18 @@ async function plan(
   const id = who?.id ?? wanted.replace(/^@/, '');
   const name = who?.name ?? id;
   const what = `No access of ${name} was removed`;
-  const perCluster = await Promise.all(clusters.map((place) => planOnCluster(id, place, context, what)));
   const records = await readPersonalRecords(id, context);
   const login = who?.github ?? linkedLogin(records);
-  const unmanaged = await Promise.all(clusters.map((place) => findUnmanagedKeys(id, login, place, context)));
+  const unmanaged = await Promise.all(
+    clusters.map((place) => findUnmanagedKeys({ person: id, login }, place, context)),
+  );
   const strays = unmanaged.flatMap((found) => found.strays);
+  const perCluster = await Promise.all(clusters.map((place) => planOnCluster(id, place, strays, context, what)));
+  const strayRemoval = planStrayRemoval(strays, 'ours');
   const steps = [
+    ...strayRemoval.steps,
     ...perCluster.flatMap(({ revocations }) => revocations.flatMap((revocation) => revocation.steps)),
     ...perCluster.flatMap(({ cluster, held }) => dropQueuedGrantSteps(held, `${cluster} `)),
-    ...strays.map(removeUnrecordedKeysStep),
     ...records.map((record) => deleteRecordStep(id, record)),
   ];
   const elsewhere = await countAccessElsewhere(id, new Set(clusters.map((place) => place.name)), context.kept);
@@ -106,20 +108,24 @@ async function plan(
   const left = [
     ...keysInVmsLines(vms.found),
     ...perCluster.flatMap(notRemovedOnCluster),
+    ...strayRemoval.left,
     ...unmanaged.flatMap((found) =>
       found.left.map((line) => `${NOT_REMOVED}${line}. Next: {root}ssh import, then run this again`),
     ),
     ...notRemovedElsewhere(id, elsewhere, who, records, sources),
   ];
   if (await context.factor(id)) left.push(`${NOT_REMOVED}their second factor. Next: {root}2fa reset person:${id}`);
-  const unchecked = uncheckedFacts([...unmanaged.flatMap((found) => found.unseen), ...vms.unseen], sources);
+  const unchecked = uncheckedFacts(
+    [...unmanaged.flatMap((found) => found.unseen.map(describeUnseenGuest)), ...vms.unseen],
+    sources,
+  );
   if (steps.length === 0) {
     const found = left.length > 0 ? left : [`${name} has neither SSH access nor a GitHub link`];
     const why = [...found, ...unchecked.map(({ label, value }) => `${label}: ${value}`)].join('\n');
     fail('not-found', { what, why, next: `see who has access: ${root}person list` });
   }
   const hasLink = records.some(({ shelf }) => shelf === GITHUB_LINK_RECORDS);
-  const ends = [...linesOfAllClusters(perCluster, clock.now(), zone), ...strays.map(strayLine)];
+  const ends = [...linesOfAllClusters(perCluster, clock.now(), zone), ...strayRemoval.ends];
   if (hasLink) ends.push('The link to GitHub is removed');
   const revocations = perCluster.flatMap((onCluster) => onCluster.revocations);
   const andLink = hasLink ? ' and the GitHub link' : '';
@@ -132,6 +138,7 @@ async function plan(
     risks: [
       ...revocations.filter(({ when }) => when === 'later').map(deferredRevocationRisk),
       ...revocations.flatMap(({ risks }) => risks),
+      ...strayRemoval.risks,
     ],
     steps,
     reserves: [],
@@ -168,6 +175,7 @@ function uncheckedFacts(containers: readonly string[], sources: readonly RoleSou
 async function planOnCluster(
   id: string,
   place: PlanContext['clusters'][number],
+  strays: readonly StrayKeys[],
   { kept }: PlanContext,
   what: string,
 ): Promise<ClusterRevocation> {
@@ -179,6 +187,7 @@ async function planOnCluster(
         account: 'ours',
         suffix: `${place.name} ${grantStepSuffix(grant)}`,
         queued: queuedForGrant(held, grant),
+        strays,
         what,
       }),
     ),
@@ -235,13 +244,10 @@ function remainingRolesLine(id: string, { from, roles }: RoleSource): string {
   return `${NOT_REMOVED}${role}, from a group on ${PLATFORMS[from].name}. Next: remove them from that group`;
 }
 
-const strayLine = ({ guest, user }: UnrecordedKeys): string =>
-  `${guestLabel(guest)}: old keys of ${user} are removed, which came back with a rollback, restore or clone`;
-
 function removalLocks(
   id: string,
   perCluster: readonly ClusterRevocation[],
-  strays: readonly UnrecordedKeys[],
+  strays: readonly StrayKeys[],
 ): readonly string[] {
   const guests = perCluster.flatMap(({ cluster, held }) =>
     allGrants(held).map(({ vmid }) => `guest/${cluster}/${vmid}`),

@@ -1,23 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import type { CommandOffer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
-import {
-  GRANT_RECORDS,
-  type Grant,
-  grantSchema,
-  QUEUED_GRANT_RECORDS,
-  readRecords,
-} from '../../src/core/kept-records.ts';
+import { type Grant, QUEUED_GRANT_RECORDS, readRecords } from '../../src/core/kept-records.ts';
 import type { JumpKey } from '../../src/core/nodes.ts';
 import { formatStamp } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { moreItemsNote } from '../../src/core/text/untrusted.ts';
 import { readAccountsAndHomes, withoutForbiddenVms } from '../ssh/accounts/guest-accounts.ts';
+import { withoutOwnerKeys } from '../ssh/accounts/owner-keys.ts';
 import { describeStrayHome } from '../ssh/accounts/stray-homes.ts';
 import { describeStrayJumpKey, readStrayJumpKeys, runIdOfJumpKey } from '../ssh/accounts/stray-jump-keys.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
@@ -28,7 +21,10 @@ import {
   compareAccountsWithGrants,
 } from '../ssh/grants/compare.ts';
 import { containerOrVm, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
+import { RUNNING_STATES, readGrantsAndLocks } from '../ssh/grants/grants-and-locks.ts';
+import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
 import { findMisledGrants } from '../ssh/grants/jump-address.ts';
+import { offersToMend } from '../ssh/grants/mend.ts';
 import { queuedAccessSchema } from '../ssh/grants/queue.ts';
 import { expiryInKeyOptions, jumpKeyLines, jumpMarker, toPlannedGrant } from '../ssh/grants/steps.ts';
 
@@ -56,8 +52,6 @@ async function run(context: ScheduleContext): Promise<void> {
   if (news.length > 0) await postFindings(news, remaining.length - news.length, context);
 }
 
-const RUNNING_STATES: readonly RequestState[] = ['approved', 'running', 'undoing', 'in-doubt'];
-
 interface CheckResult {
   readonly findings: readonly AccessFinding[];
   /** Nothing can be concluded now about these containers and jump accounts: a run works on them, or they do not run. */
@@ -68,6 +62,7 @@ async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
   const { kept, reader } = context;
   const before = await readGrantsAndLocks(context);
   const grants = new Map(before.grants);
+  const history = await readGrantHistory(kept);
   const guests = await reader.guests();
   const findings: AccessFinding[] = [];
   const skipped = new Set<string>();
@@ -76,7 +71,7 @@ async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
     const own = grants.get(guest.vmid) ?? [];
     grants.delete(guest.vmid);
     if (before.isBusy(guest.vmid) || (own.length === 0 && !allowed.has(guest))) skipped.add(`${guest.vmid}`);
-    else findings.push(...(await checkGuest(guest, own, context, skipped)));
+    else findings.push(...(await checkGuest(guest, own, history, context, skipped)));
   }
   for (const [vmid, left] of grants) {
     // Without the right to see a guest, Proxmox answers as if there were none.
@@ -103,19 +98,6 @@ async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
   return { findings: [...reliable, ...(await findStrayJumpKeys(context, skipped))], skipped };
 }
 
-/** The runs are read first: one that ends in between has recorded its grants by then. */
-async function readGrantsAndLocks({ cluster, kept, requests }: ScheduleContext) {
-  const locks = new Set((await requests(RUNNING_STATES)).flatMap(({ plan }) => plan.locks));
-  const all = await readRecords(kept, GRANT_RECORDS, grantSchema);
-  return {
-    isBusy: (vmid: number) => locks.has(`guest/${cluster}/${vmid}`),
-    grants: Map.groupBy(
-      all.filter((grant) => grant.cluster === cluster),
-      ({ vmid }) => vmid,
-    ),
-  };
-}
-
 /** Finds keys on jump hosts that nobody was granted. A key that a run is writing just now is recorded a moment later. */
 async function findStrayJumpKeys(context: ScheduleContext, skipped: Set<string>): Promise<readonly AccessFinding[]> {
   const { strays, unseen } = await readStrayJumpKeys(context.cluster, context);
@@ -138,6 +120,7 @@ async function findStrayJumpKeys(context: ScheduleContext, skipped: Set<string>)
 async function checkGuest(
   guest: Guest,
   grants: readonly Grant[],
+  history: readonly GrantPeriod[],
   context: ScheduleContext,
   skipped: Set<string>,
 ): Promise<readonly AccessFinding[]> {
@@ -169,7 +152,8 @@ async function checkGuest(
     }
     const { users, homes = [] } = await readAccountsAndHomes(guest, nodes);
     const strayHomes = homes.map((home) => accessFinding('home', vmid, `${vmid} ${describeStrayHome(home)}`));
-    const inside = compareAccountsWithGrants(vmid, users, own, clock.now());
+    const compared = await withoutOwnerKeys(users, guest, reader);
+    const inside = compareAccountsWithGrants(vmid, compared, own, clock.now(), history);
     const active = own.filter((grant) => isGrantActive(grant, clock.now()));
     const misled = (detail ? await findMisledGrants(active, detail, context) : []).map(({ grant, address }) => {
       const says = `${vmid} ${grant.user}: the jump host leads to ${address}, which the ${containerOrVm(guest)} no longer has. Grant the access again, or remove it`;
@@ -268,7 +252,7 @@ const HEADINGS: Readonly<Record<AccessFindingKind, string>> = {
   unseen: 'Could not be checked',
 };
 const MAX_LINES = 6;
-const MAX_BUTTONS = 3;
+const MAX_BUTTONS = 5;
 
 async function postFindings(news: readonly AccessFinding[], known: number, context: ScheduleContext): Promise<void> {
   const { clock, cluster, root } = context;
@@ -296,21 +280,6 @@ async function postFindings(news: readonly AccessFinding[], known: number, conte
       lines,
       footer,
     },
-    offers: offersOf(news),
+    offers: (await offersToMend(news, context)).slice(0, MAX_BUTTONS),
   });
-}
-
-/** The buttons remove access that has ended, whose container is gone, or that is not as granted. */
-function offersOf(news: readonly AccessFinding[]): readonly CommandOffer[] {
-  const revoke = new Map<string, CommandOffer>();
-  for (const { kind, grant } of news) {
-    if (!grant || !['gone', 'ended', 'wrong'].includes(kind)) continue;
-    const options = { person: grant.person, vmid: String(grant.vmid) };
-    revoke.set(`${grant.person} ${grant.vmid}`, {
-      label: `Remove ${grant.person} from ${grant.vmid}`,
-      command: 'ssh revoke',
-      options,
-    });
-  }
-  return [...revoke.values()].slice(0, MAX_BUTTONS);
 }

@@ -1,10 +1,18 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk, PlanTarget } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { choiceOption, guestOption, optional, personOption } from '../options/index.ts';
+import { readOwnerKeys } from './accounts/owner-keys.ts';
+import {
+  describeUnseenGuest,
+  findUnmanagedKeys,
+  type StrayKeys,
+  type UnmanagedKeys,
+} from './accounts/unmanaged-keys.ts';
 import { isGrantActive } from './github/key-changes.ts';
-import { commonGuestNoun, kindAndVmid } from './grants/granted-guest.ts';
+import { commonGuestNoun, kindAndVmid, startGuestCommand } from './grants/granted-guest.ts';
 import {
   allGrants,
   dropQueuedGrantSteps,
@@ -15,11 +23,13 @@ import {
   type Revocation,
   readHeldAccess,
 } from './grants/plan-revoke.ts';
+import { planStrayRemoval } from './grants/plan-strays.ts';
 import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
 import {
   deferredRevocationRisk,
   grantStepSuffix,
   hasDeferredRevocation,
+  NOT_REMOVED,
   notRemovedLines,
   revocationLines,
   revokedGuestLabel,
@@ -85,19 +95,30 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
   const vmid = wanted.vmid === undefined ? undefined : await resolveVmid(wanted.vmid, context);
   const all = await readHeldAccess(id, reader.name, kept, vmid);
   const { held, hidden } = await filterVisibleAccess(all, context);
-  if (allGrants(all).length === 0) refuseWithoutAccess(name, vmid, context, what);
+  // A schedule removes only what the records say.
+  const unmanaged = asker.automation
+    ? { left: [], strays: [], unseen: [] }
+    : await findUnmanagedKeys({ person: id, login: who?.github, vmid }, { name: reader.name, reader, nodes }, context);
+  const { strays } = unmanaged;
+  if (allGrants(all).length + strays.length === 0) refuseWithoutAccess(name, vmid, unmanaged, context, what);
+  const strayRemoval = planStrayRemoval(strays, wanted.account);
   const revocations = await Promise.all(
     held.grants.map((grant) => {
       const queued = queuedForGrant(held, grant);
       const account = wanted.account ?? (queued?.kind === 'revoke' ? queued.account : undefined);
-      return planRevocation(grant, { reader, nodes }, { account, suffix: grantStepSuffix(grant), queued, what });
+      return planRevocation(
+        grant,
+        { reader, nodes },
+        { account, suffix: grantStepSuffix(grant), queued, strays, what },
+      );
     }),
   );
   const dequeueSteps = dropQueuedGrantSteps(held);
   // Cleaning up after access that has ended takes nothing from anybody.
-  const takesAccess = revocations.some(({ grant }) => isGrantActive(grant, clock.now())) || dequeueSteps.length > 0;
+  const takesAccess =
+    revocations.some(({ grant }) => isGrantActive(grant, clock.now())) || dequeueSteps.length + strays.length > 0;
   assertScheduleMayRevoke(revocations, held, takesAccess, asker.automation, what);
-  if (revocations.length + dequeueSteps.length === 0) {
+  if (revocations.length + dequeueSteps.length + strays.length === 0) {
     fail('not-found', {
       what,
       why: `${name} has no access that you may see`,
@@ -106,31 +127,69 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
   }
   const risks = askerRisks(asker, { id, name }, takesAccess);
   risks.push(...revocations.filter(({ when }) => when === 'later').map(deferredRevocationRisk));
-  risks.push(...revocations.flatMap((revocation) => revocation.risks));
+  risks.push(...revocations.flatMap((revocation) => revocation.risks), ...strayRemoval.risks);
+  const unseen = unmanaged.unseen.filter(({ hadAccess }) => hadAccess).map(describeUnseenGuest);
+  const guests = [...allGrants(held), ...strays.map(({ guest }) => guest)];
   return {
-    target: revokeTarget(revocations, { id, name }, vmid),
-    title: `Remove SSH access: ${name} to ${listContainers(revocations, held)}`,
+    target: revokeTarget(revocations, strays, { id, name }, vmid),
+    title: `Remove SSH access: ${name} to ${listGuests(revocations, strays, held)}`,
     intent: {
       person: id,
       name,
-      ends: revocationLines(revocations, held, clock.now(), zone),
-      left: notRemovedLines(revocations, hidden, reader.name),
+      ends: [...revocationLines(revocations, held, clock.now(), zone), ...strayRemoval.ends],
+      left: [
+        ...notRemovedLines(revocations, hidden, reader.name),
+        ...strayRemoval.left,
+        ...unmanaged.left.map((line) => `${NOT_REMOVED}${line}`),
+        ...(await keysInCloudInitLines(strays, context)),
+      ],
     },
     guards: [],
-    observations: [],
+    observations: unseen.length > 0 ? [{ label: 'Not checked for old keys', value: unseen.join(', ') }] : [],
     risks,
-    steps: [...revocations.flatMap(({ steps }) => steps), ...dequeueSteps],
+    // Keys can be removed only while their account is there.
+    steps: [...strayRemoval.steps, ...revocations.flatMap(({ steps }) => steps), ...dequeueSteps],
     reserves: [],
-    locks: [...new Set(allGrants(held).map((grant) => `guest/${reader.name}/${grant.vmid}`))],
+    locks: [...new Set(guests.map((guest) => `guest/${reader.name}/${guest.vmid}`))],
   };
+}
+
+/** Cloud-init writes the keys of a VM's owner again when the VM's settings change. */
+async function keysInCloudInitLines(strays: readonly StrayKeys[], { reader }: PlanContext): Promise<readonly string[]> {
+  const vms = new Set<string>();
+  for (const { guest, user } of strays) {
+    const ownerKeys = await readOwnerKeys(guest, reader);
+    if (user.keys.some((key) => ownerKeys.has(user, key))) vms.add(guestLabel(guest));
+  }
+  return [...vms].map(
+    (vm) =>
+      `${NOT_REMOVED}their keys in the settings of ${vm}, from which they can come back. Next: remove them in Proxmox (Cloud-Init)`,
+  );
 }
 
 function refuseWithoutAccess(
   name: string,
   vmid: number | undefined,
+  { left, unseen }: UnmanagedKeys,
   { reader, root }: PlanContext,
   what: string,
 ): never {
+  if (left.length > 0)
+    fail('conflict', {
+      what,
+      why: `The bot removes only its own keys, and found only ${left.join('; ')}`,
+      next: `remove it by hand; or ${root}ssh import, then ask again`,
+    });
+  const unchecked = unseen.find(({ hadAccess }) => hadAccess || vmid !== undefined);
+  if (unchecked) {
+    const { guest } = unchecked;
+    const start = `start it, and ask again: ${root}${startGuestCommand(guest)}`;
+    fail('not-found', {
+      what,
+      why: `${name} has no access in the bot's records. Not checked for old keys: ${describeUnseenGuest(unchecked)}`,
+      next: guest.status === 'stopped' ? start : `ask again once ${root}ssh who vmid:${guest.vmid} can check it`,
+    });
+  }
   if (vmid === undefined)
     fail('not-found', {
       what,
@@ -202,22 +261,25 @@ async function resolveVmid(wanted: string, { reader, everything }: PlanContext):
   return (await reader.findGuest(wanted)).vmid;
 }
 
-function listContainers(revocations: readonly Revocation[], { queued }: HeldAccess): string {
-  const labels = revocations.map(revokedGuestLabel);
+function listGuests(revocations: readonly Revocation[], strays: readonly StrayKeys[], { queued }: HeldAccess): string {
+  const others = strays.map(({ guest }) => guest);
+  const labels = [...new Set([...revocations.map(revokedGuestLabel), ...others.map((guest) => guestLabel(guest))])];
   if (labels.length === 0) return queued.map(({ grant }) => `${kindAndVmid(grant)} ${grant.guest}`).join(', ');
   return labels.length <= 3
     ? labels.join(', ')
-    : `${labels.length} ${commonGuestNoun(revocations.map(({ grant }) => grant))}s`;
+    : `${labels.length} ${commonGuestNoun([...revocations.map(({ grant }) => grant), ...others])}s`;
 }
 
 function revokeTarget(
   revocations: readonly Revocation[],
+  [stray]: readonly StrayKeys[],
   who: { readonly id: string; readonly name: string },
   vmid: number | undefined,
 ): PlanTarget {
   if (vmid !== undefined) {
     const revocation = revocations.find(({ guest }) => guest?.vmid === vmid);
     if (revocation?.guest) return guestTarget(revocation.guest, { identity: revocation.grant.identity });
+    if (stray) return guestTarget(stray.guest, { identity: stray.mac });
   }
   return { kind: 'person', ...who };
 }

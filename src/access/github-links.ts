@@ -16,13 +16,14 @@ const BY_PERSON: ReadonlySet<string> = new Set([GITHUB_LINK_RECORDS, IGNORED_KEY
 
 /** Reads the bot's records with each person under the id that they have now. The keys stay as they were written. */
 export function recordsWithCurrentIds(
-  store: Pick<Store, 'keptRecords' | 'keptRecord'>,
+  store: Pick<Store, 'keptRecords' | 'keptRecord' | 'recordHistory'>,
   people: Pick<People, 'currentId'>,
 ): KeptRecords {
   const withCurrentIds = (entry: KeptRecord): KeptRecord => ({ ...entry, value: updatePersonIds(entry.value, people) });
   const entries = async (kind: string) => (await store.keptRecords(kind)).map(withCurrentIds);
   return {
     entries,
+    history: async (kind) => (await store.recordHistory(kind)).map(withCurrentIds),
     async entry(kind, key) {
       const found = await store.keptRecord(kind, key);
       if (found) return withCurrentIds(found);

@@ -15,6 +15,8 @@ export const endStampSchema = z.string().refine((text) => !Number.isNaN(parseSta
 export interface KeptRecords {
   entries(collection: string): Promise<readonly KeptRecord[]>;
   entry(collection: string, key: string): Promise<KeptRecord | undefined>;
+  /** All that runs ever wrote into a collection, oldest first. A removal has the value null. */
+  history?(collection: string): Promise<readonly KeptRecord[]>;
 }
 
 export interface KeptRecord {

@@ -81,7 +81,7 @@ test('a picked member who never used the bot is named on every card, and approve
   alice.uses('audit show');
   await alice.reads('may log in', 'Zoe K');
   await alice.reads('oscar-hub', 'Zoe K');
-  await alice.reads('Audit');
+  await alice.reads('in the audit');
   expect([...alice.sees(), ...world.alice.sees()].join('\n')).not.toContain(zoe.id);
 });
 

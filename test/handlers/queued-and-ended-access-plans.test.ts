@@ -151,11 +151,11 @@ describe('ending access', () => {
     there.users[103] = [user('alice-hub', { keys: [key('alice', 'bascule:r-old')] })];
     const plan = await leaver(there);
     const ended = { verb: 'ct.keys.set', args: { vmid: 103, user: 'alice-hub', marker: 'bascule:r-old', lines: [] } };
-    expect(calls(plan)).toMatchObject([ended]);
+    expect(calls(plan)).toMatchObject([ended, { verb: 'ct.user.remove' }]);
     expect(plan.locks).toContain('guest/off/103');
     expect(cardsOf(plan).result).toContain('old keys of alice-hub are removed, which came back');
     there.kept.push(grantEntry(granted({ id: 'r-old', identity: 'BC:24:11:FF:FF:FF', jump: undefined })));
-    expect(calls(await leaver(there))).toMatchObject([ended]);
+    expect(calls(await leaver(there))).toMatchObject([ended, { verb: 'ct.user.remove' }]);
   });
 
   test('does not claim that an account stays which is not there', async () => {

@@ -154,6 +154,9 @@ const ADMIN_GROUPS: ReadonlySet<string> = new Set(['sudo', 'wheel', 'admin', 'ro
 export const rootGroups = ({ groups }: Pick<CtUser, 'groups'>): readonly string[] =>
   groups.filter((group) => ADMIN_GROUPS.has(group));
 
+/** The node reports sudo for root, for those groups and for the bot's own file, so only without the others is it certain. */
+export const hasOurSudo = (user: CtUser): boolean => user.sudo && user.uid !== 0 && rootGroups(user).length === 0;
+
 function rootGroupRisks(user: CtUser): readonly PlanRisk[] {
   const [group] = rootGroups(user);
   if (group === undefined) return [];

@@ -1,8 +1,11 @@
 import type { Grant } from '../../../src/core/kept-records.ts';
 import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
+import { parseStamp } from '../../../src/core/plan.ts';
 import { countOf } from '../../../src/core/text/format.ts';
+import { hasOurSudo } from '../accounts/preconditions.ts';
 import { isGrantActive, shortKeyType } from '../github/key-changes.ts';
-import { containerKeyLines } from './key-lines.ts';
+import { findGrantOfKey, type GrantPeriod, isKeyOfGrant } from './history.ts';
+import { containerKeyLines, expiryInKeyOptions } from './key-lines.ts';
 import { grantMarker, toPlannedGrant } from './steps.ts';
 
 /**
@@ -26,6 +29,8 @@ export interface AccessFinding {
   readonly id: string;
   readonly says: string;
   readonly grant?: Grant;
+  /** Whose line it is, where no grant is recorded: a person, or the account if the records never had it. */
+  readonly holder?: string;
 }
 
 export function accessFinding(
@@ -43,8 +48,11 @@ export function compareAccountsWithGrants(
   users: readonly CtUser[],
   grants: readonly Grant[],
   now: number,
+  history: readonly GrantPeriod[] = [],
 ): readonly AccessFinding[] {
-  const findings = users.flatMap((user) => user.keys.flatMap((key) => checkKeyLine(vmid, user, key, grants, now)));
+  const findings = users.flatMap((user) =>
+    user.keys.flatMap((key) => checkKeyLine(vmid, user, key, grants, now, history)),
+  );
   for (const grant of grants) {
     const user = users.find(({ name }) => name === grant.user);
     findings.push(...checkGrant(grant, user, now));
@@ -58,6 +66,7 @@ function checkKeyLine(
   key: CtKey,
   grants: readonly Grant[],
   now: number,
+  history: readonly GrantPeriod[],
 ): readonly AccessFinding[] {
   const keyName = key.fingerprint ?? `"${key.unreadable ?? ''}"`;
   const type = key.type ? ` ${shortKeyType(key.type)}` : '';
@@ -70,9 +79,17 @@ function checkKeyLine(
       }),
     ];
   }
-  const grant = grants.find((candidate) => candidate.user === user.name && grantMarker(candidate) === key.marker);
-  if (!grant)
-    return [accessFinding('unknown', vmid, `${line} has the mark ${key.marker}, which the bot does not know`)];
+  const grant = grants.find((candidate) => isKeyOfGrant(candidate, user, key));
+  if (!grant) {
+    const holder = findGrantOfKey(history, user, key)?.person;
+    if (holder === undefined) {
+      const says = `${line} has the mark ${key.marker}, which the bot does not know`;
+      return [{ ...accessFinding('unknown', vmid, says), holder: user.name }];
+    }
+    const end = expiryInKeyOptions(key.options);
+    const kind = end !== undefined && parseStamp(end) <= now ? 'ended' : 'unknown';
+    return [{ ...accessFinding(kind, vmid, `${line} is from an earlier grant to ${holder} (${key.marker})`), holder }];
+  }
   // Access that has ended is reported once for the whole grant, by checkGrant.
   if (!isGrantActive(grant, now)) return [];
   if (!grant.fingerprints.includes(key.fingerprint ?? ''))
@@ -109,5 +126,8 @@ function checkGrant(grant: Grant, user: CtUser | undefined, now: number): readon
   const lost = grant.fingerprints
     .filter((fingerprint) => !ours.some((key) => key.fingerprint === fingerprint))
     .map((fingerprint) => accessFinding('lost', vmid, `${label}: ${fingerprint} of ${person} is missing`, { grant }));
-  return [...troubles, ...lost];
+  if (grant.sudo && !user.sudo)
+    lost.push(accessFinding('lost', vmid, `${label}: the sudo of ${person} is missing`, { grant }));
+  if (grant.sudo || !hasOurSudo(user)) return [...troubles, ...lost];
+  return [...troubles, ...lost, accessFinding('wrong', vmid, `${label}: has sudo, which was not granted`, { grant })];
 }

@@ -3,7 +3,7 @@ import { isPlaceholderName, placeholderName } from '../../../src/core/guest-logi
 import type { CtUser } from '../../../src/core/nodes.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../operations/node-and-record-steps.ts';
-import type { PlannedGrant } from './key-lines.ts';
+import type { AccountInGuest } from './key-lines.ts';
 
 /**
  * A node program from before 1.9.0 frees the uid of an account that it removes, and cannot be told which uid to give.
@@ -14,7 +14,7 @@ import type { PlannedGrant } from './key-lines.ts';
 const nextUid = (users: readonly CtUser[]): number =>
   Math.max(999, ...users.map(({ uid }) => uid).filter((uid) => uid < 60_000)) + 1;
 
-function addCall({ cluster, node, vmid, identity, user }: PlannedGrant, name: string, formerUid: number): NodeCall {
+function addCall({ cluster, node, vmid, identity, user }: AccountInGuest, name: string, formerUid: number): NodeCall {
   const args = { vmid, mac: identity, user: name, marker: `bascule:former:${user}:${formerUid}`, sudo: false };
   return { cluster, node, verb: 'ct.user.ensure', args };
 }
@@ -22,7 +22,7 @@ function addCall({ cluster, node, vmid, identity, user }: PlannedGrant, name: st
 /** Adds the placeholder to the step that removes an account. It comes afterwards where it then gets that very uid. */
 export function withPlaceholder(
   removal: PlannedStep,
-  access: PlannedGrant,
+  access: AccountInGuest,
   users: readonly CtUser[],
 ): readonly PlannedStep[] {
   const user = users.find(({ name }) => name === access.user);
@@ -38,7 +38,7 @@ export function withPlaceholder(
 
 /** Frees the uid that a former holder's home has. Throws conflict if their new account would get another one. */
 export function releasePlaceholderSteps(
-  access: PlannedGrant,
+  access: AccountInGuest,
   users: readonly CtUser[],
   what: string,
 ): readonly PlannedStep[] {

@@ -35,6 +35,7 @@ import type { GrantIntent, SshRouteIntent } from './intent.ts';
 import { leasedJumpAddressRisk } from './jump-address.ts';
 import { sshPortField, withSshPort } from './key-lines.ts';
 import { type AccessReaders, canReachJumpHost } from './plan-revoke.ts';
+import { planEarlierKeysRemoval } from './plan-strays.ts';
 import { dequeueAccessStep, queueAccessStep, readQueuedAccess } from './queue.ts';
 import { planLoginReadiness } from './readiness.ts';
 import {
@@ -166,8 +167,9 @@ async function planForNow(
   const { guest, access, before, sameGuestGrant, keepJump, what, who } = facts;
   const { nodes, kept, root } = context;
   const accounts = await nodes.accounts(guest.node, guest.vmid, access.user);
+  const earlier = await planEarlierKeysRemoval(access, accounts.users, kept);
   const { user, risks } = checkExistingAccount(
-    accounts.users,
+    earlier.users,
     access.user,
     { guest, person: who.id, keys: access.fingerprints, sudo: access.sudo, before: sameGuestGrant },
     what,
@@ -177,6 +179,7 @@ async function planForNow(
   const ready = await planLoginReadiness({ access, address: intent.address, what }, accounts, context);
   const steps = [
     ...ready.steps,
+    ...earlier.steps,
     ...grantSteps(withSshPort(access, ready.port), { account: user, adopt: user && !user.ours, before, keepJump }),
   ];
   await dryRunAccessSteps(steps, user !== undefined, nodes, what);

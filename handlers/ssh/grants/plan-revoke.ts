@@ -13,7 +13,8 @@ import type { Json, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { readGuestAccounts } from '../accounts/guest-accounts.ts';
-import { rootGroups } from '../accounts/preconditions.ts';
+import { hasOurSudo, rootGroups } from '../accounts/preconditions.ts';
+import { isRemovableKey, type StrayKeys } from '../accounts/unmanaged-keys.ts';
 import { containerOrVm, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
 import { grantMarker } from './key-lines.ts';
 import { dequeueAccessStep, type QueuedAccess, queueAccessStep, queuedAccessSchema } from './queue.ts';
@@ -125,6 +126,8 @@ export interface RevocationOptions {
   /** It follows the name of each step, and must be unique within the plan. */
   readonly suffix: string;
   readonly queued?: QueuedAccess | undefined;
+  /** The same plan removes these keys, so they do not keep an account. */
+  readonly strays?: readonly StrayKeys[];
   readonly what: string;
 }
 
@@ -213,6 +216,7 @@ function stepsWithQueue(
   const steps = revokeSteps(grant, node, {
     account,
     remove,
+    hasSudo: typeof account === 'object' && hasOurSudo(account),
     keepEntry,
     keepJump,
     suffix,
@@ -236,7 +240,11 @@ function revokeNow(grant: Grant, guest: Guest, user: CtUser | undefined, options
     const steps = stepsWithQueue(grant, guest.node, options, 'gone', false);
     return { grant, guest, when: 'now', remove: false, absent: true, risks: [], steps };
   }
-  const foreign = user.keys.filter((key) => !key.ours || key.marker !== grantMarker(grant));
+  const stray = options.strays?.find(
+    (one) => one.cluster === grant.cluster && one.guest.vmid === grant.vmid && one.user.name === user.name,
+  );
+  const ending = [grantMarker(grant), ...(stray?.markers ?? [])];
+  const foreign = user.keys.filter((key) => !isRemovableKey(user, key) || !ending.includes(key.marker ?? ''));
   const remove = shouldRemoveAccount(grant, user, foreign.length > 0, options);
   const revocation: Revocation = {
     grant,

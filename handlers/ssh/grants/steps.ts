@@ -1,4 +1,3 @@
-import type { Guest } from '../../../src/core/cluster.ts';
 import { GRANT_RECORDS, type Grant, grantKey } from '../../../src/core/kept-records.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
 import { isRecordWrite, type Json, type NodeCall, type PlannedStep, type UndoCall } from '../../../src/core/plan.ts';
@@ -7,6 +6,7 @@ import { nodeProgramStep, nodeProgramUndo, recordStep } from '../../operations/n
 import { callTimeLimit, execInGuest, kindAndVmid } from './granted-guest.ts';
 import {
   type AccessEnd,
+  type AccountInGuest,
   containerKeyLines,
   grantMarker,
   jumpKeyLines,
@@ -27,22 +27,22 @@ export * from './key-lines.ts';
  */
 
 /** A vmid may be given to another container later, but the MAC address of its network card is not. */
-const containerArgs = ({ vmid, identity }: PlannedGrant) => ({ vmid, mac: identity });
+const containerArgs = ({ vmid, identity }: AccountInGuest) => ({ vmid, mac: identity });
 
-function ensureUserCall(access: PlannedGrant, sudo: boolean, adopt = false): NodeCall {
+function ensureUserCall(access: AccountInGuest, sudo: boolean, adopt = false): NodeCall {
   let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, marker: grantMarker(access), sudo };
   if (adopt) args = { ...args, adopt };
   return { cluster: access.cluster, node: access.node, verb: 'ct.user.ensure', args, ...callTimeLimit(access) };
 }
 
 /** The home folder stays: what is in it may be all that is left of somebody's work. */
-function removeUserCall(access: PlannedGrant, adopt = false): NodeCall {
+function removeUserCall(access: AccountInGuest, adopt = false): NodeCall {
   let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, home: 'keep' };
   if (adopt) args = { ...args, adopt };
   return { cluster: access.cluster, node: access.node, verb: 'ct.user.remove', args, ...callTimeLimit(access) };
 }
 
-const setKeysCall = (access: PlannedGrant, lines: readonly string[]): NodeCall => ({
+const setKeysCall = (access: AccountInGuest, lines: readonly string[]): NodeCall => ({
   cluster: access.cluster,
   node: access.node,
   verb: 'ct.keys.set',
@@ -200,6 +200,8 @@ export interface RevokeStepOptions extends AccessStepOptions {
   readonly account: Pick<CtUser, 'ours'> | 'gone' | undefined;
   /** Whether the account is removed. */
   readonly remove: boolean;
+  /** The account has the bot's sudo, which an old disk may have brought back without a grant. */
+  readonly hasSudo?: boolean;
   /** All accounts of the guest, if its node's program would free the uid of one that it removes. */
   readonly usersOfOldProgram?: readonly CtUser[] | undefined;
   /** Whether the record stays, because not everything can be reached now. */
@@ -244,14 +246,25 @@ function revokeAccountSteps(
   options: RevokeStepOptions,
 ): readonly PlannedStep[] {
   const label = `${access.user} in ${kindAndVmid(access)}`;
-  const steps: PlannedStep[] = [
+  return [
     nodeProgramStep(setKeysCall(access, []), {
       name: stepName('keys', options),
       says: `Removing the keys of ${label}`,
       undo: [nodeProgramUndo(setKeysCall(access, containerKeyLines(access)), `Putting the keys of ${label} back`)],
       byHand: showKeysByHand(access),
     }),
+    ...endAccountSteps({ ...access, sudo: access.sudo || options.hasSudo === true }, madeByHand, options),
   ];
+}
+
+/** Removes an account with its sessions, or else takes its sudo. */
+export function endAccountSteps(
+  access: AccountInGuest & Pick<Grant, 'sudo'>,
+  madeByHand: boolean,
+  options: Pick<RevokeStepOptions, 'remove' | 'suffix' | 'usersOfOldProgram'>,
+): readonly PlannedStep[] {
+  const label = `${access.user} in ${kindAndVmid(access)}`;
+  const steps: PlannedStep[] = [];
   if (options.remove) {
     const removal = nodeProgramStep(removeUserCall(access, madeByHand), {
       name: stepName('account', options),
@@ -302,26 +315,13 @@ export function writeRecordedKeysStep(grant: Grant, node: string): PlannedStep {
   });
 }
 
-/** Lines that have the bot's marker, but are not recorded. */
-export interface UnrecordedKeys {
-  readonly cluster: string;
-  readonly guest: Guest;
-  readonly mac: string;
-  readonly user: string;
-  readonly marker: string;
-}
-
-export function removeUnrecordedKeysStep({ cluster, guest, mac, user, marker }: UnrecordedKeys): PlannedStep {
-  const { node, vmid } = guest;
-  const call: NodeCall = {
-    cluster,
-    node,
-    verb: 'ct.keys.set',
-    args: { vmid, mac, user, marker, lines: [] },
-    ...callTimeLimit(guest),
-  };
-  const says = `Removing unknown keys of ${user} in ${kindAndVmid(guest)}`;
-  return { ...nodeProgramStep(call, { name: `stray ${cluster} ${vmid} ${user} ${marker}`, says }), alone: true };
+/** Removes the lines with the marker of `id`, for which no grant is recorded. */
+export function removeUnrecordedKeysStep(account: AccountInGuest): PlannedStep {
+  const { cluster, vmid, user } = account;
+  return nodeProgramStep(setKeysCall(account, []), {
+    name: `stray ${cluster} ${vmid} ${user} ${grantMarker(account)}`,
+    says: `Removing old keys of ${user} in ${kindAndVmid(account)}`,
+  });
 }
 
 function rewriteSteps(

@@ -1,0 +1,127 @@
+import type { ChangeOf } from '../../src/core/changes/change.ts';
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import type { Grant } from '../../src/core/kept-records.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { toMs } from '../../src/core/time-units.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { oldestReplicationTime } from '../failover/replicas.ts';
+import { vmidOfBackup } from '../guest/used-vmids.ts';
+import { isGrantActive } from '../ssh/github/key-changes.ts';
+import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
+
+type DiskChange = ChangeOf<'rollback' | 'create' | 'replace' | 'recover'>;
+
+/** Accounts and keys are files of a guest, so they go back in time with its disks. The bot's records do not. */
+export const oldAccessCheck = defineCheck({
+  name: 'old-access',
+  kinds: ['rollback', 'create', 'replace', 'recover'],
+  concerns: (change) => change.kind !== 'create' || change.backup !== undefined,
+  async inspect(changes, context) {
+    const history = await readGrantHistory(context.kept);
+    // sshd itself refuses a key after its end, wherever it comes from.
+    const valid = history.filter(({ grant }) => isGrantActive(grant, context.clock.now()));
+    const stays = ({ vmid }: DiskChange) =>
+      !context.changes.some((other) => other.kind === 'destroy' && other.vmid === vmid);
+    const risks = await Promise.all(changes.filter(stays).map((change) => findRisks(change, valid, context)));
+    if (risks.flat().length === 0) return {};
+    const note = 'Once the guest runs, the bot checks who can log in, and reports what differs where alerts go.';
+    return { risks: risks.flat(), notes: [note] };
+  },
+});
+
+async function findRisks(
+  change: DiskChange,
+  history: readonly GrantPeriod[],
+  context: CheckContext,
+): Promise<readonly PlanRisk[]> {
+  const { vmid } = change;
+  const sourceVmid = 'backup' in change ? vmidOfBackup(change.backup ?? '') : vmid;
+  const related = history.filter(({ grant }) => grant.vmid === vmid || grant.vmid === sourceVmid);
+  if (related.length === 0) return [];
+  const source = await readSource(change, context);
+  if (!source) return [];
+
+  const isHere = (grant: Grant) => grant.cluster === context.reader.name;
+  // A backup may be that of another cluster, or of an earlier guest with that number.
+  const ofSource = related.filter(
+    ({ grant }) =>
+      grant.vmid === sourceVmid && (source.mac === undefined ? isHere(grant) : grant.identity === source.mac),
+  );
+  const mac = context.configured(vmid)?.mac ?? source.mac;
+  const present = related
+    .filter(({ untilMs }) => untilMs === Number.POSITIVE_INFINITY)
+    .map(({ grant }) => grant)
+    .filter((grant) => isHere(grant) && grant.vmid === vmid && (mac === undefined || grant.identity === mac));
+
+  // Proxmox gives whole seconds. Without a time, the disks may be of any moment.
+  const earliestMs = source.at ? toMs(source.at) : 0;
+  const latestMs = source.at ? toMs(source.at + 1) : Number.POSITIVE_INFINITY;
+  const perhapsOnDisk = ofSource.filter(({ fromMs, untilMs }) => fromMs < latestMs && untilMs > earliestMs);
+  const surelyOnDisk = perhapsOnDisk.filter(({ fromMs }) => fromMs <= earliestMs);
+  const returning = perhapsOnDisk
+    .map(({ grant }) => grant)
+    .filter((old) => !present.some((grant) => covers(grant, old)));
+  const lost = present.filter((grant) => !surelyOnDisk.some((old) => covers(old.grant, grant)));
+
+  const isCopy = change.kind === 'create' && sourceVmid !== vmid;
+  const comesBack = isCopy
+    ? 'SSH keys come along, although nobody granted them here'
+    : 'SSH access that was removed can come BACK';
+  return [
+    ...(await riskFor(returning, { code: 'access-returns', vmid, says: comesBack }, context)),
+    ...(await riskFor(
+      lost,
+      { code: 'access-lost', vmid, says: 'SSH access that was granted later can be LOST' },
+      context,
+    )),
+  ];
+}
+
+/** Whether one grant allows all that another does. */
+function covers(grant: Grant, other: Grant): boolean {
+  if (grant.person !== other.person || grant.user !== other.user || (other.sudo && !grant.sudo)) return false;
+  const lastsAsLong = grant.until === undefined || (other.until !== undefined && other.until <= grant.until);
+  return lastsAsLong && other.fingerprints.every((fingerprint) => grant.fingerprints.includes(fingerprint));
+}
+
+async function riskFor(
+  grants: readonly Grant[],
+  risk: PlanRisk,
+  { findPerson }: CheckContext,
+): Promise<readonly PlanRisk[]> {
+  if (grants.length === 0) return [];
+  const people = [...new Set(grants.map(({ person }) => person))].sort();
+  const names = people.map(async (id) => {
+    const name = (await findPerson(id))?.name ?? id;
+    return grants.some(({ person, sudo }) => person === id && sudo) ? `${name} (sudo)` : name;
+  });
+  return [{ ...risk, says: `${risk.says}: ${(await Promise.all(names)).join(', ')}.`, items: people }];
+}
+
+/** The guest that the disks come from, and their time in epoch seconds, as far as each is known. */
+interface DiskSource {
+  readonly mac?: string | undefined;
+  readonly at?: number | undefined;
+}
+
+/** The result is undefined for a recovery without replicas: disks on shared storage stay as they are. */
+async function readSource(change: DiskChange, context: CheckContext): Promise<DiskSource | undefined> {
+  const { everything, nodes } = context;
+  if (change.kind === 'recover') {
+    const zfs = answerOf(await attempt(() => nodes.zfsSnapshots(change.target, change.vmid)));
+    if (!zfs) return {};
+    const at = oldestReplicationTime(zfs.snapshots);
+    return at === undefined ? undefined : { at };
+  }
+  if (change.kind === 'rollback') {
+    const guest = context.configured(change.vmid);
+    const snapshots = guest && answerOf(await attempt(() => everything.snapshots(guest)));
+    return { mac: guest?.mac, at: snapshots?.all.find(({ name }) => name === change.snapshot)?.at };
+  }
+  const { backup = '', node } = change;
+  const [archived, backups] = await Promise.all([
+    attempt(() => everything.backupGuest(node, backup)),
+    attempt(() => everything.backups({ vmid: vmidOfBackup(backup), node })),
+  ]);
+  return { mac: answerOf(archived)?.mac, at: answerOf(backups)?.find(({ volid }) => volid === backup)?.at };
+}

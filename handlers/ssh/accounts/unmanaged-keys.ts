@@ -1,0 +1,170 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { Failed } from '../../../src/core/failure.ts';
+import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/kept-records.ts';
+import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { findGrantOfKey, type GrantPeriod, isKeyOfGrant, readGrantHistory } from '../grants/history.ts';
+import { readGuestAccounts, withoutForbiddenVms } from './guest-accounts.ts';
+
+/**
+ * A person may have keys that no grant knows, so revoking their grants does not remove them. They were added by hand, or
+ * came back with old disks.
+ */
+
+export interface UnmanagedKeys {
+  /** One line for each account they would still get into. */
+  readonly left: readonly string[];
+  readonly strays: readonly StrayKeys[];
+  readonly unseen: readonly UnseenGuest[];
+}
+
+/** The person's lines in one account that have the bot's marker, and no grant. */
+export interface StrayKeys {
+  readonly cluster: string;
+  readonly guest: Guest;
+  readonly mac: string;
+  readonly user: CtUser;
+  readonly markers: readonly string[];
+  /** The account is theirs, and no grant is recorded for it. Otherwise only these lines are theirs to lose. */
+  readonly ownsAccount: boolean;
+  /** All accounts of the guest, where its node program needs them to keep a uid taken. */
+  readonly usersOfOldProgram?: readonly CtUser[] | undefined;
+}
+
+export interface UnseenGuest {
+  readonly guest: Guest;
+  readonly why: string;
+  /** They had access to a guest of this number, and have none now. */
+  readonly hadAccess: boolean;
+}
+
+export const describeUnseenGuest = ({ guest, why }: UnseenGuest): string => `${guestLabel(guest)} (${why})`;
+
+type Cluster = PlanContext['clusters'][number];
+
+interface Search {
+  readonly person: string;
+  readonly fingerprints: ReadonlySet<string>;
+  readonly recorded: readonly Grant[];
+  readonly history: readonly GrantPeriod[];
+}
+
+/** So many guests of one node are checked at a time. */
+const AT_ONCE = 3;
+
+/** Searches one guest, or all of the cluster. */
+export async function findUnmanagedKeys(
+  { person, login, vmid }: { readonly person: string; readonly login?: string; readonly vmid?: number },
+  cluster: Cluster,
+  { kept, github }: Pick<PlanContext, 'kept' | 'github'>,
+): Promise<UnmanagedKeys> {
+  const history = await readGrantHistory(kept);
+  const recorded = (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(
+    (grant) => grant.cluster === cluster.name,
+  );
+  const everGranted = history.map(({ grant }) => grant).filter((grant) => grant.person === person);
+  const fingerprints = new Set([
+    ...everGranted.flatMap((grant) => grant.fingerprints),
+    ...(await fetchFingerprints(login, github)),
+  ]);
+  if (fingerprints.size === 0 && vmid === undefined) return { left: [], strays: [], unseen: [] };
+
+  const guests = await listGuests(cluster, vmid);
+  const found = new Map<Guest, UnmanagedKeys>();
+  await forEachByNode(guests, async (guest) => {
+    const search = () => searchGuest(guest, cluster, { person, fingerprints, recorded, history });
+    const result = guest.status === 'running' ? await attempt(search) : { failed: guest.status };
+    const isTheirsThere = (grant: Grant) =>
+      grant.person === person && grant.cluster === cluster.name && grant.vmid === guest.vmid;
+    const hadAccess = everGranted.some(isTheirsThere) && !recorded.some(isTheirsThere);
+    found.set(
+      guest,
+      'value' in result ? result.value : { left: [], strays: [], unseen: [{ guest, why: result.failed, hadAccess }] },
+    );
+  });
+  const inOrder = guests.toSorted((a, b) => a.vmid - b.vmid).flatMap((guest) => found.get(guest) ?? []);
+  return {
+    left: inOrder.flatMap(({ left }) => left),
+    strays: inOrder.flatMap(({ strays }) => strays),
+    unseen: inOrder.flatMap(({ unseen }) => unseen),
+  };
+}
+
+async function searchGuest(guest: Guest, { name, nodes, reader }: Cluster, search: Search): Promise<UnmanagedKeys> {
+  const left: string[] = [];
+  const strays: StrayKeys[] = [];
+  const users = await readGuestAccounts(guest, nodes);
+  for (const user of users) {
+    const theirs = user.keys.filter((key) => isTheirKey(user, key, search));
+    if (theirs.length === 0) continue;
+    const { mac } = await reader.guestDetail(guest);
+    const granted = search.recorded.find(
+      (grant) => grant.vmid === guest.vmid && grant.identity === mac && grant.user === user.name,
+    );
+    const unrecorded = theirs.filter((key) => !granted || !isKeyOfGrant(granted, user, key));
+    const removable = unrecorded.filter((key) => mac !== undefined && isRemovableKey(user, key));
+    const wasGranted = removable.some((key) => findGrantOfKey(search.history, user, key) !== undefined);
+    const ownsAccount = !granted && (wasGranted || (user.ours && removable.length === user.keys.length));
+    // What stays in an account of their own is named by the plan that ends it.
+    if (removable.length < unrecorded.length && granted?.person !== search.person && !ownsAccount)
+      left.push(`a key of theirs that was added by hand to ${user.name} in ${guestLabel(guest)}`);
+    if (mac === undefined || removable.length === 0) continue;
+    const markers = [...new Set(removable.flatMap(({ marker }) => marker ?? []))].sort();
+    const usersOfOldProgram = (await nodes.accessSupport(guest.node)) === 'old' ? users : undefined;
+    strays.push({ cluster: name, guest, mac, user, markers, ownsAccount, usersOfOldProgram });
+  }
+  return { left, strays, unseen: [] };
+}
+
+/** A marked line that the records never had, as after a lost store, can also be asked for by the name of its account. */
+function isTheirKey(user: CtUser, key: CtKey, { person, fingerprints, history }: Search): boolean {
+  const grant = findGrantOfKey(history, user, key);
+  if (grant) return grant.person === person;
+  return fingerprints.has(key.fingerprint ?? '') || (key.ours && user.name === person);
+}
+
+async function forEachByNode(guests: readonly Guest[], check: (guest: Guest) => Promise<void>): Promise<void> {
+  const workers: Promise<void>[] = [];
+  for (const onNode of Map.groupBy(guests, ({ node }) => node).values()) {
+    // The workers of a node share one iterator, so each guest is checked once.
+    const waiting = onNode.values();
+    const work = async () => {
+      for (const guest of waiting) await check(guest);
+    };
+    workers.push(...Array.from({ length: AT_ONCE }, work));
+  }
+  await Promise.all(workers);
+}
+
+/** The bot removes lines by their marker, and only from the file that it writes itself. */
+export const isRemovableKey = ({ home }: CtUser, { ours, marker, file }: CtKey): boolean =>
+  ours && Boolean(marker) && file === `${home}/.ssh/authorized_keys`;
+
+/** When the guests cannot be listed, the grants must still be revoked, so this does not fail. */
+async function listGuests({ reader, nodes }: Cluster, vmid: number | undefined): Promise<readonly Guest[]> {
+  try {
+    const guests = await reader.guests();
+    if (vmid !== undefined) return guests.filter((guest) => guest.vmid === vmid);
+    return await withoutForbiddenVms(
+      guests.filter(({ node }) => nodes.has(node)),
+      nodes,
+    );
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return [];
+  }
+}
+
+/** Keys that are too weak to be granted count too, since somebody may have added them by hand. */
+async function fetchFingerprints(login: string | undefined, github: PlanContext['github']): Promise<readonly string[]> {
+  if (login === undefined) return [];
+  try {
+    const { keys, refused } = await github.keys(login, { mayBeEmpty: true });
+    return [...keys, ...refused].flatMap(({ fingerprint }) => fingerprint ?? []);
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return [];
+  }
+}

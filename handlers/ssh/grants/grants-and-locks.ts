@@ -1,0 +1,20 @@
+import { GRANT_RECORDS, grantSchema, readRecords } from '../../../src/core/kept-records.ts';
+import type { RequestState } from '../../../src/core/request.ts';
+import type { ScheduleContext } from '../../../src/core/schedule.ts';
+
+/** A comparison reads this before and after it looks into a guest, since a run may change keys and records meanwhile. */
+
+export const RUNNING_STATES: readonly RequestState[] = ['approved', 'running', 'undoing', 'in-doubt'];
+
+/** The runs are read first: one that ends in between has recorded its grants by then. */
+export async function readGrantsAndLocks({ cluster, kept, requests }: ScheduleContext) {
+  const locks = new Set((await requests(RUNNING_STATES)).flatMap(({ plan }) => plan.locks));
+  const all = await readRecords(kept, GRANT_RECORDS, grantSchema);
+  return {
+    isBusy: (vmid: number) => locks.has(`guest/${cluster}/${vmid}`),
+    grants: Map.groupBy(
+      all.filter((grant) => grant.cluster === cluster),
+      ({ vmid }) => vmid,
+    ),
+  };
+}
