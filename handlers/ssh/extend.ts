@@ -117,7 +117,7 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
   const risks = [...noExpiryRisks(timeLimit)];
   const fixed = detail.networks.flatMap(addressesOfCard);
   const leased = grants.flatMap(({ jump }) => jump?.address ?? []).find((address) => !fixed.includes(address));
-  if (leased !== undefined) risks.push(leasedJumpAddressRisk(leased));
+  if (leased !== undefined) risks.push(leasedJumpAddressRisk(leased, guest));
   if (grants.some(({ sudo }) => sudo)) risks.push({ code: 'sudo', says: 'With sudo, as before.' });
   risks.push(...(await changedKeyRisks(grants, who?.github, context, what)));
   return {

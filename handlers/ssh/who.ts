@@ -11,6 +11,7 @@ import { guestOption } from '../options/index.ts';
 import { describeTimeLimit } from '../options/time-limits.ts';
 import { type AccountFacts, describeAccount, describeKeyExpiry } from './accounts/describe.ts';
 import { readAccountsAndHomes } from './accounts/guest-accounts.ts';
+import { readOwnerKeys } from './accounts/owner-keys.ts';
 import { describeStrayHome } from './accounts/stray-homes.ts';
 import { describeStrayJumpKey, jumpKeyLeadsTo, readStrayJumpKeys } from './accounts/stray-jump-keys.ts';
 import { containerOrVm } from './grants/granted-guest.ts';
@@ -38,6 +39,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const detail = await attempt(() => reader.guestDetail(guest));
   const container = await readAccounts(guest, context);
   const addresses = 'value' in detail ? await readAddressesWithAgent(detail.value, context) : undefined;
+  const ownerKeys = container.users && (await readOwnerKeys(guest, reader));
   const existingNames = (container.users ?? []).map(({ name }) => name);
   const names = [...new Set([...grants.map(({ user }) => user), ...existingNames])].sort();
   const descriptions = await Promise.all(
@@ -47,6 +49,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
         user: container.users?.find((user) => user.name === name),
         wasChecked: container.users !== undefined,
         grant,
+        ownerKeys,
         person: grant && ((await findPerson(grant.person))?.name ?? grant.person),
         isForEarlierGuest: grant !== undefined && 'value' in detail && detail.value.mac !== grant.identity,
         addresses: addresses?.isWhole ? addresses.ips : undefined,

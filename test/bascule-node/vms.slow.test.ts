@@ -1,4 +1,4 @@
-import { copyFileSync, mkdirSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { nodeVerbs, vmOnlyVerbs } from '../../adapters/ssh/agent/program.ts';
@@ -49,6 +49,22 @@ test('another VM, a confined agent and Windows are refused in the rehearsal', as
   node.write('tools/agent-says-exec', "Agent error: Guest agent command failed, error was 'Failed to execute'\n");
   node.write('tools/agent-system', 'mswindows');
   expect((await rehearse()).why).toContain('it runs Windows');
+});
+
+test('an agent counts as confined in SELinux’s domain for it, unless SELinux is seen not to enforce', async () => {
+  const script = readFileSync(new URL('../../adapters/ssh/agent/parts/invm.sh', import.meta.url), 'utf8')
+    .replace('/proc/self/attr/current', path('context'))
+    .replace('/sys/fs/selinux/enforce', path('enforce'));
+  const isConfined = async (domain: string, enforce?: string) => {
+    node.write('context', `system_u:system_r:${domain}:s0\0`);
+    if (enforce) node.write('enforce', enforce);
+    const { stdout } = await run(['-s', '10', '10', 'true'], script, '/bin/sh');
+    return stdout.includes('unfit selinux');
+  };
+  expect(await isConfined('virt_qemu_ga_t')).toBe(true);
+  expect(await isConfined('virt_qemu_ga_t', '1')).toBe(true);
+  expect(await isConfined('virt_qemu_ga_t', '0')).toBe(false);
+  expect(await isConfined('unconfined_service_t', '1')).toBe(false);
 });
 
 test('a lost or garbled answer of an agent is never taken for a result', async () => {

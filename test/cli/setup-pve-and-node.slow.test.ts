@@ -168,3 +168,15 @@ test('setup node lists the scripts of the config only with --allow, which alone 
   expect(bascule('setup', 'node', '--script').stdout).not.toContain('"trim"');
   expect(bascule('setup', 'node', '--script', '--allow').stdout).toContain('"trim"');
 });
+
+test('setup node allows VMs only with --vms, which alone installs nothing and takes only numbers', () => {
+  written('');
+  const { stdout } = bascule('setup', 'node', '--vms', '200-299,305');
+  execFileSync('sh', ['-n'], { input: stdout });
+  expect(stdout).toContain('/etc/bascule-node.json 200-299 305');
+  expect(stdout).not.toContain('sudoers');
+  expect(bascule('setup', 'node', '--vms', '200;id')).toMatchObject({
+    stdout: '',
+    stderr: expect.stringContaining('no range of guests'),
+  });
+});

@@ -6,6 +6,7 @@ import { shortKeyType } from '../github/key-changes.ts';
 import { containerOrVm } from '../grants/granted-guest.ts';
 import type { QueuedAccess } from '../grants/queue.ts';
 import { expiryInKeyOptions, grantMarker } from '../grants/steps.ts';
+import type { OwnerKeys } from './owner-keys.ts';
 
 /** `ssh who` describes each account of a container like this. A line that somebody should check begins with `!`. */
 
@@ -20,6 +21,7 @@ export interface AccountFacts {
   readonly isForEarlierGuest: boolean;
   /** The addresses of the container, if all are known. */
   readonly addresses?: readonly string[] | undefined;
+  readonly ownerKeys?: OwnerKeys | undefined;
   readonly queuedKind: QueuedAccess['kind'] | undefined;
 }
 
@@ -41,7 +43,7 @@ export function describeAccount(
   if (!grant && !allowsLogin) return undefined;
   const lines = [headline(name, facts)];
   if (grant) lines.push(...grantLines(grant, facts, now, zone));
-  if (user) lines.push(...userLines(user, grant, now, zone));
+  if (user) lines.push(...userLines(user, facts, now, zone));
   else if (grant) lines.push(...recordedKeyLines(grant));
   return { text: lines.join('\n'), warnings: lines.filter((line) => line.startsWith('!')).length };
 }
@@ -52,12 +54,13 @@ const hasPassword = ({ locked, uid }: CtUser): boolean => !locked && uid !== 0;
 const recordedKeyLines = ({ fingerprints, lines }: Grant): readonly string[] =>
   fingerprints.map((fingerprint, index) => `  ${fingerprint} ${shortKeyType(lines[index] ?? '')}`);
 
-function headline(name: string, { user, grant, person }: AccountFacts): string {
+function headline(name: string, { user, grant, person, ownerKeys }: AccountFacts): string {
   if (name === 'root') return name;
   const hasSudo = user ? user.sudo : grant?.sudo;
   const sudo = hasSudo ? ', SUDO' : '';
   if (grant) return `${name}: ${person ?? grant.login} (github ${grant.login})${sudo}`;
   if (user?.ours) return `${name}: made by Bascule${sudo}`;
+  if (user?.keys.some((key) => ownerKeys?.has(user, key))) return `${name}: the owner of the VM${sudo}`;
   return `${name}: made by hand${sudo}`;
 }
 
@@ -89,12 +92,15 @@ function missingKeyLines(grant: Grant, user: CtUser | undefined): readonly strin
     .map((fingerprint) => `! ${fingerprint} was granted, but is missing`);
 }
 
-function userLines(user: CtUser, grant: Grant | undefined, now: number, zone: string): readonly string[] {
+function userLines(user: CtUser, { grant, ownerKeys }: AccountFacts, now: number, zone: string): readonly string[] {
   const lines: string[] = [];
   if (user.expired) lines.push('! the account has expired: no key works');
   if (hasPassword(user)) lines.push('! it has a password');
   for (const trouble of user.troubles) lines.push(`! ${trouble}`);
-  for (const key of user.keys) lines.push(describeKey(key, grant, now, zone));
+  for (const key of user.keys) {
+    if (ownerKeys?.has(user, key)) lines.push(`  ${keyName(key)}: the owner's, by cloud-init, no end`);
+    else lines.push(describeKey(key, grant, now, zone));
+  }
   if (user.keys.length === 0) lines.push('  no key');
   return lines;
 }

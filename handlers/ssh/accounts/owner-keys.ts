@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
-import { readCloudInitKeys, readVmOwnerNote } from '../../vm/create/owner.ts';
+import { readCloudInitKeys } from '../../vm/create/owner.ts';
 
 /**
  * `vm create` gives a VM its owner's keys by cloud-init. They carry the bot's marker, but no grant records them. They
@@ -9,8 +9,6 @@ import { readCloudInitKeys, readVmOwnerNote } from '../../vm/create/owner.ts';
  */
 
 export interface OwnerKeys {
-  /** The person whom the notes of the VM name. */
-  readonly person?: string | undefined;
   has(user: CtUser, key: CtKey): boolean;
 }
 
@@ -21,7 +19,6 @@ export async function readOwnerKeys(guest: Guest, reader: Pick<ClusterReader, 's
   // Cloud-init writes the keys for root too, mostly with a command that only names the right account.
   const accounts = ['root', settings.get('ciuser')?.now];
   return {
-    person: readVmOwnerNote(settings.get('description')?.now ?? '')?.id,
     has: ({ name }, key) =>
       accounts.includes(name) &&
       marked.some(([, blob = '', marker]) => key.marker === marker && key.fingerprint === fingerprintOfBlob(blob)),

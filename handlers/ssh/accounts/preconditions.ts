@@ -122,7 +122,10 @@ export function checkExistingAccount(
 ): CheckedAccount {
   const user = users.find((candidate) => candidate.name === name);
   if (!user) return { risks: [] };
-  if (!user.ours && !before?.adopted) {
+  // Cloud-init made the account of a VM's owner, with keys that `vm create` has marked.
+  const isOwner =
+    guest.type === 'qemu' && user.keys.some((key) => key.ours && !key.options && keys.includes(key.fingerprint ?? ''));
+  if (!user.ours && !before?.adopted && !isOwner) {
     fail('conflict', {
       what,
       why: `${guestLabel(guest)} already has an account ${name}, and the bot did not make it${keyCountSuffix(user)}`,
@@ -185,9 +188,10 @@ function foreignKeyRisks(user: CtUser, granted: readonly string[], before?: Pick
   ];
   const duplicates = foreign.filter(({ fingerprint }) => fingerprint !== undefined && granted.includes(fingerprint));
   if (duplicates.length > 0) {
+    const origin = duplicates.every(({ ours }) => ours) ? 'is there from earlier too' : 'was also added by hand';
     risks.push({
       code: 'key-without-lease',
-      says: `${duplicates.map((key) => key.fingerprint).join(', ')} was also added by hand: it still works after the end.`,
+      says: `${duplicates.map((key) => key.fingerprint).join(', ')} ${origin}: it still works after the end.`,
     });
   }
   return risks;

@@ -8,8 +8,9 @@ import { isGrantActive } from '../github/key-changes.ts';
 
 /** A line on the jump host opens an address, and not a guest. This file says where the two may part. */
 
-export function leasedJumpAddressRisk(address: string): PlanRisk {
-  const says = `${address} is not a fixed address. Reserve it on the DHCP server: otherwise the jump host lets them reach the SSH port of the next machine that gets it.`;
+export function leasedJumpAddressRisk(address: string, { type }: Guest): PlanRisk {
+  const origin = type === 'qemu' ? 'is only what the VM itself reports' : 'is not a fixed address';
+  const says = `${address} ${origin}. Reserve it on the DHCP server: otherwise the jump host lets them reach the SSH port of the next machine that gets it.`;
   return { code: 'leased-address', says };
 }
 

@@ -302,9 +302,9 @@ function proxyJumpArgument(jump: PlanContext['defaults']['ssh']['jump']): string
   return jump.port === 22 ? login : `${login}:${jump.port}`;
 }
 
-function grantRisks({ seen, access, route }: GrantFacts): readonly PlanRisk[] {
+function grantRisks({ guest, seen, access, route }: GrantFacts): readonly PlanRisk[] {
   const risks = [...noExpiryRisks(timeLimitSeconds(access))];
-  if ('jump' in route && route.isLeased) risks.push(leasedJumpAddressRisk(route.jump.address));
+  if ('jump' in route && route.isLeased) risks.push(leasedJumpAddressRisk(route.jump.address, guest));
   if (access.sudo) risks.push({ code: 'sudo', says: `${access.user} may become root with sudo, without a password.` });
   return [...risks, ...githubKeyRisks(seen)];
 }

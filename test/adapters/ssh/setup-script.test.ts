@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -18,7 +18,7 @@ const PROGRAMS = {
 };
 
 /** The script with a folder as its node: `run` resolves what it asked systemd for, and what it said. */
-function node() {
+function node(vms?: string[]) {
   const root = mkdtempSync(join(tmpdir(), 'bascule-setup-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const folders = ['bin', 'etc/ssh/bascule-keys', 'etc/ssh/sshd_config.d', 'etc/sudoers.d', 'run/systemd/system'];
@@ -26,7 +26,7 @@ function node() {
     mkdirSync(join(root, folder), { recursive: true });
   for (const [name, does] of Object.entries(PROGRAMS))
     writeFileSync(join(root, 'bin', name), `#!/bin/sh\n${does}\n`, { mode: 0o755 });
-  const { helper, script } = nodeSetup({ publicKey: newKey().public, vmids: ['100-199'], verbs: ['ct.keys'] });
+  const { helper, script } = nodeSetup({ publicKey: newKey().public, vmids: ['100-199'], vms, verbs: ['ct.users'] });
   const here = script
     .split(helper)
     .map((part) => part.replace(/\/(?=(?:etc|run|usr\/local)\/)/g, `${root}/`))
@@ -34,6 +34,8 @@ function node() {
   const env = { ...process.env, PATH: `${root}/bin:${process.env['PATH']}`, ROOT: root };
   return {
     file: (name: string) => join(root, name),
+    runWithOnlyStandIns: () =>
+      spawnSync('/bin/sh', ['-s'], { input: here, env: { PATH: `${root}/bin` }, encoding: 'utf8' }),
     run() {
       writeFileSync(join(root, 'systemctl'), '');
       const { status, stdout, stderr } = spawnSync('/bin/sh', ['-s'], { input: here, env, encoding: 'utf8' });
@@ -52,4 +54,19 @@ test('sshd is reloaded when the set-up changed something, and only then', () => 
   expect(run()).toEqual({ asked: '', says: 'nothing to change\n' });
   appendFileSync(file('etc/ssh/sshd_config.d/50-bascule.conf'), 'PermitTTY yes\n');
   expect(run()).toEqual({ asked: 'reload ssh\n', says: 'wrote /etc/ssh/sshd_config.d/50-bascule.conf\n' });
+});
+
+test('without sudo the set-up stops before it writes anything', () => {
+  const { file, runWithOnlyStandIns } = node();
+  rmSync(file('bin/visudo'));
+  expect(runWithOnlyStandIns()).toMatchObject({ status: 1, stderr: expect.stringContaining('apt-get install sudo') });
+  expect(readdirSync(file('usr/local/sbin'))).toEqual([]);
+});
+
+test('a first set-up allows only the VMs that are named', () => {
+  for (const vms of [undefined, ['150-160']]) {
+    const { file, run } = node(vms);
+    run();
+    expect(JSON.parse(readFileSync(file('etc/bascule-node.json'), 'utf8')).vms).toEqual(vms);
+  }
 });
