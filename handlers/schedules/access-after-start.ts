@@ -185,7 +185,11 @@ async function report(
   if (open)
     await context.postNotice({
       key: open.key,
-      card: { title: `Resolved: SSH access is as granted, ${label}`, tone: 'good' },
+      card: {
+        title: `Resolved: SSH access is as granted, ${label}`,
+        tone: 'good',
+        footer: `{root}ssh who vmid:${vmid} also shows keys that were added by hand`,
+      },
     });
   return { isSettled: uptime >= 2 * SAME_START };
 }

@@ -63,11 +63,10 @@ test.each([120, 200])('a rollback of %i names who returns and who is lost, and t
   expect(plan).toContain('can come BACK: oscar (sudo).');
   expect(plan).toContain('can be LOST: alice.');
   const card = await reported(vmid);
-  console.log(plan, card);
   expect(card).toContain('WITHOUT a grant: oscar.');
   expect(card).toContain('Granted, but missing: alice.');
 
-  console.log(await presses(`Remove oscar from ${vmid}`));
+  await presses(`Remove oscar from ${vmid}`);
   expect([hasAccount(vmid, 'oscar-hub'), hasSudo(vmid, 'oscar-hub'), keysOf(vmid, 'oscar-hub')]).toEqual([
     false,
     false,
@@ -124,13 +123,14 @@ test('a VM whose agent stays silent after a start is reported as not checked, un
 
 test('a failover while the bot is down is found after its start, and reported once', async () => {
   await does('ssh grant person:oscar vmid:103');
-  await does('replication run 103-0');
+  passes(900);
+  await world.simulator.replicationRound();
   await does('ssh revoke person:oscar vmid:103');
   await world.restart(async () => {
     await world.simulator.unplug('ovh2');
-    const runsElsewhere = async () => {
+    const runsElsewhere = () => {
       passes(20);
-      await world.simulator.haRound();
+      world.simulator.haRound();
       return world.guest(103)!.running && world.guest(103)!.node !== 'ovh2';
     };
     await expect.poll(runsElsewhere).toBe(true);
