@@ -37,7 +37,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
     ({ cluster, vmid }) => cluster === reader.name && vmid === guest.vmid,
   );
   const detail = await attempt(() => reader.guestDetail(guest));
-  const container = await readAccounts(guest, context);
+  const container = await readAccounts(guest, grants[0]?.user, context);
   const addresses = 'value' in detail ? await readAddressesWithAgent(detail.value, context) : undefined;
   const ownerKeys = container.users && (await readOwnerKeys(guest, reader));
   const existingNames = (container.users ?? []).map(({ name }) => name);
@@ -71,6 +71,8 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const warnings = shown.reduce((sum, account) => sum + account.warnings, 0) + jumpKeys.lines.length + homes.length;
 
   const lines: string[] = [];
+  const isSshdOff = container.login?.listens.length === 0;
+  if (isSshdOff) lines.push('No key works now: no SSH server listens in it.');
   if (container.why) lines.push(`The ${containerOrVm(guest)} itself could not be checked: ${container.why}.`);
   if (container.users && !container.homes)
     lines.push(
@@ -92,7 +94,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const caveat = container.users ? '' : ', as far as the bot knows';
   return {
     title: `${accounts} may log in${caveat}: ${guestLabel(guest)}`,
-    tone: warnings > 0 || container.why ? 'warning' : 'plain',
+    tone: warnings > 0 || isSshdOff || container.why ? 'warning' : 'plain',
     lines,
     code,
     footer: `${root}ssh grant · ${root}ssh revoke · ${root}ssh extend`,
@@ -121,10 +123,11 @@ async function describeJumpKeys(addresses: readonly string[], context: ReadConte
 /** Reads the accounts of a container, or says why they cannot be read. */
 async function readAccounts(
   guest: Guest,
+  login: string | undefined,
   { nodes }: ReadContext,
 ): Promise<Partial<GuestAccounts> & { readonly why?: string }> {
   if (guest.status === 'unknown') return { why: `its node ${guest.node} is offline` };
   if (guest.status !== 'running') return { why: `it is ${guest.status}` };
-  const accounts = await attempt(() => readAccountsAndHomes(guest, nodes));
+  const accounts = await attempt(() => readAccountsAndHomes(guest, nodes, login));
   return 'failed' in accounts ? { why: accounts.failed } : accounts.value;
 }

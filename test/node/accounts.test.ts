@@ -79,6 +79,35 @@ test('a name that a group has is refused in the words of useradd', async () => {
   expect(refused).toMatchObject({ kind: 'refused', why: expect.stringContaining('group staff exists') });
 });
 
+test('the uid of a removed account goes to nobody else, also where all small programs are BusyBox', async () => {
+  const applets = 'sh su timeout cat stat head dd mv rm mkdir chmod grep sed ls';
+  await machine.sh(`cp /bin/busybox ${ct.root}/opt/`);
+  await ct.sh(`mv /usr/sbin/runuser /opt/; for name in ${applets}; do ln -s /opt/busybox /usr/local/bin/$name; done`);
+  try {
+    await machine.ask('ct.user.ensure', { ...alice, marker, sudo: true });
+    await machine.ask('ct.user.remove', { ...alice, home: 'keep' });
+    await ct.sh('useradd by-hand');
+    await machine.ask('ct.user.ensure', { ...alice, marker, sudo: true });
+    await machine.ask('ct.keys.set', { ...alice, marker, lines: [`${LATER} ${key} ${marker}`] });
+    expect(await logIn('sudo -n stat -c %U /home/alice')).toMatch(/^alice$/m);
+  } finally {
+    await ct.sh('rm /usr/local/bin/*; mv /opt/runuser /usr/sbin/');
+  }
+});
+
+test('a missing sudo is seen, and apt installs it from the container’s own sources', async () => {
+  await ct.sh(`
+    mkdir -p /srv/sudo/{DEBIAN,usr/bin}; cd /srv; mv /usr/bin/sudo sudo/usr/bin/
+    printf 'Package: sudo\\nVersion: 99\\nArchitecture: all\\nMaintainer: test\\nDescription: test\\n' | tee Packages > sudo/DEBIAN/control
+    dpkg-deb -Znone --build sudo
+    printf 'Filename: ./sudo.deb\\nSize: %s\\nSHA256: %.64s\\n' $(stat -c %s sudo.deb) "$(sha256sum sudo.deb)" >> Packages
+    rm -f /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] copy:/srv ./' > /etc/apt/sources.list`);
+  const { login } = await told('accounts/login', 'ct.users', { vmid, homes: true, login: 'bob' });
+  expect(login).toMatchObject({ missing: ['sudo'], manager: 'apt-get', obstacles: [] });
+  const wanted = { vmid, users: ['bob'], install: ['sshd', 'sudo'], port: 22 };
+  expect(await told('accounts/prepare', 'ct.ssh.prepare', wanted)).toMatchObject({ installed: ['sudo'], port: 22 });
+});
+
 test('a script runs once, and its failure is kept', async () => {
   const script = { vmid, run: 'run-1', script: '#!/bin/sh\necho done\necho not all >&2\nexit 3\n' };
   expect(await told('script/run', 'ct.script', script)).toMatchObject({

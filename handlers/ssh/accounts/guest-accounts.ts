@@ -12,9 +12,9 @@ export async function readGuestAccounts(guest: Guest, nodes: NodeReader): Promis
   return nodes.users(guest.node, guest.vmid);
 }
 
-export async function readAccountsAndHomes(guest: Guest, nodes: NodeReader): Promise<GuestAccounts> {
+export async function readAccountsAndHomes(guest: Guest, nodes: NodeReader, login?: string): Promise<GuestAccounts> {
   await assertVmAllowed(nodes, guest, `The accounts of ${kindAndVmid(guest)} were not read`);
-  return nodes.accounts(guest.node, guest.vmid);
+  return nodes.accounts(guest.node, guest.vmid, login);
 }
 
 /** Says why the accounts of a running VM are out of reach now. */

@@ -95,10 +95,7 @@ describe('ct.user.ensure and ct.user.remove', () => {
     const { would } = await result('ct.user.ensure', alice, 'dry-run');
     expect(would.map((step: { command: string[] }) => step.command.slice(0, 2))).toEqual([
       ['CT 103:', 'useradd'],
-      ['CT 103:', 'rm'],
-      ['CT 103:', 'dd'],
-      ['CT 103:', 'chmod'],
-      ['CT 103:', 'mv'],
+      ['CT 103:', 'sh'],
     ]);
     expect(node.read('root/etc/passwd')).not.toContain('alice');
   });
@@ -198,8 +195,8 @@ describe('ct.keys.set', () => {
     const touching = node
       .calls()
       .filter(({ argv }) => argv.some((word) => word.includes('authorized_keys')) && !argv.includes('stat'));
-    expect(touching.length).toBeGreaterThan(3);
-    for (const { argv } of touching) expect(argv.slice(8, 12)).toEqual(['runuser', '-u', 'olga', '--']);
+    expect(touching.length).toBeGreaterThan(2);
+    for (const { argv } of touching) expect(argv.slice(11, 13)).toEqual(['bascule-as', 'olga']);
   });
 
   test('does not follow a symbolic link in place of the file or its folder', async () => {

@@ -12,7 +12,7 @@ sub script_argv {
 }
 
 # Runs several commands in one round trip, which takes seconds in a VM. Takes {name => argv}, and returns
-# {name => {code, out}} with both outputs in `out`.
+# {name => {code, out}} with both outputs in `out`, without carriage returns.
 sub inside_each {
     my ($vmid, $commands, $what) = @_;
     my @names = sort keys %{$commands};
@@ -23,7 +23,7 @@ sub inside_each {
     }
     my @parts = split /\x1e([0-9]{1,3})\x1e/x, must_inside($vmid, [script_argv('each', $script, @words)], {}, $what)->{out};
     fault('refused', $what, "the answer of sh in $KIND $vmid cannot be read", "check it inside the $NOUN") if @parts != 2 * @names;
-    return { map { $names[$_] => { out => $parts[2 * $_], err => '', code => $parts[2 * $_ + 1] } } 0 .. $#names };
+    return { map { $names[$_] => { out => $parts[2 * $_] =~ tr/\r//dr, err => '', code => $parts[2 * $_ + 1] } } 0 .. $#names };
 }
 
 # BusyBox has no runuser. Elsewhere su would not do, since PAM refuses it an account that has expired.

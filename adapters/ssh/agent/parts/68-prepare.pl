@@ -73,12 +73,13 @@ sub needs_left {
 sub install_failure {
     my ($result) = @_;
     # The address of a package source may hold a password.
-    my @lines = map { substr($_, 0, 1000) =~ s{://[^/\s]*@}{://}grx } grep { /\S/x } split /\n/x, $result->{out};
+    my @lines = map { substr($_, 0, 1000) =~ s{://[^/\s]*@}{://}grx } grep { /\S/x } split /[\r\n]/x, $result->{out};
     for my $cause (@INSTALL_CAUSES) {
         my ($line) = grep { $_ =~ $cause->{sign} } @lines or next;
         return { %{$cause}, line => $line };
     }
-    my %failure = (why => 'its package manager failed', next => 'install that in it by hand', line => $lines[-1] // 'no output');
+    my ($error) = ((grep { /\A(?:E|Error):/ix } @lines), $lines[-1]);
+    my %failure = (why => 'its package manager failed', next => 'install that in it by hand', line => $error // 'no output');
     return { %failure, why => "its package manager was ended after $INSTALL_WAIT s" } if $result->{late};
     return { %failure, why => 'its package manager was killed', next => 'check whether it has enough memory' }
       if ($result->{code} // 137) == 137;
