@@ -14,7 +14,7 @@ import type { Json } from '../../../src/core/plan.ts';
 import { ed25519, fingerprint } from '../platforms/github-keys.ts';
 import type { Around } from './call-command.ts';
 import { NOW } from './fake-cluster-reader.ts';
-import { fakeNodes } from './fake-nodes.ts';
+import { fakeNodes, helloWithoutVms } from './fake-nodes.ts';
 
 /** Alice and Bob with their keys, containers with accounts, and books, all as plain data. */
 export interface FakeAccess {
@@ -172,6 +172,7 @@ export function around(there: FakeAccess, more: Around = {}): Around {
 
 function nodesOf(there: FakeAccess): NodeReader {
   return fakeNodes(there.nodes, {
+    hello: helloWithoutVms,
     users: async (node, vmid) =>
       (there.nodes.includes(node) ? there.users[vmid] : noAccess(node)) ??
       fail('unavailable', {

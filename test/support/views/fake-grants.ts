@@ -5,7 +5,7 @@ import { formatStamp, type Json } from '../../../src/core/plan.ts';
 import { ed25519, fingerprint } from '../platforms/github-keys.ts';
 import type { Around } from './call-command.ts';
 import { fourNodes, NOW } from './fake-cluster-reader.ts';
-import { fakeNodes } from './fake-nodes.ts';
+import { fakeNodes, helloWithoutVms } from './fake-nodes.ts';
 
 /** Alice (github alice-hub, account 7) may log in to CT 103 and, until she revokes it, CT 110; her keys are `ed25519(…)`. */
 
@@ -96,6 +96,7 @@ export function withGrants(
       }),
     },
     nodes: fakeNodes(['ovh1', 'ovh2', 'ovh3', 'ovh4'], {
+      hello: helloWithoutVms,
       users: async () => users,
       dryRun: async () => ({ would: [] }),
     }),

@@ -117,3 +117,15 @@ export function quorumFacts(more: Partial<QuorumFacts> = {}): QuorumFacts {
     ...more,
   };
 }
+
+/** What a node says of itself where root has allowed no VM. */
+export const helloWithoutVms: NodeReader['hello'] = async () => ({
+  version: '1.9.0',
+  sha256: '',
+  known: [],
+  verbs: [],
+  vmids: ['100-999'],
+  vms: [],
+  sudo: true,
+  jump: [],
+});
