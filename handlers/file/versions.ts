@@ -116,12 +116,12 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   };
 }
 
-/** Counts the contents that surely differ or, when none could be compared, all versions. */
+/** Counts the contents that differ or may differ, or, when none could be compared, all versions. */
 function countVersions(labels: readonly string[], unopened: number): string {
   const different = new Set(labels.filter((label) => label !== '' && !label.endsWith('?'))).size;
   if (different === 0) return countOf(labels.length, 'possible version');
-  if (unopened > 0) return countOf(different + unopened, 'possible version');
-  return countOf(different, 'version');
+  const possible = new Set(labels.filter(Boolean).map((label) => label.replace('?', ''))).size + unopened;
+  return countOf(possible, possible > different ? 'possible version' : 'version');
 }
 
 /** These lines say what the search ran into, and what it could not check. */

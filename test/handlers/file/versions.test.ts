@@ -230,6 +230,11 @@ describe('file versions', () => {
     expect(text(await versions({ nodes: two }, world))).toContain('It is unknown which of its volumes has the path');
   });
 
+  test('counts a content that only a backup has in the title', async () => {
+    const card = await versions({ nodes: filesOn({ versions: { ovh1: [now] } }) });
+    expect(card.title).toMatch(/^2 possible versions/);
+  });
+
   test('of a file that is not there now says so', async () => {
     const card = await versions({ nodes: filesOn({ versions: { ovh1: [daily] } }) });
     expect(text(card)).toContain('There is no current version.');
