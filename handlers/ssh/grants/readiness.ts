@@ -8,7 +8,7 @@ import { capitalize } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { kindAndVmid } from './granted-guest.ts';
 import { type PlannedGrant, SSH_PORT } from './key-lines.ts';
-import { releasePlaceholderSteps } from './placeholders.ts';
+import { planUidSteps } from './placeholders.ts';
 import { howToAllowInstalls, nameSshNeeds, prepareSshStep } from './prepare-step.ts';
 
 /** Before anybody approves a grant, this file finds out whether its login would work, and what must be done first. */
@@ -135,9 +135,9 @@ function homeFacts({ home: { path, former, taken } }: LoginFacts, user: string):
 async function planForOldProgram(
   { access, what }: WantedLogin,
   users: readonly CtUser[],
-  { nodes }: PlanContext,
+  { kept, nodes }: PlanContext,
 ): Promise<LoginReadiness> {
-  const steps = releasePlaceholderSteps(access, users, what);
+  const steps = await planUidSteps(access, users, kept, what);
   const ports = await attempt(() => nodes.ports(access.node, access.vmid));
   const risks: PlanRisk[] = [];
   if ('value' in ports && !ports.value.includes(SSH_PORT))

@@ -41,10 +41,9 @@ function siteScriptChanges(call: NodeCall): readonly PlanChange[] {
   return [{ ...guestOf(call), kind: 'run-script' }];
 }
 
-/** A placeholder is added where access ends, and removed where it is given again. */
+/** A placeholder has no keys, so it changes nobody's access. It only comes with steps that do, in the same guest. */
 function accountChanges(call: NodeCall, how: 'give' | 'end'): readonly PlanChange[] {
-  const opposite = how === 'give' ? 'end' : 'give';
-  return [{ ...guestOf(call), kind: 'access', how: isPlaceholderName(asText(call.args['user'])) ? opposite : how }];
+  return isPlaceholderName(asText(call.args['user'])) ? [] : [{ ...guestOf(call), kind: 'access', how }];
 }
 
 const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effect) => readonly PlanChange[]>> = {
