@@ -185,7 +185,7 @@ describe('audit show', () => {
   test('goes on where the page before ended, whatever is recorded meanwhile', async () => {
     await world.alice.says('audit show reads:yes person:slack:U0MALLORY');
     const first = await world.alice.reads('20 requests in the audit, newest first', 'Older ones');
-    const next = /audit show (reads:yes person:mallory#\w+ .*page:2)/.exec(first)?.[1];
+    const next = /audit show (reads:yes person:Mallory#\w+ .*page:2)/.exec(first)?.[1];
     await world.alice.says(`audit show ${next}`);
     const second = await world.alice.reads('page 2');
     const ids = (text: string) => [...text.matchAll(/\bId (\d+)/g)].map(([, id]) => id);
