@@ -191,6 +191,18 @@ export const fileVersionsSchema: z.ZodType<FileVersions> = z.object({
   path,
   dataset: name,
   volume: name,
+  mount: z
+    .object({
+      path: z
+        .string()
+        .max(40_000)
+        .regex(/^(?:\/(?!\.\.?(?:\/|$))[^/]+)*\/?$/),
+      kind: text(40),
+      names: list(name),
+      disk: optionalText(40),
+      bytes: count.optional(),
+    })
+    .optional(),
   absent: count,
   unopened: list(z.object({ from: name, class: text(40), taken: countOrZero, hidden: booleanOrFalse })).optional(),
   stopped: z.boolean().optional(),

@@ -5,6 +5,7 @@ import { displayPath } from '../guest/file-paths.ts';
 import { findIndirectAccessFiles, isAboveAccessFiles, isAccessFile } from './files/access-files.ts';
 import { autoloadedFolderOf } from './files/autoloaded-folders.ts';
 import { type FileMove, type MovedItem, readFileMoves } from './files/file-moves.ts';
+import { findIndirectAccessFilesInVm } from './files/vm-access-files.ts';
 
 /** An old key file, sudo rule or job of root lets somebody in again, so it is approved as `ssh grant` is. */
 export const fileAccessCheck = defineCheck({
@@ -50,7 +51,7 @@ async function whyItGivesAccess(
     return `the link ${shownName} leads to what ${DECIDES}`;
   if (runsAsRoot(arrives)) return `${shownName} runs with the rights of root (mode ${arrives.mode})`;
   const [elsewhere, below] = await Promise.all([
-    findIndirectAccessFiles(guest, nodes),
+    guest.type === 'qemu' ? findIndirectAccessFilesInVm(guest, nodes) : findIndirectAccessFiles(guest, nodes),
     arrives.type === 'directory' ? arrives.below() : [],
   ]);
   const decides = (file: string) => isAccessFile(file) || elsewhere.some((pattern) => pattern.test(file));

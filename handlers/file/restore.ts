@@ -1,4 +1,5 @@
 import type { Card } from '../../src/core/card.ts';
+import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FilePath, FileVersion } from '../../src/core/nodes.ts';
@@ -15,7 +16,8 @@ import { findLostFilesByHand } from '../operations/by-hand/guests.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../operations/node-and-record-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
-import { ctOption, fileVersionOption, optional, overwriteOption, pathOption } from '../options/index.ts';
+import { fileVersionOption, guestOption, optional, overwriteOption, pathOption } from '../options/index.ts';
+import { callTimeLimit } from '../ssh/grants/granted-guest.ts';
 import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
 import {
   type FileRestoreIntent,
@@ -25,7 +27,6 @@ import {
   restoredFileNames,
 } from './restore/restorable.ts';
 import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
-import { requireContainer } from './versions/find.ts';
 import { shownVersionName } from './versions/open-on-node.ts';
 
 interface RestoreOptions {
@@ -43,7 +44,7 @@ export const fileRestore = defineCommand({
     'file restore vmid:103 path:/etc/nginx from:before-upgrade overwrite:yes',
     'file restore vmid:103 path:/etc/nginx/nginx.conf from:pbs:2026-11-12T01:00:01Z',
   ],
-  options: { vmid: ctOption, path: pathOption, from: fileVersionOption, overwrite: optional(overwriteOption) },
+  options: { vmid: guestOption, path: pathOption, from: fileVersionOption, overwrite: optional(overwriteOption) },
   positional: ['vmid', 'path', 'from'],
   action: 'file.restore',
   byHand: findLostFilesByHand,
@@ -61,6 +62,8 @@ const NEEDS_RESTART = 'A service that uses the old one needs a restart to see th
 
 /** The node program copies for at most half an hour, and then puts the copy in place. */
 const TIMEOUT = 40 * MINUTE;
+/** A VM's file is small. After a lost answer, its agent is waited for this long. */
+const VM_TIMEOUT = 10 * MINUTE;
 
 function preview(plan: Plan<FileRestoreIntent>): Card {
   const { intent } = plan;
@@ -70,7 +73,7 @@ function preview(plan: Plan<FileRestoreIntent>): Card {
     lines.push(`It is in a bind mount: this changes ${intent.onNode} of ${intent.node} itself.`);
   lines.push(`${intent.keeps}.`, ...rootOnlyLines(intent));
   if (intent.replaces) lines.push(NEEDS_RESTART);
-  lines.push(`Nothing is deleted. For 24 h, {root}file undo undoes it, while the container stays on ${intent.node}.`);
+  lines.push(`Nothing is deleted. For 24 h, {root}file undo undoes it, while the guest stays on ${intent.node}.`);
   return previewCard(plan, lines);
 }
 
@@ -96,7 +99,7 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
   const { reader, nodes } = context;
   const shown = displayPath(wanted.path);
   const what = `${shown} was not restored`;
-  const guest = await requireContainer(wanted.vmid, what, context);
+  const guest = await reader.findGuest(wanted.vmid);
   const label = guestLabel(guest);
   await requireGuestReachable(guest, context, what);
   const found = await withBindMountCheck({ guest, path: wanted.path, from: wanted.from, what }, context, () =>
@@ -120,7 +123,12 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
   const leftBeside = inPlace ? live : { type: version.type };
   const isRootOnly =
     leftBeside !== undefined && (await whyCopyStaysReadable(leftBeside, guest.node, nodes)) === undefined;
-  const undo: NodeCall = { ...location, verb: 'file.undo', args: { vmid: guest.vmid, run: '{run}' } };
+  const undo: NodeCall = {
+    ...location,
+    verb: 'file.undo',
+    args: { vmid: guest.vmid, run: '{run}' },
+    ...callTimeLimit(guest),
+  };
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
@@ -140,7 +148,7 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
       ...(isRootOnly && !inPlace ? { owner: lostOwnerAndMode(version) } : {}),
     },
     guards: [sourceGuard(found), targetGuard(shown, inPlace, live !== undefined)],
-    observations: restoreObservations(found, guest.status, context),
+    observations: restoreObservations(found, guest, context),
     risks: restoreRisks(mayHoldSecrets(wanted.path, found), replaces, shown, productionTagRisks(guest)),
     steps: [
       nodeProgramStep(call, {
@@ -181,7 +189,7 @@ function restoreCall(
     verb: 'file.unpack',
     args: { ...file, bytes: archive.bytes, sha256: archive.sha256, ...placement },
     archive: archive.source,
-    seconds: TIMEOUT,
+    seconds: archive.source.kind === 'backup' && archive.source.inVm ? VM_TIMEOUT : TIMEOUT,
   };
 }
 
@@ -227,7 +235,7 @@ function restoreRisks(
 
 function restoreObservations(
   { version, live, weight, archive }: RestorableVersion,
-  status: string,
+  { status, type }: Guest,
   { clock, zone }: PlanContext,
 ): Plan['observations'] {
   const current = live ? `${describeType(live)}, changed ${formatIsoDateTime(toMs(live.mtime), zone)}` : 'none';
@@ -238,7 +246,8 @@ function restoreObservations(
     { label: 'Current one', value: current },
   ];
   if (archive) facts.push({ label: 'Comes from', value: archive.way });
-  let container = status;
+  if (type === 'qemu') return [...facts, { label: 'VM', value: 'written through its guest agent' }];
+  let container: string = status;
   if (archive) container += ': unpacked on its node, in a sandbox';
   else if (status !== 'running') container += ': copied on its node, in a sandbox';
   return [...facts, { label: 'Container', value: container }];

@@ -10,13 +10,12 @@ import { toMs } from '../../src/core/time-units.ts';
 import { attempt, withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, isSecretPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
-import { ctOption, fileVersionOption, optional, pathOption } from '../options/index.ts';
+import { fileVersionOption, guestOption, optional, pathOption } from '../options/index.ts';
 import { diffTexts, firstLinesForCard } from './contents/diff.ts';
 import { type FileContents, readFileVersion } from './contents/read.ts';
 import { findStorageObstacle, refuseForObstacle } from './restore/obstacles.ts';
 import { restoreOffers, versionOptions } from './restore/offers.ts';
 import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
-import { requireContainer } from './versions/find.ts';
 import { openVersionOnNode } from './versions/open-on-node.ts';
 import { whileOpening } from './versions/opening.ts';
 import { type PickedVersion, pickFileVersion } from './versions/pick.ts';
@@ -29,7 +28,7 @@ export const fileShow = defineCommand({
     'file show vmid:103 path:/etc/nginx/nginx.conf from:autodaily261114020001',
   ],
   options: {
-    vmid: ctOption,
+    vmid: guestOption,
     path: pathOption,
     from: optional(fileVersionOption, 'Which version; default: the current one'),
   },
@@ -45,7 +44,7 @@ const MAX_NAMES = 60;
 
 async function answer(wanted: string, path: FilePath, from: string, context: ReadContext): Promise<CardWithOffers> {
   const what = `${displayPath(path)} was not shown`;
-  const guest = await requireContainer(wanted, what, context);
+  const guest = await context.reader.findGuest(wanted);
   const mayRead = !isSecretPath(path) && context.may('file.contents', guest);
   const versionsCommand = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`;
   const { picked, file } = await withBindMountCheck({ guest, path, from, what }, context, async () => {
@@ -101,6 +100,7 @@ function fileFacts(file: FileContents, zone: string): readonly Fact[] {
   if (uid !== undefined) facts.push({ label: 'Owner', value: `uid ${uid}, gid ${gid ?? 'unknown'}` });
   if (mtime !== undefined) facts.push({ label: 'Changed', value: formatIsoDateTime(toMs(mtime), zone) });
   if (type === 'file' && (links ?? 1) > 1) facts.push({ label: 'Hard links', value: String(links) });
+  if (file.fileSystem !== undefined) facts.push({ label: 'File system', value: file.fileSystem });
   return facts;
 }
 

@@ -14,6 +14,7 @@ import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { nodeProgramStep } from '../operations/node-and-record-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { defineOption } from '../options/index.ts';
+import { callTimeLimit, containerOrVm } from '../ssh/grants/granted-guest.ts';
 import { loadedCopyWarnings } from './restore/copy-beside.ts';
 import {
   type FileRestoreIntent,
@@ -46,7 +47,7 @@ type UndoIntent = {
 
 export const fileUndo = defineCommand({
   name: 'file undo',
-  summary: 'Undo a restore within 24 h, while the container stays on its node; both files are kept',
+  summary: 'Undo a restore within 24 h, while the guest stays on its node; both files are kept',
   examples: ['file undo run:2sjvpvxb'],
   options: { run },
   positional: ['run'],
@@ -81,7 +82,7 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
   const { reader, nodes, zone } = context;
   const what = `The restore ${wanted} was not undone`;
   const { request, restore, call, names } = await findUndoableRestore(wanted, context, what);
-  const guest = await findRestoredContainer(request, call, context, what, manualUndoHint(names));
+  const guest = await findRestoredGuest(request, call, context, what, manualUndoHint(names));
   const label = guestLabel(guest);
   await requireGuestReachable(guest, context, what);
   const undo: NodeCall = {
@@ -89,6 +90,7 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
     node: guest.node,
     verb: 'file.undo',
     args: { vmid: guest.vmid, run: request.id },
+    ...callTimeLimit(guest),
   };
   const dryRun = await withRefusalTitle(what, () => nodes.dryRun(undo));
   if (hasNothingToDo(dryRun)) fail('conflict', { what, why: 'It was undone already', next: 'nothing to do' });
@@ -153,7 +155,7 @@ async function findUndoableRestore(wanted: string, context: PlanContext, what: s
   if (request.cluster === reader.name && !guests.some(({ vmid }) => vmid === restored.target.vmid))
     return fail('not-found', {
       what,
-      why: 'It is not about a container that you see now',
+      why: 'It is not about a guest that you see now',
       next: 'the card of a restore shows its id',
     });
   const call = restored.steps[0]?.call;
@@ -172,7 +174,7 @@ async function findUndoableRestore(wanted: string, context: PlanContext, what: s
   if (request.state === 'in-doubt')
     return fail('conflict', {
       what,
-      why: 'The result of that restore is unknown, and other changes to the container wait for it',
+      why: 'The result of that restore is unknown, and other changes to the guest wait for it',
       next: `check the file, close the restore with ${root}run cancel id:${request.id}, then undo it if it was done`,
     });
   const runRecord = await records.run(request.id);
@@ -196,21 +198,21 @@ async function findUndoableRestore(wanted: string, context: PlanContext, what: s
 
 type IdentifiedGuest = Guest & { readonly identity?: string | undefined; readonly protected: boolean };
 
-/** Finds the container that was restored into. Throws if another one has its vmid now, or if it has left that node. */
-async function findRestoredContainer(
+/** Finds the guest that was restored into. Throws if another one has its vmid now, or if it has left that node. */
+async function findRestoredGuest(
   { plan }: RequestRecord,
   call: NodeCall,
   { reader }: PlanContext,
   what: string,
   next: string,
 ): Promise<IdentifiedGuest> {
-  const guest = await reader.findGuest(asText(call.args['vmid']), 'lxc');
+  const guest = await reader.findGuest(asText(call.args['vmid']));
   const label = guestLabel(guest);
   const { mac, protection } = await reader.guestDetail(guest);
   if (mac !== plan.target.identity)
     return fail('conflict', {
       what,
-      why: `${label} is another container now: its number was given again`,
+      why: `${label} is another ${containerOrVm(guest)} now: its number was given again`,
       next: 'nothing to do',
     });
   if (guest.node !== call.node)

@@ -6,18 +6,12 @@ import { countOf, formatDayNear, formatFileSize, formatIsoDateTime } from '../..
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { displayPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
-import { ctOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
+import { guestOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
 import { withoutRefusedRestores } from './restore/obstacles.ts';
 import { restoreOffers, versionOptions } from './restore/offers.ts';
 import { fileInBindMountLines, mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
-import {
-  type FoundVersions,
-  findAllVersions,
-  olderVersionsCommand,
-  refuseWithoutVersions,
-  requireContainer,
-} from './versions/find.ts';
+import { type FoundVersions, findAllVersions, olderVersionsCommand, refuseWithoutVersions } from './versions/find.ts';
 import {
   labelContents,
   notComparedLines,
@@ -26,13 +20,14 @@ import {
   thinOutVersions,
   withLabels,
 } from './versions/version.ts';
+import { findVmVersions } from './vm/versions.ts';
 
 export const fileVersions = defineCommand({
   name: 'file versions',
   summary: 'All versions of a file: current, in snapshots, replicas and backups',
   examples: ['file versions vmid:103 path:/etc/nginx/nginx.conf', 'file versions 103 /srv/app before:7d'],
   options: {
-    vmid: ctOption,
+    vmid: guestOption,
     path: pathOption,
     before: optional(pastTimeOption('before', 'Only older ones: a date, or an age such as 7d')),
   },
@@ -55,12 +50,12 @@ const MAX_LISTED = 24;
 
 async function answer({ vmid, path, before }: VersionsOptions, context: ReadContext): Promise<CardWithOffers> {
   const what = 'No versions found';
-  const guest = await requireContainer(vmid, what, context);
+  const guest = await context.reader.findGuest(vmid);
   const end = before === undefined ? undefined : toSeconds(requirePastTime('before', before, what, context));
   const found = await withBindMountCheck(
     { guest, path, what: 'Versions not checked' },
     context,
-    () => findAllVersions(guest, path, context, end),
+    () => (guest.type === 'qemu' ? findVmVersions(guest, path, context) : findAllVersions(guest, path, context, end)),
     ({ failure }) => failure,
   );
   const versions = found.versions.filter(({ source, taken }) => !end || (source !== 'live' && taken < end));
@@ -231,7 +226,7 @@ function describeUnlisted(alike: number, tooOld: number): string {
 /** The footer suggests the newest version that differs from the first, or else the last in the list. */
 function suggestedVersion(versions: readonly SourcedVersion[], labels: readonly string[]): string {
   const differing = versions.find(({ source }, index) => source !== 'live' && labels[index] !== labels[0]);
-  const version = differing ?? versions.at(-1);
+  const version = differing ?? versions.find(isUnopened) ?? versions.at(-1);
   if (!version) throw new Error('There is no version to suggest');
   return version.name === 'live' ? 'current' : version.name;
 }

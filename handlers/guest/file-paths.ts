@@ -62,7 +62,7 @@ export function readPath(text: string): { readonly value: FilePath } | { readonl
 
 /** `bytes` is the path as latin1, so that each letter is one byte. */
 function findProblem(bytes: string): string | undefined {
-  if (!bytes.startsWith('/')) return 'the path must begin with /, as inside the container';
+  if (!bytes.startsWith('/')) return 'the path must begin with /, as inside the guest';
   if (bytes.length > MAX_PATH_BYTES) return `the path has ${bytes.length} bytes, ${MAX_PATH_BYTES} are allowed`;
   if (/[\0\n\r]/.test(bytes)) return 'the path has a NUL or a line break in it';
   if (bytes === '/') return undefined;

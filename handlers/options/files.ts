@@ -4,7 +4,7 @@ import { checkTimeText, defineOption, quoteTyped, yesNoOption } from './define.t
 
 /** A file or folder inside a container. */
 export const pathOption = defineOption<FilePath>({
-  summary: 'File or folder, with its path inside the container',
+  summary: 'File or folder, with its path inside the guest',
   example: 'path:/etc/nginx/nginx.conf',
   completes: 'path',
   longest: 5500, // 4000 bytes as base64

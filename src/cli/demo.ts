@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { openPictures } from '../../adapters/pictures/index.ts';
-import { pastBackupNights } from '../../adapters/simulator/cluster/demo-past.ts';
+import { addPbsBackups, pastBackupNights } from '../../adapters/simulator/cluster/demo-past.ts';
 import { DEMO_SCRIPTS, simulateDemoScripts } from '../../adapters/simulator/demo-scripts.ts';
 import { DEMO_VM_SETTINGS, demoWorld, startSimulator, withVmSources } from '../../adapters/simulator/index.ts';
 import { openShells } from '../../adapters/simulator/shell/index.ts';
@@ -76,7 +76,10 @@ export async function startDemo(options: DemoOptions = {}) {
   simulator.allowOnNodes(wantedAllowances(config, 'demo'));
   simulator.allowVms('200-299');
   const staging = simulator.world.guest(200);
-  if (staging) staging.config.agent = '1';
+  if (staging) {
+    staging.config.agent = '1';
+    addPbsBackups(simulator.world, staging);
+  }
   simulateDemoScripts(simulator.world);
   await saveBackupNights(store, 'demo', pastBackupNights(simulator.world, zone));
   const bot = assembleBot({

@@ -1,4 +1,5 @@
 import type { FilePath } from './effects.ts';
+import type { VmMount } from './vm-backups.ts';
 
 /** What the node program answers about files and folders in containers and their snapshots. */
 
@@ -43,6 +44,8 @@ export interface FileVersions extends MountSharing {
   readonly path: string;
   readonly dataset: string;
   readonly volume: string;
+  /** Only a VM has it. */
+  readonly mount?: VmMount | undefined;
   /** The number of snapshots that lack the file. */
   readonly absent: number;
   readonly troubles: readonly { readonly from: string; readonly why: string; readonly real?: string }[];

@@ -20,6 +20,7 @@ import {
 import { configFileContent } from './guest-rows.ts';
 import { flagParam, formatParam, nodeParam, textParam } from './param-rules.ts';
 import { FileAnswer } from './router.ts';
+import { downloadVmFile, listVmFiles } from './vm-file-restore.ts';
 
 /** Routes that look into backups: the configuration, and on a Proxmox Backup Server the files that a container had. */
 
@@ -85,6 +86,7 @@ function requireEntry(root: string, path: string) {
 
 function listFiles(call: RouteCall): object[] {
   const backup = requireReadableBackup(call);
+  if (backup.format === 'pbs-vm') return listVmFiles(call, backup);
   const path = requestedPath(call);
   if (path === undefined)
     return [{ filepath: Buffer.from(`/${ROOT_ARCHIVE}`).toString('base64'), type: 'v', text: ROOT_ARCHIVE, leaf: 0 }];
@@ -96,6 +98,8 @@ function listFiles(call: RouteCall): object[] {
 /** Sends a file as it is, and a folder as tar.zst. The zip that the GUI asks for is not imitated. */
 async function downloadFile(call: RouteCall): Promise<FileAnswer> {
   const backup = requireReadableBackup(call);
+  call.tasks.start(taskSpec(call, 'pbs-download', ''), (run) => run.pass(0));
+  if (backup.format === 'pbs-vm') return new FileAnswer(await downloadVmFile(call, backup));
   const path = requestedPath(call);
   const root = call.disks.archived(backup);
   const notImitated = () => new ApiError(501, 'the simulator sends files as they are, and folders as tar.zst');
@@ -104,7 +108,6 @@ async function downloadFile(call: RouteCall): Promise<FileAnswer> {
   const asTar = isParamOn(call, 'tar');
   const canSend = asTar ? stat.isDirectory() : stat.isFile();
   if (!canSend) throw notImitated();
-  call.tasks.start(taskSpec(call, 'pbs-download', ''), (run) => run.pass(0));
   if (!asTar) return new FileAnswer(readFileSync(hostPath(root, path)));
   return new FileAnswer(
     zstdCompressSync(await packVolumePath(root, path, (relative) => simulatedOwnerOf(root, relative))),

@@ -3,7 +3,7 @@ import { DAY, HOUR, toMs } from '../../../src/core/time-units.ts';
 import type { SeedPerson } from '../disks/seed.ts';
 import type { SimulatedGithub } from '../github.ts';
 import { nowInSeconds } from './clock.ts';
-import type { SimulatedVolume } from './state.ts';
+import type { SimulatedGuest, SimulatedVolume } from './state.ts';
 import { configuredGuestName, type World } from './world.ts';
 
 /** This file gives the demo world a history to explore. It is added only on request, because tests count things. */
@@ -59,29 +59,33 @@ export function addPbs(world: World): void {
     used: 5_200 * GIB,
     place: { server: '10.0.0.8', datastore: 'main', username: 'pve@pbs', 'encryption-key': '1' },
   });
+  const covered = new Set([...world.state.backupJobs.values()].flatMap(({ vmid }) => vmid.split(',').map(Number)));
+  for (const guest of world.state.guests.values())
+    if (guest.kind === 'lxc' && covered.has(guest.vmid)) addPbsBackups(world, guest);
+}
+
+/** Puts a guest's backups of the last two nights on that server. */
+export function addPbsBackups(world: World, guest: SimulatedGuest): void {
   const now = nowInSeconds(world.clock);
   const nightly = now - ((now - HOUR) % DAY);
-  const covered = new Set([...world.state.backupJobs.values()].flatMap(({ vmid }) => vmid.split(',').map(Number)));
-  for (const guest of world.state.guests.values()) {
-    if (guest.kind !== 'lxc' || !covered.has(guest.vmid)) continue;
-    for (const night of [1, 0]) {
-      const at = nightly - night * DAY + (guest.vmid % 60);
-      const time = new Date(toMs(at)).toISOString().replace('.000', '');
-      const size = (1 + (guest.vmid % 7)) * GIB;
-      const volume: SimulatedVolume = {
-        volid: `pbs:backup/ct/${guest.vmid}/${time}`,
-        storage: 'pbs',
-        vmid: guest.vmid,
-        content: 'backup',
-        format: 'pbs-ct',
-        size,
-        // Deduplicated: what a night adds is little.
-        used: size / 64,
-        ctime: at,
-        notes: configuredGuestName(guest),
-      };
-      world.volumes.push(volume);
-    }
+  const type = guest.kind === 'lxc' ? 'ct' : 'vm';
+  for (const night of [1, 0]) {
+    const at = nightly - night * DAY + (guest.vmid % 60);
+    const time = new Date(toMs(at)).toISOString().replace('.000', '');
+    const size = (1 + (guest.vmid % 7)) * GIB;
+    const volume: SimulatedVolume = {
+      volid: `pbs:backup/${type}/${guest.vmid}/${time}`,
+      storage: 'pbs',
+      vmid: guest.vmid,
+      content: 'backup',
+      format: `pbs-${type}`,
+      size,
+      // Deduplicated: what a night adds is little.
+      used: size / 64,
+      ctime: at,
+      notes: configuredGuestName(guest),
+    };
+    world.volumes.push(volume);
   }
 }
 

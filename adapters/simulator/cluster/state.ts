@@ -1,3 +1,4 @@
+import type { SimulatedFileSystem } from '../disks/vm-file-systems.ts';
 import type { BridgeSpec, MappingSpec, NetworkSpec, VnetSpec } from './types.ts';
 
 /**
@@ -51,6 +52,8 @@ export interface SimulatedGuest {
   installTrouble?: 'no-network' | 'locked' | 'disk-full';
   /** Its guest agent carries out this many changing commands, and falls silent before it has answered the last. */
   agentStopsAfter?: number;
+  /** How the disks of a VM are laid out, in its backups too. */
+  fileSystems?: readonly SimulatedFileSystem[];
   /** Its guest agent claims these addresses, whatever it has. */
   agentAddresses?: string[];
   /** It runs, and answers no ping. */
@@ -254,6 +257,10 @@ export interface SimulatedVolume {
   made?: string;
   /** When a replica was last sent here, in epoch seconds. */
   sent?: number;
+  /** So many looks into a VM's backup still get a 503. Default: the first. */
+  slowAnswers?: number;
+  /** The download of a file from a VM's backup ends after so many bytes, without an error. */
+  breaksOffAt?: number;
   /** The guest's configuration in a backup. Without it the current one is used. */
   config?: string;
 }

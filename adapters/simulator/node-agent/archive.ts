@@ -7,6 +7,7 @@ import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
 import { mustOpenEntry, simulatedOwnerOf } from './file-versions.ts';
 import { mustNotBeLocked } from './guest.ts';
+import { countAgentCommand } from './guest-agent.ts';
 import { configOfPlace, type PathArgs, type PathPlace, placeOfPath, requireSnapshot, versionRoot } from './paths.ts';
 import {
   type FileRestoreArgs,
@@ -19,6 +20,7 @@ import {
   withAccess,
 } from './restore.ts';
 import { mustBeWritable } from './shared-data.ts';
+import { countWriteInVm } from './vm-files.ts';
 
 /** file.pack and file.unpack carry a file or folder from another node or a backup, as a tar archive. */
 
@@ -74,6 +76,7 @@ async function fileUnpack(args: UnpackArgs, call: AgentCall): Promise<object> {
   const folder = files.live + names.temporary;
   const source = place.disk.scratch();
   if (!call.would) await unpackArchive(args, source, names.name, call, what);
+  if (call.vm && !call.would) countWriteInVm(call.vm, place);
   files.does(['mkdir', '-m', '700', '--', folder], () => mkdirSync(hostPath(files.root, names.temporary), 0o700));
   files.does(['tar', '--extract', '--directory', folder], () =>
     copyTree(source, names.name, files.root, `${names.temporary}/${names.name}`),
@@ -83,6 +86,7 @@ async function fileUnpack(args: UnpackArgs, call: AgentCall): Promise<object> {
   files.does(['rmdir', '--', folder], () => rmdirSync(hostPath(files.root, names.temporary)));
   if (call.would) return {};
   finishRestore(args, place, names, restorePlan, call);
+  if (call.vm) countAgentCommand(call.vm, 'sh');
   return restoreAnswer(args, place, names, restorePlan, true, call);
 }
 
@@ -146,6 +150,7 @@ export const archiveVerbs: AgentVerbs = {
     run: filePack,
   }),
   'file.unpack': defineVerb({
+    vms: true,
     needs: {
       vmid: field.aVmid,
       run: field.anId,

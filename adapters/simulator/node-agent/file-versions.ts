@@ -18,6 +18,7 @@ import {
   versionRoot,
 } from './paths.ts';
 import { sharedFacts } from './shared-data.ts';
+import { mountInVm } from './vm-files.ts';
 import { type GuestDataset, guestDatasets, snapshotsOf } from './volumes.ts';
 
 /** These verbs only read: zfs.snapshots, file.versions, file.stat and file.show. */
@@ -218,6 +219,7 @@ function fileVersions(args: PathArgs & { readonly from?: string }, call: AgentCa
     ...(opening && { opening }),
     ...sharedFacts(place, call),
   };
+  if (call.vm) return { ...answer, mount: mountInVm(call.vm, place.path) };
   if (isBefore150(call)) return answer;
   if (storageType === undefined) return { ...answer, storage: place.storage };
   const unopened = snapshots
@@ -327,10 +329,16 @@ const versionFields = { vmid: field.aVmid, from: aVersionOrBackup };
 export const fileVersionVerbs: AgentVerbs = {
   'zfs.snapshots': defineVerb({ needs: { vmid: field.aVmid }, may: {}, run: zfsSnapshots }),
   'file.versions': defineVerb({
+    vms: true,
     needs: { vmid: field.aVmid },
     may: { ...pathFields, from: aVersionOrBackup },
     run: fileVersions,
   }),
-  'file.stat': defineVerb({ needs: versionFields, may: { ...pathFields, list: field.aFlag }, run: fileStat }),
-  'file.show': defineVerb({ needs: versionFields, may: pathFields, run: fileShow }),
+  'file.stat': defineVerb({
+    vms: true,
+    needs: versionFields,
+    may: { ...pathFields, list: field.aFlag },
+    run: fileStat,
+  }),
+  'file.show': defineVerb({ vms: true, needs: versionFields, may: pathFields, run: fileShow }),
 };

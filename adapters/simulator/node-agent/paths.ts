@@ -5,6 +5,7 @@ import { type AgentCall, isBefore150, type RestoreRecord } from './call.ts';
 import { type LocalGuestConfig, localConfig, requireLocalConfig } from './guest.ts';
 import { mustBeInReach, namesVzdumpFile, volumeOnOtherStorage } from './other-storages.ts';
 import type { PathPlace } from './place.ts';
+import { placeInVm } from './vm-files.ts';
 import { diskSettings, parsedVolume, requireVolume, snapshotsOf } from './volumes.ts';
 
 /** This finds where a path of a container lies, and the snapshots of that place. */
@@ -76,6 +77,7 @@ function pathOf({ path, pathBase64 }: PathArgs): string {
 export function placeOfPath(where: PathArgs, call: AgentCall): PathPlace {
   const { vmid, volume } = where;
   const path = pathOf(where);
+  if (call.vm) return placeInVm(call.vm, path, call);
   if (volume !== undefined) {
     const key = ownVolumeName(volume, vmid, call);
     const config = localConfig(call, vmid);

@@ -187,6 +187,10 @@ export function prepareFileRestore(
   what: string,
 ): RestorePlan & { readonly done?: object } {
   const old = currentEntry(place, names.target);
+  if (call.vm && !currentEntry(place, names.parent)) {
+    const why = `there is no folder ${visiblePathInContainer(place, names.parent)}, and only single files come back into a VM`;
+    fault('conflict', what, why, 'make that folder in the VM, then ask again');
+  }
   const parent =
     currentEntry(place, names.parent) ??
     fault(

@@ -142,6 +142,7 @@ function fileUndo(args: UndoArgs, call: AgentCall): object {
 
 export const undoVerbs: AgentVerbs = {
   'file.undo': defineVerb({
+    vms: true,
     needs: { vmid: field.aVmid, run: field.anId },
     may: {},
     changes: true,

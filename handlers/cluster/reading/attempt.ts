@@ -33,6 +33,6 @@ export async function withRefusalTitle<T>(what: string, work: () => Promise<T>, 
     if (!(error instanceof Failed)) throw error;
     let { next } = error.failure;
     if (nextIfMissing !== undefined && error.failure.kind === 'not-found') next = nextIfMissing;
-    throw new Failed({ ...error.failure, what, next }, { cause: error });
+    throw new Failed({ ...error.failure, what, next }, { cause: error, offers: error.offers });
   }
 }

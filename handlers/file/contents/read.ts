@@ -3,6 +3,7 @@ import type { ReadContext } from '../../../src/core/command.ts';
 import type { FileFacts, FilePath, ShownFileContent } from '../../../src/core/nodes.ts';
 import { decodeIfText, readBackupFile } from '../versions/backups.ts';
 import type { PickedVersion } from '../versions/pick.ts';
+import { readVmBackupFile } from '../vm/contents.ts';
 
 /** No more of a file than this is ever read. */
 const MAX_BYTES = 64 * 1024;
@@ -10,7 +11,10 @@ const MAX_BYTES = 64 * 1024;
 /** What is known of one version. A backup gives only a little of it. */
 export type FileContents = Partial<FileFacts> &
   Pick<FileFacts, 'type'> &
-  Partial<Pick<ShownFileContent, 'text' | 'binary' | 'target' | 'names' | 'whole'>>;
+  Partial<Pick<ShownFileContent, 'text' | 'binary' | 'target' | 'names' | 'whole'>> & {
+    /** Where a VM's backup has it. */
+    readonly fileSystem?: string;
+  };
 
 /** Without `withContents`, nothing of the text leaves the node. */
 export async function readFileVersion(
@@ -21,7 +25,8 @@ export async function readFileVersion(
   { nodes, reader }: Pick<ReadContext, 'nodes' | 'reader'>,
 ): Promise<FileContents> {
   if (picked.source === 'backup') {
-    const { version } = picked;
+    const { version, inVm } = picked;
+    if (inVm) return readVmBackupFile(inVm, withContents ? MAX_BYTES : undefined);
     const facts: FileContents = { type: version.type, size: version.size, mtime: version.mtime };
     if (!withContents || version.type !== 'file' || (version.size ?? 0) > MAX_BYTES) return facts;
     const text = decodeIfText(await readBackupFile(version, path, { reader }, MAX_BYTES), true);

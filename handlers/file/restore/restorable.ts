@@ -8,9 +8,12 @@ import type { RunRecord } from '../../../src/core/request.ts';
 import { DAY, toSeconds } from '../../../src/core/time-units.ts';
 import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { displayPath, quoteIfNeeded, splitPath, typedPath } from '../../guest/file-paths.ts';
+import { execInGuest } from '../../ssh/grants/granted-guest.ts';
 import { needsOpening, openVersionOnNode, shownVersionName } from '../versions/open-on-node.ts';
 import { type PickedVersion, pickFileVersion } from '../versions/pick.ts';
 import type { SourcedVersion } from '../versions/version.ts';
+import { meansServerBackup } from '../vm/alternatives.ts';
+import { planFileFromVmBackup, requireWritableVm } from '../vm/restorable.ts';
 import {
   type ArchiveTransfer,
   planArchiveFromBackup,
@@ -51,12 +54,16 @@ export type FileRestoreIntent = {
 };
 
 /** When the result of a restore is unknown, these commands show what its node recorded, and the folder itself. */
-export function restoreCheckCommands({ node, vmid, status }: Guest, path: FilePath, run: string): readonly string[] {
+export function restoreCheckCommands(
+  { node, vmid, status, type }: Guest,
+  path: FilePath,
+  run: string,
+): readonly string[] {
   const folder = displayPath(splitPath(path)?.folder ?? path);
   const commands = [`ssh root@${node} cat /var/lib/bascule-node/restores/${vmid}-${run}.json`];
   // The folder is named only if no shell reads it as anything else. For a stopped container the record says enough.
   if (status === 'running' && /^[\w./@:+-]+$/.test(folder))
-    commands.push(`ssh root@${node} pct exec ${vmid} -- ls -la ${folder}`);
+    commands.push(`ssh root@${node} ${execInGuest({ type, vmid })} ls -la ${folder}`);
   return commands;
 }
 
@@ -68,6 +75,7 @@ export async function findRestorableVersion(
   context: PlanContext,
 ): Promise<RestorableVersion> {
   const { nodes } = context;
+  if (guest.type === 'qemu' && meansServerBackup(from)) await requireWritableVm(guest, path, what, context);
   const picked = await pickFileVersion(guest, path, from, what, context);
   if (picked.source === 'live')
     fail('bad-input', {
@@ -75,6 +83,7 @@ export async function findRestorableVersion(
       why: 'That is the current version',
       next: 'choose an older one: {root}file versions lists them',
     });
+  if (picked.source === 'backup' && picked.inVm) return planFileFromVmBackup(picked.inVm, guest, path, what, context);
   if (picked.source === 'backup' && !nodes.has(guest.node)) refuseRestoreWithoutSsh(picked, guest, path, what, context);
   const obstacle = await findStorageObstacle(guest, path, context);
   if (obstacle) refuseForObstacle(obstacle, what);

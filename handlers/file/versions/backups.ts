@@ -56,7 +56,7 @@ export async function listPbsBackups(guest: Guest, context: Reader): Promise<rea
 }
 
 /** Without the rights, Proxmox lists no backup. That must not read as if the file were in none. */
-async function closedServerLines(guest: Guest, context: Reader): Promise<string[]> {
+export async function closedServerLines(guest: Guest, context: Reader): Promise<string[]> {
   const { reader } = context;
   const storages = await reader.storages(await nodeForBackupQueries(guest, context));
   const lines: string[] = [];

@@ -47,17 +47,6 @@ export interface FoundVersions extends MountSharing {
   readonly obstacle?: RestoreObstacle | undefined;
 }
 
-/** Finds a container. Throws for a VM, whose disks the bot does not open. */
-export async function requireContainer(wanted: string, what: string, { reader }: FileReadContext): Promise<Guest> {
-  const guest = await reader.findGuest(wanted);
-  if (guest.type === 'lxc') return guest;
-  return fail('bad-input', {
-    what,
-    why: `${guestLabel(guest)} is a VM, and only the VM itself can open its disk`,
-    next: 'restore a file from a backup on PBS: in Proxmox, open the storage, Backups, File Restore',
-  });
-}
-
 /**
  * Asks each node once and opens a few backups, all at the same time. `before`, in epoch seconds, leaves out later
  * backups.

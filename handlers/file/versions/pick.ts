@@ -3,7 +3,12 @@ import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { displayPath } from '../../guest/file-paths.ts';
+import { containerOrVm } from '../../ssh/grants/granted-guest.ts';
 import { findVzdumpObstacle, refuseForObstacle } from '../restore/obstacles.ts';
+import { meansServerBackup, refuseOtherSource } from '../vm/alternatives.ts';
+import { assertVmFilesAllowed } from '../vm/current.ts';
+import { splitFileSystem } from '../vm/file-systems.ts';
+import { openFileInVmBackup, type VmBackupFile } from '../vm/open.ts';
 import {
   backupVersionName,
   findVersionInBackup,
@@ -11,6 +16,7 @@ import {
   listPbsBackups,
   meansBackup,
   nodeForBackupQueries,
+  unopenedBackup,
 } from './backups.ts';
 import { type FileReadContext, locateOnReplica } from './find.ts';
 import { meansCurrentVersion, type SourcedVersion } from './version.ts';
@@ -32,7 +38,7 @@ export type PickedVersion =
       /** On a replica the path counts from its volume. */
       readonly volume: string;
     }
-  | { readonly source: 'backup'; readonly version: SourcedVersion };
+  | { readonly source: 'backup'; readonly version: SourcedVersion; readonly inVm?: VmBackupFile };
 
 /** Throws not-found for a backup that does not exist. Whether a snapshot exists, its node says when it is asked. */
 export async function pickFileVersion(
@@ -42,6 +48,7 @@ export async function pickFileVersion(
   what: string,
   context: FileReadContext,
 ): Promise<PickedVersion> {
+  if (guest.type === 'qemu') return pickVmVersion(guest, path, wanted, what, context);
   if (meansCurrentVersion(wanted)) return { source: 'live', node: guest.node, from: 'live', path };
   if (meansBackup(wanted)) return pickBackup(guest, path, wanted, what, context);
   const [, prefix = '', snapshot = ''] = /^([^:]+):(.+)$/.exec(wanted) ?? [];
@@ -65,13 +72,25 @@ async function findNode(name: string, { reader }: FileReadContext): Promise<stri
   return (await reader.nodes()).find((node) => node.name.toLowerCase() === name.toLowerCase())?.name;
 }
 
-async function pickBackup(
+async function pickVmVersion(
   guest: Guest,
   path: FilePath,
-  wanted: string,
+  from: string,
   what: string,
   context: FileReadContext,
 ): Promise<PickedVersion> {
+  if (meansCurrentVersion(from)) {
+    await assertVmFilesAllowed(guest, what, context);
+    return { source: 'live', node: guest.node, from: 'live', path };
+  }
+  if (!meansServerBackup(from)) return refuseOtherSource(guest, path, from, what, context);
+  const backup = await requireBackup(guest, splitFileSystem(from).backup, what, context);
+  await assertBackupOfGuest(guest, backup, what, context);
+  const inVm = await openFileInVmBackup({ guest, backup, path, from, what }, context);
+  return { source: 'backup', version: unopenedBackup(backup, guest.node), inVm };
+}
+
+async function requireBackup(guest: Guest, wanted: string, what: string, context: FileReadContext): Promise<Backup> {
   const lists = await Promise.all([listPbsBackups(guest, context), listVzdumpFiles(guest, context)]);
   const backups = lists.flat().sort((a, b) => b.at - a.at);
   const matching = backups.filter((backup) => backup.volid === wanted || backupVersionName(backup) === wanted);
@@ -90,6 +109,17 @@ async function pickBackup(
       why: `${matching.map(({ storage }) => storage).join(' and ')} both have a backup of that time`,
       next: `name one: ${matching.map(({ volid }) => `from:${volid}`).join(' or ')}`,
     });
+  return backup;
+}
+
+async function pickBackup(
+  guest: Guest,
+  path: FilePath,
+  wanted: string,
+  what: string,
+  context: FileReadContext,
+): Promise<PickedVersion> {
+  const backup = await requireBackup(guest, wanted, what, context);
   if (isVzdumpFile(backup.volid)) {
     const obstacle = await findVzdumpObstacle(guest, context);
     if (obstacle) refuseForObstacle(obstacle, what);
@@ -123,7 +153,7 @@ async function assertBackupOfGuest(
   if (mac !== undefined && mac === owner.mac) return;
   fail('changed', {
     what,
-    why: `${backupVersionName(backup)} is of another container, ${owner.name ?? 'without a name'}, which had the number ${guest.vmid} then`,
+    why: `${backupVersionName(backup)} is of another ${containerOrVm(guest)}, ${owner.name ?? 'without a name'}, which had the number ${guest.vmid} then`,
     next: `if you may see its files, use Proxmox: storage, Backups, ${isVzdumpFile(backup.volid) ? 'Restore' : 'File Restore'}`,
   });
 }

@@ -36,7 +36,7 @@ export async function findVzdumpVersions(
 }
 
 /** A storage that is offline or closed to the token lists nothing. That must not read as if it had no backups. */
-async function unlistedStorageLines(guest: Guest, sources: Sources): Promise<string[]> {
+export async function unlistedStorageLines(guest: Guest, sources: Sources): Promise<string[]> {
   const { reader } = sources;
   const node = await nodeForBackupQueries(guest, sources);
   const [storages, backups] = await Promise.all([reader.storages(node), reader.backups({ vmid: guest.vmid, node })]);

@@ -251,6 +251,6 @@ describe('file restore', () => {
     world.guests[0] = { ...world.guests[0]!, lock: 'backup' };
     expect((await refused({}, {}, world)).why).toContain('locked (backup)');
     expect((await refused({}, { nodes: fakeNodes([]) })).why).toContain('no SSH access');
-    expect((await refused({ vmid: '200' })).why).toContain('is a VM');
+    expect((await refused({ vmid: '200' })).why).toContain('only from a Backup Server');
   });
 });

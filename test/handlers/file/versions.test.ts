@@ -252,7 +252,7 @@ describe('file versions', () => {
   });
 
   test.each([
-    ['a VM', { vmid: '200' }, {}, 'is a VM'],
+    ['a VM', { vmid: '200' }, {}, 'only from a Backup Server'],
     ['a path that nothing holds', { path: '/etc/nope' }, { versions: { ovh1: [] } }, 'has no /etc/nope'],
     [
       'a path through a link',

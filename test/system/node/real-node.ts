@@ -29,6 +29,8 @@ const programs = [
   '/usr/bin/btrfs',
   '/usr/bin/lzop',
   '/usr/bin/zstd',
+  '/usr/sbin/qemu-ga',
+  '/bin/busybox',
 ];
 
 /** A program of this machine's own in the place of a stand-in. */

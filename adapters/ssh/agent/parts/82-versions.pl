@@ -191,7 +191,12 @@ sub shown_file {
         fault('refused', 'nothing was shown', "it cannot be read: $!", 'check it inside the container') if !defined $got;
         last if !$got;
     }
-    my $whole = length $bytes >= $seen->{stat}[7];
+    return shown_bytes($bytes, $seen->{stat}[7]);
+}
+
+sub shown_bytes {
+    my ($bytes, $size) = @_;
+    my $whole = length $bytes >= $size;
     my $text = $bytes;
     # A cut in the middle of a UTF-8 character is no sign of binary data.
     $text =~ s/[\xc2-\xf4][\x80-\xbf]{0,2}\z//x if !$whole;

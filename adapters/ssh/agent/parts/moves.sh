@@ -31,13 +31,15 @@ unpack() {
   is_sound || return 27
   is "./$name" && [ "$(find . -mindepth 1 -maxdepth 1 -printf x)" = x ] || return 28
 }
-discard() { if [ "$what" = unpack ]; then find . -xdev -mindepth 1 -delete; else rm -rf --one-file-system -- "./$name"; fi; }
+# In a VM the folder is there already, with NAME in it.
+place() { is "./$name" || return 22; }
+discard() { if [ "$what" != restore ]; then find . -xdev -mindepth 1 -delete; else rm -rf --one-file-system -- "./$name"; fi; }
 what=$1 parent=$2
 enter "$parent" || exit 20
 case $what in
-restore | unpack)
+restore | unpack | place)
   source=$3 temporary=$4 name=$5 new=$6 kept=$7 sync=${8:-} ask=${9:-}
-  mkdir -m 700 -- "./$temporary" || exit 21
+  [ "$what" = place ] || mkdir -m 700 -- "./$temporary" || exit 21
   enter "${parent%/}/$temporary" || exit 21
   case $(stat -c %u:%a .) in 0:700 | 0:2700) ;; *) exit 21 ;; esac
   "$what" "$source"

@@ -1,0 +1,60 @@
+import type { CommandOffer } from '../../../src/core/card.ts';
+import type { Backup, Guest } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import type { FilePath } from '../../../src/core/nodes.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { refuseForObstacle } from '../restore/obstacles.ts';
+import { type RestoreObstacle, versionOptions } from '../restore/offers.ts';
+import { backupVersionName, listPbsBackups, nodeForBackupQueries } from '../versions/backups.ts';
+
+/** Only single files come back into a VM, and only from a Backup Server. These say what works for all else. */
+
+type Reader = Pick<ReadContext, 'reader'>;
+
+export const restoreAsCopyOffer = ({ vmid }: Guest, from: string): CommandOffer => ({
+  label: 'Restore the VM as a copy',
+  command: 'vm restore',
+  options: { vmid: String(vmid), from },
+});
+
+export const downloadByHand = (storage: string): string =>
+  `download it in Proxmox: storage ${storage}, Backups, File Restore`;
+
+export const CLONE_SNAPSHOT = 'clone the VM from a snapshot (in Proxmox: More, Clone) and take the file from the clone';
+
+/** The newest comes first. */
+export async function listOtherBackups(guest: Guest, context: Reader): Promise<readonly Backup[]> {
+  const all = await context.reader.backups({ vmid: guest.vmid, node: await nodeForBackupQueries(guest, context) });
+  const onServer = new Set((await listPbsBackups(guest, context)).map(({ volid }) => volid));
+  return all.filter(({ volid }) => !onServer.has(volid)).toSorted((a, b) => b.at - a.at);
+}
+
+export const restoreAsCopy = (guest: Guest, { volid }: Backup): Omit<RestoreObstacle, 'why'> => ({
+  next: `restore the VM as a copy, and take the file from that: {root}vm restore vmid:${guest.vmid} from:${volid}`,
+  offers: [restoreAsCopyOffer(guest, volid)],
+});
+
+export const meansServerBackup = (from: string): boolean => /^pbs:|:backup\/vm\//.test(from);
+
+/** Refuses a `from:` that is a vzdump file, a snapshot or a replica. */
+export async function refuseOtherSource(
+  guest: Guest,
+  path: FilePath,
+  wanted: string,
+  what: string,
+  context: Reader,
+): Promise<never> {
+  const why = `Files of ${guestLabel(guest)} come only from a Backup Server, and ${wanted} is no backup there`;
+  const [[newest], files] = await Promise.all([listPbsBackups(guest, context), listOtherBackups(guest, context)]);
+  const file = files.find(({ volid }) => volid === wanted);
+  if (file) refuseForObstacle({ why, ...restoreAsCopy(guest, file) }, what);
+  if (!newest) {
+    const offers = files.slice(0, 1).map(({ volid }) => restoreAsCopyOffer(guest, volid));
+    return refuseForObstacle({ why, next: CLONE_SNAPSHOT, offers }, what);
+  }
+  const from = backupVersionName(newest);
+  const offers = [
+    { label: 'Open the newest backup', command: 'file show', options: versionOptions(guest, path, from) },
+  ];
+  return refuseForObstacle({ why, next: `use from:${from}; or ${CLONE_SNAPSHOT}`, offers }, what);
+}

@@ -1,0 +1,71 @@
+import { cachePerObject } from '../../../src/core/cache-per-object.ts';
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
+import type { FilePath, FileVersions } from '../../../src/core/nodes.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { capitalize } from '../../../src/core/text/format.ts';
+import { allowVmsLine, assertVmAllowed } from '../../../src/core/vm-allowance.ts';
+import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { displayPath } from '../../guest/file-paths.ts';
+import type { RestoreObstacle } from '../restore/offers.ts';
+
+type Nodes = Pick<ReadContext, 'nodes'>;
+
+/** What the VM says of a path now, or else why it cannot be asked. */
+export type CurrentVmFile =
+  | { readonly listing: FileVersions; readonly obstacle?: undefined }
+  | { readonly listing?: undefined; readonly obstacle: RestoreObstacle };
+
+const IN_PROXMOX = 'Proxmox can download the file without the agent: the VM, Backup, File Restore';
+
+/** Each question to a guest agent takes seconds, so one command asks it once. */
+const answersOf = cachePerObject((_context: Nodes) => new Map<string, Promise<CurrentVmFile>>());
+
+/**
+ * Throws unless root has allowed this VM on its node. That also guards its backups, which the API alone would open:
+ * policies from before VMs had files meant only containers, and must not begin to show more.
+ */
+export function readCurrentVmFile(guest: Guest, path: FilePath, what: string, context: Nodes): Promise<CurrentVmFile> {
+  const answers = answersOf(context);
+  const key = JSON.stringify([guest.vmid, path]);
+  const answer = answers.get(key) ?? withRefusalTitle(what, () => askVm(guest, path, what, context));
+  answers.set(key, answer);
+  return answer;
+}
+
+export async function assertVmFilesAllowed(guest: Guest, what: string, { nodes }: Nodes): Promise<void> {
+  const { node, vmid } = guest;
+  if (!nodes.has(node))
+    fail('unavailable', {
+      what,
+      why: `The bot has no SSH access to ${node}, which files of VMs need`,
+      next: `an admin runs bascule init --ssh, and then: ${allowVmsLine(vmid, node)}`,
+    });
+  await assertVmAllowed(nodes, guest, what);
+}
+
+async function askVm(guest: Guest, path: FilePath, what: string, context: Nodes): Promise<CurrentVmFile> {
+  await assertVmFilesAllowed(guest, what, context);
+  let listing: FileVersions;
+  try {
+    listing = await context.nodes.versions(guest.node, guest.vmid, path);
+  } catch (error) {
+    if (!(error instanceof Failed) || !['conflict', 'unavailable'].includes(error.failure.kind)) throw error;
+    if (guest.status === 'stopped') return { obstacle: stoppedVmObstacle(guest) };
+    return { obstacle: { why: capitalize(error.failure.why), next: `${error.failure.next}. ${IN_PROXMOX}` } };
+  }
+  const [link] = listing.troubles;
+  if (!link) return { listing };
+  return fail('bad-input', {
+    what,
+    why: `${displayPath(path)}: ${link.why}`,
+    next: link.real ? `use the real path: path:${link.real}` : 'check it inside the VM',
+  });
+}
+
+const stoppedVmObstacle = (guest: Guest): RestoreObstacle => ({
+  why: `${guestLabel(guest)} is stopped, and files come back only through its guest agent`,
+  next: `start it: {root}vm start vmid:${guest.vmid}`,
+  offers: [{ label: `Start ${guest.vmid}`, command: 'vm start', options: { vmid: String(guest.vmid) } }],
+});
