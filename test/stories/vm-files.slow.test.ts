@@ -177,7 +177,7 @@ test('an agent that stops while the file is written fails the restore; one that 
   vm().agentStopsAfter = 1;
   await world.oscar.says(`file restore 200 ${path} ${from}`);
   await world.oscar.clicks('Run it', path);
-  await world.oscar.reads('FAILED', `${path} is untouched`);
+  await world.oscar.reads('FAILED: save a copy', `${path} is untouched`);
   Object.assign(vm(), { isAgentSilent: false, agentStopsAfter: 2 });
   await world.oscar.says(`file restore 200 ${path} ${from}`);
   await world.oscar.clicks('Run it', path);

@@ -16,6 +16,7 @@ import {
   prepareFileRestore,
   restoreAnswer,
   restorePathsOf,
+  restoreRecordOf,
   restoreState,
   withAccess,
 } from './restore.ts';
@@ -165,6 +166,8 @@ export const archiveVerbs: AgentVerbs = {
     archive: true,
     run: fileUnpack,
     probe: (args, call) => {
+      if (call.vm && !restoreRecordOf(args, call))
+        return { state: 'absent', evidence: 'this node has moved no file for this run' };
       const place = placeOfPath(args, call);
       return restoreState(args, place, restorePathsOf(place, args), call);
     },

@@ -82,6 +82,9 @@ sub is_open_copy {
 sub vm_unpack_probe {
     my ($args) = @_;
     return { state => 'unknown', evidence => 'a call still works in this VM' } if is_busy("ct-$args->{vmid}");
+    # This much is known without the agent, which may be what has failed.
+    my $record = record_of($args->{vmid}, $args->{run});
+    return { state => 'absent', evidence => 'this node has moved no file for this run' } if !$record || !defined $record->{ino};
     my $place = with_vm_names(vm_place($args->{vmid}, path_of($args)), $args);
     return vm_restore_state($args, $place, look_at_restore($place));
 }
@@ -172,6 +175,7 @@ sub vm_file_unpack {
     # The archive has a few headers besides the file.
     fault('refused', $NOT_RESTORED, "at most $VM_FILE_LIMIT bytes are written into a VM", 'copy it there by hand')
       if $args->{bytes} > $VM_FILE_LIMIT + 16_384;
+    my $file  = $DRY_RUN ? undef : only_file_of(approved_archive($args));
     my $place = with_vm_names(vm_place($args->{vmid}, path_of($args)), $args);
     my $paths = $place->{paths};
     my $seen  = look_at_restore($place);
@@ -183,7 +187,6 @@ sub vm_file_unpack {
     my $old = $seen->{new};
     return dry_run_vm_moves($place, $old ? [qw(target kept)] : (), [qw(temporary new)]) if $DRY_RUN;
 
-    my $file = only_file_of(approved_archive($args));
     $file->{sha256} = Digest::SHA::sha256_hex($file->{content});
     @{$file}{qw(uid mode)} = (0, '0600') if !$args->{overwrite};
     my %record = (%{$args}{qw(vmid run from overwrite stamp)}, %{$file}{qw(sha256 uid gid mode)},
