@@ -18,7 +18,8 @@ beforeAll(async () => {
   guest = await container(340, { system: 'none', mounts: ['/usr,mp=/usr,ro=1'] });
   await machine.sh(`truncate -s 128M /var/tmp/pve.img
     vgcreate pve $(losetup --find --show /var/tmp/pve.img)
-    lvcreate --type thin-pool --size 64M --monitor n --errorwhenfull y --name data pve
+    lvcreate --type thin-pool --size 64M --monitor n --name data pve
+    lvchange --errorwhenfull y pve/data
     lvcreate --thin --virtualsize 128M --monitor n --name ${DISK} pve/data
     mkfs.ext4 -q -O mmp -E root_owner=100000:100000 /dev/${DISK}
     ${addingStorage('lvmthin: pve', 'vgname pve', 'thinpool data')}
