@@ -4,7 +4,7 @@ import { GRANT_RECORDS, grantSchema, type KeptRecords } from '../../../src/core/
 import type { CtUser } from '../../../src/core/nodes.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../operations/node-and-record-steps.ts';
-import type { AccountInGuest } from './key-lines.ts';
+import type { AccountInGuest, PlannedGrant } from './key-lines.ts';
 
 /**
  * A node program from before 1.9.0 frees the uid of an account that it removes, and cannot be told which uid to give.
