@@ -26,7 +26,8 @@ mount --bind opt usr/local
 mount -t proc proc proc
 mount -t sysfs -o ro sysfs sys
 mount -t tmpfs tmpfs run
-exec chroot . sh -c 'while :; do qemu-ga -m unix-listen -p /run/qga.sock -f /run/qga.pid -t /run -b ${BLOCKED}; sleep 0.1; done'`;
+exec chroot . sh -c 'while :; do qemu-ga -m unix-listen -p /run/qga.sock -t /run -b ${BLOCKED} &
+  echo $! > /run/qga.pid; wait; sleep 0.1; done'`;
 
 /** Gives a node a VM that is a real qemu-guest-agent in namespaces of its own. An agent that is killed starts again. */
 export async function startBoxedAgent(node: NodeWorld, vmid: number) {

@@ -147,7 +147,7 @@ sub vm_file_versions {
     return { %answer, troubles => [{ from => 'live', why => 'it goes through a symbolic link', real => $seen->{real} }] }
       if defined $seen->{real};
     if (my $entry = $seen->{entries}{ $place->{name} }) {
-        $answer{versions} = [{ vm_entry_facts($entry), class => 'live', sha256 => $entry->{sha256},
+        $answer{versions} = [{ class => 'live', vm_entry_facts($entry), sha256 => $entry->{sha256},
             identity => "inode $entry->{ino}" }];
     }
     return { %answer, mount => vm_file_system($place, $seen) };
