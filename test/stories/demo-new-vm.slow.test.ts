@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { startDemo } from '../../src/cli/demo.ts';
 import { listen, openSession, post } from '../contract/web-client.ts';
 
-test('in the demo, Alice makes a VM, publishes it, fills its disk and gives it another', async () => {
+test('in the demo, Alice makes a VM, publishes it, fills its disk, gives it another, and restores a file of VM 200', async () => {
   const demo = await startDemo({ taskMs: 20, speed: 60 });
   const page = await listen(demo.url, 'alice');
   try {
@@ -33,6 +33,10 @@ test('in the demo, Alice makes a VM, publishes it, fills its disk and gives it a
     await expect
       .poll(() => demo.simulator.world.guest(202)?.config['scsi2'], { timeout: 20_000 })
       .toContain('size=50G');
+    await say('file versions 200 /etc/hosts');
+    await press('alice', 'Replace with backup 1');
+    await press('oscar', 'Approve');
+    await reads('Replaced: /etc/hosts in VM 200');
   } finally {
     page.close();
     await demo.stop();
