@@ -5,6 +5,7 @@ import { addReplicationByHand } from '../operations/by-hand/cluster.ts';
 import { REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
 import { guestOption, optional, scheduleOption, targetOption } from '../options/index.ts';
 import { type NewReplicationIntent, planNewReplicationJob } from './jobs/plan-new-job.ts';
+import { NO_SECOND_NODE } from './safeguards/new-job.ts';
 
 export const replicationAdd = defineCommand({
   name: 'replication add',
@@ -23,6 +24,7 @@ export const replicationAdd = defineCommand({
     'pvesr create-local-job {vmid}-* {target} --schedule "{schedule}"',
   ],
   privileges: REPLICATION_PRIVILEGES,
+  onSingleNode: NO_SECOND_NODE,
   risk: 'routine',
   version: 1,
   plan: (wanted, context: PlanContext<NewReplicationIntent>) => planNewReplicationJob(wanted, context),

@@ -2,7 +2,7 @@ import { missingOptions, type ParsedCommand } from '../commands/parse.ts';
 import type { ByHandGuest } from '../core/by-hand.ts';
 import type { Card } from '../core/card.ts';
 import type { ChatPlace } from '../core/chat.ts';
-import { Failed } from '../core/failure.ts';
+import { Failed, fail } from '../core/failure.ts';
 import { initStepsFor } from '../core/init-steps.ts';
 import type { Person } from '../core/person.ts';
 import { setupRefusalCard } from '../messages/fit-card.ts';
@@ -34,8 +34,22 @@ export async function obstacleToCommand(asked: Asked, { planning, setups }: Part
 
 export async function refusalForSetup(asked: Asked, obstacle: SetupObstacle, parts: Parts): Promise<Card> {
   const { cluster, parsed } = asked;
-  const byHand = await parts.setups.byHand(cluster, parsed, await findNamedGuest(asked, parts));
+  const [guest] = await Promise.all([findNamedGuest(asked, parts), refuseOnSingleNode(asked, parts)]);
+  const byHand = await parts.setups.byHand(cluster, parsed, guest);
   return setupRefusalCard(parsed.command, { obstacle, byHand });
+}
+
+/** `init` gives a single node no rights that take a second one, so sending people to it would lead in a circle. */
+async function refuseOnSingleNode({ cluster, parsed: { command } }: Asked, { clusters }: Parts): Promise<void> {
+  const reader = clusters.get(cluster)?.reader();
+  if (!command.onSingleNode || !reader) return;
+  const nodes = await reader.nodes().catch((error: unknown) => {
+    // While Proxmox does not answer, the refusal for the set-up is all that is known.
+    if (error instanceof Failed) return undefined;
+    throw error;
+  });
+  if (nodes?.length !== 1) return;
+  fail('conflict', { what: `${command.name} NOT POSSIBLE here, nothing changed`, ...command.onSingleNode });
 }
 
 const TYPE_OF_NOUN = { ct: 'lxc', vm: 'qemu' } as const;

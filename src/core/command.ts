@@ -128,6 +128,8 @@ interface CommandBase<O extends CommandOptions> {
   readonly aliases?: readonly CommandAlias[];
   readonly privileges?: readonly RequiredPrivileges[];
   readonly needsSsh?: true | SshNeed;
+  /** The refusal on a single node. It takes the place of one for missing rights, which would not help there. */
+  readonly onSingleNode?: { readonly why: string; readonly next: string };
   /**
    * How a person does the same where the bot cannot. It takes the place of the command's buttons, and stands in its
    * refusal. Options that are required may be missing.

@@ -100,6 +100,16 @@ test('three nodes with Ceph, VLANs and a vnet, behind a proxy', async () => {
   }
 });
 
+test('a single node is told that replication takes a second one, not to run init again for rights', async () => {
+  site = await settleOnSite('homelab');
+  // The block of init gives a single node neither right.
+  for (const role of site.simulator.world.state.roles.values())
+    role.privs = role.privs.filter((name) => !['VM.Replicate', 'Datastore.Allocate'].includes(name));
+  await site.alice.says('replication add');
+  await expect.poll(() => site.alice.sees().join('\n')).toMatch(/has only one node\nNext: .*\/pve backup list/);
+  expect(site.alice.sees().join('\n')).not.toMatch(/init --changes|pvesr/);
+});
+
 test('one node with LVM-thin and DHCP', async () => {
   site = await settleOnSite('homelab');
   const { created, guest } = await liveForAWeek(async () => {

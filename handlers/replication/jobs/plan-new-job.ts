@@ -8,6 +8,7 @@ import { addReplicationStep } from '../../operations/replication-steps.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
 import {
   freeReplicationJobId,
+  NO_SECOND_NODE,
   requireReplicableStorage,
   requireReplicationTarget,
   storagesToReplicate,
@@ -45,7 +46,9 @@ export async function planNewReplicationJob(
   const guest = await reader.findGuest(wanted.vmid);
   const what = `${guestLabel(guest)} is not replicated to ${wanted.target}`;
   await requireGuestReachable(guest, context, what);
-  const destination = requireReplicationTarget(await reader.nodes(), wanted.target, guest.node, what, 'target');
+  const nodes = await reader.nodes();
+  if (nodes.length === 1) fail('conflict', { what, ...NO_SECOND_NODE });
+  const destination = requireReplicationTarget(nodes, wanted.target, guest.node, what, 'target');
   const [detail, snapshotVolumes, sourceStorages, targetStorages, jobs] = await Promise.all([
     reader.guestDetail(guest),
     reader.snapshotVolumes(guest),

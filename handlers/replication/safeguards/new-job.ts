@@ -6,6 +6,11 @@ import { requireNode, requireNodeOnline } from '../../operations/preconditions.t
 
 /** A replication job needs another node, and the same ZFS storage id on both sides. */
 
+export const NO_SECOND_NODE = {
+  why: 'Replication copies disks to another node, and this cluster has only one node',
+  next: 'keep backups on another machine instead: {root}backup list shows what there is',
+};
+
 /** Returns the target as Proxmox spells it, and the guard that it is up. It must be another node than the source. */
 export function requireReplicationTarget(
   nodes: readonly Node[],
