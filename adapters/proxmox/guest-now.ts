@@ -2,8 +2,11 @@ import type { CurrentGuest, GuestLocation } from '../../src/core/guest-lookup.ts
 import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import { guestIdentityOf, parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { taskSucceeded } from '../../src/core/pve/upid.ts';
+import { mapWithLimit } from '../../src/core/slices.ts';
 import type { ReadOnlyClient } from './client.ts';
-import { guestStatusFrom } from './guests.ts';
+import { apiReads } from './endpoints.ts';
+import { fetchAnswer } from './fetch-answer.ts';
+import { guestStatusFrom, isGuestResource } from './guests.ts';
 import {
   fetchGuestSettings,
   fetchGuestStatus,
@@ -11,6 +14,7 @@ import {
   type StepTimes,
   stepStartOnNodeMs,
 } from './probes/lookups.ts';
+import { ResourcesAnswer } from './schema.ts';
 import { fetchTaskState, listGuestTasks } from './tasks.ts';
 
 /** The guest's own node is asked, since the cluster's list of guests is up to ten seconds old. */
@@ -59,4 +63,18 @@ export async function wasGuestDestroyed(
   );
   const states = await Promise.all(upids.map((upid) => fetchTaskState(client, upid, node)));
   return states.some(({ exit }) => taskSucceeded(exit));
+}
+
+/** Guests of a node that reports nothing are left out, since no wait would bring their rows up to date. */
+export async function findOutdatedInList(client: ReadOnlyClient, vmids: readonly number[]): Promise<readonly number[]> {
+  const rows = await fetchAnswer(client, apiReads.resources(), ResourcesAnswer);
+  const reporting = new Set(rows.flatMap((row) => (row.type === 'node' && row.status === 'online' ? row.node : [])));
+  const listed = rows.filter(isGuestResource).filter(({ node, vmid }) => vmids.includes(vmid) && reporting.has(node));
+  const outdated = await mapWithLimit(listed, async (row) => {
+    const now = await fetchGuestStatus(client, row);
+    if (!now) return [];
+    const isSameState = guestStatusFrom(row.status, undefined) === guestStatusFrom(now.status, now.qmpstatus);
+    return isSameState && row.name === now.name ? [] : [row.vmid];
+  });
+  return outdated.flat();
 }

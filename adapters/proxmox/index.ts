@@ -1,7 +1,7 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterConnection } from '../../src/core/cluster.ts';
 import { ProxmoxClient, type ProxmoxEvent, type ProxmoxTimeouts } from './client.ts';
-import { readGuestNow, wasGuestDestroyed } from './guest-now.ts';
+import { findOutdatedInList, readGuestNow, wasGuestDestroyed } from './guest-now.ts';
 import { RawReader } from './raw-reader.ts';
 import { ProxmoxReader } from './reader.ts';
 import { DEFAULT_TASK_POLLING, type TaskPolling } from './tasks.ts';
@@ -41,6 +41,7 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
     writer: new ProxmoxWriter(client, options.clock, { ...DEFAULT_TASK_POLLING, ...options.patience }),
     guestLookup: {
       find: (expected) => readGuestNow(client, expected),
+      findOutdatedInList: (vmids) => findOutdatedInList(client, vmids),
       wasDestroyed: (spot, since) => wasGuestDestroyed(client, spot, { intentAt: since, now: options.clock.now() }),
     },
     close: () => client.close(),

@@ -75,7 +75,7 @@ export const NodeStatusAnswer = z.object({
   uptime: maybe(num),
   pveversion: maybe(text),
   kversion: maybe(text),
-  'current-kernel': maybe(z.object({ release: maybe(text) })),
+  'current-kernel': maybe(z.object({ release: maybe(text), machine: maybe(text) })),
   loadavg: maybe(z.array(orElse(num, 0))),
   rootfs: maybe(z.object({ used: maybe(num), total: maybe(num) })),
   cpuinfo: maybe(z.object({ model: maybe(name) })),

@@ -14,6 +14,7 @@ import type { StoredVolume } from '../../src/core/guest-settings.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
 import { backupsFrom } from '../../src/core/pve/answers/storage.ts';
 import { hostnameAndMacIn } from '../../src/core/pve/guest-config.ts';
+import { templatesForMachine } from '../../src/core/pve/processors.ts';
 import { type BackupRetention, retentionFromProxmox } from '../../src/core/pve/retention.ts';
 import { diskContentType } from '../../src/core/pve/volumes.ts';
 import { inSlices } from '../../src/core/slices.ts';
@@ -56,7 +57,8 @@ export class StorageReader extends CachingReader {
 
   async templates(node: string): Promise<readonly CtTemplate[]> {
     const { name } = await this.findNode(node);
-    const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes('vztmpl'));
+    const [all, machine] = await Promise.all([this.storages(name), this.#readMachine(name)]);
+    const storages = all.filter(({ active, content }) => active && content.includes('vztmpl'));
     const lists = await Promise.all(
       storages.map(async ({ id }) => {
         const read = apiReads.content(name, id, 'vztmpl');
@@ -66,16 +68,23 @@ export class StorageReader extends CachingReader {
         return templatesFrom(id, rows);
       }),
     );
-    return lists.flat().sort(newestFirst);
+    return templatesForMachine(lists.flat().sort(newestFirst), machine);
   }
 
   async offeredTemplates(node: string): Promise<readonly OfferedTemplate[]> {
     const { name } = await this.findNode(node);
     const rows = await this.get(apiReads.offeredTemplates(name), schema.AppliancesAnswer);
+    const machine = await this.#readMachine(name);
     // Whoever asks for `debian-13` wants Debian, and no appliance that is built on it.
     const distributions = rows.filter(({ section }) => section === 'system').map(offeredTemplateFrom);
     const appliances = rows.filter(({ section }) => section !== 'system').map(offeredTemplateFrom);
-    return [...distributions.sort(newestFirst), ...appliances.sort(newestFirst)];
+    return templatesForMachine([...distributions.sort(newestFirst), ...appliances.sort(newestFirst)], machine);
+  }
+
+  /** The node's processor is not known to a token without Sys.Audit, or on early releases of Proxmox 8. */
+  async #readMachine(node: string): Promise<string | undefined> {
+    const status = await this.getIfAllowed(apiReads.nodeStatus(node), schema.NodeStatusAnswer);
+    return Array.isArray(status) ? undefined : status['current-kernel']?.machine;
   }
 
   async disksOf({ node, vmid, type = 'lxc' }: Parameters<ClusterReader['disksOf']>[0]): Promise<readonly string[]> {

@@ -86,6 +86,7 @@ export interface SimulatorOptions {
   /**
    * HA's and the replication scheduler's time constants are divided by this. Default 10: a round every 6 s, a dead
    * node's guests back after about 15 s. 0 stops both; then only haRound() and replicationRound() move them.
+   * The lag of the list of guests is divided too, and lasts at most as long as ten tasks.
    */
   speed?: number;
   /** How long a refused login is held back. Proxmox: 3000; default 0. */

@@ -14,6 +14,7 @@ import type {
   TaskFault,
   TaskMatch,
 } from './cluster/faults.ts';
+import { REPORT_ROUND_MS } from './cluster/guest-reports.ts';
 import { CRM_ROUND_MS, SimulatedHaManager } from './cluster/ha.ts';
 import { ReplicationScheduler } from './cluster/replication.ts';
 import { stopNodeGuests } from './cluster/shutdown.ts';
@@ -74,6 +75,8 @@ export class Simulator {
     this.#certificates = parts.certificates;
     this.#ha = new SimulatedHaManager(this.world, this.tasks, this.effects, parts.speed || 10);
     this.#scheduler = new ReplicationScheduler(this.world, { runMs: parts.taskMs });
+    // Where tasks take milliseconds, nobody wants to wait seconds for the list.
+    this.world.reports.roundMs = Math.min(REPORT_ROUND_MS / (parts.speed || 10), 10 * Math.max(1, parts.taskMs));
     this.backupJobs = new BackupScheduler(parts.sim);
     this.disks = parts.sim.disks;
     this.#ssh = parts.ssh;

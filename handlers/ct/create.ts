@@ -312,6 +312,8 @@ function createParameters(container: ResolvedContainer, { defaults, asker }: Pla
   if (ct.nameserver) params['nameserver'] = ct.nameserver;
   if (ct.searchdomain) params['searchdomain'] = ct.searchdomain;
   params['unprivileged'] = ct.unprivileged ? 1 : 0;
+  // systemd needs nesting, so Proxmox's own form sets it too. In a privileged container it would open the node.
+  if (ct.unprivileged) params['features'] = 'nesting=1';
   params['onboot'] = ct.onboot ? 1 : 0;
   params['protection'] = protection ? 1 : 0;
   if (tags.length > 0) params['tags'] = tags.join(';');

@@ -15,10 +15,12 @@ export interface CurrentGuest extends GuestLocation, Pick<Guest, 'name' | 'statu
   readonly settings: GuestSettings;
 }
 
-/** What a run asks about its guests between its calls. Both methods throw Failed if the answer cannot be known. */
+/** What a run asks about its guests between its calls. All methods throw Failed if the answer cannot be known. */
 export interface GuestLookup {
   /** Searches the expected node first, and then the whole cluster. */
   find(expected: GuestLocation): Promise<CurrentGuest | undefined>;
   /** Whether a guest with this vmid was destroyed on that node after `since`, which is in epoch milliseconds. */
   wasDestroyed(location: GuestLocation, since: number): Promise<boolean>;
+  /** Of these vmids, those that the list of the cluster still shows with another name or state than their nodes do. */
+  findOutdatedInList(vmids: readonly number[]): Promise<readonly number[]>;
 }

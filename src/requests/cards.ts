@@ -80,6 +80,7 @@ function runningCard(request: RequestRecord, scene: RequestCardContext): Card {
   const details = [...begunStepLines(scene.steps)];
   if (scene.log) details.push(scene.log);
   let betweenSteps = 'Getting ready';
+  if (done === total) betweenSteps = 'Checking the result';
   if (isUndoing) betweenSteps = hasStages(request.plan) ? 'Checking what is left' : 'Undoing what was done';
   return {
     title: `${runningState(request, scene, done)}: ${titleInSentence(request.plan)}`,

@@ -1,3 +1,4 @@
+import type { GuestLookup } from '../core/guest-lookup.ts';
 import { canUndoAfterLastStep, endsTemporaryStep, type PlannedStep } from '../core/plan.ts';
 import { type RequestRecord, STOPPED_ON_REQUEST } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
@@ -6,6 +7,7 @@ import { isStepNeedless, waitAtGate } from './gate.ts';
 import { throwIfInterrupted } from './interrupted.ts';
 import { FIRST_UNDO_ROW, RunJournal } from './journal.ts';
 import { describeWhatStepsMade, manualCleanupLines } from './leftover-lines.ts';
+import { waitUntilListed } from './listed-guests.ts';
 import { groupParallelSteps, type NumberedStep, runStepsInParallel } from './parallel-steps.ts';
 import { lastStepHasWaited, secondsSinceLastStep } from './pauses.ts';
 import { routingWriter } from './routing-writer.ts';
@@ -29,6 +31,7 @@ export class PlanRun {
   readonly #journal: RunJournal;
   readonly #undoing: RunUndo;
   readonly #sameGuest: SameGuestCheck;
+  readonly #guestLookup: GuestLookup;
   readonly #signal: AbortSignal;
   readonly #cutOff: string | undefined;
   /** A line for each step that failed or was skipped while the run went on. */
@@ -60,6 +63,7 @@ export class PlanRun {
       { run: id, approvedAt },
       signedBy,
     );
+    this.#guestLookup = connection.guestLookup;
     this.#sameGuest = new SameGuestCheck(request, connection.guestLookup, parts, signal);
     const context = { parts, request, writer, sameGuest: this.#sameGuest, signal, cutOff };
     this.#journal = new RunJournal(context);
@@ -76,6 +80,7 @@ export class PlanRun {
       const endRun = await this.#performGroup(group);
       if (endRun) return endRun();
     }
+    await this.#waitUntilListed();
     // Somebody may have cancelled while the last step ran. A run that cannot be undone counts as done all the same.
     if (canUndoAfterLastStep(plan) && (await this.#isCancelled())) return this.#startUndo(STOPPED_ON_REQUEST);
     if (this.#stepsInDoubt.length > 0) return this.#endWithStepsInDoubt();
@@ -257,7 +262,15 @@ export class PlanRun {
   }
 
   async #undo(note: string): Promise<void> {
-    await this.#end('failed', note, await this.#undoing.undoAll());
+    const left = await this.#undoing.undoAll();
+    await this.#waitUntilListed();
+    await this.#end('failed', note, left);
+  }
+
+  #waitUntilListed(): Promise<void> {
+    const { id, plan } = this.#request;
+    const doneSteps = plan.steps.filter((_, n) => ['done', 'undone'].includes(this.#journal.row(n)?.state ?? ''));
+    return waitUntilListed({ id, doneSteps, guestLookup: this.#guestLookup, signal: this.#signal }, this.#parts);
   }
 
   async #endInDoubt(planned: PlannedStep, row: StoredStep): Promise<void> {

@@ -115,7 +115,12 @@ export const SELFTEST_VERDICT_LABELS = {
 
 export function describePassedSteps(progress: SelftestProgress): string {
   if (progress.onlyRemoves) return 'it was only to remove what an earlier one left';
-  return `${SELFTEST_STEP_NAMES.filter((step) => hasStepPassed(progress, step)).length} of ${countOf(SELFTEST_STEP_NAMES.length, 'step')} held`;
+  const held = SELFTEST_STEP_NAMES.filter((step) => hasStepPassed(progress, step)).length;
+  const skipped = Object.values(progress.results).filter((result) => selftestOutcomeOf(result) === 'skipped').length;
+  const tried = SELFTEST_STEP_NAMES.length - skipped;
+  if (skipped === 0) return `${held} of ${countOf(tried, 'step')} held`;
+  if (held === tried) return `${countOf(held, 'step')} held, ${skipped} skipped`;
+  return `${held} of ${countOf(tried, 'step')} held, ${skipped} skipped`;
 }
 
 const NEXT_BY_PHASE = {

@@ -22,7 +22,8 @@ beforeEach(async () => {
 afterEach(() => store.close());
 
 function runner(writer: Partial<ClusterWriter>, lastCheck: RunnerHooks['lastCheck'] = async () => ({ go: true })) {
-  const connection = { name: 'off', writer: { name: 'off', ...writer } } as unknown as ClusterConnection;
+  const guestLookup = { findOutdatedInList: async () => [] };
+  const connection = { name: 'off', guestLookup, writer: { name: 'off', ...writer } } as unknown as ClusterConnection;
   return new Runner({
     store,
     clusters: new Map([['off', connection]]),

@@ -20,24 +20,32 @@ interface Appliance {
   readonly package: string;
   readonly version: string;
   readonly size: number;
+  readonly architecture: string;
 }
 
-const APPLIANCES: readonly Appliance[] = [
+const PACKAGES: readonly Omit<Appliance, 'architecture'>[] = [
   { section: 'system', os: 'alpine', package: 'alpine-3.22-default', version: '20250617', size: 3 * MIB },
   { section: 'turnkeylinux', os: 'debian-13', package: 'turnkey-wordpress', version: '19.0-1', size: 390 * MIB },
   { section: 'system', os: 'debian-12', package: 'debian-12-standard', version: '12.12-1', size: 120 * MIB },
   { section: 'system', os: 'debian-13', package: 'debian-13-standard', version: '13.1-2', size: 123 * MIB },
   { section: 'system', os: 'ubuntu-24.04', package: 'ubuntu-24.04-standard', version: '24.04-2', size: 135 * MIB },
+  { section: 'system', os: 'rockylinux', package: 'rockylinux-9-default', version: '20240912', size: 100 * MIB },
 ];
+
+const ARCHITECTURES = { system: ['amd64', 'arm64'], turnkeylinux: ['amd64'] };
+
+const APPLIANCES: readonly Appliance[] = PACKAGES.flatMap((entry) =>
+  ARCHITECTURES[entry.section].map((architecture) => ({ ...entry, architecture })),
+);
 
 const DOWNLOAD_URLS = {
   system: 'http://download.proxmox.com/images/system',
   turnkeylinux: 'https://releases.turnkeylinux.org/pve',
 };
 
-function fileNameOf({ section, os, package: name, version }: Appliance): string {
-  if (section === 'system') return `${name}_${version}_amd64.tar.zst`;
-  return `${os}-${name}_${version}_amd64.tar.gz`;
+function fileNameOf({ section, os, package: name, version, architecture }: Appliance): string {
+  if (section === 'system') return `${name}_${version}_${architecture}.tar.zst`;
+  return `${os}-${name}_${version}_${architecture}.tar.gz`;
 }
 
 const listAppliances = (): unknown[] =>
@@ -48,7 +56,7 @@ const listAppliances = (): unknown[] =>
     version: appliance.version,
     os: appliance.os,
     section: appliance.section,
-    architecture: 'amd64',
+    architecture: appliance.architecture,
     location: `${DOWNLOAD_URLS[appliance.section]}/${fileNameOf(appliance)}`,
     headline: `${appliance.os} (${appliance.section})`,
     infopage: 'https://pve.proxmox.com/wiki/Linux_Container',

@@ -1,7 +1,8 @@
+import { STATS_STALE_AFTER_MS } from '../cluster/guest-reports.ts';
 import type { SimulatedPool, SimulatedStorage } from '../cluster/state.ts';
 import type { SimulatedTask } from '../cluster/types.ts';
 import { type ApiRoute, type ApiRow, badParameters, hasPrivilege, type RouteCall, requireSysAudit } from './call.ts';
-import { guestResourceRow, maySeeGuest, STATS_STALE_AFTER_MS } from './guest-rows.ts';
+import { guestResourceRow, maySeeGuest } from './guest-rows.ts';
 import { nodeRow } from './node-rows.ts';
 import { enumParam, optionalParam, vmidParam } from './param-rules.ts';
 import { taskRow } from './task.ts';

@@ -1,12 +1,10 @@
-import { MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
+import { STATS_STALE_AFTER_MS } from '../cluster/guest-reports.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { configuredGuestName, guestDigest, haSidOf, type World } from '../cluster/world.ts';
 import { type ApiRow, hasPrivilege, type RouteCall } from './call.ts';
 
 /** How a guest appears in lists and status answers. Its load is invented, but stays the same for each guest. */
-
-/** pvestatd's last values are shown this long after a node was lost; then the guest is `unknown`. */
-export const STATS_STALE_AFTER_MS = toMs(5 * MINUTE);
 
 const GIB = 1024 ** 3;
 const UNIT_BYTES: Record<string, number> = { K: 1024, M: 1024 ** 2, G: GIB, T: 1024 ** 4 };
@@ -127,9 +125,10 @@ export function guestStatusRow(call: RouteCall, guest: SimulatedGuest): ApiRow {
   return row;
 }
 
-/** The guest as its node last reported it to the node that was asked, or undefined when that report is too old. */
+/** The guest as its node last reported it to the node that was asked, or undefined without a recent report. */
 function lastReported({ entry, world }: RouteCall, guest: SimulatedGuest, now: number): SimulatedGuest | undefined {
-  if (world.reaches(entry, guest.node)) return guest.unreported ? { ...guest, running: false } : guest;
+  if (world.reaches(entry, guest.node))
+    return guest.unreported ? { ...guest, running: false } : world.reports.of(guest);
   const { lost } = world.node(guest.node);
   if (!lost || now - lost.at > STATS_STALE_AFTER_MS) return undefined;
   return { ...guest, running: lost.running.has(guest.vmid), startedAt: lost.running.get(guest.vmid) };
@@ -161,8 +160,8 @@ export function guestResourceRow(call: RouteCall, guest: SimulatedGuest): ApiRow
   const row: ApiRow = {
     ...identity,
     ...usage,
-    maxcpu: cpuCount(guest, node.cores),
-    name: configuredGuestName(guest),
+    maxcpu: cpuCount(reported, node.cores),
+    name: configuredGuestName(reported),
     status: powerStatus(reported),
     template: Number(guest.template),
     ...clusterFacts,

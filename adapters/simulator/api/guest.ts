@@ -81,6 +81,7 @@ function updateContainerConfig(call: RouteCall): null {
   const drive = keys.find((key) => /^(mp\d+|rootfs)$/.test(key));
   if (drive !== undefined && guest.config.protection === 1)
     throw serverError(`can't update CT ${guest.vmid} drive '${drive}' - protection mode enabled`);
+  if (keys.includes('hostname')) call.world.reports.beforeChange(guest);
   for (const key of keys) {
     if (asksForNewDisk(key, call.params[key])) attachNewDisk(call, guest, key);
     else if (asksForUnusedDisk(guest, key, call.params[key])) attachUnusedDisk(call, guest, key);
@@ -147,6 +148,7 @@ function removeGuest(call: RouteCall, guest: SimulatedGuest, withUnreferencedDis
     if (volume.vmid !== guest.vmid || volume.content === 'backup' || isOnOtherNode) continue;
     if (withUnreferencedDisks || referenced.includes(volume.volid)) world.dropVolume(volume.volid, volume.node);
   }
+  world.reports.beforeDestruction(guest);
   state.guests.delete(guest.vmid);
   state.acl = state.acl.filter((entry) => entry.path !== `/vms/${guest.vmid}`);
   for (const pool of state.pools.values()) pool.vms = pool.vms.filter((id) => id !== guest.vmid);

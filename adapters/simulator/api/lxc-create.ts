@@ -2,6 +2,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
+import { systemOfTemplate, warnWithoutNesting } from '../cluster/template-system.ts';
 import {
   badParameters,
   guestKindLabel,
@@ -187,6 +188,7 @@ export function startContainerCreation(call: RouteCall): string {
     snapshots: [],
     template: false,
   };
+  call.world.reports.beforeCreation(vmid);
   call.state.guests.set(vmid, guest);
   const upid = call.tasks.start(taskSpec(call, 'vzcreate', vmid), (run) =>
     buildContainer(call, guest, keys, disks, run),
@@ -229,10 +231,14 @@ async function buildContainer(
       throw new Error(
         `unable to open file '/etc/pve/nodes/${guest.node}/lxc/${guest.vmid}.conf.tmp.${call.tasks.nextPid()}' - Permission denied`,
       );
-    guest.config = initialConfig(call, keys, disks, volumes);
+    world.reports.beforeChange(guest);
+    const { arch, ostype, systemd } = systemOfTemplate(template);
+    guest.systemd = systemd;
+    guest.config = { arch, ostype, ...initialConfig(call, keys, disks, volumes) };
     guest.lock = undefined;
     await run.pass(0.65, 'complete');
-    run.log('Detected container architecture: amd64');
+    run.log(`Detected container architecture: ${arch}`);
+    warnWithoutNesting(world, guest, run);
     if (call.params.pool !== undefined) state.pools.get(call.params.pool)?.vms.push(guest.vmid);
   } catch (error) {
     // Without quorum /etc/pve is read-only: the locked configuration stays behind.
@@ -313,11 +319,9 @@ function initialConfig(
   ]);
   const isUnprivileged = hasParam(call, 'unprivileged') ? isParamOn(call, 'unprivileged') : call.world.pve === '9.2';
   const config: SimulatedGuest['config'] = {
-    arch: 'amd64',
     hostname: `CT${call.params.vmid}`,
     memory: 512,
     swap: 512,
-    ostype: 'debian',
     ...given,
     ...Object.fromEntries(mounts),
   };

@@ -76,6 +76,7 @@ function restoreContainer(call: RouteCall): string {
     template: false,
   };
   guest.lock = 'create';
+  if (!old) call.world.reports.beforeCreation(vmid);
   call.state.guests.set(vmid, guest);
   return call.tasks.start(taskSpec(call, 'vzrestore', vmid), async (run) => {
     try {
@@ -130,6 +131,7 @@ async function restoreFromArchive(
   if (root) root.used = Math.min(root.size, backup.used * 2.5);
   run.log(`Total bytes read: ${root?.used ?? 0} (${Math.round((root?.used ?? 0) / 1024 ** 2)}MiB, 237MiB/s)`);
   run.log('merging backed-up and given configuration..');
+  world.reports.beforeChange(guest);
   guest.config = { ...mergeConfig(call, withoutRawLines(archived, run)), ...Object.fromEntries(diskLines) };
   call.disks.restore(backup, guest);
   guest.lock = undefined;

@@ -2,6 +2,7 @@ import { applyPendingSettings } from '../cluster/pending-settings.ts';
 import { assertGuestCanStart } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
+import { warnWithoutNesting } from '../cluster/template-system.ts';
 import { haltGuest, haSidOf, type World } from '../cluster/world.ts';
 import {
   type ApiRoute,
@@ -77,6 +78,8 @@ export async function startGuest(context: PowerContext, guest: SimulatedGuest, r
   if (guest.running) return;
   applyPendingSettings(guest);
   assertGuestCanStart(context.world, guest, guest.node);
+  warnWithoutNesting(context.world, guest, run);
+  context.world.reports.beforeChange(guest);
   guest.running = true;
   guest.pid = context.tasks.nextPid();
   guest.startedAt = context.world.clock.now();
@@ -96,6 +99,7 @@ export async function stopGuest(
   checkLock(guest);
   await run.pass(verb === 'stop' ? 0.4 : 0.8, 'stopping');
   if (!guest.running) return;
+  context.world.reports.beforeChange(guest);
   haltGuest(guest);
   applyPendingSettings(guest);
   recordPowerChange(context, verb, guest, run);

@@ -70,6 +70,7 @@ function checkUpdate(call: RouteCall): SimulatedGuest {
 }
 
 function applyUpdate(call: RouteCall, guest: SimulatedGuest): void {
+  if (hasParam(call, 'name')) call.world.reports.beforeChange(guest);
   for (const key of splitList(call.params.revert ?? '')) setGuestSetting(guest, key, guest.config[key] ?? null);
   const hotplugsMemory = guest.running && hasMemoryHotplug(guest) && hasParam(call, 'memory');
   for (const key of settingNames(call).filter((name) => !(hotplugsMemory && name === 'memory'))) {

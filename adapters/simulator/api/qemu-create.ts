@@ -76,6 +76,7 @@ function addLockedVm(call: RouteCall, vmid: number, lock: string): SimulatedGues
     snapshots: [],
     template: false,
   };
+  call.world.reports.beforeCreation(vmid);
   call.state.guests.set(vmid, vm);
   return vm;
 }

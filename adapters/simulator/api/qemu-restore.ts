@@ -99,6 +99,7 @@ function createOrRestoreVm(call: RouteCall): string {
     template: false,
   };
   guest.lock = 'create';
+  if (!existing) call.world.reports.beforeCreation(id);
   call.state.guests.set(id, guest);
   return call.tasks.start(taskSpec(call, 'qmrestore', id), (run) => restoreFromArchive(call, guest, archive, run));
 }
@@ -142,6 +143,7 @@ async function restoreFromArchive(
     await run.pass(0.7, 'unpacking');
     const [root] = allocated;
     if (root) root.used = Math.min(root.size, backup.used * 2.5);
+    call.world.reports.beforeChange(guest);
     guest.config = { ...mergeConfig(call, archived), ...diskLines };
     for (const [index, volid] of unusedVolids.entries()) guest.config[`unused${index}`] = volid;
     await run.pass(0.2, 'complete');

@@ -181,12 +181,14 @@ export async function rollBackToSnapshot(
   prepareZfsRollback(call, guest, wanted, run);
   if (wanted.snapstate) throw new Error(`unable to rollback to incomplete snapshot (snapstate = ${wanted.snapstate})`);
   checkLock(guest);
+  call.world.reports.beforeChange(guest);
   haltGuest(guest);
   guest.lock = 'rollback';
   await run.pass(0.4, 'rolling back');
   // The current description and unused disks are kept.
   const kept = Object.entries(guest.config).filter(([key]) => key === 'description' || /^unused\d+$/.test(key));
   const { description: _description, ...before } = wanted.config;
+  call.world.reports.beforeChange(guest);
   guest.config = { ...before, ...Object.fromEntries(kept) };
   delete guest.pending;
   guest.parent = name;

@@ -87,6 +87,7 @@ export const demoWorld = (pve: '8.4' | '9.2'): WorldSpec => ({
   ],
   templates: [
     { volid: 'local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst', size: 129_000_000 },
+    { volid: 'local:vztmpl/debian-13-standard_13.1-2_arm64.tar.zst', size: 124_000_000 },
     { volid: 'local:vztmpl/debian-12-standard_12.12-1_amd64.tar.zst', size: 126_000_000 },
     { volid: 'local:iso/debian-13.1.0-amd64-netinst.iso', size: 790_000_000 },
   ],

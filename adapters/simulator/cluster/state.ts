@@ -38,6 +38,8 @@ export interface SimulatedGuest {
   /** Snapshots of its disks that were made with zfs on the node, which no API shows. Epoch seconds. */
   onDisk?: { name: string; at: number }[];
   template: boolean;
+  /** The version of its systemd. It is known only of containers that were made from a template. */
+  systemd?: number;
   /** Every start fails inside the task with this text. */
   startFails?: string;
   /** Its node has not reported it since it came, which takes up to 10 s: the list of the cluster shows it as stopped. */

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { PveNotification } from '../notifications/index.ts';
+import { GuestReports } from './guest-reports.ts';
 import { countQuorumVotes, nodesVisibleFrom, type Qdevice, type Votes } from './quorum.ts';
 import type { ClusterState, NodeState, SimulatedGuest, SimulatedStorage, SimulatedVolume } from './state.ts';
 import type { SimulatedPveVersion, SimulatorClock } from './types.ts';
@@ -17,6 +18,7 @@ export class World {
   readonly state: ClusterState;
   readonly nodes: Map<string, NodeState>;
   readonly volumes: SimulatedVolume[];
+  readonly reports: GuestReports;
   readonly nextIdFrom: number;
   /** The time zone of every node. */
   readonly zone: string;
@@ -53,6 +55,7 @@ export class World {
   ) {
     this.pve = parts.pve;
     this.clock = parts.clock;
+    this.reports = new GuestReports(parts.clock);
     this.cluster = parts.cluster;
     this.state = parts.state;
     this.nodes = parts.nodes;

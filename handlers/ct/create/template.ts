@@ -2,6 +2,7 @@ import type { CtTemplate, OfferedTemplate, Storage } from '../../../src/core/clu
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plan.ts';
+import { architectureInName } from '../../../src/core/pve/processors.ts';
 import { findClosestMatch } from '../../../src/core/text/closest-match.ts';
 import { bareSpelling } from '../../../src/core/text/find-by-name.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
@@ -145,6 +146,10 @@ function refuseUnknownTemplate(
   const choices = suggestions.slice(0, 5).map((name) => `template:${name}`);
   let why = `${node} has no template that begins with ${wanted}`;
   if (offered.length > 0) why += ', and Proxmox offers none';
+  const architecture = architectureInName(wanted);
+  const usable = new Set(allNames.flatMap((name) => architectureInName(name) ?? []));
+  if (architecture && usable.size > 0 && !usable.has(architecture))
+    why = `${wanted} is for ${architecture} processors, and the templates that fit ${node} are for ${[...usable].join(' or ')}`;
   if (choices.length === 0) {
     const next = `download one to ${node} first: pveam update, then pveam download local ${wanted}…`;
     return fail('not-found', { what, why, next });

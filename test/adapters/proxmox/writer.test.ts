@@ -25,6 +25,7 @@ const steps = {
 const run = '01JD3VABCD';
 const params = {
   ostemplate: 'local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst',
+  features: 'nesting=1',
   rootfs: 'local-zfs:8',
   hostname: 'robo2',
   memory: 512,

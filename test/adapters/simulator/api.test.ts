@@ -7,6 +7,22 @@ let client: Client;
 afterEach(() => client.close());
 
 describe('creating a container', () => {
+  test('without nesting it warns, and the list of the cluster learns its name only with the next round', async () => {
+    const clock = new ManualClock();
+    client = await startClient({ clock, taskMs: 1000, speed: 1 });
+    const { data: upid } = await client.call(
+      'POST',
+      '/nodes/ovh1/lxc',
+      container(100, { hostname: 'late', features: 'nesting=0' }),
+    );
+    const row = async () => (await client.call('GET', '/cluster/resources', { type: 'vm' })).data[0];
+    await clock.advance(9000);
+    expect(client.simulator.tasks.find(upid)?.exitstatus).toBe('WARNINGS: 1');
+    expect(await row()).not.toHaveProperty('name');
+    await clock.advance(1000);
+    expect(await row()).toMatchObject({ name: 'late', status: 'stopped' });
+  });
+
   test('the configuration is only a lock at first, then whole without lock while the task still runs, then the task is OK', async () => {
     const clock = new ManualClock();
     client = await startClient({ clock, taskMs: 1000 });

@@ -190,7 +190,10 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
   // A loaded machine must not run into Slack's three seconds.
   slack.clock.freeze();
   const folder = mkdtempSync(join(tmpdir(), 'bascule-'));
-  const clock = turnedClock((ms) => slack.clock.advance(ms));
+  const clock = turnedClock((ms) => {
+    slack.clock.advance(ms);
+    simulator.world.reports.catchUp();
+  });
   const github = options.ssh || options.github ? await openGithub(clock) : undefined;
   const config = configSchema.parse({
     clusters: {
@@ -265,6 +268,8 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
       await settled();
     },
     async polls() {
+      // Real polls are as far apart as the rounds of pvestatd.
+      simulator.world.reports.catchUp();
       await open.bot.poller.poll('off');
       await settled();
     },

@@ -78,6 +78,7 @@ export async function startClient(options: Partial<SimulatorOptions> = {}): Prom
 export const container = (vmid: number, more: Record<string, string | number> = {}) => ({
   vmid,
   ostemplate: 'local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst',
+  features: 'nesting=1',
   hostname: `ct${vmid}`,
   rootfs: 'local-zfs:8',
   unprivileged: 1,

@@ -1,0 +1,64 @@
+import { MINUTE, toMs } from '../../../src/core/time-units.ts';
+import type { SimulatedGuest } from './state.ts';
+import type { SimulatorClock } from './types.ts';
+
+/** pvestatd reports the guests of its node this often. */
+export const REPORT_ROUND_MS = toMs(10);
+
+/** Its last values are shown this long after a node was lost, and are kept this long after a guest was destroyed. */
+export const STATS_STALE_AFTER_MS = toMs(5 * MINUTE);
+
+interface Report {
+  /** It is undefined if no guest with this vmid was reported. */
+  readonly guest: SimulatedGuest | undefined;
+  readonly until: number;
+}
+
+/**
+ * /cluster/resources knows at once which guests exist, and where. Their names and states come from pvestatd's last
+ * round, by vmid. Only changes that are announced here lag, so what a test sets by hand counts as long past.
+ */
+export class GuestReports {
+  roundMs = REPORT_ROUND_MS;
+  readonly #clock: SimulatorClock;
+  readonly #outdated = new Map<number, Report>();
+  readonly #ofDestroyed = new Map<number, Report>();
+
+  constructor(clock: SimulatorClock) {
+    this.#clock = clock;
+  }
+
+  /** The guest as it was last reported, which may be an earlier guest with its vmid, or none. */
+  of(guest: SimulatedGuest): SimulatedGuest | undefined {
+    const report = this.#unlessExpired(this.#outdated.get(guest.vmid));
+    return report ? report.guest : guest;
+  }
+
+  beforeChange(guest: SimulatedGuest): void {
+    const reported = this.of(guest);
+    this.#showUntilNextRound(guest.vmid, reported && { ...reported, config: { ...reported.config } });
+  }
+
+  beforeCreation(vmid: number): void {
+    this.#showUntilNextRound(vmid, this.#unlessExpired(this.#ofDestroyed.get(vmid))?.guest);
+  }
+
+  beforeDestruction(guest: SimulatedGuest): void {
+    this.#ofDestroyed.set(guest.vmid, { guest: this.of(guest), until: this.#clock.now() + STATS_STALE_AFTER_MS });
+    this.#outdated.delete(guest.vmid);
+  }
+
+  /** Runs a round of pvestatd on every node now. */
+  catchUp(): void {
+    this.#outdated.clear();
+  }
+
+  #showUntilNextRound(vmid: number, guest: SimulatedGuest | undefined): void {
+    const now = this.#clock.now();
+    this.#outdated.set(vmid, { guest, until: now - (now % this.roundMs) + this.roundMs });
+  }
+
+  #unlessExpired(report: Report | undefined): Report | undefined {
+    return report && this.#clock.now() < report.until ? report : undefined;
+  }
+}
