@@ -3,6 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { automations } from '../../handlers/index.ts';
+import { fiveJobsTable } from './five-jobs.ts';
 import { alertKindsList, failoverCard } from './manual-cards.ts';
 import { commandsPage, goalsTable } from './manual-commands.ts';
 import { settingsTable } from './manual-settings.ts';
@@ -56,6 +57,7 @@ function fillParts(file: string, parts: Readonly<Record<string, string>>): strin
 /** For each page with generated parts, a function that gives the whole text that it must have. */
 export const generatedPages: Readonly<Record<string, () => string>> = {
   'README.md': () => fillParts('README.md', { goals: goalsTable() }),
+  'docs/five-jobs.md': () => fillParts('docs/five-jobs.md', { sites: fiveJobsTable() }),
   'docs/alerts.md': () => fillParts('docs/alerts.md', { kinds: alertKindsList() }),
   'docs/node-failure.md': () => fillParts('docs/node-failure.md', { card: failoverCard() }),
   'docs/getting-started.md': () =>
