@@ -11,7 +11,7 @@ import { openTwin } from './twin.ts';
 
 test('a grant, from the account to its removal', async () => {
   const vmid = 700;
-  const { says, put, simulator, world } = await openTwin({ vmid });
+  const { says, saysOf, put, simulator, world } = await openTwin({ vmid });
   const inside = (path: string) => join(simulator.files(vmid), path);
   const read = recording('accounts/ensure').programs.find(({ args }) => args.includes('/etc/passwd'))!;
   const linesOf = (fields: number) => read.out!.split('\n').filter((line) => line.split(':').length === fields);
@@ -27,6 +27,9 @@ test('a grant, from the account to its removal', async () => {
   symlinkSync('/etc/shadow', inside('home/alice/.ssh/authorized_keys'));
   for (const call of ['keys-link', 'remove', 'ensure-foreign', 'remove-system', 'ensure-group'])
     await says(`accounts/${call}`);
+  rmSync(inside('etc/sudoers.d'), { recursive: true });
+  await saysOf('accounts/login', ({ login }) => login);
+  await says('accounts/prepare');
   world.guest(vmid)!.running = false;
   await says('accounts/users-stopped');
 });
