@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -36,4 +36,9 @@ test.each([
 
 test('variables of nginx are no placeholders', () => {
   expect(read(`${plain}set $a $\{host};\n`).https).toBe(false);
+});
+
+test('the manual gives the template that the demo and the tests with nginx use', () => {
+  const read = (path: string) => readFileSync(join(import.meta.dirname, '../..', path), 'utf8');
+  expect(read('docs/web-sites.md').replaceAll(/^ {3}/gm, '')).toContain(read('adapters/simulator/demo-site.conf'));
 });
