@@ -1,5 +1,4 @@
 import type { CommandOffer, Tone } from '../../src/core/card.ts';
-import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { handleOfTask } from '../../src/core/pve/task-handle.ts';
@@ -18,8 +17,8 @@ import {
 } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
 import { maskTaskText } from './reading/causes.ts';
-import { findTaskStarters, findTasks, nodesWithTasks } from './reading/find-tasks.ts';
-import { describeTaskSubject, describeTaskType, outcomeOfTask, taskWentWrong } from './reading/words.ts';
+import { findTaskStarters, findTaskSubjects, findTasks, nodesWithTasks } from './reading/find-tasks.ts';
+import { describeTaskType, outcomeOfTask, taskWentWrong } from './reading/words.ts';
 
 const PAGE_SIZE = 15;
 const MAX_BUTTONS = 4;
@@ -55,7 +54,7 @@ export const taskList = defineCommand({
   async answer(wanted, context) {
     const { reader, root, clock, zone } = context;
     const filter = await readFilter(wanted, context);
-    const [guests, nodes] = await Promise.all([reader.guests(), chooseNodes(wanted.node, context)]);
+    const nodes = await chooseNodes(wanted.node, context);
     const { tasks: all, gaps } = await findTasks(nodes, filter, context);
     const tasks = all.filter((task) => matches(task, filter, wanted.type));
     const shown = tasks.slice(0, PAGE_SIZE);
@@ -65,10 +64,13 @@ export const taskList = defineCommand({
     const lines = [...gaps];
     if (filter.vmid !== undefined)
       lines.push(`A backup of several guests is filed under none of them: ${root}task list type:backup`);
-    const starterOf = await findTaskStarters(shown, context);
+    const [starterOf, subjectOf] = await Promise.all([
+      findTaskStarters(shown, context),
+      findTaskSubjects(shown, context),
+    ]);
     const rows = shown.map((task) => [
       when(task.start),
-      nameTask(task, guests),
+      nameTask(task, subjectOf(task)),
       describeResult(task),
       starterOf(task).name,
       task.node,
@@ -134,8 +136,8 @@ function countTasks(all: number, failed: number, filter: TaskFilter, gaps: reado
   return gaps.length > 0 ? `${count} (list INCOMPLETE)` : count;
 }
 
-const nameTask = (task: ProxmoxTask, guests: readonly Guest[]): string =>
-  [describeTaskType(task.type), describeTaskSubject(task, guests)].filter(Boolean).join(': ');
+const nameTask = (task: ProxmoxTask, subject: string): string =>
+  [describeTaskType(task.type), subject].filter(Boolean).join(': ');
 
 function describeResult(task: ProxmoxTask): string {
   const outcome = outcomeOfTask(task);

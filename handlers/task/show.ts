@@ -9,8 +9,8 @@ import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { answerOf, attempt, withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { defineOption, quoteTyped } from '../options/index.ts';
 import { explainTask, maskedLogTail } from './reading/causes.ts';
-import { findTaskStarters, findTasks, nodesWithTasks } from './reading/find-tasks.ts';
-import { describeTaskSubject, describeTaskType, outcomeOfTask, type TaskOutcome } from './reading/words.ts';
+import { findTaskStarters, findTaskSubjects, findTasks, nodesWithTasks } from './reading/find-tasks.ts';
+import { describeTaskType, outcomeOfTask, type TaskOutcome } from './reading/words.ts';
 
 const NOT_SHOWN = 'The task was not shown';
 
@@ -46,10 +46,14 @@ export const taskShow = defineCommand({
     const { reader, root } = context;
     const upid = await findUpid(id, context);
     const task = await withRefusalTitle(NOT_SHOWN, () => reader.taskWithLog(upid), `see ${root}task list`);
-    const [guests, starterOf] = await Promise.all([reader.guests(), findTaskStarters([task], context)]);
+    const [guests, starterOf, subjectOf] = await Promise.all([
+      reader.guests(),
+      findTaskStarters([task], context),
+      findTaskSubjects([task], context),
+    ]);
     const { name: starter, request } = starterOf(task);
     const outcome = outcomeOfTask(task);
-    const subject = describeTaskSubject(task, guests);
+    const subject = subjectOf(task);
     const lines = [...explainTask(task)];
     if (task.gap) lines.push(task.gap);
     const guest = guests.find(({ vmid }) => vmid === vmidOfTask(task));

@@ -1,4 +1,5 @@
 import type { Upid } from './pve/upid.ts';
+import { taskSucceeded } from './pve/upid.ts';
 
 /** Something that Proxmox did or does, whoever asked for it. */
 export interface ProxmoxTask extends Upid {
@@ -45,3 +46,7 @@ export function vmidsOfTask({ id }: Pick<Upid, 'id'>): readonly number[] {
 
 /** Of two guests, it is the one that gives the disk. */
 export const vmidOfTask = (task: Pick<Upid, 'id'>): number | undefined => vmidsOfTask(task)[0];
+
+/** From such a task on, the number is free, and a guest that has it is another one. */
+export const hasDestroyedGuest = ({ type, exit }: Pick<ProxmoxTask, 'type' | 'exit'>): boolean =>
+  (type === 'vzdestroy' || type === 'qmdestroy') && exit !== undefined && taskSucceeded(exit);

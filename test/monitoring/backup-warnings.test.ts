@@ -145,7 +145,7 @@ test.each([
     [
       'Backup FAILED on ovh2: no guest was backed up',
       `Could not activate storage 'PBS-1': PBS-1: error fetching datastores - ${why}`,
-      `Next: ${next}, then run the job again in Proxmox, Datacenter → Backup.`,
+      `Next: ${next}, then start that backup again.`,
     ].join('\n'),
   );
 });

@@ -1,10 +1,11 @@
 import type { ReadContext } from '../../../src/core/command.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
-import type { ProxmoxTask, TaskFilter } from '../../../src/core/tasks.ts';
+import { hasDestroyedGuest, type ProxmoxTask, type TaskFilter, vmidsOfTask } from '../../../src/core/tasks.ts';
 import { formatDayNear } from '../../../src/core/text/format.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
+import { describeTaskSubject } from './words.ts';
 
 export interface FoundTasks {
   /** The newest comes first. */
@@ -12,6 +13,8 @@ export interface FoundTasks {
   /** Each is a sentence that says whose tasks may be missing, and why. */
   readonly gaps: readonly string[];
 }
+
+const newestFirst = (a: ProxmoxTask, b: ProxmoxTask) => b.start - a.start || b.upid.localeCompare(a.upid, 'en');
 
 /** Each node keeps its own tasks. Somebody who sees only a guest also sees its tasks on the node where it is. */
 export async function nodesWithTasks({ reader }: ReadContext): Promise<readonly string[]> {
@@ -41,8 +44,31 @@ export async function findTasks(
     return tasks;
   });
   return {
-    tasks: lists.flat().sort((a, b) => b.start - a.start || b.upid.localeCompare(a.upid, 'en')),
+    tasks: lists.flat().sort(newestFirst),
     gaps: [...nodesByGap].map(([why, names]) => `Tasks of ${names.sort().join(', ')} may be MISSING: ${why}.`).sort(),
+  };
+}
+
+/**
+ * A task knows only a number, which may have been given out again. So it gets the name of today's guest only if no
+ * guest with that number was destroyed since. Whatever was filtered, that takes the later tasks of all nodes.
+ */
+export async function findTaskSubjects(
+  tasks: readonly ProxmoxTask[],
+  context: ReadContext,
+): Promise<(task: ProxmoxTask) => string> {
+  const vmids = new Set(tasks.flatMap(vmidsOfTask));
+  const guests = (await context.reader.guests()).filter(({ vmid }) => vmids.has(vmid));
+  if (guests.length === 0) return (task) => describeTaskSubject(task, []);
+  const since = Math.min(...tasks.map(({ start }) => start));
+  const later = await findTasks(await nodesWithTasks(context), { since }, context);
+  const destroys = later.tasks.filter(hasDestroyedGuest);
+  return (task) => {
+    const gone = destroys.filter((destroy) => newestFirst(destroy, task) <= 0).flatMap(vmidsOfTask);
+    return describeTaskSubject(
+      task,
+      guests.filter(({ vmid }) => !gone.includes(vmid)),
+    );
   };
 }
 

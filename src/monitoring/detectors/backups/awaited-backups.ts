@@ -225,6 +225,29 @@ export function giveUpOnRemovedGuests(memory: AwaitedBackups, at: number, { gues
   }
 }
 
+/**
+ * Gives up on guests that were destroyed between their failed backup and `until`, and returns their vmids. The backup
+ * of a later guest with such a number makes up for nothing.
+ */
+export function giveUpOnDestroyedGuests(
+  memory: AwaitedBackups,
+  destroyed: Readonly<Record<string, number>>,
+  until: number,
+): number[] {
+  const isDestroyed = ({ vmid = 0, since }: AwaitedBackup) => {
+    const at = destroyed[vmid];
+    return at !== undefined && since <= at && at <= until;
+  };
+  const vmids: number[] = [];
+  for (const [incident, waits] of Object.entries(memory.waiting)) {
+    const pointless = waits.filter(isDestroyed);
+    noteGivenUp(memory, incident, pointless);
+    memory.waiting[incident] = waits.filter((wait) => !isDestroyed(wait));
+    vmids.push(...pointless.flatMap(({ vmid }) => vmid ?? []));
+  }
+  return vmids;
+}
+
 /** Gives up on the jobs that the cluster no longer has. */
 export function giveUpOnRemovedJobs(memory: AwaitedBackups, previousJobs: readonly MonitoredBackupJob[]): void {
   for (const [incident, waits] of Object.entries(memory.waiting)) {

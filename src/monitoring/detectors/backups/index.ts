@@ -10,6 +10,7 @@ import {
   type AwaitedBackups,
   type AwaitedBackupsMemory,
   forgetBackupsOfRemovedGuests,
+  giveUpOnDestroyedGuests,
   giveUpOnRemovedGuests,
   giveUpOnRemovedJobs,
   takeEndedBackupAlerts,
@@ -101,7 +102,21 @@ function endAlertsOfRemovedGuests(memory: BackupRunsMemory, at: number, world: D
   if (Object.keys(world.memory).length + Object.keys(world.guests).length === 0) return [];
   giveUpOnRemovedGuests(waiting, at, world);
   forgetBackupsOfRemovedGuests(waiting, world);
-  return [...endGivenUpAlerts(waiting, at, world), ...endAlertsOfStoppedFrozenGuests(memory.frozen ?? {}, at, world)];
+  return [
+    ...endGivenUpAlerts(waiting, at, world),
+    ...endAlertsOfDestroyedGuests(memory, at, world),
+    ...endAlertsOfStoppedFrozenGuests(memory.frozen ?? {}, at, world),
+  ];
+}
+
+function endAlertsOfDestroyedGuests(memory: BackupRunsMemory, at: number, world: DetectorWorld): DetectedNews[] {
+  const waiting = upgradeAwaitedBackups(memory);
+  const vmids = giveUpOnDestroyedGuests(waiting, memory.destroyed ?? {}, at);
+  if (vmids.length === 0) return [];
+  // The news must not name the guests that have these numbers now.
+  const guests = { ...world.guests };
+  for (const vmid of vmids) delete guests[vmid];
+  return endGivenUpAlerts(waiting, at, { ...world, guests });
 }
 
 const endGivenUpAlerts = (waiting: AwaitedBackups, at: number, world: DetectorWorld): DetectedNews[] =>
@@ -149,10 +164,11 @@ function reportTask(memory: BackupRunsMemory, task: BackupTask, exit: string, wo
   const facts: NewsFacts = { upid: task.upid, user: task.user };
   if (task.token) facts.token = task.token;
   if (!task.whole || task.gap) facts.logIncomplete = true;
-  const run = { node, startedAt: start, endedAt: task.end, seconds, warnings, jobId, facts };
   const vmid = Number(readUpid(task.upid)?.id) || undefined;
+  const run = { node, vmid, startedAt: start, endedAt: task.end, seconds, warnings, jobId, facts };
   memory.frozen ??= {};
   return [
+    ...endAlertsOfDestroyedGuests(memory, end, world),
     ...assignBackupNewsToAlerts(
       upgradeAwaitedBackups(memory),
       backupRunNews(verdict, log, run, world),
@@ -184,6 +200,7 @@ function reportNotification(memory: BackupRunsMemory, { data, at }: Observation,
   const run = { node, startedAt, endedAt, seconds, jobId, facts: { source: 'notification' } };
   memory.frozen ??= {};
   return [
+    ...endAlertsOfDestroyedGuests(memory, endedAt, world),
     ...assignBackupNewsToAlerts(
       upgradeAwaitedBackups(memory),
       backupRunNews(verdict, log, run, world),

@@ -88,6 +88,8 @@ function shortReason(error: string | undefined, { printed }: LogSummary): string
 export interface BackupRunInfo {
   readonly node: string;
   readonly jobId?: string;
+  /** The task of a backup of one guest names it, also if it never got that far. */
+  readonly vmid?: number | undefined;
   readonly startedAt?: number;
   readonly endedAt?: number;
   readonly seconds?: number;
@@ -270,7 +272,7 @@ function causeFields(
 /** Names one thing to do by hand, where the errors suggest one. */
 function nextStep(
   { kind, reason, allGuestsMissed, unfinished }: BackupRunResult,
-  { node }: BackupRunInfo,
+  { node, jobId, vmid }: BackupRunInfo,
   failed: readonly GuestResult[],
   faults: readonly BackupDiagnosis[],
 ): string | undefined {
@@ -281,7 +283,10 @@ function nextStep(
   if (unfinished === 'hook') return `check the script on ${node}, and do what it did not do.`;
   if (kind.startsWith('backup-succeeded')) return undefined;
   // Without a failed guest, the card has no button to retry.
-  const retry = failed.length > 0 ? 'retry.' : 'run the job again in Proxmox, Datacenter → Backup.';
+  let retry = 'start that backup again.';
+  if (failed.length > 0) retry = 'retry.';
+  else if (jobId !== undefined) retry = 'run the job again in Proxmox, Datacenter → Backup.';
+  else if (vmid !== undefined) retry = `{root}backup run vmid:${vmid}`;
   // A step for one guest says nothing of the others.
   const fault = faults.find(({ step, blames }) => step && (failed.length <= 1 || blames !== 'guest'));
   if (fault?.step) return fault.isLast ? fault.step : `${fault.step}, then ${retry}`;

@@ -2,6 +2,7 @@ import type { Observation } from '../../../core/news.ts';
 import { TaskStatus } from '../../../core/pve/answers/tasks.ts';
 import { readUpid, type Upid } from '../../../core/pve/upid.ts';
 import { isVzdumpNoise } from '../../../core/pve/vzdump-log.ts';
+import { hasDestroyedGuest } from '../../../core/tasks.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
 import { decodePathPart, pathWithoutQuery } from '../read-answers.ts';
 import { numberedLogLines, tasksWithUpid } from '../task-rows.ts';
@@ -47,6 +48,8 @@ export interface BackupTasksMemory {
   told: Record<string, number>;
   /** This says for each node when its newest known task began. */
   newest: Record<string, number>;
+  /** This says for each vmid when a guest with it was last destroyed. */
+  destroyed?: Record<string, number>;
 }
 
 /** When monitoring starts, tasks of up to this age are reported. */
@@ -77,7 +80,22 @@ export function isBackupTaskEndpoint(endpoint: string): boolean {
 export function collectBackupTasks(memory: BackupTasksMemory, observation: Observation): void {
   const [, upid, part] = TASK_PATH.exec(pathWithoutQuery(observation.endpoint)) ?? [];
   if (upid) seeSingleTask(memory, decodePathPart(upid), part === 'log', observation);
-  else if (observation.status === 200) seeTaskList(memory, observation);
+  else if (observation.status === 200) {
+    seeTaskList(memory, observation);
+    seeDestroyedGuests(memory, observation);
+  }
+}
+
+function seeDestroyedGuests(memory: BackupTasksMemory, { data, at }: Observation): void {
+  const destroyed = { ...memory.destroyed };
+  for (const { upid, status } of tasksWithUpid(data)) {
+    const task = upid.includes('destroy:') ? readUpid(upid) : undefined;
+    if (task && hasDestroyedGuest({ ...task, exit: status }))
+      destroyed[task.id] = Math.max(destroyed[task.id] ?? 0, task.start);
+  }
+  memory.destroyed = Object.fromEntries(
+    Object.entries(destroyed).filter(([, time]) => at - time < REMEMBER_REPORTED_FOR),
+  );
 }
 
 function seeTaskList(memory: BackupTasksMemory, { data, at }: Observation): void {
