@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { howToInspectBackup, unitsIfOnlyTheyFailed } from '../../src/core/backup-check.ts';
 import type { CallResult } from '../../src/core/cluster.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { asText } from '../../src/core/json.ts';
@@ -245,13 +246,15 @@ interface ScriptEnd {
 /** A script that ended badly, with what it printed. */
 export class ScriptFailed extends Failed {
   readonly log: readonly string[];
-  constructor({ node, args }: NodeCall, exit: number, note: string, log: readonly string[]) {
+  constructor({ node, args, original }: NodeCall, exit: number, note: string, log: readonly string[]) {
     const lastLines = log.slice(-3).join('\n');
     super(
       failure('refused', {
         what: `Setup script FAILED in CT ${asText(args['vmid'])} on ${node}`,
         why: `it ended with exit code ${exit}${note}${lastLines && `:\n${lastLines}`}`,
-        next: 'read its output in the thread, then check inside the container',
+        next: original
+          ? howToInspectBackup(original.vmid)
+          : 'read its output in the thread, then check inside the container',
         sent: 'refused',
       }),
     );
@@ -262,7 +265,11 @@ export class ScriptFailed extends Failed {
 function describeScriptEnd({ sha256, exit, unready, stdout, stderr }: ScriptEnd, call: NodeCall): CallResult {
   const masker = new SecretMasker();
   const log = [...outputLines(stdout, masker), ...outputLines(stderr, masker, 'on standard error:')];
-  const note = unready ? `; begun although after a minute ${unready}` : '';
+  const failedUnits = call.original && exit === 1 && !stderr.cut ? unitsIfOnlyTheyFailed(stderr.text) : [];
+  // The run goes on to compare these with the original.
+  if (failedUnits.length > 0) return { log, result: { sha256, exit, failedUnits } };
+  // The check of a copy needs no network, and waits for the start by itself.
+  const note = unready && !call.original ? `; begun although after a minute ${unready}` : '';
   if (exit !== 0) throw new ScriptFailed(call, exit, note, log);
   return { says: `the script ended OK${note}`, log, result: { sha256, exit } };
 }

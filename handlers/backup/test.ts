@@ -1,3 +1,4 @@
+import { BACKUP_CHECK_SCRIPT, failedUnitsIn } from '../../src/core/backup-check.ts';
 import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
@@ -69,7 +70,7 @@ async function plan(
   const full = detail?.disk ? undefined : room.risks[0];
   if (full) fail('conflict', { what, why: full.says.replace(/\.$/, ''), next: 'free space there, then ask again' });
   assertNoJobStartsMeanwhile(chosen, context, what);
-  const services = await serviceCheckStep(copy, context);
+  const services = await serviceCheckStep(copy, guest, context);
   const isNewest = from === undefined || from === 'latest';
   const facts: Fact[] = [];
   const checks: PlannedStep[] = [];
@@ -123,40 +124,16 @@ function assertNoJobStartsMeanwhile({ backup, jobs }: ResolvedCopy, { clock }: P
   }
 }
 
-/** A guest may bring its own check: only its owners know when their application works. */
-const OWN_CHECK = '/etc/bascule/backup-check';
-
-/**
- * Waits until the system is up. Fails when a service has, when a database does not answer, or when the guest's own check
- * says so. Services that wait for a network must fail in a copy that has none.
- */
-const CHECK = `#!/bin/sh
-bad=
-fails() { bad=1 && printf '%s\\n' "$1" >&2 ; }
-answers() { timeout 60 sh -c 'until "$@" > /dev/null 2>&1 ; do sleep 1 ; done' sh "$@" ; }
-runs() { command -v "$1" > /dev/null && systemctl is-active --quiet "$2" 2> /dev/null ; }
-command -v systemctl > /dev/null && timeout 300 systemctl is-system-running --wait > /dev/null
-for unit in $(systemctl list-units --failed --plain --no-legend 2> /dev/null | grep -v -e wait-online -e networking | cut -d ' ' -f 1)
-do fails "Service FAILED in the copy: $unit"
-done
-if runs pg_isready postgresql
-then answers pg_isready || fails 'PostgreSQL does NOT answer in the copy'
-fi
-if runs mysqladmin mariadb || runs mysqladmin mysql
-then answers mysqladmin ping || fails 'MySQL or MariaDB does NOT answer in the copy'
-fi
-if [ -x ${OWN_CHECK} ]
-then timeout 120 ${OWN_CHECK} >&2 || fails 'Its own check FAILED in the copy: ${OWN_CHECK}'
-fi
-[ -z "$bad" ]
-`;
-
 const IN_A_VM = 'the bot cannot look into a VM';
 
 /** Returns the step that checks the services in a container, or why its node cannot do that. */
-async function serviceCheckStep({ node, type, vmid }: GuestRef, context: PlanContext): Promise<StepOrReason> {
+async function serviceCheckStep(
+  { node, type, vmid }: GuestRef,
+  original: GuestRef,
+  context: PlanContext,
+): Promise<StepOrReason> {
   if (type === 'qemu') return { why: IN_A_VM };
-  const args = { vmid, run: '{run}', script: CHECK, minutes: 10 };
+  const args = { vmid, run: '{run}', script: BACKUP_CHECK_SCRIPT, minutes: 10 };
   const call: NodeCall = {
     cluster: context.reader.name,
     node,
@@ -164,6 +141,7 @@ async function serviceCheckStep({ node, type, vmid }: GuestRef, context: PlanCon
     args,
     seconds: 740,
     asIs: ['script'],
+    original: { node: original.node, vmid: original.vmid },
   };
   const why = await whyNodeWouldRefuse(call, context);
   if (why !== undefined) return { why };
@@ -187,7 +165,10 @@ function preview(plan: Plan<TestIntent>): Card {
 function result(plan: Plan<TestIntent>, run: RunRecord): Card {
   const { backup, guest, made, ports = [], rawLines = [], services } = plan.intent;
   const lines: string[] = [];
-  if (services) lines.push('The copy started, and no service or database in it failed.');
+  const units = failedUnitsIn(run.steps.find(({ name }) => name === 'check')?.result);
+  if (units.length > 0)
+    lines.push(`The copy started. Only what has failed in the original too failed in it: ${units.join(', ')}.`);
+  else if (services) lines.push('The copy started, and no service or database in it failed.');
   else lines.push(`The copy started. Its services were NOT checked: ${whyServicesUnchecked(plan)}.`);
   if (ports.length > 0)
     lines.push(`Its programs listen on the same ports as those of the original: ${ports.join(', ')}.`);

@@ -7,7 +7,7 @@ import type { PlanRisk } from '../../src/core/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { retentionFromProxmox } from '../../src/core/pve/retention.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { readServerPruningFacts } from '../backup/inventory/server-pruning.ts';
+import { readPruneRightFacts, readServerPruningFacts } from '../backup/inventory/server-pruning.ts';
 import {
   backupsLostBy,
   guestJobsAfterEdit,
@@ -73,11 +73,28 @@ export const prunedBackupsCheck = defineCheck({
       .map(({ guest }) => ({ guest, action: 'backup.schedule', risk: 'disruptive' }) as const);
     return {
       risks,
-      observations: [...observations, ...(await readServerPruningFacts(context.everything, storages))],
+      observations: [
+        ...observations,
+        ...(await readServerPruningFacts(context.everything, storages)),
+        ...(await readPruneRightFacts(context.everything, storagesWithNewRule(changes, jobs))),
+      ],
       actions: [...actions, ...rescheduled],
     };
   },
 });
+
+/** On these storages the plan tells a job to delete backups. */
+function storagesWithNewRule(changes: readonly PlanChange[], jobs: readonly BackupJob[]): readonly string[] {
+  const edited = changes
+    .filter((change) => change.kind === 'set-retention')
+    .map(({ job, keep }) => ({
+      storage: jobs.find(({ id }) => id === job)?.storage,
+      keep: retentionFromProxmox(keep),
+    }));
+  return [...edited, ...jobsMadeBy(changes)]
+    .filter(({ keep }) => keep !== undefined && keep !== 'all')
+    .flatMap(({ storage }) => storage ?? []);
+}
 
 /** A job that the plan creates takes nobody yet: each of its guests joins it by a change of its own. */
 function jobsMadeBy(changes: readonly PlanChange[]): readonly BackupJob[] {

@@ -35,6 +35,8 @@ export interface NodeCall {
   readonly asIs?: readonly string[];
   /** What the call prints is kept only in the result of its step. It reaches no thread, and no text of a failure. */
   readonly isOutputPrivate?: boolean;
+  /** The call checks a restored copy of this container. Units that have failed there too do not count against it. */
+  readonly original?: { readonly node: string; readonly vmid: number };
   /**
    * An archive that is sent after the request. `args` hold its length and SHA-256, so only the approved one is
    * accepted.

@@ -4,6 +4,7 @@ import { fail } from '../core/failure.ts';
 import type { NodeWriter, SshConnection } from '../core/nodes.ts';
 import { canonicalJson, isApiCall, isNodeCall, type NodeCall, type RecordWrite } from '../core/plan.ts';
 import type { Store } from '../core/store.ts';
+import { compareUnitsWithOriginal } from './copy-units.ts';
 import { nodesWithoutSsh } from './nodes-without-ssh.ts';
 import { probeVmAnswers } from './vm-answers.ts';
 
@@ -32,8 +33,11 @@ export function routingWriter(
     followTask: (upid, onLog) => writer.followTask(upid, onLog),
     async send(effect, onLog) {
       if (isApiCall(effect)) return writer.send(effect, onLog);
-      if (isNodeCall(effect)) return nodeWriterFor(effect).send(effect, run, onLog, openArchive(effect));
-      return writeRecord(effect, run, parts);
+      if (!isNodeCall(effect)) return writeRecord(effect, run, parts);
+      const answer = await nodeWriterFor(effect).send(effect, run, onLog, openArchive(effect));
+      if (!effect.original) return answer;
+      const nodes = parts.ssh.get(effect.cluster)?.reader ?? nodesWithoutSsh(effect.cluster);
+      return compareUnitsWithOriginal(answer, effect.original, nodes);
     },
     async probe(probe, trace) {
       if (probe.kind === 'node-verb') return nodeWriterFor(probe.call).probe(probe.call, run);

@@ -43,6 +43,16 @@ export async function readServerPruningFacts(reader: ClusterReader, storages: re
   return (await Promise.all(facts)).flat();
 }
 
+/** A cluster is often given no right to delete on its Backup Server, and Proxmox VE does not show whether it has it. */
+export async function readPruneRightFacts(reader: ClusterReader, storages: readonly string[]): Promise<Fact[]> {
+  if (storages.length === 0) return [];
+  const onServers = (await reader.backupStorages()).filter(({ id, type }) => type === 'pbs' && storages.includes(id));
+  return onServers.map(({ id }) => ({
+    label: SERVER_PRUNING_LABEL,
+    value: `The user or token of storage ${id} needs Datastore.Prune on the Backup Server, which was NOT checked. Without it nothing is deleted, and every backup ends with an error: then use keep:all, and a prune job of the server.`,
+  }));
+}
+
 /** Gives a result card what its plan found out about the Backup Server. */
 export const serverPruningLines = (observations: readonly Fact[]): readonly string[] =>
   observations.filter(({ label }) => label === SERVER_PRUNING_LABEL).map(({ value }) => value);

@@ -25,8 +25,8 @@ export async function readArchivedGuest(
         'conflict',
         {
           what,
-          why: `The backup is encrypted, and ${node} does not have its key`,
-          next: `an admin puts the key on ${node}: Datacenter → Storage → ${storage} → Encryption; or choose a node that has it`,
+          why: `The backup is encrypted, and storage ${storage} does not have its key`,
+          next: `an admin uploads the key that it was made with, once for all nodes: Datacenter → Storage → ${storage} → Encryption. Save a key that is there first: other backups need it`,
         },
         error,
       );

@@ -15,6 +15,8 @@ export interface CopySettings {
   readonly storage: string;
   /** Whether its network cards are connected. */
   readonly network: boolean;
+  /** It is only tested, and never connected. With DHCP or a gateway, the test would wait for a network in vain. */
+  readonly brief?: boolean | undefined;
   /** The fixed address that the config has for it, if there is one. */
   readonly address: GuestAddress | undefined;
   readonly pool: string | undefined;
@@ -46,13 +48,13 @@ export function copyParameters(archived: ArchivedGuest, copy: CopySettings): Api
 /** The first card gets the copy's address if its old one was of that network. DHCP stays, and other cards get none. */
 export function copyAddressSetting(
   { ip, gateway }: ArchivedCard,
-  { address }: Pick<CopySettings, 'address'>,
+  { address, brief }: Pick<CopySettings, 'address' | 'brief'>,
   isFirst: boolean,
 ): string {
-  if (ip === 'dhcp') return 'ip=dhcp';
+  if (ip === 'dhcp') return brief ? 'ip=manual' : 'ip=dhcp';
   const old = ip?.split('/')[0];
   if (!address || !isFirst || old === undefined || !isInSameNetwork(address, old)) return '';
-  if (gateway) return `ip=${address.cidr},gw=${gateway}`;
+  if (gateway && !brief) return `ip=${address.cidr},gw=${gateway}`;
   return `ip=${address.cidr}`;
 }
 

@@ -105,6 +105,7 @@ export async function resolveRestoredCopy(
     room,
     address: numbered.address,
     start: wanted.start ?? false,
+    brief: wanted.brief,
     network: (wanted.network ?? false) && archived.cards.length > 0,
     guards: [onlineGuard, ...room.guards],
   };
@@ -136,6 +137,7 @@ export function restoreCopySteps(
     storage: room.storage.id,
     network,
     address,
+    brief: chosen.brief,
     pool,
     description: copyDescription(guest, formatIsoDateTimeWithZone(toMs(backup.at), zone), asker.id),
   });

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { containerServicesOf } from '../../../adapters/simulator/systems/services.ts';
 import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
 import { backup, backupJob, fourNodes, GIB, NOW } from '../../support/views/fake-cluster-reader.ts';
@@ -70,6 +71,32 @@ describe('backup test', () => {
     await world.becomes('failed', 'backup test');
     expect(await world.oscar.reads('test the backup of CT 110 metabase', 'FAILED')).toContain('postgresql.service');
     expect(guests().map(({ vmid }) => vmid)).toEqual(before.map(({ vmid }) => vmid));
+  });
+
+  test.each([
+    ['nothing else', '', true, /PASSED.*original too failed in it: modules.service/s],
+    [
+      'another unit',
+      'Service FAILED in the copy: app.service',
+      true,
+      /FAILED in the copy: app.service.*original too: modules/s,
+    ],
+    ['a database', 'PostgreSQL does NOT answer in the copy', true, /PostgreSQL does NOT.*restore a copy that stays/s],
+    ['a stopped original', '', false, /could not be compared: it does not run/],
+  ])('with a unit that has failed in the original too, and %s', async (_, more, running, said) => {
+    let card: unknown;
+    await asks({ ssh: true }, ({ guest, simulator }) => {
+      Object.assign(guest(110)!, { running }).config['net0'] = String(guest(110)!.config['net0'])
+        .replace(/,gw=[^,]+/, '')
+        .replace(/ip=[^,]+/, 'ip=dhcp');
+      containerServicesOf(guest(110)!).units.set('modules.service', 'failed');
+      simulator.agent('ovh3').script = () => {
+        card = guest(100)?.config['net0'];
+        return { exit: 1, stdout: '', stderr: `Service FAILED in the copy: modules.service\n${more}\n` };
+      };
+    });
+    expect(await world.oscar.reads('CT 110 metabase', 'modules.service')).toMatch(said);
+    expect(card).toContain('ip=manual');
   });
 
   test('fails when nothing listens in the copy on a port that the original has open', async () => {

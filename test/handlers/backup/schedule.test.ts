@@ -117,6 +117,13 @@ describe('a Backup Server that prunes by itself', () => {
     serverPruneJobs,
   });
 
+  test('must let the cluster prune, which a plan says when it gives a job a rule', async () => {
+    const wanted = { job: 'nightly', keep: '7 daily' };
+    expect(said(await planOf('backup retention', wanted, onServer([])))).toContain('needs Datastore.Prune');
+    const onFiles = { ...onServer([]), serverPruneJobs: undefined };
+    expect(said(await planOf('backup retention', wanted, onFiles))).not.toContain('Datastore.Prune');
+  });
+
   test('is shown with the backup jobs, disabled ones included', async () => {
     const card = await answerOf('backup jobs', {}, onServer([trim, { ...trim, id: 'old', enabled: false, depth: 2 }]));
     expect(card.lines?.join()).toContain('prunes on backups by itself: its job trim keeps the last 2 (daily).');

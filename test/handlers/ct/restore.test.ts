@@ -160,7 +160,7 @@ describe('ct restore', () => {
 
     const locked = backedUp();
     locked.broken = { backupGuest: 'missing key - manifest was created with key 64:d3' };
-    expect((await refusal({}, locked)).why).toBe('The backup is encrypted, and ovh1 does not have its key');
+    expect((await refusal({}, locked)).why).toBe('The backup is encrypted, and storage backups does not have its key');
 
     const large = backedUp();
     large.backups = [backup(103, 11, { volid: NEWEST, size: 400 * GIB })];

@@ -1,0 +1,57 @@
+import { z } from 'zod';
+
+/** This is the script that `backup test` runs in its copy, and how its report is read. */
+
+/** A guest may bring its own check: only its owners know when their application works. */
+const OWN_CHECK = '/etc/bascule/backup-check';
+
+/** Nodes may allow the script by its SHA-256, so neither it nor these lines of its report can change. */
+const UNIT_FAILED = 'Service FAILED in the copy: ';
+const OTHER_FAILURES = {
+  postgres: 'PostgreSQL does NOT answer in the copy',
+  mysql: 'MySQL or MariaDB does NOT answer in the copy',
+  own: `Its own check FAILED in the copy: ${OWN_CHECK}`,
+};
+
+/**
+ * Waits until the system is up. Fails when a service has, when a database does not answer, or when the guest's own check
+ * says so. Services that wait for a network must fail in a copy that has none.
+ */
+export const BACKUP_CHECK_SCRIPT = `#!/bin/sh
+bad=
+fails() { bad=1 && printf '%s\\n' "$1" >&2 ; }
+answers() { timeout 60 sh -c 'until "$@" > /dev/null 2>&1 ; do sleep 1 ; done' sh "$@" ; }
+runs() { command -v "$1" > /dev/null && systemctl is-active --quiet "$2" 2> /dev/null ; }
+command -v systemctl > /dev/null && timeout 300 systemctl is-system-running --wait > /dev/null
+for unit in $(systemctl list-units --failed --plain --no-legend 2> /dev/null | grep -v -e wait-online -e networking | cut -d ' ' -f 1)
+do fails "${UNIT_FAILED}$unit"
+done
+if runs pg_isready postgresql
+then answers pg_isready || fails '${OTHER_FAILURES.postgres}'
+fi
+if runs mysqladmin mariadb || runs mysqladmin mysql
+then answers mysqladmin ping || fails '${OTHER_FAILURES.mysql}'
+fi
+if [ -x ${OWN_CHECK} ]
+then timeout 120 ${OWN_CHECK} >&2 || fails '${OTHER_FAILURES.own}'
+fi
+[ -z "$bad" ]
+`;
+
+/** Lists the units that the script has found failed. The list is empty if anything else has failed as well. */
+export function unitsIfOnlyTheyFailed(report: string): string[] {
+  if (Object.values(OTHER_FAILURES).some((line) => report.includes(line))) return [];
+  return report
+    .split('\n')
+    .filter((line) => line.startsWith(UNIT_FAILED))
+    .map((line) => line.slice(UNIT_FAILED.length));
+}
+
+const resultSchema = z.object({ failedUnits: z.array(z.string()) });
+
+export const failedUnitsIn = (stepResult: unknown): readonly string[] =>
+  resultSchema.safeParse(stepResult).data?.failedUnits ?? [];
+
+/** The copy of a test is gone when people read of its failure. */
+export const howToInspectBackup = (vmid: number): string =>
+  `to look inside, restore a copy that stays: {root}ct restore vmid:${vmid} start:yes`;
