@@ -2,6 +2,7 @@ import type { Card } from '../src/core/card.ts';
 import type { Membership } from '../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../src/core/command.ts';
 import type { Incident } from '../src/core/incident.ts';
+import { describeVoteCount } from '../src/core/membership.ts';
 import type { QuorumFacts } from '../src/core/nodes.ts';
 import { countOf, formatTimeOfDay } from '../src/core/text/format.ts';
 import { type DownLink, downLinksInAlerts, downLinksSeenFrom } from './cluster/quorum/corosync-links.ts';
@@ -31,7 +32,7 @@ export const quorum = defineCommand({
     ]);
     const votes = await readVotes(membership, early, context);
     const down = downLinks(membership, votes, answerOf(open) ?? []);
-    return quorumCard({ membership, votes, down }, details ?? false, context);
+    return quorumCard({ membership: withTwoNodeRule(membership, votes), votes, down }, details ?? false, context);
   },
 });
 
@@ -75,6 +76,12 @@ async function readVotes(
   const answer = early?.node === node ? early.answer : askCorosync(node, context);
   const late = context.clock.wait(NODE_GRACE_MS).then((): Votes => ({ failed: `${node} did not answer in time` }));
   return Promise.race([answer, late]);
+}
+
+/** With `two_node` one vote is enough, which only corosync itself shows. */
+function withTwoNodeRule(membership: Membership, votes: Votes): Membership {
+  const hasRule = membership.quorate && 'facts' in votes && votes.facts.flags.includes('2Node');
+  return hasRule ? { ...membership, needed: votes.facts.needed } : membership;
 }
 
 function downLinks(membership: Membership, votes: Votes, open: readonly Incident[]): DownLink[] {
@@ -143,9 +150,9 @@ function titleOf({ membership, down }: QuorumState, cluster: string): string {
 }
 
 /** The text reads `3 of 4 votes, 3 needed.` */
-function votesText({ expected, needed, members, present }: Membership): string {
-  const heavy = members.filter(({ votes }) => votes > 1).map(({ name, votes }) => `${name} has ${votes}`);
-  const text = `${present} of ${countOf(expected, 'vote')}, ${needed} needed`;
+function votesText(membership: Membership): string {
+  const heavy = membership.members.filter(({ votes }) => votes > 1).map(({ name, votes }) => `${name} has ${votes}`);
+  const text = describeVoteCount(membership);
   if (heavy.length === 0) return `${text}.`;
   return `${text} (${heavy.join(', ')}).`;
 }

@@ -1,3 +1,5 @@
+import { countOf } from './text/format.ts';
+
 /** The nodes of a cluster and their votes. */
 
 export interface Membership {
@@ -32,6 +34,22 @@ export interface Membership {
 
 /** One node that may change things: votes, other nodes and what moves between them mean nothing there. */
 export const isSingleNode = ({ members, quorate }: Membership): boolean => members.length === 1 && quorate;
+
+/** The API does not show corosync's own rules. They are noticed only when it has quorum without a majority. */
+export function describeVoteCount({
+  expected,
+  needed,
+  present,
+  quorate,
+  votesKnown,
+  qdeviceUnknown,
+}: Membership): string {
+  const count = `${present} of ${countOf(expected, 'vote')}`;
+  if (!quorate || present >= needed) return `${count}, ${needed} needed`;
+  if (!votesKnown || qdeviceUnknown) return `${count} as far as they are known`;
+  const rule = expected === 2 ? 'two_node' : 'a tie breaker';
+  return `${count}: no majority, but corosync accepts it, as with ${rule} or after pvecm expected`;
+}
 
 export interface ClusterMember {
   readonly name: string;

@@ -260,3 +260,21 @@ describe('quorum', () => {
     expect(text(card)).toContain('Quorum OK, this host is alone');
   });
 });
+
+describe('two nodes with two_node', () => {
+  const pair = () => ({ ...fourNodes(), nodes: fourNodes().nodes.slice(1, 3), membership: { quorate: true } });
+
+  test('with one of them off, the card does not ask for more votes than give quorum', async () => {
+    const card = text(await answerOf('quorum', {}, off(pair(), 'ovh3')));
+    expect(card).toMatch(/^Quorum OK.*\n1 of 2 votes: no majority.*two_node/);
+    expect(card).not.toContain('needed');
+  });
+
+  test('where corosync shows the rule, one may fail, and a cut link leaves both with quorum', async () => {
+    const facts = quorumFacts({ flags: ['2Node', 'Quorate'], expected: 2, total: 2, needed: 1 });
+    const nodes = fakeNodes(['ovh2'], { quorumFacts: async () => facts });
+    expect(text(await answerOf('quorum', {}, pair(), { nodes, sites }))).toMatch(
+      /can lose 1 more node.*BOTH sides keep/s,
+    );
+  });
+});

@@ -30,7 +30,7 @@ export interface LinkCutForecast {
   readonly sides: readonly LinkCutSide[];
   /** This line tells people what happens when the link between the sites fails. */
   readonly says: string;
-  /** True when no side would keep quorum for certain. */
+  /** True when no side would keep quorum for certain, or more than one would. */
   readonly fatal: boolean;
 }
 
@@ -55,7 +55,8 @@ function forecastOutcome(
   const sidesUp = sides.filter((side) => side.votes > 0);
   if (sidesUp.length < 2)
     return { says: `${ifLinkFails}, nothing changes: only ${sidesUp[0]?.name ?? 'no site'} is up.`, fatal: false };
-  const survivor = sidesUp.find((side) => side.votes >= needed);
+  const [survivor, rival] = sidesUp.filter((side) => side.votes >= needed);
+  if (rival) return { says: `${ifLinkFails}, BOTH sides keep quorum, and a guest may run twice.`, fatal: true };
   if (survivor) {
     const others = sidesUp.filter((side) => side !== survivor).map(({ name }) => name);
     const lose = others.length === 1 ? 'loses' : 'lose';
