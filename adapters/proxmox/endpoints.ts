@@ -63,6 +63,7 @@ export const apiReads = {
     only: 9,
   }),
   guestCards: (node: string) => read(`which guests have a network card on ${node}`, ['nodes', node, 'netstat']),
+  nodeDns: (node: string) => read(`the DNS settings of ${node}`, ['nodes', node, 'dns']),
   nodeTime: (node: string) => read(`the clock of ${node}`, ['nodes', node, 'time']),
   /** `any_bridge` takes in Linux and Open vSwitch bridges, and the vnets of SDN. */
   bridges: (node: string) => read(`the bridges of ${node}`, ['nodes', node, 'network'], { type: 'any_bridge' }),

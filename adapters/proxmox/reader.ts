@@ -24,7 +24,7 @@ import { Failed } from '../../src/core/failure.ts';
 import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import type { GuestSetup } from '../../src/core/guests.ts';
 import type { HistoryPeriod, LoadSample } from '../../src/core/load-history.ts';
-import type { ContainerInterface, NodeInterface, Subnet } from '../../src/core/networks.ts';
+import type { ContainerInterface, DnsSettings, NodeInterface, Subnet } from '../../src/core/networks.ts';
 import { parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import type { NodeTasks, TaskFilter, TaskWithLog } from '../../src/core/tasks.ts';
@@ -408,6 +408,10 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
       }),
     );
     return lists.flat();
+  }
+
+  async nodeDns(node: string): Promise<DnsSettings> {
+    return this.get(apiReads.nodeDns((await this.findNode(node)).name), schema.NodeDnsAnswer);
   }
 
   async clockAheadMs(node: string): Promise<number> {

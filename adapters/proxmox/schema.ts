@@ -88,6 +88,13 @@ export const DatacenterOptionsAnswer = z.object({ max_workers: z.coerce.number()
 
 export const NodeServicesAnswer = z.array(z.object({ name, state: maybe(text) }));
 
+export const NodeDnsAnswer = z
+  .object({ search: maybe(text), dns1: maybe(text), dns2: maybe(text), dns3: maybe(text) })
+  .transform(({ search, dns1, dns2, dns3 }) => ({
+    searchdomain: search,
+    nameserver: [dns1, dns2, dns3].filter(Boolean).join(' '),
+  }));
+
 /** The time is in epoch seconds. */
 export const NodeTimeAnswer = z.object({ time: num });
 

@@ -1,3 +1,4 @@
+import { PVE_TOO_OLD } from '../../src/core/pve/versions.ts';
 import type { CommandWithPrivileges } from './command-privileges.ts';
 import { AGENTS_ROLE, backupStorageRole, changingRoles, type PveRole, WATCH_ROLE } from './roles.ts';
 
@@ -28,6 +29,7 @@ export function pveSetupScript(
     "bash <<'BASCULE_END'",
     '{',
     'set -euo pipefail',
+    `case "$(pveversion)" in pve-manager/[1-7].*) echo '${PVE_TOO_OLD}: upgrade it first.' >&2; exit 1 ;; esac`,
     '# A role that is there already only gets what it lacks.',
     'role() { pveum role add "$1" --privs "$2" 2>/dev/null || pveum role modify "$1" --append 1 --privs "$2"; }',
     `give() { pveum acl modify "$1" --roles "$2" --users ${USER} --tokens "$ID"; }`,

@@ -42,7 +42,13 @@ export class StorageReader extends CachingReader {
     const read = apiReads.storages(name);
     const rows = await this.get(read, schema.StoragesAnswer);
     if (rows.length === 0) await this.assertMayList(read, ['Datastore.Audit', 'Datastore.AllocateSpace'], ['/storage']);
-    return rows.map(storageFrom).sort((a, b) => a.id.localeCompare(b.id, 'en'));
+    const storages = rows.map(storageFrom).sort((a, b) => a.id.localeCompare(b.id, 'en'));
+    if (storages.every(({ type }) => type !== 'lvm')) return storages;
+    const configs = await this.get(apiReads.storageConfig(), schema.StorageConfigAnswer);
+    const chained = configs
+      .filter((row) => row.type === 'lvm' && row['snapshot-as-volume-chain'])
+      .map((row) => row.storage);
+    return storages.map((storage) => (chained.includes(storage.id) ? { ...storage, hasVolumeChains: true } : storage));
   }
 
   async contents(node: string, storage: string): Promise<readonly StoredVolume[]> {

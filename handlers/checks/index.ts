@@ -30,6 +30,7 @@ import { pendingSettingsCheck } from './pending-settings.ts';
 import { productionCheck } from './production.ts';
 import { protectedDiskCheck } from './protected-disk.ts';
 import { prunedBackupsCheck } from './pruned-backups.ts';
+import { pveVersionCheck } from './pve-version.ts';
 import { quorumCheck } from './quorum.ts';
 import { quorumMarginCheck } from './quorum-margin.ts';
 import { rawLinesCheck } from './raw-lines.ts';
@@ -40,6 +41,7 @@ import { sameAddressCheck } from './same-address.ts';
 import { secondCopyCheck } from './second-copy.ts';
 import { sizesFitCheck } from './sizes-fit.ts';
 import { sizesForHaCheck } from './sizes-for-ha.ts';
+import { snapshotsEndCheck } from './snapshots-end.ts';
 import { usedNumberCheck } from './used-number.ts';
 import { vmLayoutCheck } from './vm-layout.ts';
 import { wayInCheck } from './way-in.ts';
@@ -48,6 +50,7 @@ import { wayInCheck } from './way-in.ts';
 export const checks: readonly PlanCheck[] = [
   // Whether anything can be changed now.
   quorumCheck,
+  pveVersionCheck,
   keptOffCheck,
   nodeSpareCheck,
   nodeBusyCheck,
@@ -83,6 +86,7 @@ export const checks: readonly PlanCheck[] = [
   oldDisksCheck,
   disksOfOthersCheck,
   diskSnapshotsCheck,
+  snapshotsEndCheck,
   protectedDiskCheck,
   mountPointCheck,
   usedNumberCheck,

@@ -6,6 +6,7 @@ import {
   type PlanContext,
 } from '../../src/core/command.ts';
 import type { GuestType, Plan } from '../../src/core/plan.ts';
+import { newDiskFormat } from '../../src/core/pve/disk-formats.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -69,9 +70,11 @@ async function plan(
   const { backup = true, path, replicate = true, size: gib } = wanted;
   assertPathFitsGuest(guest.type, path, `{root}disk add vmid:${guest.vmid} size:${gib}`, what);
   const storages = await context.reader.storages(guest.node);
-  const storage = requireDiskStorage(guest, storages, wanted.storage ?? findFirstDisk(guest)?.storage, what).id;
+  const first = findFirstDisk(guest);
+  const target = requireDiskStorage(guest, storages, wanted.storage ?? first?.storage, what);
+  const storage = target.id;
   const disk = { key: chooseFreeKey(guest, what), storage, gib, path, backup, replicate };
-  const step = addDiskStep(guest, disk);
+  const step = addDiskStep(guest, { ...disk, ...newDiskFormat(guest.type, target), discard: first?.discard });
   return {
     ...planBasics,
     title: `Add a disk to ${guestLabel(guest)}: ${disk.key}, ${gib} GiB on ${storage}`,

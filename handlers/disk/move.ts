@@ -26,7 +26,7 @@ const options = {
   vmid: guestOption,
   storage: { ...storageOption, summary: 'Storage to move it to' },
   volume: optional(volumeOption),
-  timeout: optional(timeoutOption, 'How long a container may take to shut down; default: 1 min'),
+  timeout: optional(timeoutOption, 'How long it may take to shut down; default: 1 min, a VM 3 min'),
 };
 
 type DiskMoveIntent = {
@@ -59,9 +59,12 @@ export const diskMove = defineCommand({
   result,
 });
 
-function describeInterruption({ running, type }: DiskMoveIntent): string {
+/** Proxmox moves neither a disk of a running container nor the TPM state of a running VM (8.4 and 9.2, source). */
+const movesWhileRunning = (type: GuestType, key: string): boolean => type === 'qemu' && key !== 'tpmstate0';
+
+function describeInterruption({ key, running, type }: DiskMoveIntent): string {
   if (!running) return 'It stays off, and cannot be started until the copy is done.';
-  if (type === 'qemu') return 'It goes on running, and its disk is slower during the copy.';
+  if (movesWhileRunning(type, key)) return 'It goes on running, and its disk is slower during the copy.';
   return 'It is shut down, is DOWN for the whole copy, and is then started again.';
 }
 
@@ -71,13 +74,14 @@ async function plan(
 ): Promise<PlanBody<DiskMoveIntent>> {
   const { guest, what, planBasics } = await findGuestWithDisks(wanted.vmid, 'No disk was moved for', context);
   const disk = chooseDiskToMove(guest, wanted.volume, what);
-  const storage = requireDiskStorage(guest, await context.reader.storages(guest.node), wanted.storage, what).id;
+  const target = requireDiskStorage(guest, await context.reader.storages(guest.node), wanted.storage, what);
+  const storage = target.id;
   if (disk.storage === storage)
     fail('conflict', { what, why: `Its ${disk.key} is on ${storage} already`, next: 'nothing to do' });
   const running = guest.status !== 'stopped';
-  const move = { risks: [], steps: [moveDiskStep(guest, disk, storage)] };
-  // Proxmox moves no disk of a running container. Protection forbids no move (pve-container 6.1, source).
-  const goesDown = running && guest.type === 'lxc';
+  const move = { risks: [], steps: [moveDiskStep(guest, disk, target)] };
+  // Protection forbids no move (pve-container 6.1, source).
+  const goesDown = running && !movesWhileRunning(guest.type, disk.key);
   const { risks, steps } = goesDown ? await whileShutDown(guest, move, wanted.timeout, context, what) : move;
   return {
     ...planBasics,

@@ -1,6 +1,7 @@
-import type { Volume } from '../../src/core/cluster.ts';
+import type { Storage, Volume } from '../../src/core/cluster.ts';
 import type { ApiCall, PlannedStep } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/api-path.ts';
+import { newDiskFormat } from '../../src/core/pve/disk-formats.ts';
 import { type GuestRef, guestLabel } from '../../src/core/pve/guest-label.ts';
 
 /** These steps add, attach, move and delete disks. A second call could hit another disk, so none is ever repeated. */
@@ -14,6 +15,9 @@ export interface NewDisk {
   readonly path?: string | undefined;
   readonly backup: boolean;
   readonly replicate: boolean;
+  readonly format?: 'qcow2';
+  /** Space that a VM frees goes back to the storage. */
+  readonly discard?: boolean;
 }
 
 /** A container's disk is left out of backups unless it says `backup=1` (pve-container 6.1, source). */
@@ -29,8 +33,12 @@ export function writeDiskSettings({
   return parts;
 }
 
-export const newDiskLine = (disk: Omit<NewDisk, 'key'>): string =>
-  [`${disk.storage}:${disk.gib}`, ...writeDiskSettings(disk)].join(',');
+export function newDiskLine(disk: Omit<NewDisk, 'key'>): string {
+  const parts = [`${disk.storage}:${disk.gib}`, ...writeDiskSettings(disk)];
+  if (disk.format) parts.push(`format=${disk.format}`);
+  if (disk.discard) parts.push('discard=on');
+  return parts.join(',');
+}
 
 /** For a VM, POST makes a task of it, which may take longer than a call. A container has only PUT. */
 function configCall({ node, type, vmid }: GuestRef, params: ApiCall['params']): ApiCall {
@@ -86,13 +94,18 @@ export function attachDiskStep(
 }
 
 /** Without `delete`, Proxmox keeps the old disk as an unused one. */
-export function moveDiskStep(guest: GuestRef, { key, volid }: Volume, storage: string): PlannedStep<ApiCall> {
+export function moveDiskStep(guest: GuestRef, { key, volid }: Volume, target: Storage): PlannedStep<ApiCall> {
+  const storage = target.id;
   const { node, type, vmid } = guest;
   const [route, parameter] = type === 'lxc' ? ['move_volume', 'volume'] : ['move_disk', 'disk'];
   return {
     name: 'move',
     says: `Copying ${key} of ${guestLabel(guest)} to ${storage}`,
-    call: { method: 'POST', path: apiPath('nodes', node, type, vmid, route), params: { [parameter]: key, storage } },
+    call: {
+      method: 'POST',
+      path: apiPath('nodes', node, type, vmid, route),
+      params: { [parameter]: key, storage, ...newDiskFormat(type, target) },
+    },
     probe: { kind: 'disk-moved', node, type, vmid, key, volid, storage },
     repeat: 'never',
     stays: `${key} stays on ${storage}. The old disk ${volid} is kept as an unused one.`,

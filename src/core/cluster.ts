@@ -18,7 +18,7 @@ import type { HaManager, HaPlacement, HaService, HaSetup } from './ha.ts';
 import type { Json } from './json.ts';
 import type { HistoryPeriod, LoadSample } from './load-history.ts';
 import type { Membership, Node, NodeDetail } from './membership.ts';
-import type { ContainerInterface, NodeInterface, Subnet } from './networks.ts';
+import type { ContainerInterface, DnsSettings, NodeInterface, Subnet } from './networks.ts';
 import type { Observation } from './news.ts';
 import type { Probe, ProbeAnswer, StepTrace } from './probe.ts';
 import type { BackupRetention } from './pve/retention.ts';
@@ -184,6 +184,8 @@ export interface ClusterReader {
    * The list is also empty where the token may not see disks.
    */
   disksOf(guest: Pick<Guest, 'vmid' | 'node'> & { readonly type?: GuestType }): Promise<readonly string[]>;
+  /** The node's own DNS settings, as those of a guest are written. The token needs Sys.Audit there. */
+  nodeDns(node: string): Promise<DnsSettings>;
   /** By how many milliseconds a node's clock is ahead of the bot's. The token needs Sys.Audit there. */
   clockAheadMs(node: string): Promise<number>;
   /**
@@ -311,6 +313,8 @@ export interface Storage {
   readonly active: boolean;
   /** It is switched off, or meant for other nodes. Any other storage that is not active has failed. */
   readonly disabled?: true;
+  /** It is an LVM storage with `snapshot-as-volume-chain`, and so takes qcow2 images. */
+  readonly hasVolumeChains?: true;
   /** Both are in bytes. */
   readonly free?: number;
   readonly total?: number;

@@ -128,6 +128,8 @@ export interface Volume {
   readonly owner?: number;
   /** For a linked clone, the disk of the template that it builds on: `base-900-disk-0`. */
   readonly base?: string;
+  /** The disk of a VM has `discard=on`. */
+  readonly discard?: true;
   /** It is false for mount points with `replicate=0`. */
   readonly replicate: boolean;
   /** vzdump leaves it out: a mount point without backup=1, a VM's disk with backup=0, an unused disk, a bind mount. */

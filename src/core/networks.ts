@@ -43,3 +43,9 @@ export function reachableAddresses(interfaces: readonly ContainerInterface[], ca
   });
   return usable.toSorted((a, b) => Number(a.includes(':')) - Number(b.includes(':')));
 }
+
+export interface DnsSettings {
+  /** Several addresses are separated by blanks. */
+  readonly nameserver?: string | undefined;
+  readonly searchdomain?: string | undefined;
+}

@@ -16,10 +16,11 @@ import {
   serverError,
   taskSpec,
 } from './call.ts';
-import { volidIn } from './formats.ts';
+import { propertyValue, volidIn } from './formats.ts';
 import { configuredDiskBytes } from './guest-rows.ts';
 import { allocateContainerVolume } from './lxc-create.ts';
 import {
+  enumParam,
   flagParam,
   formatParam,
   nodeParam,
@@ -48,17 +49,23 @@ function requireDiskStorage(call: RouteCall, { kind }: SimulatedGuest, id: strin
   return storage;
 }
 
-function allocateVolume(call: RouteCall, guest: SimulatedGuest, storage: SimulatedStorage, gib: number) {
+function allocateVolume(
+  call: RouteCall,
+  guest: SimulatedGuest,
+  storage: SimulatedStorage,
+  gib: number,
+  format = 'raw',
+) {
   const { vmid } = guest;
   if (guest.kind === 'lxc') return allocateContainerVolume(call, vmid, { key: '', storage, gib, options: [] });
   const isFile = ['dir', 'nfs', 'btrfs'].includes(storage.type);
-  const nameOf = (n: number) => (isFile ? `${vmid}/vm-${vmid}-disk-${n}.raw` : `vm-${vmid}-disk-${n}`);
+  const nameOf = (n: number) => (isFile ? `${vmid}/vm-${vmid}-disk-${n}.${format}` : `vm-${vmid}-disk-${n}`);
   const taken = new Set(call.world.volumesOn(guest.node, storage.id).map(({ volid }) => volid));
   let number = 0;
   while (taken.has(`${storage.id}:${nameOf(number)}`)) number++;
   const volume: SimulatedVolume = {
     volid: `${storage.id}:${nameOf(number)}`,
-    format: 'raw',
+    format,
     storage: storage.id,
     node: storage.shared ? undefined : guest.node,
     vmid,
@@ -90,8 +97,15 @@ export function attachNewDisk(call: RouteCall, guest: SimulatedGuest, key: strin
   const [, id = '', gib = ''] = NEW_DISK.exec(volidIn(first)) ?? [];
   const storage = requireDiskStorage(call, guest, id);
   assertReplicable(call, guest, storage, options);
-  const { volid } = allocateVolume(call, guest, storage, Number(gib));
-  plugIn(guest, key, [volid, ...[...options, `size=${gib}G`].sort()].join(','));
+  const { volid } = allocateVolume(
+    call,
+    guest,
+    storage,
+    Number(gib),
+    propertyValue(String(call.params[key]), 'format'),
+  );
+  const kept = options.filter((option) => !option.startsWith('format='));
+  plugIn(guest, key, [volid, ...[...kept, `size=${gib}G`].sort()].join(','));
 }
 
 /** Whether a setting gives a key to a volume that the guest has as an unused disk. */
@@ -173,11 +187,12 @@ function moveDisk(call: RouteCall, kind: SimulatedGuest['kind']): string {
   const spec = taskSpec(call, kind === 'lxc' ? 'move_volume' : 'qmmove', guest.vmid);
   return call.tasks.start(spec, async (run) => {
     try {
+      if (key === 'tpmstate0' && guest.running) throw new Error('cannot move TPM state while VM is running');
       await run.pass(0.8, 'copying');
       const old = call.world.volumesOn(guest.node, oldVolid.replace(/:.*/, '')).find(({ volid }) => volid === oldVolid);
       if (!old) throw new Error(`volume '${oldVolid}' does not exist`);
       if (old.used > storage.total - call.world.used(guest.node, storage)) throw new Error('No space left on device');
-      const copy = allocateVolume(call, guest, storage, configuredDiskBytes(guest, key) / GIB);
+      const copy = allocateVolume(call, guest, storage, configuredDiskBytes(guest, key) / GIB, call.params.format);
       copy.used = old.used;
       guest.config[key] = line.replace(oldVolid, copy.volid);
       if (isParamOn(call, 'delete')) call.world.dropVolume(oldVolid, guest.node);
@@ -207,7 +222,11 @@ export const diskRoutes: ApiRoute[] = [
   {
     method: 'POST',
     path: '/nodes/{node}/qemu/{vmid}/move_disk',
-    rules: { ...moveRules, disk: textParam({ pattern: /^(?:ide|sata|scsi|virtio|efidisk|tpmstate)\d{1,2}$/ }) },
+    rules: {
+      ...moveRules,
+      format: optionalParam(enumParam('raw', 'qcow2', 'vmdk')),
+      disk: textParam({ pattern: /^(?:ide|sata|scsi|virtio|efidisk|tpmstate)\d{1,2}$/ }),
+    },
     checkRights: guestPrivilegeCheck('VM.Config.Disk'),
     run: (call) => moveDisk(call, 'qemu'),
   },

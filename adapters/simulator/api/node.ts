@@ -149,6 +149,13 @@ export const nodeRoutes = (fingerprint: () => string): ApiRoute[] => [
   },
   {
     method: 'GET',
+    path: '/nodes/{node}/dns',
+    rules: { node: nodeParam },
+    run: () => ({ search: 'example.org', dns1: '10.0.0.53', dns2: '10.0.0.54' }),
+    checkRights: requireNodeAudit,
+  },
+  {
+    method: 'GET',
     path: '/nodes/{node}/time',
     rules: { node: nodeParam },
     run: ({ world: { clock } }) => ({ timezone: 'UTC', time: nowInSeconds(clock), localtime: nowInSeconds(clock) }),

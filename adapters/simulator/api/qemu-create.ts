@@ -23,7 +23,7 @@ import { propertyValue, volidIn } from './formats.ts';
 import { configuredDiskBytes } from './guest-rows.ts';
 import { randomMacAddress, storedConfigValue } from './lxc-create.ts';
 import { requireBridgeUse } from './networks.ts';
-import { flagParam, formatParam, nodeParam, optionalParam, textParam, vmidParam } from './param-rules.ts';
+import { enumParam, flagParam, formatParam, nodeParam, optionalParam, textParam, vmidParam } from './param-rules.ts';
 import { storedVmValue } from './qemu-settings.ts';
 import { diskSizeText } from './resize.ts';
 
@@ -85,7 +85,9 @@ function addLockedVm(call: RouteCall, vmid: number, lock: string): SimulatedGues
 function allocateDrive(call: RouteCall, vmid: number, storage: SimulatedStorage, line: string, bytes: number): string {
   const { world } = call;
   const isFile = storage.path !== undefined;
-  const volidOf = (name: string) => `${storage.id}:${isFile ? `${vmid}/vm-${vmid}-${name}.raw` : `vm-${vmid}-${name}`}`;
+  const format = call.params.format ?? propertyValue(line, 'format') ?? 'raw';
+  const volidOf = (name: string) =>
+    `${storage.id}:${isFile ? `${vmid}/vm-${vmid}-${name}.${format}` : `vm-${vmid}-${name}`}`;
   const taken = new Set(world.volumesOn(call.node.name, storage.id).map(({ volid }) => volid));
   let index = 0;
   while (taken.has(volidOf(`disk-${index}`))) index++;
@@ -97,7 +99,7 @@ function allocateDrive(call: RouteCall, vmid: number, storage: SimulatedStorage,
     node: storage.shared ? undefined : call.node.name,
     vmid,
     content: 'images',
-    format: 'raw',
+    format,
     size,
     used: Math.min(size, GIB),
     made: randomUUID(),
@@ -105,7 +107,7 @@ function allocateDrive(call: RouteCall, vmid: number, storage: SimulatedStorage,
   };
   world.volumes.push(volume);
   if (isCloudInit(line)) return `${volume.volid},media=cdrom`;
-  const options = line.split(',').filter((part, at) => at > 0 && !/^(size|import-from)=/.test(part));
+  const options = line.split(',').filter((part, at) => at > 0 && !/^(size|import-from|format)=/.test(part));
   return [volume.volid, ...options, `size=${diskSizeText(size)}`].join(',');
 }
 
@@ -229,6 +231,7 @@ export const qemuCloneRoutes: ApiRoute[] = [
       vmid: vmidParam,
       newid: vmidParam,
       description: optionalParam(textParam()),
+      format: optionalParam(enumParam('raw', 'qcow2', 'vmdk')),
       full: flagParam,
       name: optionalParam(formatParam('dns-name')),
       pool: optionalParam(formatParam('pve-poolid')),

@@ -20,6 +20,7 @@ import { addressReservation } from '../../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../../guest/hostname-and-vmid.ts';
 import { readUsedVmids } from '../../guest/used-vmids.ts';
 import { addReplicationStep } from '../../operations/replication-steps.ts';
+import { chooseCpuType, chooseVmDns } from './cpu-and-dns.ts';
 import { planDiscardUndo } from './discard.ts';
 import type { VmCreateIntent } from './intent.ts';
 import type { VM_CREATE_OPTIONS } from './options.ts';
@@ -53,6 +54,8 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
     { label: `Free on ${storage}`, value: free === undefined ? 'unknown' : formatBytes(free) },
     { label: `Memory of ${node}`, value: `${formatUsedOfTotal(place.node.memoryUsed, place.node.memoryTotal)} used` },
   ];
+  if (vm.cpu !== vm.rules.cpu)
+    facts.push({ label: 'CPU type', value: `${vm.cpu}, since this image does not boot on ${vm.rules.cpu}` });
   if (job) {
     steps.push(addReplicationStep(job.id, job.target, job.schedule, `Replicating to ${job.target}`));
     reserves.push(`replication/${cluster}/${job.id}`);
@@ -96,7 +99,10 @@ async function resolveVm(wanted: CreateRequest, context: CreateContext, what: st
     readAddressesFor(request, context),
   ]);
   const node = place.node.name;
-  const used = await readUsedVmids(context, place.replicaOn ? [node, place.replicaOn] : [node]);
+  const [used, dns] = await Promise.all([
+    readUsedVmids(context, place.replicaOn ? [node, place.replicaOn] : [node]),
+    chooseVmDns(node, context),
+  ]);
   const addresses = { patterns: vmidPatterns(request), taken };
   const vmid = await chooseFreeVmid(wanted.vmid, addresses, withVmRange(wanted.vmid, rules, context, what), what, used);
   const network = await chooseContainerNetwork(request, { vmid, node, bridge: place.bridge }, taken, context, what);
@@ -123,7 +129,8 @@ async function resolveVm(wanted: CreateRequest, context: CreateContext, what: st
     owner: { id: owner.id, user: owner.user, keys: owner.keys },
     hasJumpHost: ssh.jump !== undefined,
   };
-  return { intent, job, network, owner, place, rules, source, taken };
+  const cpu = chooseCpuType(source, rules.cpu);
+  return { cpu, dns, intent, job, network, owner, place, rules, source, taken };
 }
 
 /** The number of a VM is chosen as that of a container, but from the range for VMs where the config has one. */

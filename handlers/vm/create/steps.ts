@@ -1,6 +1,8 @@
 import { GIB } from '../../../src/core/byte-units.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
+import type { DnsSettings } from '../../../src/core/networks.ts';
 import { type PlannedStep, RUN_MARKER, type UndoCall } from '../../../src/core/plan.ts';
+import { newDiskFormat } from '../../../src/core/pve/disk-formats.ts';
 import { parseGuestSetup, parsePropertyString, VOLUME_KEY } from '../../../src/core/pve/guest-config.ts';
 import type { VmRules } from '../../../src/core/vm-rules.ts';
 import { type ContainerNetwork, fixedAddressesOf } from '../../ct/create/network.ts';
@@ -14,6 +16,7 @@ import {
 } from '../../operations/new-vm-steps.ts';
 import type { VmCreateIntent } from './intent.ts';
 import { encodeCloudInitKeys, type VmOwner, vmOwnerNote } from './owner.ts';
+import type { VmPlacement } from './placement.ts';
 import type { ImageSource, TemplateSource, VmSource } from './source.ts';
 
 /** This file writes the settings of a new VM, and the steps that make and start it. */
@@ -24,6 +27,9 @@ export interface NewVm {
   readonly owner: VmOwner;
   readonly network: ContainerNetwork;
   readonly rules: VmRules;
+  readonly place: VmPlacement;
+  readonly cpu: string;
+  readonly dns: DnsSettings;
 }
 
 type Settings = Record<string, string>;
@@ -53,10 +59,10 @@ function imageSteps(vm: NewVm, { file, image }: ImageSource, context: PlanContex
   const { intent, rules } = vm;
   const { storage } = intent;
   const settings = {
-    ...ownSettings(vm, context),
+    ...ownSettings(vm),
     ...identitySettings(vm, context),
     ostype: 'l26',
-    cpu: rules.cpu,
+    cpu: vm.cpu,
     scsihw: 'virtio-scsi-single',
     boot: 'order=scsi0',
     // Images of Debian and Ubuntu panic at their first boot on a grown disk unless there is a serial port.
@@ -73,7 +79,8 @@ function imageSteps(vm: NewVm, { file, image }: ImageSource, context: PlanContex
     volid,
     gib: intent.diskGiB,
   } as const;
-  const scsi0 = `${storage}:0,import-from=${volid},discard=on,iothread=1`;
+  const disk = { 'import-from': volid, discard: 'on', iothread: 1, ...newDiskFormat('qemu', vm.place.storage) };
+  const scsi0 = `${storage}:0,${joinProperties(disk)}`;
   const whenGrown = { ...settings, scsi0: `${storage}:${intent.diskGiB}` };
   const create = createVmStep(refOf(intent), { ...settings, scsi0 }, whenGrown);
   return [
@@ -87,7 +94,7 @@ function imageSteps(vm: NewVm, { file, image }: ImageSource, context: PlanContex
 function cloneSteps(vm: NewVm, source: TemplateSource, context: PlanContext): readonly PlannedStep[] {
   const { intent } = vm;
   const { bootDisk, config, disks, template } = source;
-  const own = { ...ownSettings(vm, context, config['net0']), sockets: '1' };
+  const own = { ...ownSettings(vm, config['net0']), sockets: '1' };
   const removed = Object.keys(config)
     .filter((key) => NOT_INHERITED.test(key) && !(key in own))
     .sort();
@@ -100,8 +107,9 @@ function cloneSteps(vm: NewVm, source: TemplateSource, context: PlanContext): re
     return [key, `${intent.storage}:${gib}`];
   });
   const settings = { ...Object.fromEntries([...inherited, ...copies]), ...own, ...identity };
+  const params = { ...identity, storage: intent.storage, ...newDiskFormat('qemu', vm.place.storage) };
   const steps = [
-    withAccess(cloneVmStep(refOf(intent), template, { ...identity, storage: intent.storage }, settings), intent),
+    withAccess(cloneVmStep(refOf(intent), template, params, settings), intent),
     configureCloneStep(refOf(intent), own, removed),
   ];
   if (bootDisk.bytes === intent.diskGiB * GIB) return steps;
@@ -121,7 +129,7 @@ function identitySettings({ intent, owner }: NewVm, { asker }: PlanContext): Set
   return intent.pool ? { ...settings, pool: intent.pool } : settings;
 }
 
-function ownSettings({ intent, network, owner }: NewVm, { defaults: { ct } }: PlanContext, oldCard?: string): Settings {
+function ownSettings({ dns, intent, network, owner }: NewVm, oldCard?: string): Settings {
   const { ipv4, ipv6 } = network;
   const settings: Settings = {
     cores: String(intent.cores),
@@ -134,8 +142,8 @@ function ownSettings({ intent, network, owner }: NewVm, { defaults: { ct } }: Pl
     onboot: intent.onboot ? '1' : '0',
     protection: intent.protection ? '1' : '0',
   };
-  if (ct.nameserver) settings['nameserver'] = ct.nameserver;
-  if (ct.searchdomain) settings['searchdomain'] = ct.searchdomain;
+  if (dns.nameserver) settings['nameserver'] = dns.nameserver;
+  if (dns.searchdomain) settings['searchdomain'] = dns.searchdomain;
   if (intent.tags.length > 0) settings['tags'] = intent.tags.join(';');
   return settings;
 }

@@ -11,15 +11,16 @@ import { type ConfigWithRemarks, readConfigWithRemarks } from '../../config/read
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import { wantedAllowances } from '../../config/wanted-allowances.ts';
 import { systemClock } from '../../core/clock.ts';
-import type { ClusterReader } from '../../core/cluster.ts';
+import type { ClusterReader, PveVersion } from '../../core/cluster.ts';
 import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { Failed } from '../../core/failure.ts';
 import { HttpClient } from '../../core/http.ts';
 import { makeLog } from '../../core/log.ts';
-import { isSingleNode } from '../../core/membership.ts';
+import { describeVoteCount, isSingleNode } from '../../core/membership.ts';
 import { siteConnector } from '../../core/network/connectors.ts';
 import { allowancesOfNode } from '../../core/node-allowances.ts';
 import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
+import { describeUntriedPve, UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
 import { DAY, toMs } from '../../core/time-units.ts';
 import { webhookRoutesOf, webhooksUrl } from '../../monitoring/webhooks.ts';
 import { assertSchedulesExist } from '../../schedules/schedules.ts';
@@ -123,10 +124,19 @@ const addressCheck = (name: string, url: string, entry: ClusterConfig, config: C
   about: `${name}: ${url}`,
   look: () =>
     withReader({ ...config, clusters: { [name]: { ...entry, urls: [url] } } }, async (reader) => [
-      okFinding(`${name}: ${url}`, `Proxmox VE ${(await reader.version()).text}, certificate as expected`),
+      versionFinding(`${name}: ${url}`, await reader.version()),
       ...(await renewalFindings(name, url, entry)),
     ]),
 });
+
+function versionFinding(about: string, version: PveVersion): DoctorFinding {
+  const tooOld = whyPveIsTooOld(version);
+  if (tooOld) return { about, state: 'wrong', says: tooOld, remedy: UPGRADE_PVE };
+  const untried = describeUntriedPve(version);
+  if (untried)
+    return { about, state: 'warning', says: untried, remedy: 'bascule selftest tries the main changes on it' };
+  return okFinding(about, `Proxmox VE ${version.text}, certificate as expected`);
+}
 
 /** Proxmox renews a certificate two weeks before its end, and one of ACME 30 days before it (PVE 9.2, source). */
 const RENEWAL_WARNING_MS = toMs(60 * DAY);
@@ -168,6 +178,8 @@ async function clusterFindings(name: string, entry: ClusterConfig, config: Confi
     reader.membership(),
     reader.permissions(),
   ]);
+  // The check of each address has said so, and advice about rights would name some that do not exist there.
+  if (whyPveIsTooOld(version)) return [];
   const readonly = config.readonly || entry.readonly;
   let vnets: DoctorFinding[] = [];
   if (!readonly && permissions.size > 0) vnets = await vnetFindings(`${name}: token`, entry.token, reader);
@@ -193,8 +205,7 @@ async function clusterFindings(name: string, entry: ClusterConfig, config: Confi
 function quorumFinding(cluster: string, members: Awaited<ReturnType<ClusterReader['membership']>>): DoctorFinding {
   if (isSingleNode(members)) return okFinding(`${cluster}: nodes`, `one node, ${members.asked}`);
   const about = `${cluster}: quorum`;
-  if (members.quorate)
-    return okFinding(about, `${members.present} of ${members.expected} votes, ${members.needed} needed`);
+  if (members.quorate) return okFinding(about, describeVoteCount(members));
   return failedFinding(
     about,
     'NO quorum: nothing can be changed',

@@ -8,6 +8,7 @@ import { systemClock } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
 import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { Failed } from '../../core/failure.ts';
+import { describeUntriedPve, UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
 import { countOf } from '../../core/text/format.ts';
 import type { VmRules } from '../../core/vm-rules.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
@@ -33,9 +34,11 @@ export const proxmoxStep: InitStep = {
     });
     let found: DiscoveredCluster | undefined;
     let unlisted: UnlistedStorages | undefined;
+    let untried: string | undefined;
     let clocks: readonly DoctorFinding[] = [];
     const token = await askForProxmoxToken(prompter, { url, trust, changes }, async (connection) => {
       found = await discoverCluster(connection, url, trust);
+      untried = describeUntriedPve(await connection.reader().version());
       if (!changes) unlisted = await findUnlistedStorages(connection);
       // Clocks that cannot be read now are checked again by doctor, which says why.
       clocks = await examineClocks(connection.reader()).catch(() => []);
@@ -54,6 +57,7 @@ export const proxmoxStep: InitStep = {
     draft.set(['clusters', name], settings);
     draft.save();
     prompter.say(`Connected to cluster ${name} through ${countOf(found.urls.length, 'node')}.`);
+    if (untried) prompter.say(`${untried}.`);
     for (const problem of found.skippedNodes) prompter.say(problem);
     for (const { about, state, says, remedy } of clocks)
       if (state === 'wrong') prompter.say(`\nWrong ${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
@@ -189,13 +193,15 @@ function describeSetupScript(allowsChanges: boolean): string {
 /** Says what this token should be able to do and cannot. Rights that are missing on purpose are left to `doctor`. */
 export async function privilegeProblem(connection: ClusterConnection, changes: boolean, replicates: boolean) {
   const reader = connection.reader();
-  const { major } = await reader.version();
+  const version = await reader.version();
+  const tooOld = whyPveIsTooOld(version);
+  if (tooOld) return `${tooOld}: ${UPGRADE_PVE}.`;
   const permissions = await reader.permissions();
   if (permissions.size === 0)
     return 'This token has no rights. Paste the whole block into the root shell again, then its last line.';
   const canOnlyRead =
     changes &&
-    findLackingPrivileges(permissions, commands, major, replicates).some(
+    findLackingPrivileges(permissions, commands, version.major, replicates).some(
       ({ privilege }) => privilege === 'VM.PowerMgmt',
     );
   if (!canOnlyRead) return undefined;

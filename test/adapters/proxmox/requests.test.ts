@@ -16,6 +16,8 @@ import * as apiPathModule from '../../../src/core/pve/api-path.ts';
 import * as guestLabelModule from '../../../src/core/pve/guest-label.ts';
 import { complaints, type Facts, facts, factsAreHere, type Sent } from '../../support/fakes/proxmox-api-description.ts';
 
+const NAS = { id: 'nas', type: 'nfs', content: ['images'], shared: true, active: true };
+
 const operations = {
   ...apiPathModule,
   ...backupStepModule,
@@ -63,6 +65,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
     ['ovh1', 'qemu', 200, 'month'],
   ],
   guestCards: [['ovh1']],
+  nodeDns: [['ovh1']],
   nodeTime: [['ovh1']],
   nodeServices: [['ovh1']],
   migrationAbilities: [['ovh1']],
@@ -248,8 +251,8 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
     steps.attachDiskStep(vm, { unused: { key: 'unused0', volid: 'tank:b' }, key: 'scsi1', settings: ['backup=1'] }),
   ],
   moveDiskStep: [
-    steps.moveDiskStep(ct, { key: 'rootfs', volid: 'a:subvol-103-disk-0', replicate: true }, 'tank'),
-    steps.moveDiskStep(vm, { key: 'scsi0', volid: 'a:vm-200-disk-0', replicate: true }, 'tank'),
+    steps.moveDiskStep(ct, { key: 'rootfs', volid: 'a:subvol-103-disk-0', replicate: true }, NAS),
+    steps.moveDiskStep(vm, { key: 'scsi0', volid: 'a:vm-200-disk-0', replicate: true }, NAS),
   ],
   removeDiskStep: [ct, vm].map((guest) =>
     steps.removeDiskStep(guest, { key: 'unused0', volid: 'a:b', replicate: true }),

@@ -138,3 +138,9 @@ test('when Proxmox refuses a step, no line comes that could be pasted', () => {
   expect(readPastedToken(stdout)).toHaveProperty('problem');
   expect(stderr).toContain('pveum-is-not-here: command not found');
 });
+
+test('on Proxmox VE 7 it says so, and makes nothing', () => {
+  const { stderr, calls } = paste(pveSetupScript([]), { pve: '7.4-17' });
+  expect(stderr).toMatch(/^Bascule needs Proxmox VE 8 or newer/m);
+  expect(calls.filter((call) => call.startsWith('pveum'))).toEqual([]);
+});

@@ -97,7 +97,22 @@ describe('a template on a shared storage', () => {
     world.simulator.loseAnswer({ method: 'POST', path: /clone/ });
     expect((await create(LINE)).state).toBe('done');
     expect(world.guest(202)).toMatchObject({ node: 'ovh1', running: true, config: { ciuser: 'oscar-hub' } });
+    expect(world.guest(202)?.config['scsi0']).toContain('.qcow2');
     expect(volumesOf(202)).toHaveLength(2);
+  });
+
+  test.each([
+    ['Rocky-10-GenericCloud-Base.x86_64', 'x86-64-v3'],
+    ['Rocky-8-GenericCloud-Base-8.10.x86_64', 'x86-64-v2-AES'],
+  ])('beside it, a VM from %s gets %s, qcow2 and the DNS of its node', async (file, cpu) => {
+    const image = { ...DEMO_VM_SETTINGS.images['debian-13'], url: `https://cloud.example.org/${file}.qcow2` };
+    await open({ change: onSharedStorage, vm: { images: { 'debian-13': image } } });
+    await world.oscar.says('vm create builder ovh1 image:debian-13 storage:nas replicate:no');
+    const { plan } = await world.becomes('waiting');
+    const dns = { nameserver: '10.0.0.53 10.0.0.54', searchdomain: 'example.org' };
+    expect(plan.steps[1]?.call).toMatchObject({
+      params: { cpu, ...dns, scsi0: expect.stringContaining('format=qcow2') },
+    });
   });
 
   test.each([

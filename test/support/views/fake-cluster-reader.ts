@@ -584,6 +584,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       const own = guests().filter((guest) => guest.node === node && guest.status === 'running');
       return [...own.map(({ vmid }) => vmid), ...(world.copies?.[node] ?? []).filter(sees)];
     },
+    nodeDns: async () => ({}),
     clockAheadMs: async () =>
       world.ahead ?? fail('no-privilege', { what: 'w', why: 'Sys.Audit is missing', next: 'n' }),
     canSnapshot: async ({ vmid }) => !world.unable.includes(vmid),

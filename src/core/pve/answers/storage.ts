@@ -25,6 +25,7 @@ export const StorageConfigRow = z.object({
   shared: orElse(flag, false),
   disable: orElse(flag, false),
   'encryption-key': maybe(text),
+  'snapshot-as-volume-chain': maybe(flag),
   pool: maybe(name),
   'data-pool': maybe(name),
   monhost: maybe(text),
