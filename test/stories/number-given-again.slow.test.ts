@@ -30,7 +30,7 @@ test('the failed backup of a destroyed guest is neither named after the next one
   world.guest(120)!.config['hostname'] = 'successor';
   await happens('vzdestroy', []);
   await happens('vzdump', ['INFO: Starting Backup of VM 120 (lxc)', 'INFO: Finished Backup of VM 120 (00:00:01)']);
-  await world.alice.reads('no longer has what was to be backed up');
+  await world.alice.reads('No longer seen: failed backup of 120');
   expect(world.alice.sees().join()).not.toMatch(/backed up again/i);
 
   await world.alice.says('task list failed:yes');

@@ -95,6 +95,8 @@ describe('backup test', () => {
         return { exit: 1, stdout: '', stderr: `Service FAILED in the copy: modules.service\n${more}\n` };
       };
     });
+    await expect.poll(() => card).toBeDefined();
+    await world.settled();
     expect(await world.oscar.reads('CT 110 metabase', 'modules.service')).toMatch(said);
     expect(card).toContain('ip=manual');
   });
