@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { slackManifest } from '../../adapters/slack/manifest.ts';
 import { openStore } from '../../adapters/store/index.ts';
@@ -368,4 +368,13 @@ test('a config that is refused is one line for each fault, with what to do', asy
   for (const line of lines) expect(line).toMatch(/^FAIL {2}config: .+ → /);
   expect(lines.join('\n')).toContain('did you mean token');
   expect(() => parseConfig('clusters: {}', file, { NODE_TLS_REJECT_UNAUTHORIZED: '0' })).toThrow('turns off the check');
+});
+
+test.each([
+  ['7.4-17', /^(?!WARN).*needs Proxmox VE 8 or newer/],
+  ['9.0.3', /^WARN.*9.0.3 is untried/],
+])('the release of Proxmox %s is not called OK', async (version, line) => {
+  simulator.failNext({ path: '/version', times: 99 }, { status: 200, reason: 'OK', body: { data: { version } } });
+  onTestFinished(() => simulator.faults.clear());
+  expect((await examined(site())).complaints).toContainEqual(expect.stringMatching(line));
 });

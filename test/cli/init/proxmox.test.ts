@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { connectClusters } from '../../../src/app.ts';
@@ -161,4 +161,15 @@ test.each([
   [' [2001:db8::1]:8007 ', 'https://[2001:db8::1]:8007'],
 ])('an address is understood as it is copied: %s', (typed, url) => {
   expect(parseProxmoxAddress(typed)).toBe(url);
+});
+
+test('a release of Proxmox is refused if it is too old, and named if it is untried', async () => {
+  const connectTo = (version: string) => {
+    simulator.faults.clear();
+    simulator.failNext({ path: '/version', times: 99 }, { status: 200, reason: 'OK', body: { data: { version } } });
+    onTestFinished(() => simulator.faults.clear());
+    return scripted(good(), { PVE_TOKEN: simulator.token('bascule@pve!watch') });
+  };
+  await expect(connectTo('7.4-17')).rejects.toEqual(refusal('needs Proxmox VE 8 or newer, and this is 7.4-17'));
+  expect((await connectTo('10.0.1')).said).toContain('Proxmox VE 10.0.1 is untried');
 });
