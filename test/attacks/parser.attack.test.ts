@@ -111,7 +111,7 @@ const typed: Readonly<Record<string, Row>> = {
   },
   'a mention with somebody else’s name beside it means the account, not the name': {
     types: 'ssh grant person:<@U0MALLORY|alice> vmid:103',
-    told: ['slack:U0MALLORY'],
+    told: ['mallory is not linked'],
   },
   'an account name with a slash reaches no other page of GitHub': {
     types: 'person add person:@vera github:../orgs/evil',

@@ -144,7 +144,7 @@ describe('a run over API, node and books', () => {
       note: 'done true 1',
     });
     expect(authorized()).toBe(`expiry-time="20261121160000Z" ${key} bascule:r1\n`);
-    expect(node.read('root/etc/passwd')).toContain('bob:x:1002:1002:bascule=r1');
+    expect(node.read('root/etc/passwd')).toContain('bob:x:1001:1001:bascule=r1');
     expect(await store.keptRecord('grants', 'off/103/bob')).toEqual({
       shelf: 'grants',
       key: 'off/103/bob',

@@ -196,7 +196,10 @@ export function initialAccessIntent({ people, sudo, timeLimit, jump }: InitialAc
 export function grantAgainCommands(
   { people, sudo, leaseSeconds }: InitialAccessIntent,
   vmid: number,
+  root = '{root}',
 ): readonly string[] {
   const expires = leaseSeconds === null ? 'never' : durationAsTyped(leaseSeconds);
-  return people.map(({ id }) => `ssh grant person:${id} vmid:${vmid} expires:${expires}${sudo ? ' sudo:yes' : ''}`);
+  return people.map(
+    ({ id }) => `${root}ssh grant person:${id} vmid:${vmid} expires:${expires}${sudo ? ' sudo:yes' : ''}`,
+  );
 }

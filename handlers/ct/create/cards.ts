@@ -143,7 +143,7 @@ export function ctCreateResult(plan: CreatePlan, run: RunRecord): Card {
 
 function jumpLaterLines({ intent: { access, vmid }, risks }: CreatePlan): readonly string[] {
   if (!access || !risks.some(({ code }) => code === JUMP_LATER)) return [];
-  return grantAgainCommands(access, vmid).map((command) => `For access via the jump host: {root}${command}`);
+  return grantAgainCommands(access, vmid).map((command) => `For access via the jump host: ${command}`);
 }
 
 function resultTitle(intent: CtCreateIntent, run: RunRecord): string {

@@ -147,7 +147,7 @@ export function containerSetupSteps(
   const beforeStart = docker ? [dockerStep(guest)] : [];
   const script = setup ? [setupStep(setup, guest)] : [];
   if (!access) return { beforeStart, afterStart: script };
-  const again = grantAgainCommands(initialAccessIntent(access), guest.vmid).map((command) => `Then: ${root}${command}`);
+  const again = grantAgainCommands(initialAccessIntent(access), guest.vmid, root).map((command) => `Then: ${command}`);
   const sparesRest = [`CT ${guest.vmid} ${guest.name} was created and runs, WITHOUT SSH access.`, ...again].join('\n');
   const asAddition = (step: PlannedStep): PlannedStep => ({ ...undoneWithContainer(step), sparesRest });
   const prepare = prepareContainerSteps(access.readiness, access, guest).map(asAddition);

@@ -365,6 +365,7 @@ export const hurried: Clock = {
       if (signal?.aborted) return resolve();
       const end = () => {
         clearTimeout(timer);
+        signal?.removeEventListener('abort', end);
         resolve();
       };
       const timer = setTimeout(end, Math.min(ms, 20));
