@@ -6,7 +6,7 @@ import { Failed } from '../../src/core/failure.ts';
 import { ALLOWANCE_VERBS, type NodeAllowances } from '../../src/core/node-allowances.ts';
 import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/nodes.ts';
 import { allowVmsLine } from '../../src/core/vm-allowance.ts';
-import { nodeProgramSha256, nodeVerbs, vmOnlyVerbs } from './agent/program.ts';
+import { nodeProgramSha256, nodeVerbs } from './agent/program.ts';
 import { releasedAgent } from './agent/released.ts';
 import { checkAllowances } from './doctor-allowances.ts';
 import { FORCED_COMMAND } from './forced-command.ts';
@@ -93,9 +93,8 @@ function checkProgram(about: string, node: string, hello: NodeProgramInfo): Doct
 
 function checkVerbs(about: string, hello: NodeProgramInfo): DoctorFinding {
   const knownVerbs = releasedAgent(hello.sha256)?.verbs ?? nodeVerbs();
-  // Those for scripts and units are only missed where the config has some, and those for VMs where root allows some.
-  const unneeded = [...ALLOWANCE_VERBS, ...(hello.vms?.length ? [] : vmOnlyVerbs())];
-  const missing = knownVerbs.filter((verb) => !hello.verbs.includes(verb) && !unneeded.includes(verb));
+  // Those for scripts and units are only missed where the config has some.
+  const missing = knownVerbs.filter((verb) => !hello.verbs.includes(verb) && !ALLOWANCE_VERBS.includes(verb));
   const guests = `guests ${hello.vmids.join(', ') || 'none'}`;
   if (missing.length === 0) return { about, state: 'ok', says: `all ${hello.verbs.length} allowed, ${guests}` };
   const remedy = 'add them to verbs in /etc/bascule-node.json, unless this node must refuse them';

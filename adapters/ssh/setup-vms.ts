@@ -17,10 +17,10 @@ export function assertVmidRanges(ranges: readonly string[]): void {
 }
 
 /**
- * This script is run as `perl - PROGRAM CONFIG RANGE…`. It prints a line for each change. It looks at the installed
+ * This script is run as `perl - PROGRAM CONFIG RANGE…`. It prints a line if it adds any. It looks at the installed
  * program first, since an older one would refuse the whole config for the new list.
  */
-export const ADD_VMS_SCRIPT = String.raw`# Adds VMs to "vms" of the node's config, and allows the verbs that are only for VMs. All else stays.
+export const ADD_VMS_SCRIPT = String.raw`# Adds VMs to "vms" of the node's config. All else stays.
 use strict;
 use warnings;
 no warnings 'once';
@@ -37,18 +37,13 @@ eval {
     }
     my $json = JSON::PP->new->utf8->canonical->pretty->indent_length(1);
     my $config = $json->decode(trusted_text($path, 262_144));
-    my %wanted = (vms => \@wanted, verbs => [grep { ($main::VERB{$_}{vms} // '') eq 'only' } sort keys %main::VERB]);
-    my @told;
-    for my $key (qw(vms verbs)) {
-        my %has = map { $_ => 1 } @{ $config->{$key} // [] };
-        my @added = grep { !$has{$_}++ } @{ $wanted{$key} } or next;
-        push @{ $config->{$key} }, @added;
-        push @told, "added to $key in $path: @added\n";
-    }
+    my %has = map { $_ => 1 } @{ $config->{vms} // [] };
+    my @added = grep { !$has{$_}++ } @wanted or exit;
+    push @{ $config->{vms} }, @added;
     my $text = $json->encode($config);
     die { why => 'it would be larger than 256 KiB' } if length $text > 262_144;
-    replace_file($path, $text, (stat $path)[2] & 0777) if @told;
-    print @told;
+    replace_file($path, $text, (stat $path)[2] & 0777);
+    print "added to vms in $path: @added\n";
     1;
 } or die "$path was not changed: " . (ref $@ ? $@->{why} : $@) . "\n";
 `;

@@ -1,7 +1,7 @@
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { nodeVerbs, vmOnlyVerbs } from '../../adapters/ssh/agent/program.ts';
+import { nodeVerbs } from '../../adapters/ssh/agent/program.ts';
 import { ADD_VMS_SCRIPT } from '../../adapters/ssh/setup-vms.ts';
 import { type NodeWorld, OPEN_CONFIG, openNode, run } from './world.ts';
 
@@ -101,7 +101,7 @@ test('the script of setup node --vms only adds, and leaves the config of an olde
   expect((await add('110', '300')).stderr).toContain('300 is not in its vmids');
   expect((await node.ask('hello', {})).answer.result).toMatchObject({
     vms: ['102', '150-160'],
-    verbs: ['hello', ...vmOnlyVerbs()].sort(),
+    verbs: ['hello'],
     jump: OPEN_CONFIG.jump,
   });
   node.write('bascule-node', "our $VERSION = '1.8.0';\n");

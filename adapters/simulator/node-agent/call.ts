@@ -141,8 +141,8 @@ export interface AgentVerb {
   readonly changes: boolean;
   /** An archive follows its request. */
   readonly archive?: boolean;
-  /** It works in VMs too, or only in them. */
-  readonly vms?: true | 'only';
+  /** It works in VMs too. */
+  readonly vms?: true;
   readonly run: (args: never, call: AgentCall) => object | Promise<object>;
   readonly probe?: (args: never, call: AgentCall) => object;
 }
@@ -153,7 +153,7 @@ export function defineVerb<Needs extends FieldChecks, May extends FieldChecks>(d
   may: May;
   changes?: boolean;
   archive?: boolean;
-  vms?: true | 'only';
+  vms?: true;
   run: (args: ArgsOf<Needs, May>, call: AgentCall) => object | Promise<object>;
   probe?: (args: ArgsOf<Needs, May>, call: AgentCall) => object;
 }): AgentVerb {

@@ -17,10 +17,7 @@ export function allowedVm(
 ): SimulatedGuest | undefined {
   if (!verb.vms || !knowsVms(agent)) return undefined;
   const guest = agent.world.guest(vmid);
-  if (guest?.kind !== 'qemu' || guest.node !== agent.node) {
-    if (verb.vms !== 'only') return undefined;
-    return fault('not-found', `VM ${vmid} was not read`, 'it is not on this node', 'ask the node it is on');
-  }
+  if (guest?.kind !== 'qemu' || guest.node !== agent.node) return undefined;
   if (isAmongGuests(config.vms ?? [], vmid)) return guest;
   const why = `this node does not allow SSH access and files in VM ${vmid}`;
   return fault('forbidden', 'nothing was done', why, `an admin runs: ${allowVmsLine(vmid, agent.node)}`);

@@ -32,7 +32,3 @@ export function nodeVerbs(): readonly string[] {
   if (!verbs) throw new Error('the node program registers no verbs');
   return verbs.sort();
 }
-
-/** Lists the verbs that work only in VMs. `setup node --vms` allows them. */
-export const vmOnlyVerbs = (): readonly string[] =>
-  nodeProgram().match(/(?<=^\$VERB\{')[a-z.]+(?='\} = (?:(?!^\$VERB).)*?\bvms\s+=> 'only')/gms) ?? [];

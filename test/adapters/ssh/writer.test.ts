@@ -140,10 +140,12 @@ describe('changes on the nodes', () => {
     await writer.send(call('ct.keys.set', { user: 'bob' }), 'r7');
     await writer.send(call('ct.keys.set', { user: 'bob' }, { seconds: 900 }), 'r7');
     await writer.probe(call('ct.keys.set', { user: 'bob' }), 'r7');
+    await writer.probe(call('ct.keys.set', { user: 'bob' }, { seconds: 900 }), 'r7');
     expect(asked.map(([{ id, mode }, { seconds, looks }]) => [id, mode, seconds, looks])).toEqual([
       ['r7', 'run', 60, undefined],
       ['r7', 'run', 900, undefined],
-      ['r7', 'probe', undefined, true],
+      ['r7', 'probe', 60, true],
+      ['r7', 'probe', 120, true],
     ]);
     expect(new Set(asked.map(([{ verb, args }]) => JSON.stringify([verb, args]))).size).toBe(1);
   });

@@ -1,7 +1,7 @@
 
 # ---- guests -------------------------------------------------------------------------------------------------
 
-# These name the guest of the call. It can be a VM only for a verb whose entry has `vms`: 1 for both kinds, or 'only'.
+# These name the guest of the call. It can be a VM only for a verb whose entry has `vms`.
 our $KIND = 'CT';
 our $NOUN = 'container';
 

@@ -20,10 +20,7 @@ my %UNFIT   = (
 # Returns CT or VM. It is decided once for a call, so that a number that changes hands cannot get around root's list.
 sub allowed_kind {
     my ($entry, $vmid, $config) = @_;
-    return 'CT' if !$entry->{vms};
-    my $is_vm = !local_config($vmid) && local_vm_config($vmid);
-    return 'CT' if !$is_vm && $entry->{vms} ne 'only';
-    fault('not-found', "VM $vmid was not read", 'it is not on this node', 'ask the node it is on') if !$is_vm;
+    return 'CT' if !$entry->{vms} || local_config($vmid) || !local_vm_config($vmid);
     return 'VM' if may_touch({ vmids => $config->{vms} }, $vmid);
     return fault('forbidden', 'nothing was done', "this node does not allow SSH access and files in VM $vmid",
         "an admin runs: bascule setup node --vms $vmid | ssh root\@$NODE sh");
