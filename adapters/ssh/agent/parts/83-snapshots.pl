@@ -121,7 +121,7 @@ sub rbd_options {
 sub devices_of_hold {
     my ($hold) = @_;
     my %before = map { $_ => 1 } @{ $hold->{before} // [] };
-    return grep { !$before{$_} } $hold->{image} ? rbd_devices($hold->{image}) : grep { -b } trusted_value($hold->{lv});
+    return grep { !$before{$_} } $hold->{image} ? rbd_devices($hold->{image}) : grep { -b } $hold->{lv};
 }
 
 # Returns {device} or {why}. A mapping that is there already is not used, since it may be of another cluster.
@@ -139,8 +139,10 @@ sub release_noted {
     my ($note) = @_;
     my $text = trusted_text($note, 65_536) // return 1;
     my $hold = JSON::PP->new->decode($text);
-    for my $device (devices_of_hold($hold)) {
-        my $said = $hold->{lv} ? command('lvchange', ['-an', $device], {}) : command('rbd', ['unmap', $device], {});
+    for my $device (map { trusted_value($_) } devices_of_hold($hold)) {
+        my $said = $hold->{lv}
+          ? command('lvchange', ['-an', $device], {})
+          : command('rbd', [qw(unmap --conf /dev/null), $device], {});
         next if ok($said);
         $main::LOG->("$device is not released yet: " . bytes_of(failure_reason($said)));
         return 0;
@@ -170,10 +172,11 @@ my %KEEPERS;
 sub held_snapshot {
     my ($disk, $name) = @_;
     my $lock = "$disk->{storage}{id}:$disk->{name}\@$name";
-    return $KEEPERS{$lock} //= start_keeper(sub {
+    my $keeper = $KEEPERS{$lock} // start_keeper(sub {
         my ($line) = @_;
         with_lock($lock, sub { keep_snapshot($disk, $name, $lock, $line) });
     });
+    return $KEEPERS{$lock} = $keeper;
 }
 
 # Each call ends with this, so that its snapshot can be deleted as soon as the answer is there.
