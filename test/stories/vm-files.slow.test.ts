@@ -119,6 +119,14 @@ test('no link and no choice of file system gives a hidden file a harmless name',
   expect(cards.join()).not.toContain('very private');
 });
 
+test('a key that only its folder guards is neither shown nor restored through a link', async () => {
+  write(then('/etc/ssl/private/site'), 'very private\n', 0o644);
+  mkdirSync(then('/srv'), { recursive: true });
+  symlinkSync('../etc/ssl/private', then('/srv/uploads'));
+  await answers(`file show 200 /srv/uploads/site ${from}`, 'not shown', '/srv/uploads is a symbolic link');
+  await answers(`file restore 200 /srv/uploads/site ${from}`, 'not restored', '/srv/uploads is a symbolic link');
+});
+
 test('a key file that only sshd names is approved as a grant is', async () => {
   write(now('/etc/ssh/sshd_config'), 'AuthorizedKeysFile /srv/keys/%u\n');
   rmSync(now(broken('/srv/keys/bob')));

@@ -30,12 +30,13 @@ export function possiblePaths(path: string): readonly { readonly path: string }[
 }
 
 /**
- * Proxmox follows links in a VM's backup, so an account of the VM could give /etc/shadow a harmless path. Each check
- * downloads the start of a folder, and is therefore made only for files that not every account may read.
+ * Proxmox follows links in a VM's backup, so an account of the VM could give /etc/shadow a harmless path. The mode of
+ * the file proves nothing: many keys are guarded only by their folder. Each check downloads the start of a folder. Those
+ * at the top are the largest, and are root's to make, so they are spared for a file whose mode lets everybody read it.
  */
 export async function assertNoLinkAbove({ opened, fileSystem, owner, path }: VmBackupFile): Promise<void> {
-  if (owner && owner.mode & READABLE_BY_ALL) return;
   for (let folder = posix.dirname(path); folder.length > 1; folder = posix.dirname(folder)) {
+    if (posix.dirname(folder) === '/' && owner && owner.mode & READABLE_BY_ALL) return;
     const { target } = await opened.owner(fileSystem.path + folder);
     if (target === undefined) continue;
     fail('bad-input', {
