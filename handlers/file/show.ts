@@ -1,19 +1,20 @@
 import type { Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { Failed } from '../../src/core/failure.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { attempt, withRefusalTitle } from '../cluster/reading/attempt.ts';
+import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, isSecretPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { fileVersionOption, guestOption, optional, pathOption } from '../options/index.ts';
 import { diffTexts, firstLinesForCard } from './contents/diff.ts';
 import { type FileContents, readFileVersion } from './contents/read.ts';
-import { findStorageObstacle, refuseForObstacle } from './restore/obstacles.ts';
+import { findStorageObstacle, findWriteObstacle, obstacleLines, refuseForObstacle } from './restore/obstacles.ts';
 import { restoreOffers, versionOptions } from './restore/offers.ts';
 import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
 import { openVersionOnNode } from './versions/open-on-node.ts';
@@ -72,18 +73,23 @@ async function answer(wanted: string, path: FilePath, from: string, context: Rea
 
   const code = sections.flatMap((section) => section.code);
   const version = picked.source === 'live' ? '' : `, ${from}`;
-  const canRestore = sections.some(({ differs }) => differs) && context.mayRun('file restore');
+  const current = sections.find((section) => section.current)?.current;
+  const isWorthRestoring = current !== undefined && context.mayRun('file restore');
+  const obstacle = isWorthRestoring ? await findWriteObstacle(guest, path, context) : undefined;
   let footer = versionsCommand;
-  if (picked.source !== 'live' && picked.source !== 'backup')
+  if (picked.source !== 'live' && context.nodes.has(guest.node))
     footer = `${context.root}file restore vmid:${guest.vmid} path:${typedPath(path)} from:${quoteIfNeeded(from)}`;
   return {
     title: `${displayPath(path)} in ${guestLabel(guest)}${version}`,
     tone: isSecret ? 'warning' : 'plain',
-    lines: [...notes, ...sections.flatMap((section) => section.lines)],
+    lines: [...notes, ...sections.flatMap((section) => section.lines), ...obstacleLines(obstacle)],
     facts: fileFacts(file, context.zone),
     code: code.length > 0 ? code : undefined,
     footer,
-    offers: canRestore ? restoreOffers(versionOptions(guest, path, from), false) : undefined,
+    offers:
+      isWorthRestoring && !obstacle
+        ? restoreOffers(versionOptions(guest, path, from), current === 'deleted')
+        : undefined,
     private: true,
   };
 }
@@ -107,8 +113,8 @@ function fileFacts(file: FileContents, zone: string): readonly Fact[] {
 interface Section {
   readonly lines: readonly string[];
   readonly code: readonly string[];
-  /** The current version is within reach, and is another. */
-  readonly differs?: true;
+  /** It is set if the guest's files are within reach, and a restore would change something. */
+  readonly current?: 'different' | 'deleted';
 }
 
 function contentSection(file: FileContents, masker: SecretMasker): Section {
@@ -147,22 +153,33 @@ async function compareWithCurrent(
   context: ReadContext,
 ): Promise<Section> {
   if (picked.source === 'live' || file.text === undefined) return { lines: [], code: [] };
-  const current = await attempt(() =>
-    readFileVersion(guest, { source: 'live', node: guest.node, from: 'live', path }, path, true, context),
-  );
-  if ('failed' in current) return { lines: [`Not compared with the current one: ${current.failed}`], code: [] };
-  if (current.value.text === undefined)
-    return { lines: [`Not compared: the current one is not a small text file (${current.value.type}).`], code: [] };
-  if (current.value.text === file.text) {
+  let current: FileContents;
+  try {
+    current = await readFileVersion(
+      guest,
+      { source: 'live', node: guest.node, from: 'live', path },
+      path,
+      true,
+      context,
+    );
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    const { kind, why } = error.failure;
+    const lines = [`Not compared with the current one: ${why}`];
+    return kind === 'not-found' ? { lines, code: [], current: 'deleted' } : { lines, code: [] };
+  }
+  if (current.text === undefined)
+    return { lines: [`Not compared: the current one is not a small text file (${current.type}).`], code: [] };
+  if (current.text === file.text) {
     if (file.whole === false) return { lines: ['Its beginning is the same as in the current one.'], code: [] };
     return { lines: ['Same content as the current one.'], code: [] };
   }
-  const diff = diffTexts(masker.mask(file.text), masker.mask(current.value.text));
-  if (!diff) return { lines: ['Too many lines have changed since then to show them.'], code: [], differs: true };
+  const diff = diffTexts(masker.mask(file.text), masker.mask(current.text));
+  if (!diff) return { lines: ['Too many lines have changed since then to show them.'], code: [], current: 'different' };
   const more = diff.more > 0 ? `, ${countOf(diff.more, 'line')} not shown` : '';
   return {
     lines: [`Changed since then: ${countOf(diff.added, 'line')} added (+), ${diff.removed} removed (-)${more}.`],
     code: [diff.text],
-    differs: true,
+    current: 'different',
   };
 }

@@ -8,7 +8,7 @@ import { displayPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { guestOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
-import { withoutRefusedRestores } from './restore/obstacles.ts';
+import { findWriteObstacle, obstacleLines, withoutRefusedRestores } from './restore/obstacles.ts';
 import { restoreOffers, versionOptions } from './restore/offers.ts';
 import { fileInBindMountLines, mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
 import { type FoundVersions, findAllVersions, olderVersionsCommand, refuseWithoutVersions } from './versions/find.ts';
@@ -63,6 +63,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   const leadsElsewhere = found.troubles.some(({ real }) => real !== undefined) && versions.every(isUnopened);
   if (versions.length === 0 || leadsElsewhere) refuseWithoutVersions(found, path, what, context, limit);
 
+  const obstacle = found.obstacle ?? (await findWriteObstacle(guest, path, context));
   const labels = labelContents(versions);
   const { kept, alike } = thinOutVersions(labels, MAX_LISTED);
   const listed = withLabels(versions, labels).filter((_, index) => kept.includes(index));
@@ -76,7 +77,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   const tooOld = versions.length - kept.length - alike;
   const firstTooOld = tooOld > 0 ? versions[Math.max(...kept) + 1] : undefined;
   const newestLeftOut = Math.max(firstTooOld?.taken ?? 0, found.unopened ?? 0);
-  const lines = [...searchLines(found), ...notComparedLines(listedVersions, perContent)];
+  const lines = [...searchLines({ ...found, obstacle }), ...notComparedLines(listedVersions, perContent)];
   if (unopened > 0)
     lines.push(
       `${unopened} ${unopened === 1 ? 'is' : 'are'} not opened yet, and may not hold it. Choosing one opens it.`,
@@ -93,7 +94,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
 
   return {
     title: `${countVersions(labels, unopened)} of ${displayPath(path)} in ${guestLabel(guest)}${limit}`,
-    tone: found.obstacle || found.missing.length > 0 || found.versions[0]?.source !== 'live' ? 'warning' : 'plain',
+    tone: obstacle || found.missing.length > 0 || found.versions[0]?.source !== 'live' ? 'warning' : 'plain',
     lines,
     table: {
       columns: ['Version', 'Changed', 'Size', 'From'],
@@ -102,7 +103,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
     details,
     footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteIfNeeded(suggestedVersion(versions, labels))}`,
     offers: await withoutRefusedRestores(
-      versionOffers(rows, found, { path, mayReadContents }, context),
+      versionOffers(rows, { ...found, obstacle }, { path, mayReadContents }, context),
       guest,
       path,
       context,
@@ -123,9 +124,8 @@ function countVersions(labels: readonly string[], unopened: number): string {
 function searchLines(found: FoundVersions): readonly string[] {
   const lines: string[] = [];
   if (found.isDeleted) lines.push('There is no current version.');
-  if (found.isDeleted && found.versions.every(isUnopened)) lines.push('It was found nowhere yet: check the spelling.');
-  if (found.obstacle) lines.push(`${found.obstacle.why}.`, `Next: ${found.obstacle.next}`);
-  lines.push(...fileInBindMountLines(found));
+  if (found.isDeleted && found.versions.every(isUnopened)) lines.push('If it was not deleted, check the spelling.');
+  lines.push(...obstacleLines(found.obstacle), ...fileInBindMountLines(found));
   for (const { from, why, real } of found.troubles.slice(0, 3)) {
     const realPath = real ? `, real path ${real}` : '';
     lines.push(`${from}: ${why}${realPath}`);
@@ -225,7 +225,8 @@ function describeUnlisted(alike: number, tooOld: number): string {
 
 /** The footer suggests the newest version that differs from the first, or else the last in the list. */
 function suggestedVersion(versions: readonly SourcedVersion[], labels: readonly string[]): string {
-  const differing = versions.find(({ source }, index) => source !== 'live' && labels[index] !== labels[0]);
+  const contents = labels.map((label) => label.replace('?', ''));
+  const differing = versions.find(({ source }, index) => source !== 'live' && contents[index] !== contents[0]);
   const version = differing ?? versions.find(isUnopened) ?? versions.at(-1);
   if (!version) throw new Error('There is no version to suggest');
   return version.name === 'live' ? 'current' : version.name;

@@ -55,7 +55,7 @@ export function requireUnlocked(guest: Guest, what: string, harmlessLocks: reado
 }
 
 /** A lock outlives a task that was killed, and then never goes by itself (Proxmox VE 8.4). */
-function howToUnlock({ node, type, vmid }: Guest, lock: string): string {
+export function howToUnlock({ node, type, vmid }: Guest, lock: string): string {
   const tool = type === 'lxc' ? 'pct' : 'qm';
   if (lock === 'mounted') return `somebody mounted it on ${node}; when it is not needed there: pct unmount ${vmid}`;
   if (lock === 'suspended') return `it is hibernated, so start it first: {root}vm start vmid:${vmid}`;

@@ -138,6 +138,8 @@ export interface Volume {
   readonly everywhere?: true;
   /** Where it is mounted inside a container: `/`, `/srv/data`. */
   readonly mountpoint?: string;
+  /** The container has it with `ro=1`. */
+  readonly readOnly?: true;
 }
 
 export interface Snapshots {

@@ -8,6 +8,7 @@ import { HOW_TO_UPDATE_NODE_PROGRAM } from '../../../src/core/pve/old-zfs-listin
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { normalizeMountpoint } from '../../guest/bind-mounts.ts';
 import { findMountOfPath, locateOnVolume, pathToBytes } from '../../guest/file-paths.ts';
+import { howToUnlock } from '../../operations/preconditions.ts';
 import type { RestoreObstacle } from './offers.ts';
 
 /** What keeps the bot from a container's files. Lists and refusals say it in the same words. */
@@ -29,6 +30,33 @@ export async function findVolumeOfPath(guest: Guest, path: FilePath, { reader }:
   const detail = answerOf(await attempt(() => reader.guestDetail(guest)));
   return findMountOfPath(detail?.volumes ?? [], path)?.volume;
 }
+
+/** The list of guests lags behind, so the lock is read from the configuration. */
+export async function findLockObstacle(guest: Guest, { reader }: Sources): Promise<RestoreObstacle | undefined> {
+  const lock = answerOf(await attempt(() => reader.guestDetail(guest)))?.lock;
+  if (!lock) return undefined;
+  return {
+    why: `${guestLabel(guest)} is locked (${lock}), so nothing can be restored now`,
+    next: howToUnlock(guest, lock),
+  };
+}
+
+/** Says why the node would refuse to write a path whose versions can be read. */
+export async function findWriteObstacle(
+  guest: Guest,
+  path: FilePath,
+  sources: Sources,
+): Promise<RestoreObstacle | undefined> {
+  const volume = await findVolumeOfPath(guest, path, sources);
+  if (!volume?.readOnly) return findLockObstacle(guest, sources);
+  return {
+    why: `It is on ${volume.key}, which is mounted read-only, so nothing can be restored there`,
+    next: `use a container that may write there, or turn off Read-only in Proxmox: ${guest.vmid}, Resources, ${volume.key}`,
+  };
+}
+
+export const obstacleLines = (obstacle: RestoreObstacle | undefined): readonly string[] =>
+  obstacle ? [`${obstacle.why}.`, `Next: ${obstacle.next}`] : [];
 
 /** A whole volume is not restored by its files, and a folder with a mount below it is not replaced. */
 export async function withoutRefusedRestores(

@@ -20,7 +20,7 @@ import {
   planArchiveFromReplica,
   refuseRestoreWithoutSsh,
 } from './archive.ts';
-import { findStorageObstacle, refuseForObstacle, stoppedContainerObstacle } from './obstacles.ts';
+import { findLockObstacle, findStorageObstacle, refuseForObstacle, stoppedContainerObstacle } from './obstacles.ts';
 
 /** These functions find the version that a restore would bring back, or say why it cannot be restored. */
 
@@ -85,7 +85,8 @@ export async function findRestorableVersion(
     });
   if (picked.source === 'backup' && picked.inVm) return planFileFromVmBackup(picked.inVm, guest, path, what, context);
   if (picked.source === 'backup' && !nodes.has(guest.node)) refuseRestoreWithoutSsh(picked, guest, path, what, context);
-  const obstacle = await findStorageObstacle(guest, path, context);
+  // The node would refuse a locked container too, but only after a whole vzdump file was read.
+  const obstacle = (await findStorageObstacle(guest, path, context)) ?? (await findLockObstacle(guest, context));
   if (obstacle) refuseForObstacle(obstacle, what);
   let ownVersions = await withRefusalTitle(what, () => nodes.versions(guest.node, guest.vmid, path));
   if (ownVersions.stopped) refuseForObstacle(stoppedContainerObstacle(guest), what);

@@ -5,6 +5,7 @@ import type { FilePath } from '../../../src/core/nodes.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { tokenCannotSeeBackups } from '../../backup/inventory/token-rights.ts';
 import { displayPath, pathToBytes, splitPath } from '../../guest/file-paths.ts';
+import { isBackupOfType } from '../../guest/restore/pick-backup.ts';
 import type { SourcedVersion } from './version.ts';
 
 /** These functions find a file in its container's backups on PBS. The API gives its type, size, time and content. */
@@ -46,13 +47,15 @@ export async function nodeForBackupQueries(guest: Guest, { reader }: Reader): Pr
   return online.includes(guest.node) ? guest.node : (online[0] ?? guest.node);
 }
 
-/** The newest comes first. */
+/** The newest comes first. A guest of the other kind may have had the vmid before. */
 export async function listPbsBackups(guest: Guest, context: Reader): Promise<readonly Backup[]> {
   const { reader } = context;
   const node = await nodeForBackupQueries(guest, context);
   const [backups, storages] = await Promise.all([reader.backups({ vmid: guest.vmid, node }), reader.storages(node)]);
   const pbs = new Set(storages.filter((storage) => storage.type === 'pbs').map(({ id }) => id));
-  return backups.filter((backup) => pbs.has(backup.storage)).toSorted((a, b) => b.at - a.at);
+  return backups
+    .filter((backup) => pbs.has(backup.storage) && isBackupOfType(guest.type, backup))
+    .toSorted((a, b) => b.at - a.at);
 }
 
 /** Without the rights, Proxmox lists no backup. That must not read as if the file were in none. */

@@ -20,7 +20,7 @@ import {
 } from './backups.ts';
 import { type FileReadContext, locateOnReplica } from './find.ts';
 import { meansCurrentVersion, type SourcedVersion } from './version.ts';
-import { listVzdumpFiles } from './vzdump-files.ts';
+import { listVzdumpFiles, unlistedStorageLines } from './vzdump-files.ts';
 
 /** Which version somebody means with `from:`. The source `backup` is a Backup Server. */
 export type PickedVersion =
@@ -98,7 +98,10 @@ async function requireBackup(guest: Guest, wanted: string, what: string, context
   if (!backup)
     return fail('not-found', {
       what,
-      why: `${guestLabel(guest)} has no such backup that the bot may read`,
+      why: [
+        `${guestLabel(guest)} has no such backup that the bot may read`,
+        ...(await unlistedStorageLines(guest, context)).map((line) => `Not checked: ${line}`),
+      ].join('\n'),
       next: backups[0]
         ? `the newest is from:${backupVersionName(backups[0])}`
         : `see what there is: ${context.root}file versions`,

@@ -1,8 +1,12 @@
 import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
+import { allInSlices } from '../../../src/core/slices.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { tokenCannotSeeBackups } from '../../backup/inventory/token-rights.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { takesBackups } from '../../guest/backups.ts';
+import { isBackupOfType } from '../../guest/restore/pick-backup.ts';
 import { findVolumeOfPath, findVzdumpObstacle } from '../restore/obstacles.ts';
 import { type BackupFileVersions, isVzdumpFile, nodeForBackupQueries, unopenedBackup } from './backups.ts';
 
@@ -35,11 +39,15 @@ export async function findVzdumpVersions(
   return { versions: files.map((file) => unopenedBackup(file, guest.node)), missing };
 }
 
-/** A storage that is offline or closed to the token lists nothing. That must not read as if it had no backups. */
+/** Says which backups the list leaves out, or may leave out. That must not read as if there were none. */
 export async function unlistedStorageLines(guest: Guest, sources: Sources): Promise<string[]> {
   const { reader } = sources;
   const node = await nodeForBackupQueries(guest, sources);
-  const [storages, backups] = await Promise.all([reader.storages(node), reader.backups({ vmid: guest.vmid, node })]);
+  const [storages, backups, elsewhere] = await Promise.all([
+    reader.storages(node),
+    reader.backups({ vmid: guest.vmid, node }),
+    searchOtherNodes(guest, node, sources),
+  ]);
   const lines: string[] = [];
   for (const { id, active, type } of storages.filter(
     ({ content, disabled }) => !disabled && content.includes('backup'),
@@ -49,5 +57,39 @@ export async function unlistedStorageLines(guest: Guest, sources: Sources): Prom
     else if (type !== 'pbs' && backups.length === 0 && (await tokenCannotSeeBackups(reader, id)))
       lines.push(`backups on ${id}: the bot's token may not open them`);
   }
-  return lines;
+  const renamed = backups.filter(({ volid }) => volid.includes('/vzdump-lxc-') && !isVzdumpFile(volid));
+  if (guest.type === 'lxc' && renamed.length > 0)
+    lines.push(
+      `${countOf(renamed.length, 'renamed vzdump file')}. Only those with the name that Proxmox gave are opened`,
+    );
+  return [...lines, ...elsewhere.found, ...(backups.length === 0 ? elsewhere.unknown : [])];
+}
+
+/** Backups on a local storage stay behind when a guest moves. */
+async function searchOtherNodes(guest: Guest, ownNode: string, sources: Sources) {
+  const found: string[] = [];
+  const unknown: string[] = [];
+  const others = (await sources.reader.nodes()).filter(({ name }) => name !== ownNode);
+  await allInSlices(others, async ({ name, online }) => {
+    const files = online ? await attempt(() => listLocalBackups(guest, name, sources)) : { failed: 'it is offline' };
+    if ('failed' in files) unknown.push(`vzdump files on ${name}: ${files.failed}`);
+    else if (files.value.length > 0) found.push(describeLeftBehind(guest, name, files.value));
+  });
+  return { found: found.sort(), unknown: unknown.sort() };
+}
+
+async function listLocalBackups({ type, vmid }: Guest, node: string, { reader }: Sources): Promise<readonly Backup[]> {
+  const local = (await reader.storages(node)).filter(
+    (storage) => storage.active && !storage.shared && takesBackups(storage),
+  );
+  const lists = await Promise.all(local.map(({ id }) => reader.storedBackups(node, id)));
+  return lists.flat().filter((backup) => backup.vmid === vmid && isBackupOfType(type, backup));
+}
+
+function describeLeftBehind(guest: Guest, node: string, files: readonly Backup[]): string {
+  const storages = [...new Set(files.map(({ storage }) => storage))].join(' and ');
+  const where = `${countOf(files.length, 'vzdump file')} on ${storages} of ${node}`;
+  const options = `vmid:${guest.vmid} node:${node}`;
+  if (guest.type === 'qemu') return `${where}. Restore the VM there as a copy: {root}vm restore ${options}`;
+  return `${where}. Copy one to a backup storage of ${guest.node}, or restore it as a new container: {root}ct restore ${options}`;
 }

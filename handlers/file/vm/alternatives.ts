@@ -3,6 +3,7 @@ import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { isBackupOfType } from '../../guest/restore/pick-backup.ts';
 import { refuseForObstacle } from '../restore/obstacles.ts';
 import { type RestoreObstacle, versionOptions } from '../restore/offers.ts';
 import { backupVersionName, listPbsBackups, nodeForBackupQueries } from '../versions/backups.ts';
@@ -26,7 +27,9 @@ export const CLONE_SNAPSHOT = 'clone the VM from a snapshot (in Proxmox: More, C
 export async function listOtherBackups(guest: Guest, context: Reader): Promise<readonly Backup[]> {
   const all = await context.reader.backups({ vmid: guest.vmid, node: await nodeForBackupQueries(guest, context) });
   const onServer = new Set((await listPbsBackups(guest, context)).map(({ volid }) => volid));
-  return all.filter(({ volid }) => !onServer.has(volid)).toSorted((a, b) => b.at - a.at);
+  return all
+    .filter((backup) => isBackupOfType(guest.type, backup) && !onServer.has(backup.volid))
+    .toSorted((a, b) => b.at - a.at);
 }
 
 export const restoreAsCopy = (guest: Guest, { volid }: Backup): Omit<RestoreObstacle, 'why'> => ({
