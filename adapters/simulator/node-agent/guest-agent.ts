@@ -65,13 +65,19 @@ export function assertVmFit(guest: SimulatedGuest, mac: string | undefined): voi
     refuse('SELinux confines its guest agent, which may not touch accounts or files');
 }
 
-/** Counts a command that has changed the VM, and loses its answer if the agent is to stop now. */
-export function countAgentCommand(guest: SimulatedGuest, program: string): void {
-  if (guest.agentStopsAfter === undefined) return;
+/** Returns whether the agent stops with this command. */
+export function countDownToSilence(guest: SimulatedGuest): boolean {
+  if (guest.agentStopsAfter === undefined) return false;
   guest.agentStopsAfter -= 1;
-  if (guest.agentStopsAfter > 0) return;
+  if (guest.agentStopsAfter > 0) return false;
   delete guest.agentStopsAfter;
   guest.isAgentSilent = true;
+  return true;
+}
+
+/** Counts a command that has changed the VM, and loses its answer if the agent is to stop now. */
+export function countAgentCommand(guest: SimulatedGuest, program: string): void {
+  if (!countDownToSilence(guest)) return;
   fault(
     'in-doubt',
     `the result in VM ${guest.vmid} is UNKNOWN`,

@@ -3,7 +3,7 @@ import type { SimulatedGuest } from '../cluster/state.ts';
 import { FILE_SYSTEM_BYTES, mountedFileSystemOf } from '../disks/vm-file-systems.ts';
 import { fault, visibleBytes } from './answer.ts';
 import type { AgentCall } from './call.ts';
-import { assertVmFit } from './guest-agent.ts';
+import { assertVmFit, countDownToSilence } from './guest-agent.ts';
 import type { PathPlace } from './place.ts';
 
 /** The file verbs treat a VM like a container with one volume and no snapshots. */
@@ -35,11 +35,7 @@ export function mountInVm({ fileSystems }: SimulatedGuest, fullPath: string): Vm
 
 /** A restore counts as two commands: one writes the file beside its target, and one moves it. This is the first. */
 export function countWriteInVm(guest: SimulatedGuest, { path }: PathPlace): void {
-  if (guest.agentStopsAfter === undefined) return;
-  guest.agentStopsAfter -= 1;
-  if (guest.agentStopsAfter > 0) return;
-  delete guest.agentStopsAfter;
-  guest.isAgentSilent = true;
+  if (!countDownToSilence(guest)) return;
   fault(
     'refused',
     'nothing was restored',
