@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import { nodeRemovalScript, nodeUpdateScript } from '../../adapters/ssh/setup-upkeep.ts';
+import { BUNDLED_MAIN } from '../support/bundled-main.ts';
 
 /** `bascule node update` and `node remove` as somebody types them. The `ssh` that they find only writes down its call. */
 const folder = mkdtempSync(join(tmpdir(), 'bascule-upkeep-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-const main = new URL('../../src/main.ts', import.meta.url).pathname;
 const calls = join(folder, 'calls');
 const hostKeys = `hostKeys: ['SHA256:${'A'.repeat(43)}']`;
 
@@ -42,7 +42,7 @@ beforeEach(() => rmSync(calls, { force: true }));
 
 function bascule(line: string, path = join(folder, 'bin')) {
   const words = [...line.split(' '), '--config', join(folder, 'bascule.yaml')];
-  const { stdout, stderr, status } = spawnSync(process.execPath, [main, ...words], {
+  const { stdout, stderr, status } = spawnSync(process.execPath, [BUNDLED_MAIN, ...words], {
     encoding: 'utf8',
     env: { ...process.env, PATH: path },
   });

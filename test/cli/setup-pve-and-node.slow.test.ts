@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
+import { BUNDLED_MAIN } from '../support/bundled-main.ts';
 import { type ClosedPort, closedPort } from '../support/fakes/closed-port.ts';
 import { newKey } from '../support/fakes/ssh-server.ts';
 
@@ -18,11 +19,10 @@ afterAll(async () => {
   await closed.free();
   rmSync(folder, { recursive: true, force: true });
 });
-const main = new URL('../../src/main.ts', import.meta.url).pathname;
 const config = join(folder, 'bascule.yaml');
 
 function bascule(...words: string[]) {
-  const { stdout, stderr, status } = spawnSync(process.execPath, [main, ...words, '--config', config], {
+  const { stdout, stderr, status } = spawnSync(process.execPath, [BUNDLED_MAIN, ...words, '--config', config], {
     encoding: 'utf8',
   });
   return { stdout, stderr, status };
@@ -139,7 +139,7 @@ test('doctor finds a sound cluster sound, and misses nothing but a chat', async 
     );
     // The simulator lives in this process, so this one must not stand still meanwhile.
     const { spawn } = await import('node:child_process');
-    const child = spawn(process.execPath, [main, 'doctor', '--config', config]);
+    const child = spawn(process.execPath, [BUNDLED_MAIN, 'doctor', '--config', config]);
     let said = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       said += text;

@@ -8,12 +8,12 @@ import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
 import type { KeptRecord } from '../../src/core/kept-records.ts';
 import type { AuditEntry, RequestRecord } from '../../src/core/request.ts';
+import { bundleProgram } from '../support/bundle.ts';
 import { OPS, PEOPLE, sshOf } from '../support/fakes/bot-world.ts';
 import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
 import { type GithubPlatform, githubPlatform } from '../support/platforms/github.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
-import { bundleBot } from './bundle-bot.ts';
 
 /** A cluster and a Slack that stay, and bots in processes of their own that come and go. */
 export interface Stage {
@@ -68,7 +68,7 @@ export async function openStage(taskMs = 60, strangers = 0, real?: RealNodes): P
   const slack = await startSlack();
   slack.clock.freeze();
   const folder = mkdtempSync(join(tmpdir(), 'bascule-stage-'));
-  const program = await bundleBot(join(folder, 'bundle'));
+  const program = await bundleProgram('test/system/bot-process.ts', join(folder, 'bundle'));
   const started: BotProcess[] = [];
   const user = (who: keyof typeof PEOPLE) => slack.user(PEOPLE[who].slack, { name: who });
   return {

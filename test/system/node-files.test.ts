@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { sweepSize } from '../setup/extent.ts';
 import { asRoot, host, makeNeighbour, NEIGHBOUR, portrait, swapping } from './node/file-tree-checks.ts';
 import { openManyCalls } from './node/many-calls.ts';
 import { openStage, ROOTFS, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
@@ -288,7 +289,7 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
       untouched();
     });
 
-    test('a folder swapped for a link again and again, in 300 restores', async () => {
+    test('a folder swapped for a link again and again while it is restored into', async () => {
       mkdirSync(`${ROOTFS}/etc/race`, { recursive: true });
       mkdirSync(`${snapshot}/etc/race`, { recursive: true });
       writeFileSync(`${snapshot}/etc/race/bascule-victim`, 'evil');
@@ -311,7 +312,7 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
         });
       const ends = new Map<string, number>();
       const call = openManyCalls();
-      for (let tries = 0; tries < 300; tries += 1) {
+      for (let tries = 0; tries < sweepSize(300); tries += 1) {
         const answer = JSON.parse(await call(helper(`race-${state}-${tries}`, tries)));
         const end = answer.ok ? 'restored' : answer.error.kind;
         ends.set(end, (ends.get(end) ?? 0) + 1);

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
+import { BUNDLED_MAIN } from '../support/bundled-main.ts';
 import { OPS, PEOPLE, sshOf } from '../support/fakes/bot-world.ts';
 import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
 import { githubPlatform } from '../support/platforms/github.ts';
@@ -45,8 +46,7 @@ export async function openEstate({ slack, folder }: Stage, url: string, names: r
     bot(spread = true): Promise<EstateBot> {
       const file = join(folder, `bascule-${started.length}.yaml`);
       writeFileSync(file, JSON.stringify({ ...config, spread }), { mode: 0o600 });
-      const main = join(import.meta.dirname, '../../src/main.ts');
-      const bot = launch([main, 'start', '--config', file], { NODE_COMPILE_CACHE: join(folder, 'compiled') });
+      const bot = launch([BUNDLED_MAIN, 'start', '--config', file], {});
       started.push(bot);
       return listening(bot);
     },

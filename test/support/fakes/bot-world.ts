@@ -360,27 +360,35 @@ export function sshOf(simulator: Simulator) {
 /** Time passes at its own pace, but nobody waits for seconds: every wait is cut short. */
 export const hurried: Clock = {
   now: () => Date.now(),
-  wait: (ms, signal) =>
-    new Promise((resolve) => {
-      if (signal?.aborted) return resolve();
-      const end = () => {
-        clearTimeout(timer);
-        signal?.removeEventListener('abort', end);
-        resolve();
-      };
-      const timer = setTimeout(end, Math.min(ms, 20));
-      signal?.addEventListener('abort', end, { once: true });
-    }),
+  wait: (ms, signal) => pause(Math.min(ms, 20), signal),
 };
+
+/** Any of the signals ends the pause early. */
+function pause(ms: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
+  return new Promise((resolve) => {
+    if (signals.some((signal) => signal?.aborted)) return resolve();
+    const end = () => {
+      clearTimeout(timer);
+      for (const signal of signals) signal?.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = setTimeout(end, ms);
+    for (const signal of signals) signal?.addEventListener('abort', end);
+  });
+}
 
 function turnedClock(alsoTurn: (ms: number) => void): TurnedClock {
   let ahead = 0;
   let stoodAt: number | undefined;
+  let turned = new AbortController();
   return {
     now: () => (stoodAt ?? Date.now()) + ahead,
-    wait: hurried.wait,
+    // Long waits are the bot's idle rounds. At the pace of the short ones they would take much of a test's CPU.
+    wait: (ms, signal) => (ms < 5000 ? hurried.wait(ms, signal) : pause(100, signal, turned.signal)),
     passes(ms) {
       ahead += ms;
+      turned.abort();
+      turned = new AbortController();
       alsoTurn(ms);
     },
     stands() {

@@ -1,11 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { BUNDLED_MAIN } from '../bundled-main.ts';
 
 /** Somebody at a terminal of their own, with `script` as the terminal. */
 export function openTerminal(args: readonly string[], cwd: string, env: Readonly<Record<string, string>> = {}) {
-  const quoted = [process.execPath, new URL('../../../src/main.ts', import.meta.url).pathname, ...args]
-    .map((word) => `'${word}'`)
-    .join(' ');
+  const quoted = [process.execPath, BUNDLED_MAIN, ...args].map((word) => `'${word}'`).join(' ');
   // In place of the shell: some shells end with 130 after Ctrl-C, whatever the program ended with.
   const child = spawn('script', ['-qec', `exec ${quoted}`, '/dev/null'], {
     cwd,

@@ -13,13 +13,13 @@ const keepSourcePaths: Plugin = {
 };
 
 /**
- * Joins bot-process.ts and our own sources into files in `folder`, as bin/build.js does for the package, and resolves
+ * Joins a program and our own sources into files in `folder`, as bin/build.js does for the package, and resolves
  * the one to start. A crash test starts a hundred bots, and finding and linking a thousand files was a third of each.
  */
-export async function bundleBot(folder: string): Promise<string> {
+export async function bundleProgram(source: string, folder: string): Promise<string> {
   const root = join(import.meta.dirname, '../..');
   const bundle = await rolldown({
-    input: { bot: join(import.meta.dirname, 'bot-process.ts') },
+    input: { main: join(root, source) },
     cwd: root,
     platform: 'node',
     external: (specifier) => !specifier.startsWith('.') && !isAbsolute(specifier),
@@ -28,5 +28,5 @@ export async function bundleBot(folder: string): Promise<string> {
   await bundle.write({ dir: folder, entryFileNames: '[name].mjs', chunkFileNames: '[name]-[hash].mjs' });
   await bundle.close();
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-  return join(folder, 'bot.mjs');
+  return join(folder, 'main.mjs');
 }
