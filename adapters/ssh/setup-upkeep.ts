@@ -12,7 +12,7 @@ import {
 } from './node-paths.ts';
 import { hereDocument } from './setup.ts';
 import { allowancesCommands } from './setup-allowances.ts';
-import { addVmsCommands } from './setup-vms.ts';
+import { addVerbsCommands, addVmsCommands } from './setup-vms.ts';
 
 const LOCKS = '/run/bascule-node';
 
@@ -56,7 +56,7 @@ closed=
 for verb in ${nodeVerbs().join(' ')}; do
   grep -qF "\\"$verb\\"" ${NODE_CONFIG_PATH} || closed="$closed $verb"
 done
-[ -z "$closed" ] || echo "still not allowed:$closed. To allow one, add it to verbs in ${NODE_CONFIG_PATH}"
+[ -z "$closed" ] || echo "still not allowed:$closed. To allow one: bascule setup node --verbs NAME | ssh root@NODE sh"
 `,
   );
 
@@ -65,6 +65,9 @@ export const nodeVmsScript = (vms: readonly string[]): string =>
     `Lets Bascule give SSH access and restore files in these VMs, which makes it root in them. All else stays as it is.`,
     addVmsCommands(vms),
   );
+
+export const nodeVerbsScript = (verbs: readonly string[]): string =>
+  rootScript(`Adds to the verbs that ${NODE_CONFIG_PATH} allows. All else stays as it is.`, addVerbsCommands(verbs));
 
 export const nodeAllowancesScript = (wanted: WantedAllowances): string =>
   rootScript(

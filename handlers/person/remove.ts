@@ -6,7 +6,7 @@ import type { RoleSource } from '../../src/core/person.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
 import { PLATFORMS } from '../../src/core/platforms.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { previewCard } from '../cards/change-cards.ts';
 import { recordStep } from '../operations/node-and-record-steps.ts';
 import { personOption } from '../options/index.ts';
 import { describeUnseenGuest, findUnmanagedKeys, type StrayKeys } from '../ssh/accounts/unmanaged-keys.ts';
@@ -23,10 +23,10 @@ import {
   readHeldAccess,
 } from '../ssh/grants/plan-revoke.ts';
 import { planStrayRemoval } from '../ssh/grants/plan-strays.ts';
+import { type RevokeIntent, revocationResult, uncheckedField } from '../ssh/grants/revoke-cards.ts';
 import {
   deferredRevocationRisk,
   grantStepSuffix,
-  hasDeferredRevocation,
   NOT_REMOVED,
   notRemovedLines,
   revocationLines,
@@ -34,15 +34,6 @@ import {
 import { findKeysInVms } from './leaving/keys-in-vms.ts';
 
 const MAX_CONTAINERS_SHOWN = 4;
-
-type RemoveIntent = {
-  readonly person: string;
-  readonly name: string;
-  /** What the plan removes. */
-  readonly ends: readonly string[];
-  /** What the plan cannot remove. */
-  readonly left: readonly string[];
-};
 
 export const personRemove = defineCommand({
   name: 'person remove',
@@ -60,14 +51,13 @@ export const personRemove = defineCommand({
       ...plan.intent.left,
       'Home folders stay. If one part fails, the others are done all the same.',
     ]),
-  result(plan, run) {
-    const { name, ends, left } = plan.intent;
-    const lines = [...ends, ...left];
-    if (left.length > 0)
-      return { ...resultCard(`Access removed, but NOT everywhere: ${name}`, run, lines), tone: 'warning' };
-    if (hasDeferredRevocation(plan)) return resultCard(`Access removed in part, the rest follows: ${name}`, run, lines);
-    return resultCard(`All access removed: ${name}`, run, lines);
-  },
+  result: (plan, run) =>
+    revocationResult(plan, run, {
+      left: 'Access removed, but NOT everywhere',
+      unchecked: 'Access removed, NOT checked everywhere',
+      deferred: 'Access removed in part, the rest follows',
+      whole: 'All access removed',
+    }),
 });
 
 /** What is revoked on one cluster. */
@@ -82,7 +72,7 @@ interface ClusterRevocation {
 async function plan(
   { person: wanted }: { readonly person: string },
   context: PlanContext,
-): Promise<PlanBody<RemoveIntent>> {
+): Promise<PlanBody<RevokeIntent>> {
   const { clusters, findPerson, clock, zone, root } = context;
   const who = await findPerson(wanted);
   const id = who?.id ?? wanted.replace(/^@/, '');
@@ -115,10 +105,8 @@ async function plan(
     ...notRemovedElsewhere(id, elsewhere, who, records, sources),
   ];
   if (await context.factor(id)) left.push(`${NOT_REMOVED}their second factor. Next: {root}2fa reset person:${id}`);
-  const unchecked = uncheckedFacts(
-    [...unmanaged.flatMap((found) => found.unseen.map(describeUnseenGuest)), ...vms.unseen],
-    sources,
-  );
+  const unseen = unmanaged.flatMap((found) => found.unseen);
+  const unchecked = uncheckedFacts([...unseen.map(describeUnseenGuest), ...vms.unseen], sources);
   if (steps.length === 0) {
     const found = left.length > 0 ? left : [`${name} has neither SSH access nor a GitHub link`];
     const why = [...found, ...unchecked.map(({ label, value }) => `${label}: ${value}`)].join('\n');
@@ -132,7 +120,7 @@ async function plan(
   return {
     target: { kind: 'person', id, name },
     title: `Remove all access: ${name}, ${countOf(revocations.length, commonGuestNoun(revocations.map(({ grant }) => grant)))}${andLink}`,
-    intent: { person: id, name, ends, left },
+    intent: { person: id, name, ends, left, ...uncheckedField(unseen) },
     guards: [],
     observations: unchecked,
     risks: [

@@ -14,6 +14,7 @@ import { containerOrVm, kindAndVmid, mayBeGrantedGuest } from '../ssh/grants/gra
 import type { GrantIntent } from '../ssh/grants/intent.ts';
 import { canReachJumpHost } from '../ssh/grants/plan-revoke.ts';
 import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queuedAccessSchema } from '../ssh/grants/queue.ts';
+import { LOGIN_IN_DOUBT } from '../ssh/grants/readiness.ts';
 
 export const queuedGrants = defineSchedule({
   name: GRANT_QUEUE_SCHEDULE,
@@ -144,8 +145,13 @@ async function carryOut(
     // If the request fails later, its own card says so.
     const headline = state === 'jump-only' ? 'Jump host access removed' : done;
     const why = revokeReason ?? `It was approved earlier, and the ${noun} runs now.`;
-    const lines = [why, `To check: ${context.root}ssh who vmid:${grant.vmid}`];
-    return post({ title: `${headline}: ${place}`, tone: 'plain', lines, details: [approval] });
+    const doubtCode = kind === 'revoke' ? 'foreign-lines' : LOGIN_IN_DOUBT;
+    const doubts = request.plan.risks.filter(({ code }) => code === doubtCode).map(({ says }) => says);
+    const lines = [...doubts, why, `To check: ${context.root}ssh who vmid:${grant.vmid}`];
+    const details = [approval];
+    if (doubts.length > 0)
+      return post({ title: `${headline}, but CHECK it: ${place}`, tone: 'warning', lines, details });
+    return post({ title: `${headline}: ${place}`, tone: 'plain', lines, details });
   }
   let why = revokeReason ?? `The ${noun} runs now.`;
   if (dropReason !== undefined) why = `${capitalize(dropReason)}.`;

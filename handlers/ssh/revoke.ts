@@ -2,7 +2,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk, PlanTarget } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { guestTarget, previewCard } from '../cards/change-cards.ts';
 import { choiceOption, guestOption, optional, personOption } from '../options/index.ts';
 import { readOwnerKeys } from './accounts/owner-keys.ts';
 import {
@@ -25,10 +25,10 @@ import {
 } from './grants/plan-revoke.ts';
 import { planStrayRemoval } from './grants/plan-strays.ts';
 import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
+import { type RevokeIntent, revocationResult, uncheckedField } from './grants/revoke-cards.ts';
 import {
   deferredRevocationRisk,
   grantStepSuffix,
-  hasDeferredRevocation,
   NOT_REMOVED,
   notRemovedLines,
   revocationLines,
@@ -45,15 +45,6 @@ interface RevokeOptions {
   readonly vmid?: string | undefined;
   readonly account?: 'keep' | 'remove' | undefined;
 }
-
-type RevokeIntent = {
-  readonly person: string;
-  readonly name: string;
-  /** What becomes of each grant. */
-  readonly ends: readonly string[];
-  /** What the plan cannot remove. */
-  readonly left: readonly string[];
-};
 
 export const sshRevoke = defineCommand({
   name: 'ssh revoke',
@@ -75,15 +66,13 @@ export const sshRevoke = defineCommand({
       ...plan.intent.left,
       'Home folders stay. Open sessions are closed only where the account is removed.',
     ]),
-  result(plan, run) {
-    const { name, ends, left } = plan.intent;
-    const lines = [...ends, ...left];
-    if (left.length > 0)
-      return { ...resultCard(`SSH access removed, but NOT all of it: ${name}`, run, lines), tone: 'warning' };
-    if (hasDeferredRevocation(plan))
-      return resultCard(`SSH access removed in part, the rest follows: ${name}`, run, lines);
-    return resultCard(`SSH access removed: ${name}`, run, lines);
-  },
+  result: (plan, run) =>
+    revocationResult(plan, run, {
+      left: 'SSH access removed, but NOT all of it',
+      unchecked: 'SSH access removed, NOT checked everywhere',
+      deferred: 'SSH access removed in part, the rest follows',
+      whole: 'SSH access removed',
+    }),
 });
 
 async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBody<RevokeIntent>> {
@@ -143,6 +132,7 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
         ...unmanaged.left.map((line) => `${NOT_REMOVED}${line}`),
         ...(await keysInCloudInitLines(strays, context)),
       ],
+      ...uncheckedField(unmanaged.unseen),
     },
     guards: [],
     observations: unseen.length > 0 ? [{ label: 'Not checked for old keys', value: unseen.join(', ') }] : [],

@@ -24,6 +24,7 @@ export interface OptionValues extends InitValues {
   readonly 'public-key'?: string;
   readonly vmids?: string;
   readonly allow?: boolean;
+  readonly verbs?: string;
   readonly vms?: string;
   readonly binds?: string;
   readonly from?: string;

@@ -183,6 +183,10 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
         value: 'LIST',
         says: 'Prints a script that allows SSH access and files in these VMs too, such as 200-299. The bot is then root in them. With --script or --ansible it is added to those. Default: none.',
       },
+      verbs: {
+        value: 'LIST',
+        says: 'Prints a script that allows these actions too, such as ct.ssh.prepare, on a node that was set up before they existed.',
+      },
       binds: {
         value: 'LIST',
         says: 'ZFS data sets whose bind mounts the file commands may work in, such as tank/photos. They are added to those that the node allows. Default: none.',

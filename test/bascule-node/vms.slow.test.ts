@@ -2,7 +2,7 @@ import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { nodeVerbs } from '../../adapters/ssh/agent/program.ts';
-import { ADD_VMS_SCRIPT } from '../../adapters/ssh/setup-vms.ts';
+import { ADD_VERBS_SCRIPT, ADD_VMS_SCRIPT } from '../../adapters/ssh/setup-vms.ts';
 import { type NodeWorld, OPEN_CONFIG, openNode, run } from './world.ts';
 
 /** The real program's way into VM 102. test/node has a real guest agent. */
@@ -90,6 +90,15 @@ test.runIf(process.getuid?.() === 0)('words, input and output pass byte for byte
     });`;
   const { stdout } = await run(['perl', '-', node.folder], script, '/usr/bin/env');
   expect(JSON.parse(stdout)).toEqual({ code: 3, err: 'no\n', isWhole: true, missing: 127, cut: true, late: true });
+});
+
+test('the script of setup node --verbs adds only verbs that the installed program has', async () => {
+  const add = (...verbs: string[]) =>
+    run(['perl', '-', path('bascule-node'), path('bascule-node.json'), ...verbs], ADD_VERBS_SCRIPT, '/usr/bin/env');
+  allow({ verbs: ['hello'] });
+  expect(await add('ct.ssh.prepare', 'hello')).toMatchObject({ code: 0, stderr: '' });
+  expect((await add('ct.users', 'ct.newer')).stderr).toContain('has no ct.newer. First run: bascule node update');
+  expect((await node.ask('hello', {})).answer.result.verbs).toEqual(['ct.ssh.prepare', 'hello']);
 });
 
 test('the script of setup node --vms only adds, and leaves the config of an older program alone', async () => {

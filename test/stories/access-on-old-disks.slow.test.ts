@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { accessAfterStart } from '../../handlers/schedules/access-after-start.ts';
+import { queuedGrants } from '../../handlers/schedules/queued-grants.ts';
 import { OPS, type World } from '../support/fakes/bot-world.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';
 import { accessIn, openAccess } from './ssh-access.ts';
@@ -12,7 +13,7 @@ const { inside, keysOf } = accessIn(() => world);
 
 beforeAll(async () => {
   const config = { policy: { preset: 'solo' } };
-  world = await openAccess({ config, automations: [accessAfterStart], token: 'root@pam!root' }, 'ask');
+  world = await openAccess({ config, automations: [accessAfterStart, queuedGrants], token: 'root@pam!root' }, 'ask');
   world.simulator.allowVms('200');
   world.guest(200)!.config.agent = '1';
 });
@@ -101,6 +102,8 @@ test('a copy is checked when it is started later, and keys that GitHub no longer
   world.github.change('oscar-hub', ed25519('oscar-new'));
   await world.alice.says(`ssh revoke person:oscar vmid:${copy}`);
   await world.alice.reads('Not checked for old keys', `ct start ${copy}`);
+  await does('ssh revoke person:oscar');
+  await world.alice.reads('SSH access removed, NOT checked everywhere', `NOT checked: CT ${copy}`);
   expect(await reported(copy)).toBe('');
   await does(`ct start ${copy}`);
   expect(await reported(copy)).toContain('WITHOUT a grant: oscar');
@@ -117,8 +120,23 @@ test('a VM whose agent stays silent after a start is reported as not checked, un
   expect(await reported(200)).toContain('Resolved');
   passes(300);
   expect(await reported(200)).toContain('NOT checked');
+  await does('ssh grant person:oscar vmid:120');
+  await does('ssh revoke person:oscar');
+  await world.alice.reads('SSH access removed', 'NOT checked: VM 200');
   vm.isAgentSilent = false;
   expect(await reported(200)).toContain('Resolved');
+});
+
+test('a revoke that waited for a start says when keys of an earlier grant stay', async () => {
+  await does('ssh grant person:oscar vmid:120');
+  await does('snapshot rollback 120 before');
+  await does('ct stop 120');
+  await does('ssh revoke person:oscar vmid:120');
+  await does('ct start 120');
+  await world.runs('queued-grants');
+  await world.alice.reads('SSH access removed, but CHECK it', 'other key of oscar-hub in CT 120');
+  await world.settled();
+  expect(await reported(120)).toContain('WITHOUT a grant: oscar');
 });
 
 test('a failover while the bot is down is found after its start, and reported once', async () => {

@@ -66,7 +66,12 @@ describe('ct create with a person and sudo', () => {
 
   test('is refused beforehand on a node whose program was only updated', async () => {
     for (const { config } of agents()) config!.verbs = config!.verbs.filter((verb) => verb !== 'ct.ssh.prepare');
-    await refused(create('never', 155), 'never was not created', 'lacks sudo', 'adds ct.ssh.prepare to verbs');
+    await refused(
+      create('never', 155),
+      'never was not created',
+      'lacks sudo',
+      'bascule setup node --verbs ct.ssh.prepare | ssh root@ovh1 sh',
+    );
   });
 });
 
@@ -106,6 +111,7 @@ describe('the uid of a revoked account', () => {
   test('goes to nobody else with an old program either, and its holder gets it back', async () => {
     for (const agent of agents()) agent.version = '1.8.0';
     await approved('ssh grant @alice 104', 'done', 'too old (bascule node update)');
+    await world.oscar.reads('SSH access granted', 'CT 104', 'Not checked: sshd');
     const hers = uidOf(104, 'alice-hub');
     await approved('ssh revoke @alice 104');
     await approved('ssh grant @alice 104');
@@ -118,6 +124,25 @@ describe('the uid of a revoked account', () => {
     for (const agent of agents()) agent.version = version;
     await approved('ssh grant @alice 104', 'done', 'with the files of the former account');
     expect(uidOf(104, 'alice-hub')).toBe(hers);
+  });
+
+  test('goes back to each of two people who take turns with an old program, also after a grant that failed', async () => {
+    for (const agent of agents()) agent.version = '1.8.0';
+    const visit = async (person: string) => {
+      await approved(`ssh grant @${person} 120`);
+      const uid = uidOf(120, `${person}-hub`);
+      await world.alice.says(`ssh revoke @${person} 120`);
+      await (person === 'alice' ? world.alice.clicks('Run it') : world.nina.clicks('Approve'));
+      await world.becomes('done');
+      await world.settled();
+      return uid;
+    };
+    const uids = [await visit('alice'), await visit('oscar')];
+    const before = passwd(120);
+    world.simulator.onSsh({ verb: 'jump.keys.set', mode: 'run' }, REFUSED);
+    await approved('ssh grant @alice 120', 'failed');
+    expect(passwd(120)).toBe(before);
+    expect([await visit('alice'), await visit('oscar')]).toEqual(uids);
   });
 
   test('that an earlier version freed is passed over with an old program too', async () => {

@@ -36,7 +36,7 @@ export interface StrayKeys {
 export interface UnseenGuest {
   readonly guest: Guest;
   readonly why: string;
-  /** They had access to a guest of this number, and have none now. */
+  /** They had access to a guest of this number, or to what may be its original, and have none to this one now. */
   readonly hadAccess: boolean;
 }
 
@@ -78,7 +78,9 @@ export async function findUnmanagedKeys(
     const result = guest.status === 'running' ? await attempt(search) : { failed: guest.status };
     const isTheirsThere = (grant: Grant) =>
       grant.person === person && grant.cluster === cluster.name && grant.vmid === guest.vmid;
-    const hadAccess = everGranted.some(isTheirsThere) && !recorded.some(isTheirsThere);
+    // Proxmox does not record what a guest is a copy of, but a copy mostly has the original's name within its own.
+    const mayBeCopy = everGranted.some((grant) => `-${guest.name}-`.includes(`-${grant.guest}-`));
+    const hadAccess = (mayBeCopy || everGranted.some(isTheirsThere)) && !recorded.some(isTheirsThere);
     found.set(
       guest,
       'value' in result ? result.value : { left: [], strays: [], unseen: [{ guest, why: result.failed, hadAccess }] },

@@ -37,33 +37,50 @@ export function withPlaceholder(
   return getsSameUid ? [removal, step] : [step, removal];
 }
 
-const notePrefix = (user: string): string => `bascule=former=${user}=`;
+interface Placeholder extends CtUser {
+  readonly holder: string;
+  readonly formerUid: number;
+}
 
-const findPlaceholder = (users: readonly CtUser[], user: string): CtUser | undefined =>
-  users.find(({ name, note }) => isPlaceholderName(name) && note.startsWith(notePrefix(user)));
+function listPlaceholders(users: readonly CtUser[]): readonly Placeholder[] {
+  return users.flatMap((user) => {
+    const [, holder, uid] = /^bascule=former=([a-z_][a-z0-9_-]*)=(\d+)$/.exec(user.note) ?? [];
+    return holder !== undefined && isPlaceholderName(user.name) ? [{ ...user, holder, formerUid: Number(uid) }] : [];
+  });
+}
+
+const findPlaceholder = (users: readonly CtUser[], user: string): Placeholder | undefined =>
+  listPlaceholders(users).find(({ holder }) => holder === user);
 
 /** A placeholder has this in its marker where the former account's uid is not known. */
 const UNKNOWN_UID = 0;
 
-/** These steps come before a new account is made. Throws conflict where a former holder would not get their own uid. */
+interface UidSteps {
+  /** These come before a new account is made, and `lastSteps` afterwards. */
+  readonly steps: readonly PlannedStep[];
+  readonly lastSteps?: readonly PlannedStep[];
+}
+
+/** Throws conflict where a former holder would not get their own uid. */
 export async function planUidSteps(
   access: PlannedGrant,
   users: readonly CtUser[],
   kept: KeptRecords,
   what: string,
-): Promise<readonly PlannedStep[]> {
-  if (users.some(({ name }) => name === access.user)) return [];
+): Promise<UidSteps> {
+  if (users.some(({ name }) => name === access.user)) return { steps: [] };
   const placeholder = findPlaceholder(users, access.user);
-  if (placeholder) return [releaseStep(access, placeholder, users, what)];
+  if (placeholder) return planUidReturn(access, placeholder, users, what);
   const removed = await readRemovedWithoutPlaceholder(access, users, kept);
-  if (removed.includes(access.user)) return removed.length === 1 ? [] : refuseFormerHolder(access, what);
+  if (removed.includes(access.user)) return removed.length === 1 ? { steps: [] } : refuseFormerHolder(access, what);
   // Each of them has freed at most one of the next uids.
-  return removed.map((user, index) => {
+  const steps = removed.map((user, index) => {
     const name = placeholderName(nextUid(users) + index);
     const says = `Keeping the uid of ${user} from being given out again`;
     const step = nodeProgramStep(addCall({ ...access, user }, name, UNKNOWN_UID), { name: `uid of ${user}`, says });
     return { ...step, stays: `The account ${name}, which has no keys, stays to keep a uid.` };
   });
+  return { steps };
 }
 
 /** Names the accounts that an earlier version of the bot has removed from this guest. */
@@ -91,13 +108,31 @@ function refuseFormerHolder({ user, node }: PlannedGrant, what: string): never {
   });
 }
 
-/** Frees the uid that a former holder's home has. */
-function releaseStep(access: PlannedGrant, placeholder: CtUser, users: readonly CtUser[], what: string): PlannedStep {
-  const { cluster, node, vmid, identity, user } = access;
-  const formerUid = Number(placeholder.note.slice(notePrefix(user).length));
-  if (nextUid(users.filter((other) => other !== placeholder)) !== formerUid) refuseFormerHolder(access, what);
-  const args = { vmid, mac: identity, user: placeholder.name, home: 'keep' };
-  const undo = [nodeProgramUndo(addCall(access, placeholder.name, formerUid), `Keeping the uid of ${user} again`)];
-  const call: NodeCall = { cluster, node, verb: 'ct.user.remove', args };
-  return nodeProgramStep(call, { name: 'uid', says: `Giving ${user} their former uid back`, undo });
+/** Makes a former holder's uid the next one. The placeholders above it make way, and come back after the account. */
+function planUidReturn(access: PlannedGrant, own: Placeholder, users: readonly CtUser[], what: string): UidSteps {
+  const others = listPlaceholders(users)
+    .filter(({ name, uid }) => name !== own.name && uid >= own.formerUid)
+    .toSorted((a, b) => a.formerUid - b.formerUid);
+  const moved = [own, ...others].map((placeholder, index) => ({ ...placeholder, newUid: own.formerUid + index }));
+  const staying = users.filter((user) => !moved.some(({ name }) => name === user.name));
+  const wouldFreeUid = moved.some(({ formerUid, newUid }) => formerUid === UNKNOWN_UID || formerUid > newUid);
+  if (nextUid(staying) !== own.formerUid || wouldFreeUid) refuseFormerHolder(access, what);
+
+  const steps: PlannedStep[] = [];
+  const lastSteps: PlannedStep[] = [];
+  for (const { name, holder, formerUid, newUid } of moved) {
+    const add = addCall({ ...access, user: holder }, placeholderName(newUid), formerUid);
+    const keeping = `Keeping the uid of ${holder} again`;
+    const freeing = `Removing ${name}, to give ${access.user} their former uid back`;
+    const undo = [nodeProgramUndo(add, keeping)];
+    steps.unshift(nodeProgramStep(removeCall(access, name), { name: `free ${name}`, says: freeing, undo }));
+    if (name === own.name) continue;
+    const undoAdd = [nodeProgramUndo(removeCall(access, placeholderName(newUid)), `Freeing uid ${newUid}`)];
+    lastSteps.push(nodeProgramStep(add, { name: `keep ${name}`, says: keeping, undo: undoAdd }));
+  }
+  return { steps, lastSteps };
+}
+
+function removeCall({ cluster, node, vmid, identity }: AccountInGuest, name: string): NodeCall {
+  return { cluster, node, verb: 'ct.user.remove', args: { vmid, mac: identity, user: name, home: 'keep' } };
 }

@@ -181,6 +181,7 @@ async function planForNow(
     ...ready.steps,
     ...earlier.steps,
     ...grantSteps(withSshPort(access, ready.port), { account: user, adopt: user && !user.ours, before, keepJump }),
+    ...(ready.lastSteps ?? []),
   ];
   await dryRunAccessSteps(steps, user !== undefined, nodes, what);
   const queued = await readQueuedAccess(kept, access);

@@ -18,8 +18,8 @@ export const nameSshNeeds = (needs: readonly SshNeed[]): string =>
     .replace(/, (?=[^,]*$)/, ' and ');
 
 export function howToAllowInstalls(support: AccessSupport, node: string): string {
-  const update = support === 'old' ? 'runs bascule node update, and ' : '';
-  return `an admin ${update}adds ct.ssh.prepare to verbs in /etc/bascule-node.json on ${node}`;
+  const update = support === 'old' ? ' bascule node update, and then' : '';
+  return `an admin runs${update}: bascule setup node --verbs ct.ssh.prepare | ssh root@${node} sh`;
 }
 
 interface Preparation {

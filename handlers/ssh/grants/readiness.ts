@@ -16,10 +16,15 @@ import { howToAllowInstalls, nameSshNeeds, prepareSshStep } from './prepare-step
 /** The code of the danger that a login may fail although all steps work. */
 export const LOGIN_IN_DOUBT = 'keys-may-not-work';
 
+/** The label of what a plan could not look at. */
+export const NOT_CHECKED = 'Not checked';
+
 export interface LoginReadiness {
   readonly port: number;
   /** These come before the steps of the grant. */
   readonly steps: readonly PlannedStep[];
+  /** These come after them. */
+  readonly lastSteps?: readonly PlannedStep[];
   readonly risks: readonly PlanRisk[];
   readonly observations: readonly Fact[];
 }
@@ -137,11 +142,11 @@ async function planForOldProgram(
   users: readonly CtUser[],
   { kept, nodes }: PlanContext,
 ): Promise<LoginReadiness> {
-  const steps = await planUidSteps(access, users, kept, what);
+  const uidSteps = await planUidSteps(access, users, kept, what);
   const ports = await attempt(() => nodes.ports(access.node, access.vmid));
   const risks: PlanRisk[] = [];
   if ('value' in ports && !ports.value.includes(SSH_PORT))
     risks.push({ code: LOGIN_IN_DOUBT, says: 'The login may not work: no SSH server was seen to listen on port 22.' });
   const value = `sshd, and homes of former accounts: the program on ${access.node} is too old (bascule node update)`;
-  return { port: SSH_PORT, steps, risks, observations: [{ label: 'Not checked', value }] };
+  return { port: SSH_PORT, ...uidSteps, risks, observations: [{ label: NOT_CHECKED, value }] };
 }

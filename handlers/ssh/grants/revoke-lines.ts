@@ -1,5 +1,5 @@
 import type { Grant } from '../../../src/core/kept-records.ts';
-import { type Plan, parseStamp } from '../../../src/core/plan.ts';
+import { parseStamp } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { fullDateOfStamp } from '../../options/time-limits.ts';
 import { kindAndVmid, onceItIsBack } from './granted-guest.ts';
@@ -69,9 +69,6 @@ export function notRemovedLines(
   if (hidden > 0) remaining.push(`access on cluster ${cluster} that you may not see`);
   return remaining.map((left) => `${NOT_REMOVED}${left}`);
 }
-
-/** Whether a part of the revocation has to wait until its container or jump host can be reached. */
-export const hasDeferredRevocation = ({ risks }: Plan): boolean => risks.some(({ code }) => code === 'stopped');
 
 export const deferredRevocationRisk = (revocation: Revocation) => ({
   code: 'stopped',

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import { nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { describeNodeSetup, publicKeyOf, writeAnsibleRole } from '../../../adapters/ssh/setup-text.ts';
-import { nodeAllowancesScript, nodeVmsScript } from '../../../adapters/ssh/setup-upkeep.ts';
+import { nodeAllowancesScript, nodeVerbsScript, nodeVmsScript } from '../../../adapters/ssh/setup-upkeep.ts';
 import { readConfig } from '../../config/read.ts';
 import { wantedAllowances } from '../../config/wanted-allowances.ts';
 import { fail } from '../../core/failure.ts';
@@ -12,6 +12,10 @@ import { namedOrOnlyCluster } from './cluster.ts';
 
 /** `bascule setup node` prints, or with --ansible writes, what sets up SSH access to a node. It touches no node. */
 export function setupNode(options: OptionValues): void {
+  if (options.verbs !== undefined) {
+    printVerbsScript(options.verbs, options);
+    return;
+  }
   if ((options.allow || options.vms !== undefined) && !options.script && options.ansible === undefined) {
     printAllowancesScript(options);
     return;
@@ -36,6 +40,18 @@ export function setupNode(options: OptionValues): void {
   if (options.script) return void process.stdout.write(setup.script);
   if (options.ansible === undefined) print(describeNodeSetup(setup));
   else for (const path of writeAnsibleRole(setup, options.ansible)) print(`wrote ${path}`);
+}
+
+function printVerbsScript(verbs: string, options: OptionValues): void {
+  const flags = ['script', 'ansible', 'allow', 'vms', 'vmids', 'binds', 'from', 'public-key'] as const;
+  const other = flags.find((flag) => options[flag]);
+  if (other)
+    fail('bad-input', {
+      what: 'Nothing was printed',
+      why: `--verbs only adds verbs, and has no use for --${other}`,
+      next: 'run one after the other',
+    });
+  process.stdout.write(nodeVerbsScript(verbs.split(',')));
 }
 
 function printAllowancesScript(options: OptionValues): void {
