@@ -139,11 +139,25 @@ test('a revoke that waited for a start says when keys of an earlier grant stay',
   expect(await reported(120)).toContain('WITHOUT a grant: oscar');
 });
 
-test('a failover while the bot is down is found after its start, and reported once', async () => {
+test('keys that return with a replacing restore are named, reported and removed', async () => {
+  await does('ssh grant person:oscar vmid:117');
+  await does('backup run vmid:117 storage:backups');
+  await does('ssh revoke person:oscar vmid:117');
+  await does('ct stop 117');
+  expect(await does('ct restore 117 replace:yes')).toContain('can come BACK: oscar');
+  await does('ct start 117');
+  expect(await reported(117)).toContain('WITHOUT a grant: oscar');
+  await presses('Remove oscar from 117');
+  expect(hasAccount(117, 'oscar-hub')).toBe(false);
+});
+
+test('a failover while the bot is down is found after its start, and reported once, as is a recovery', async () => {
   await does('ssh grant person:oscar vmid:103');
+  await does('ssh grant person:oscar vmid:104');
   passes(900);
   await world.simulator.replicationRound();
   await does('ssh revoke person:oscar vmid:103');
+  await does('ssh revoke person:oscar vmid:104');
   await world.restart(async () => {
     await world.simulator.unplug('ovh2');
     const runsElsewhere = () => {
@@ -159,4 +173,7 @@ test('a failover while the bot is down is found after its start, and reported on
   expect(world.slack.messages(OPS)).toHaveLength(messages);
   await presses('Remove oscar from 103');
   expect(hasAccount(103, 'oscar-hub')).toBe(false);
+
+  expect(await does('ct recover 104 seen:"power is off in the panel"')).toContain('can come BACK: oscar');
+  expect(await reported(104)).toContain('WITHOUT a grant: oscar');
 });

@@ -131,8 +131,8 @@ describe('the uid of a revoked account', () => {
     const visit = async (person: string) => {
       await approved(`ssh grant @${person} 120`);
       const uid = uidOf(120, `${person}-hub`);
-      await world.alice.says(`ssh revoke @${person} 120`);
-      await (person === 'alice' ? world.alice.clicks('Run it') : world.nina.clicks('Approve'));
+      await world.nina.says(`ssh revoke @${person} 120`);
+      await (person === 'alice' ? world.oscar : world.alice).clicks('Approve');
       await world.becomes('done');
       await world.settled();
       return uid;
