@@ -161,7 +161,7 @@ describe('somebody who may see only some guests', () => {
     const tried = commands.filter((command) => !('switchMode' in command));
     const lines = (await Promise.all(tried.map(linesOf))).flat();
     expect(await leaksOf([...lines, ...MORE])).toEqual([]);
-  }, 120_000);
+  });
 
   test('while an admin does, and he still sees what is his', async () => {
     expect(await answer('alice', 'alert list')).toMatch(/120 staging[\s\S]*guest 117/);

@@ -14,11 +14,10 @@ import { readConfig } from '../../../src/config/read.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import { MINUTE, toMs } from '../../../src/core/time-units.ts';
+import { BUNDLED_MAIN } from '../bundled-main.ts';
 import { startSlack } from '../platforms/slack.ts';
 import { hurried, OPS, PEOPLE, somebody } from './bot-world.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
-
-const MAIN = join(import.meta.dirname, '../../../src/main.ts');
 
 const TASK_MS = 7;
 /** In the simulator a boot takes as long as five tasks. */
@@ -69,7 +68,7 @@ export async function settleOnSite(site: SimulatedSiteName, flags: readonly stri
   };
   const { stdout: initSaid } = await promisify(execFile)(
     process.execPath,
-    [MAIN, 'init', '--config', file, ...answers.split(' '), ...flags],
+    [BUNDLED_MAIN, 'init', '--config', file, ...answers.split(' '), ...flags],
     {
       cwd: folder,
       env: { ...process.env, ...secrets },
