@@ -140,15 +140,15 @@ test('a revoke that waited for a start says when keys of an earlier grant stay',
 });
 
 test('keys that return with a replacing restore are named, reported and removed', async () => {
-  await does('ssh grant person:oscar vmid:117');
-  await does('backup run vmid:117 storage:backups');
-  await does('ssh revoke person:oscar vmid:117');
-  await does('ct stop 117');
-  expect(await does('ct restore 117 replace:yes')).toContain('can come BACK: oscar');
-  await does('ct start 117');
-  expect(await reported(117)).toContain('WITHOUT a grant: oscar');
-  await presses('Remove oscar from 117');
-  expect(hasAccount(117, 'oscar-hub')).toBe(false);
+  await does('ssh grant person:oscar vmid:110');
+  await does('backup run vmid:110 storage:backups');
+  await does('ssh revoke person:oscar vmid:110');
+  await does('ct stop 110');
+  expect(await does('ct restore 110 replace:yes')).toContain('can come BACK: oscar');
+  await does('ct start 110');
+  expect(await reported(110)).toContain('WITHOUT a grant: oscar');
+  await presses('Remove oscar from 110');
+  expect(hasAccount(110, 'oscar-hub')).toBe(false);
 });
 
 test('a failover while the bot is down is found after its start, and reported once, as is a recovery', async () => {

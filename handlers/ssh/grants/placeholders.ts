@@ -108,15 +108,21 @@ function refuseFormerHolder({ user, node }: PlannedGrant, what: string): never {
   });
 }
 
-/** Makes a former holder's uid the next one. The placeholders above it make way, and come back after the account. */
+/** Makes a former holder's uid the next one. The placeholders above it make way, and fill the uids around it. */
 function planUidReturn(access: PlannedGrant, own: Placeholder, users: readonly CtUser[], what: string): UidSteps {
-  const others = listPlaceholders(users)
+  const placeholders = listPlaceholders(users);
+  const others = placeholders
     .filter(({ name, uid }) => name !== own.name && uid >= own.formerUid)
     .toSorted((a, b) => a.formerUid - b.formerUid);
-  const moved = [own, ...others].map((placeholder, index) => ({ ...placeholder, newUid: own.formerUid + index }));
-  const staying = users.filter((user) => !moved.some(({ name }) => name === user.name));
-  const wouldFreeUid = moved.some(({ formerUid, newUid }) => formerUid === UNKNOWN_UID || formerUid > newUid);
-  if (nextUid(staying) !== own.formerUid || wouldFreeUid) refuseFormerHolder(access, what);
+  const firstUid = nextUid(users.filter((user) => ![own, ...others].some(({ name }) => name === user.name)));
+  const lastUid = firstUid + others.length;
+  const wouldFreeUid = placeholders.some(
+    ({ formerUid, uid }) => (formerUid === UNKNOWN_UID ? uid : formerUid) > lastUid,
+  );
+  if (own.formerUid < firstUid || wouldFreeUid) refuseFormerHolder(access, what);
+  const moved = others
+    .toSpliced(own.formerUid - firstUid, 0, own)
+    .map((placeholder, index) => ({ ...placeholder, newUid: firstUid + index }));
 
   const steps: PlannedStep[] = [];
   const lastSteps: PlannedStep[] = [];
@@ -128,7 +134,8 @@ function planUidReturn(access: PlannedGrant, own: Placeholder, users: readonly C
     steps.unshift(nodeProgramStep(removeCall(access, name), { name: `free ${name}`, says: freeing, undo }));
     if (name === own.name) continue;
     const undoAdd = [nodeProgramUndo(removeCall(access, placeholderName(newUid)), `Freeing uid ${newUid}`)];
-    lastSteps.push(nodeProgramStep(add, { name: `keep ${name}`, says: keeping, undo: undoAdd }));
+    const list = newUid < own.formerUid ? steps : lastSteps;
+    list.push(nodeProgramStep(add, { name: `keep ${name}`, says: keeping, undo: undoAdd }));
   }
   return { steps, lastSteps };
 }
