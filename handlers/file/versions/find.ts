@@ -82,7 +82,7 @@ export async function findAllVersions(
       ...onReplicas,
       ...withDistinctNames([...backupResult.versions, ...unopened]),
     ]),
-    absent: (listing?.absent ?? 0) + backupResult.absent,
+    absent: (listing ? countSnapshotsWithout(listing) : 0) + backupResult.absent,
     troubles: listing?.troubles.filter(({ from }) => !(listing.stopped && from === 'live')) ?? [],
     missing: [...own.missing, ...replicas.missing, ...backupResult.missing, ...vzdump.missing],
     unopened: backupResult.unopened,
@@ -94,9 +94,14 @@ export async function findAllVersions(
   };
 }
 
+/** The node also counts the current state among those that lack the path. */
+const countSnapshotsWithout = (listing: FileVersions): number =>
+  listing.absent - (lacksCurrentVersion(listing) ? 1 : 0);
+
 /** Replicas and backups are left out: under that path they have only what the mount covers. */
 function bindMountVersions(guest: Guest, listing: FileVersions): FoundVersions {
-  const { versions, absent, troubles, bind, sharers } = listing;
+  const { versions, troubles, bind, sharers } = listing;
+  const absent = countSnapshotsWithout(listing);
   const isDeleted = lacksCurrentVersion(listing);
   const own = sortVersions(versions.map((version) => toSourcedVersion(version, guest.node, false)));
   return { guest, versions: own, absent, troubles, bind, sharers, missing: [], anyChecked: true, isDeleted };

@@ -271,3 +271,12 @@ describe('file versions', () => {
     expect(`${failure?.why} ${failure?.next}`).toContain(words);
   });
 });
+
+test('a deleted file that every snapshot has is not said to be missing from one', async () => {
+  const nodes = filesOn(files);
+  const listing = { ...(await nodes.versions('ovh1', 103, { path: CONF })), versions: [daily], absent: 1 };
+  const around = { nodes: { ...nodes, versions: async () => listing } };
+  const card = await answerOf('file versions', { vmid: '103', path: CONF }, fourNodes(), around);
+  expect(card.lines).toContain('There is no current version.');
+  expect(JSON.stringify(card.details)).not.toContain('Without it');
+});
