@@ -114,7 +114,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Roll
     { label: 'Last successful backup', value: describeAttempt(backups, (all) => describeLastBackup(all, now)) },
   ];
   if (busy) observations.push({ label: 'Replication', value: busy });
-  observations.push(...hiddenNewerFacts(node, chosen.snapshot, found, newer));
+  if (ground.zfs !== false) observations.push(...hiddenNewerFacts(node, chosen.snapshot, found, newer));
   if (newer.scheduled.length > MAX_NAMED)
     observations.push({ label: 'Deleted first', value: newer.scheduled.map(({ name }) => name).join(', ') });
   if (unknownRights) observations.push({ label: 'Token rights', value: `not checked: ${unknownRights}` });

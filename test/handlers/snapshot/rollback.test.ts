@@ -41,6 +41,13 @@ describe('snapshot rollback with access to the node', () => {
     expect((await back(seen())).risks.map(({ code }) => code)).not.toContain('replication-restarts');
   });
 
+  test('says nothing of zfs for a guest on btrfs', async () => {
+    const world = fourNodes();
+    world.storages['ovh1']![0] = { ...world.storages['ovh1']![0]!, type: 'btrfs' };
+    const plan = await planOf('snapshot rollback', { vmid: '103', snapshot: 'before-upgrade' }, world);
+    expect(plan.observations.map(({ label }) => label).join()).not.toContain('zfs');
+  });
+
   test('a node that does not tell leaves the plan as it is without one', async () => {
     const failing = fakeNodes(['ovh1'], {
       zfsSnapshots: async () => fail('unavailable', { what: 'nothing', why: 'its helper is missing', next: 'look' }),
