@@ -156,12 +156,12 @@ test('access that is granted while the nightly check is looking is not taken for
   const looking = Promise.withResolvers<void>();
   const isGranted = Promise.withResolvers<void>();
   const slowly: typeof accessReconcile.run = (context) => {
-    const users: typeof context.nodes.users = async (node, vmid) => {
+    const accounts: typeof context.nodes.accounts = async (node, vmid) => {
       looking.resolve();
       await isGranted.promise;
-      return context.nodes.users(node, vmid);
+      return context.nodes.accounts(node, vmid);
     };
-    return accessReconcile.run({ ...context, nodes: { ...context.nodes, users } });
+    return accessReconcile.run({ ...context, nodes: { ...context.nodes, accounts } });
   };
   await openAt('2027-01-16T03:39', { ssh: true, automations: [{ ...accessReconcile, run: slowly }] });
   const checked = awaitedLater(turnTo(moment('2027-01-16T03:40')));
