@@ -115,7 +115,10 @@ describe.each(SITE_KINDS)('$name', { retry: 0 }, (site) => {
       expect(textOf('etc/sudoers.d/bascule-alice-hub')).toContain('NOPASSWD');
       expect(existsSync(inside('usr/sbin/sshd'))).toBe(true);
       await carryOut(`ssh revoke @alice ${name}`);
-      expect([textOf('home/alice-hub/.ssh/authorized_keys'), textOf('etc/sudoers.d/bascule-alice-hub')]).toEqual(['', '']);
+      expect([textOf('home/alice-hub/.ssh/authorized_keys'), textOf('etc/sudoers.d/bascule-alice-hub')]).toEqual([
+        '',
+        '',
+      ]);
     });
 
     test.each(listFileSources(site, kind))('gets a file back from a %s, and that can be undone', async (source) => {
