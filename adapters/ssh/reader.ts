@@ -111,11 +111,11 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     hello,
     ...nodeUpdateReader(read, versions),
     zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }, zfsSnapshotsSchema),
-    users: async (node, vmid) => (await read(node, 'ct.users', { vmid }, containerUsersSchema)).users,
-    async accounts(node, vmid, login) {
+    users: async (node, vmid, seconds) => (await read(node, 'ct.users', { vmid }, containerUsersSchema, seconds)).users,
+    async accounts(node, vmid, login, seconds) {
       requireAccess(node, 'the accounts and keys inside containers');
       const more = (await versions.isAtLeast(node, '1.9')) && { homes: true, ...(login !== undefined && { login }) };
-      return read(node, 'ct.users', { vmid, ...more }, containerUsersSchema);
+      return read(node, 'ct.users', { vmid, ...more }, containerUsersSchema, seconds);
     },
     async accessSupport(node) {
       if (!(await versions.isAtLeast(node, '1.9'))) return 'old';

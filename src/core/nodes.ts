@@ -139,9 +139,10 @@ export interface NodeReader extends NodeUpdateReader {
   /** Says which program is installed, and what root allows it to do. */
   hello(node: string): Promise<NodeProgramInfo>;
   zfsSnapshots(node: string, vmid: number): Promise<ZfsSnapshots>;
-  users(node: string, vmid: number): Promise<readonly CtUser[]>;
+  /** `seconds` replaces the usual time limit, which a VM with many accounts would exceed. */
+  users(node: string, vmid: number, seconds?: number): Promise<readonly CtUser[]>;
   /** The same, with the stray homes, and with what decides whether the account `login` could log in. */
-  accounts(node: string, vmid: number, login?: string): Promise<GuestAccounts>;
+  accounts(node: string, vmid: number, login?: string, seconds?: number): Promise<GuestAccounts>;
   accessSupport(node: string): Promise<AccessSupport>;
   /** Every line in the authorized keys of a jump account on this node. */
   jumpKeys(node: string, account: string): Promise<readonly JumpKey[]>;

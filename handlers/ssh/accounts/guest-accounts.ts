@@ -3,18 +3,18 @@ import type { CtUser, GuestAccounts, NodeReader } from '../../../src/core/nodes.
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { allowsVm, assertVmAllowed } from '../../../src/core/vm-allowance.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { kindAndVmid } from '../grants/granted-guest.ts';
+import { callTimeLimit, kindAndVmid } from '../grants/granted-guest.ts';
 
 /** The accounts of any running container can be read. A VM also needs root's permission, and an agent that answers. */
 
 export async function readGuestAccounts(guest: Guest, nodes: NodeReader): Promise<readonly CtUser[]> {
   await assertVmAllowed(nodes, guest, `The accounts of ${kindAndVmid(guest)} were not read`);
-  return nodes.users(guest.node, guest.vmid);
+  return nodes.users(guest.node, guest.vmid, callTimeLimit(guest).seconds);
 }
 
 export async function readAccountsAndHomes(guest: Guest, nodes: NodeReader, login?: string): Promise<GuestAccounts> {
   await assertVmAllowed(nodes, guest, `The accounts of ${kindAndVmid(guest)} were not read`);
-  return nodes.accounts(guest.node, guest.vmid, login);
+  return nodes.accounts(guest.node, guest.vmid, login, callTimeLimit(guest).seconds);
 }
 
 /** Says why the accounts of a running VM are out of reach now. */

@@ -30,7 +30,7 @@ import {
 } from '../accounts/preconditions.ts';
 import { describeGithubKey, fetchLinkedKeys, githubKeyRisks, type LinkedPerson } from '../github/linked-people.ts';
 import { findGrantee, withGithubLink } from './first-access.ts';
-import { grantTypeField, startGuestCommand } from './granted-guest.ts';
+import { callTimeLimit, grantTypeField, startGuestCommand } from './granted-guest.ts';
 import type { GrantIntent, SshRouteIntent } from './intent.ts';
 import { leasedJumpAddressRisk } from './jump-address.ts';
 import { sshPortField, withSshPort } from './key-lines.ts';
@@ -166,7 +166,7 @@ async function planForNow(
 ): Promise<PlanBody<GrantIntent>> {
   const { guest, access, before, sameGuestGrant, keepJump, what, who } = facts;
   const { nodes, kept, root } = context;
-  const accounts = await nodes.accounts(guest.node, guest.vmid, access.user);
+  const accounts = await nodes.accounts(guest.node, guest.vmid, access.user, callTimeLimit(guest).seconds);
   const earlier = await planEarlierKeysRemoval(access, accounts.users, kept);
   const { user, risks } = checkExistingAccount(
     earlier.users,

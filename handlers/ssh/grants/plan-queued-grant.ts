@@ -10,7 +10,7 @@ import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
 import { assertRunsForAccountChange, checkExistingAccount, requireMacAddress } from '../accounts/preconditions.ts';
 import { lookUpGrantedKeys, shortKeyType } from '../github/key-changes.ts';
-import { containerOrVm, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
+import { callTimeLimit, containerOrVm, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
 import type { GrantIntent } from './intent.ts';
 import { sshPortField, withSshPort } from './key-lines.ts';
 import { dryRunAccessSteps, findUnreachableJumpHost, readGrant, sshRouteIntent } from './plan-grant.ts';
@@ -113,7 +113,7 @@ async function planCarryOut(
     sudo: grant.sudo,
     before: sameGuestGrant,
   };
-  const accounts = await nodes.accounts(guest.node, guest.vmid, grant.user);
+  const accounts = await nodes.accounts(guest.node, guest.vmid, grant.user, callTimeLimit(guest).seconds);
   const { user, risks } = checkExistingAccount(accounts.users, grant.user, requirements, what, root);
   const access = toPlannedGrant({ ...grant, ...keys, id: sameGuestGrant?.id ?? grant.id }, guest.node);
   const keepJump = grant.jump === undefined && (await findUnreachableJumpHost(sameGuestGrant, context)) !== undefined;
