@@ -82,8 +82,11 @@ test('an open snapshot is in no mount table, cannot be deleted, and is deactivat
 
 test('a thin pool that fills during the copy is named, and the present file stays whole', async () => {
   await guest.sh('echo present > /large; sync -f /');
+  // If the journal too needs a new block, ext4 turns read-only and the copy's folder stays. Here it always stays.
+  await machine.sh(`mount /dev/${DISK} ${VIEW}; chattr +a ${VIEW}; umount ${VIEW}`);
   await machine.sh('lvcreate --thin --virtualsize 64M --monitor n --name filler pve/data');
   const { error } = JSON.parse(await restoreDisturbed('dd if=/dev/zero of=/dev/pve/filler bs=1M oflag=direct'));
   expect(error).toMatchObject({ kind: 'conflict', why: expect.stringContaining('the thin pool pve/data is full') });
+  expect(error.why).toContain('still there: /.restore-');
   expect(await guest.sh('cat /large')).toBe('present\n');
 });

@@ -182,8 +182,9 @@ sub bytes_free_in_pool {
 }
 
 # A thin volume or an image can promise more than there is beneath it. Using that up would stall every guest there.
+# $left is the path of a partial copy. It stays when the full storage has made the file system read-only.
 sub must_fit_storage {
-    my ($place, $bytes, $what) = @_;
+    my ($place, $bytes, $what, $left) = @_;
     return if !$place->{mounted};
     my $storage = $place->{disk}{storage};
     my $pool = $storage->{type} eq 'lvmthin' && "$storage->{vgname}/$storage->{thinpool}";
@@ -192,5 +193,8 @@ sub must_fit_storage {
     my $need = $bytes + $SPARE_BYTES;
     return if $need <= $free;
     my $why = ($pool ? "the thin pool $pool" : "the storage $storage->{id}") . " is full: it takes $need bytes, $free are free";
-    return fault('conflict', $what, $why, 'extend it, or delete what is not needed there; nothing was changed');
+    my $next = 'extend it, or delete what is not needed there';
+    fault('conflict', $what, $why, "$next; nothing was changed") if !defined $left;
+    return fault('conflict', $what, "$why; still there: $left",
+        "$next. Then reboot the container if its disk is read-only, and delete that folder");
 }

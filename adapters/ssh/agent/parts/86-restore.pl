@@ -197,9 +197,9 @@ sub restore_failed {
     my $now = open_entry($access, 'live', $wish->{new});
     my $before = $wish->{old} && $wish->{new} eq $names->{target} ? $now->{stat} && $now->{stat}[1] == $wish->{old}{stat}[1] : $now->{missing};
     $kind = 'in-doubt' if $aside || (!$known || $full) && !$before;
-    if ($before && !$left && !$aside) {
-        must_still_have_snapshot($access, snapshot_name($access->{from}), $wish->{what}) if reads_disk_snapshot($access);
-        must_fit_storage($access, 0, $wish->{what});
+    if ($before && !$aside) {
+        must_still_have_snapshot($access, snapshot_name($access->{from}), $wish->{what}) if !$left && reads_disk_snapshot($access);
+        must_fit_storage($access, 0, $wish->{what}, $left ? shown_path($access, $names->{temporary}) : undef);
     }
     missing_inside($access->{vmid}, ['cp'], $wish->{what}) if $code == 127 && $access->{inside} && $before;
     return fault($kind, $wish->{what}, $why, $full && !$left && $kind ne 'in-doubt' ? $FREE_SPACE : 'check it inside the container');
