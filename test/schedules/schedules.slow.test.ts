@@ -271,9 +271,8 @@ test('its budget is counted from what is stored: a restart gives it no more, a d
     'automations.morning.budget',
   );
   expect(world.oscar.sees()).toHaveLength(1);
-  world.clock.passes(24 * HOUR + 1000);
-  await world.runs('morning');
-  expect(heard.at(-1)).toBe('asked');
+  await passes(24 * HOUR + 1000);
+  expect(heard.slice(5)).toEqual(['asked']);
 });
 
 test('it sees what it may see, knows who is linked, and remembers what it was told to', async () => {
