@@ -1,5 +1,7 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { DRAIN_RECORDS } from '../../src/core/kept-records.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
+import { estimateMovingSeconds } from '../guest/migration/downtime.ts';
 import { maintenanceByHand } from '../operations/by-hand/cluster.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { guestPrivileges } from '../operations/privileges.ts';
@@ -88,6 +90,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
       down: stuck.map(({ guest }) => guest.vmid),
       quiet: silence?.says ?? null,
     },
+    expectedSeconds: MINUTE * (1 + stuck.length) + estimateMovingSeconds([...moves, ...stoppedMoves]),
     guards,
     observations: [
       ...factPerGuest([...interruptedFirst(moves), ...stoppedMoves], guests, describeDrainMove, 'move to other nodes'),

@@ -8,7 +8,7 @@ import { optional, yesNoOption } from '../options/index.ts';
 import { assertNoNodeRunInDoubt, guestsDownOption, nodeMaintenanceLock } from './maintenance/guests.ts';
 import { updateResult } from './update/cards.ts';
 import { chooseNodesToUpdate, nodesOption } from './update/choose-nodes.ts';
-import { updatePlanFacts } from './update/facts.ts';
+import { estimateUpdateSeconds, updatePlanFacts } from './update/facts.ts';
 import type { NodeUpdateIntent, NodeUpdateRequest } from './update/intent.ts';
 import { orderNodesForUpdate } from './update/order.ts';
 import { updatePreview } from './update/preview.ts';
@@ -81,6 +81,7 @@ async function plan(
     target,
     title,
     intent: { nodes: stages.map(({ intent }) => intent), upToDate, ...options },
+    expectedSeconds: estimateUpdateSeconds(stages),
     guards,
     observations: updatePlanFacts(stages, await context.everything.ceph()),
     risks: [...risksOfStages(stages), ...gaps],

@@ -60,6 +60,8 @@ export interface Plan<I extends Intent = AnyIntent> {
   readonly risks: readonly PlanRisk[];
   /** What checks want to say before and after the run that is not a danger. It is not part of the fingerprint. */
   readonly notes?: readonly string[];
+  /** The command's own guess of how long the run takes. Read it with `expectedSecondsOf`. It is not part of the fingerprint. */
+  readonly expectedSeconds?: number;
   readonly steps: readonly PlannedStep[];
   /**
    * Names that no other plan may use until this request ends: `vmid/<cluster>/<vmid>`, `address/<cluster>/<ip>`,

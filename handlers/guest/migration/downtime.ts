@@ -51,6 +51,21 @@ export function estimateBytesToCopy({ type, volumes, disk = 0 }: GuestDetail, { 
 /** Seconds that copying takes, at the speed that is known, or at a careful guess. */
 export const secondsToCopy = (bytes: number, speed = GIGABIT_SPEED): number => bytes / speed;
 
+/** This is a guess on the slow side of all that a move does besides copying. */
+const SECONDS_PER_MOVE = 30;
+
+/** Guesses how long these moves take, one after the other. */
+export function estimateMovingSeconds(
+  moves: readonly { readonly guest: GuestDetail; readonly place: MigrationTarget }[],
+): number {
+  let seconds = 0;
+  for (const { guest, place } of moves) {
+    const memory = guest.type === 'qemu' ? (guest.memoryTotal ?? 0) : 0;
+    seconds += SECONDS_PER_MOVE + secondsToCopy(estimateBytesToCopy(guest, place) + memory);
+  }
+  return seconds;
+}
+
 /**
  * How long to wait for a guest to arrive. HA begins within 10 s and gives a container time to shut down; a copy may be far
  * slower than we think. Approved with the plan, so it must not change with how full a disk is.

@@ -3,7 +3,7 @@ import type { CephSummary } from '../../../src/core/ceph.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
 import { formatDuration } from '../../../src/core/text/format.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
-import { estimateBytesToCopy, secondsToCopy, summarizeDowntime } from '../../guest/migration/downtime.ts';
+import { estimateMovingSeconds, summarizeDowntime } from '../../guest/migration/downtime.ts';
 import { mostImportantPackagesFirst } from '../../update/packages/words.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { factPerGuest } from '../maintenance/guests.ts';
@@ -12,7 +12,7 @@ import type { UpdateStage } from './stage.ts';
 
 /** A card cuts its details from the end, so the guests that notice nothing of their move come last. */
 export function updatePlanFacts(stages: readonly UpdateStage[], ceph: CephSummary | undefined): readonly Fact[] {
-  const seconds = stages.reduce((total, stage) => total + estimateSeconds(stage), 0);
+  const seconds = estimateUpdateSeconds(stages);
   const rebooting = stages.filter(({ cycle }) => cycle).map(({ intent }) => intent.node);
   const details = [
     ...packageFacts(stages),
@@ -83,7 +83,6 @@ function packageFacts(stages: readonly UpdateStage[]): readonly Fact[] {
 /** These are guesses on the slow side, and were not measured. */
 const SECONDS_PER_PACKAGE = 4;
 const DOWNLOAD_BYTES_PER_SECOND = 5 * 1024 ** 2;
-const SECONDS_PER_MOVE = 30;
 /** The firmware of a server alone takes minutes. */
 const SECONDS_PER_REBOOT = 5 * MINUTE;
 const ROUNDED_TO = 5 * MINUTE;
@@ -94,13 +93,11 @@ function describeDuration(seconds: number, stages: readonly UpdateStage[]): stri
   return isOpenEnded ? `more than ${rounded}: the size of some disks is unknown` : `about ${rounded}, as a rough guess`;
 }
 
+export const estimateUpdateSeconds = (stages: readonly UpdateStage[]): number =>
+  stages.reduce((total, stage) => total + estimateSeconds(stage), 0);
+
 function estimateSeconds({ cycle, intent, updates }: UpdateStage): number {
   const installing = intent.packages * SECONDS_PER_PACKAGE + (updates.downloadBytes ?? 0) / DOWNLOAD_BYTES_PER_SECOND;
   if (!cycle) return MINUTE + installing;
-  let moving = 0;
-  for (const { guest, place } of cycle.moves) {
-    const memory = guest.type === 'qemu' ? (guest.memoryTotal ?? 0) : 0;
-    moving += SECONDS_PER_MOVE + secondsToCopy(estimateBytesToCopy(guest, place) + memory);
-  }
-  return MINUTE + installing + SECONDS_PER_REBOOT + 2 * moving;
+  return MINUTE + installing + SECONDS_PER_REBOOT + 2 * estimateMovingSeconds(cycle.moves);
 }
