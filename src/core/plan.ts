@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Fact } from './card.ts';
-import type { ChangedGuest, PlanChange } from './changes/change.ts';
+import type { CausedChange, ChangedGuest } from './changes/change.ts';
 import type { Effect } from './effects.ts';
 import { canonicalJson, type Json } from './json.ts';
 import type { Probe } from './probe.ts';
@@ -244,7 +244,7 @@ export interface PlannedStep<E extends Effect = Effect> {
    */
   readonly whileOff?: OffNode;
   /** What Proxmox does by itself because of this call, such as the moves of HA when a maintenance begins. */
-  readonly causes?: readonly PlanChange[];
+  readonly causes?: readonly CausedChange[];
   /**
    * The node whose turn it is, in a plan that takes nodes one after the other (changes/stages.ts). No stage begins after
    * any step has failed, and nothing of a stage is undone.

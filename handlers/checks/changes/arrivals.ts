@@ -39,7 +39,9 @@ export async function judgeMovedGuest(change: ChangeOf<'move'>, context: CheckCo
   const risks = place.risks.filter(
     ({ code }) => !isForWholeNode || (code !== 'memory-tight' && code !== 'ha-failback'),
   );
-  const isByHa = context.plan.steps.some(({ causes }) => causes?.includes(change));
+  const isByHa = context.plan.steps.some(({ causes }) =>
+    causes?.some((cause) => cause.kind === 'move' && cause.vmid === change.vmid && cause.target === change.target),
+  );
   if (!isByHa) return { against, risks };
   // HA follows the rules that hold by then. What only makes its move fail leaves the guest running where it is.
   const remaining = against.filter(({ code }) => !code.startsWith('ha-'));

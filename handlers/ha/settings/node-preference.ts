@@ -1,4 +1,4 @@
-import type { PlanChange } from '../../../src/core/changes/change.ts';
+import type { CausedChange } from '../../../src/core/changes/change.ts';
 import type { GuestDetail, HaPlacement, HaRule, HaSetup } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
@@ -120,7 +120,7 @@ export function predictHaMove(
   home: NodePreference,
   facts: FailoverFacts,
   failback: boolean,
-): { readonly risks: readonly PlanRisk[]; readonly causes: readonly PlanChange[] } {
+): { readonly risks: readonly PlanRisk[]; readonly causes: readonly CausedChange[] } {
   const targets = immediateTargets(guest, home, facts, failback);
   const [firstTarget] = targets;
   if (firstTarget === undefined || guest.status === 'stopped') return { risks: [], causes: [] };
@@ -134,7 +134,7 @@ export function predictHaMove(
 /** The changes follow from the last step, since HA knows everything only then. */
 export function withCausesOnLastStep(
   steps: readonly PlannedStep[],
-  causes: readonly PlanChange[],
+  causes: readonly CausedChange[],
 ): readonly PlannedStep[] {
   const last = steps.at(-1);
   if (!last || causes.length === 0) return steps;

@@ -1,4 +1,4 @@
-import type { PlanChange } from '../../../src/core/changes/change.ts';
+import type { CausedChange } from '../../../src/core/changes/change.ts';
 import type { Guest, Node } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
@@ -70,7 +70,7 @@ async function leavingSteps(
 }
 
 /** The move has no target where HA may choose among several nodes. */
-function causedMove({ guest, place, unsure }: DrainMove): PlanChange {
+function causedMove({ guest, place, unsure }: DrainMove): CausedChange {
   const move = { kind: 'move', vmid: guest.vmid, running: true } as const;
   if (unsure) return move;
   return { ...move, target: place.node };

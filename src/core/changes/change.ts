@@ -1,15 +1,38 @@
 import type { ArchiveSource, FilePath } from '../effects.ts';
 import type { GuestType } from '../guests.ts';
 import type { HaRule } from '../ha.ts';
+import type { ChangeEffects } from './change-effects.ts';
 
 /**
  * One thing that a plan does. Checks and policies decide by changes, and by nothing that a command says about itself,
  * so two commands with the same effect meet the same guards. Changes follow from the steps: see `changesOfStep`.
  */
-export type PlanChange = GuestChange | OtherChange;
+export type PlanChange = GuestChange | (OtherChange & ChangeEffects);
 
-export type GuestChange = ChangeSubject &
-  (LifecycleChange | PowerChange | LocationChange | DataChange | SettingsChange | InsideChange);
+export type GuestChange = GuestFacts &
+  ChangeEffects & {
+    /** The single commands that do the same to the guest. Their policies hold too. */
+    readonly countsAs: readonly EquivalentAction[];
+  };
+
+/** `{guest}` in the name of the action stands for `ct` or `vm`. */
+export interface EquivalentAction extends GuestAction {
+  /** The action does not count for a guest in this state. */
+  readonly unlessAlready?: 'running' | 'stopped';
+}
+
+/** What Proxmox does by itself because of a call. It is stored with the step, without its effects. */
+export type CausedChange = Extract<GuestFacts, { readonly kind: 'start' | 'move' | 'ha' | 'access' }>;
+
+export type FactsOf<K extends GuestFacts['kind']> = Omit<Extract<GuestFacts, { readonly kind: K }>, 'kind'>;
+
+type GuestFacts = ChangeSubject &
+  (LifecycleChange | PowerChange | LocationChange | DataChange | SettingsChange | InsideChange | GeneralChange);
+
+/** An operation needs a kind of its own only if a check reads its details. Otherwise its effects say all. */
+interface GeneralChange {
+  readonly kind: 'other';
+}
 
 interface ChangeSubject {
   readonly vmid: number;
@@ -123,7 +146,7 @@ type InsideChange =
   /** As `site`, a domain leads to this guest from now on. As `proxy`, this guest is the proxy and its files change. */
   | { readonly kind: 'web'; readonly as: 'site' | 'proxy' };
 
-export type OtherChange =
+type OtherChange =
   /** Every guest of the job may lose backups through this. `keep` is written as Proxmox writes it. */
   | { readonly kind: 'set-retention'; readonly job: string; readonly keep: string }
   /** Each run prunes, so a job that runs more often can delete backups sooner. */

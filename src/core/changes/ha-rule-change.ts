@@ -1,5 +1,6 @@
 import { parseRankedNodes } from '../ha.ts';
 import type { PlanChange } from './change.ts';
+import { ON_ANOTHER_NODE } from './common-changes.ts';
 
 /** `nodes` is written as Proxmox writes it, and is undefined if the rule is removed. `sids` look like `ct:103`. */
 export function haRuleChange(
@@ -9,5 +10,12 @@ export function haRuleChange(
   sids?: readonly string[],
 ): PlanChange {
   const home = nodes === undefined ? undefined : { nodes: parseRankedNodes(nodes), strict };
-  return { kind: 'ha-rule', name, home, vmids: sids?.map((sid) => Number(sid.split(':')[1])) };
+  return {
+    kind: 'ha-rule',
+    name,
+    home,
+    vmids: sids?.map((sid) => Number(sid.split(':')[1])),
+    does: [],
+    may: ON_ANOTHER_NODE,
+  };
 }

@@ -1,0 +1,37 @@
+/** What a change can do to people's work. Policies read these names in `context.effects`. */
+export const EFFECT_NAMES = [
+  // A guest, one of its services or a node is away, for a while or for ever.
+  'interrupts',
+  // A disk, a snapshot, a backup or a replica is gone afterwards.
+  'deletes',
+  // If its node fails, the guest no longer comes up on another one with current data.
+  'ends-failover',
+  // A guest or one of its disks is left out of backups.
+  'ends-backups',
+  'gives-access',
+  // A guest gets cores, memory or disk space.
+  'adds-size',
+  // It saves data, or keeps data from being overwritten.
+  'keeps-data',
+  'ends-access',
+] as const;
+
+export type EffectName = (typeof EFFECT_NAMES)[number];
+
+/** These checks look at every change that does not opt out. */
+export type DefaultCheck = 'quorum' | 'lock' | 'node-online';
+
+/** The definition of an operation states this for each of its changes. */
+export interface ChangeEffects {
+  /** The effects that follow from the call alone. */
+  readonly does: readonly EffectName[];
+  /** The effects that depend on the cluster, each with the codes of the dangers by which a check reports it. */
+  readonly may?: Readonly<Partial<Record<EffectName, readonly string[]>>>;
+  /** The default checks that do not apply, each with the reason. */
+  readonly skips?: Readonly<Partial<Record<DefaultCheck, string>>>;
+}
+
+/** Lists the effects that the change may have, and that these dangers confirm. */
+export function confirmedEffects({ may }: ChangeEffects, riskCodes: readonly string[]): readonly EffectName[] {
+  return EFFECT_NAMES.filter((effect) => may?.[effect]?.some((code) => riskCodes.includes(code)));
+}

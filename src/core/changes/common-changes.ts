@@ -1,0 +1,130 @@
+import { SCHEDULED_SNAPSHOT_NAME } from '../defaults.ts';
+import type { CausedChange, ChangeOf, EquivalentAction, FactsOf, PlanChange } from './change.ts';
+import type { ChangeEffects, EffectName } from './change-effects.ts';
+import { disruptive, routine } from './guest-actions.ts';
+
+/** Several operations bring these changes about, so their effects are stated here, once. */
+
+export const WRITES_NO_CONFIG = 'it writes nothing below /etc/pve';
+
+/** A backup job may be bound to a node, and each job prunes by its own rules. */
+export const ON_ANOTHER_NODE: ChangeEffects['may'] = { 'ends-backups': ['backups-end'] };
+export const WHEN_JOB_PRUNES: ChangeEffects['may'] = {};
+export const WITH_ANOTHER_DISK: ChangeEffects['may'] = {
+  'ends-failover': ['disk-not-replicated', 'ha-without-disk', 'old-disk-stops-replication'],
+};
+export const WHEN_RESTORED: ChangeEffects['may'] = {};
+
+export function createChange(facts: FactsOf<'create'>): PlanChange {
+  return { ...facts, kind: 'create', does: ['adds-size'], countsAs: [] };
+}
+
+export function startChange(facts: FactsOf<'start'>): PlanChange {
+  return { ...facts, kind: 'start', does: [], countsAs: [routine('{guest}.start')] };
+}
+
+/** The verb of the command that stops a guest in each of these ways. */
+const STOP_VERBS = { shutdown: 'shutdown', force: 'stop', reboot: 'reboot', 'with-node': 'shutdown' } as const;
+
+export function stopChange(facts: FactsOf<'stop'>): PlanChange {
+  return { ...facts, kind: 'stop', does: ['interrupts'], countsAs: [disruptive(`{guest}.${STOP_VERBS[facts.how]}`)] };
+}
+
+export function moveChange(facts: FactsOf<'move'>): ChangeOf<'move'> {
+  const does: EffectName[] = facts.running ? ['interrupts'] : [];
+  return { ...facts, kind: 'move', does, may: ON_ANOTHER_NODE, countsAs: [disruptive('{guest}.migrate')] };
+}
+
+export function configureChange(facts: FactsOf<'configure'>): PlanChange {
+  const sets = (...keys: string[]) => keys.some((key) => key in facts.values);
+  const resizes = sets('cores', 'sockets', 'memory', 'swap');
+  const countsAs = resizes ? [routine('{guest}.resize')] : [];
+  if (sets('hostname', 'name')) countsAs.push(routine('{guest}.rename'));
+  return { ...facts, kind: 'configure', does: resizes ? ['adds-size'] : [], countsAs };
+}
+
+export function resizeDiskChange(facts: FactsOf<'resize-disk'>): PlanChange {
+  return { ...facts, kind: 'resize-disk', does: ['adds-size'], countsAs: [routine('{guest}.resize')] };
+}
+
+export function snapshotChange(facts: FactsOf<'snapshot'>): PlanChange {
+  const creates = facts.how === 'create';
+  const action = creates ? routine('snapshot.create') : disruptive('snapshot.delete');
+  // Scheduled snapshots are made and expired by `snapshot retention`, so they keep the risk of that command.
+  const countsAs = SCHEDULED_SNAPSHOT_NAME.test(facts.snapshot) ? [] : [action];
+  return { ...facts, kind: 'snapshot', does: [creates ? 'keeps-data' : 'deletes'], countsAs };
+}
+
+export function joinBackupJobChange(facts: FactsOf<'join-backup-job'>): PlanChange {
+  const reason = 'only the job or the pool changes, and these belong to the cluster';
+  return {
+    ...facts,
+    kind: 'join-backup-job',
+    does: [],
+    may: WHEN_JOB_PRUNES,
+    countsAs: [routine('backup.cover')],
+    skips: { lock: reason, 'node-online': reason },
+  };
+}
+
+/** The id of a replication job begins with the number of its guest: `103-0`. */
+export function replicationChange(facts: Omit<FactsOf<'replication'>, 'vmid'>): PlanChange {
+  const { how, job } = facts;
+  const change: PlanChange = {
+    ...facts,
+    kind: 'replication',
+    vmid: Number.parseInt(job, 10),
+    does: [],
+    countsAs: [routine(`replication.${how}`)],
+    skips: { lock: 'a job is no part of the configuration of its guest' },
+  };
+  if (how === 'add' || how === 'run') return change;
+  if (how === 'remove')
+    return { ...change, does: ['deletes', 'ends-failover'], countsAs: [disruptive('replication.remove')] };
+  const skips = { ...change.skips, 'node-online': 'after a node has failed, its jobs must be switched off and on' };
+  return { ...change, does: how === 'disable' ? ['ends-failover', 'keeps-data'] : [], skips };
+}
+
+/** HA starts or stops a guest to bring it into the requested state, and recovers none that is ignored or disabled. */
+export function haChange(facts: FactsOf<'ha'>): PlanChange {
+  const { how, state } = facts;
+  const does: EffectName[] = [];
+  const countsAs: EquivalentAction[] = [disruptive(`ha.${how}`)];
+  if (state === 'started') countsAs.push({ ...routine('{guest}.start'), unlessAlready: 'running' });
+  if (state === 'stopped' || state === 'disabled') {
+    does.push('interrupts');
+    countsAs.push({ ...disruptive('{guest}.shutdown'), unlessAlready: 'stopped' });
+  }
+  if (how === 'remove' || (how === 'set' && (state === 'ignored' || state === 'disabled'))) does.push('ends-failover');
+  const skips = how === 'add' ? {} : { lock: 'HA must be able to let go of a guest that is stuck' };
+  return { ...facts, kind: 'ha', does, may: ON_ANOTHER_NODE, countsAs, skips };
+}
+
+export function accessChange(facts: FactsOf<'access'>): PlanChange {
+  const skips = {
+    quorum: WRITES_NO_CONFIG,
+    lock: 'only files in the guest change, and access must end during a backup too',
+    'node-online': 'what cannot be written into the guest now is queued',
+  };
+  if (facts.how === 'end')
+    return { ...facts, kind: 'access', does: ['ends-access'], countsAs: [routine('ssh.revoke')], skips };
+  return { ...facts, kind: 'access', does: ['gives-access'], countsAs: [disruptive('ssh.grant')], skips };
+}
+
+export function nooutChange(enable: boolean): PlanChange {
+  return { kind: 'ceph-noout', enable, does: [], skips: { quorum: 'Ceph has a quorum of its own' } };
+}
+
+/** A stored step holds only the facts of what it causes. */
+export function changeOfCause(cause: CausedChange): PlanChange {
+  switch (cause.kind) {
+    case 'start':
+      return startChange(cause);
+    case 'move':
+      return moveChange(cause);
+    case 'ha':
+      return haChange(cause);
+    case 'access':
+      return accessChange(cause);
+  }
+}
