@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sshKeyFingerprint } from '../../src/core/ssh-key-fingerprint.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { ACCEPTED_KEY_TYPES, MalformedSshData, parseKeyBlob } from './ssh-key-blob.ts';
 
@@ -118,10 +118,6 @@ export function diffSshKeys(before: readonly SshKey[], after: readonly SshKey[])
 }
 
 const byFingerprint = (keys: readonly SshKey[]) => new Map(keys.map((key) => [key.fingerprint, key]));
-
-export function sshKeyFingerprint(blob: Buffer): string {
-  return `SHA256:${createHash('sha256').update(blob).digest('base64').replaceAll('=', '')}`;
-}
 
 /**
  * Node forgives stray characters, missing padding and left-over bits; sshd does not, and a key must have one spelling.

@@ -1,6 +1,6 @@
-import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
+import { sshKeyFingerprint } from '../../src/core/ssh-key-fingerprint.ts';
 import type { Faults, SshFault } from './cluster/faults.ts';
 import { encodeAnswer, FAULT_EXIT_CODES, type FaultKind } from './node-agent/answer.ts';
 import { type AgentAnswer, type NodeAgent, splitRequestAndArchive } from './node-agent/index.ts';
@@ -191,8 +191,7 @@ export class SshListener {
 
 /** Returns the fingerprint of a public or private key, as `ssh-keygen -l` prints it. */
 export function simulatedKeyFingerprint(key: string): string {
-  const sum = createHash('sha256').update(parseKey(key).getPublicSSH()).digest('base64');
-  return `SHA256:${sum.replace(/=+$/, '')}`;
+  return sshKeyFingerprint(parseKey(key).getPublicSSH());
 }
 
 function parseKey(key: string): ssh2.ParsedKey {

@@ -1,10 +1,10 @@
-import { createHash } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Config, NodeSSH } from 'node-ssh';
 import type { Client } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
+import { sshKeyFingerprint } from '../../src/core/ssh-key-fingerprint.ts';
 import { explainLoginError, SshConnectionError } from './errors.ts';
 
 /** A machine with sshd. */
@@ -66,7 +66,7 @@ export async function logInOverSsh(
   const where = formatSshAddress(host);
   let unexpectedKey: string | undefined;
   const hostVerifier = (key: Buffer): boolean => {
-    const seen = hostKeyFingerprint(key);
+    const seen = sshKeyFingerprint(key);
     if (host.hostKeys.includes(seen)) return true;
     unexpectedKey = `${seen} (${keyType(key)})`;
     return false;
@@ -135,11 +135,6 @@ function changedKeyError(where: string, expected: readonly string[], seen: strin
     `${where} has another host key than the config expects (${expected.join(' or ')}): ${seen}; nothing was sent`,
     'this may be an attack: run `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the console of that machine, and put the fingerprint into the config only if it is the same',
   );
-}
-
-/** Returns the fingerprint as OpenSSH prints it, in base64 without padding. */
-export function hostKeyFingerprint(key: Buffer): string {
-  return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
 }
 
 /** The name at the beginning of a public key blob, such as `ssh-ed25519`. */

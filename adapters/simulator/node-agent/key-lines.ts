@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sshKeyFingerprint } from '../../../src/core/ssh-key-fingerprint.ts';
 import { badInput, oneLine, visibleBytes } from './answer.ts';
 
 /** This reads and checks lines of authorized_keys as the real program does. Strings hold one byte per character. */
@@ -39,9 +39,7 @@ const isBase64 = (text: string): boolean => /^[A-Za-z0-9+/]+={0,2}$/.test(text) 
 
 /** Returns the fingerprint as ssh-keygen -l prints it, or null when the base64 is invalid. */
 export function keyBlobFingerprint(base64: string): string | null {
-  if (!isBase64(base64)) return null;
-  const sum = createHash('sha256').update(Buffer.from(base64, 'base64')).digest('base64');
-  return `SHA256:${sum.replace(/=+$/, '')}`;
+  return isBase64(base64) ? sshKeyFingerprint(Buffer.from(base64, 'base64')) : null;
 }
 
 /** Splits a key blob into its SSH strings. Returns undefined if there are bytes between or after them. */

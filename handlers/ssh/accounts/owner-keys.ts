@@ -1,6 +1,6 @@
-import { createHash } from 'node:crypto';
 import type { ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
+import { sshKeyFingerprint } from '../../../src/core/ssh-key-fingerprint.ts';
 import { readCloudInitKeys } from '../../vm/create/owner.ts';
 
 /**
@@ -21,7 +21,10 @@ export async function readOwnerKeys(guest: Guest, reader: Pick<ClusterReader, 's
   return {
     has: ({ name }, key) =>
       accounts.includes(name) &&
-      marked.some(([, blob = '', marker]) => key.marker === marker && key.fingerprint === fingerprintOfBlob(blob)),
+      marked.some(
+        ([, blob = '', marker]) =>
+          key.marker === marker && key.fingerprint === sshKeyFingerprint(Buffer.from(blob, 'base64')),
+      ),
   };
 }
 
@@ -34,6 +37,3 @@ export async function withoutOwnerKeys(
   const ownerKeys = await readOwnerKeys(guest, reader);
   return users.map((user) => ({ ...user, keys: user.keys.filter((key) => !ownerKeys.has(user, key)) }));
 }
-
-const fingerprintOfBlob = (blob: string): string =>
-  `SHA256:${createHash('sha256').update(blob, 'base64').digest('base64').replace(/=+$/, '')}`;
