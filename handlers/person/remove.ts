@@ -23,7 +23,7 @@ import {
   readHeldAccess,
 } from '../ssh/grants/plan-revoke.ts';
 import { planStrayRemoval } from '../ssh/grants/plan-strays.ts';
-import { type RevokeIntent, revocationResult, uncheckedField } from '../ssh/grants/revoke-cards.ts';
+import { type RevokeIntent, revocationResult, uncheckedFields, unreadKeyFacts } from '../ssh/grants/revoke-cards.ts';
 import {
   deferredRevocationRisk,
   grantStepSuffix,
@@ -106,7 +106,11 @@ async function plan(
   ];
   if (await context.factor(id)) left.push(`${NOT_REMOVED}their second factor. Next: {root}2fa reset person:${id}`);
   const unseen = unmanaged.flatMap((found) => found.unseen);
-  const unchecked = uncheckedFacts([...unseen.map(describeUnseenGuest), ...vms.unseen], sources);
+  const unread = [...new Set(unmanaged.flatMap((found) => found.unread))];
+  const unchecked = [
+    ...unreadKeyFacts(unread),
+    ...uncheckedFacts([...unseen.map(describeUnseenGuest), ...vms.unseen], sources),
+  ];
   if (steps.length === 0) {
     const found = left.length > 0 ? left : [`${name} has neither SSH access nor a GitHub link`];
     const why = [...found, ...unchecked.map(({ label, value }) => `${label}: ${value}`)].join('\n');
@@ -120,7 +124,7 @@ async function plan(
   return {
     target: { kind: 'person', id, name },
     title: `Remove all access: ${name}, ${countOf(revocations.length, commonGuestNoun(revocations.map(({ grant }) => grant)))}${andLink}`,
-    intent: { person: id, name, ends, left, ...uncheckedField(unseen) },
+    intent: { person: id, name, ends, left, ...uncheckedFields({ unseen, unread }) },
     guards: [],
     observations: unchecked,
     risks: [

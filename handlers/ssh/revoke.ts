@@ -8,6 +8,7 @@ import { readOwnerKeys } from './accounts/owner-keys.ts';
 import {
   describeUnseenGuest,
   findUnmanagedKeys,
+  NO_UNMANAGED_KEYS,
   type StrayKeys,
   type UnmanagedKeys,
 } from './accounts/unmanaged-keys.ts';
@@ -25,7 +26,7 @@ import {
 } from './grants/plan-revoke.ts';
 import { planStrayRemoval } from './grants/plan-strays.ts';
 import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
-import { type RevokeIntent, revocationResult, uncheckedField } from './grants/revoke-cards.ts';
+import { type RevokeIntent, revocationResult, uncheckedFields, unreadKeyFacts } from './grants/revoke-cards.ts';
 import {
   deferredRevocationRisk,
   grantStepSuffix,
@@ -86,7 +87,7 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
   const { held, hidden } = await filterVisibleAccess(all, context);
   // A schedule removes only what the records say.
   const unmanaged = asker.automation
-    ? { left: [], strays: [], unseen: [] }
+    ? NO_UNMANAGED_KEYS
     : await findUnmanagedKeys({ person: id, login: who?.github, vmid }, { name: reader.name, reader, nodes }, context);
   const { strays } = unmanaged;
   if (allGrants(all).length + strays.length === 0) refuseWithoutAccess(name, vmid, unmanaged, context, what);
@@ -132,10 +133,13 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
         ...unmanaged.left.map((line) => `${NOT_REMOVED}${line}`),
         ...(await keysInCloudInitLines(strays, context)),
       ],
-      ...uncheckedField(unmanaged.unseen),
+      ...uncheckedFields(unmanaged),
     },
     guards: [],
-    observations: unseen.length > 0 ? [{ label: 'Not checked for old keys', value: unseen.join(', ') }] : [],
+    observations: [
+      ...(unseen.length > 0 ? [{ label: 'Not checked for old keys', value: unseen.join(', ') }] : []),
+      ...unreadKeyFacts(unmanaged.unread),
+    ],
     risks,
     // Keys can be removed only while their account is there.
     steps: [...strayRemoval.steps, ...revocations.flatMap(({ steps }) => steps), ...dequeueSteps],
@@ -160,7 +164,7 @@ async function keysInCloudInitLines(strays: readonly StrayKeys[], { reader }: Pl
 function refuseWithoutAccess(
   name: string,
   vmid: number | undefined,
-  { left, unseen }: UnmanagedKeys,
+  { left, unseen, unread }: UnmanagedKeys,
   { reader, root }: PlanContext,
   what: string,
 ): never {
@@ -169,6 +173,12 @@ function refuseWithoutAccess(
       what,
       why: `The bot removes only its own keys, and found only ${left.join('; ')}`,
       next: `remove it by hand; or ${root}ssh import, then ask again`,
+    });
+  if (unread.length > 0)
+    fail('unavailable', {
+      what,
+      why: `${name} has no access in the bot's records. The search for other keys could not read ${unread.join(', or ')}`,
+      next: 'ask again later',
     });
   const unchecked = unseen.find(({ hadAccess }) => hadAccess || vmid !== undefined);
   if (unchecked) {

@@ -177,3 +177,15 @@ test('a failover while the bot is down is found after its start, and reported on
   expect(await does('ct recover 104 seen:"power is off in the panel"')).toContain('can come BACK: oscar');
   expect(await reported(104)).toContain('WITHOUT a grant: oscar');
 });
+
+test('a revoke goes on while GitHub is down, and says that it could not look for other keys', async () => {
+  await does('ssh grant person:alice vmid:117 jump:no');
+  world.github.down.add('api').add('web');
+  passes(3600);
+  expect(await does('ssh revoke person:alice vmid:117')).toContain('the keys of alice-hub on GitHub');
+  await world.alice.reads('NOT checked everywhere: alice', 'Could NOT be read: the keys of alice-hub on GitHub');
+  expect(keysOf(117, 'alice-hub')).toBe('');
+  await world.alice.says('ssh revoke person:alice vmid:117');
+  await world.alice.reads('The search for other keys could not read the keys of alice-hub on GitHub');
+  world.github.down.clear();
+});

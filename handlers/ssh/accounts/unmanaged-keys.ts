@@ -1,10 +1,9 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import { Failed } from '../../../src/core/failure.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/kept-records.ts';
 import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { attempt } from '../../cluster/reading/attempt.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { findGrantOfKey, type GrantPeriod, isKeyOfGrant, readGrantHistory } from '../grants/history.ts';
 import { readGuestAccounts, withoutForbiddenVms } from './guest-accounts.ts';
 
@@ -18,7 +17,11 @@ export interface UnmanagedKeys {
   readonly left: readonly string[];
   readonly strays: readonly StrayKeys[];
   readonly unseen: readonly UnseenGuest[];
+  /** What the search needed and could not read: a cluster's list of guests, or the person's keys on GitHub. */
+  readonly unread: readonly string[];
 }
+
+export const NO_UNMANAGED_KEYS: UnmanagedKeys = { left: [], strays: [], unseen: [], unread: [] };
 
 /** The person's lines in one account that have the bot's marker, and no grant. */
 export interface StrayKeys {
@@ -54,7 +57,7 @@ interface Search {
 /** So many guests of one node are checked at a time. */
 const AT_ONCE = 3;
 
-/** Searches one guest, or all of the cluster. */
+/** Searches one guest, or all of the cluster. It does not fail, since the recorded grants must still be revoked. */
 export async function findUnmanagedKeys(
   { person, login, vmid }: { readonly person: string; readonly login?: string; readonly vmid?: number },
   cluster: Cluster,
@@ -65,13 +68,13 @@ export async function findUnmanagedKeys(
     (grant) => grant.cluster === cluster.name,
   );
   const everGranted = history.map(({ grant }) => grant).filter((grant) => grant.person === person);
-  const fingerprints = new Set([
-    ...everGranted.flatMap((grant) => grant.fingerprints),
-    ...(await fetchFingerprints(login, github)),
-  ]);
-  if (fingerprints.size === 0 && vmid === undefined) return { left: [], strays: [], unseen: [] };
+  const onGitHub = await fetchFingerprints(login, github);
+  const unread = onGitHub.isFresh ? [] : [`the keys of ${login} on GitHub`];
+  const fingerprints = new Set([...everGranted.flatMap((grant) => grant.fingerprints), ...onGitHub.fingerprints]);
+  if (fingerprints.size === 0 && vmid === undefined) return { ...NO_UNMANAGED_KEYS, unread };
 
-  const guests = await listGuests(cluster, vmid);
+  const guests = answerOf(await attempt(() => listGuests(cluster, vmid)));
+  if (!guests) return { ...NO_UNMANAGED_KEYS, unread: [...unread, `the guests of ${cluster.name}`] };
   const found = new Map<Guest, UnmanagedKeys>();
   await forEachByNode(guests, async (guest) => {
     const search = () => searchGuest(guest, cluster, { person, fingerprints, recorded, history });
@@ -83,7 +86,7 @@ export async function findUnmanagedKeys(
     const hadAccess = (mayBeCopy || everGranted.some(isTheirsThere)) && !recorded.some(isTheirsThere);
     found.set(
       guest,
-      'value' in result ? result.value : { left: [], strays: [], unseen: [{ guest, why: result.failed, hadAccess }] },
+      'value' in result ? result.value : { ...NO_UNMANAGED_KEYS, unseen: [{ guest, why: result.failed, hadAccess }] },
     );
   });
   const inOrder = guests.toSorted((a, b) => a.vmid - b.vmid).flatMap((guest) => found.get(guest) ?? []);
@@ -91,6 +94,7 @@ export async function findUnmanagedKeys(
     left: inOrder.flatMap(({ left }) => left),
     strays: inOrder.flatMap(({ strays }) => strays),
     unseen: inOrder.flatMap(({ unseen }) => unseen),
+    unread,
   };
 }
 
@@ -117,7 +121,7 @@ async function searchGuest(guest: Guest, { name, nodes, reader }: Cluster, searc
     const usersOfOldProgram = (await nodes.accessSupport(guest.node)) === 'old' ? users : undefined;
     strays.push({ cluster: name, guest, mac, user, markers, ownsAccount, usersOfOldProgram });
   }
-  return { left, strays, unseen: [] };
+  return { ...NO_UNMANAGED_KEYS, left, strays };
 }
 
 /** A marked line that the records never had, as after a lost store, can also be asked for by the name of its account. */
@@ -144,29 +148,20 @@ async function forEachByNode(guests: readonly Guest[], check: (guest: Guest) => 
 export const isRemovableKey = ({ home }: CtUser, { ours, marker, file }: CtKey): boolean =>
   ours && Boolean(marker) && file === `${home}/.ssh/authorized_keys`;
 
-/** When the guests cannot be listed, the grants must still be revoked, so this does not fail. */
 async function listGuests({ reader, nodes }: Cluster, vmid: number | undefined): Promise<readonly Guest[]> {
-  try {
-    const guests = await reader.guests();
-    if (vmid !== undefined) return guests.filter((guest) => guest.vmid === vmid);
-    return await withoutForbiddenVms(
-      guests.filter(({ node }) => nodes.has(node)),
-      nodes,
-    );
-  } catch (error) {
-    if (!(error instanceof Failed)) throw error;
-    return [];
-  }
+  const guests = await reader.guests();
+  if (vmid !== undefined) return guests.filter((guest) => guest.vmid === vmid);
+  return withoutForbiddenVms(
+    guests.filter(({ node }) => nodes.has(node)),
+    nodes,
+  );
 }
 
 /** Keys that are too weak to be granted count too, since somebody may have added them by hand. */
-async function fetchFingerprints(login: string | undefined, github: PlanContext['github']): Promise<readonly string[]> {
-  if (login === undefined) return [];
-  try {
-    const { keys, refused } = await github.keys(login, { mayBeEmpty: true });
-    return [...keys, ...refused].flatMap(({ fingerprint }) => fingerprint ?? []);
-  } catch (error) {
-    if (!(error instanceof Failed)) throw error;
-    return [];
-  }
+async function fetchFingerprints(login: string | undefined, github: PlanContext['github']) {
+  if (login === undefined) return { fingerprints: [], isFresh: true };
+  const found = answerOf(await attempt(() => github.keys(login, { mayBeEmpty: true })));
+  if (!found) return { fingerprints: [], isFresh: false };
+  const fingerprints = [...found.keys, ...found.refused].flatMap(({ fingerprint }) => fingerprint ?? []);
+  return { fingerprints, isFresh: found.stale === undefined };
 }

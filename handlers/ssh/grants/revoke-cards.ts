@@ -1,9 +1,9 @@
-import type { Card } from '../../../src/core/card.ts';
+import type { Card, Fact } from '../../../src/core/card.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { resultCard } from '../../cards/change-cards.ts';
-import type { UnseenGuest } from '../accounts/unmanaged-keys.ts';
+import type { UnmanagedKeys } from '../accounts/unmanaged-keys.ts';
 
 /** The result of `ssh revoke` and `person remove` is green only if nothing is left, waits or could not be checked. */
 
@@ -16,27 +16,40 @@ export type RevokeIntent = {
   readonly left: readonly string[];
   /** The guests that may have old keys of theirs, and could not be read. */
   readonly unchecked?: readonly string[];
+  /** What the search for unrecorded keys needed, and could not read. */
+  readonly unread?: readonly string[];
 };
 
 /** An empty list is left out, so that a request of an earlier version keeps its approvals. */
-export function uncheckedField(unseen: readonly UnseenGuest[]): Pick<RevokeIntent, 'unchecked'> {
+export function uncheckedFields({
+  unseen,
+  unread,
+}: Pick<UnmanagedKeys, 'unseen' | 'unread'>): Pick<RevokeIntent, 'unchecked' | 'unread'> {
   const unchecked = unseen.filter(({ hadAccess }) => hadAccess).map(({ guest }) => guestLabel(guest));
-  return unchecked.length > 0 ? { unchecked } : {};
+  return { ...(unchecked.length > 0 && { unchecked }), ...(unread.length > 0 && { unread }) };
 }
+
+export const unreadKeyFacts = (unread: readonly string[]): readonly Fact[] =>
+  unread.length > 0 ? [{ label: 'Could not be read', value: unread.join(', ') }] : [];
 
 type Titles = Readonly<Record<'left' | 'unchecked' | 'deferred' | 'whole', string>>;
 
 export function revocationResult({ intent, risks }: Plan<RevokeIntent>, run: RunRecord, titles: Titles): Card {
-  const { name, ends, left, unchecked } = intent;
+  const { name, ends, left, unchecked, unread } = intent;
   const lines = [...ends, ...left];
   if (unchecked)
     lines.push(
       `NOT checked: ${unchecked.join(', ')}. A rollback, restore or clone may have brought old keys there.`,
       'Next: ask again once each of these runs and answers.',
     );
+  if (unread)
+    lines.push(
+      `Could NOT be read: ${unread.join(', ')}. Keys that are not in the bot's records may be left.`,
+      'Next: ask again later.',
+    );
   const warning = (title: string): Card => ({ ...resultCard(`${title}: ${name}`, run, lines), tone: 'warning' });
   if (left.length > 0) return warning(titles.left);
-  if (unchecked) return warning(titles.unchecked);
+  if (unchecked || unread) return warning(titles.unchecked);
   if (risks.some(({ code }) => code === 'stopped')) return warning(titles.deferred);
   return resultCard(`${titles.whole}: ${name}`, run, lines);
 }
