@@ -9,6 +9,7 @@ import type {
   RunningBackup,
   ServerPruneJob,
 } from './backups.ts';
+import type { CallResult } from './call-result.ts';
 import type { CephSummary } from './ceph.ts';
 import type { BackupSource, Effect } from './effects.ts';
 import type { GuestLookup } from './guest-lookup.ts';
@@ -26,6 +27,7 @@ import type { NodeTasks, TaskFilter, TaskWithLog } from './tasks.ts';
 import type { OpenVmBackup } from './vm-backups.ts';
 
 export type { Backup, BackupArchiveSummary, BackupFile, BackupJob, BackupStorage, RunningBackup } from './backups.ts';
+export type { CallResult } from './call-result.ts';
 export type {
   Guest,
   GuestDetail,
@@ -263,20 +265,6 @@ export interface ClusterWriter {
   /** Follows a task to its end. If nodes stay unreachable for two minutes, it throws Failed with `sent: 'unknown'`. */
   followTask(upid: string, onLog?: (line: string) => void): Promise<TaskResult>;
   probe(probe: Probe, trace: StepTrace): Promise<ProbeAnswer>;
-}
-
-/** What a call that changes something has answered. */
-export interface CallResult {
-  /** The id of the task that the call started, if it started one. */
-  readonly upid?: string;
-  /** One line that tells people what the call did. */
-  readonly says?: string;
-  /** Lines to post in the thread, such as the output of a script. */
-  readonly log?: readonly string[];
-  /** Small facts for the result card, such as the name that a file got. They are stored with the step. */
-  readonly result?: Json;
-  /** The wanted state existed already. Nothing was changed, so there is nothing to undo. */
-  readonly already?: boolean;
 }
 
 export interface TaskResult {

@@ -1,4 +1,4 @@
-import type { FilePath } from './effects.ts';
+import type { FilePath } from './archive-source.ts';
 import type { VmMount } from './vm-backups.ts';
 
 /** What the node program answers about files and folders in containers and their snapshots. */

@@ -1,6 +1,5 @@
 import type { NodeCall, RecordWrite } from './effects.ts';
 import type { GuestType } from './guests.ts';
-import type { Json } from './json.ts';
 import type { PlaceholderValues } from './placeholders.ts';
 
 /**
@@ -326,36 +325,4 @@ export interface StepTrace extends PlaceholderValues {
   readonly upid?: string;
 }
 
-export interface ProbeAnswer {
-  /**
-   * What the probe found.
-   * - `done`: the state is reached, and this run did it.
-   * - `already`: the state is reached, but not by this run, or not provably.
-   * - `absent`: the state is not reached.
-   * - `running`: the bot's task (`upid`) still works on it.
-   * - `partial`: this run has done half of it.
-   * - `unknown`: it cannot be known now.
-   */
-  readonly state: 'done' | 'already' | 'absent' | 'running' | 'partial' | 'unknown';
-  /** One short line that tells people what was checked and seen. */
-  readonly evidence: string;
-  /** What a person should do about what is left half done. It may name a command as `{root}ct list`. */
-  readonly next?: string;
-  readonly upid?: string;
-  /** The half that is done is a guest with the lock of a task that has ended. */
-  readonly locked?: boolean;
-  /** The call changes nothing when it is repeated, so sending it again confirms or completes it. */
-  readonly again?: boolean;
-  /** Small facts for the result card. They are stored with the step. */
-  readonly result?: Json;
-  /** What the call has printed, where the node has kept that. */
-  readonly log?: readonly string[];
-  /** The state is not reached yet, but Proxmox still works on it: HA has the order, or the sync runs. */
-  readonly underWay?: boolean;
-  /** The state is absent, the call has had its time, and it is proved that nothing works on it. */
-  readonly neverBegan?: boolean;
-  /** The state is reached, but not quite as people expect. This text goes on the result card. */
-  readonly warning?: string;
-  /** Proxmox accepted the order and has given up. This is how its own attempt ended. */
-  readonly gaveUp?: string;
-}
+export type { ProbeAnswer } from './call-result.ts';

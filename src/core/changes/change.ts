@@ -1,4 +1,4 @@
-import type { ArchiveSource, FilePath } from '../effects.ts';
+import type { ArchiveSource, FilePath } from '../archive-source.ts';
 import type { GuestType } from '../guests.ts';
 import type { HaRule } from '../ha.ts';
 import type { ChangeEffects } from './change-effects.ts';
