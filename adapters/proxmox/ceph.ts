@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import type { CephSummary } from '../../src/core/ceph.ts';
+import type { CephDaemonCounts, CephSummary } from '../../src/core/ceph.ts';
 import type { CephPoolsAnswer, CephStatusAnswer } from './schema.ts';
 
 /** A placement group that is clean and active has all its copies, also while it is scrubbed. */
@@ -7,10 +7,14 @@ const isWhole = (state: string): boolean => /(?:^|\+)active(?:\+|$)/.test(state)
 
 /** `crushMap` is the map as text. Where it names no rule for a pool, that pool counts as not spread. */
 export function cephFrom(
-  { health, monmap, pgmap, quorum_names: agreeing = [] }: z.output<typeof CephStatusAnswer>,
+  status: z.output<typeof CephStatusAnswer>,
   pools: z.output<typeof CephPoolsAnswer>,
   crushMap: string,
 ): CephSummary {
+  const { health, monmap, pgmap, quorum_names: agreeing = [] } = status;
+  const errors = Object.entries(health?.checks ?? {}).filter(
+    ([, { severity, muted }]) => severity === 'HEALTH_ERR' && !muted,
+  );
   const wholeStates = (pgmap.pgs_by_state ?? []).filter(({ state_name }) => isWhole(state_name));
   const wholeGroups = wholeStates.reduce((total, { count }) => total + count, 0);
   const hostsWithDisks = crushBlocks(crushMap, 'host').filter(([, body]) => /^\s*item osd\./m.test(body));
@@ -19,6 +23,9 @@ export function cephFrom(
     whole: wholeGroups >= (pgmap.num_pgs ?? 0),
     agreeing,
     disksDown: countDisksDown(health),
+    health: health?.status ?? 'UNKNOWN',
+    errors: errors.map(([name]) => name).toSorted(),
+    up: countDaemonsUp(status),
     monitors: monmap?.num_mons || monmap?.mons?.length || 0,
     disksOn: hostsWithDisks.map(([name]) => name),
     pools: pools.map(({ pool_name: name, size = 0, min_size: needed = size, crush_rule_name: rule = '' }) => ({
@@ -27,6 +34,17 @@ export function cephFrom(
       needed,
       spread: isSpread(rules.get(rule) ?? ''),
     })),
+  };
+}
+
+/** A metadata server keeps its rank while it replays its journal, and as `up:active(laggy or crashed)`. */
+function countDaemonsUp({ osdmap, quorum_names, mgrmap, fsmap }: z.output<typeof CephStatusAnswer>): CephDaemonCounts {
+  const serving = fsmap?.by_rank.filter(({ status }) => /^up:(active|standby-replay)$/.test(status)) ?? [];
+  return {
+    osd: osdmap?.num_up_osds,
+    mon: quorum_names?.length,
+    mgr: mgrmap && Number(mgrmap.available) + (mgrmap.num_standbys ?? mgrmap.standbys?.length ?? 0),
+    mds: fsmap && serving.length + fsmap['up:standby'],
   };
 }
 

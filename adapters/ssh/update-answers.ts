@@ -3,6 +3,7 @@ import { cephUpgradeObstacles } from '../../src/core/ceph-upgrade.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import {
   type MajorUpgradeCheck,
+  type NextBoot,
   type NodeUpdateReader,
   type NodeUpdates,
   UPDATE_OBSTACLES,
@@ -69,6 +70,12 @@ const updateStatusSchema: z.ZodType<UpdateStatus> = z.object({
   ...boot,
 });
 
+const nextBootSchema: z.ZodType<NextBoot> = z.object({
+  kernel: name.nullable(),
+  missingModules: list(z.object({ name, lacksHeaders: z.boolean() })),
+  warnings: list(z.object({ code: said, says: said })),
+});
+
 const majorUpgradeCheckSchema: z.ZodType<MajorUpgradeCheck> = z.object({
   checker: name.nullable(),
   failures: list(said),
@@ -96,6 +103,10 @@ export function nodeUpdateReader(read: Read, versions: Pick<ProgramVersions, 'is
     updates: (node) => ask(node, 'update.list', {}, nodeUpdatesSchema).then(withCephObstacle),
     refreshUpdates: (node) => ask(node, 'update.refresh', {}, nodeUpdatesSchema, SLOW_READ).then(withCephObstacle),
     updateStatus: (node, run) => ask(node, 'update.status', { run }, updateStatusSchema),
+    async nextBoot(node, upgraded) {
+      if (!(await versions.isAtLeast(node, '1.9'))) return null;
+      return ask(node, 'update.list', { boot: true, upgraded }, nextBootSchema);
+    },
     async checkMajorUpgrade(node) {
       if (!(await versions.isAtLeast(node, '1.8'))) refuseHarmfulCheck(node);
       return ask(node, 'update.check', {}, majorUpgradeCheckSchema, SLOW_READ);

@@ -53,3 +53,9 @@ export function guestsNotMovedBack(result: unknown): readonly unknown[] {
   if (result === null || typeof result !== 'object' || !('stayed' in result)) return [];
   return Array.isArray(result.stayed) ? result.stayed : [];
 }
+
+/** Lists the guests that the node was to start by itself, and that did not run when the wait for them ended. */
+export function guestsNotStartedByBoot(result: unknown): readonly unknown[] {
+  if (result === null || typeof result !== 'object' || !('notStarted' in result)) return [];
+  return Array.isArray(result.notStarted) ? result.notStarted : [];
+}

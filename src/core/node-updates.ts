@@ -107,6 +107,16 @@ export interface KernelState {
   readonly pinned: string | null;
 }
 
+/** What speaks against the next boot of a node. */
+export interface NextBoot {
+  /** It is null if no kernel was found. */
+  readonly kernel: string | null;
+  /** The modules of DKMS that this kernel will not have. */
+  readonly missingModules: readonly { readonly name: string; readonly lacksHeaders: boolean }[];
+  /** These are about the boot loader. The code is the same before and after an installation, but the words are not. */
+  readonly warnings: readonly { readonly code: string; readonly says: string }[];
+}
+
 /** What became of one `update.install`. */
 export interface UpdateStatus {
   /** `absent`: it never began. `failed` also stands for an installation that a reboot or a kill has cut off. */
@@ -156,6 +166,8 @@ export interface NodeUpdateReader {
   refreshUpdates(node: string): Promise<NodeUpdates>;
   /** What became of the installation of that run. It is quick, so it also serves to read the boot id. */
   updateStatus(node: string, run: string): Promise<UpdateStatus>;
+  /** With `upgraded`, it foresees the state after the waiting upgrade. It is null for a program before 1.9.0. */
+  nextBoot(node: string, upgraded: boolean): Promise<NextBoot | null>;
   /** Runs Proxmox's checker, for four minutes at most. */
   checkMajorUpgrade(node: string): Promise<MajorUpgradeCheck>;
 }

@@ -1,3 +1,4 @@
+import type { CephDaemonCounts } from './ceph.ts';
 import type { NodeCall, RecordWrite } from './effects.ts';
 import type { GuestType } from './guests.ts';
 import type { PlaceholderValues } from './placeholders.ts';
@@ -203,12 +204,15 @@ export type Probe =
       /** People have approved that the cluster has no quorum without the node. */
       readonly losesQuorum?: true;
     }
-  /** The node has these interfaces up and these storages active, as before its reboot. */
+  /** The node has rebooted, and all that is named here is up again. */
   | {
       readonly kind: 'node-back';
       readonly node: string;
-      readonly interfaces: readonly string[];
-      readonly storages: readonly string[];
+      readonly interfaces?: readonly string[];
+      readonly storages?: readonly string[];
+      readonly cephDaemons?: CephDaemonCounts;
+      /** It runs this kernel. Where that is not required, another one is only warned of. */
+      readonly kernel?: { readonly release: string; readonly isRequired: boolean };
     }
   /** There is quorum, these nodes are online, HA and Ceph are at rest, and none of these replication jobs fails. */
   | {
@@ -217,6 +221,8 @@ export type Probe =
       readonly jobs: readonly string[];
       /** The cluster had Ceph when the plan was made. */
       readonly hasCeph?: true;
+      /** So many were up then. */
+      readonly cephDaemons?: CephDaemonCounts;
     }
   /** The complete file exists. One that is still being downloaded has another name. */
   | { readonly kind: 'template-there'; readonly node: string; readonly volid: string }

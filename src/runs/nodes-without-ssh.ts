@@ -37,6 +37,7 @@ export function nodesWithoutSsh(cluster: string): NodeReader {
     undoChecksFolders: refusing('restoring files'),
     updates: refusing('updates'),
     refreshUpdates: refusing('updates'),
+    nextBoot: refusing('updates'),
     updateStatus: refusing('updates'),
     checkMajorUpgrade: refusing('updates'),
     openVersion: refusing('restoring files'),

@@ -40,7 +40,7 @@ export async function probeNodePower(
   const judged = await judgePower(found, freshReader(client, clock), probe, trace);
   const also = goes && (await unlessUnreachable(countUnplannedShutdowns(client, node, goes, trace)));
   if (!also) return judged;
-  return { ...judged, result: { also } };
+  return { ...judged, result: Object.assign({ also }, judged.result) };
 }
 
 async function judgePower(
@@ -57,7 +57,8 @@ async function judgePower(
   const missing = (await reader.guests()).filter(({ vmid, status }) => starts.includes(vmid) && status !== 'running');
   if (missing.length > 0 && uptime < AUTOSTART_WAIT)
     return probeAnswer('absent', `${name} is back, and starts ${joinVmidsAndNames(missing)}`);
-  return probeAnswer('done', `${name} is back`);
+  const back = probeAnswer('done', `${name} is back`);
+  return missing.length > 0 ? { ...back, result: { notStarted: missing.map(({ vmid }) => vmid) } } : back;
 }
 
 /** HA begins a move within two of its rounds of 10 s. A guest that it has not touched by then stays where it is. */

@@ -1,3 +1,4 @@
+import { describeMissingCephDaemons } from '../../../src/core/ceph.ts';
 import type { Clock } from '../../../src/core/clock.ts';
 import type { ClusterReader, ProbeAnswer } from '../../../src/core/cluster.ts';
 import { reasonsClusterIsUnsettled } from '../../../src/core/pve/cluster-settled.ts';
@@ -10,14 +11,13 @@ import { probeAnswer } from './lookups.ts';
 export async function probeClusterSettled(
   client: ReadOnlyClient,
   clock: Clock,
-  { nodes, jobs, hasCeph }: ProbeOfKind<'cluster-settled'>,
+  { nodes, jobs, hasCeph, cephDaemons = {} }: ProbeOfKind<'cluster-settled'>,
 ): Promise<ProbeAnswer> {
   const reader = new ProxmoxReader(client, clock, new Map());
   const reasons = await reasonsClusterIsUnsettled(nodes, reader);
   if (reasons.length > 0) return probeAnswer('absent', reasons.join('; '));
-  // After a reboot another node may answer the bot, and one without Ceph's programs says that there is no Ceph.
-  if (hasCeph && !(await reader.ceph()))
-    return probeAnswer('absent', 'The state of Ceph is UNKNOWN: the node that answers Bascule has no Ceph');
+  const ofCeph = hasCeph ? describeMissingCephDaemons(cephDaemons, await reader.ceph()) : [];
+  if (ofCeph.length > 0) return probeAnswer('absent', ofCeph.join('; '));
   const failing = await failingJobs(jobs, reader);
   if (failing.length > 0) return probeAnswer('absent', `Replication fails: ${failing.join(', ')}`);
   return probeAnswer('done', 'quorum, HA, replication and Ceph are OK');
@@ -38,13 +38,25 @@ async function failingJobs(ids: readonly string[], reader: ClusterReader): Promi
 export async function probeNodeBack(
   client: ReadOnlyClient,
   clock: Clock,
-  { node, interfaces, storages }: ProbeOfKind<'node-back'>,
+  { node, interfaces = [], storages = [], cephDaemons, kernel }: ProbeOfKind<'node-back'>,
 ): Promise<ProbeAnswer> {
   const reader = new ProxmoxReader(client, clock, new Map());
-  const [interfacesNow, storagesNow] = await Promise.all([reader.nodeInterfaces(node), reader.storages(node)]);
+  const [interfacesNow, storagesNow] = await Promise.all([
+    interfaces.length > 0 ? reader.nodeInterfaces(node) : [],
+    storages.length > 0 ? reader.storages(node) : [],
+  ]);
   const down = interfaces.filter((wanted) => !interfacesNow.some(({ name, active }) => name === wanted && active));
   const away = storages.filter((wanted) => !storagesNow.some(({ id, active }) => id === wanted && active));
   const missing = [...down.map((name) => `network ${name}`), ...away.map((id) => `storage ${id}`)];
   if (missing.length > 0) return probeAnswer('absent', `${node} is up, but WITHOUT ${missing.join(', ')}`);
-  return probeAnswer('done', `${node} has its network and its storages`);
+  const ofCeph = cephDaemons ? describeMissingCephDaemons(cephDaemons, await reader.ceph()) : [];
+  if (ofCeph.length > 0) return probeAnswer('absent', ofCeph.join('; '));
+  const back = probeAnswer('done', `all is up again on ${node}`);
+  if (!kernel) return back;
+  const { kernel: running } = await reader.node(node);
+  if (running === undefined) return probeAnswer('absent', `${node} does not say which kernel it runs`);
+  // Without `current-kernel`, Proxmox names the release among other words.
+  if (running.split(' ').includes(kernel.release)) return back;
+  const evidence = `${node} runs kernel ${running}, NOT the planned ${kernel.release}`;
+  return kernel.isRequired ? { ...probeAnswer('absent', evidence), gaveUp: evidence } : { ...back, warning: evidence };
 }

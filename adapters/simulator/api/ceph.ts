@@ -51,7 +51,10 @@ function cephHealth(call: RouteCall, quorum: readonly string[], degraded: number
 
 function cephStatus(call: RouteCall): object {
   const osds = osdsOf(call);
-  const quorum = monitorsSeen(call.world, call.node.name);
+  const lost = (kind: string) => Number(cephOf(call.world).lostDaemon === kind);
+  const hostsWith = (kind: string) => monitorsSeen(call.world, call.node.name).slice(lost(kind));
+  const quorum = hostsWith('mon');
+  const [manager, ...standbys] = hostsWith('mgr');
   const down = osds.filter(({ state }) => state === 'down').length;
   const degraded = Math.min(PLACEMENT_GROUPS, (down * PLACEMENT_GROUPS) / 2);
   const nameRow = (name: string) => ({ name });
@@ -73,8 +76,13 @@ function cephStatus(call: RouteCall): object {
     health: cephHealth(call, quorum, degraded),
     quorum_names: quorum,
     monmap: { mons: cephOf(call.world).hosts.map(nameRow) },
-    mgrmap: { available: true, active_name: quorum[0], standbys: quorum.slice(1).map(nameRow) },
-    osdmap: { num_osds: osds.length, num_up_osds: osds.length - down, num_in_osds: osds.length },
+    mgrmap: { available: true, active_name: manager, standbys: standbys.map(nameRow) },
+    fsmap: { by_rank: [{ status: 'up:active' }], 'up:standby': hostsWith('mds').length - 1 },
+    osdmap: {
+      num_osds: osds.length,
+      num_up_osds: osds.length - down - lost('osd'),
+      num_in_osds: osds.length - lost('osd'),
+    },
     pgmap,
   };
 }

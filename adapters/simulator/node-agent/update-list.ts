@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { cephUpgradeObstacles, changesMajorVersion } from '../../../src/core/ceph-upgrade.ts';
 import type {
   MajorUpgradeCheck,
+  NextBoot,
   NodeUpdates,
   RepositoryState,
   UpdateObstacle,
@@ -17,6 +18,7 @@ import {
 } from '../systems/packages.ts';
 import { compareBytes } from './answer.ts';
 import { type AgentState, type AgentVerbs, defineVerb } from './call.ts';
+import * as field from './fields.ts';
 
 /** update.list, update.refresh and update.check tell what waits on the node. */
 
@@ -167,6 +169,20 @@ export function listNodeUpdates(agent: AgentState): NodeUpdates {
   };
 }
 
+function nextBoot(agent: AgentState, upgraded: boolean): NextBoot {
+  const { missingModule, loaderWarning, installations, kernels } = packagesOf(agent.world, agent.node);
+  const { boots, bootsAfter } = listNodeUpdates(agent).kernel;
+  const kernel = upgraded ? bootsAfter : boots;
+  const lacksHeaders = missingModule?.because === 'no-headers';
+  // That a build fails shows only once the kernel is installed.
+  const isMissing = missingModule && kernel !== kernels[0] && (lacksHeaders || kernel === boots);
+  return {
+    kernel,
+    missingModules: isMissing ? [{ name: missingModule.name, lacksHeaders }] : [],
+    warnings: loaderWarning && installations.size > 0 ? [{ code: loaderWarning, says: loaderWarning }] : [],
+  };
+}
+
 function proxmoxRepository({ repositoryFault }: SimulatedPackages, suite: string): RepositoryState {
   if (repositoryFault === 'subscription')
     return {
@@ -216,7 +232,11 @@ function checkMajorUpgrade({ world, node }: AgentState): MajorUpgradeCheck {
 }
 
 export const updateListVerbs: AgentVerbs = {
-  'update.list': defineVerb({ needs: {}, may: {}, run: (_, { agent }) => listNodeUpdates(agent) }),
+  'update.list': defineVerb({
+    needs: {},
+    may: { boot: field.aFlag, upgraded: field.aFlag },
+    run: ({ boot, upgraded }, { agent }) => (boot ? nextBoot(agent, upgraded ?? false) : listNodeUpdates(agent)),
+  }),
   'update.refresh': defineVerb({ needs: {}, may: {}, run: (_, { agent }) => refresh(agent) }),
   'update.check': defineVerb({ needs: {}, may: {}, run: (_, { agent }) => checkMajorUpgrade(agent) }),
 };

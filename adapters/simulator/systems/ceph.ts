@@ -1,7 +1,7 @@
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
 import type { World } from '../cluster/world.ts';
 
-/** A Ceph on the first three nodes: each has a monitor, a manager and two disks, and holds one copy of all data. */
+/** A Ceph on the first three nodes: each has a monitor, a manager, a metadata server, two disks and a copy of all data. */
 
 export type CephDiskState = 'ok' | 'full' | 'down';
 
@@ -11,6 +11,8 @@ interface Ceph {
   /** The state of its last disk. */
   disk: CephDiskState;
   readonly flags: Set<string>;
+  /** One daemon of this kind has not come back. An OSD is out by now, so all placement groups are clean. */
+  lostDaemon?: 'osd' | 'mon' | 'mgr' | 'mds';
 }
 
 export const cephOf = cachePerObject<World, Ceph>(() => ({ hosts: [], disk: 'ok', flags: new Set() }));

@@ -45,7 +45,11 @@ export interface SimulatedPackages {
   /** The next installation fails: in the download, which changes nothing, or in dpkg, which leaves a package unfinished. */
   failsOnce?: 'download' | 'dpkg';
   /** What becomes of the node when it reboots. */
-  rebootFault?: 'stays-off' | 'no-network';
+  rebootFault?: 'stays-off' | 'no-network' | 'old-kernel';
+  /** A module of DKMS that the first kernel has, and why a later one does not get it. */
+  missingModule?: { name: string; because: 'no-headers' | 'build-fails' };
+  /** What the boot loader's hook prints during an installation. */
+  loaderWarning?: string;
   /** How long an installation takes. By default it takes as long as three tasks. */
   installMs?: number;
   /** What the checker for the next major version finds. */
@@ -100,7 +104,7 @@ export function packagesOf(world: World, node: string): SimulatedPackages {
 
 function noticeBoot(packages: SimulatedPackages, bootedAt: number): void {
   packages.bootedAt = bootedAt;
-  packages.runningKernel = kernelThatBoots(packages);
+  if (packages.rebootFault !== 'old-kernel') packages.runningKernel = kernelThatBoots(packages);
   packages.needrestart &&= { ...packages.needrestart, services: [] };
   for (const installation of packages.installations.values()) {
     if (installation.state !== 'running') continue;

@@ -1,3 +1,4 @@
+import { describeCephError } from '../ceph.ts';
 import type { ClusterReader } from '../cluster.ts';
 import { haIsMoving } from '../ha.ts';
 
@@ -20,6 +21,8 @@ export async function reasonsClusterIsUnsettled(
   const offline = nodes.filter((node) => !listed.some(({ name, online }) => name === node && online));
   const reasons = [...offline.map((node) => `${node} is unreachable`), ...(await reasonsOfHa(nodes, reader))];
   if (ceph && !ceph.whole) reasons.push('Not all placement groups of Ceph are active and clean');
+  if (ceph?.health === 'HEALTH_ERR') reasons.push(describeCephError(ceph));
+  if (ceph?.health === 'UNKNOWN') reasons.push('The health of Ceph is UNKNOWN');
   return reasons;
 }
 

@@ -55,6 +55,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     updates: missing('updates'),
     refreshUpdates: missing('refreshUpdates'),
     updateStatus: missing('updateStatus'),
+    nextBoot: async () => ({ kernel: null, missingModules: [], warnings: [] }),
     checkMajorUpgrade: missing('checkMajorUpgrade'),
     openVersion: missing('openVersion'),
     opensAnyStorage: missing('opensAnyStorage'),

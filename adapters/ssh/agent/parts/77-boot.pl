@@ -23,6 +23,14 @@ sub kernel_in_package {
 # The boot loaders pass over the copies that dpkg and people leave beside a kernel.
 sub installed_kernels { return map { /\Avmlinuz-(\d[\w.+~-]*)\z/x } grep { !/(?:[.](?:dpkg-\w+|old|sig)|~)\z/x } folder_names('/boot') }
 
+sub kernels_after {
+    my ($upgrade) = @_;
+    my %kernels = map { $_ => 1 } installed_kernels();
+    delete @kernels{ map { kernel_in_package($_->{name}) } @{ $upgrade->{remove} } };
+    $kernels{$_} = 1 for map { kernel_in_package($_->{name}) } @{ $upgrade->{install} };
+    return keys %kernels;
+}
+
 # A pin for the next boot wins over one for good.
 sub pinned_kernel { return first_line_of('/etc/kernel/next-boot-pin') // first_line_of('/etc/kernel/proxmox-boot-pin') }
 
@@ -86,6 +94,8 @@ sub free_bytes_at {
     return ok($said) && $said->{out} =~ /\A(\d+)[ ](\d+)$/x ? $1 * $2 : undef;
 }
 
+sub esp_uuids { return (file_text('/etc/kernel/proxmox-boot-uuids') // '') =~ /^([0-9A-Fa-f]{4}-[0-9A-Fa-f]{4})\s*$/mgx }
+
 # proxmox-boot-tool leaves its ESPs unmounted, and a mount of ours could make its own fail. So this reads the count of free
 # clusters that FAT32 keeps in its information sector.
 sub free_bytes_on_esp {
@@ -113,11 +123,10 @@ sub upgrade_space {
     my ($has_work, $new_kernels, $bytes) = @_;
     my $initrd = largest_in_boot('initrd.img', 80 * $MEBIBYTE);
     my $kernels = $new_kernels * ($initrd + largest_in_boot('vmlinuz', 15 * $MEBIBYTE));
-    my @esps = (file_text('/etc/kernel/proxmox-boot-uuids') // '') =~ /^([0-9A-Fa-f]{4}-[0-9A-Fa-f]{4})\s*$/mgx;
     return [
         { place => '/', free => free_bytes_at('/'), needed => $has_work ? 256 * $MEBIBYTE + $bytes : 0 },
         { place => '/boot', free => free_bytes_at('/boot'), needed => $has_work ? $initrd + $kernels : 0 },
-        map { { place => "ESP $_", free => scalar free_bytes_on_esp($_), needed => $kernels } } @esps,
+        map { { place => "ESP $_", free => scalar free_bytes_on_esp($_), needed => $kernels } } esp_uuids(),
     ];
 }
 

@@ -144,9 +144,9 @@ sub update_list {
     my ($download, $bytes) = @names ? upgrade_sizes() : (0, 0);
     my %kernels = map { $_ => 1 } installed_kernels();
     my $boots = kernel_that_boots(keys %kernels);
-    delete @kernels{ map { kernel_in_package($_->{name}) } @{ $upgrade->{remove} } };
-    my $new_kernels = grep { !$kernels{$_}++ } map { kernel_in_package($_) } @names;
-    my $boots_after = kernel_that_boots(keys %kernels);
+    my @kernels_after = kernels_after($upgrade);
+    my $new_kernels = grep { !$kernels{$_} } @kernels_after;
+    my $boots_after = kernel_that_boots(@kernels_after);
     my ($reboot_after, $reasons) = reboot_verdict($boots_after, packages_needing_reboot(@names));
     my $space = upgrade_space(scalar @names, $new_kernels, $bytes);
     my ($held, $unfinished) = dpkg_selections();
@@ -195,5 +195,5 @@ sub update_check {
     };
 }
 
-$VERB{'update.list'} = { args => {}, run => \&update_list };
+$VERB{'update.list'} = { args => { boot => [\&a_flag, 0], upgraded => [\&a_flag, 0] }, run => \&update_list_or_boot };
 $VERB{'update.check'} = { args => {}, run => \&update_check };
