@@ -7,6 +7,7 @@ import type { Plan, PlannedStep } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { mapWithLimit } from '../../src/core/slices.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
 import { describeConcurrency } from '../guest/migration/downtime.ts';
@@ -122,6 +123,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
   const lastForgetStep = forgetSteps.at(-1);
   if (lastForgetStep) steps.push(...forgetSteps.slice(0, -1), withWaitForHa(lastForgetStep, name, returningByHa));
   const lockedVmids = [...movedByBot, ...returningByHa].map(({ vmid }) => vmid).concat(lastDrain.down);
+  const movingSeconds = homeMoves.reduce((total, { expectedSeconds = 0 }) => total + expectedSeconds, 0);
   if (steps.length === 0)
     fail('conflict', { what, why: `${name} is not in maintenance, and nothing was moved away`, next: 'nothing to do' });
   return {
@@ -129,6 +131,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
     target: { kind: 'node', id: name, name, node: name },
     title: `Return node ${name}`,
     intent: { node: name, drain: lastDrain.run ?? null, steps: steps.map((step) => step.name), byHa },
+    expectedSeconds: movingSeconds + MINUTE * (1 + byHa.length),
     guards,
     observations: withoutRepeats([
       ...homeMoves.map(({ fact }) => fact),

@@ -4,7 +4,12 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { isGuestMigrating } from '../../../src/core/pve/remaining-guests.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
-import { migrationConcurrency, migrationTimeout, summarizeDowntime } from '../../guest/migration/downtime.ts';
+import {
+  estimateMovingSeconds,
+  migrationConcurrency,
+  migrationTimeout,
+  summarizeDowntime,
+} from '../../guest/migration/downtime.ts';
 import { canMigrateConnections } from '../../guest/migration/plan.ts';
 import { assumeNodeReturned, readMigrationFacts } from '../../guest/migration/read-facts.ts';
 import { migrationTargets } from '../../guest/migration/targets.ts';
@@ -18,7 +23,7 @@ export async function planMoveHome(
   home: string,
   { guests, up }: { readonly guests: readonly Guest[]; readonly up: ReadonlySet<string> },
   context: PlanContext,
-): Promise<{ readonly fact: Fact; readonly step?: PlannedStep }> {
+): Promise<{ readonly fact: Fact; readonly step?: PlannedStep; readonly expectedSeconds?: number }> {
   const guest = guests.find((candidate) => candidate.vmid === vmid);
   const isVisible = (await context.reader.guests()).some((candidate) => candidate.vmid === vmid);
   const withFact = (value: string): { readonly fact: Fact } => {
@@ -48,5 +53,9 @@ export async function planMoveHome(
   const step = migrateStep(detail, { target: home, running, managed, connections, seconds });
   const { fact } = withFact(`comes home from ${to}, ${summarizeDowntime(detail, place)}`);
   const beside = migrationConcurrency(detail, place, await context.everything.maxWorkers());
-  return { fact, step: { ...step, name: `move-${vmid}`, beside } };
+  return {
+    fact,
+    step: { ...step, name: `move-${vmid}`, beside },
+    expectedSeconds: estimateMovingSeconds([{ guest: detail, place }]),
+  };
 }

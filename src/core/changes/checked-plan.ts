@@ -5,6 +5,7 @@ import type { Guest } from '../guests.ts';
 import { completePlan, type Plan, type PlanBody, type PlanRisk, riskKey } from '../plan.ts';
 import { titleInSentence } from '../plan-title.ts';
 import { guestLabel } from '../pve/guest-label.ts';
+import { backupOverlapFacts } from './backup-overlap.ts';
 import { type ChangedGuest, isGuestChange, type PlanChange } from './change.ts';
 import {
   describeChangedGuest,
@@ -40,12 +41,13 @@ export async function makeCheckedPlan(
   const checkContext = await createCheckContext(context, { plan, changes, what }, guests);
   const findings = await (hasStages(plan) ? runChecksByStage : runChecks)(checks, checkContext);
 
-  const [localGuests, otherGuests] = await Promise.all([
+  const [localGuests, otherGuests, observations] = await Promise.all([
     changedGuestsInOwnCluster(plan, changes, findings, context),
     changedGuestsInOtherClusters(plan, allChanges, context),
+    backupOverlapFacts(plan, changes, context),
   ]);
   return {
-    ...withFindings(plan, findings),
+    ...withFindings(plan, [...findings, { observations }]),
     guests: [...(await markHiddenGuests(localGuests, context)), ...otherGuests],
   };
 }
