@@ -1,5 +1,5 @@
 import type { Card, Tone } from '../../src/core/card.ts';
-import { LONGEST_CARD_DETAILS, LONGEST_CARD_LINE } from '../../src/core/card-limits.ts';
+import { LONGEST_CARD_LINE } from '../../src/core/card-limits.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { titleInSentence } from '../../src/core/plan-title.ts';
 import type { RequestState } from '../../src/core/request.ts';
@@ -12,6 +12,9 @@ const part = defineOption<number>({
   example: 'part:2',
   read: (text) => (/^[1-9]\d{0,3}$/.test(text) ? { value: Number(text) } : { problem: 'part is a number from 1' }),
 });
+
+/** With more beside it, Discord would cut the first part. */
+const MAX_FINDINGS_LENGTH = 1200;
 
 const wrapWords = (line: string): readonly string[] => line.match(/\S.{0,199}(?=\s|$)|\S{200}/gu) ?? [];
 
@@ -33,7 +36,7 @@ export const approvalShow = defineCommand({
     const findings = [...risks, ...plan.observations.map(({ label, value }) => `${label}: ${value}`)];
     // Longer risks and facts would be cut beside the first part, so they go into the parts.
     const areFindingsLong =
-      findings.join().length > LONGEST_CARD_DETAILS || findings.some((line) => line.length > LONGEST_CARD_LINE);
+      findings.join().length > MAX_FINDINGS_LENGTH || findings.some((line) => line.length > LONGEST_CARD_LINE);
     const paragraphs = plan.steps.map(({ says, call }) => `${says}\n${describeEffect(call)}`);
     if (areFindingsLong)
       paragraphs.unshift(findings.flatMap((line) => wrapWords(line.replaceAll('{root}', root))).join('\n'));

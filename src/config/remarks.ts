@@ -1,5 +1,7 @@
 import { asText } from '../core/json.ts';
 import { formatMiB } from '../core/text/format.ts';
+import { linesWithLiteralSecrets } from '../core/text/script-secrets.ts';
+import { readScript } from './defaults.ts';
 import { hasLoneM } from './durations.ts';
 import { type WrittenValue, writtenValuesIn } from './outline.ts';
 import type { Config } from './schema.ts';
@@ -11,7 +13,7 @@ import { UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
  * Finds settings that are valid but probably not what was meant. Each line begins with the path of its setting. `start`
  * logs them, and `doctor` and `policy check` show them.
  */
-export function configRemarks(written: unknown, { clusters, pagers }: Config): readonly string[] {
+export function configRemarks(written: unknown, { clusters, pagers, scripts }: Config): readonly string[] {
   const remarks: string[] = [];
   for (const value of writtenValuesIn(written)) {
     for (const check of CHECKS) {
@@ -28,7 +30,23 @@ export function configRemarks(written: unknown, { clusters, pagers }: Config): r
     if (chat)
       remarks.push(`pagers.${name}: it gets the JSON of a webhook; write service: ${chat}, or service: webhook`);
   }
-  return remarks;
+  return [...remarks, ...literalSecretRemarks({ clusters, scripts })];
+}
+
+function literalSecretRemarks({ clusters, scripts }: Pick<Config, 'clusters' | 'scripts'>): readonly string[] {
+  const files = new Map(Object.entries(scripts).map(([name, { file }]) => [`scripts.${name}.file`, file]));
+  for (const [cluster, { house }] of Object.entries(clusters)) {
+    const add = (setting: string, file: string) => files.set(`clusters.${cluster}.house.${setting}`, file);
+    for (const [name, file] of Object.entries(house.scripts)) add(`scripts.${name}`, file);
+    if (house.proxy) add('proxy.template', house.proxy.template);
+    for (const [name, file] of Object.entries(house.proxy?.templates ?? {})) add(`proxy.templates.${name}`, file);
+  }
+  return [...files].flatMap(([setting, file]) => {
+    const lines = linesWithLiteralSecrets(readScript(file).text);
+    if (lines.length === 0) return [];
+    const where = `${lines.length > 1 ? 'lines' : 'line'} ${lines.join(', ')}`;
+    return `${setting}: ${file} seems to hold a secret in ${where}. Plans store this text and show it in chat: keep the secret in a file on the target`;
+  });
 }
 
 const CHECKS: readonly ((written: WrittenValue) => string | undefined)[] = [

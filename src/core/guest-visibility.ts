@@ -60,6 +60,8 @@ export function redactHiddenGuestsInJson<T>(value: T, visibility: GuestVisibilit
     return visible.map((entry) => redactHiddenGuestsInJson(entry, visibility)) as T;
   }
   if (typeof value !== 'object' || value === null) return value;
+  // A script is sent as it is, and is shown so: the number in `chmod 600` is no guest.
+  if ('verb' in value && 'asIs' in value && 'args' in value && !isAboutHidden(value.args, visibility)) return value;
   const entries = Object.entries(value).filter(([key]) => !visibility.hidden.has(Number(key)));
   return Object.fromEntries(entries.map(([key, inner]) => [key, redactHiddenGuestsInJson(inner, visibility)])) as T;
 }

@@ -59,8 +59,9 @@ export function planCard(request: RequestRecord, scene: RequestCardContext): Car
   const showsReason = preview.facts?.some(({ value }) => value === reason);
   if (reason !== '' && !showsReason) lines.push(`Reason: ${reason}`);
   const details = preview.details?.map((line) => mapCardTextWords(line, withRunId));
-  // A script is shown as it runs, and a `${run}` in it is its own.
-  const code = preview.code?.map((block) => (block.startsWith('#!') ? block : withRunId(block)));
+  // A script and its arguments are shown as they run, and a `{run}` in them is their own.
+  const showsScript = preview.code?.some((block) => block.startsWith('#!'));
+  const code = showsScript ? preview.code : preview.code?.map(withRunId);
   return { ...preview, lines, details, code };
 }
 

@@ -7,7 +7,7 @@ import { commands } from '../../handlers/index.ts';
 import { loadCommands } from '../../src/app.ts';
 import { commandRegistryFor } from '../../src/cli/setup/registry.ts';
 import { formFields } from '../../src/commands/form-fields.ts';
-import { parseConfig } from '../../src/config/read.ts';
+import { parseConfig, parseConfigWithRemarks } from '../../src/config/read.ts';
 import { readSiteScripts } from '../../src/config/site-scripts.ts';
 import { commandProblems } from '../support/oracles/discord-commands.ts';
 
@@ -110,4 +110,17 @@ test.each([
   expect(root?.options).toHaveLength(most + 2);
   expect(commandProblems(root as never)).toEqual([]);
   expect(() => withSome(most + 1)).toThrow(why);
+});
+
+test('a literal secret in a script gets a remark with its line, and without its value', () => {
+  writeFileSync(join(folder, 'secret.sh'), '#!/bin/sh\nTOKEN=$(cat /root/token)\nPGPASSWORD=hunter2 psql\n');
+  const cluster =
+    "{ urls: ['https://192.0.2.1:8006'], token: a@pve!b=c, house: { scripts: { base: secret.sh, plain: a.sh } } }";
+  const text = `clusters: { a: ${cluster} }\nscripts: { tidy: { summary: Tidy up, file: secret.sh, guests: all } }`;
+  const { remarks } = parseConfigWithRemarks(text, join(folder, 'bascule.yaml'), {});
+  expect(remarks).toEqual([
+    expect.stringMatching(/scripts.tidy.file: .* a secret in line 3\./),
+    expect.stringMatching(/house.scripts.base: .* a secret in line 3\./),
+  ]);
+  expect(remarks.join()).not.toContain('hunter2');
 });

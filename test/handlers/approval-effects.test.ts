@@ -38,13 +38,7 @@ test('a script is told whole, below its size and SHA-256, without its secrets', 
     '  | DB_PASSWORD=***secret-1***',
   ]);
   expect(lines.filter((line) => line === '  | echo é')).toHaveLength(200);
-  expect(lines.slice(-5)).toEqual([
-    `  | ${'x'.repeat(200)}`,
-    `  | ${'x'.repeat(200)}`,
-    `  | ${'x'.repeat(50)}`,
-    '  | ',
-    '  | exit 0',
-  ]);
+  expect(lines.slice(-3)).toEqual([`  | ${'x'.repeat(450)}`, '  | ', '  | exit 0']);
   const parts = splitIntoCardParts(text);
   expect(parts.length).toBeGreaterThan(1);
   expect(parts.join('\n')).toBe(text);
@@ -70,4 +64,11 @@ test('an entry of our own books is told field by field, or that it goes', () => 
     "save k in the bot's records (grants)\n  value=x",
   );
   expect(describeEffect({ shelf: 'grants', key: 'k', value: null })).toBe("remove k from the bot's records (grants)");
+});
+
+test('a line that a chat would cut goes on behind an arrow', () => {
+  const line = `${'x'.repeat(5000)}; reboot`;
+  const shown = splitIntoCardParts(line).join('\n');
+  expect(shown).not.toMatch(/.{1000}/);
+  expect(shown.replaceAll('\n↪', '')).toBe(line);
 });

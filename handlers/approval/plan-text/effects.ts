@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Effect, isApiCall, isNodeCall, type Json } from '../../../src/core/plan.ts';
-import { SecretMasker } from '../../../src/core/text/mask-secrets.ts';
+import { hideLiteralSecrets } from '../../../src/core/text/script-secrets.ts';
 import { visibleBlock } from '../../../src/core/text/untrusted.ts';
 
 /** The effects of a plan are shown whole, because they are what people approve. */
@@ -26,7 +26,7 @@ function argumentLines(values: { readonly [name: string]: Json }, indent: string
     if (Array.isArray(value) && value.length > 0)
       return [`${indent}${name}:`, ...value.flatMap((item: Json) => itemLines(item, `${indent}  `))];
     if (isRecord(value)) return [`${indent}${name}:`, ...argumentLines(value, `${indent}  `)];
-    if (typeof value === 'string' && (value.length > MAX_INLINE_LENGTH || value.startsWith('#!')))
+    if (typeof value === 'string' && (value.length > MAX_INLINE_LENGTH || name === 'script' || name === 'template'))
       return longTextLines(name, value, indent);
     return [`${indent}${name}=${inline(value)}`];
   });
@@ -46,18 +46,21 @@ function inline(value: Json): string {
   return value.replaceAll('\n', '\\n');
 }
 
-/** The hash is that of the unmasked text. What looks like a secret in it is shown to nobody. */
+/** The hash is that of the text with its secrets. */
 function longTextLines(name: string, value: string, indent: string): readonly string[] {
   const sha256 = createHash('sha256').update(value).digest('hex');
-  const lines = new SecretMasker().mask(value).replace(/\n$/, '').split('\n');
+  const lines = hideLiteralSecrets(value).replace(/\n$/, '').split('\n');
   return [
     `${indent}${name} (${Buffer.byteLength(value)} bytes, SHA-256 ${sha256}):`,
-    ...lines.flatMap((line) => wrapLine(line).map((piece) => `${indent}| ${piece}`)),
+    ...lines.map((line) => `${indent}| ${line}`),
   ];
 }
 
-const wrapLine = (line: string): readonly string[] =>
-  line.match(new RegExp(`.{1,${MAX_INLINE_LENGTH}}`, 'gsu')) ?? [''];
+/** A chat would cut a longer line. The arrow keeps its rest from reading as a command of its own. */
+function wrapLine(line: string): readonly string[] {
+  const [first = '', ...rest] = line.match(/.{1,480}/gsu) ?? [];
+  return [first, ...rest.map((piece) => `↪${piece}`)];
+}
 
 /** Every platform shows a part of so many characters whole, beside a title. */
 const MAX_PART_LENGTH = 2000;
@@ -65,7 +68,7 @@ const MAX_PART_LENGTH = 2000;
 /** Splits a long text between lines. Invisible characters are made visible first, so that no part grows afterwards. */
 export function splitIntoCardParts(text: string): readonly string[] {
   const parts: string[] = [];
-  for (const line of visibleBlock(text).split('\n')) {
+  for (const line of visibleBlock(text).split('\n').flatMap(wrapLine)) {
     const last = parts.at(-1);
     if (last !== undefined && last.length + line.length < MAX_PART_LENGTH) parts[parts.length - 1] = `${last}\n${line}`;
     else parts.push(line);

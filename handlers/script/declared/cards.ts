@@ -1,28 +1,38 @@
 import type { Card, CommandOffer } from '../../../src/core/card.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
 import type { SiteScriptResult } from '../../../src/core/node-allowances.ts';
-import type { Plan } from '../../../src/core/plan.ts';
+import { isNodeCall, type Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
-import { countOf, formatDuration, formatWholeDuration } from '../../../src/core/text/format.ts';
+import { formatDuration, formatWholeDuration } from '../../../src/core/text/format.ts';
+import { hideLiteralSecrets } from '../../../src/core/text/script-secrets.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { quoteForShell } from '../../cards/shell-word.ts';
 import { lastLinesForCard } from '../../service/units/last-lines.ts';
 import type { ScriptIntent } from './plan.ts';
 
 export function scriptPreviewCard(plan: Plan<ScriptIntent>): Card {
-  const { summary, values, head, moreLines, timeout, sha256, output } = plan.intent;
+  const { summary, values, timeout, sha256, output } = plan.intent;
   const lines = [summary, `It runs as root, for at most ${formatWholeDuration(timeout)}. This cannot be undone.`];
-  // As facts, the later arguments would be folded away below the buttons, and any of them may be what does harm.
-  lines.push(...values.map(({ name, value }, index) => `${name} ($${index + 1}): ${quoteForShell(value)}`));
   if (output === 'card') lines.push('What it prints is posted here.');
-  if (moreLines > 0) lines.push(`It has ${countOf(moreLines, 'more line')} than are shown here.`);
+  const script = scriptTextOf(plan);
+  const shown = hideLiteralSecrets(script);
+  if (shown !== script)
+    lines.push('Each ***secret-N*** stands for one password or key in the script. Nothing else is hidden.');
+  // Only a block of code is shown letter for letter: in a line, `{root}` or the id of a person would be replaced.
+  const args = values.map(({ name, value }, index) => `${name} ($${index + 1}): ${quoteForShell(value)}`);
   // When the script changes while a request waits, the next card names this as the difference.
   const version = { label: 'Version of the script', value: sha256.slice(0, 12) };
   return {
     ...previewCard(plan, lines, [version, ...plan.observations]),
-    code: [head],
-    details: [`SHA-256 ${sha256}`, 'The whole script: {root}approval show id:{run}'],
+    code: [args.join('\n'), shown.trimEnd()].filter(Boolean),
+    details: [`SHA-256 ${sha256}`],
   };
+}
+
+function scriptTextOf({ steps: [step] }: Plan): string {
+  const script = step && isNodeCall(step.call) && 'script' in step.call.args ? step.call.args['script'] : undefined;
+  if (typeof script !== 'string') throw new Error('the plan of a script has no script');
+  return script;
 }
 
 /** The step has none if its script never began, or if the node could not say how it ended. */

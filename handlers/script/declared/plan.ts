@@ -2,14 +2,12 @@ import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { isScriptTarget, type SiteScript } from '../../../src/core/site-scripts.ts';
-import { SecretMasker } from '../../../src/core/text/mask-secrets.ts';
-import { truncate, visibleBlock } from '../../../src/core/text/untrusted.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
 import { requireNodesAllow, type ScriptTarget, siteScriptStep } from '../../operations/script-and-unit-steps.ts';
 import { type PlanInsideGuest, planInsideGuest } from '../../service/units/inside-guest.ts';
 import { onlyTargetOf, targetOptionName } from './options.ts';
 
-/** The cards need nothing but this, so they stay true when the script has changed since. */
+/** The cards need nothing but this and the step, so they stay true when the script has changed since. */
 export type ScriptIntent = {
   readonly name: string;
   readonly summary: string;
@@ -17,9 +15,6 @@ export type ScriptIntent = {
   /** It is `in CT 103 nutrition` or `on ovh1`. */
   readonly place: string;
   readonly values: readonly { readonly name: string; readonly value: string }[];
-  /** The first lines of the script, with secrets masked. */
-  readonly head: string;
-  readonly moreLines: number;
   readonly timeout: number;
   readonly output: SiteScript['output'];
 };
@@ -64,7 +59,7 @@ export async function planScript(
     ...place.parts,
     refusal: what,
     title: `Run script ${name} ${place.words}`,
-    intent: { name, summary, sha256, place: place.words, values, ...headOf(text), timeout, output },
+    intent: { name, summary, sha256, place: place.words, values, timeout, output },
     observations: [],
     steps: [step],
     reserves: [],
@@ -108,13 +103,4 @@ function failNotMeantFor(target: string, what: string): never {
     why: `The config does not name ${target} for it`,
     next: '{root}script list shows where it may run',
   });
-}
-
-/** This much fits a card on every platform, beside the rest of the plan. */
-const HEAD = { lines: 15, lineLength: 100 };
-
-function headOf(text: string): Pick<ScriptIntent, 'head' | 'moreLines'> {
-  const lines = visibleBlock(new SecretMasker().mask(text)).trimEnd().split('\n');
-  const shown = lines.slice(0, HEAD.lines).map((line) => truncate(line, HEAD.lineLength));
-  return { head: shown.join('\n'), moreLines: lines.length - shown.length };
 }

@@ -1,3 +1,4 @@
+import { PASSWORD_OPTION_PATTERNS } from './password-options.ts';
 import { lengthBeforeEndMark, lengthOfUnmarkedKey } from './secret-blocks.ts';
 import { canBeSecretValue, isSecretName } from './secret-names.ts';
 
@@ -64,7 +65,7 @@ export class SecretMasker {
     return `***secret-${number}***`;
   }
 
-  #applyRule(text: string, { pattern, when }: Rule): string {
+  #applyRule(text: string, { pattern, when }: SecretRule): string {
     return text.replace(pattern, (...match) => {
       const groups = match.at(-1) as Readonly<Record<string, string | undefined>>;
       const { head = '', secret = '', tail = '' } = groups;
@@ -192,7 +193,7 @@ function findClosingQuote(line: string, from: number, quote: string): number {
   return line.length;
 }
 
-interface Rule {
+export interface SecretRule {
   /** It must be global. The groups `head` and `tail` stay, and the group `secret` is masked. */
   readonly pattern: RegExp;
   readonly when?: (groups: Readonly<Record<string, string | undefined>>) => boolean;
@@ -201,7 +202,7 @@ interface Rule {
 const hasSecretNameAndValue = (groups: Readonly<Record<string, string | undefined>>): boolean =>
   isSecretName(groups['name'] ?? '') && canBeSecretValue(groups['secret'] ?? '');
 
-const MULTI_LINE_RULES: readonly Rule[] = [
+const MULTI_LINE_RULES: readonly SecretRule[] = [
   // Any key that is not called public is masked. If the text ends inside the key, it is masked to the end.
   {
     pattern:
@@ -230,14 +231,8 @@ const MULTI_LINE_RULES: readonly Rule[] = [
   },
 ];
 
-/** Where a rule needs what follows a secret, the `…` of a line that was cut short stands for it. */
-const LINE_RULES: readonly Rule[] = [
-  // These are hashes of passwords: crypt(3), bcrypt, Argon2, Django, LDAP, and htpasswd's DES and digest lines.
-  { pattern: /(?<secret>\$(?:1|2[abxy]?|5|6|7|y|gy|sha1|apr1|md5|argon2(?:id|i|d)|scrypt|P|H|S)\$[^\s:"',;]+)/g },
-  { pattern: /(?<secret>\b(?:pbkdf2_sha\d+|bcrypt(?:_sha256)?|argon2|scrypt)\$[^\s:"',;]+)/g },
-  { pattern: /(?<secret>\{(?:S?SHA(?:256|384|512)?|S?MD5|CRYPT|PBKDF2[\w-]*)\}[A-Za-z0-9+/=.$]{8,})/g },
-  { pattern: /(?<head>^[^\s:#]+:)(?<secret>[./0-9A-Za-z]{13})$/gm },
-  { pattern: /(?<head>^[^\s:#]+:[^:\n]+:)(?<secret>[0-9a-f]{32})$/gm },
+/** These hold in any kind of text, also in a script. */
+export const CREDENTIAL_RULES: readonly SecretRule[] = [
   // These tokens are recognised by their prefix.
   { pattern: /(?<secret>\b(?:AKIA|ASIA|ABIA|ACCA)[A-Z0-9]{16}\b)/g },
   { pattern: /(?<secret>\b(?:gh[pousr]_[A-Za-z0-9]{20,}|github_pat_\w{20,}|gl[a-z]{2,5}-[\w-]{20,}))/g },
@@ -256,7 +251,7 @@ const LINE_RULES: readonly Rule[] = [
   },
   { pattern: /(?<head>\bbearer\s+)(?<secret>[\w.~+/=-]{16,})/gi },
   { pattern: /(?<head>\bP(?:VE|BS|MG)APIToken=[^\s=:]+[=:])(?<secret>[^\s"']+)/g },
-  { pattern: /(?<head>\s(?:-u|--user)[ =]["']?[^\s:"'=]+:)(?<secret>[^\s"']+)/g },
+  ...PASSWORD_OPTION_PATTERNS.map((pattern) => ({ pattern, when: isNoVariable })),
   // URLs hold secrets as `//user:password@`, `//token@`, `?api_key=…`.
   {
     pattern: /(?<head>\b[a-z][a-z0-9+.-]{0,30}:\/\/[^\s/:@"'<>]*:)(?<secret>[^\s/"'<>]+)(?<tail>@|…$)/gim,
@@ -264,6 +259,18 @@ const LINE_RULES: readonly Rule[] = [
   },
   { pattern: /(?<head>\b[a-z][a-z0-9+.-]{0,30}:\/\/)(?<secret>[\w-]{20,})(?<tail>@)/gi },
   { pattern: /(?<head>[?&](?<name>[\w.-]+)=)(?<secret>[^&\s"'#<>]+)/g, when: hasSecretNameAndValue },
+];
+
+/** Where a rule needs what follows a secret, the `…` of a line that was cut short stands for it. */
+const LINE_RULES: readonly SecretRule[] = [
+  // These are hashes of passwords: crypt(3), bcrypt, Argon2, Django, LDAP, and htpasswd's DES and digest lines.
+  { pattern: /(?<secret>\$(?:1|2[abxy]?|5|6|7|y|gy|sha1|apr1|md5|argon2(?:id|i|d)|scrypt|P|H|S)\$[^\s:"',;]+)/g },
+  { pattern: /(?<secret>\b(?:pbkdf2_sha\d+|bcrypt(?:_sha256)?|argon2|scrypt)\$[^\s:"',;]+)/g },
+  { pattern: /(?<secret>\{(?:S?SHA(?:256|384|512)?|S?MD5|CRYPT|PBKDF2[\w-]*)\}[A-Za-z0-9+/=.$]{8,})/g },
+  { pattern: /(?<head>^[^\s:#]+:)(?<secret>[./0-9A-Za-z]{13})$/gm },
+  { pattern: /(?<head>^[^\s:#]+:[^:\n]+:)(?<secret>[0-9a-f]{32})$/gm },
+  ...CREDENTIAL_RULES,
+  { pattern: /(?<head>\s(?:-u|--user)[ =]["']?[^\s:"'=]+:)(?<secret>[^\s"']+)/g },
   // These programs have a syntax of their own: Postfix, IPsec, pgbouncer, Redis, HAProxy, SNMP.
   { pattern: /(?<head>^\[[^\]\s]+\](?::\w+)?[ \t]+[^\s:]+:)(?<secret>\S.*)/gm },
   { pattern: /(?<head>:[ \t]*(?:PSK|EAP|XAUTH|NTLM)[ \t]+)(?<secret>"[^"\n]*"|\S+)/g },
