@@ -1,5 +1,5 @@
 import type { APIMessage } from 'discord.js';
-import { type Card, withPictureAsText } from '../../src/core/card.ts';
+import { type Card, withoutPlanFile, withPictureAsText } from '../../src/core/card.ts';
 import type { ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import type { DiscordApi } from './api.ts';
 import { discordErrorCode, isTransient } from './errors.ts';
@@ -19,18 +19,25 @@ export function toPosted(place: Pick<ChatPlace, 'channel' | 'thread'>, message: 
 
 type Send = (content: DiscordMessageBody) => Promise<APIMessage>;
 
-/** Without Attach Files Discord refuses the whole message. The card then shows the description of its picture. */
+const WHY_NO_FILES: ReadonlyMap<unknown, string> = new Map([
+  [MISSING_PERMISSIONS, 'the bot lacks Attach Files in this channel'],
+  [40005, 'it is too large for Discord'],
+  [400001, 'Discord has limited uploads on this server'],
+]);
+
+/** Discord refuses the whole message for the sake of a file. The card then shows the description of its picture. */
 async function retryWithoutFiles<T>(card: Card, show: (card: Card) => Promise<T>): Promise<T> {
   try {
     return await show(card);
   } catch (error) {
-    const { details = [], files = [], wholePlan, ...rest } = withPictureAsText(card);
+    const { files = [], wholePlan } = card;
+    const why = WHY_NO_FILES.get(discordErrorCode(error));
     const wanted = wholePlan?.file ? [...files, wholePlan.file] : files;
-    if ((!card.picture && wanted.length === 0) || discordErrorCode(error) !== MISSING_PERMISSIONS) throw error;
-    const missing = wanted.map(({ name }) => `${name} is missing: the bot lacks Attach Files in this channel.`);
-    const withoutFile = wholePlan && { command: wholePlan.command };
+    if ((!card.picture && wanted.length === 0) || why === undefined) throw error;
+    const missing = wanted.map(({ name }) => `${name} is missing: ${why}.`);
+    const { details = [], ...rest } = withoutPlanFile(withPictureAsText(card));
     // Details that find no room are left out from their end.
-    return await show({ ...rest, files: [], wholePlan: withoutFile, details: [...missing, ...details] });
+    return await show({ ...rest, files: [], details: [...missing, ...details] });
   }
 }
 

@@ -167,7 +167,8 @@ export function renderTextMessage(card: Card, mark?: string): DiscordMessageBody
 /** A plan that does not fit `room` says so in its first line, which is never left out, and comes as a file too. */
 function withPointerIfCut(card: Card, room: number): Card {
   const { wholePlan, lines = [], files = [] } = card;
-  if (!wholePlan || (sectionsFitWithin(cardSections(card), room) && !hasOverlongLine(card))) return card;
+  if (!wholePlan || wholePlan.isShortened || (sectionsFitWithin(cardSections(card), room) && !hasOverlongLine(card)))
+    return card;
   const shortened = { ...card, lines: [pointToWholePlan(wholePlan), ...lines] };
   return wholePlan.file ? { ...shortened, files: [...files, wholePlan.file] } : shortened;
 }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Card, CardFile } from '../../src/core/card.ts';
+import { type Card, type CardFile, withoutPlanFile } from '../../src/core/card.ts';
 import type { PostedMessage } from '../../src/core/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { forgetOldest } from '../../src/core/forget-oldest.ts';
@@ -16,40 +16,61 @@ export type AttachFiles = (posted: PostedMessage, card: Card) => Promise<void>;
 
 /**
  * Puts the files of a card into its thread, since Slack attaches none to a message with blocks. Never throws: the card
- * stands, and where its files cannot, the thread says why.
+ * stands, and where its files cannot, the thread says why, and a plan is edited so that it no longer names its file.
  */
-export function createFileAttacher(api: SlackApi, log: SlackLog): AttachFiles {
+export function createFileAttacher(
+  api: SlackApi,
+  log: SlackLog,
+  edit: (posted: PostedMessage, card: Card) => Promise<void>,
+): AttachFiles {
   /** A hash of the files of each message, so that an edit of the card alone does not attach them again. */
-  const attached = new Map<string, string>();
+  const attached = new Map<string, { readonly hash: string; readonly hasArrived: Promise<boolean> }>();
 
-  return async (posted, { files = [] }) => {
+  return async (posted, card) => {
+    const { files = [] } = card;
     if (files.length === 0) return;
     const message = `${posted.channel} ${posted.message}`;
     const hash = createHash('sha256').update(JSON.stringify(files)).digest('hex');
-    if (attached.get(message) === hash) return;
-    attached.set(message, hash);
+    let upload = attached.get(message);
+    if (upload?.hash !== hash) upload = { hash, hasArrived: shareInThread(api, log, posted, files) };
+    attached.set(message, upload);
     forgetOldest(attached, MAX_MESSAGES);
-    const thread = { channel: posted.channel, thread_ts: posted.thread ?? posted.message };
-    try {
-      const ids = await Promise.all(files.map((file) => uploadSlackFile(api, file)));
-      // This call is not repeated: after a lost answer the files may be there.
-      await api.callWithRateLimit('files.completeUploadExternal', {
-        files: files.map(({ name }, index) => ({ id: ids[index], title: name })),
-        channel_id: thread.channel,
-        thread_ts: thread.thread_ts,
-      });
-    } catch (error) {
-      log({ level: 'warn', says: 'the files of a message were not attached', reason: redactedReason(error) });
-      const { why, next } = error instanceof Failed ? error.failure : { why: redactedReason(error), next: 'ask again' };
-      const text = `Files are MISSING here: ${files.map(({ name }) => name).join(', ')}. ${why}. Next: ${next}`;
-      const blocks = [{ type: 'section', text: { type: 'plain_text', text, emoji: false } }];
-      await api
-        .callWithRateLimit('chat.postMessage', { ...thread, text, blocks, parse: 'none' })
-        .catch((postError: unknown) =>
-          log({ level: 'warn', says: 'nor could its thread say so', reason: redactedReason(postError) }),
-        );
-    }
+    if ((await upload.hasArrived) || !card.wholePlan) return;
+    await edit(posted, withoutPlanFile(card)).catch((error: unknown) =>
+      log({ level: 'warn', says: 'a card still names its missing file', reason: redactedReason(error) }),
+    );
   };
+}
+
+/** Resolves whether the files have arrived. */
+async function shareInThread(
+  api: SlackApi,
+  log: SlackLog,
+  posted: PostedMessage,
+  files: readonly CardFile[],
+): Promise<boolean> {
+  const thread = { channel: posted.channel, thread_ts: posted.thread ?? posted.message };
+  try {
+    const ids = await Promise.all(files.map((file) => uploadSlackFile(api, file)));
+    // This call is not repeated: after a lost answer the files may be there.
+    await api.callWithRateLimit('files.completeUploadExternal', {
+      files: files.map(({ name }, index) => ({ id: ids[index], title: name })),
+      channel_id: thread.channel,
+      thread_ts: thread.thread_ts,
+    });
+    return true;
+  } catch (error) {
+    log({ level: 'warn', says: 'the files of a message were not attached', reason: redactedReason(error) });
+    const { why, next } = error instanceof Failed ? error.failure : { why: redactedReason(error), next: 'ask again' };
+    const text = `Files are MISSING here: ${files.map(({ name }) => name).join(', ')}. ${why}. Next: ${next}`;
+    const blocks = [{ type: 'section', text: { type: 'plain_text', text, emoji: false } }];
+    await api
+      .callWithRateLimit('chat.postMessage', { ...thread, text, blocks, parse: 'none' })
+      .catch((postError: unknown) =>
+        log({ level: 'warn', says: 'nor could its thread say so', reason: redactedReason(postError) }),
+      );
+    return false;
+  }
 }
 
 /** An upload can be repeated safely: it is shared with nobody yet, so nobody sees a second copy. */

@@ -74,7 +74,7 @@ export function createSlack(options: SlackOptions): SlackChat {
   const receiver = http ?? socket;
   const pictures = new SlackPictures(api, log, options.draw);
   const edits = createMessageEditor(api, now, editEveryMs, log, pictures);
-  const attachFiles = createFileAttacher(api, log);
+  const attachFiles = createFileAttacher(api, log, edits.update);
   const attach: AttachFiles = async (posted, card) => {
     // Nobody waits for a picture: the card shows its description until it is there.
     void pictures.show(posted, card, edits.update);

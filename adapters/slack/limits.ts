@@ -4,7 +4,7 @@ import { LONGEST_CARD_DETAILS, LONGEST_CARD_LINE } from '../../src/core/card-lim
 
 /** This limits the text of one message over all blocks. It is undocumented; a message of 11,341 was refused. */
 export const MESSAGE_BUDGET = 10_000;
-/** This limits the fallback text beside blocks, after escaping. Slack allows more, but advises against it. */
+/** This limits the fallback text beside blocks, after escaping. `chat.update` counts it in bytes, whatever its manual says. */
 export const FALLBACK_MAX = 4_000;
 /** This limits the description of an image. */
 export const ALT_MAX = 1_000;

@@ -1,6 +1,6 @@
 import { webApi } from '@slack/bolt';
 import { z } from 'zod';
-import type { Card } from '../../src/core/card.ts';
+import { type Card, withoutPlanFile } from '../../src/core/card.ts';
 import type { ChatPlace, PostedMessage, Reply } from '../../src/core/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { type SlackApi, slackErrorCode } from './api.ts';
@@ -35,8 +35,9 @@ const UNINVITED = new Set(['not_in_channel', 'channel_not_found']);
 const TIMEOUT_MS = 10_000;
 
 export function createReplies({ api, post, log, appName, pictures }: ReplyParts) {
-  /** Sends a card that only the person sees. */
-  const privately = async (origin: ReplyOrigin, card: Card): Promise<void> => {
+  /** Sends a card that only the person sees. Such a message can have no file. */
+  const privately = async (origin: ReplyOrigin, whole: Card): Promise<void> => {
+    const card = withoutPlanFile(whole);
     const { place, user } = origin;
     // In a conversation with the app itself there is nobody else to hide from.
     const isDirectMessage = place.channel === user || place.channel.startsWith('D');
@@ -102,7 +103,7 @@ export function createReplies({ api, post, log, appName, pictures }: ReplyParts)
 
     const { title, tone, footer } = card;
     const pointer: Card = { title, tone, lines: ['It goes on in your direct messages with me.'], footer: hint };
-    const withHint: Card = { ...card, footer: [footer, hint].filter(Boolean).join('. ') };
+    const withHint: Card = { ...withoutPlanFile(card), footer: [footer, hint].filter(Boolean).join('. ') };
     const shown = moved ? pointer : withHint;
     const type = isFinal && needsInvitation ? 'in_channel' : 'ephemeral';
     if (origin.responseUrl && (await respond(origin.responseUrl, shown, type, log))) return moved;

@@ -2,10 +2,12 @@ import type { Card } from '../../src/core/card.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { slackErrorCode } from './api.ts';
+import { FOOTER_MAX } from './limits.ts';
 import { redactedReason, type SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
 import { slackRefusal } from './refusals.ts';
 import { renderCard, type SlackMessageBody } from './render.ts';
+import { fitCode, fitPlainText } from './text.ts';
 
 export interface SentCard<T> {
   readonly answer: T;
@@ -77,12 +79,18 @@ async function sendWithTextTable<T>(
 }
 
 function renderTextOnly(card: Card): SlackMessageBody {
-  const { title, tone, lines = [] } = card;
+  const { title, tone, lines = [], code = [], footer = '' } = card;
   const shown = truncate(
     [title, ...lines.slice(0, 10)].map((line) => visibleLine(cardTextAsString(line))).join('\n'),
-    SECTION_MAX - 100,
+    SECTION_MAX,
   );
-  const text = `${shown}\n${BLOCKS_REFUSED}`;
+  // Without buttons, people need the commands to type, and the id in the footer.
+  const texts = [shown, fitCode(code.join('\n'), SECTION_MAX), BLOCKS_REFUSED, fitPlainText(footer, FOOTER_MAX, '')];
   const { text: notification } = renderCard({ title, tone });
-  return { text: notification, blocks: [{ type: 'section', text: { type: 'plain_text', text, emoji: false } }] };
+  return {
+    text: notification,
+    blocks: texts
+      .filter((text) => text.trim() !== '')
+      .map((text) => ({ type: 'section', text: { type: 'plain_text', text, emoji: false } })),
+  };
 }

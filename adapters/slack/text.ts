@@ -1,3 +1,4 @@
+import { leadingLinesWithin, lengthOfLines } from '../../src/core/card-limits.ts';
 import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
 
 /** This much is kept free for a note such as `… 123456 more columns`. */
@@ -11,21 +12,13 @@ export function fitPlainText(text: string, max: number, otherwise: string): stri
 
 /** The first lines that fit into `room`, with their line breaks and a note about the others. */
 export function firstLinesWithin(lines: readonly string[], room: number): string[] {
-  const kept: string[] = [];
-  let used = NOTE_ROOM;
-  for (const line of lines) {
-    used += line.length + 1;
-    if (used > room) break;
-    kept.push(line);
-  }
-  return kept;
+  return leadingLinesWithin(lines, room - NOTE_ROOM);
 }
 
 /** As many of `lines` as fit into `room`, each cut to `each`; the last line says how many are missing. */
 export function fitLines(lines: readonly string[], room: number, lineMax: number, noun: 'line' | 'fact'): string[] {
   const shown = lines.map((line) => truncate(line, lineMax)).filter((line) => line.trim() !== '');
-  const total = shown.reduce((sum, line) => sum + line.length + 1, 0);
-  if (total <= room) return shown;
+  if (lengthOfLines(shown) <= room) return shown;
   const kept = firstLinesWithin(shown, room);
   return [...kept, moreItemsNote(shown.length - kept.length, noun)];
 }
@@ -52,12 +45,15 @@ export function escapeEntities(text: string): string {
   return text.replace(/[&<>]/g, (character) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;' })[character] ?? character);
 }
 
-/** Escapes the text and cuts it to at most `max` characters, never within an entity. */
+/** Escapes the text and cuts it to at most `max` bytes, never within an entity. */
 export function escapeEntitiesWithin(text: string, max: number): string {
   let source = truncate(text, max);
   let encoded = escapeEntities(source);
-  while (encoded.length > max) {
-    source = truncate(source, Math.min(source.length - 1, Math.floor((source.length * max) / encoded.length)));
+  while (Buffer.byteLength(encoded) > max) {
+    source = truncate(
+      source,
+      Math.min(source.length - 1, Math.floor((source.length * max) / Buffer.byteLength(encoded))),
+    );
     encoded = escapeEntities(source);
   }
   return encoded;

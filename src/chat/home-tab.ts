@@ -1,4 +1,4 @@
-import type { Card } from '../core/card.ts';
+import { type Card, withoutPlanFile } from '../core/card.ts';
 import type { ButtonPress, ChatPlace } from '../core/chat.ts';
 import type { RequestHistory } from '../core/command.ts';
 import type { RequestRecord } from '../core/request.ts';
@@ -41,7 +41,7 @@ async function cardWithUsableButtons(
   clicker: Clicker,
   parts: ChatParts,
 ): Promise<Card | undefined> {
-  const card = await parts.messages.cardFor(request, reader.place);
+  const card = withoutPlanFile(await parts.messages.cardFor(request, reader.place));
   const wouldCount = await Promise.all(
     (card.actions ?? []).map(async ({ ref }) => {
       const facts = await gatherClickFacts({ ...reader, ref }, clicker, parts);

@@ -3,3 +3,18 @@
 export const LONGEST_CARD_LINE = 600;
 /** This counts all details together. */
 export const LONGEST_CARD_DETAILS = 1500;
+
+export const lengthOfLines = (lines: readonly string[]): number =>
+  lines.reduce((total, line) => total + line.length + 1, 0);
+
+/** Returns the first lines that fit into `room` with their line breaks. */
+export function leadingLinesWithin(lines: readonly string[], room: number): string[] {
+  const kept: string[] = [];
+  let used = 0;
+  for (const line of lines) {
+    used += line.length + 1;
+    if (used > room) break;
+    kept.push(line);
+  }
+  return kept;
+}

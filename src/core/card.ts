@@ -76,11 +76,22 @@ export interface WholePlan {
   readonly file?: CardFile;
   /** The command that shows the plan, as people type it. */
   readonly command: string;
+  /** The card is too long for any chat. So it points to the whole plan already, which is its only file. */
+  readonly isShortened?: true;
 }
 
 export function pointToWholePlan({ file, command }: WholePlan): string {
   const ways = file ? `in ${file.name}, or with ${command}` : `with ${command}`;
   return `This card is SHORTENED. Read the whole plan ${ways}`;
+}
+
+/** Where its file does not arrive, a card must not send people to it. */
+export function withoutPlanFile(card: Card): Card {
+  if (!card.wholePlan) return card;
+  const { command, isShortened } = card.wholePlan;
+  const pointer = pointToWholePlan({ command, file: card.files?.[0] });
+  const lines = card.lines?.map((line) => (line === pointer ? pointToWholePlan({ command }) : line));
+  return { ...card, lines, files: [], wholePlan: { command, isShortened } };
 }
 
 /** `busy` means that work goes on and the card will be edited. */

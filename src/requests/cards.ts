@@ -12,12 +12,14 @@ import { capitalizeUnlessName } from './failures.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
 import { waitingRequestCard } from './waiting-card.ts';
+import { fitFailureToCard } from './whole-plan.ts';
 
 /** An expired card offers its command to be typed again up to this length. A longer one is in `approval show`. */
 const MAX_COMMAND_LENGTH = 200;
 
 /** Makes the one card of a request, in whatever state it is. A command's own preview and result are in its handler. */
 export function requestCard(request: RequestRecord, scene: RequestCardContext): CardWithOffers {
+  const ofFailure = (card: Card) => fitFailureToCard(withProgress(card, request, scene), request.id, scene.root);
   switch (request.state) {
     case 'waiting':
       return waitingRequestCard(request, scene);
@@ -29,9 +31,9 @@ export function requestCard(request: RequestRecord, scene: RequestCardContext): 
     case 'done':
       return doneCard(request, scene);
     case 'failed':
-      return commandsFailedCard(request, scene) ?? withProgress(failedRunCard(request, scene), request, scene);
+      return commandsFailedCard(request, scene) ?? ofFailure(failedRunCard(request, scene));
     case 'in-doubt':
-      return withProgress(unknownResultCard(request, scene), request, scene);
+      return ofFailure(unknownResultCard(request, scene));
     default:
       return neverRanCard(request, scene);
   }

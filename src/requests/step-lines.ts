@@ -1,5 +1,7 @@
+import { LONGEST_CARD_LINE, leadingLinesWithin } from '../core/card-limits.ts';
 import { type RequestRecord, type StepRecord, stepWarnings } from '../core/request.ts';
-import { formatDuration } from '../core/text/format.ts';
+import { countOf, formatDuration } from '../core/text/format.ts';
+import { truncate } from '../core/text/untrusted.ts';
 import { toSeconds } from '../core/time-units.ts';
 
 /** These functions write the lines about single steps on the card of a run. */
@@ -15,14 +17,30 @@ const MARKS = {
 } as const;
 
 const MAX_WARNING_LINES = 12;
+/** This leaves room among Slack's details for the newest line of the log. */
+const ROOM_FOR_STEPS = 820;
+const MAX_STEP_LINES = 20;
+const MAX_UNFINISHED_FIRST = 5;
 
 export const isUndoStep = ({ name }: Pick<StepRecord, 'name'>): boolean => name.startsWith('undo:');
 
-/** Each step that has begun gets one line. It does not repeat a reason that stands in `alreadyShown`. */
+/**
+ * Each step that has begun gets one line. Of a long run only the newest stay, and those that run or have failed. A line
+ * does not repeat a reason that stands in `alreadyShown`.
+ */
 export function begunStepLines(steps: readonly StepRecord[], alreadyShown = ''): readonly string[] {
-  return steps
-    .filter(({ state }) => state !== 'pending')
-    .map((step) => `${MARKS[step.state]} ${step.says}${resultSuffix(step, alreadyShown)}${durationSuffix(step)}`);
+  const lineOf = (step: StepRecord) =>
+    truncate(
+      `${MARKS[step.state]} ${step.says}${resultSuffix(step, alreadyShown)}${durationSuffix(step)}`,
+      LONGEST_CARD_LINE,
+    );
+  const begun = steps.filter(({ state }) => state !== 'pending');
+  const unfinished = begun.filter(({ state }) => state !== 'done' && state !== 'undone').slice(-MAX_UNFINISHED_FIRST);
+  const wanted = [...new Set([...begun.slice(-MAX_STEP_LINES), ...unfinished].reverse())];
+  const shown = new Set(wanted.slice(0, leadingLinesWithin(wanted.map(lineOf), ROOM_FOR_STEPS).length));
+  const lines = begun.filter((step) => shown.has(step)).map(lineOf);
+  if (shown.size === begun.length) return lines;
+  return [`${countOf(begun.length - shown.size, 'earlier step')}, then:`, ...lines];
 }
 
 function resultSuffix({ note, state }: StepRecord, alreadyShown: string): string {

@@ -1,10 +1,9 @@
 import { type Card, type CardFile, type CardText, pointToWholePlan } from '../core/card.ts';
-import { LONGEST_CARD_DETAILS, LONGEST_CARD_LINE } from '../core/card-limits.ts';
+import { LONGEST_CARD_DETAILS, LONGEST_CARD_LINE, leadingLinesWithin, lengthOfLines } from '../core/card-limits.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
-import { countOf } from '../core/text/format.ts';
 import { layOutTable } from '../core/text/table.ts';
-import { truncate, visibleBlock, visibleLine } from '../core/text/untrusted.ts';
+import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../core/text/untrusted.ts';
 import { withRoot } from '../messages/command-prefix.ts';
 
 /** People must be able to read all that they approve. A plan that a chat would cut comes as a file beside its card. */
@@ -14,6 +13,11 @@ const LONGEST_TEXT = 3200;
 /** Beside a file the details get only this much, which leaves the rest of a message to the order and the dangers. */
 const DETAILS_BESIDE_FILE = 1200;
 const DETAIL_BESIDE_FILE = 300;
+const CODE_BESIDE_FILE = 800;
+const EACH_END_OF_FAILURE = 950;
+/** Slack shows so many rows of a table, and Discord so many blocks of code beside the rest. */
+const MOST_LINES = 100;
+const MOST_BLOCKS = 12;
 
 type PlanText = Required<Pick<Card, 'lines' | 'details'>> & Pick<Card, 'code' | 'table'>;
 
@@ -38,9 +42,16 @@ export function fitPlanToCard(
   const file: CardFile = { name, type: 'text/plain', text: `${paragraphs.join('\n\n')}\n` };
   const wholePlan = { file, command: `${root}approval show ${id}` };
   const shown = { ...text, lines: [...askedAgain, ...text.lines] };
-  if (!fitsEveryChat(lines, details)) {
+  if (!fitsEveryChat([...askedAgain, ...lines], details, [...table, ...code])) {
     const pointer = pointToWholePlan(wholePlan);
-    return { ...shown, lines: [pointer, ...shown.lines], details: firstDetails(details, name), files: [file] };
+    return {
+      ...shown,
+      lines: [pointer, ...shown.lines],
+      code: text.code && code.map(firstCodeLines),
+      details: firstDetails(details),
+      files: [file],
+      wholePlan: { command: wholePlan.command, isShortened: true },
+    };
   }
   // Only Discord's adapter knows whether it has less room, as in a channel where the bot lacks Embed Links.
   if (note === '') return { ...shown, wholePlan };
@@ -48,22 +59,42 @@ export function fitPlanToCard(
   return { ...shown, wholePlan, files: [] };
 }
 
-const lengthOf = (lines: readonly string[]): number => lines.reduce((total, line) => total + line.length + 1, 0);
-
-function fitsEveryChat(lines: readonly string[], details: readonly string[]): boolean {
-  const all = [...lines, ...details];
-  if (all.some((line) => line.length > LONGEST_CARD_LINE)) return false;
-  return lengthOf(details) <= LONGEST_CARD_DETAILS && lengthOf(all) <= LONGEST_TEXT;
+function fitsEveryChat(lines: readonly string[], details: readonly string[], blocks: readonly string[]): boolean {
+  const all = [...lines, ...details, ...blocks.flatMap((block) => block.split('\n'))];
+  if (all.length > MOST_LINES || all.some((line) => line.length > LONGEST_CARD_LINE)) return false;
+  return lengthOfLines(details) <= LONGEST_CARD_DETAILS && lengthOfLines(all) <= LONGEST_TEXT;
 }
 
-function firstDetails(details: readonly string[], fileName: string): readonly string[] {
-  const kept: string[] = [];
-  for (const line of details) {
-    // Half a name or version would read as another one.
-    const shortened = truncate(line, DETAIL_BESIDE_FILE).replace(/ \S+…$/, ' …');
-    if (lengthOf([...kept, shortened]) > DETAILS_BESIDE_FILE)
-      return [...kept, `… ${countOf(details.length - kept.length, 'more line')} in ${fileName}`];
-    kept.push(shortened);
-  }
-  return kept;
+/** Half a line would read as another command, so a line is shown whole or not at all. */
+const firstCodeLines = (block: string): string => withRestCounted(block.split('\n'), CODE_BESIDE_FILE).join('\n');
+
+function firstDetails(details: readonly string[]): readonly string[] {
+  // Half a name or version would read as another one.
+  const shortened = details.map((line) => truncate(line, DETAIL_BESIDE_FILE).replace(/ \S+…$/, ' …'));
+  return withRestCounted(shortened, DETAILS_BESIDE_FILE);
+}
+
+function withRestCounted(lines: readonly string[], room: number): readonly string[] {
+  const kept = leadingLinesWithin(lines, room);
+  return kept.length === lines.length ? lines : [...kept, moreItemsNote(lines.length - kept.length, 'line')];
+}
+
+/**
+ * Chats cut a card from its end, where that of a failed run says how to go on. So a long one loses its middle instead,
+ * and comes whole as a file.
+ */
+export function fitFailureToCard<C extends Card>(card: C, id: string, root: string): C {
+  const lines = (card.lines ?? []).map(cardTextAsString);
+  const code = card.code ?? [];
+  if (code.length <= MOST_BLOCKS && fitsEveryChat(lines, (card.details ?? []).map(cardTextAsString), code)) return card;
+  const shortened = lines.map((line) => truncate(line, LONGEST_CARD_LINE));
+  const first = leadingLinesWithin(shortened, EACH_END_OF_FAILURE);
+  const last = leadingLinesWithin(shortened.slice(first.length).reverse(), EACH_END_OF_FAILURE).toReversed();
+  const text = [card.title, ...lines.map((line) => withRoot(line, root)), ...code].map(visibleBlock).join('\n');
+  return {
+    ...card,
+    lines: [...first, `… This card is SHORTENED. Every step: ${root}run show ${id}`, ...last],
+    code: card.code && [firstCodeLines(code.join('\n'))],
+    files: [{ name: `run-${id}.txt`, type: 'text/plain', text: `${text}\n` }],
+  };
 }

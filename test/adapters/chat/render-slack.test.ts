@@ -134,7 +134,7 @@ describe('cards on Slack', () => {
         fc.integer({ min: 5, max: 200 }),
         (all, max) => {
           const out = escapeEntitiesWithin(all, max);
-          expect(out.length).toBeLessThanOrEqual(max);
+          expect(Buffer.byteLength(out)).toBeLessThanOrEqual(max);
           expect(out).toMatch(/^(?:[^<>&]|&(?:amp|lt|gt);)*$/);
         },
       ),

@@ -104,6 +104,8 @@ const update: Method = (args, world) => {
   if (ruled) return ruled;
   const { refusal, text, blocks, metadata } = parse(args, world);
   if (refusal) return refusal;
+  // The manual says characters, but bytes were measured (openclaw/openclaw#115027).
+  if (Buffer.byteLength(text) > 4000) return refused('msg_too_long');
   // Blocks and metadata that are not sent stay as they were; `blocks: []` takes them off
   // (reference of chat.update; python-slack-sdk#523: text alone changes nothing that people see).
   edit(world, message, { text, ...(args.blocks !== undefined && { blocks }), ...(metadata && { metadata }) });
