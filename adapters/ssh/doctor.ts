@@ -3,8 +3,9 @@
 import { z } from 'zod';
 import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { ALLOWANCE_VERBS, type NodeAllowances } from '../../src/core/node-allowances.ts';
+import type { NodeAllowances } from '../../src/core/node-allowances.ts';
 import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/nodes.ts';
+import { NODE_VERBS, VERB_NAMES, type VerbAnswer, type VerbArgs } from '../../src/core/verbs/index.ts';
 import { allowVmsLine } from '../../src/core/vm-allowance.ts';
 import { nodeProgramSha256, nodeVerbs } from './agent/program.ts';
 import { releasedAgent } from './agent/released.ts';
@@ -23,22 +24,10 @@ export interface ExpectedNode {
   readonly allowances?: NodeAllowances;
 }
 
-const sshdSettings = z.record(z.string(), z.string());
-const setupSchema = z.object({
-  files: z.array(
-    z.object({
-      name: z.string(),
-      path: z.string(),
-      there: z.boolean(),
-      sound: z.boolean().optional(),
-      mode: z.string().optional(),
-    }),
-  ),
-  keys: z.array(z.object({ options: z.string(), fingerprint: z.string() })),
-  sudo: z.array(z.string()),
-  sshd: sshdSettings,
-  jump: sshdSettings.nullable(),
-});
+/** These verbs do nothing but what root's lists name. */
+const ALLOWANCE_VERBS: readonly string[] = VERB_NAMES.filter((verb) =>
+  NODE_VERBS[verb].rights.some((right) => right === 'siteScripts' || right === 'units'),
+);
 
 const RUN_SETUP = 'run what `bascule setup node --script` prints on that node, as root';
 
@@ -133,12 +122,11 @@ async function checkSetup(
   { account, jump }: ExpectedNode,
 ): Promise<readonly DoctorFinding[]> {
   const about = (what: string) => `node ${node}: ${what}`;
-  const args: Record<string, string> = { account };
-  if (jump !== undefined) args['jump'] = jump;
-  let facts: z.infer<typeof setupSchema>;
+  const args: VerbArgs<'setup.facts'> = { account, ...(jump !== undefined && { jump }) };
+  let facts: VerbAnswer<'setup.facts'>;
   try {
     const answer = await ssh.ask(node, { verb: 'setup.facts', mode: 'run', id: 'doctor', args }, { looks: true });
-    facts = setupSchema.parse(answer);
+    facts = NODE_VERBS['setup.facts'].schema.parse(answer);
   } catch (error) {
     if (error instanceof z.ZodError)
       return [{ about: about('set-up'), state: 'unknown', says: 'its answer cannot be read', remedy: RUN_SETUP }];
@@ -154,7 +142,7 @@ async function checkSetup(
   ];
 }
 
-function checkFile(about: string, file: z.infer<typeof setupSchema>['files'][number]): DoctorFinding {
+function checkFile(about: string, file: VerbAnswer<'setup.facts'>['files'][number]): DoctorFinding {
   if (!file.there) return { about, state: 'wrong', says: `${file.path} is missing`, remedy: RUN_SETUP };
   if (file.sound) return { about, state: 'ok', says: `${file.path}, root's, ${file.mode ?? ''}` };
   const says = `${file.path} can be changed by others than root (mode ${file.mode ?? 'unknown'})`;
@@ -186,7 +174,7 @@ function checkSudoers(about: string, lines: readonly string[]): DoctorFinding {
   };
 }
 
-type SshdFacts = z.infer<typeof sshdSettings>;
+type SshdFacts = VerbAnswer<'setup.facts'>['sshd'];
 
 function checkSshd(about: (what: string) => string, sshd: SshdFacts, jump: SshdFacts | null): DoctorFinding[] {
   if (sshd['unreadable'] !== undefined)

@@ -2,6 +2,7 @@
 
 import { Failed, type Failure, type FailureKind, failure } from '../../src/core/failure.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
+import { isVerb, NODE_VERBS } from '../../src/core/verbs/index.ts';
 
 /** What a failure needs to know about its request. */
 export interface RequestSummary {
@@ -18,67 +19,7 @@ const MAX_SHOWN_LENGTH = 500;
 /** Makes untrusted text safe to show: one short line, with no hidden characters. */
 export const safeNodeText = (text: string): string => truncate(visibleLine(text.trim()), MAX_SHOWN_LENGTH);
 
-/** What each verb of bascule-node is about, for the title of a card. */
-// biome-ignore format: this is a table
-const SUBJECTS: Readonly<Record<string, string | undefined>> = {
-  'hello':          'the version of bascule-node',
-  'ct.users':       'users and SSH keys',
-  'file.versions':  'the versions of the file',
-  'file.show':      'the file',
-  'file.stat':      'the file',
-  'file.pack':      'the file',
-  'jump.keys':      'the keys for the jump host',
-  'quorum.facts':   'the quorum',
-  'setup.facts':    'how the node is set up',
-  'zfs.snapshots':  'the snapshots',
-  'ct.ssh.prepare': 'install what SSH access needs',
-  'ct.user.ensure': 'add the user',
-  'ct.user.remove': 'remove the user',
-  'ct.keys.set':    'set the SSH keys',
-  'jump.keys.set':  'set the keys for the jump host',
-  'ct.features':    'set the features',
-  'ct.quota':       'make the disk smaller',
-  'ct.unlock':      'remove the lock',
-  'vm.discard':     'remove the half-made VM',
-  'ct.detach':      'take hook script and devices from the copy',
-  'ct.ports':       'the ports on which it listens',
-  'ct.script':      'run the setup script',
-  'script.run':     'run the script',
-  'unit.restart':   'restart the service',
-  'unit.log':       'the log of the service',
-  'ceph.noout': 'change the flag noout of Ceph',
-  'node.maintenance': 'switch the maintenance mode',
-  'node.logins':    'who can log in to the node',
-  'system.facts':   'storage, network and services',
-  'guest.lost':     'the settings of the guest',
-  'guest.adopt':    'take over the guest',
-  'guest.return':   'give the guest back',
-  'backup.cover':   'change the guests of the backup job',
-  'backup.add':     'create the backup job',
-  'backup.remove':  'remove the backup job',
-  'backup.schedule': 'change the schedule of the backup job',
-  'backup.retention': 'change the retention of the backup job',
-  'ha.add':         'put the guest under HA',
-  'ha.set':         'change what HA does with the guest',
-  'ha.remove':      'take the guest out of HA',
-  'ha.rule':        'set where HA may run the guest',
-  'ha.group':       'set where HA may run the guest',
-  'proxy.sites':    'the web sites',
-  'proxy.reach':    'where the domain leads',
-  'proxy.site':     'publish the web site',
-  'proxy.certificate': 'get a certificate',
-  'proxy.remove':   'remove the web site',
-  'file.restore':   'restore the file',
-  'file.unpack':    'restore the file',
-  'update.list':    'the updates',
-  'update.refresh': 'the updates',
-  'update.status':  'what became of the update',
-  'update.check':   'the check for the next major version',
-  'update.install': 'install the updates',
-  'file.undo':      'undo the restore',
-};
-
-const subjectOf = (verb: string): string => SUBJECTS[verb] ?? verb;
+const subjectOf = (verb: string): string => (isVerb(verb) ? NODE_VERBS[verb].subject : verb);
 
 function failureTitle({ node, verb, changes }: RequestSummary): string {
   const result = changes ? 'Not done' : 'Not read';

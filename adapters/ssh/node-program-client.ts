@@ -1,10 +1,9 @@
-import { z } from 'zod';
 import { Failed } from '../../src/core/failure.ts';
 import type { NodeProgramInfo, NodeRequest, NodeRequestLimits } from '../../src/core/nodes.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
+import { parseVerbAnswer } from '../../src/core/verbs/index.ts';
 import { releasedAgent } from './agent/released.ts';
-import { reportedAllowancesSchema } from './allowance-answers.ts';
 import { readNodeResult } from './answer.ts';
 import { downloadOpener, explainBrokenUpload, readDownload } from './archive-stream.ts';
 import { ChannelQueue } from './channel-queue.ts';
@@ -27,20 +26,6 @@ import { MAX_REQUEST_SECONDS } from './forced-command.ts';
 import { NODE_PROGRAM_PATH } from './node-paths.ts';
 import { startNodeProgram, type WaitingProgram } from './run-node-program.ts';
 import type { Timeouts } from './timeouts.ts';
-
-const nameList = z.array(z.string().max(100)).max(10_000);
-const helloSchema = z.object({
-  version: z.string().max(100),
-  sha256: z.string().regex(/^[0-9a-f]{64}$/),
-  known: nameList.default([]),
-  verbs: nameList.default([]),
-  vmids: nameList.default([]),
-  vms: nameList.optional(),
-  sudo: z.boolean().default(false),
-  jump: nameList.default([]),
-  binds: z.array(z.string().max(255)).max(10_000).optional(),
-  allowances: reportedAllowancesSchema.optional(),
-});
 
 const MiB = 1024 * 1024;
 const DEFAULT_LIMITS = { seconds: MINUTE, bytes: MiB };
@@ -200,7 +185,7 @@ export class NodeProgramClient {
     const generation = this.#line.generation;
     const text = encodeRequest(summary, HELLO);
     const output = await program.send(text, HELLO_TIMEOUT_MS);
-    const answer = helloSchema.safeParse(readNodeResult(output, summary));
+    const answer = parseVerbAnswer('hello', readNodeResult(output, summary));
     if (!answer.success)
       throw new Failed(noAnswerFailure(summary, `${NODE_PROGRAM_PATH} on ${this.#name} does not say what it is`));
     if (this.#isAccepted(answer.data.sha256)) this.#checkedGeneration = generation;

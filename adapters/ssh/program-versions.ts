@@ -23,8 +23,8 @@ export class ProgramVersions {
   async isAtLeast(node: string, wanted: string): Promise<boolean> {
     const seen = this.#seen.get(node);
     const isRecent = seen !== undefined && Math.abs(this.#clock.now() - seen.at) < CACHE_MS;
-    if (isRecent && !isBefore(seen.version, wanted)) return true;
-    return !isBefore(await this.#askOnce(node), wanted);
+    if (isRecent && !isVersionBefore(seen.version, wanted)) return true;
+    return !isVersionBefore(await this.#askOnce(node), wanted);
   }
 
   #askOnce(node: string): Promise<string> {
@@ -41,7 +41,7 @@ export class ProgramVersions {
 }
 
 /** A version that cannot be read counts as old. */
-function isBefore(version: string, other: string): boolean {
+export function isVersionBefore(version: string, other: string): boolean {
   if (!/^\d+\.\d+(?:\.|$)/.test(version)) return true;
   const [major = 0, minor = 0] = version.split('.').map(Number);
   const [otherMajor = 0, otherMinor = 0] = other.split('.').map(Number);

@@ -1,56 +1,14 @@
 import { randomBytes } from 'node:crypto';
-import type { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { FilePath, NodeProgramTransport, NodeReader } from '../../src/core/nodes.ts';
 import { fillPlaceholders, type Json } from '../../src/core/plan.ts';
 import type { NodeAnswer, NodeQuestions } from '../../src/core/systems.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
-import { unitLogSchema } from './allowance-answers.ts';
+import { NODE_VERBS } from '../../src/core/verbs/index.ts';
 import { ProgramVersions } from './program-versions.ts';
-import {
-  containerUsersSchema,
-  domainReachSchema,
-  fileFactsSchema,
-  fileShownSchema,
-  fileVersionsSchema,
-  folderContentsSchema,
-  jumpKeysSchema,
-  lostGuestSchema,
-  nodeLoginsSchema,
-  openPortsSchema,
-  packedArchiveSchema,
-  quorumFactsSchema,
-  systemFactsSchema,
-  webSitesSchema,
-  zfsSnapshotsSchema,
-} from './schema.ts';
 import { withoutUntrustedHashes } from './untrusted-hashes.ts';
-import { nodeUpdateReader } from './update-answers.ts';
-
-/** What each verb would show, for the message that a node has no SSH access. */
-// biome-ignore format: this is a table
-const WOULD_SEE: Readonly<Record<string, string>> = {
-  'zfs.snapshots': 'snapshots that Proxmox does not know',
-  'ct.users':      'the accounts and keys inside containers',
-  'jump.keys':     'the keys of its jump account',
-  'quorum.facts':  'the votes as a node counts them',
-  'node.logins':   'who can log in to the node as root',
-  'system.facts':  'storage, network and services of the node',
-  'ct.ports':      'on which ports containers listen',
-  'unit.log':      'the logs of services',
-  'guest.lost':    'the guests of a node that is off',
-  'proxy.sites':   'the web sites of the proxy',
-  'proxy.reach':   'where a domain leads',
-  'file.versions': 'the versions of files in snapshots',
-  'file.stat':     'files of containers',
-  'file.show':     'the contents of files of containers',
-  'file.pack':     'what a replica holds',
-  'update.list':   'which updates wait',
-  'update.refresh': 'which updates wait',
-  'update.status': 'what became of an update',
-  'update.check':  'what stands in the way of the next major version',
-};
+import { nodeUpdateReader, type ReadVerb } from './update-answers.ts';
 
 const TOO_OLD = 'the program on the node is too old: update it with bascule node update';
 
@@ -74,15 +32,12 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
   const versions = new ProgramVersions(async (node) => (await hello(node)).version, clock);
   const isVersion13OrLater = (node: string) => versions.isAtLeast(node, '1.3');
   const isVersion15OrLater = (node: string) => versions.isAtLeast(node, '1.5');
-  async function read<S extends z.ZodType>(
-    node: string,
-    verb: string,
-    args: Json,
-    schema: S,
-    seconds = READ_LIMITS.seconds,
-  ): Promise<z.output<S>> {
-    const access = requireAccess(node, WOULD_SEE[verb] ?? verb);
+  const read: ReadVerb = async (node, verb, args, options = {}) => {
+    const { subject, shows = subject, seconds: own } = NODE_VERBS[verb];
+    const seconds = options.seconds ?? (typeof own === 'number' ? own : READ_LIMITS.seconds);
+    const access = requireAccess(node, shows);
     const request = { verb, mode: 'run', id: randomId('look'), args } as const;
+    const schema = (options.schema ?? NODE_VERBS[verb].schema) as NonNullable<typeof options.schema>;
     const answer = schema.safeParse(await access.ask(node, request, { looks: true, ...READ_LIMITS, seconds }));
     if (answer.success) return answer.data;
     const [issue] = answer.error.issues;
@@ -92,11 +47,11 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
       next: 'install the helper that `bascule setup node` prints on that node',
       sent: 'refused',
     });
-  }
+  };
   /** An older program refuses the whole call for one question that it does not know, so the others are asked again. */
   async function askQuestions(node: string, ask: NodeQuestions): Promise<Readonly<Record<string, NodeAnswer>>> {
     try {
-      return (await read(node, 'system.facts', { ask }, systemFactsSchema)).answers;
+      return (await read(node, 'system.facts', { ask })).answers;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       const unknown = /there is no question (\w+)/.exec(error.failure.why)?.[1];
@@ -110,39 +65,37 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     has: (node) => ssh?.has(node) ?? false,
     hello,
     ...nodeUpdateReader(read, versions),
-    zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }, zfsSnapshotsSchema),
-    users: async (node, vmid, seconds) => (await read(node, 'ct.users', { vmid }, containerUsersSchema, seconds)).users,
+    zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }),
+    users: async (node, vmid, seconds) => (await read(node, 'ct.users', { vmid }, { seconds })).users,
     async accounts(node, vmid, login, seconds) {
       requireAccess(node, 'the accounts and keys inside containers');
       const more = (await versions.isAtLeast(node, '1.9')) && { homes: true, ...(login !== undefined && { login }) };
-      return read(node, 'ct.users', { vmid, ...more }, containerUsersSchema, seconds);
+      return read(node, 'ct.users', { vmid, ...more }, { seconds });
     },
     async accessSupport(node) {
       if (!(await versions.isAtLeast(node, '1.9'))) return 'old';
       return (await hello(node)).verbs.includes('ct.ssh.prepare') ? 'installs' : 'looks';
     },
-    jumpKeys: async (node, account) => (await read(node, 'jump.keys', { user: account }, jumpKeysSchema)).keys,
-    quorumFacts: (node) => read(node, 'quorum.facts', {}, quorumFactsSchema),
-    ports: async (node, vmid) => (await read(node, 'ct.ports', { vmid }, openPortsSchema)).ports,
-    unitLog: (node, asked) => read(node, 'unit.log', { ...asked }, unitLogSchema),
-    logins: (node) => read(node, 'node.logins', {}, nodeLoginsSchema),
+    jumpKeys: async (node, account) => (await read(node, 'jump.keys', { user: account })).keys,
+    quorumFacts: (node) => read(node, 'quorum.facts', {}),
+    ports: async (node, vmid) => (await read(node, 'ct.ports', { vmid })).ports,
+    unitLog: (node, asked) => read(node, 'unit.log', { ...asked }),
+    logins: (node) => read(node, 'node.logins', {}),
     systemFacts: askQuestions,
-    lostGuest: (node, guest) => read(node, 'guest.lost', { ...guest }, lostGuestSchema),
-    webSites: (node, vmid) => read(node, 'proxy.sites', { vmid }, webSitesSchema),
+    lostGuest: (node, guest) => read(node, 'guest.lost', { ...guest }),
+    webSites: (node, vmid) => read(node, 'proxy.sites', { vmid }),
     takesAnySite: (node) => versions.isAtLeast(node, '1.7'),
-    checkReach: (node, asked) => read(node, 'proxy.reach', { ...asked }, domainReachSchema),
+    checkReach: (node, asked) => read(node, 'proxy.reach', { ...asked }),
     async versions(node, vmid, path, volume) {
-      const found = await read(node, 'file.versions', fileArgs(vmid, path, volume), fileVersionsSchema);
+      const found = await read(node, 'file.versions', fileArgs(vmid, path, volume));
       return withoutUntrustedHashes(found, () => isVersion15OrLater(node));
     },
-    openVersion: (node, vmid, path, from) => read(node, 'file.versions', { vmid, ...path, from }, fileVersionsSchema),
-    stat: (node, vmid, path, from, volume) =>
-      read(node, 'file.stat', { ...fileArgs(vmid, path, volume), from }, fileFactsSchema),
-    show: (node, vmid, path, from, volume) =>
-      read(node, 'file.show', { ...fileArgs(vmid, path, volume), from }, fileShownSchema),
+    openVersion: (node, vmid, path, from) => read(node, 'file.versions', { vmid, ...path, from }),
+    stat: (node, vmid, path, from, volume) => read(node, 'file.stat', { ...fileArgs(vmid, path, volume), from }),
+    show: (node, vmid, path, from, volume) => read(node, 'file.show', { ...fileArgs(vmid, path, volume), from }),
     async folderContents(node, vmid, path, from, volume) {
       const args = { ...fileArgs(vmid, path, volume), from, list: true };
-      return (await read(node, 'file.stat', args, folderContentsSchema)).below ?? undefined;
+      return (await read(node, 'file.stat', args)).below ?? undefined;
     },
     restrictsCopiesToRoot: isVersion13OrLater,
     undoChecksFolders: isVersion15OrLater,
@@ -150,7 +103,7 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     knowsStorages: isVersion15OrLater,
     opensBindMounts: isVersion15OrLater,
     opensAnyStorage: (node) => versions.isAtLeast(node, '1.9'),
-    measureArchive: (node, args) => read(node, 'file.pack', args, packedArchiveSchema),
+    measureArchive: (node, args) => read(node, 'file.pack', args),
     async *streamArchive(node, args) {
       const access = requireAccess(node, 'what a replica holds');
       yield* access.pull(node, { verb: 'file.pack', mode: 'run', id: randomId('pack'), args }, DOWNLOAD_TIMEOUT);

@@ -5,6 +5,7 @@ import { Failed } from '../../src/core/failure.ts';
 import type { NodeProgramTransport } from '../../src/core/nodes.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
 import { toMs } from '../../src/core/time-units.ts';
+import type { VerbArgs } from '../../src/core/verbs/index.ts';
 
 const POLL_INTERVAL_MS = toMs(2);
 
@@ -17,7 +18,7 @@ const folderSize = z.object({ entries: z.number(), bytes: z.number(), complete: 
  */
 export async function logRestoreProgress(
   ssh: NodeProgramTransport,
-  call: NodeCall,
+  call: NodeCall<'file.restore'>,
   run: string,
   clock: Clock,
   onLog: (line: string) => void,
@@ -25,7 +26,7 @@ export async function logRestoreProgress(
 ): Promise<void> {
   const folder = restoreTempFolder(call.args);
   if (!folder) return;
-  const args = { vmid: call.args['vmid'] ?? null, ...folder, from: 'live' };
+  const args = { vmid: call.args.vmid, ...folder, from: 'live' };
   let lastLine = '';
   for (;;) {
     await clock.wait(POLL_INTERVAL_MS, signal);
@@ -50,7 +51,7 @@ export async function logRestoreProgress(
 }
 
 /** Returns the folder's path as the node program names it, or undefined for arguments that it would refuse. */
-export function restoreTempFolder(args: NodeCall['args']): Record<string, Json> | undefined {
+export function restoreTempFolder(args: Partial<VerbArgs<'file.restore'>>): Record<string, Json> | undefined {
   const { run, stamp } = args;
   const bytes = pathBytes(args);
   const slash = bytes.lastIndexOf('/');
@@ -60,7 +61,7 @@ export function restoreTempFolder(args: NodeCall['args']): Record<string, Json> 
   return { pathBase64: folder.toString('base64') };
 }
 
-function pathBytes({ path, pathBase64 }: NodeCall['args']): Buffer {
+function pathBytes({ path, pathBase64 }: Partial<VerbArgs<'file.restore'>>): Buffer {
   if (typeof path === 'string') return Buffer.from(path);
   if (typeof pathBase64 === 'string') return Buffer.from(pathBase64, 'base64');
   return Buffer.alloc(0);

@@ -1,20 +1,19 @@
 import { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
-import type { ProbeAnswer } from '../../src/core/cluster.ts';
-import { Failed, failure } from '../../src/core/failure.ts';
+import type { CallResult, ProbeAnswer } from '../../src/core/cluster.ts';
+import { Failed, fail, failure } from '../../src/core/failure.ts';
 import type { NodeProgramTransport, NodeWriter } from '../../src/core/nodes.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
-import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
-import { EndedBadly } from './allowance-answers.ts';
+import { shortLine } from '../../src/core/verbs/fields.ts';
+import { changingVerb, isChangingVerb, parseVerbAnswer } from '../../src/core/verbs/index.ts';
+import { EndedBadly } from '../../src/core/verbs/scripts.ts';
 import { withUploadProgress } from './archive-stream.ts';
-import { isChangingVerb, isRepeatableVerb, readChangeAnswer, ScriptFailed } from './change-answers.ts';
 import { logRestoreProgress } from './restore-progress.ts';
-import { interpretInstallProbe } from './update-probe.ts';
 
 const probeSchema = z.object({
   state: z.enum(['done', 'already', 'absent', 'running', 'partial', 'unknown']),
-  evidence: z.string().transform((text) => truncate(visibleLine(text), 500)),
+  evidence: shortLine,
   /** What the call itself has answered, where the node keeps that. */
   answer: z.json().optional(),
 });
@@ -31,10 +30,10 @@ export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Cl
       const { node, verb, args, seconds } = call;
       const progress = new AbortController();
       // It is not awaited: it never throws, and it logs nothing after the abort.
-      if (verb === 'file.restore' && onLog) void logRestoreProgress(ssh, call, run, clock, onLog, progress.signal);
+      if (call.verb === 'file.restore' && onLog) void logRestoreProgress(ssh, call, run, clock, onLog, progress.signal);
       try {
         let upload = archive;
-        if (archive && onLog) upload = withUploadProgress(archive, Number(args['bytes']), clock, onLog);
+        if (archive && onLog && 'bytes' in args) upload = withUploadProgress(archive, args.bytes, clock, onLog);
         const answer = await ssh.ask(
           node,
           { verb, mode: 'run', id: run, args },
@@ -43,7 +42,7 @@ export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Cl
         );
         return readChangeAnswer(answer, call);
       } catch (error) {
-        if (error instanceof ScriptFailed || error instanceof EndedBadly) for (const line of error.log) onLog?.(line);
+        if (error instanceof EndedBadly) for (const line of error.log) onLog?.(line);
         throw error;
       } finally {
         progress.abort();
@@ -55,11 +54,12 @@ export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Cl
       // Where a call is given more time, as in a VM, looking is slow too.
       const seconds = (call.seconds ?? 0) > MINUTE ? 2 * MINUTE : MINUTE;
       const told = await ssh.ask(node, { verb, mode: 'probe', id: run, args }, { looks: true, seconds });
-      if (verb === 'update.install') return interpretInstallProbe(node, told);
-      const answer = probeSchema.safeParse(told);
-      if (!answer.success) return { state: 'unknown', evidence: `${node} does not tell what became of ${verb}` };
-      if (answer.data.answer !== undefined) return probeByKeptAnswer(answer.data.answer, call);
-      return interpretProbe(verb, answer.data);
+      const unreadable = { state: 'unknown', evidence: `${node} does not tell what became of ${verb}` } as const;
+      const parsed = probeSchema.safeParse(told);
+      if (!parsed.success) return unreadable;
+      const { answer, ...reported } = parsed.data;
+      if (answer !== undefined) return probeByKeptAnswer(answer, call);
+      return changingVerb(verb).probe(reported, told) ?? unreadable;
     },
   };
 }
@@ -77,14 +77,22 @@ function probeByKeptAnswer(answer: Json, call: NodeCall): ProbeAnswer {
   }
 }
 
-/** Says what the answer to a probe means for the step. */
-function interpretProbe(verb: string, { state, evidence }: z.output<typeof probeSchema>): ProbeAnswer {
-  // There is no task to follow, so the step goes on probing for as long as the call may take.
-  if (state === 'running' && (verb === 'script.run' || verb === 'unit.restart')) return { state: 'unknown', evidence };
-  // A copy under way and one that was cut off look alike.
-  if ((verb === 'file.restore' || verb === 'file.unpack') && state === 'partial') return { state: 'unknown', evidence };
-  if (isRepeatableVerb(verb) && (state === 'already' || state === 'partial')) return { state, evidence, again: true };
-  return { state, evidence };
+/** Throws Failed in-doubt for an answer that cannot be read: something was done, and we do not know what. */
+export function readChangeAnswer(answer: Json, call: NodeCall): CallResult {
+  const { verb, node } = call;
+  const parsed = parseVerbAnswer(verb, answer);
+  if (parsed.success) return changingVerb(verb).result(parsed.data, call);
+  const [issue] = parsed.error.issues;
+  return fail(
+    'in-doubt',
+    {
+      what: `Done on ${node}, details unknown: ${verb}`,
+      why: `its answer cannot be read: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'it has an unknown form'}`,
+      next: 'check the result on the node, then install bascule-node again: bascule setup node',
+      sent: 'unknown',
+    },
+    parsed.error,
+  );
 }
 
 function notDone({ verb, node }: NodeCall, why: string): Failed {

@@ -128,8 +128,7 @@ async function retentionStep(
   const byHand = `pvesh set ${backupJobPath(job)} --prune-backups ${rule}`;
   let call: PlannedStep['call'] = { method: 'PUT', path: backupJobPath(job), params: { 'prune-backups': rule } };
   if (!(await tokenMayChangeJob(context, job))) {
-    const args: Record<string, string> = { job: job.id, keep: rule };
-    if (job.keep) args['was'] = retentionParameter(job.keep);
+    const args = { job: job.id, keep: rule, was: job.keep && retentionParameter(job.keep) };
     call = await findNodeForCall({ verb: 'backup.retention', args }, context, what, byHand);
   }
   const probe = { kind: 'backup-job-keeps', job: job.id, keep: rule } as const;

@@ -8,6 +8,7 @@ import { type GuestRef, guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { formatAge, formatDayNear } from '../../src/core/text/format.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
+import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { missingFromCopyLines, rawLinesBlock, restoredGuestType } from '../guest/restore/copy-cards.ts';
 import { type StepOrReason, whyNodeWouldRefuse } from '../guest/restore/detach.ts';
@@ -135,12 +136,9 @@ async function serviceCheckStep(
   if (type === 'qemu') return { why: IN_A_VM };
   const args = { vmid, run: '{run}', script: BACKUP_CHECK_SCRIPT, minutes: 10 };
   const call: NodeCall = {
-    cluster: context.reader.name,
-    node,
-    verb: 'ct.script',
-    args,
+    ...nodeCall({ cluster: context.reader.name, node }, 'ct.script', args),
+    // Stored plans have this limit in their fingerprint.
     seconds: 740,
-    asIs: ['script'],
     original: { node: original.node, vmid: original.vmid },
   };
   const why = await whyNodeWouldRefuse(call, context);

@@ -1,12 +1,13 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { type NodeCall, RUN_MARKER } from '../../src/core/plan.ts';
+import { RUN_MARKER } from '../../src/core/plan.ts';
 import { hasMarker } from '../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { CREATING_TASK_TYPES, readUpid, taskBeganBefore } from '../../src/core/pve/upid.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
+import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { unlockByHand } from '../operations/by-hand/guests.ts';
 import { nodeProgramStep } from '../operations/node-and-record-steps.ts';
@@ -59,9 +60,8 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Unlo
   const marker = RUN_MARKER.replace('{run}', creation.request.id);
   const isMarked = hasMarker((await reader.guestDetail(guest)).description, marker);
   if (!isMarked) await requireNoLaterCreate(guest, creation, context, what);
-  const args: Record<string, string | number> = { vmid: guest.vmid, marker };
-  if (creation.upid !== undefined) args['upid'] = creation.upid;
-  const call: NodeCall = { cluster: reader.name, node: guest.node, verb: 'ct.unlock', args };
+  const args = { vmid: guest.vmid, marker, upid: creation.upid };
+  const call = nodeCall({ cluster: reader.name, node: guest.node }, 'ct.unlock', args);
   // The node checks for running tasks and for proof that this run made the container, and throws what it would refuse.
   await nodes.dryRun(call);
   return {

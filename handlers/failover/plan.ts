@@ -5,6 +5,7 @@ import type { GuestType, NodeCall, PlannedStep, PlanRisk } from '../../src/core/
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatAge, formatClockTime } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
+import { nodeCall } from '../../src/core/verbs/call.ts';
 import { copiedDisks, diskCopyStatusOf } from '../../src/core/zfs-copies.ts';
 import { guestTarget } from '../cards/change-cards.ts';
 import { startStep } from '../operations/guest-power-steps.ts';
@@ -226,18 +227,15 @@ function pauseStep({ id }: ReplicationJob, from: string): PlannedStep {
 }
 
 function takeOverStep({ vmid, type, name, node: from }: Guest, to: string, { reader }: PlanContext): PlannedStep {
-  const call = (verb: string, args: NodeCall['args']): NodeCall => ({
-    cluster: reader.name,
-    node: to,
-    verb,
-    args: { vmid, type, ...args },
-  });
+  const place = { cluster: reader.name, node: to };
   const label = guestLabel({ type, vmid, name });
-  return nodeProgramStep(call('guest.adopt', { from }), {
+  return nodeProgramStep(nodeCall(place, 'guest.adopt', { vmid, type, from }), {
     name: 'take',
     says: `Moving the configuration of ${label} from ${from} to ${to}`,
     // The node refuses this once anything was written there: then two states exist, and a person decides.
-    undo: [nodeProgramUndo(call('guest.return', { to: from }), `Giving ${label} back to ${from}`)],
+    undo: [
+      nodeProgramUndo(nodeCall(place, 'guest.return', { vmid, type, to: from }), `Giving ${label} back to ${from}`),
+    ],
   });
 }
 

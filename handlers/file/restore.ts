@@ -7,7 +7,8 @@ import type { NodeCall, Plan, PlanGuard, PlanRisk } from '../../src/core/plan.ts
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { countOf, formatAge, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
-import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
+import { toMs, toSeconds } from '../../src/core/time-units.ts';
+import { type CallPlace, nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, pathForPlan, splitPath, typedPath } from '../guest/file-paths.ts';
@@ -17,7 +18,6 @@ import { nodeProgramStep, nodeProgramUndo } from '../operations/node-and-record-
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { fileVersionOption, guestOption, optional, overwriteOption, pathOption } from '../options/index.ts';
-import { callTimeLimit } from '../ssh/grants/granted-guest.ts';
 import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
 import {
   type FileRestoreIntent,
@@ -59,11 +59,6 @@ export const fileRestore = defineCommand({
 
 const HOW_TO_REPLACE = 'To put it in place instead, ask again with overwrite:yes.';
 const NEEDS_RESTART = 'A service that uses the old one needs a restart to see the restored one.';
-
-/** The node program copies for at most half an hour, and then puts the copy in place. */
-const TIMEOUT = 40 * MINUTE;
-/** A VM's file is small. After a lost answer, its agent is waited for this long. */
-const VM_TIMEOUT = 10 * MINUTE;
 
 function preview(plan: Plan<FileRestoreIntent>): Card {
   const { intent } = plan;
@@ -116,19 +111,14 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
       why: `${shown} has not changed since ${from}`,
       next: 'choose another version: {root}file versions',
     });
-  const location = { cluster: reader.name, node: guest.node };
-  const call: NodeCall = { ...location, ...restoreCall(found, guest.vmid, wanted.path, inPlace) };
+  const location = { cluster: reader.name, node: guest.node, type: guest.type };
+  const call = restoreCall(location, found, guest.vmid, wanted.path, inPlace);
   const detail = await reader.guestDetail(guest);
   await withRefusalTitle(what, () => nodes.dryRun(call), live ? undefined : missingFolderHint(wanted.path));
   const leftBeside = inPlace ? live : { type: version.type };
   const isRootOnly =
     leftBeside !== undefined && (await whyCopyStaysReadable(leftBeside, guest.node, nodes)) === undefined;
-  const undo: NodeCall = {
-    ...location,
-    verb: 'file.undo',
-    args: { vmid: guest.vmid, run: '{run}' },
-    ...callTimeLimit(guest),
-  };
+  const undo = nodeCall(location, 'file.undo', { vmid: guest.vmid, run: '{run}' });
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
@@ -154,7 +144,7 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
       nodeProgramStep(call, {
         name: 'restore',
         says: `Restoring ${shown} in ${label}`,
-        byHand: restoreCheckCommands(guest, wanted.path, '{run}'),
+        byHand: restoreCheckCommands(guest, wanted.path, call),
         undo: [nodeProgramUndo(undo, `Moving the restored ${shown} aside`)],
       }),
     ],
@@ -177,20 +167,17 @@ function targetGuard(shown: string, inPlace: boolean, exists: boolean): PlanGuar
 }
 
 function restoreCall(
+  place: CallPlace,
   { version, archive }: RestorableVersion,
   vmid: number,
   path: FilePath,
   overwrite: boolean,
-): Omit<NodeCall, 'cluster' | 'node'> {
+): NodeCall<'file.restore' | 'file.unpack'> {
   const file = { vmid, run: '{run}', ...pathForPlan(path), from: version.from };
   const placement = { overwrite, stamp: '{stamp}' };
-  if (!archive) return { verb: 'file.restore', args: { ...file, guid: version.guid, ...placement }, seconds: TIMEOUT };
-  return {
-    verb: 'file.unpack',
-    args: { ...file, bytes: archive.bytes, sha256: archive.sha256, ...placement },
-    archive: archive.source,
-    seconds: archive.source.kind === 'backup' && archive.source.inVm ? VM_TIMEOUT : TIMEOUT,
-  };
+  if (!archive) return nodeCall(place, 'file.restore', { ...file, guid: version.guid, ...placement });
+  const args = { ...file, bytes: archive.bytes, sha256: archive.sha256, ...placement };
+  return { ...nodeCall(place, 'file.unpack', args), archive: archive.source };
 }
 
 /** The folder of a deleted file may be gone with it. */

@@ -2,19 +2,19 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { filePathIn } from '../../src/core/effects.ts';
 import { fail } from '../../src/core/failure.ts';
-import { asText } from '../../src/core/json.ts';
 import { isNodeCall, type NodeCall, type Plan } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RequestRecord, RunRecord } from '../../src/core/request.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
+import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { requestStateText } from '../cards/requests.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { nodeProgramStep } from '../operations/node-and-record-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { defineOption } from '../options/index.ts';
-import { callTimeLimit, containerOrVm } from '../ssh/grants/granted-guest.ts';
+import { containerOrVm } from '../ssh/grants/granted-guest.ts';
 import { loadedCopyWarnings } from './restore/copy-beside.ts';
 import {
   type FileRestoreIntent,
@@ -85,13 +85,7 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
   const guest = await findRestoredGuest(request, call, context, what, manualUndoHint(names));
   const label = guestLabel(guest);
   await requireGuestReachable(guest, context, what);
-  const undo: NodeCall = {
-    cluster: reader.name,
-    node: guest.node,
-    verb: 'file.undo',
-    args: { vmid: guest.vmid, run: request.id },
-    ...callTimeLimit(guest),
-  };
+  const undo = nodeCall({ ...guest, cluster: reader.name }, 'file.undo', { vmid: guest.vmid, run: request.id });
   const dryRun = await withRefusalTitle(what, () => nodes.dryRun(undo));
   if (hasNothingToDo(dryRun)) fail('conflict', { what, why: 'It was undone already', next: 'nothing to do' });
   const unchecked =
@@ -125,7 +119,7 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
       nodeProgramStep(undo, {
         name: 'undo',
         says: `Undoing restore ${request.id} in ${label}`,
-        byHand: restoreCheckCommands(guest, filePathIn(call.args), request.id),
+        byHand: restoreCheckCommands(guest, filePathIn(call.args), undo),
       }),
     ],
     reserves: [],
@@ -137,7 +131,7 @@ interface UndoableRestore {
   readonly request: RequestRecord;
   readonly restore: FileRestoreIntent;
   /** The call that restored it. */
-  readonly call: NodeCall;
+  readonly call: NodeCall<'file.restore' | 'file.unpack'>;
   readonly names: RestoredFileNames;
 }
 
@@ -159,7 +153,12 @@ async function findUndoableRestore(wanted: string, context: PlanContext, what: s
       next: 'the card of a restore shows its id',
     });
   const call = restored.steps[0]?.call;
-  if (!isRestore(restored) || call === undefined || !isNodeCall(call))
+  if (
+    !isRestore(restored) ||
+    call === undefined ||
+    !isNodeCall(call) ||
+    (call.verb !== 'file.restore' && call.verb !== 'file.unpack')
+  )
     return fail('bad-input', {
       what,
       why: `Request ${request.id} is a ${request.command}, not a file restore`,
@@ -201,12 +200,12 @@ type IdentifiedGuest = Guest & { readonly identity?: string | undefined; readonl
 /** Finds the guest that was restored into. Throws if another one has its vmid now, or if it has left that node. */
 async function findRestoredGuest(
   { plan }: RequestRecord,
-  call: NodeCall,
+  call: NodeCall<'file.restore' | 'file.unpack'>,
   { reader }: PlanContext,
   what: string,
   next: string,
 ): Promise<IdentifiedGuest> {
-  const guest = await reader.findGuest(asText(call.args['vmid']));
+  const guest = await reader.findGuest(String(call.args.vmid));
   const label = guestLabel(guest);
   const { mac, protection } = await reader.guestDetail(guest);
   if (mac !== plan.target.identity)

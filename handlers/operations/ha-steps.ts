@@ -7,6 +7,7 @@ import {
   type UndoCall,
 } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/api-path.ts';
+import { nodeCall } from '../../src/core/verbs/call.ts';
 
 /**
  * These steps change HA's configuration. The API wants Sys.Console on / for that, which is a shell on every node. So if
@@ -54,8 +55,7 @@ type HaProbe = Extract<Probe, { readonly kind: 'ha-entry' }>;
 
 const bit = (value: boolean): string => (value ? '1' : '0');
 
-function viaNode({ cluster, node }: NonNullable<HaExecutingNode>, verb: string, args: NodeCall['args']): ProbedCall {
-  const call: NodeCall = { cluster, node, verb, args };
+function viaNode(call: NodeCall): ProbedCall {
   return { call, probe: { kind: 'node-verb', call } };
 }
 
@@ -85,26 +85,32 @@ function settingsAsParams({ state, failback, group }: HaSettings): Readonly<Reco
   return params;
 }
 
-function settingsAsArgs({ state, failback, group }: HaSettings): NodeCall['args'] {
-  const args: Record<string, string | boolean> = {};
-  if (state !== undefined) args['state'] = state;
-  if (failback !== undefined) args['failback'] = failback;
-  if (group !== undefined) args['group'] = group ?? '';
-  return args;
-}
+const settingsAsArgs = ({ state, failback, group }: HaSettings) => ({
+  state,
+  failback,
+  group: group === null ? '' : group,
+});
 
 export function addToHaCall(
   sid: string,
   settings: HaSettings & { readonly state: string },
   node: HaExecutingNode,
 ): ProbedCall {
-  if (node) return viaNode(node, 'ha.add', { ...guestArgs(sid), ...settingsAsArgs(settings), marker: RUN_MARKER });
+  if (node)
+    return viaNode(
+      nodeCall(node, 'ha.add', {
+        ...guestArgs(sid),
+        ...settingsAsArgs(settings),
+        state: settings.state,
+        marker: RUN_MARKER,
+      }),
+    );
   const want = settingsAsParams(settings);
   return viaApi('POST', 'resources', sid, { sid, ...want, comment: RUN_MARKER }, want);
 }
 
 export function setHaResourceCall(sid: string, settings: HaSettings, node: HaExecutingNode): ProbedCall {
-  if (node) return viaNode(node, 'ha.set', { ...guestArgs(sid), ...settingsAsArgs(settings) });
+  if (node) return viaNode(nodeCall(node, 'ha.set', { ...guestArgs(sid), ...settingsAsArgs(settings) }));
   const want = settingsAsParams(settings);
   const { group, ...withoutGroup } = want;
   if (group === '') return viaApi('PUT', 'resources', sid, { ...withoutGroup, delete: 'group' }, want);
@@ -112,7 +118,7 @@ export function setHaResourceCall(sid: string, settings: HaSettings, node: HaExe
 }
 
 export function removeFromHaCall(sid: string, node: HaExecutingNode): ProbedCall {
-  if (node) return viaNode(node, 'ha.remove', guestArgs(sid));
+  if (node) return viaNode(nodeCall(node, 'ha.remove', guestArgs(sid)));
   return viaApi('DELETE', 'resources', sid, {}, null);
 }
 
@@ -121,10 +127,10 @@ export function setHaRuleCall(
   node: HaExecutingNode,
 ): ProbedCall {
   if (guests.length === 0) {
-    if (node) return viaNode(node, 'ha.rule', { rule: name, guests });
+    if (node) return viaNode(nodeCall(node, 'ha.rule', { rule: name, guests }));
     return viaApi('DELETE', 'rules', name, {}, null);
   }
-  if (node) return viaNode(node, 'ha.rule', { rule: name, guests, nodes, strict });
+  if (node) return viaNode(nodeCall(node, 'ha.rule', { rule: name, guests, nodes, strict }));
   const want = { resources: guests.join(','), nodes, strict: bit(strict) };
   // Without the type, Proxmox knows none of the other settings.
   const params = { type: 'node-affinity', ...want };
@@ -137,10 +143,10 @@ export function setHaGroupCall(
   node: HaExecutingNode,
 ): ProbedCall {
   if (nodes === undefined) {
-    if (node) return viaNode(node, 'ha.group', { group: name });
+    if (node) return viaNode(nodeCall(node, 'ha.group', { group: name }));
     return viaApi('DELETE', 'groups', name, {}, null);
   }
-  if (node) return viaNode(node, 'ha.group', { group: name, nodes, strict, failback });
+  if (node) return viaNode(nodeCall(node, 'ha.group', { group: name, nodes, strict, failback }));
   const want = { nodes, restricted: bit(strict), nofailback: bit(!failback) };
   if (exists) return viaApi('PUT', 'groups', name, want, want);
   return viaApi('POST', 'groups', name, { group: name, ...want }, want);

@@ -1,10 +1,9 @@
 import type { NeedrestartAnswer, NodeUpdates } from '../../src/core/node-updates.ts';
 import type { Json, NodeCall, PlannedStep } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { HOUR, MINUTE } from '../../src/core/time-units.ts';
+import { HOUR } from '../../src/core/time-units.ts';
+import { nodeCall } from '../../src/core/verbs/call.ts';
 
-/** The call only starts apt. But if its answer is lost, the node is asked for this long what became of it. */
-const START_SECONDS = 30 * MINUTE;
 /** After this time the step ends in doubt. The node goes on, since nothing ever ends dpkg. */
 const INSTALL_SECONDS = 3 * HOUR;
 
@@ -18,7 +17,7 @@ export function installUpdatesStep(
   updates: Pick<NodeUpdates, 'digest' | 'install' | 'remove'>,
 ): PlannedStep<NodeCall> {
   const args = { digest: updates.digest, run: '{run}' };
-  const call: NodeCall = { cluster, node, verb: 'update.install', args, seconds: START_SECONDS };
+  const call = nodeCall({ cluster, node }, 'update.install', args);
   const probe = { kind: 'node-verb', call } as const;
   return {
     name: `install-${node}`,

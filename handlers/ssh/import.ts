@@ -2,17 +2,11 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { GRANT_RECORDS, type Grant, grantKey, grantSchema, readRecords } from '../../src/core/kept-records.ts';
-import {
-  type Json,
-  type NodeCall,
-  type Plan,
-  type PlannedStep,
-  type PlanRisk,
-  RUN_MARKER,
-} from '../../src/core/plan.ts';
+import { type Json, type Plan, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { moreItemsNote } from '../../src/core/text/untrusted.ts';
+import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
 import { nodeProgramStep, nodeProgramUndo, recordStep } from '../operations/node-and-record-steps.ts';
@@ -26,7 +20,7 @@ import {
   type PersonWithKeys,
 } from './accounts/match-owners.ts';
 import { shortKeyType } from './github/key-changes.ts';
-import { callTimeLimit, grantTypeField, kindAndVmid, startGuestCommand } from './grants/granted-guest.ts';
+import { grantTypeField, kindAndVmid, startGuestCommand } from './grants/granted-guest.ts';
 import { dryRunAccessSteps } from './grants/plan-grant.ts';
 import { NEW_GRANT_ID } from './grants/steps.ts';
 
@@ -223,20 +217,15 @@ function importSteps(
   cluster: string,
 ): readonly PlannedStep[] {
   const label = `${account.name} in ${kindAndVmid(guest)}`;
-  const call = (foreign: 'adopt' | 'release'): NodeCall => ({
-    cluster,
-    node: guest.node,
-    verb: 'ct.keys.set',
-    args: {
+  const call = (foreign: 'adopt' | 'release') =>
+    nodeCall({ ...guest, cluster }, 'ct.keys.set', {
       vmid: guest.vmid,
       mac,
       user: account.name,
       marker: RUN_MARKER,
       lines: keys.map(({ line }) => `${line} ${RUN_MARKER}`),
       foreign,
-    },
-    ...callTimeLimit(guest),
-  });
+    });
   const grant: Grant = {
     id: NEW_GRANT_ID,
     cluster,

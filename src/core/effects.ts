@@ -1,5 +1,6 @@
-import type { ArchiveSource } from './archive-source.ts';
 import type { Json } from './json.ts';
+import type { ChangingVerbName, VerbArgs } from './verbs/index.ts';
+import type { VerbCall } from './verbs/verb.ts';
 
 export * from './archive-source.ts';
 
@@ -26,26 +27,9 @@ export interface BackupJobMembers {
 /**
  * One request to the node program (adapters/ssh/agent/README.md). Texts in `args` may hold placeholders, at any depth.
  */
-export interface NodeCall {
-  /** The name of the cluster in the config. A plan such as `person remove` may touch several. */
-  readonly cluster: string;
-  readonly node: string;
-  readonly verb: string;
-  readonly args: { readonly [name: string]: Json };
-  /** How long the call may take. The default is 60. */
-  readonly seconds?: number;
-  /** The names of the `args` in which no placeholders are filled. A `${run}` in a script belongs to the script. */
-  readonly asIs?: readonly string[];
-  /** What the call prints is kept only in the result of its step. It reaches no thread, and no text of a failure. */
-  readonly isOutputPrivate?: boolean;
-  /** The call checks a restored copy of this container. Units that have failed there too do not count against it. */
-  readonly original?: { readonly node: string; readonly vmid: number };
-  /**
-   * An archive that is sent after the request. `args` hold its length and SHA-256, so only the approved one is
-   * accepted.
-   */
-  readonly archive?: ArchiveSource;
-}
+export type NodeCall<V extends ChangingVerbName = ChangingVerbName> = {
+  [Name in V]: VerbCall<VerbArgs<Name>> & { readonly verb: Name };
+}[V];
 
 /**
  * Replaces one of the records that the bot keeps (kept-records.ts), or removes it if `value` is null. This is a step of

@@ -5,9 +5,6 @@ import { MINUTE } from './time-units.ts';
  * `unit.restart` and `unit.log` may do. The node checks every request against them by itself.
  */
 
-/** The verbs that do nothing but what these lists name. */
-export const ALLOWANCE_VERBS: readonly string[] = ['script.run', 'unit.log', 'unit.restart'];
-
 /** A request to a node ends after an hour, and ending a script that hangs takes a little time too. */
 export const MAX_SCRIPT_SECONDS = 55 * MINUTE;
 export const MAX_SCRIPT_ARGUMENTS = 20;

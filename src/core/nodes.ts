@@ -11,7 +11,7 @@ import type {
   ShownFileContent,
 } from './node-files.ts';
 import type { NodeUpdateReader } from './node-updates.ts';
-import type { GuestType, Json, NodeCall } from './plan.ts';
+import type { GuestType, Json, NodeCall, NodeSource } from './plan.ts';
 import type { NodeAnswer, NodeQuestions } from './systems.ts';
 
 /** The contract for reaching the node program over SSH, and the answers that it gives. */
@@ -207,7 +207,7 @@ export interface NodeReader extends NodeUpdateReader {
   /** The length and SHA-256 that a file or folder of a snapshot has as an archive. */
   measureArchive(node: string, args: PackArgs): Promise<PackedArchive>;
   /** Streams that archive. `args` are those of the verb `file.pack`, including `bytes`. */
-  streamArchive(node: string, args: NodeCall['args']): AsyncIterable<Uint8Array>;
+  streamArchive(node: string, args: NodeSource['args']): AsyncIterable<Uint8Array>;
   /** Asks the node program what a change would do, without doing it. It throws whatever the change would throw. */
   dryRun(call: Pick<NodeCall, 'node' | 'verb' | 'args' | 'asIs'>): Promise<Json>;
 }

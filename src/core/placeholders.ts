@@ -1,6 +1,6 @@
-import type { NodeCall } from './effects.ts';
 import type { Json } from './json.ts';
 import { toMs } from './time-units.ts';
+import type { VerbCall } from './verbs/verb.ts';
 
 /** The texts of a plan may hold placeholders such as `{run}`, which are filled when the plan runs. */
 
@@ -34,11 +34,13 @@ export function fillPlaceholders<T extends Json>(value: T, values: PlaceholderVa
     ]),
   );
   const isCallWithLiteralArgs = 'asIs' in value && 'verb' in value;
-  if (isCallWithLiteralArgs) return restoreLiteralArgs(filled, value as unknown as NodeCall) as T;
+  if (isCallWithLiteralArgs) return restoreLiteralArgs(filled, value as unknown as AnyCall) as T;
   return filled as T;
 }
 
-function restoreLiteralArgs(filled: { readonly [key: string]: Json }, { asIs = [], args }: NodeCall): Json {
+type AnyCall = VerbCall<{ readonly [name: string]: Json }>;
+
+function restoreLiteralArgs(filled: { readonly [key: string]: Json }, { asIs = [], args }: AnyCall): Json {
   const literalArgs = Object.fromEntries(asIs.map((name) => [name, args[name] ?? null]));
   return { ...filled, args: { ...(filled['args'] as { readonly [key: string]: Json }), ...literalArgs } };
 }

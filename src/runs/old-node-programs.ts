@@ -1,7 +1,7 @@
 import type { ClusterConnection } from '../core/cluster.ts';
 import { Failed, fail } from '../core/failure.ts';
 import type { NodeReader, NodeWriter, SshConnection } from '../core/nodes.ts';
-import type { NodeCall } from '../core/plan.ts';
+import type { NodeCall, NodeSource } from '../core/plan.ts';
 import {
   correctOldZfsListing,
   findVolumeAmbiguity,
@@ -68,7 +68,8 @@ class OldProgramGuard {
   }
 
   async assertSafeToChange({ node, verb, args }: Pick<NodeCall, 'node' | 'verb' | 'args'>): Promise<void> {
-    const vmid = Number(args['vmid']);
+    if (!('vmid' in args) || args.vmid === undefined) return;
+    const { vmid } = args;
     // This verb checks every dataset with one of the guest's names, so only a dataset that it cannot see misleads it.
     if (verb === 'guest.return') {
       const listing = await this.#listingIfOldProgram(node, vmid);
@@ -79,7 +80,7 @@ class OldProgramGuard {
   }
 
   /** Resolves the name of the volume for arguments that are passed on to the program as they are. */
-  async volumeFor(node: string, args: NodeCall['args']): Promise<string | undefined> {
+  async volumeFor(node: string, args: NodeSource['args']): Promise<string | undefined> {
     const volume = typeof args['volume'] === 'string' ? args['volume'] : undefined;
     return this.withVolumeName(
       node,
@@ -125,7 +126,7 @@ class OldProgramGuard {
 
 const shortVolumeName = (volume: string | undefined) => volume && (parseZfsVolid(volume)?.volume ?? volume);
 
-const snapshotArgument = ({ from }: NodeCall['args']) => (typeof from === 'string' ? from : undefined);
+const snapshotArgument = ({ from }: NodeSource['args']) => (typeof from === 'string' ? from : undefined);
 
 function failAsTooOld(node: string, harm: string): never {
   return fail('conflict', {

@@ -7,6 +7,7 @@ import { DRAIN_RECORDS } from '../core/kept-records.ts';
 import type { NodeProgramInfo } from '../core/nodes.ts';
 import { backupJobIncludes } from '../core/pve/backup-jobs.ts';
 import { describeSchedule } from '../core/pve/calendar-event.ts';
+import type { VerbName } from '../core/verbs/index.ts';
 import { noticePlaces } from '../messages/places.ts';
 import { findPlanObstacle, obstacleFromFailure, planOrder } from './orders.ts';
 import { openClusterReader, type SelftestParts } from './parts.ts';
@@ -244,7 +245,7 @@ async function findFileObstacle(node: string, storageType: string, cluster: stri
 }
 
 function findProgramObstacle(
-  verbs: readonly string[],
+  verbs: readonly VerbName[],
   program: NodeProgramInfo | SelftestObstacle,
 ): SelftestObstacle | undefined {
   if ('cause' in program) return program;

@@ -15,7 +15,6 @@ import { decodeSlackBody } from '../../adapters/slack/http.ts';
 import { renderCard } from '../../adapters/slack/render.ts';
 import { typedText } from '../../adapters/slack/text.ts';
 import { readNodeResult as readAnswer } from '../../adapters/ssh/answer.ts';
-import * as shell from '../../adapters/ssh/schema.ts';
 import { render } from '../../adapters/web/render.ts';
 import * as web from '../../adapters/web/schema.ts';
 import { translateShellHabit } from '../../handlers/aliases.ts';
@@ -30,6 +29,7 @@ import { replicationRootCause } from '../../src/core/pve/replication-cause.ts';
 import { findCauseInLinesAbove } from '../../src/core/pve/vzdump-failure-cause.ts';
 import { readVzdumpLog } from '../../src/core/pve/vzdump-log.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
+import { NODE_VERBS } from '../../src/core/verbs/index.ts';
 import { readBackupNotification, readNotification } from '../../src/monitoring/detectors/notification-text.ts';
 import { Living } from '../monitoring/detector-driver.ts';
 import { cardFullOf, foreign } from '../support/fakes/sample-cards.ts';
@@ -359,7 +359,7 @@ export const readers: Readonly<Record<string, Reader>> = {
             errand,
           ),
         );
-      for (const schema of Object.values(shell)) schema.safeParse(value);
+      for (const { schema } of Object.values(NODE_VERBS)) schema.safeParse(value);
     },
   ),
   'logs of backups': reader(0.07, log(VZDUMP), (lines) => {

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { describeEffect, splitIntoCardParts } from '../../handlers/approval/plan-text/effects.ts';
 import { createCtStep } from '../../handlers/operations/create-destroy-steps.ts';
+import { looseCall } from '../support/views/node-run.ts';
 
 /** What `approval show` says a step will do: everything, one argument a line. */
 
@@ -14,7 +15,7 @@ test('an API call is told with its parameters', () => {
 
 test('a node call is told with its node and cluster, each line of a list by itself', () => {
   const args = { vmid: 103, sudo: false, lines: ['ssh-ed25519 AAAA a', 'ssh-ed25519 BBBB b'], none: [] };
-  expect(describeEffect({ cluster: 'off', node: 'ovh1', verb: 'ct.keys.set', args })).toBe(
+  expect(describeEffect(looseCall({ cluster: 'off', node: 'ovh1', verb: 'ct.keys.set', args }))).toBe(
     [
       'ct.keys.set on ovh1 of off',
       '  vmid=103',
@@ -29,7 +30,9 @@ test('a node call is told with its node and cluster, each line of a list by itse
 
 test('a script is told whole, below its size and SHA-256, without its secrets', () => {
   const script = `#!/bin/sh\nDB_PASSWORD=not-a-real-secret\n${'echo é\n'.repeat(200)}${'x'.repeat(450)}\n\nexit 0\n`;
-  const text = describeEffect({ cluster: 'off', node: 'ovh1', verb: 'ct.script', args: { vmid: 103, script } });
+  const text = describeEffect(
+    looseCall({ cluster: 'off', node: 'ovh1', verb: 'ct.script', args: { vmid: 103, script } }),
+  );
   const sum = createHash('sha256').update(script).digest('hex');
   const lines = text.split('\n');
   expect(lines.slice(2, 5)).toEqual([

@@ -17,12 +17,13 @@ import {
   user,
 } from '../support/views/fake-access.ts';
 import { type FakeWorld, fourNodes } from '../support/views/fake-cluster-reader.ts';
+import { argsOfCall } from '../support/views/node-run.ts';
 
 /** Plans of people's access that must not hold more than was approved, nor claim more than they do. */
 const ask = { person: '@alice', vmid: '103' };
 const calls = (plan: Plan) => plan.steps.map(({ call }) => call).filter((call): call is NodeCall => isNodeCall(call));
 const verbs = (plan: Plan) => calls(plan).map(({ verb }) => verb);
-const lines = (plan: Plan) => calls(plan).find(({ verb }) => verb === 'ct.keys.set')!.args['lines'] as string[];
+const lines = (plan: Plan) => argsOfCall(calls(plan).find(({ verb }) => verb === 'ct.keys.set')!)['lines'] as string[];
 const codes = (plan: Plan) => plan.risks.map(({ code }) => code);
 const cardsOf = (plan: Plan) => {
   const command = commandNamed(plan.command) as ChangeCommand;

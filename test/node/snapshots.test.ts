@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { zfsSnapshotsSchema } from '../../adapters/ssh/schema.ts';
+import { NODE_VERBS } from '../../src/core/verbs/index.ts';
 import { gist } from '../bascule-node/recordings.ts';
 import { container } from './container.ts';
 import { machine } from './machine.ts';
@@ -11,7 +11,7 @@ const twoPools = (vmid: number) =>
 
 /** What the bot understands of the node's answer, which is recorded too. */
 async function listed(name: string, vmid: number) {
-  return zfsSnapshotsSchema.parse(gist(await record(`zfs/${name}`, 'zfs.snapshots', { vmid })));
+  return NODE_VERBS['zfs.snapshots'].schema.parse(gist(await record(`zfs/${name}`, 'zfs.snapshots', { vmid })));
 }
 
 test('snapshots come oldest first, with who made them and whether Proxmox knows them', async () => {

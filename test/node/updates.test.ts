@@ -33,7 +33,7 @@ const writer = nodeWriter(machine.ssh, 'off', systemClock);
 const installCall = (digest: string, run: string) => ({
   cluster: 'off',
   node: NODE,
-  verb: 'update.install',
+  verb: 'update.install' as const,
   args: { digest, run },
   seconds: 600,
 });

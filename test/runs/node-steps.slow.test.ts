@@ -7,14 +7,14 @@ import { switchReplicationStep } from '../../handlers/operations/replication-ste
 import type { ClusterConnection, ClusterWriter } from '../../src/core/cluster.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { isApiCall, type NodeCall, type PlannedStep, RUN_MARKER } from '../../src/core/plan.ts';
+import { isApiCall, type PlannedStep, RUN_MARKER } from '../../src/core/plan.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { StoredStep } from '../../src/core/store.ts';
 import { Runner } from '../../src/runs/runner.ts';
 import type { RunnerHooks } from '../../src/runs/runner-hooks.ts';
 import { type NodeWorld, openNode } from '../bascule-node/world.ts';
 import { furnish, keyLine, type PerlShell, perlShell } from '../support/fakes/node-agent-shell.ts';
-import { approvedRequest, nodeCall as call } from '../support/views/node-run.ts';
+import { approvedRequest, nodeCall as call, type LooseArgs, looseCall } from '../support/views/node-run.ts';
 
 /** Runs whose steps are done by the real helper on a node, by the API and by our own books, on a real store. */
 
@@ -438,7 +438,7 @@ describe('a lost answer, before or after it was done, of every verb that can be 
   const accountOf = { vmid: 103, user: 'bob', marker: 'bascule:r1', sudo: false };
   const verbs: readonly {
     verb: string;
-    args: NodeCall['args'];
+    args: LooseArgs;
     first?: readonly [string, object];
     stands: (node: NodeWorld) => unknown;
     as: unknown;
@@ -491,7 +491,9 @@ describe('a lost answer, before or after it was done, of every verb that can be 
         if (first?.[0] === 'lock')
           node.guest(103, '#bascule%3Ar1 made for olga\nhostname: web\nunprivileged: 1\nlock: create\n');
         else if (first) expect((await node.ask(first[0], first[1])).answer.error).toBeUndefined();
-        await approved([nodeProgramStep({ cluster: 'off', node: 'ovh1', verb, args }, { name: 'one', says: 'One' })]);
+        await approved([
+          nodeProgramStep(looseCall({ cluster: 'off', node: 'ovh1', verb, args }), { name: 'one', says: 'One' }),
+        ]);
         shell.trouble({ verb, how });
         const { state, note: why } = await finish();
         expect([state, why]).toEqual(['done', '']);

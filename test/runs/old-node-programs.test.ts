@@ -4,6 +4,7 @@ import type { NodeWriter } from '../../src/core/nodes.ts';
 import { withOldProgramGuard } from '../../src/runs/old-node-programs.ts';
 import { fakeView, fourNodes } from '../support/views/fake-cluster-reader.ts';
 import { fakeNodes } from '../support/views/fake-nodes.ts';
+import { looseCall } from '../support/views/node-run.ts';
 
 const DISK = 'rpool/data/subvol-103-disk-0';
 const COPY = 'rpool/backup/subvol-103-disk-0';
@@ -28,7 +29,7 @@ function oldNode(datasets: readonly string[]) {
   return { sent, reader, nodes, writer: withOldProgramGuard(ssh, { reader: () => reader }).writer };
 }
 
-const call = (verb: string) => ({ cluster: 'off', node: 'ovh1', verb, args: { vmid: 103 } });
+const call = (verb: string) => looseCall({ cluster: 'off', node: 'ovh1', verb, args: { vmid: 103 } });
 
 test.for(['file.restore', 'file.unpack', 'file.undo', 'ct.quota'])(
   'a step %s that was approved earlier is not sent to a program that could take another disk',

@@ -23,10 +23,11 @@ import { restrictToApprovedPlan } from '../../src/runs/approved-writer.ts';
 import { routingWriter } from '../../src/runs/routing-writer.ts';
 import { failureOf } from '../support/fakes/failures.ts';
 import { fakeView, fourNodes } from '../support/views/fake-cluster-reader.ts';
+import { argsOfCall, looseCall } from '../support/views/node-run.ts';
 
 /** A run's hands: which effect goes where, holes filled at any depth, and nothing that the plan does not hold. */
 
-const keys: NodeCall = {
+const keys = looseCall({
   cluster: 'lab',
   node: 'pve1',
   verb: 'ct.keys.set',
@@ -36,7 +37,7 @@ const keys: NodeCall = {
     lines: ['expiry-time="{expiry:3600}" ssh-ed25519 AAAA bascule:{run}'],
     deep: [{ until: '{until:60}', n: 1, yes: true, none: null }],
   },
-};
+});
 const api = switchReplicationStep('103-0', true);
 const node = nodeProgramStep(keys, { name: 'keys', says: 'k' });
 const book = recordStep(
@@ -132,9 +133,9 @@ describe('a run’s hands', () => {
   const systemError: readonly [string, Effect][] = [
     ['another cluster',          { ...keys, cluster: 'off' }],
     ['another node',             { ...keys, node: 'pve2' }],
-    ['another verb',             { ...keys, verb: 'ct.user.remove' }],
-    ['a line more',              { ...keys, args: { ...keys.args, lines: [...(keys.args['lines'] as string[]), 'x'] } }],
-    ['a longer lease',           { ...keys, args: JSON.parse(JSON.stringify(keys.args).replace('3600', '7200')) as NodeCall['args'] }],
+    ['another verb',             looseCall({ ...keys, verb: 'ct.user.remove' })],
+    ['a line more',              looseCall({ ...keys, args: { ...keys.args, lines: [...(argsOfCall(keys)['lines'] as string[]), 'x'] } })],
+    ['a longer lease',           looseCall({ ...keys, args: JSON.parse(JSON.stringify(keys.args).replace('3600', '7200')) as NodeCall['args'] })],
     ['a hole filled by hand',    fillPlaceholders(keys as unknown as Json, FILLING) as unknown as Effect],
     ['more time',                { ...keys, seconds: 3600 }],
     ['another book',             { shelf: 'links', key: 'off/103/{run}', value: { at: '{stamp}' } }],

@@ -155,7 +155,7 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
       )!;
       const { bytes, sha256: sum } = await view.measureArchive('node', { ...of, guid });
       const args = { ...argsOf('/etc/app/big', Buffer.alloc(0)), bytes, sha256: sum };
-      const call = { cluster: 'off', node: 'node', verb: 'file.unpack', args, seconds: 600 };
+      const call = { cluster: 'off', node: 'node', verb: 'file.unpack', args, seconds: 600 } as const;
       const log: string[] = [];
       // Ten times the hours, so that there is something to tell.
       const clock = { ...systemClock, now: () => systemClock.now() * 10 };

@@ -3,7 +3,7 @@ import { chownSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, syml
 import { basename, dirname } from 'node:path';
 import { packTar, type TarHeader } from 'modern-tar';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { fileVersionsSchema } from '../../adapters/ssh/schema.ts';
+import { NODE_VERBS } from '../../src/core/verbs/index.ts';
 import { MAX_VM_FILE_BYTES } from '../../src/core/vm-backups.ts';
 import { type NodeWorld, OPEN_CONFIG, openNode, run } from '../bascule-node/world.ts';
 import { startBoxedAgent } from './node/boxed-agent.ts';
@@ -120,7 +120,9 @@ describe.skipIf(unfit())('files of a VM, by the real program through a real gues
   }, 180_000);
 
   test('the VM names the disk of a path, and gives nothing through a link or from its memory', async () => {
-    const { mount, versions } = fileVersionsSchema.parse((await ask('file.versions', { path: '/var/gone/a' })).result);
+    const { mount, versions } = NODE_VERBS['file.versions'].schema.parse(
+      (await ask('file.versions', { path: '/var/gone/a' })).result,
+    );
     expect([mount, versions]).toEqual([{ path: '/gone/a', kind: 'raw', names: [], bytes: 4 * 1024 ** 2 }, []]);
     symlinkSync(dirname(broken('/real/a')), inVm('/linked'));
     expect((await (await restoreOf('/linked/a')).run()).error.next).toBe('use the real path: /real/a');

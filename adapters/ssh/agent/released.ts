@@ -1,3 +1,6 @@
+import { NODE_VERBS, VERB_NAMES } from '../../../src/core/verbs/index.ts';
+import { isVersionBefore } from '../program-versions.ts';
+
 /** A version of bascule-node that an earlier release installed. */
 export interface ReleasedAgent {
   readonly version: string;
@@ -11,142 +14,21 @@ export interface ReleasedAgent {
  * Nodes keep their program when the bot is updated, so each of these goes on working. A release that changes the
  * program adds here what the release before it installed.
  */
-const RELEASED_PROGRAMS: readonly ReleasedAgent[] = [
-  {
-    version: '1.0.0',
-    sha256: '02e2b1d7a1ca8ae72f5115b595dfd3cff1d51850d68644b942ba57ec6bbde6a5',
-    // biome-ignore format: this is a table
-    verbs: [
-      'ct.features', 'ct.keys.set', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
-      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
-      'hello', 'jump.keys', 'jump.keys.set', 'quorum.facts', 'setup.facts', 'zfs.snapshots',
-    ],
-  },
-  {
-    version: '1.1.0',
-    sha256: '53f322cde737b8532191a0bb49b756a67f24101dc6f7919a4e81da0711a4b7f4',
-    // biome-ignore format: this is a table
-    verbs: [
-      'ct.features', 'ct.keys.set', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
-      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
-      'hello', 'jump.keys', 'jump.keys.set', 'quorum.facts', 'setup.facts', 'zfs.snapshots',
-    ],
-  },
-  {
-    version: '1.2.0',
-    sha256: '01922c9fdc20dcfd957daccd9a03b55200accaa6465571a4318677491900155a',
-    // biome-ignore format: this is a table
-    verbs: [
-      'backup.cover', 'backup.retention', 'ceph.noout', 'ct.detach', 'ct.features', 'ct.keys.set', 'ct.ports',
-      'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
-      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
-      'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule', 'ha.set',
-      'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance',
-      'proxy.certificate', 'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites',
-      'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
-    ],
-  },
-  {
-    version: '1.3.0',
-    sha256: '13f360fb4e2ec9a2793dcd46442c8296d7726f630312c31eb31e0f99cfb1934c',
-    // biome-ignore format: this is a table
-    verbs: [
-      'backup.cover', 'backup.retention', 'ceph.noout', 'ct.detach', 'ct.features', 'ct.keys.set', 'ct.ports',
-      'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
-      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
-      'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule', 'ha.set',
-      'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance',
-      'proxy.certificate', 'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites',
-      'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
-    ],
-  },
-  {
-    version: '1.4.0',
-    sha256: 'f7e08280387da035fe2ea91b2136f45e648a1b33fb28396dff6f5622815c1a97',
-    // biome-ignore format: this is a table
-    verbs: [
-      'backup.cover', 'backup.retention', 'ceph.noout', 'ct.detach', 'ct.features', 'ct.keys.set', 'ct.ports',
-      'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
-      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
-      'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule', 'ha.set',
-      'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance',
-      'proxy.certificate', 'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites',
-      'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
-    ],
-  },
-  {
-    version: '1.5.0',
-    sha256: '8911b35eded4960a001d268d16bf23e04122958a568021750813144d0ae2f3f1',
-    // biome-ignore format: this is a table
-    verbs: [
-      'backup.cover', 'backup.retention', 'ceph.noout', 'ct.detach', 'ct.features', 'ct.keys.set', 'ct.ports',
-      'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
-      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
-      'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule', 'ha.set',
-      'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance',
-      'proxy.certificate', 'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites',
-      'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
-    ],
-  },
-  {
-    version: '1.5.1',
-    sha256: 'dd90e977e6811dccf8a9f5a382aa7805dc08974806feffc0b1399c084785626c',
-    // biome-ignore format: this is a table
-    verbs: [
-      'backup.cover', 'backup.retention', 'ceph.noout', 'ct.detach', 'ct.features', 'ct.keys.set', 'ct.ports',
-      'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
-      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
-      'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule', 'ha.set',
-      'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance',
-      'proxy.certificate', 'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites',
-      'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
-    ],
-  },
-  {
-    version: '1.6.0',
-    sha256: '639c4afba7d5d73be939e553c9b8b3da0c69219725033d344f0db72729ac5eb0',
-    // biome-ignore format: this is a table
-    verbs: [
-      'backup.cover', 'backup.retention', 'ceph.noout', 'ct.detach', 'ct.features', 'ct.keys.set', 'ct.ports',
-      'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
-      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
-      'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule', 'ha.set',
-      'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance',
-      'proxy.certificate', 'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites',
-      'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
-    ],
-  },
-  {
-    version: '1.7.0',
-    sha256: '02e094e479d582723893f159705478a87b75b61ef881aef3095a334bdf6857a1',
-    // biome-ignore format: this is a table
-    verbs: [
-      'backup.add', 'backup.cover', 'backup.remove', 'backup.retention', 'backup.schedule', 'ceph.noout', 'ct.detach',
-      'ct.features', 'ct.keys.set', 'ct.ports', 'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure',
-      'ct.user.remove', 'ct.users', 'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack',
-      'file.versions', 'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule',
-      'ha.set', 'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance', 'proxy.certificate',
-      'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites', 'quorum.facts', 'script.run', 'setup.facts',
-      'system.facts', 'unit.log', 'unit.restart', 'update.check', 'update.install', 'update.list', 'update.refresh',
-      'update.status', 'zfs.snapshots',
-    ],
-  },
-  {
-    version: '1.8.0',
-    sha256: '15f02eb49cd27e2f684653b33744520dbeb1b75f98245ea08ffaf90aeb1913f2',
-    // biome-ignore format: this is a table
-    verbs: [
-      'backup.add', 'backup.cover', 'backup.remove', 'backup.retention', 'backup.schedule', 'ceph.noout', 'ct.detach',
-      'ct.features', 'ct.keys.set', 'ct.ports', 'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure',
-      'ct.user.remove', 'ct.users', 'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack',
-      'file.versions', 'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule',
-      'ha.set', 'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance', 'proxy.certificate',
-      'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites', 'quorum.facts', 'script.run', 'setup.facts',
-      'system.facts', 'unit.log', 'unit.restart', 'update.check', 'update.install', 'update.list', 'update.refresh',
-      'update.status', 'vm.discard', 'zfs.snapshots',
-    ],
-  },
-];
+const RELEASED_PROGRAMS = new Map([
+  ['02e2b1d7a1ca8ae72f5115b595dfd3cff1d51850d68644b942ba57ec6bbde6a5', '1.0.0'],
+  ['53f322cde737b8532191a0bb49b756a67f24101dc6f7919a4e81da0711a4b7f4', '1.1.0'],
+  ['01922c9fdc20dcfd957daccd9a03b55200accaa6465571a4318677491900155a', '1.2.0'],
+  ['13f360fb4e2ec9a2793dcd46442c8296d7726f630312c31eb31e0f99cfb1934c', '1.3.0'],
+  ['f7e08280387da035fe2ea91b2136f45e648a1b33fb28396dff6f5622815c1a97', '1.4.0'],
+  ['8911b35eded4960a001d268d16bf23e04122958a568021750813144d0ae2f3f1', '1.5.0'],
+  ['dd90e977e6811dccf8a9f5a382aa7805dc08974806feffc0b1399c084785626c', '1.5.1'],
+  ['639c4afba7d5d73be939e553c9b8b3da0c69219725033d344f0db72729ac5eb0', '1.6.0'],
+  ['02e094e479d582723893f159705478a87b75b61ef881aef3095a334bdf6857a1', '1.7.0'],
+  ['15f02eb49cd27e2f684653b33744520dbeb1b75f98245ea08ffaf90aeb1913f2', '1.8.0'],
+]);
 
-export const releasedAgent = (sha256: string): ReleasedAgent | undefined =>
-  RELEASED_PROGRAMS.find((program) => program.sha256 === sha256);
+export function releasedAgent(sha256: string): ReleasedAgent | undefined {
+  const version = RELEASED_PROGRAMS.get(sha256);
+  if (version === undefined) return undefined;
+  return { version, sha256, verbs: VERB_NAMES.filter((verb) => !isVersionBefore(version, NODE_VERBS[verb].since)) };
+}

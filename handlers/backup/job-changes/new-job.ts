@@ -140,7 +140,7 @@ async function createJobStep(
   };
   let undoCall: PlannedStep['call'] = { method: 'DELETE', path: backupJobPath({ id: job }), params: {} };
   if (!(await tokenMayChangeJob(context, { storage }))) {
-    const rehearsal = { verb: 'backup.add', args: { ...settings, marker: 'bascule:rehearsal' } };
+    const rehearsal = { verb: 'backup.add', args: { ...settings, marker: 'bascule:rehearsal' } } as const;
     const onNode = await findNodeForCall(rehearsal, context, what, byHand);
     call = { ...onNode, args: { ...settings, marker: RUN_MARKER } };
     undoCall = { ...onNode, verb: 'backup.remove', args: { job, marker: RUN_MARKER } };

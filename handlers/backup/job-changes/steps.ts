@@ -5,6 +5,8 @@ import type { ApiCall, BackupJobMembers, NodeCall, PlannedStep, Probe, UndoCall 
 import { apiPath } from '../../../src/core/pve/api-path.ts';
 import { backupJobIncludes, backupJobMemberParams } from '../../../src/core/pve/backup-jobs.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
+import { nodeCall } from '../../../src/core/verbs/call.ts';
+import type { ChangingVerbName, VerbArgs } from '../../../src/core/verbs/index.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 
 /**
@@ -50,20 +52,21 @@ export const tokenMayChangeJob = async (
  * Finds a node that accepts the call in a dry run; that of the approved plan is tried first. If none does, the refusal
  * says what to type by hand.
  */
-export async function findNodeForCall(
-  call: Pick<NodeCall, 'verb' | 'args'>,
+export async function findNodeForCall<V extends ChangingVerbName>(
+  { verb, args }: { readonly verb: V; readonly args: VerbArgs<V> },
   { everything, nodes, previous, reader }: PlanContext<ThroughNodeIntent>,
   what: string,
   byHand: string,
-): Promise<NodeCall> {
+): Promise<NodeCall<V>> {
   const approvedNode = previous?.intent.through;
   const online = (await everything.nodes()).filter((node) => node.online && nodes.has(node.name));
   const names = online.map(({ name }) => name).sort((a, b) => Number(b === approvedNode) - Number(a === approvedNode));
   let firstRefusal: Failed | undefined;
   for (const node of names) {
     try {
-      await nodes.dryRun({ ...call, node });
-      return { ...call, node, cluster: reader.name };
+      const call = nodeCall({ cluster: reader.name, node }, verb, args);
+      await nodes.dryRun(call);
+      return call;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       firstRefusal ??= error;

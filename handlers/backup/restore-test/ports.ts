@@ -1,7 +1,8 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
+import type { PlannedStep } from '../../../src/core/plan.ts';
 import type { GuestRef } from '../../../src/core/pve/guest-label.ts';
+import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { whyNodeWouldRefuse } from '../../guest/restore/detach.ts';
 import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
@@ -37,7 +38,7 @@ export async function planPortComparison(
   if (ports.length === 0) return NOT_COMPARED;
   const { node, vmid } = copy;
   const args = { vmid, wanted: [...ports] };
-  const call: NodeCall = { cluster: context.reader.name, node, verb: 'ct.ports', args, seconds: 120 };
+  const call = nodeCall({ cluster: context.reader.name, node }, 'ct.ports', args);
   const why = await whyNodeWouldRefuse(call, context);
   if (why !== undefined) return { ...NOT_COMPARED, why: explainFailure(why) };
   const step = nodeProgramStep(call, { name: 'ports', says: `Comparing the open ports of the copy ${vmid}` });

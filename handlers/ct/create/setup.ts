@@ -1,9 +1,9 @@
 import { Buffer } from 'node:buffer';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import { isNodeCall, type NodeCall, type PlannedStep } from '../../../src/core/plan.ts';
+import { isNodeCall, type PlannedStep } from '../../../src/core/plan.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
-import { MINUTE } from '../../../src/core/time-units.ts';
+import { nodeCall, verbLinesByHand } from '../../../src/core/verbs/call.ts';
 import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
 import {
   grantAgainCommands,
@@ -28,7 +28,7 @@ type ContainerRef = Pick<PlannedContainer, 'cluster' | 'node' | 'vmid'>;
 
 /** Only root may set keyctl: no API token can, not even root's own (Proxmox VE 8 and 9). */
 function dockerStep({ cluster, node, vmid }: ContainerRef): PlannedStep {
-  const call: NodeCall = { cluster, node, verb: 'ct.features', args: { vmid, nesting: true, keyctl: true } };
+  const call = nodeCall({ cluster, node }, 'ct.features', { vmid, nesting: true, keyctl: true });
   return undoneWithContainer(nodeProgramStep(call, { name: 'features', says: `Allowing Docker in CT ${vmid}` }));
 }
 
@@ -62,16 +62,8 @@ export function requireSetupScript(typed: string, { defaults }: PlanContext, wha
 }
 
 function setupStep({ name, text }: ContainerSetupScript, { cluster, node, vmid }: ContainerRef): PlannedStep {
-  const call: NodeCall = {
-    cluster,
-    node,
-    verb: 'ct.script',
-    args: { vmid, run: '{run}', script: text, minutes: SETUP_MINUTES },
-    // Before it begins, its node waits a while for the container's network.
-    seconds: (SETUP_MINUTES + 3) * MINUTE,
-    asIs: ['script'],
-  };
-  const byHand = [`ssh root@${node} pct exec ${vmid} -- ls -l /var/lib/bascule/scripts`];
+  const call = nodeCall({ cluster, node }, 'ct.script', { vmid, run: '{run}', script: text, minutes: SETUP_MINUTES });
+  const byHand = verbLinesByHand(call);
   return undoneWithContainer(nodeProgramStep(call, { name: 'setup', says: `Running ${name} in CT ${vmid}`, byHand }));
 }
 

@@ -3,12 +3,14 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { FileFacts, FilePath, FileVersion, FileVersions, MountSharing } from '../../../src/core/nodes.ts';
+import type { NodeCall } from '../../../src/core/plan.ts';
 import { formatStamp, type Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { DAY, toSeconds } from '../../../src/core/time-units.ts';
+import { verbLinesByHand } from '../../../src/core/verbs/call.ts';
+import { execInGuest } from '../../../src/core/verbs/verb.ts';
 import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { displayPath, quoteIfNeeded, splitPath, typedPath } from '../../guest/file-paths.ts';
-import { execInGuest } from '../../ssh/grants/granted-guest.ts';
 import { needsOpening, openVersionOnNode, shownVersionName } from '../versions/open-on-node.ts';
 import { type PickedVersion, pickFileVersion } from '../versions/pick.ts';
 import type { SourcedVersion } from '../versions/version.ts';
@@ -57,10 +59,10 @@ export type FileRestoreIntent = {
 export function restoreCheckCommands(
   { node, vmid, status, type }: Guest,
   path: FilePath,
-  run: string,
+  call: NodeCall,
 ): readonly string[] {
   const folder = displayPath(splitPath(path)?.folder ?? path);
-  const commands = [`ssh root@${node} cat /var/lib/bascule-node/restores/${vmid}-${run}.json`];
+  const commands = verbLinesByHand(call);
   // The folder is named only if no shell reads it as anything else. For a stopped container the record says enough.
   if (status === 'running' && /^[\w./@:+-]+$/.test(folder))
     commands.push(`ssh root@${node} ${execInGuest({ type, vmid })} ls -la ${folder}`);

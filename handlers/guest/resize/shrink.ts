@@ -1,9 +1,10 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
+import type { PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
+import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
 import { growDiskStep } from '../../operations/resize-steps.ts';
@@ -34,9 +35,8 @@ export async function planShrinkStep(
       why: `Its ${disk.key} has ${formatBytes(from)}. To make it smaller, the bot needs SSH access to ${node}`,
       next: 'give the bot access: bascule init --ssh',
     });
-  let args: NodeCall['args'] = { vmid, disk: disk.key, mib: to / 1024 ** 2 };
-  if (mac) args = { ...args, mac };
-  const call: NodeCall = { cluster: reader.name, node, verb: 'ct.quota', args };
+  const args = { vmid, disk: disk.key, mib: to / 1024 ** 2, mac: mac || undefined };
+  const call = nodeCall({ cluster: reader.name, node }, 'ct.quota', args);
   await withRefusalTitle(what, () => nodes.dryRun(call));
   const growBack = growDiskStep(guest, disk.key, disk.volid, from);
   return nodeProgramStep(call, {

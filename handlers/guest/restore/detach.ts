@@ -2,6 +2,7 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { type NodeCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
 import { type GuestRef, guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
 
 /** This file plans what the node program does to a copy that does not exist yet. */
@@ -29,7 +30,7 @@ export async function planDetachStep(
   const { node, type, vmid } = copy;
   if (type === 'qemu') return { why: 'only root can take it from a VM' };
   const args = { vmid, marker: RUN_MARKER };
-  const call: NodeCall = { cluster: context.reader.name, node, verb: 'ct.detach', args };
+  const call = nodeCall({ cluster: context.reader.name, node }, 'ct.detach', args);
   const why = await whyNodeWouldRefuse(call, context);
   if (why !== undefined) return { why };
   const step = nodeProgramStep(call, { name: 'detach', says: `Removing ${tied.join(', ')} from ${guestLabel(copy)}` });

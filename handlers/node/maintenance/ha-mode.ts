@@ -1,6 +1,7 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { NodeCall, PlannedStep, Probe } from '../../../src/core/plan.ts';
+import type { PlannedStep, Probe } from '../../../src/core/plan.ts';
+import { nodeCall, verbLinesByHand } from '../../../src/core/verbs/call.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
 
@@ -12,8 +13,8 @@ export async function planHaMaintenanceStep(
   { nodes, reader }: PlanContext,
   what: string,
 ): Promise<PlannedStep> {
-  const call: NodeCall = { cluster: reader.name, node, verb: 'node.maintenance', args: { on } };
-  const manualCommand = `ha-manager crm-command node-maintenance ${on ? 'enable' : 'disable'} ${node}`;
+  const call = nodeCall({ cluster: reader.name, node }, 'node.maintenance', { on });
+  const manualCommand = verbLinesByHand(call).join('; ');
   if (!nodes.has(node))
     fail('unavailable', {
       what,

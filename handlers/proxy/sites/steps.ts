@@ -1,5 +1,5 @@
 import { type NodeCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
-import { MINUTE } from '../../../src/core/time-units.ts';
+import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../operations/node-and-record-steps.ts';
 
 /** The node program does these steps inside the proxy's container. */
@@ -21,44 +21,29 @@ export interface NewSite {
   readonly template: { readonly text: string; readonly https: boolean };
 }
 
-function proxyCall(
-  { cluster, node, vmid, mac }: ProxyLocation,
-  verb: string,
-  args: NodeCall['args'],
-  seconds: number,
-): NodeCall {
-  const container: NodeCall['args'] = mac ? { vmid, mac } : { vmid };
-  return { cluster, node, verb, args: { ...container, ...args }, seconds };
-}
+const containerArgs = ({ vmid, mac }: ProxyLocation) => (mac ? { vmid, mac } : { vmid });
 
 /** The marker makes it remove only what that run published. */
-export const removeSiteCall = (proxy: ProxyLocation, domain: string, marker: string): NodeCall =>
-  proxyCall(proxy, 'proxy.remove', { domain, marker }, 2 * MINUTE);
+export const removeSiteCall = (proxy: ProxyLocation, domain: string, marker: string) =>
+  nodeCall(proxy, 'proxy.remove', { ...containerArgs(proxy), domain, marker });
 
 /** Such a call has no dry run, since the certificate is not there yet. */
-export const needsCertificate = ({ args }: NodeCall): boolean => args['https'] === true;
+export const needsCertificate = (call: NodeCall): boolean => call.verb === 'proxy.site' && call.args.https;
 
 /** The site is published over http first, since that is how the certificate is fetched, and then over https. */
 export function publishSiteSteps(proxy: ProxyLocation, site: NewSite): readonly PlannedStep[] {
   const { domain, aliases, behind, address, port, template } = site;
   // Programs before 1.7.0 know no aliases, not even an empty list.
-  const names: NodeCall['args'] = aliases.length > 0 ? { domain, aliases: [...aliases] } : { domain };
-  const write = (https: boolean): NodeCall => ({
-    ...proxyCall(
-      proxy,
-      'proxy.site',
-      { ...names, marker: RUN_MARKER, ...behind, address, port, template: template.text, https },
-      2 * MINUTE,
-    ),
-    asIs: ['template'],
-  });
+  const names = { ...containerArgs(proxy), domain, aliases: aliases.length > 0 ? aliases : undefined };
+  const settings = { ...names, marker: RUN_MARKER, ...behind, address, port, template: template.text };
+  const write = (https: boolean) => nodeCall(proxy, 'proxy.site', { ...settings, https });
   const http = nodeProgramStep(write(false), {
     name: 'site',
     says: `Adding ${domain} to nginx`,
     undo: [nodeProgramUndo(removeSiteCall(proxy, domain, RUN_MARKER), `Removing ${domain} from nginx`)],
   });
   if (!template.https) return [http];
-  const certificate = nodeProgramStep(proxyCall(proxy, 'proxy.certificate', names, 5 * MINUTE), {
+  const certificate = nodeProgramStep(nodeCall(proxy, 'proxy.certificate', names), {
     name: 'certificate',
     says: `Getting a certificate for ${domain}`,
   });

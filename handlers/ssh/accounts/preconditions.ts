@@ -6,8 +6,9 @@ import type { CtUser } from '../../../src/core/nodes.ts';
 import type { PlanGuard, PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { countOf } from '../../../src/core/text/format.ts';
+import { execInGuest } from '../../../src/core/verbs/verb.ts';
 import { findCurrentAddress } from '../../guest/current-address.ts';
-import { containerOrVm, execInGuest, startGuestCommand } from '../grants/granted-guest.ts';
+import { containerOrVm, startGuestCommand } from '../grants/granted-guest.ts';
 import { grantMarker } from '../grants/key-lines.ts';
 import { LOGIN_IN_DOUBT } from '../grants/readiness.ts';
 

@@ -2,7 +2,7 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { Grant } from '../../../src/core/kept-records.ts';
 import type { NodeCall } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { MINUTE } from '../../../src/core/time-units.ts';
+import { VM_SECONDS } from '../../../src/core/verbs/verb.ts';
 
 /** A grant is for a container or a VM. These functions take a guest as well as a grant, whose guest may be gone. */
 
@@ -26,14 +26,10 @@ export const commonGuestNoun = (all: readonly OfGuest[]): string =>
 
 export const startGuestCommand = ({ type, vmid }: OfGuest): string => `${type === 'qemu' ? 'vm' : 'ct'} start ${vmid}`;
 
-/** Each command in a VM takes seconds, so a call of the node program gets more than its usual minute there. */
+/** Reading the accounts of a VM may take as long as changing them. */
 export const callTimeLimit = ({ type }: OfGuest): Pick<NodeCall, 'seconds'> =>
-  type === 'qemu' ? { seconds: 5 * MINUTE } : {};
+  type === 'qemu' ? { seconds: VM_SECONDS } : {};
 
 /** Says what a change in a guest waits for. A VM may run while its agent is silent. */
 export const onceItIsBack = (guest: Guest | undefined): string =>
   guest?.type === 'qemu' && guest.status === 'running' ? 'once it can be reached' : 'once it runs';
-
-/** Root on the node types this before a command that is to run in the guest. */
-export const execInGuest = ({ type, vmid }: OfGuest): string =>
-  `${type === 'qemu' ? 'qm guest' : 'pct'} exec ${vmid} --`;

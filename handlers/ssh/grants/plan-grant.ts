@@ -209,7 +209,7 @@ export async function dryRunAccessSteps(
   what: string,
 ): Promise<void> {
   const calls = steps.map(({ call }) => call).filter((call): call is NodeCall => isNodeCall(call));
-  const installsSudo = calls.some(({ args: { install } }) => Array.isArray(install) && install.includes('sudo'));
+  const installsSudo = calls.some((call) => call.verb === 'ct.ssh.prepare' && call.args.install.includes('sudo'));
   for (const call of calls) {
     // The node program looks for the account whose keys it would write, and would not find a new one yet.
     if (call.verb === 'ct.keys.set' && !accountExists) continue;

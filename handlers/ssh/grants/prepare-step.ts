@@ -1,6 +1,6 @@
 import type { AccessSupport, SshNeed } from '../../../src/core/guest-logins.ts';
-import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
-import { MINUTE } from '../../../src/core/time-units.ts';
+import type { PlannedStep } from '../../../src/core/plan.ts';
+import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
 import { kindAndVmid } from './granted-guest.ts';
 import type { PlannedGrant } from './key-lines.ts';
@@ -36,10 +36,7 @@ export function prepareSshStep(
   guest: Pick<PlannedGrant, 'cluster' | 'node' | 'vmid' | 'identity' | 'type'>,
   { says, users, install, port }: Preparation,
 ): PlannedStep {
-  const { cluster, node, vmid, identity } = guest;
-  const args = { vmid, mac: identity, users, install, ...(port !== undefined && { port }) };
-  // The node waits for the guest's start and network, and then gives the package manager ten minutes.
-  const call: NodeCall = { cluster, node, verb: 'ct.ssh.prepare', args, seconds: 16 * MINUTE };
+  const call = nodeCall(guest, 'ct.ssh.prepare', { vmid: guest.vmid, mac: guest.identity, users, install, port });
   const stays = `What was installed or started in ${kindAndVmid(guest)} for SSH access stays.`;
   return { ...nodeProgramStep(call, { name: 'prepare', says }), stays };
 }

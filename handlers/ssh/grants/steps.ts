@@ -1,9 +1,10 @@
 import { GRANT_RECORDS, type Grant, grantKey } from '../../../src/core/kept-records.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
-import { isRecordWrite, type Json, type NodeCall, type PlannedStep, type UndoCall } from '../../../src/core/plan.ts';
+import { isRecordWrite, type Json, type PlannedStep } from '../../../src/core/plan.ts';
 import { countOf } from '../../../src/core/text/format.ts';
+import { nodeCall, verbLinesByHand } from '../../../src/core/verbs/call.ts';
 import { nodeProgramStep, nodeProgramUndo, recordStep } from '../../operations/node-and-record-steps.ts';
-import { callTimeLimit, execInGuest, kindAndVmid } from './granted-guest.ts';
+import { kindAndVmid } from './granted-guest.ts';
 import {
   type AccessEnd,
   type AccountInGuest,
@@ -27,39 +28,28 @@ export * from './key-lines.ts';
  */
 
 /** A vmid may be given to another container later, but the MAC address of its network card is not. */
-const containerArgs = ({ vmid, identity }: AccountInGuest) => ({ vmid, mac: identity });
+const accountArgs = ({ vmid, identity, user }: AccountInGuest) => ({ vmid, mac: identity, user });
 
-function ensureUserCall(access: AccountInGuest, sudo: boolean, adopt = false): NodeCall {
-  let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, marker: grantMarker(access), sudo };
-  if (adopt) args = { ...args, adopt };
-  return { cluster: access.cluster, node: access.node, verb: 'ct.user.ensure', args, ...callTimeLimit(access) };
-}
+const ensureUserCall = (access: AccountInGuest, sudo: boolean, adopt = false) =>
+  nodeCall(access, 'ct.user.ensure', {
+    ...accountArgs(access),
+    marker: grantMarker(access),
+    sudo,
+    ...(adopt && { adopt }),
+  });
 
 /** The home folder stays: what is in it may be all that is left of somebody's work. */
-function removeUserCall(access: AccountInGuest, adopt = false): NodeCall {
-  let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, home: 'keep' };
-  if (adopt) args = { ...args, adopt };
-  return { cluster: access.cluster, node: access.node, verb: 'ct.user.remove', args, ...callTimeLimit(access) };
-}
+const removeUserCall = (access: AccountInGuest, adopt = false) =>
+  nodeCall(access, 'ct.user.remove', { ...accountArgs(access), home: 'keep', ...(adopt && { adopt }) });
 
-const setKeysCall = (access: AccountInGuest, lines: readonly string[]): NodeCall => ({
-  cluster: access.cluster,
-  node: access.node,
-  verb: 'ct.keys.set',
-  args: { ...containerArgs(access), user: access.user, marker: grantMarker(access), lines },
-  ...callTimeLimit(access),
-});
+const setKeysCall = (access: AccountInGuest, lines: readonly string[]) =>
+  nodeCall(access, 'ct.keys.set', { ...accountArgs(access), marker: grantMarker(access), lines });
 
-type Jump = NonNullable<Grant['jump']>;
-
-function setJumpKeysCall(access: PlannedGrant, jump: Jump, lines: readonly string[]): NodeCall {
-  return {
-    cluster: access.cluster,
-    node: jump.node,
-    verb: 'jump.keys.set',
-    args: { user: jump.account, marker: jumpMarker(access), lines },
-  };
-}
+const setJumpKeysCall = (
+  access: PlannedGrant,
+  { node, account }: NonNullable<Grant['jump']>,
+  lines: readonly string[],
+) => nodeCall({ cluster: access.cluster, node }, 'jump.keys.set', { user: account, marker: jumpMarker(access), lines });
 
 const grantWrite = (access: PlannedGrant, value: Json) => ({
   shelf: GRANT_RECORDS,
@@ -94,9 +84,7 @@ function applyStepOptions(
 }
 
 /** This command shows the bot's lines in the key file, for people who check by hand. */
-const showKeysByHand = ({ node, user, ...guest }: PlannedGrant): readonly string[] => [
-  `ssh root@${node} ${execInGuest(guest)} grep -n bascule: /home/${user}/.ssh/authorized_keys`,
-];
+const showKeysByHand = (access: PlannedGrant) => verbLinesByHand(setKeysCall(access, []), access.type);
 
 export interface GrantStepOptions extends AccessStepOptions {
   /** The account as it is in the container now. If there is none, the bot creates it, and an undo removes it. */
@@ -186,7 +174,7 @@ function overwritesJumpLines(access: PlannedGrant, old: PlannedGrant): boolean {
 }
 
 /** An account that was there before stays, with the sudo it had. A home that somebody left is never deleted. */
-function accountUndo(access: PlannedGrant, { account, before }: GrantStepOptions, label: string): UndoCall {
+function accountUndo(access: PlannedGrant, { account, before }: GrantStepOptions, label: string) {
   if (!account) return nodeProgramUndo(removeUserCall(access), `Removing ${label}`);
   const sudo = before?.sudo ?? (account.ours && account.sudo);
   return nodeProgramUndo(ensureUserCall(access, sudo, !account.ours), `Putting ${label} back as it was`);

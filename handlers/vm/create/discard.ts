@@ -1,12 +1,9 @@
 import type { PlanContext } from '../../../src/core/command.ts';
-import { type NodeCall, RUN_MARKER, type UndoCall } from '../../../src/core/plan.ts';
-import { MINUTE } from '../../../src/core/time-units.ts';
+import { RUN_MARKER, type UndoCall } from '../../../src/core/plan.ts';
+import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { whyNodeWouldRefuse } from '../../guest/restore/detach.ts';
 import { nodeProgramUndo } from '../../operations/node-and-record-steps.ts';
 import type { NewVm } from './steps.ts';
-
-/** The node waits up to 10 minutes for the copy of a disk that has outlived its task. */
-const DISCARD_SECONDS = 15 * MINUTE;
 
 /**
  * A create or clone whose task is killed leaves a locked VM, which only the node program can remove. Resolves undefined
@@ -16,7 +13,7 @@ export async function planDiscardUndo({ intent, source }: NewVm, context: PlanCo
   const { storage, vmid } = intent;
   const node = source.kind === 'template' ? source.template.node : intent.node;
   const args = { vmid, marker: RUN_MARKER, storage };
-  const call: NodeCall = { cluster: context.reader.name, node, verb: 'vm.discard', args, seconds: DISCARD_SECONDS };
+  const call = nodeCall({ cluster: context.reader.name, node }, 'vm.discard', args);
   if ((await whyNodeWouldRefuse(call, context)) !== undefined) return undefined;
   return { ...nodeProgramUndo(call, `Removing the half-made VM ${vmid} from ${node}`), ifLocked: true };
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Effect, isNodeCall, isRecordWrite, type NodeCall, type RecordWrite } from '../effects.ts';
+import { type Effect, isRecordWrite, type RecordWrite } from '../effects.ts';
 import { GRANT_RECORDS, QUEUED_GRANT_RECORDS } from '../kept-records.ts';
 
 /**
@@ -9,26 +9,6 @@ import { GRANT_RECORDS, QUEUED_GRANT_RECORDS } from '../kept-records.ts';
  */
 
 type Direction = 'give' | 'end';
-
-function argsOf(effect: Effect | undefined): NodeCall['args'] {
-  return effect && isNodeCall(effect) ? effect.args : {};
-}
-
-const keyLinesOf = ({ lines }: NodeCall['args']) => (Array.isArray(lines) ? lines : []);
-
-/** A key line contains its own expiry, so extending the time limit makes it a new line. */
-export function accessChangeByKeys({ args }: NodeCall, undoCall: Effect | undefined): Direction {
-  const oldLines = keyLinesOf(argsOf(undoCall));
-  const newLines = keyLinesOf(args);
-  if (newLines.length === 0) return 'end';
-  const onlyRemoves = newLines.length < oldLines.length && newLines.every((line) => oldLines.includes(line));
-  return onlyRemoves ? 'end' : 'give';
-}
-
-export function accessChangeByAccount({ args }: NodeCall, undoCall: Effect | undefined): Direction {
-  const removesSudo = args['sudo'] !== true && argsOf(undoCall)['sudo'] === true;
-  return removesSudo ? 'end' : 'give';
-}
 
 /** These are the fields of a recorded grant that let somebody in. `until` may still be a placeholder. */
 const grantSchema = z.object({

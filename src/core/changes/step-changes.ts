@@ -3,6 +3,7 @@ import { fail } from '../failure.ts';
 import { DRAIN_RECORDS } from '../kept-records.ts';
 import type { Plan, PlannedStep } from '../plan.ts';
 import type { Probe } from '../probe.ts';
+import { changesOfNodeCall } from '../verbs/call.ts';
 import { accessChangeByRecord } from './access-changes.ts';
 import type { PlanChange } from './change.ts';
 import {
@@ -27,7 +28,6 @@ import {
 import { attachedDiskChange, newDiskChange } from './disk-changes.ts';
 import { destructive, disruptive, routine } from './guest-actions.ts';
 import { haRuleChange } from './ha-rule-change.ts';
-import { changesOfNodeCall } from './node-call-changes.ts';
 
 /** Lists all that a plan changes, in the order of its steps. It also works for plans that an earlier version has stored. */
 export const changesOfPlan = ({ steps }: Pick<Plan, 'steps'>): readonly PlanChange[] => steps.flatMap(changesOfStep);

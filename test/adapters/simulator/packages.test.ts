@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import { packagesOf } from '../../../adapters/simulator/systems/packages.ts';
-import { interpretInstallProbe } from '../../../adapters/ssh/update-probe.ts';
+import type { Json } from '../../../src/core/json.ts';
+import { NODE_VERBS } from '../../../src/core/verbs/index.ts';
 import { NODE, openTwin } from '../../bascule-node/twin.ts';
+
+const readProbe = (answer: unknown) =>
+  NODE_VERBS['update.install'].probe({ state: 'unknown', evidence: '' }, answer as Json);
 
 /** An update of a simulated node, as the bot's step sees it. */
 
@@ -15,7 +19,7 @@ async function beginUpdate() {
   }
   const args = { digest: (await ask('update.refresh')).digest, run: 'run-1' };
   await ask('update.install', args);
-  const probe = async () => interpretInstallProbe(NODE, await ask('update.install', args, 'probe'));
+  const probe = async () => readProbe(await ask('update.install', args, 'probe'))!;
   const reboot = async () => {
     await twin.simulator.unplug(NODE);
     await twin.clock.advance(5000);
@@ -48,7 +52,7 @@ test('an update that loses its power has failed, and stands in the way of the ne
 });
 
 test('an answer that cannot be read is no result', () => {
-  expect(interpretInstallProbe(NODE, { state: 'done' }).state).toBe('unknown');
+  expect(readProbe({ state: 'done' })).toBeUndefined();
 });
 
 test('a node that holds pve-manager back takes no other package of the next major version', async () => {

@@ -1,13 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { readSiteScriptEnd, unitLogSchema } from '../../../adapters/ssh/allowance-answers.ts';
 import { checkAllowances } from '../../../adapters/ssh/doctor-allowances.ts';
-import { maskPrintedEnd } from '../../../adapters/ssh/printed-lines.ts';
-import { nodeWriter } from '../../../adapters/ssh/writer.ts';
+import { nodeWriter, readChangeAnswer } from '../../../adapters/ssh/writer.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { isPortablePattern, type ReportedAllowances } from '../../../src/core/node-allowances.ts';
 import type { NodeProgramTransport } from '../../../src/core/nodes.ts';
 import type { Json } from '../../../src/core/plan.ts';
+import { maskPrintedEnd } from '../../../src/core/text/printed-lines.ts';
+import { NODE_VERBS } from '../../../src/core/verbs/index.ts';
 import { EVERY_KIND_OF_ARGUMENT, listedScript } from '../../bascule-node/listed-scripts.ts';
+import { looseCall } from '../../support/views/node-run.ts';
 
 const { entry } = listedScript('purge', 'true', { args: EVERY_KIND_OF_ARGUMENT });
 const wanted = { siteScripts: [entry], units: [{ guests: ['103'], restart: ['nginx'], log: [] }] };
@@ -43,7 +44,7 @@ test('doctor says nothing of them where there are none', () => {
 });
 
 test('a probe tells what the lost answer would have told', async () => {
-  const call = { cluster: 'off', node: 'ovh1', verb: 'script.run', args: { name: 'purge', seconds: 5 } };
+  const call = looseCall({ cluster: 'off', node: 'ovh1', verb: 'script.run', args: { name: 'purge', seconds: 5 } });
   const probe = (told: Json) => {
     const ssh = { ask: async () => told } as unknown as NodeProgramTransport;
     return nodeWriter(ssh, 'off', systemClock).probe(call, 'run-1');
@@ -61,7 +62,7 @@ test('a probe tells what the lost answer would have told', async () => {
 
 test('the line through which a log was cut is left out, since it may hold the rest of a secret', () => {
   const output = { text: 'ter2hunter2\nready\n', bytes: 20_000, cut: true };
-  expect(unitLogSchema.parse({ output })).toEqual({ lines: ['ready'], cut: true });
+  expect(NODE_VERBS['unit.log'].schema.parse({ output })).toEqual({ lines: ['ready'], cut: true });
 });
 
 describe('wherever the last 16 KiB of an output begin, no secret is shown', () => {
@@ -93,14 +94,14 @@ describe('wherever the last 16 KiB of an output begin, no secret is shown', () =
   test('of a script that was ended in the middle of a line', () => {
     const output = { text: 'cloning https://bob:HUNTER2x', bytes: 28, cut: false };
     const answer = { sha256: 'ab', end: 'late', exit: null, seconds: 5, output };
-    const call = { cluster: 'off', node: 'ovh1', verb: 'script.run', args: { name: 'purge', seconds: 5 } };
-    expect(() => readSiteScriptEnd(answer, call)).toThrow('cloning https://bob:***secret-1***…');
+    const call = looseCall({ cluster: 'off', node: 'ovh1', verb: 'script.run', args: { name: 'purge', seconds: 5 } });
+    expect(() => readChangeAnswer(answer, call)).toThrow('cloning https://bob:***secret-1***…');
   });
 
   test('of a key in a journal whose first lines were not asked for', () => {
     const key = `${body(3)}-----END PGP PRIVATE KEY BLOCK-----\nready`;
     const text = key.replaceAll(/^/gm, '2026-01-05T03:00:00+0000 app[71]: INFO ');
-    const { lines } = unitLogSchema.parse({ output: { text, bytes: 400, cut: false } });
+    const { lines } = NODE_VERBS['unit.log'].schema.parse({ output: { text, bytes: 400, cut: false } });
     expect(lines).toEqual(['***secret-1***-----END PGP PRIVATE KEY BLOCK-----', expect.stringContaining('ready')]);
   });
 });
@@ -108,7 +109,7 @@ describe('wherever the last 16 KiB of an output begin, no secret is shown', () =
 describe('the end of what a script printed is kept', () => {
   const outputOf = (text: string, cut = false) => {
     const answer = { sha256: 'ab', end: 'exit', exit: 0, seconds: 5, output: { text, bytes: 20_000, cut } };
-    return readSiteScriptEnd(answer, { cluster: 'off', node: 'ovh1', verb: 'script.run', args: {} }).log;
+    return readChangeAnswer(answer, looseCall({ cluster: 'off', node: 'ovh1', verb: 'script.run', args: {} })).log;
   };
   const key = `${'HUNTER2x'.repeat(8)}\n`.repeat(50);
 
@@ -147,7 +148,7 @@ test('checksums, base64 and complaints about /etc/passwd stay readable', () => {
 
 test('neither colours, returns nor the times of a journal hide a secret from the masker', () => {
   const linesOf = (...printed: string[]) =>
-    unitLogSchema.parse({ output: { text: printed.join('\n'), bytes: 200, cut: false } }).lines;
+    NODE_VERBS['unit.log'].schema.parse({ output: { text: printed.join('\n'), bytes: 200, cut: false } }).lines;
   expect(linesOf(String.raw`\x1b[1mpassword\x1b[0m=hunter2hunter2\x0d`)).toEqual(['password=***secret-1***']);
   const key = ['MIIEvQIBADANBgkq', 'hkiG9w0BAQEFAASC', '-----END PRIVATE KEY-----'];
   for (const lines of [

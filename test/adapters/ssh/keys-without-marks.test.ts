@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { maskPrintedEnd } from '../../../adapters/ssh/printed-lines.ts';
+import { maskPrintedEnd } from '../../../src/core/text/printed-lines.ts';
 
 const digest = (index: number, hash = 'sha512') => createHash(hash).update(String(index));
 const linesOf = (count: number, line: (index: number) => string) => Array.from({ length: count }, (_, n) => line(n));

@@ -1,15 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { isChangingVerb } from '../../../adapters/ssh/change-answers.ts';
 import { restoreTempFolder } from '../../../adapters/ssh/restore-progress.ts';
 import { nodeWriter } from '../../../adapters/ssh/writer.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
 import type { NodeProgramTransport, NodeRequest, NodeRequestLimits } from '../../../src/core/nodes.ts';
 import type { Json, NodeCall } from '../../../src/core/plan.ts';
-import { ALL_VERBS } from '../../bascule-node/world.ts';
 import { hurried } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { turnedClock } from '../../support/fakes/ssh-client.ts';
-import { nodeCall as call } from '../../support/views/node-run.ts';
+import { nodeCall as call, type LooseArgs } from '../../support/views/node-run.ts';
 
 /** What the helper says of a change, as a step is told. */
 
@@ -59,33 +57,6 @@ describe('an answer', () => {
   test.each(answers)('of %s %j is told', async (verb, answer, says, already, result) => {
     const told = await send(verb, { vmid: 103, newer: 1, ...answer });
     expect(told).toEqual({ says, ...(already ? { already } : {}), ...(result === null ? {} : { result }) });
-  });
-
-  test('of every change the helper knows can be read, and no look can be sent as a change', () => {
-    const looks = [
-      'hello',
-      'zfs.snapshots',
-      'ct.users',
-      'quorum.facts',
-      'setup.facts',
-      'jump.keys',
-      'file.versions',
-      'file.stat',
-      'file.show',
-      'file.pack',
-      'guest.lost',
-      'node.logins',
-      'update.list',
-      'update.refresh',
-      'update.status',
-      'update.check',
-      'system.facts',
-      'proxy.sites',
-      'proxy.reach',
-      'unit.log',
-    ];
-    expect(ALL_VERBS.filter(isChangingVerb).sort()).toEqual(ALL_VERBS.filter((verb) => !looks.includes(verb)).sort());
-    expect(isChangingVerb('toString')).toBe(false);
   });
 
   test.each(answers)('of %s that cannot be read leaves a doubt, since it was done', async (verb) => {
@@ -175,7 +146,7 @@ describe('a restore that takes long', () => {
   test('is looked at where the helper copies to, by path or by bytes', () => {
     // 86-restore.pl: .restore-STAMP- and 8 digits of the SHA-256 of "RUN STAMP".
     const name = '.restore-20261121T003152Z-377ed3b7';
-    const decoded = (of: NodeCall['args']) =>
+    const decoded = (of: LooseArgs) =>
       Buffer.from(String(restoreTempFolder(of)?.['pathBase64']), 'base64').toString('latin1');
     expect(decoded(args)).toBe(`/var/lib/${name}`);
     expect(decoded({ ...args, path: '/x' })).toBe(`/${name}`);

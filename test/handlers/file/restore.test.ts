@@ -7,6 +7,7 @@ import { NOW } from '../../support/views/fake-cluster-reader.ts';
 import { filesOn, fileVersion } from '../../support/views/fake-files.ts';
 import { fakeNodes } from '../../support/views/fake-nodes.ts';
 import { CONF, daily, files, now, replicate, VOLID, withBackups } from '../../support/views/nginx-conf.ts';
+import { argsOfCall } from '../../support/views/node-run.ts';
 
 describe('file restore', () => {
   const restore = (given: Record<string, string> = {}, around: Around = {}, world = withBackups()) =>
@@ -39,7 +40,7 @@ describe('file restore', () => {
     expect(beside.risks).toEqual([]);
     const over = await restore({ overwrite: 'yes' });
     expect(over.risks.map(({ code }) => code)).toEqual(['overwrites']);
-    expect(callOf(over).args['overwrite']).toBe(true);
+    expect(argsOfCall(callOf(over))['overwrite']).toBe(true);
     expect(over.steps[0]).toMatchObject({
       repeat: 'refused',
       undo: [{ call: { verb: 'file.undo', args: { vmid: 103, run: '{run}' } } }],
@@ -49,10 +50,10 @@ describe('file restore', () => {
   test('of a deleted file goes to its own place unless it is told not to', async () => {
     const around = { nodes: filesOn({ versions: { ovh1: [daily] } }) };
     const plan = await restore({}, around);
-    expect([callOf(plan).args['overwrite'], plan.risks]).toEqual([true, []]);
+    expect([argsOfCall(callOf(plan))['overwrite'], plan.risks]).toEqual([true, []]);
     const { preview } = commandNamed('file restore') as ChangeCommand;
     expect(preview(plan).lines?.[0]).toBe(`Puts it back in its place: there is no ${CONF} now.`);
-    expect(callOf(await restore({ overwrite: 'no' }, around)).args['overwrite']).toBe(false);
+    expect(argsOfCall(callOf(await restore({ overwrite: 'no' }, around)))['overwrite']).toBe(false);
   });
 
   test('asks the node what it would do before anybody is asked', async () => {
@@ -209,8 +210,8 @@ describe('file restore', () => {
 
   test('a name with braces is no hole', async () => {
     const plan = await restore({ path: '/etc/{run}' });
-    expect(callOf(plan).args['path']).toBeUndefined();
-    expect(Buffer.from(String(callOf(plan).args['pathBase64']), 'base64').toString()).toBe('/etc/{run}');
+    expect(argsOfCall(callOf(plan))['path']).toBeUndefined();
+    expect(Buffer.from(String(argsOfCall(callOf(plan))['pathBase64']), 'base64').toString()).toBe('/etc/{run}');
   });
 
   test('says that a file holds keys, and weighs a folder', async () => {

@@ -12,6 +12,7 @@ import {
   seen,
 } from '../../support/views/fake-access.ts';
 import { type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { argsOfCall } from '../../support/views/node-run.ts';
 
 /** What each command of people's access plans, against people, books and containers as plain data. */
 const ask = { person: '@alice', vmid: '103' };
@@ -19,7 +20,7 @@ const nodeCalls = (plan: Plan) =>
   plan.steps.map(({ call }) => call).filter((call): call is NodeCall => isNodeCall(call));
 const verbs = (plan: Plan) => nodeCalls(plan).map(({ node, verb }) => `${node} ${verb}`);
 const lines = (plan: Plan, verb: string) =>
-  nodeCalls(plan).find((call) => call.verb === verb)!.args['lines'] as string[];
+  argsOfCall(nodeCalls(plan).find((call) => call.verb === verb)!)['lines'] as string[];
 const codes = (plan: Plan) => plan.risks.map(({ code }) => code);
 const stopped = (): FakeWorld => {
   const world = fourNodes();

@@ -27,6 +27,7 @@ import {
   user,
 } from '../../support/views/fake-access.ts';
 import { type FakeWorld, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { argsOfCall } from '../../support/views/node-run.ts';
 
 /** What each command of people's access plans, against people, books and containers as plain data. */
 const ask = { person: '@alice', vmid: '103' };
@@ -35,7 +36,7 @@ const nodeCalls = (plan: Plan) =>
 const verbs = (plan: Plan) => nodeCalls(plan).map(({ node, verb }) => `${node} ${verb}`);
 const recordCall = (plan: Plan, name: string) => plan.steps.find((step) => step.name === name)!.call as RecordWrite;
 const lines = (plan: Plan, verb: string) =>
-  nodeCalls(plan).find((call) => call.verb === verb)!.args['lines'] as string[];
+  argsOfCall(nodeCalls(plan).find((call) => call.verb === verb)!)['lines'] as string[];
 const codes = (plan: Plan) => plan.risks.map(({ code }) => code);
 const previewOf = (plan: Plan) => (commandNamed(plan.command) as ChangeCommand).preview(plan);
 const stopped = (): FakeWorld => {
@@ -229,6 +230,6 @@ describe('a container that does not run', () => {
     there.kept = [queueEntry('grant', granted({ sudo: true }))];
     const own = await grant(there);
     expect(codes(own)).not.toContain('queued');
-    expect(nodeCalls(own)[0]!.args['sudo']).toBe(false);
+    expect(argsOfCall(nodeCalls(own)[0]!)['sudo']).toBe(false);
   });
 });

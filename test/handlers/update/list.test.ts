@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { nodeUpdateReader } from '../../../adapters/ssh/update-answers.ts';
 import type { NodeUpdates } from '../../../src/core/node-updates.ts';
+import { parseVerbAnswer } from '../../../src/core/verbs/index.ts';
 import { answerOf, planOf, refusalOf } from '../../support/views/call-command.ts';
 import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/views/fake-nodes.ts';
@@ -46,7 +47,7 @@ test('another major version of Ceph is refused also where the program 1.7.0 sees
   const offering = (name: string) => {
     const install = [{ name, from: '18.2.7-pve1', to: '19.2.3-pve1', security: false }];
     const { needrestart: _, missingSuites: __, ...oldAnswer } = waitingUpdates({ install });
-    const reader = nodeUpdateReader(async (_node, _verb, _args, schema) => schema.parse(oldAnswer), {
+    const reader = nodeUpdateReader(async (_node, verb) => parseVerbAnswer(verb, oldAnswer).data as never, {
       isAtLeast: async () => false,
     });
     return { nodes: fakeNodes(['ovh1'], { ...reader, dryRun: async () => ({ would: [] }) }) };

@@ -1,14 +1,17 @@
-import { type NodeCall, type Plan, type PlannedStep, planFingerprint } from '../../../src/core/plan.ts';
+import { type Json, type NodeCall, type Plan, type PlannedStep, planFingerprint } from '../../../src/core/plan.ts';
 import type { RequestRecord } from '../../../src/core/request.ts';
 
+export type LooseArgs = { readonly [name: string]: Json };
+
+/** A call that the compiler does not hold to its verb, for tables of verbs and for wrong arguments. */
+export const looseCall = (call: Omit<NodeCall, 'verb' | 'args'> & { verb: string; args: LooseArgs }) =>
+  call as NodeCall;
+
+export const argsOfCall = ({ args }: NodeCall): LooseArgs => args;
+
 /** A call to ovh1 about CT 103. */
-export const nodeCall = (verb: string, args: NodeCall['args'] = {}, more: Partial<NodeCall> = {}): NodeCall => ({
-  cluster: 'off',
-  node: 'ovh1',
-  verb,
-  args: { vmid: 103, ...args },
-  ...more,
-});
+export const nodeCall = (verb: string, args: LooseArgs = {}, more: Partial<NodeCall> = {}): NodeCall =>
+  looseCall({ cluster: 'off', node: 'ovh1', verb, args: { vmid: 103, ...args }, ...more });
 
 /** An approved request whose run does these steps: Oscar lets Bob into CT 103. */
 export function approvedRequest(steps: readonly PlannedStep[], more: Partial<RequestRecord> = {}): RequestRecord {

@@ -1,5 +1,5 @@
-import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
-import { visibleBlock } from '../../src/core/text/untrusted.ts';
+import { SecretMasker } from './mask-secrets.ts';
+import { visibleBlock } from './untrusted.ts';
 
 /** Makes the end of what a program printed safe to show. The node cuts it and the bot masks it, in that order. */
 

@@ -1,0 +1,202 @@
+import { z } from 'zod';
+import type { PlanChange } from '../changes/change.ts';
+import { accessChange, WRITES_NO_CONFIG } from '../changes/common-changes.ts';
+import { isPlaceholderName, SSH_NEEDS } from '../guest-logins.ts';
+import { countOf } from '../text/format.ts';
+import { MINUTE } from '../time-units.ts';
+import {
+  arg,
+  changed,
+  count,
+  line,
+  list,
+  mac,
+  marker,
+  name,
+  optionalText,
+  path,
+  tcpPort,
+  text,
+  vmid,
+  wholeNumber,
+} from './fields.ts';
+import {
+  alreadyUnless,
+  defineChangingVerb,
+  defineReadingVerb,
+  execInGuest,
+  guestOf,
+  repeatable,
+  sharedAnswer,
+  type VerbCall,
+  VM_SECONDS,
+} from './verb.ts';
+
+/**
+ * Accounts and SSH keys, in guests and on the jump host. The same calls give access and end it, since each writes what
+ * is to be there afterwards. So a call is compared with its undo, and without one whatever is written counts as given.
+ */
+
+const account = { vmid, mac, user: arg.text };
+
+const authorizedKey = () =>
+  z.object({
+    line: count,
+    type: optionalText(100),
+    fingerprint: optionalText(100),
+    options: optionalText(4000),
+    comment: optionalText(1000),
+    marker: optionalText(100),
+    ours: z.boolean(),
+    unreadable: optionalText(1000),
+  });
+
+const user = () =>
+  z.object({
+    name,
+    uid: count,
+    shell: text(1000),
+    home: path,
+    locked: z.boolean(),
+    expired: z.boolean(),
+    sudo: z.boolean(),
+    groups: list(name),
+    ours: z.boolean(),
+    note: text(1000),
+    troubles: list(text(4000)),
+    keys: list(authorizedKey().extend({ file: path })),
+  });
+
+const login = () =>
+  z.object({
+    missing: list(z.enum(SSH_NEEDS)),
+    manager: optionalText(20),
+    listens: list(z.object({ address: text(45), port: tcpPort })),
+    futurePort: tcpPort,
+    sudoIgnores: z.boolean(),
+    obstacles: list(z.object({ why: text(4000), next: text(4000), certain: z.boolean() })),
+    home: z.object({ path, former: z.boolean(), taken: optionalText(1000) }),
+  });
+
+const keysSet = sharedAnswer(
+  () => z.object({ changed, lines: wholeNumber, troubles: z.array(line).default([]) }),
+  (answer) => ({
+    says: [`${countOf(answer.lines, 'key line')} in place`, ...answer.troubles].join('; '),
+    ...alreadyUnless(answer.changed),
+  }),
+);
+
+export const ACCOUNT_VERBS = {
+  'ct.users': defineReadingVerb({
+    since: '1.0',
+    subject: 'users and SSH keys',
+    rights: ['vmids', 'vms'],
+    args: { vmid, homes: arg.optionalFlag, login: arg.optionalText },
+    shows: 'the accounts and keys inside containers',
+    answer: () =>
+      z.object({
+        users: list(user()),
+        homes: list(z.object({ path, uid: count, owner: optionalText(400) })).optional(),
+        login: login().optional(),
+      }),
+  }),
+  'ct.ssh.prepare': defineChangingVerb({
+    since: '1.9',
+    subject: 'install what SSH access needs',
+    rights: ['vmids', 'vms', 'sudo'],
+    args: { vmid, mac, users: arg.texts, install: arg.texts, port: arg.optionalNumber },
+    answer: () => z.object({ installed: z.array(line), port: wholeNumber, doubts: z.array(line), changed }),
+    result: ({ installed, port, doubts, changed }) => ({
+      says: `installed ${installed.join(', ') || 'nothing'}; sshd listens on port ${port}`,
+      result: { sshPort: port, doubts },
+      ...alreadyUnless(changed),
+    }),
+    probe: repeatable,
+    undo: { none: 'others may already use what was installed' },
+    // The node waits for the guest's start and network, and then gives the package manager ten minutes.
+    seconds: 16 * MINUTE,
+    changes: (call) => [accessChange({ ...guestOf(call), how: 'give' })],
+  }),
+  'ct.user.ensure': defineChangingVerb({
+    since: '1.0',
+    subject: 'add the user',
+    rights: ['vmids', 'vms', 'sudo'],
+    args: { ...account, marker, sudo: arg.flag, adopt: arg.optionalFlag },
+    answer: () => z.object({ made: z.boolean(), sudo: z.boolean(), changed }),
+    result: ({ made, sudo, changed }) => {
+      const account = made ? 'account added' : 'account exists';
+      const rights = sudo ? 'with sudo' : 'without sudo';
+      return { says: `${account}, ${rights}`, ...alreadyUnless(changed) };
+    },
+    probe: repeatable,
+    undo: { by: ['ct.user.remove', 'ct.user.ensure'] },
+    secondsInVm: VM_SECONDS,
+    changes: (call, before) => accountChanges(call, before?.sudo && !call.args.sudo ? 'end' : 'give'),
+  }),
+  'ct.user.remove': defineChangingVerb({
+    since: '1.0',
+    subject: 'remove the user',
+    rights: ['vmids', 'vms'],
+    args: { ...account, home: z.enum(['keep', 'remove']), adopt: arg.optionalFlag },
+    answer: () => z.object({ removed: z.boolean(), home: z.string(), changed }),
+    result: (answer) => {
+      const home = answer.home === 'remove' ? 'removed' : 'kept';
+      const says = answer.removed ? `account removed, home ${home}` : 'no such account';
+      return { says, ...alreadyUnless(answer.changed) };
+    },
+    probe: repeatable,
+    undo: { none: 'its password and sessions are gone' },
+    secondsInVm: VM_SECONDS,
+    changes: (call) => accountChanges(call, 'end'),
+  }),
+  'ct.keys.set': defineChangingVerb({
+    since: '1.0',
+    subject: 'set the SSH keys',
+    rights: ['vmids', 'vms'],
+    args: { ...account, marker, lines: arg.texts, foreign: z.enum(['adopt', 'release']).optional() },
+    ...keysSet,
+    probe: repeatable,
+    undo: { by: ['ct.keys.set'] },
+    secondsInVm: VM_SECONDS,
+    byHand: ({ node, args: { vmid, user } }, type) =>
+      `ssh root@${node} ${execInGuest({ type, vmid })} grep -n bascule: /home/${user}/.ssh/authorized_keys`,
+    changes: (call, before) => [accessChange({ ...guestOf(call), how: accessByKeys(call.args.lines, before?.lines) })],
+  }),
+  'jump.keys': defineReadingVerb({
+    since: '1.0',
+    subject: 'the keys for the jump host',
+    rights: ['jump'],
+    args: { user: arg.text },
+    shows: 'the keys of its jump account',
+    answer: () => z.object({ keys: list(authorizedKey()) }),
+  }),
+  'jump.keys.set': defineChangingVerb({
+    since: '1.0',
+    subject: 'set the keys for the jump host',
+    rights: ['jump'],
+    args: { user: arg.text, marker, lines: arg.texts },
+    ...keysSet,
+    probe: repeatable,
+    undo: { by: ['jump.keys.set'] },
+    changes: ({ node }) => [
+      {
+        kind: 'jump-keys',
+        node,
+        does: [],
+        skips: { quorum: WRITES_NO_CONFIG, 'node-online': 'SSH may reach a node that the cluster has lost' },
+      },
+    ],
+  }),
+};
+
+/** A placeholder has no keys, so it changes nobody's access. It only comes with steps that do, in the same guest. */
+function accountChanges(call: VerbCall<{ vmid: number; user: string }>, how: 'give' | 'end'): readonly PlanChange[] {
+  return isPlaceholderName(call.args.user) ? [] : [accessChange({ ...guestOf(call), how })];
+}
+
+/** A key line contains its own expiry, so extending the time limit makes it a new line. */
+function accessByKeys(newLines: readonly string[], oldLines: readonly string[] = []): 'give' | 'end' {
+  if (newLines.length === 0) return 'end';
+  const onlyRemoves = newLines.length < oldLines.length && newLines.every((line) => oldLines.includes(line));
+  return onlyRemoves ? 'end' : 'give';
+}

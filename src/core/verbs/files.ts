@@ -1,0 +1,240 @@
+import { z } from 'zod';
+import { filePathIn } from '../archive-source.ts';
+import type { PlanChange } from '../changes/change.ts';
+import { routine } from '../changes/guest-actions.ts';
+import { MINUTE } from '../time-units.ts';
+import {
+  arg,
+  booleanOrFalse,
+  changed,
+  count,
+  countOrZero,
+  line,
+  list,
+  name,
+  optionalText,
+  path,
+  run,
+  text,
+  textOrEmpty,
+  vmid,
+} from './fields.ts';
+import {
+  asReported,
+  defineChangingVerb,
+  defineReadingVerb,
+  guestOf,
+  sharedAnswer,
+  unknownWhile,
+  type VerbCall,
+  VM_SECONDS,
+} from './verb.ts';
+
+/** Single files and folders of guests: their versions, restoring one, and undoing that. */
+
+const file = { vmid, path: arg.optionalText, pathBase64: arg.optionalText };
+const volume = arg.optionalText;
+const restore = { ...file, run, from: arg.text, overwrite: arg.flag, stamp: arg.text };
+
+/** The node program copies for at most half an hour, and then puts the copy in place. */
+const RESTORE_SECONDS = 40 * MINUTE;
+
+const fileFields = {
+  type: text(40),
+  size: count,
+  mode: text(10),
+  uid: count,
+  gid: count,
+  /** It is negative for a time before 1970. */
+  mtime: z.number(),
+};
+
+const bindMountFields = () => ({
+  bind: z.object({ key: text(40), dataset: name, path: text(60_000) }).optional(),
+  sharers: list(z.object({ vmid: count.optional(), path: text(60_000) })).optional(),
+});
+
+const statFields = () => ({
+  ...fileFields,
+  ...bindMountFields(),
+  path,
+  from: name,
+  links: count,
+  entries: count.optional(),
+  bytes: count.optional(),
+  complete: z.boolean().optional(),
+});
+
+/** A time in epoch seconds, up to the end of the year 9999. */
+const time = z.number().nonnegative().max(253_402_300_799);
+
+// `changed` is not read: it is false only when this very run restored the file before.
+const fileRestored = sharedAnswer(
+  () => z.object({ restored: line, kept: line.nullish(), undoUntil: time, left: line.nullish() }),
+  ({ restored, kept, undoUntil, left }) => {
+    let says = `restored as ${restored}`;
+    if (kept) says += `; the old one is now ${kept}`;
+    if (left) says += `; the empty folder ${left} stayed`;
+    return { says, result: { restored, kept: kept ?? null, undoUntil } };
+  },
+);
+
+/** A copy under way and one that was cut off look alike. */
+const probeRestore = unknownWhile('partial');
+
+export const FILE_VERBS = {
+  'file.versions': defineReadingVerb({
+    since: '1.0',
+    subject: 'the versions of the file',
+    rights: ['vmids', 'vms', 'binds'],
+    args: { ...file, volume, from: arg.optionalText },
+    shows: 'the versions of files in snapshots',
+    answer: () =>
+      z.object({
+        ...bindMountFields(),
+        path,
+        dataset: name,
+        volume: name,
+        mount: z
+          .object({
+            path: z
+              .string()
+              .max(40_000)
+              .regex(/^(?:\/(?!\.\.?(?:\/|$))[^/]+)*\/?$/),
+            kind: text(40),
+            names: list(name),
+            disk: optionalText(40),
+            bytes: count.optional(),
+          })
+          .optional(),
+        absent: count,
+        unopened: list(
+          z.object({ from: name, class: text(40), taken: countOrZero, hidden: booleanOrFalse }),
+        ).optional(),
+        stopped: z.boolean().optional(),
+        opening: z.object({ read: count, total: count }).optional(),
+        troubles: list(z.object({ from: name, why: text(4000), real: optionalText(20_000) })),
+        versions: list(
+          z.object({
+            ...fileFields,
+            from: name,
+            class: text(40),
+            guid: textOrEmpty(40),
+            taken: countOrZero,
+            hidden: booleanOrFalse,
+            links: count.optional(),
+            sha256: optionalText(64),
+            identity: text(100),
+          }),
+        ),
+      }),
+  }),
+  'file.stat': defineReadingVerb({
+    since: '1.0',
+    subject: 'the file',
+    rights: ['vmids', 'vms', 'binds'],
+    args: { ...file, volume, from: arg.text, list: arg.optionalFlag },
+    shows: 'files of containers',
+    answer: () =>
+      z.object({
+        ...statFields(),
+        below: list(z.object({ path: text(60_000), target: optionalText(20_000) })).nullish(),
+      }),
+  }),
+  'file.show': defineReadingVerb({
+    since: '1.0',
+    subject: 'the file',
+    rights: ['vmids', 'vms', 'binds'],
+    args: { ...file, volume, from: arg.text },
+    shows: 'the contents of files of containers',
+    answer: () =>
+      z.object({
+        ...statFields(),
+        text: text(400_000).optional(),
+        binary: z.boolean().optional(),
+        target: optionalText(20_000),
+        names: list(z.object({ name: text(2000), type: text(40), size: count })).optional(),
+        whole: z.boolean().optional(),
+      }),
+  }),
+  'file.pack': defineReadingVerb({
+    since: '1.0',
+    subject: 'the file',
+    rights: ['vmids', 'binds'],
+    args: { ...file, volume, from: arg.text, guid: arg.optionalText, bytes: arg.optionalNumber },
+    shows: 'what a replica holds',
+    answer: () =>
+      z.object({
+        bytes: count.int(),
+        sha256: z.string().regex(/^[0-9a-f]{64}$/),
+        sockets: countOrZero,
+      }),
+  }),
+  'file.restore': defineChangingVerb({
+    since: '1.0',
+    subject: 'restore the file',
+    rights: ['vmids', 'binds'],
+    args: { ...restore, guid: arg.optionalText },
+    ...fileRestored,
+    probe: probeRestore,
+    undo: { by: ['file.undo'] },
+    seconds: RESTORE_SECONDS,
+    byHand: showRestoreRecord,
+    changes: restoreChanges,
+  }),
+  'file.unpack': defineChangingVerb({
+    since: '1.0',
+    subject: 'restore the file',
+    rights: ['vmids', 'vms', 'binds'],
+    args: { ...restore, bytes: arg.number, sha256: arg.text },
+    ...fileRestored,
+    probe: probeRestore,
+    undo: { by: ['file.undo'] },
+    seconds: RESTORE_SECONDS,
+    // A VM's file is small. After a lost answer, its agent is waited for this long.
+    secondsInVm: 10 * MINUTE,
+    byHand: showRestoreRecord,
+    changes: restoreChanges,
+  }),
+  'file.undo': defineChangingVerb({
+    since: '1.0',
+    subject: 'undo the restore',
+    rights: ['vmids', 'vms', 'binds'],
+    args: { vmid, run },
+    answer: () => z.object({ changed, back: line.nullish(), aside: line.nullish() }),
+    result: ({ changed, back, aside }) => {
+      const result = { back: back ?? null, aside: aside ?? null };
+      if (!changed) return { says: 'it was undone before', result, already: true };
+      let says = `the restored one is now ${aside ?? 'put aside'}`;
+      if (back) says += `, and ${back} is back`;
+      return { says, result };
+    },
+    probe: asReported,
+    undo: { none: 'it is an undo itself' },
+    secondsInVm: VM_SECONDS,
+    byHand: showRestoreRecord,
+    changes: (call) => [
+      { ...guestOf(call), kind: 'undo-file', run: call.args.run, does: [], countsAs: [routine('file.undo')] },
+    ],
+  }),
+};
+
+function restoreChanges(call: VerbCall<{ vmid: number; from: string; overwrite: boolean }>): readonly PlanChange[] {
+  const { args, archive } = call;
+  const from = archive ?? args.from;
+  return [
+    {
+      ...guestOf(call),
+      kind: 'restore-file',
+      path: filePathIn(args),
+      inPlace: args.overwrite,
+      from,
+      does: [],
+      countsAs: [routine('file.restore')],
+    },
+  ];
+}
+
+function showRestoreRecord({ node, args }: VerbCall<{ vmid: number; run: string }>): string {
+  return `ssh root@${node} cat /var/lib/bascule-node/restores/${args.vmid}-${args.run}.json`;
+}

@@ -1,0 +1,240 @@
+import { z } from 'zod';
+import type { PlanChange } from '../changes/change.ts';
+import { configureChange, ON_ANOTHER_NODE, resizeDiskChange, WRITES_NO_CONFIG } from '../changes/common-changes.ts';
+import { destructive, disruptive } from '../changes/guest-actions.ts';
+import { MINUTE } from '../time-units.ts';
+import {
+  arg,
+  changed,
+  count,
+  countOrZero,
+  line,
+  list,
+  mac,
+  marker,
+  name,
+  optionalText,
+  tcpPort,
+  text,
+  textOrEmpty,
+  vmid,
+  wholeNumber,
+} from './fields.ts';
+import type { VerbCall } from './verb.ts';
+import {
+  alreadyUnless,
+  defineChangingVerb,
+  defineReadingVerb,
+  guestOf,
+  repeatable,
+  sharedAnswer,
+  unchanged,
+} from './verb.ts';
+
+/** What only root can do to a guest: some settings, locks, and taking it over from a node that is off. */
+
+const guest = { vmid, type: z.enum(['lxc', 'qemu']) };
+
+const guestMoved = sharedAnswer(
+  () => z.object({ node: line, changed }),
+  (answer) => ({
+    says: `it belongs to ${answer.node} now`,
+    ...alreadyUnless(answer.changed),
+  }),
+);
+
+const withEvidence = sharedAnswer(
+  () => z.object({ evidence: line, changed }),
+  ({ evidence, changed }) => ({
+    says: evidence,
+    ...alreadyUnless(changed),
+  }),
+);
+
+export const GUEST_VERBS = {
+  'zfs.snapshots': defineReadingVerb({
+    since: '1.0',
+    subject: 'the snapshots',
+    rights: ['vmids'],
+    args: { vmid },
+    shows: 'snapshots that Proxmox does not know',
+    answer: () =>
+      z.object({
+        vmid: count,
+        here: z.boolean(),
+        volumes: list(
+          z.object({
+            dataset: name,
+            storage: optionalText(400),
+            volume: name,
+            role: textOrEmpty(40),
+            used: countOrZero,
+            usedBySnapshots: count.nullish().transform((value) => value ?? undefined),
+          }),
+        ),
+        snapshots: list(
+          z.object({
+            dataset: name,
+            storage: optionalText(400),
+            volume: name,
+            role: textOrEmpty(40),
+            name,
+            class: z.enum(['autosnap', 'replication', 'vzdump', 'base', 'manual']),
+            hidden: z.boolean(),
+            taken: countOrZero,
+            used: countOrZero,
+            guid: textOrEmpty(40),
+            holds: countOrZero,
+          }),
+        ),
+      }),
+  }),
+  'ct.features': defineChangingVerb({
+    since: '1.0',
+    subject: 'set the features',
+    rights: ['vmids'],
+    args: { vmid, nesting: arg.optionalFlag, keyctl: arg.optionalFlag },
+    answer: () => z.object({ features: line, restart: z.boolean(), changed }),
+    result: ({ features, restart, changed }) => {
+      let says = `features: ${features || '(none)'}`;
+      if (restart) says += ', from its next start on';
+      return { says, result: { features, restart }, ...alreadyUnless(changed) };
+    },
+    probe: repeatable,
+    undo: { none: 'it is only for a guest that the run has made, and goes with that' },
+    changes: (call) => [configureChange({ ...guestOf(call), values: { features: 'nesting=1,keyctl=1' } })],
+  }),
+  'ct.quota': defineChangingVerb({
+    since: '1.2',
+    subject: 'make the disk smaller',
+    rights: ['vmids'],
+    args: { vmid, mac, disk: arg.text, mib: arg.number },
+    answer: () => z.object({ disk: line, mib: wholeNumber, changed }),
+    result: ({ disk, mib, changed }) => ({
+      says: `${disk} has ${mib} MiB`,
+      ...alreadyUnless(changed),
+    }),
+    probe: repeatable,
+    undo: { by: ['api'] },
+    changes: (call) => [
+      resizeDiskChange({
+        ...guestOf(call),
+        disk: call.args.disk,
+        bytes: call.args.mib * 1024 ** 2,
+      }),
+    ],
+  }),
+  'ct.unlock': defineChangingVerb({
+    since: '1.0',
+    subject: 'remove the lock',
+    rights: ['vmids'],
+    args: { vmid, marker, upid: arg.optionalText },
+    ...withEvidence,
+    probe: repeatable,
+    undo: { none: 'the task that held the lock has ended' },
+    changes: (call) => [
+      {
+        ...guestOf(call),
+        kind: 'unlock',
+        does: [],
+        countsAs: [disruptive('ct.unlock')],
+        skips: { lock: 'it removes the lock' },
+      },
+    ],
+  }),
+  'ct.detach': defineChangingVerb({
+    since: '1.2',
+    subject: 'take hook script and devices from the copy',
+    rights: ['vmids'],
+    args: { vmid, marker },
+    answer: () => z.object({ removed: z.array(line), changed }),
+    result: ({ removed, changed }) => {
+      if (!changed) return unchanged('nothing of the node was in it');
+      return { says: `removed from it: ${removed.join(', ')}` };
+    },
+    probe: repeatable,
+    undo: { none: 'it is only for a guest that the run has made, and goes with that' },
+    changes: (call) => [configureChange({ ...guestOf(call), values: {} })],
+  }),
+  'ct.ports': defineChangingVerb({
+    since: '1.2',
+    subject: 'the ports on which it listens',
+    rights: ['vmids'],
+    args: { vmid, wanted: arg.numbers.optional() },
+    answer: () => z.object({ ports: list(tcpPort) }),
+    result: ({ ports }) => ({
+      says: `it listens on ${ports.join(', ')}`,
+    }),
+    probe: repeatable,
+    undo: { none: 'it changes nothing' },
+    onlyReads: true,
+    shows: 'on which ports containers listen',
+    seconds: 2 * MINUTE,
+    changes: () => [{ kind: 'look', does: [], skips: { quorum: WRITES_NO_CONFIG } }],
+  }),
+  'vm.discard': defineChangingVerb({
+    since: '1.8',
+    subject: 'remove the half-made VM',
+    rights: ['vmids'],
+    args: { vmid, marker, storage: arg.text },
+    ...withEvidence,
+    probe: repeatable,
+    undo: { none: 'it is an undo itself' },
+    // The node waits up to 10 minutes for the copy of a disk that has outlived its task.
+    seconds: 15 * MINUTE,
+    changes: (call) => [
+      { ...guestOf(call), kind: 'destroy', does: ['deletes'], countsAs: [destructive('vm.destroy')] },
+    ],
+  }),
+  'guest.lost': defineReadingVerb({
+    since: '1.2',
+    subject: 'the settings of the guest',
+    rights: ['vmids'],
+    args: { ...guest, from: arg.text },
+    shows: 'the guests of a node that is off',
+    answer: () =>
+      z.object({
+        quorate: z.boolean(),
+        member: z.boolean(),
+        config: z.record(text(100), text(2000)),
+      }),
+  }),
+  'guest.adopt': defineChangingVerb({
+    since: '1.2',
+    subject: 'take over the guest',
+    rights: ['vmids'],
+    args: { ...guest, from: arg.text },
+    ...guestMoved,
+    probe: repeatable,
+    undo: { by: ['guest.return'] },
+    changes: (call) => takeOverChanges(call, call.args.from, call.node),
+  }),
+  'guest.return': defineChangingVerb({
+    since: '1.2',
+    subject: 'give the guest back',
+    rights: ['vmids'],
+    args: { ...guest, to: arg.text },
+    ...guestMoved,
+    probe: repeatable,
+    undo: { none: 'it is an undo itself' },
+    changes: (call) => takeOverChanges(call, call.node, call.args.to),
+  }),
+};
+
+function takeOverChanges(call: VerbCall<{ vmid: number }>, from: string, target: string): readonly PlanChange[] {
+  return [
+    {
+      ...guestOf(call),
+      kind: 'recover',
+      from,
+      target,
+      does: [],
+      may: ON_ANOTHER_NODE,
+      countsAs: [disruptive('{guest}.recover')],
+      skips: {
+        lock: 'the work that held a lock ended with the node',
+        'node-online': 'it is for guests whose node is off',
+      },
+    },
+  ];
+}

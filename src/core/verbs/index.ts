@@ -1,0 +1,42 @@
+import type { z } from 'zod';
+import { ACCOUNT_VERBS } from './accounts.ts';
+import { CLUSTER_VERBS } from './cluster.ts';
+import { FILE_VERBS } from './files.ts';
+import { GUEST_VERBS } from './guests.ts';
+import { HOST_VERBS } from './node.ts';
+import { PROXY_VERBS } from './proxy.ts';
+import { SCRIPT_VERBS } from './scripts.ts';
+import { UPDATE_VERBS } from './updates.ts';
+import type { ArgsOfFields, ChangingVerb } from './verb.ts';
+
+/** Every verb of the node program. adapters/ssh/agent/README.md says how to add one. */
+export const NODE_VERBS = {
+  ...ACCOUNT_VERBS,
+  ...CLUSTER_VERBS,
+  ...FILE_VERBS,
+  ...GUEST_VERBS,
+  ...HOST_VERBS,
+  ...PROXY_VERBS,
+  ...SCRIPT_VERBS,
+  ...UPDATE_VERBS,
+};
+
+type Verbs = typeof NODE_VERBS;
+export type VerbName = keyof Verbs;
+export type ChangingVerbName = { [V in VerbName]: Verbs[V] extends { result: unknown } ? V : never }[VerbName];
+export type ReadingVerbName = Exclude<VerbName, ChangingVerbName> | 'ct.ports';
+export type VerbArgs<V extends VerbName> = { [Name in VerbName]: ArgsOfFields<Verbs[Name]['args']> }[V];
+export type VerbAnswer<V extends VerbName> = z.output<Verbs[V]['schema']>;
+export type UndoVerb<V extends ChangingVerbName> = Extract<Verbs[V]['undo'], { by: unknown }>['by'][number];
+
+export const VERB_NAMES: readonly VerbName[] = (Object.keys(NODE_VERBS) as VerbName[]).sort();
+
+export const isVerb = (name: string): name is VerbName => Object.hasOwn(NODE_VERBS, name);
+export const isChangingVerb = (name: string): name is ChangingVerbName => isVerb(name) && 'result' in NODE_VERBS[name];
+
+/** This is for code that treats all verbs alike. The compiler cannot see that a call fits the definition of its verb. */
+export const changingVerb = (name: ChangingVerbName) =>
+  NODE_VERBS[name] as unknown as ChangingVerb<z.ZodRawShape, z.ZodType>;
+
+export const parseVerbAnswer = <V extends VerbName>(verb: V, answer: unknown) =>
+  NODE_VERBS[verb].schema.safeParse(answer) as z.ZodSafeParseResult<VerbAnswer<V>>;

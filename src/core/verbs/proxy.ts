@@ -1,0 +1,127 @@
+import { z } from 'zod';
+import type { PlanChange } from '../changes/change.ts';
+import { WRITES_NO_CONFIG } from '../changes/common-changes.ts';
+import { disruptive } from '../changes/guest-actions.ts';
+import { MINUTE } from '../time-units.ts';
+import { arg, changed, count, line, list, mac, marker, name, text, vmid } from './fields.ts';
+import { defineChangingVerb, defineReadingVerb, guestOf, repeatable, unchanged, type VerbCall } from './verb.ts';
+
+/** The web sites of the nginx in a container. */
+
+const site = { vmid, mac, domain: arg.text };
+const aliases = arg.texts.optional();
+const upstream = { address: arg.text, port: arg.number };
+
+const WEB_SKIPS = { quorum: WRITES_NO_CONFIG, lock: 'only files of the proxy change, which a backup does not hinder' };
+
+const proxyChange = (call: VerbCall<{ vmid: number }>): PlanChange => ({
+  ...guestOf(call),
+  kind: 'web',
+  as: 'proxy',
+  does: [],
+  countsAs: [],
+  skips: WEB_SKIPS,
+});
+
+export const PROXY_VERBS = {
+  'proxy.sites': defineReadingVerb({
+    since: '1.2',
+    subject: 'the web sites',
+    rights: ['vmids'],
+    args: { vmid },
+    shows: 'the web sites of the proxy',
+    answer: () =>
+      z.object({
+        sites: list(
+          z.object({
+            domain: name,
+            aliases: list(text(300)).optional(),
+            guest: count.optional(),
+            owner: text(40).optional(),
+            password: z.boolean().optional(),
+            address: text(40),
+            port: count,
+            marker: text(100),
+            https: z.boolean(),
+            edited: z.boolean(),
+          }),
+        ),
+        names: list(z.object({ name, file: text(1000) })),
+      }),
+  }),
+  'proxy.reach': defineReadingVerb({
+    since: '1.2',
+    subject: 'where the domain leads',
+    rights: ['vmids'],
+    args: { vmid, domain: arg.text, ...upstream },
+    shows: 'where a domain leads',
+    answer: () => z.object({ addresses: list(text(60)), open: z.boolean() }),
+  }),
+  'proxy.site': defineChangingVerb({
+    since: '1.2',
+    subject: 'publish the web site',
+    rights: ['vmids'],
+    args: {
+      ...site,
+      ...upstream,
+      marker,
+      aliases,
+      guest: arg.optionalNumber,
+      owner: mac,
+      template: arg.text,
+      https: arg.flag,
+    },
+    answer: () => z.object({ domain: line, https: z.boolean(), changed }),
+    result: ({ domain, https }) => {
+      const protocol = https ? 'with https' : 'over http';
+      return { says: `nginx serves ${domain} ${protocol}` };
+    },
+    probe: repeatable,
+    undo: { by: ['proxy.remove'] },
+    seconds: 2 * MINUTE,
+    asIs: ['template'],
+    changes: (call) => [
+      proxyChange(call),
+      // A site without a guest is the proxy's own matter, so the policies about the proxy decide.
+      {
+        cluster: call.cluster,
+        vmid: call.args.guest ?? call.args.vmid,
+        kind: 'web',
+        as: 'site',
+        does: ['gives-access'],
+        countsAs: [disruptive('proxy.add')],
+        skips: WEB_SKIPS,
+      },
+    ],
+  }),
+  'proxy.certificate': defineChangingVerb({
+    since: '1.2',
+    subject: 'get a certificate',
+    rights: ['vmids'],
+    args: { ...site, aliases },
+    answer: () => z.object({ domain: line, changed }),
+    result: ({ domain, changed }) => {
+      if (!changed) return unchanged(`${domain} has its certificate`);
+      return { says: `${domain} has a certificate` };
+    },
+    probe: repeatable,
+    undo: { none: 'a certificate alone serves nothing' },
+    seconds: 5 * MINUTE,
+    changes: (call) => [proxyChange(call)],
+  }),
+  'proxy.remove': defineChangingVerb({
+    since: '1.2',
+    subject: 'remove the web site',
+    rights: ['vmids'],
+    args: { ...site, marker: arg.optionalText },
+    answer: () => z.object({ domain: line, changed }),
+    result: ({ domain, changed }) => {
+      if (!changed) return unchanged(`${domain} was not there`);
+      return { says: `nginx no longer serves ${domain}` };
+    },
+    probe: repeatable,
+    undo: { none: 'the bot does not have the file of the site' },
+    seconds: 2 * MINUTE,
+    changes: (call) => [proxyChange(call)],
+  }),
+};

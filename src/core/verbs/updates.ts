@@ -1,0 +1,161 @@
+import { z } from 'zod';
+import type { ProbeAnswer } from '../call-result.ts';
+import type { Json } from '../json.ts';
+import { UPDATE_OBSTACLES } from '../node-updates.ts';
+import { countOf } from '../text/format.ts';
+import { SecretMasker } from '../text/mask-secrets.ts';
+import { truncate, visibleLine } from '../text/untrusted.ts';
+import { MINUTE } from '../time-units.ts';
+import { arg, count, line, name, run, wholeNumber } from './fields.ts';
+import { defineChangingVerb, defineReadingVerb } from './verb.ts';
+
+/** The packages of a node. The fields that have a default are unknown to earlier programs. */
+
+/** The scripts of packages may print anything, so what apt said is masked. */
+const said = z
+  .string()
+  .max(4000)
+  .transform((text) => new SecretMasker().mask(text));
+const list = <T extends z.ZodType>(item: T) => z.array(item).max(20_000);
+
+const needrestartSchema = z
+  .object({ services: list(said), oldMicrocode: z.boolean(), failed: said.nullable() })
+  .nullable()
+  .default(null);
+
+const boot = {
+  rebootDue: z.boolean().nullable(),
+  rebootFor: list(name),
+  needrestart: needrestartSchema,
+  bootId: name,
+  uptime: count,
+};
+
+const nodeUpdates = () =>
+  z.object({
+    install: list(z.object({ name, from: name.nullable(), to: name, security: z.boolean() })),
+    remove: list(z.object({ name, version: name })),
+    keptBack: list(name),
+    held: list(name),
+    digest: z.string().regex(/^[0-9a-f]{64}$/),
+    complete: z.boolean(),
+    downloadBytes: count.nullable(),
+    refreshedAt: count.nullable(),
+    repositories: list(
+      z.object({ name: said, state: z.enum(['ok', 'down', 'subscription', 'broken']), why: said.nullable() }),
+    ),
+    missingSuites: list(name).nullable().default(null),
+    obstacles: list(z.object({ code: z.enum(UPDATE_OBSTACLES), why: said, next: said })),
+    space: list(z.object({ place: name, free: count.nullable(), needed: count })),
+    kernel: z.object({ running: name, boots: name.nullable(), bootsAfter: name.nullable(), pinned: name.nullable() }),
+    rebootAfter: z.boolean().nullable(),
+    ...boot,
+  });
+
+/** `update.list` answers this instead if it is given `boot`. */
+export const nextBootSchema = z.lazy(() =>
+  z.object({
+    kernel: name.nullable(),
+    missingModules: list(z.object({ name, lacksHeaders: z.boolean() })),
+    warnings: list(z.object({ code: said, says: said })),
+  }),
+);
+
+/** The node ends a refresh after three minutes, needrestart after one more, and its checker after four. */
+const SLOW_READ = 6 * MINUTE;
+
+export const UPDATE_VERBS = {
+  'update.list': defineReadingVerb({
+    since: '1.7',
+    subject: 'the updates',
+    rights: [],
+    args: { boot: arg.optionalFlag, upgraded: arg.optionalFlag },
+    shows: 'which updates wait',
+    answer: nodeUpdates,
+  }),
+  'update.refresh': defineReadingVerb({
+    since: '1.7',
+    subject: 'the updates',
+    rights: [],
+    args: {},
+    shows: 'which updates wait',
+    seconds: SLOW_READ,
+    answer: nodeUpdates,
+  }),
+  'update.status': defineReadingVerb({
+    since: '1.7',
+    subject: 'what became of the update',
+    rights: [],
+    args: { run },
+    shows: 'what became of an update',
+    answer: () =>
+      z.object({
+        state: z.enum(['absent', 'running', 'done', 'failed']),
+        why: said.nullable(),
+        touched: z.boolean(),
+        installs: count,
+        removes: count,
+        keptConfigs: list(said),
+        unfinished: list(name),
+        logFile: name.nullable(),
+        ...boot,
+      }),
+  }),
+  'update.check': defineReadingVerb({
+    since: '1.7',
+    subject: 'the check for the next major version',
+    rights: [],
+    args: {},
+    shows: 'what stands in the way of the next major version',
+    seconds: SLOW_READ,
+    answer: () =>
+      z.object({
+        checker: name.nullable(),
+        failures: list(said),
+        warnings: list(said),
+        notices: list(said).default([]),
+        passed: count,
+        skipped: count,
+        unfinished: said.nullable(),
+      }),
+  }),
+  'update.install': defineChangingVerb({
+    since: '1.7',
+    subject: 'install the updates',
+    rights: [],
+    args: { digest: arg.text, run },
+    answer: () => z.object({ installs: wholeNumber, removes: wholeNumber, logFile: line }),
+    result: (answer) => ({
+      says: `${countOf(answer.installs + answer.removes, 'package')}; the log is ${answer.logFile}`,
+    }),
+    probe: (_, whole) => readInstallProbe(whole),
+    undo: { none: 'Debian does not support going back to older packages' },
+    // The call only starts apt. But if its answer is lost, the node is asked for this long what became of it.
+    seconds: 30 * MINUTE,
+    changes: ({ node }) => [{ kind: 'node-update', node, does: [] }],
+  }),
+};
+
+const maskedLine = z.string().transform((text) => truncate(visibleLine(new SecretMasker().mask(text)), 900));
+
+const installProbeSchema = z.lazy(() =>
+  z.object({
+    state: z.enum(['done', 'absent', 'running', 'partial']),
+    evidence: maskedLine,
+    touched: z.boolean(),
+    rebootDue: z.boolean().nullable(),
+    keptConfigs: z.array(maskedLine).max(1000),
+    needrestart: needrestartSchema,
+  }),
+);
+
+/** Says what the probe of `update.install` means for its step, which waits until apt has ended. */
+function readInstallProbe(answer: Json): ProbeAnswer | undefined {
+  const parsed = installProbeSchema.safeParse(answer);
+  if (!parsed.success) return undefined;
+  const { state, evidence, ...result } = parsed.data;
+  if (state === 'absent') return { state, evidence };
+  if (state === 'running') return { state, evidence, underWay: true };
+  if (state === 'partial') return { state, evidence, result, gaveUp: evidence };
+  return { state, evidence, result };
+}
