@@ -194,7 +194,7 @@ export class Bot {
   #runnerSide(people: People, planning: Planning): RunnerHooks {
     const messages = this.#messages;
     return {
-      lastCheck: (request) => this.recheck.check(request),
+      lastCheck: (request, steps) => this.recheck.check(request, steps),
       changed: async (id, line) => {
         if (line !== undefined) return messages.draw(id, line);
         await messages.changed(id);

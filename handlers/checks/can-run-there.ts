@@ -4,6 +4,7 @@ import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import type { PlacementVerdict } from '../guest/placement/verdict.ts';
+import { committedMemoryByNode, overcommitRisk } from '../node/drain/capacity.ts';
 import { judgeCreatedGuest, judgeMovedGuest, judgeRecoveredGuest } from './changes/arrivals.ts';
 import { attributeRisksToGuest, refusalTitleFor } from './changes/guests.ts';
 
@@ -23,9 +24,29 @@ export const canRunThereCheck = defineCheck({
     const risks = judged.flatMap(({ change, verdict }) =>
       risksOrRefusal(change, verdict, visible.has(change.vmid), context),
     );
-    return { risks };
+    return { risks: [...risks, ...(await sharedMemoryRisks(changes, context))] };
   },
 });
+
+/** The guests of a node that is emptied may each fit on their target, but not all together. */
+async function sharedMemoryRisks(
+  changes: readonly ArrivalChange[],
+  context: CheckContext,
+): Promise<readonly PlanRisk[]> {
+  const emptied = context.changes.find((change) => change.kind === 'node-emptied');
+  if (!emptied) return [];
+  const moves = changes.filter((change) => change.kind === 'move');
+  const leaving = moves.filter(({ running, target }) => running && target !== emptied.node);
+  const targets = new Map(leaving.map(({ vmid, target }) => [vmid, target]));
+  const [guests, nodes] = await Promise.all([context.everything.guests(), context.everything.nodes()]);
+  const committed = committedMemoryByNode(
+    guests.map((guest) => ({ ...guest, node: targets.get(guest.vmid) ?? guest.node })),
+  );
+  return nodes
+    .filter(({ name }) => leaving.some(({ target }) => target === name))
+    .filter(({ name, memoryTotal }) => memoryTotal !== undefined && (committed.get(name) ?? 0) > memoryTotal)
+    .map(({ name }) => overcommitRisk(name));
+}
 
 function judgeArrival(change: ArrivalChange, context: CheckContext): Promise<PlacementVerdict> {
   if (change.kind === 'move') return judgeMovedGuest(change, context);

@@ -4,6 +4,7 @@ import type { Guest, HaService } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haGaveUp, haIsMoving, haServiceFor } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
+import { secondsToWaitFor } from '../../src/core/pve/remaining-guests.ts';
 import { GUEST_TOOL } from '../guest/type-words.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
@@ -20,7 +21,12 @@ export const haStateCheck = defineCheck({
       if (!guest || !service) return [];
       const what = refusalTitleFor(guest, context);
       if (haIsMoving(service))
-        fail('conflict', { what, why: 'HA is moving it to another node', next: 'try again when it has arrived' });
+        fail('conflict', {
+          what,
+          why: 'HA is moving it to another node',
+          next: 'try again when it has arrived',
+          passesWithin: secondsToWaitFor(guest),
+        });
       if ((change.kind === 'start' || change.kind === 'stop') && haGaveUp(service))
         fail('conflict', {
           what,

@@ -42,11 +42,12 @@ import { secondCopyCheck } from './second-copy.ts';
 import { sizesFitCheck } from './sizes-fit.ts';
 import { sizesForHaCheck } from './sizes-for-ha.ts';
 import { snapshotsEndCheck } from './snapshots-end.ts';
+import { unplannedGuestsCheck } from './unplanned-guests.ts';
 import { usedNumberCheck } from './used-number.ts';
 import { vmLayoutCheck } from './vm-layout.ts';
 import { wayInCheck } from './way-in.ts';
 
-/** Every plan passes these, after its command has made it and again before its run. The first refusal is the one shown. */
+/** Every plan passes these when it is made, before its run, and before each part. The first refusal is the one shown. */
 export const checks: readonly PlanCheck[] = [
   // Whether anything can be changed now.
   quorumCheck,
@@ -56,6 +57,7 @@ export const checks: readonly PlanCheck[] = [
   nodeBusyCheck,
   nodeMissedCheck,
   nodeOnlineCheck,
+  unplannedGuestsCheck,
   lockCheck,
   disksThereCheck,
   haStateCheck,

@@ -3,7 +3,12 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import { describeRemainingGuests, isGuestMigrating, remainingGuests } from '../../src/core/pve/remaining-guests.ts';
+import {
+  describeRemainingGuests,
+  isGuestMigrating,
+  remainingGuests,
+  secondsToWaitFor,
+} from '../../src/core/pve/remaining-guests.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
 import { GUEST_TOOL } from '../guest/type-words.ts';
 
@@ -32,6 +37,7 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
       what,
       why: `Proxmox is moving ${named(moving)}, perhaps to this node`,
       next: whenToRetry(moving[0], context),
+      passesWithin: secondsToWaitFor(moving[0]),
     });
   const inUnknownState = guestsOfNode.filter(({ status }) => status === 'unknown');
   if (inUnknownState.length > 0)
@@ -46,6 +52,7 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
       what,
       why: describeRemainingGuests(node, busy, named).join('\n'),
       next: whenToRetry(busy[0].guest, context),
+      passesWithin: secondsToWaitFor(busy[0].guest),
     });
   // A reboot starts its own guests again, and whoever comes next waits for its lock.
   const otherRuns = plans.map(changesOfPlan).filter((changes) => !changes.some(({ kind }) => kind === 'node-off'));

@@ -1,8 +1,10 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { hasStages } from '../../src/core/changes/stages.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { reasonsCephNeedsNode, reasonsQuorumNeedsNode } from '../../src/core/pve/node-needed.ts';
+import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 
 /** Ceph and the quorum must hold while a node is off. Without quorum, nodes with HA reset themselves. */
 export const nodeMissedCheck = defineCheck({
@@ -25,6 +27,7 @@ async function absenceRisks(
   ]);
   const lack = ceph && reasonsCephNeedsNode(node, ceph)[0];
   if (lack) fail('conflict', { what, why: `${lack.why}. Guests on it could stop`, next: 'fix Ceph first' });
+  if (hasStages(context.plan)) await assertNoOtherNodeAway(node, context);
   if (membership.members.length <= 1) return [];
   const [need] = reasonsQuorumNeedsNode(node, membership);
   if (!need) return [];
@@ -36,4 +39,15 @@ async function absenceRisks(
     });
   const until = reboot ? 'until it is back' : 'until somebody switches it on again';
   return [{ code: need.code, says: `${need.why}. Nothing can be changed or started ${until}.` }];
+}
+
+/** A person may decide to reboot a second node. A run that takes the nodes in turn never does. */
+async function assertNoOtherNodeAway(node: string, context: CheckContext): Promise<void> {
+  const { everything, what } = context;
+  const [nodes, emptied] = await Promise.all([everything.nodes(), readEmptiedNodes(context)]);
+  const offline = nodes.find(({ name, online }) => name !== node && !online);
+  if (offline)
+    fail('conflict', { what, why: `${offline.name} is unreachable`, next: 'fix that first: one node at a time' });
+  const other = [...emptied.values()].find((candidate) => candidate.node !== node);
+  if (other) fail('conflict', { what, why: other.why, next: `one node at a time; ${other.next}` });
 }

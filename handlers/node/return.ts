@@ -23,7 +23,6 @@ import { assertNoNodeRunInDoubt, nodeMaintenanceLock } from './maintenance/guest
 import { planHaMaintenanceStep } from './maintenance/ha-mode.ts';
 import { planMoveHome } from './return/move-home.ts';
 import { guestsHaMovesHome } from './return/moved-by-ha.ts';
-import { assertReturnKeepsNewerData } from './return/newer-data.ts';
 import { waitUntilReady, withWaitForHa } from './return/wait-for-ha.ts';
 
 export const nodeReturn = defineCommand({
@@ -96,10 +95,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
   ]);
   const up = new Set(nodes.filter((candidate) => candidate.online).map((candidate) => candidate.name));
   const movedByBot = lastDrain.moved.filter(({ vmid }) => !returningByHa.some((guest) => guest.vmid === vmid));
-  const [homeMoves] = await Promise.all([
-    mapWithLimit(movedByBot, (move) => planMoveHome(move, name, { guests, up }, context)),
-    assertReturnKeepsNewerData(name, returningByHa, context, what),
-  ]);
+  const homeMoves = await mapWithLimit(movedByBot, (move) => planMoveHome(move, name, { guests, up }, context));
   const forgetSteps = await forgetDrainSteps(name, context);
   const steps: PlannedStep[] = [];
   if (inMaintenance) {

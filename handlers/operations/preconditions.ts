@@ -2,6 +2,7 @@ import type { Guest, Node, Storage } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanGuard } from '../../src/core/plan.ts';
+import { secondsToWaitFor } from '../../src/core/pve/remaining-guests.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { capitalize, formatBytes } from '../../src/core/text/format.ts';
 
@@ -51,7 +52,12 @@ export function requireUnlocked(guest: Guest, what: string, harmlessLocks: reado
   const { lock } = guest;
   if (!lock) return { code: 'unlocked', says: 'no lock is held' };
   if (harmlessLocks.includes(lock)) return { code: 'unlocked', says: `its lock (${lock}) is not in the way` };
-  return fail('conflict', { what, why: `It is locked (${lock})`, next: howToUnlock(guest, lock) });
+  return fail('conflict', {
+    what,
+    why: `It is locked (${lock})`,
+    next: howToUnlock(guest, lock),
+    passesWithin: secondsToWaitFor(guest),
+  });
 }
 
 /** A lock outlives a task that was killed, and then never goes by itself (Proxmox VE 8.4). */

@@ -6,7 +6,7 @@ import type { Person } from '../core/person.ts';
 import type { PolicyNeed, PolicyVerdict } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { ButtonVerb, RequestButton } from '../core/store.ts';
-import { needsSecondFactorFor } from '../requests/planning.ts';
+import { needsSecondFactorFor } from '../requests/plan-verdict.ts';
 import type { ButtonParts } from './dependencies.ts';
 import { viewerOf } from './viewer.ts';
 

@@ -41,12 +41,14 @@ export interface Failure {
   readonly status?: number;
   /** Proxmox refused because there is nothing to do: the guest runs already, or what is to be removed is not there. */
   readonly needless?: true;
+  /** The cause ends by itself, as a backup does. A run that is under way waits for that, for at most so many seconds. */
+  readonly passesWithin?: number;
   /** What Proxmox said about each parameter that it refused. */
   readonly parameters?: Readonly<Record<string, string>>;
 }
 
 export type FailureText = Pick<Failure, 'what' | 'why' | 'next'> &
-  Partial<Pick<Failure, 'sent' | 'status' | 'needless' | 'parameters'>>;
+  Partial<Pick<Failure, 'sent' | 'status' | 'needless' | 'passesWithin' | 'parameters'>>;
 
 export function failure(kind: FailureKind, text: FailureText): Failure {
   return { kind, ...text };

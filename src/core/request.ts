@@ -38,6 +38,8 @@ const STATE_LABELS: Readonly<Record<RequestState, string>> = {
 
 /** The note of a run that somebody has stopped begins with this. It is stored, and the run's card depends on it. */
 export const STOPPED_ON_REQUEST = 'stopped on request';
+/** The same for a run or a step that the checks or policies have refused after the run had begun. */
+export const STOPPED_BY_CHECK = 'stopped by a new check';
 
 /** Describes a state in words that can follow "the request is". */
 export const describeRequestState = (state: RequestState): string => STATE_LABELS[state];

@@ -1,7 +1,9 @@
+import { formatCommandLine } from '../commands/parse.ts';
 import type { Card } from '../core/card.ts';
 import { hasStages } from '../core/changes/stages.ts';
+import type { CardWithOffers } from '../core/command.ts';
 import { titleInSentence } from '../core/plan-title.ts';
-import { type RequestRecord, STOPPED_ON_REQUEST, type StepRecord } from '../core/request.ts';
+import { type RequestRecord, STOPPED_BY_CHECK, STOPPED_ON_REQUEST, type StepRecord } from '../core/request.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
@@ -21,10 +23,10 @@ interface Aftermath {
   readonly stillThere: readonly string[];
 }
 
-export function failedRunCard(request: RequestRecord, scene: RequestCardContext): Card {
+export function failedRunCard(request: RequestRecord, scene: RequestCardContext): CardWithOffers {
   const { commands, stillThere } = splitLeftovers(request);
   const aftermath = aftermathOf(request, scene.steps, stillThere);
-  const isStopped = request.note.startsWith(STOPPED_ON_REQUEST);
+  const isStopped = [STOPPED_ON_REQUEST, STOPPED_BY_CHECK].some((mark) => request.note.startsWith(mark));
 
   const noteLines = request.note.split('\n').filter((line) => !stillThere.some((left) => left.endsWith(`: ${line}`)));
   const lines = [
@@ -40,6 +42,11 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
     const notBegun = request.plan.steps.filter(({ name }) => !begun.has(name));
     if (notBegun.length > 0) lines.push(`Not begun: ${notBegun.map(({ says }) => says).join('; ')}`);
   }
+  // The same command plans only what is still to do. One that reports its own progress also makes its own offer.
+  const { command, options } = request;
+  const offersRest =
+    !scene.command?.progress && [request, ...scene.steps].some(({ note }) => note.startsWith(STOPPED_BY_CHECK));
+  if (offersRest) lines.push(`To go on with the rest: ${scene.root}${formatCommandLine(command, options)}`);
   if (commands.length > 0) {
     const onlyReads = commands.every((line) => / (?:journalctl|grep|ls|cat) /.test(line));
     lines.push(onlyReads ? 'To see what happened:' : 'To clear it:');
@@ -48,6 +55,7 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
     title: `${resultInWords(aftermath, isStopped)}: ${titleInSentence(request.plan)}`,
     tone: aftermath.isClosed ? 'plain' : 'bad',
     lines: lines.flatMap((line) => line.split('\n')),
+    offers: offersRest ? [{ label: 'Go on with the rest', command, options }] : undefined,
     code: commands.length > 0 ? commands : undefined,
     details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),
     footer: requestFooter(request, scene),

@@ -1,6 +1,8 @@
 import type { People } from '../access/people.ts';
 import { checkOptions, parseStructuredCommand } from '../commands/parse.ts';
 import type { CommandRegistry } from '../commands/registry.ts';
+import { describeNotDone } from '../core/changes/checked-part.ts';
+import { partOfStep, partsOfPlan } from '../core/changes/parts.ts';
 import { riskOfPlan } from '../core/changes/risk.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ChangeCommand, PlanContext } from '../core/command.ts';
@@ -9,12 +11,13 @@ import type { Log } from '../core/log.ts';
 import type { Person } from '../core/person.ts';
 import { type Plan, type PlanRisk, planFingerprint, riskKeys } from '../core/plan.ts';
 import { titleInSentence } from '../core/plan-title.ts';
-import type { PolicyNeed } from '../core/policy.ts';
+import { describePolicyNeed, type PolicyNeed } from '../core/policy.ts';
 import type { RequestRecord, Vote } from '../core/request.ts';
 import { LostLead, type Store } from '../core/store.ts';
 import type { LastCheckResult } from '../runs/runner-hooks.ts';
 import { describePlanChanges } from './plan-changes.ts';
-import { needsSecondFactorFor, type Planning } from './planning.ts';
+import { needsSecondFactorFor } from './plan-verdict.ts';
+import type { Planning } from './planning.ts';
 import type { Requests } from './requests.ts';
 
 /** A schedule may throw away so many plans for one thing that it asked for. */
@@ -31,7 +34,7 @@ export interface LastCheckParts {
   readonly factor: PlanContext['factor'];
 }
 
-/** Checks plan, guards, votes and roles once more, right before the first call. A run that is resumed after a crash skips it. */
+/** Checks plan, guards, votes and roles once more, right before the first call and before each later part. */
 export class LastCheck {
   readonly #parts: LastCheckParts;
 
@@ -39,13 +42,13 @@ export class LastCheck {
     this.#parts = parts;
   }
 
-  async check(request: RequestRecord): Promise<LastCheckResult> {
+  async check(request: RequestRecord, steps?: readonly number[]): Promise<LastCheckResult> {
     try {
-      return await this.#check(request);
+      return await (steps ? this.#checkNextSteps(request, steps) : this.#check(request));
     } catch (error) {
       if (error instanceof Failed) return { go: false, failure: error.failure };
       if (error instanceof LostLead) throw error;
-      // Nothing has run yet. If it was the store that broke, writing the failure down breaks as well and ends the bot.
+      // If it was the store that broke, writing the failure down breaks as well and ends the bot.
       this.#parts.log.error(
         { run: request.id, error: String((error as Error)?.stack ?? error) },
         'an error in Bascule: the last check before a run failed',
@@ -74,11 +77,36 @@ export class LastCheck {
     if (person.id !== request.requester)
       return fail('changed', {
         what: `Not run: ${titleInSentence(request.plan)}`,
-        why: `the account that asked belonged to ${request.requester}, and now belongs to ${person.id}`,
+        why: describeNewOwner(request, person),
         next: 'ask for it again',
       });
     const replaced = await this.#replaceIfPlanChanged(request, command, person);
     return replaced ?? this.#judgeAgain(request, person);
+  }
+
+  /** Nobody is asked again in the middle of a run: what the votes do not cover any more is refused. */
+  async #checkNextSteps(request: RequestRecord, indices: readonly number[]): Promise<LastCheckResult> {
+    const { people, planning } = this.#parts;
+    const part = partOfStep(partsOfPlan(request.plan), Math.min(...indices));
+    if (!part) throw new Error(`run ${request.id} has no steps ${indices.join()}`);
+    const steps = indices.flatMap((n) => request.plan.steps[n] ?? []);
+    const { person, doubt } = await people.identify(request.actor);
+    const current = { ...request, plan: await planning.checkNextSteps(request, { part, steps }, person) };
+    // To leave guests down that went down with their node would be no safe point.
+    if (part.kind === 'restart') return { go: true };
+
+    const refuse = (kind: 'forbidden' | 'unavailable', why: string) =>
+      fail(kind, { what: describeNotDone(part), why, next: '' });
+    const votes = await this.#recheckVotes(current);
+    const unknownRoles = doubt ?? votes.doubt;
+    if (unknownRoles) return refuse('unavailable', unknownRoles);
+    if (person.id !== request.requester) return refuse('forbidden', describeNewOwner(request, person));
+    const { answer, needs, why } = planning.judge(current, votes.kept, person, request.place);
+    if (answer === 'allowed') return { go: true };
+    if (answer === 'denied') return refuse('forbidden', why);
+    const missing = needs.map((need) => describePolicyNeed(need)).join('; ');
+    const lost = votes.dropped.map((vote) => `${people.nameOf(vote.person)} may no longer approve this`);
+    return refuse('forbidden', [`its approval is no longer enough (${missing})`, ...lost].join('\n'));
   }
 
   /** Throws Failed when what is stored is not what was approved, or would mean something else by now. */
@@ -235,6 +263,9 @@ export class LastCheck {
     return [requester, ...approvers].some((id) => !this.#parts.people.areDifferentHumans(id, vote.person));
   }
 }
+
+const describeNewOwner = ({ requester }: RequestRecord, { id }: Person): string =>
+  `the account that asked belonged to ${requester}, and now belongs to ${id}`;
 
 function whyAskedAgain(before: Plan, newRisks: readonly PlanRisk[]): string {
   if (newRisks.length > 0) return `new since the last plan: ${newRisks.map((risk) => risk.says).join('; ')}`;

@@ -1,17 +1,14 @@
 import { mayRestoreDestroyedGuest } from '../access/destroyed-guests.ts';
 import { listKnownPeople, personFinder, recordsWithCurrentIds } from '../access/github-links.ts';
-import { type People, roleTable } from '../access/people.ts';
-import { decisionAspects, type OwnAction, planAspects } from '../access/plan-aspects.ts';
+import type { People } from '../access/people.ts';
+import { decisionAspects } from '../access/plan-aspects.ts';
 import {
   changedGuestResource,
   guestResource,
   guestsToSee,
-  overrideVote,
   type PolicyScene,
   policyQuestion,
-  readingContext,
   requestResource,
-  tallyVotes,
 } from '../access/policy-questions.ts';
 import { withProtection } from '../access/protection.ts';
 import type { ReadOnlyMode } from '../access/read-only.ts';
@@ -21,8 +18,8 @@ import { botHome } from '../config/bot-home.ts';
 import type { Config } from '../config/schema.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { PlanCheck } from '../core/changes/check.ts';
+import { checkNextSteps, type NextSteps } from '../core/changes/checked-part.ts';
 import { makeCheckedPlan } from '../core/changes/checked-plan.ts';
-import { isRiskAbove } from '../core/changes/risk.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
@@ -35,24 +32,18 @@ import type { NodeReader, SshConnection } from '../core/nodes.ts';
 import type { Person } from '../core/person.ts';
 import type { OffNode, Plan } from '../core/plan.ts';
 import { PLATFORMS } from '../core/platforms.ts';
-import type {
-  PolicyCircumstances,
-  PolicyJudge,
-  PolicyNeed,
-  PolicyResource,
-  PolicyVerdict,
-  WhyHeldBack,
-} from '../core/policy.ts';
+import type { PolicyJudge, PolicyNeed, PolicyResource, PolicyVerdict, WhyHeldBack } from '../core/policy.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
-import { type RequestRecord, requesterReason, type Vote } from '../core/request.ts';
+import type { RequestRecord, Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import type { SystemReport } from '../core/systems.ts';
 import { findZfsCopyReport } from '../core/zfs-copies.ts';
 import { nodesWithoutSsh } from '../runs/nodes-without-ssh.ts';
 import { whyNodeMayBeOn } from './node-still-off.ts';
 import { readNodeOutage } from './outages.ts';
-import { describeRefusedPart } from './refused-part.ts';
+import { type JudgedRequest, judgePlan, ownActionOf } from './plan-verdict.ts';
 import { withUnseenPools } from './unseen-pools.ts';
+import { windowEndFacts } from './window-end.ts';
 
 export interface PlanningParts {
   readonly config: Config;
@@ -74,8 +65,14 @@ export interface PlanningParts {
   readonly factor: PlanContext['factor'];
 }
 
-/** No policy may ask for more approvals (policies/needs.ts). */
-const MAX_APPROVALS = 9;
+interface Asking {
+  readonly person: Person;
+  readonly place: ChatPlace;
+  readonly cluster: string;
+  readonly except?: string;
+  readonly previous?: Plan;
+  readonly showProgress?: ShowProgress;
+}
 
 /** Works out what a person may see, the plan of a command, and what the policies say of both. It changes nothing. */
 export class Planning {
@@ -83,17 +80,6 @@ export class Planning {
 
   constructor(parts: PlanningParts) {
     this.#parts = parts;
-  }
-
-  /** An emergency override stands for every approval a policy can ask for, and for nothing else. */
-  #grantedByOverride(votes: readonly Vote[], fingerprint: string): Partial<PolicyCircumstances> {
-    const vote = overrideVote({ votes, fingerprint });
-    if (!vote) return {};
-    const roles = Object.keys(roleTable(this.#parts.config));
-    const approvals = Object.fromEntries(roles.map((role) => [role, MAX_APPROVALS]));
-    const granted = { approvals, approvers: MAX_APPROVALS };
-    // An override without a second factor leaves that answer to the other votes.
-    return vote.factor ? { ...granted, secondFactor: true } : granted;
   }
 
   scene(person: Person, place: ChatPlace, cluster: string): PolicyScene {
@@ -185,18 +171,29 @@ export class Planning {
   }
 
   /** When a request is planned again, `except` is its id, so that it is not in its own way, and `previous` is its plan. */
-  async plan(
-    command: ChangeCommand,
-    values: Readonly<Record<string, unknown>>,
-    asking: {
-      person: Person;
-      place: ChatPlace;
-      cluster: string;
-      except?: string;
-      previous?: Plan;
-      showProgress?: ShowProgress;
-    },
-  ): Promise<Plan> {
+  async plan(command: ChangeCommand, values: Readonly<Record<string, unknown>>, asking: Asking): Promise<Plan> {
+    const { checks, judge } = this.#parts;
+    const context = await this.#planContext(asking);
+    const checked = await makeCheckedPlan(command, values, context, checks);
+    const plan = await withUnseenPools(checked, judge.pools, context.everything);
+    // Nobody reads the plan of a schedule before it runs.
+    if (asking.person.automation) return plan;
+    const scene = this.scene(asking.person, asking.place, asking.cluster);
+    const { action, risk } = command;
+    const reason = typeof values['reason'] === 'string' ? values['reason'] : '';
+    const request = { plan, action, risk, requester: asking.person.id, fingerprint: '', options: { reason } };
+    const facts = windowEndFacts(plan, scene, (now) => this.#judgeIn({ ...scene, now }, request, []));
+    return { ...plan, observations: [...facts, ...plan.observations] };
+  }
+
+  /** Checks the next steps of a run. Throws a refusal, or resolves them as a plan for the policies. */
+  async checkNextSteps({ cluster, id, place, plan }: RequestRecord, next: NextSteps, person: Person): Promise<Plan> {
+    const { checks, judge } = this.#parts;
+    const context = await this.#planContext({ person, place, cluster, except: id, previous: plan });
+    return withUnseenPools(await checkNextSteps(plan, next, context, checks), judge.pools, context.everything);
+  }
+
+  async #planContext(asking: Asking): Promise<PlanContext> {
     const { clusters, clock, config, github, people, store } = this.#parts;
     const connection = clusters.get(asking.cluster);
     const settings = config.clusters[asking.cluster];
@@ -209,7 +206,7 @@ export class Planning {
     const everything = connection.reader();
     const kept = recordsWithCurrentIds(store, people);
     let underWay: Promise<readonly Plan[]> | undefined;
-    const context: PlanContext = {
+    return {
       asker: asking.person,
       clock,
       root: commandPrefixAt(asking.place, config),
@@ -240,53 +237,17 @@ export class Planning {
         return [{ name, reader: this.viewFor(asking.person, asking.place, other), nodes: this.nodes(name) }];
       }),
     };
-    const plan = await makeCheckedPlan(command, values, context, this.#parts.checks);
-    return withUnseenPools(plan, this.#parts.judge.pools, everything);
   }
 
   /** Asks the policies about the plan, with the votes there are. They were asked once before, when there was no plan yet. */
-  judge(
-    request: Pick<RequestRecord, 'plan' | 'action' | 'risk' | 'requester' | 'fingerprint' | 'options'>,
-    votes: readonly Vote[],
-    person: Person,
-    place: ChatPlace,
-  ): PolicyVerdict {
-    const { judge } = this.#parts;
-    const { plan, requester, options } = request;
-    const scene = this.scene(person, place, plan.cluster);
-    const aspects = planAspects(plan, this.#ownAction(request), person.automation !== undefined);
-    const decide = (counted: readonly Vote[]): PolicyVerdict => {
-      const asked = readingContext(scene);
-      const context = {
-        ...asked.context,
-        ...tallyVotes(counted, requester, request.fingerprint),
-        ...this.#grantedByOverride(counted, request.fingerprint),
-        reason: requesterReason({ options, requester, votes: counted }),
-      };
-      const { verdict, refused } = judge.decideAll({ ...asked, context }, aspects);
-      if (!refused) return verdict;
-      const part = describeRefusedPart({
-        plan,
-        action: request.action,
-        refused,
-        isRaised: isRiskAbove(refused.context.risk, judge.riskOf(request.action) ?? ''),
-        label: (guest) => this.labelGuest(guest, person, place),
-      });
-      if (!part) return verdict;
-      return { ...verdict, part: { ...part, why: verdict.why }, why: [...part.lines, verdict.why].join(' ') };
-    };
-    let verdict = decide(votes);
-    // Where each approval needs a second factor, one without it does not count, and is asked for as if it were not there.
-    const { needs } = verdict;
-    const validVotes = votes.filter((vote) => vote.factor || !needsSecondFactorFor(vote.kind, needs));
-    if (validVotes.length < votes.length) verdict = decide(validVotes);
-    if (acceptsOwnProof(request)) return verdict;
-    return { ...verdict, needs: verdict.needs.map(withoutProof) };
+  judge(request: JudgedRequest, votes: readonly Vote[], person: Person, place: ChatPlace): PolicyVerdict {
+    return this.#judgeIn(this.scene(person, place, request.plan.cluster), request, votes);
   }
 
-  /** A request has the risk of its effects, which may be above that of its action. */
-  #ownAction({ action, risk }: Pick<RequestRecord, 'action' | 'risk'>): OwnAction {
-    return { action, risk: this.#parts.judge.riskOf(action) ?? risk };
+  #judgeIn(scene: PolicyScene, request: JudgedRequest, votes: readonly Vote[]): PolicyVerdict {
+    const { config, judge } = this.#parts;
+    const label = (guest: ChangedGuest) => this.labelGuest(guest, scene.person, scene.place);
+    return judgePlan(request, votes, { config, judge, scene, label });
   }
 
   /** Names a guest as `CT 103 robotoff`, unless this person may not see it. */
@@ -345,7 +306,7 @@ export class Planning {
     const asked = policyQuestion(scene, action, 'control', requestResource(request), { secondFactor });
     // Denying, cancelling and stopping only prevent something, so they are judged for the request as a whole.
     if (action !== 'approve' && action !== 'break-glass') return judge.decide(asked);
-    const { verdict } = judge.decideAll(asked, decisionAspects(action, request, this.#ownAction(request)));
+    const { verdict } = judge.decideAll(asked, decisionAspects(action, request, ownActionOf(request, judge)));
     if (verdict.answer === 'denied' || this.#seesEveryGuest(request.plan, scene)) return verdict;
     return CHANGES_HIDDEN_GUEST;
   }
@@ -374,26 +335,6 @@ const onlyRequesterCanGive = (need: PolicyNeed): boolean =>
 
 const SCHEDULE_CANNOT_GIVE =
   'a policy asks this schedule for what only people can give, such as a reason. Next: an admin adds “principal is Person” to it';
-
-/** A signature shows that an account belongs to the requester; it says nothing about anybody else. */
-export function acceptsOwnProof({ plan, requester }: Pick<RequestRecord, 'plan' | 'requester'>): boolean {
-  return plan.target.kind === 'person' && plan.target.id === requester;
-}
-
-/** The second factor of the approvers goes with an approval, and that of the requester with a confirmation. */
-const VERB_WITH_FACTOR = { approvers: 'approve', requester: 'confirm' } as const;
-
-/** Says whether such a click counts only with a second factor. An override stands in for anybody who would have given one. */
-export function needsSecondFactorFor(verb: string, needs: readonly PolicyNeed[]): boolean {
-  const whose = needs.find((need) => need.kind === 'second-factor')?.of;
-  return whose !== undefined && (verb === VERB_WITH_FACTOR[whose] || verb === 'break-glass');
-}
-
-function withoutProof(need: PolicyNeed): PolicyNeed {
-  if (need.kind !== 'approvals') return need;
-  const { orProof: _, ...rest } = need;
-  return rest;
-}
 
 /** What stands before a command in texts: `/pve ` with its blank, `/` on Discord. */
 export function commandPrefixAt(place: Pick<ChatPlace, 'platform'>, config: Pick<Config, 'slack'>): string {

@@ -15,7 +15,8 @@ import { expiredWhileWaitingNote } from '../runs/queue.ts';
 import { draftRequest, refusalAuditEntry, requestButtons, type Submitter, submissionAuditEntries } from './draft.ts';
 import type { EmergencyOverride } from './emergency-override.ts';
 import type { RequestMessages } from './messages.ts';
-import { acceptsOwnProof, type Planning } from './planning.ts';
+import { acceptsOwnProof } from './plan-verdict.ts';
+import type { Planning } from './planning.ts';
 import { ReservationLost } from './reservation-lost.ts';
 
 export interface RequestsParts {

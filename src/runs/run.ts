@@ -9,6 +9,7 @@ import { FIRST_UNDO_ROW, RunJournal } from './journal.ts';
 import { describeWhatStepsMade, manualCleanupLines } from './leftover-lines.ts';
 import { waitUntilListed } from './listed-guests.ts';
 import { groupParallelSteps, type NumberedStep, runStepsInParallel } from './parallel-steps.ts';
+import { PartChecks } from './part-checks.ts';
 import { lastStepHasWaited, secondsSinceLastStep } from './pauses.ts';
 import { routingWriter } from './routing-writer.ts';
 import type { RunnerParts } from './runner-hooks.ts';
@@ -30,6 +31,7 @@ export class PlanRun {
   readonly #request: RequestRecord;
   readonly #journal: RunJournal;
   readonly #undoing: RunUndo;
+  readonly #partChecks: PartChecks;
   readonly #sameGuest: SameGuestCheck;
   readonly #guestLookup: GuestLookup;
   readonly #signal: AbortSignal;
@@ -67,6 +69,7 @@ export class PlanRun {
     this.#sameGuest = new SameGuestCheck(request, connection.guestLookup, parts, signal);
     const context = { parts, request, writer, sameGuest: this.#sameGuest, signal, cutOff };
     this.#journal = new RunJournal(context);
+    this.#partChecks = new PartChecks(context, this.#journal);
     this.#undoing = new RunUndo(context, this.#journal, connection.guestLookup);
   }
 
@@ -131,11 +134,11 @@ export class PlanRun {
       return undefined;
     }
     if (isNew) {
-      const endRun = (await this.#checkBeforeStep(n, planned)) ?? (await this.#passGate(n, planned));
+      const endRun = (await this.#checkBeforeStep(n, planned)) ?? (await this.#passGateAndChecks(n, planned));
       if (endRun) return endRun;
     }
     const danger = await this.#whyGuestMayRunTwice(n, planned);
-    if (isNew) {
+    if (!this.#journal.hasBegun(n)) {
       if (danger) return () => this.#startUndo(`${planned.says}: not done, ${danger}`);
       const objection = await this.#sameGuest.objectionToStep(n);
       throwIfInterrupted(this.#signal);
@@ -151,6 +154,19 @@ export class PlanRun {
     });
     if (row.state === 'failed' && row.sent > 0) await this.#undoing.dropPendingSettings(n, planned);
     return this.#afterStep(planned, row);
+  }
+
+  /** After every wait both are asked again, so that a step begins on fresh answers only. */
+  async #passGateAndChecks(n: number, planned: PlannedStep): Promise<EndRun | undefined> {
+    for (;;) {
+      const endRun = await this.#passGate(n, planned);
+      if (endRun) return endRun;
+      if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST);
+      const verdict = await this.#partChecks.before(n, planned);
+      if (verdict.kind === 'stop') return () => this.#startUndo(verdict.note);
+      if (verdict.kind === 'refused') await this.#journal.refuse(n, planned, verdict.note);
+      if (verdict.kind !== 'again') return undefined;
+    }
   }
 
   async #passGate(n: number, planned: PlannedStep): Promise<EndRun | undefined> {

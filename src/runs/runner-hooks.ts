@@ -11,7 +11,7 @@ export type LastCheckResult =
   | { readonly go: true }
   | {
       readonly go: false;
-      /** The request ends with it, and nothing was changed. */
+      /** Why not. Before the first step, the request ends with it. */
       readonly failure?: Failure;
       /** `superseded`: a new card was made. `waiting`: it needs votes again. */
       readonly became?: 'superseded' | 'waiting';
@@ -19,8 +19,11 @@ export type LastCheckResult =
 
 /** What the runner asks of the rest of the bot, and reports to it. */
 export interface RunnerHooks {
-  /** Plans again, and checks guards and votes once more, right before the first step. */
-  lastCheck(request: RequestRecord): Promise<LastCheckResult>;
+  /**
+   * Plans again, and checks guards and votes once more, right before the first step. With `steps`, the run is under way:
+   * checks and policies are asked about the steps with these indices, and the request stays as it is.
+   */
+  lastCheck(request: RequestRecord, steps?: readonly number[]): Promise<LastCheckResult>;
   /** Reports that something on the card of the request has changed. */
   changed(id: string, log?: string): Promise<void>;
   /** Reports that a step or an undo has ended. */

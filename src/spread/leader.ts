@@ -43,7 +43,8 @@ export function leaderInbox(
         if (!answer) return;
         const request = await store.request(letter.run);
         let checked: LastCheckAnswer = { go: false };
-        if (request?.state === 'approved') checked = await leader.lastCheck(request);
+        const expected = letter.steps ? 'running' : 'approved';
+        if (request?.state === expected) checked = await leader.lastCheck(request, letter.steps);
         return answer(cluster, { kind: 'checked', question: letter.question, answer: checked });
       }
     }

@@ -12,7 +12,7 @@ export type LastCheckAnswer = Awaited<ReturnType<RunnerHooks['lastCheck']>>;
 export type LetterToLeader =
   | { readonly kind: 'news'; readonly news: readonly News[] }
   /** The leader answers this with `checked` and the same `question`. */
-  | { readonly kind: 'check'; readonly run: string; readonly question: string }
+  | { readonly kind: 'check'; readonly run: string; readonly question: string; readonly steps?: readonly number[] }
   | { readonly kind: 'changed'; readonly run: string; readonly line?: string | undefined }
   | { readonly kind: 'step-ended'; readonly run: string; readonly step: StoredStep; readonly log: readonly string[] }
   | { readonly kind: 'host-key'; readonly changed: ChangedHostKey }

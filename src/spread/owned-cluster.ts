@@ -66,7 +66,7 @@ export class OwnedCluster {
         throw new Interrupted(HANDED_OVER);
       },
       nameOf: parts.side.nameOf,
-      lastCheck: ({ id }) => this.#askForLastCheck(id),
+      lastCheck: ({ id }, steps) => this.#askForLastCheck(id, steps),
       changed: (run, line) => this.#sendProgress(run, line),
       stepEnded: ({ id }, step, log) =>
         this.#send({ kind: 'step-ended', run: id, step, log: log.slice(-THREAD_LOG_LINES) }),
@@ -116,12 +116,12 @@ export class OwnedCluster {
   }
 
   /** The wait outlasts a change of the leader, since the next one finds the letter. */
-  async #askForLastCheck(run: string): Promise<LastCheckAnswer> {
+  async #askForLastCheck(run: string, steps: readonly number[] | undefined): Promise<LastCheckAnswer> {
     const question = randomUUID();
     const { promise, resolve } = Promise.withResolvers<LastCheckAnswer | undefined>();
     this.#pendingChecks.set(question, resolve);
     if (this.#stop.signal.aborted) resolve(undefined);
-    else await this.#send({ kind: 'check', run, question });
+    else await this.#send({ kind: 'check', run, question, steps });
     const answer = await promise;
     this.#pendingChecks.delete(question);
     if (!answer) throw new Interrupted(HANDED_OVER);

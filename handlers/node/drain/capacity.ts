@@ -1,4 +1,5 @@
-import type { GuestDetail, Storage } from '../../../src/core/cluster.ts';
+import type { Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
 import type { MigrationFacts, MigrationTarget } from '../../guest/migration/facts.ts';
 
 /** Keeps track of the memory and disk space that is left on each node while guests are placed there one by one. */
@@ -51,6 +52,19 @@ export class RemainingCapacity {
     return installed - (this.#committed.get(node) ?? 0) - memoryTotal;
   }
 }
+
+/** Adds up the bytes of memory that the running guests of each node may use. */
+export function committedMemoryByNode(guests: readonly Guest[]): ReadonlyMap<string, number> {
+  const committed = new Map<string, number>();
+  for (const { node, status, memoryTotal = 0 } of guests)
+    if (status !== 'stopped') addBytes(committed, node, memoryTotal);
+  return committed;
+}
+
+export const overcommitRisk = (node: string): PlanRisk => ({
+  code: `memory:${node}`,
+  says: `${node} runs out of memory if all its guests use what they may.`,
+});
 
 function addBytes(totals: Map<string, number>, key: string, bytes: number): void {
   totals.set(key, (totals.get(key) ?? 0) + bytes);

@@ -4,6 +4,7 @@ import { mapWithLimit } from '../../../src/core/slices.ts';
 import { scoreBackupHarm } from '../../backup/losses/harm-by-node.ts';
 import { readMigrationFacts } from '../../guest/migration/read-facts.ts';
 import type { NodeGuests } from '../maintenance/guests.ts';
+import { committedMemoryByNode } from './capacity.ts';
 import {
   type DrainMove,
   type LeavingGuest,
@@ -51,10 +52,7 @@ export async function chooseDrainTargets(
     ...leavingGuest,
     facts: { ...leavingGuest.facts, backupHarm: harm.get(leavingGuest.guest.vmid) },
   });
-  const committedMemory = new Map<string, number>();
-  for (const { node, status, memoryTotal = 0 } of await everything.guests()) {
-    if (status !== 'stopped') committedMemory.set(node, (committedMemory.get(node) ?? 0) + memoryTotal);
-  }
+  const committedMemory = committedMemoryByNode(await everything.guests());
   const { moves, stuck } = placeRunningGuests(name, leaving.map(withHarm), committedMemory);
   const off = placeStoppedGuests(name, leavingStopped.map(withHarm), moves);
   return { moves, stuck, off: off.moves, stay: off.stuck };

@@ -2,6 +2,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
 import { summarizeDowntime } from '../../guest/migration/downtime.ts';
 import { HIDDEN_GUESTS_LABEL, type NodeGuests } from '../maintenance/guests.ts';
+import { overcommitRisk } from './capacity.ts';
 import type { DrainMove, StuckGuest } from './placement.ts';
 
 /** This file says what emptying a node means for its guests. */
@@ -58,8 +59,7 @@ export function drainRisks(
   if (stuck.length > 0)
     risks.push({ code: 'guests-down', says: `DOWN until it returns: ${nameStuckGuests(stuck, guests)}.` });
   const overcommitted = new Set(moves.filter(({ tight }) => tight).map(({ place }) => place.node));
-  for (const target of overcommitted)
-    risks.push({ code: `memory:${target}`, says: `${target} runs out of memory if all its guests use what they may.` });
+  for (const target of overcommitted) risks.push(overcommitRisk(target));
   // The checks know the dangers of a move only where its target is certain.
   for (const { guest, place, unsure } of moves) {
     if (!unsure || !sees(guest)) continue;

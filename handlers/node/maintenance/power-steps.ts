@@ -41,7 +41,7 @@ const startAgainStep = (guest: Guest): PlannedStep => ({
 });
 
 /** Returns the guests that the node starts when it boots, also if they are off now. It leaves HA's guests to HA. */
-async function readOnbootGuests(
+export async function readOnbootGuests(
   { running, stopped, services }: NodeGuests,
   { everything }: PlanContext,
 ): Promise<readonly Guest[]> {

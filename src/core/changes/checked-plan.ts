@@ -41,19 +41,29 @@ export async function makeCheckedPlan(
   const checkContext = await createCheckContext(context, { plan, changes, what }, guests);
   const findings = await (hasStages(plan) ? runChecksByStage : runChecks)(checks, checkContext);
 
-  const [localGuests, otherGuests, observations] = await Promise.all([
-    changedGuestsInOwnCluster(plan, changes, findings, context),
-    changedGuestsInOtherClusters(plan, allChanges, context),
+  const [changedGuests, observations] = await Promise.all([
+    listChangedGuests(plan, { changes, allChanges }, findings, context),
     backupOverlapFacts(plan, changes, context),
   ]);
-  return {
-    ...withFindings(plan, [...findings, { observations }]),
-    guests: [...(await markHiddenGuests(localGuests, context)), ...otherGuests],
-  };
+  return { ...withFindings(plan, [...findings, { observations }]), guests: changedGuests };
+}
+
+/** Describes the guests that policies are asked about. `changes` are those that were checked, in the plan's own cluster. */
+export async function listChangedGuests(
+  plan: Plan,
+  { changes, allChanges }: Readonly<Record<'changes' | 'allChanges', readonly PlanChange[]>>,
+  findings: readonly CheckFindings[],
+  context: PlanContext,
+): Promise<readonly ChangedGuest[]> {
+  const [localGuests, otherGuests] = await Promise.all([
+    changedGuestsInOwnCluster(plan, changes, findings, context),
+    changedGuestsInOtherClusters(plan, allChanges, context),
+  ]);
+  return [...(await markHiddenGuests(localGuests, context)), ...otherGuests];
 }
 
 /** A change that names no cluster belongs to that of its plan. */
-function isInCluster(change: PlanChange, planCluster: string): boolean {
+export function isInCluster(change: PlanChange, planCluster: string): boolean {
   if (!isGuestChange(change) || change.cluster === undefined) return true;
   return change.cluster === planCluster;
 }
@@ -88,12 +98,16 @@ async function draftPlan(
   }
 }
 
-/** Access through the jump host must end even while the cluster does not answer and none of its guests can be read. */
-async function endsAccessWhileUnreachable(changes: readonly PlanChange[], reader: ClusterReader): Promise<boolean> {
+export function onlyEndsAccess(changes: readonly PlanChange[]): boolean {
   const endsAccess = (change: PlanChange) => change.kind === 'access' && change.how === 'end';
   const isPartOfEnding = (change: PlanChange) =>
     endsAccess(change) || change.kind === 'jump-keys' || change.kind === 'record';
-  if (!changes.some(endsAccess) || !changes.every(isPartOfEnding)) return false;
+  return changes.some(endsAccess) && changes.every(isPartOfEnding);
+}
+
+/** Access through the jump host must end even while the cluster does not answer and none of its guests can be read. */
+async function endsAccessWhileUnreachable(changes: readonly PlanChange[], reader: ClusterReader): Promise<boolean> {
+  if (!onlyEndsAccess(changes)) return false;
   try {
     await reader.guests();
     return false;
@@ -116,9 +130,13 @@ export const changesForCheck = (check: PlanCheck, changes: readonly PlanChange[]
   changes.filter((change) => check.kinds.includes(change.kind) && (check.concerns?.(change) ?? true));
 
 /** The checks run in parallel. If several refuse, the first in the list counts, and not the quickest. */
-async function runChecks(checks: readonly PlanCheck[], context: CheckContext): Promise<readonly CheckFindings[]> {
+export async function runChecks(
+  checks: readonly PlanCheck[],
+  context: CheckContext,
+  inspected = context.changes,
+): Promise<readonly CheckFindings[]> {
   const running = checks.map(async (check) => {
-    const changes = changesForCheck(check, context.changes);
+    const changes = changesForCheck(check, inspected);
     if (changes.length === 0) return {};
     return check.inspect(changes, context);
   });
@@ -146,7 +164,7 @@ async function runChecksByStage(
   return [...findings, { risks: mergeRisksOfStages(risksByNode) }];
 }
 
-async function createCheckContext(
+export async function createCheckContext(
   context: PlanContext,
   subject: Pick<CheckContext, 'plan' | 'changes' | 'what'>,
   guests: ReadonlyMap<number, GuestWithDetail>,
@@ -179,7 +197,7 @@ function createdVmids(changes: readonly PlanChange[]): ReadonlySet<number> {
 }
 
 /** Lists the changed guests, without those that the run creates. */
-function existingVmids(changes: readonly PlanChange[]): ReadonlySet<number> {
+export function existingVmids(changes: readonly PlanChange[]): ReadonlySet<number> {
   return vmidsOf(changes.filter(isGuestChange)).difference(createdVmids(changes));
 }
 

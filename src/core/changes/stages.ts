@@ -3,8 +3,8 @@ import type { PlanChange } from './change.ts';
 import { changesOfPlan } from './step-changes.ts';
 
 /**
- * A plan may take several nodes one after the other. Each stage leaves the guests where it found them, so each is
- * checked against the cluster as it is now, as if it were a plan for its node alone.
+ * A plan may take several nodes one after the other. Each stage leaves the guests where it found them, so at planning
+ * each is checked against the cluster as it is now, as a plan for its node alone. The run checks again (checked-part.ts).
  */
 
 export interface PlanStage {
@@ -23,7 +23,7 @@ export function stagesOfPlan(plan: Plan): readonly PlanStage[] {
 
 export const hasStages = ({ steps }: Pick<Plan, 'steps'>): boolean => steps.some(({ stage }) => stage !== undefined);
 
-/** The second move of a guest takes it back to where it runs now, and checks would take that for its only move. */
+/** The second move of a guest takes it back to where it runs now. That can be checked only once it is away. */
 function withoutWayBack(changes: readonly PlanChange[]): readonly PlanChange[] {
   const moved = new Set<number>();
   return changes.filter((change) => {
@@ -34,13 +34,17 @@ function withoutWayBack(changes: readonly PlanChange[]): readonly PlanChange[] {
   });
 }
 
+/** Such an item of a danger says in whose turn it arises. */
+export const stageItem = (node: string): string => `on:${node}`;
+export const isStageItem = (item: string): boolean => item.startsWith('on:');
+
 /** A plan has each danger once, but two nodes may both be a gateway. The approval then covers each by its name. */
 export function mergeRisksOfStages(risksByNode: ReadonlyMap<string, readonly PlanRisk[]>): readonly PlanRisk[] {
   const merged = new Map<string, PlanRisk>();
   for (const [node, risks] of risksByNode) {
     for (const risk of risks) {
       const earlier = merged.get(riskKey(risk));
-      const items = [...new Set([...(earlier?.items ?? []), ...(risk.items ?? []), `on:${node}`])];
+      const items = [...new Set([...(earlier?.items ?? []), ...(risk.items ?? []), stageItem(node)])];
       let says = earlier?.says ?? risk.says;
       if (!says.includes(risk.says)) says += ` ${risk.says}`;
       merged.set(riskKey(risk), { ...risk, says, items });

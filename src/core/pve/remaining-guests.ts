@@ -1,5 +1,6 @@
 import type { Guest, HaService } from '../cluster.ts';
 import { haIsMoving, haIsStarting, haServiceFor } from '../ha.ts';
+import { HOUR, MINUTE } from '../time-units.ts';
 
 /** A guest that would suffer if its node went off now. */
 export interface RemainingGuest {
@@ -29,6 +30,12 @@ function reasonOf({ lock, status }: Guest, service: HaService | undefined): Rema
 /** Proxmox does not say where a migrating guest goes. */
 export const isGuestMigrating = (guest: Guest, services: readonly HaService[]): boolean =>
   guest.lock === 'migrate' || haIsMoving(haServiceFor(guest, services));
+
+/** Says for how many seconds it is worth waiting for work on a guest. A move or a start by HA may show no lock. */
+export function secondsToWaitFor({ lock }: Pick<Guest, 'lock'>): number {
+  if (lock === 'backup') return 6 * HOUR;
+  return lock === undefined || ['migrate', 'snapshot', 'snapshot-delete'].includes(lock) ? 15 * MINUTE : 0;
+}
 
 /** Writes one sentence for each reason, without a full stop. */
 export function describeRemainingGuests(

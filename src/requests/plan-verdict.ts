@@ -1,0 +1,94 @@
+import { roleTable } from '../access/people.ts';
+import { type OwnAction, planAspects } from '../access/plan-aspects.ts';
+import { overrideVote, type PolicyScene, readingContext, tallyVotes } from '../access/policy-questions.ts';
+import type { Config } from '../config/schema.ts';
+import type { ChangedGuest } from '../core/changes/change.ts';
+import { isRiskAbove } from '../core/changes/risk.ts';
+import type { PolicyCircumstances, PolicyJudge, PolicyNeed, PolicyVerdict } from '../core/policy.ts';
+import { type RequestRecord, requesterReason, type Vote } from '../core/request.ts';
+import { describeRefusedPart } from './refused-part.ts';
+
+export type JudgedRequest = Pick<RequestRecord, 'plan' | 'action' | 'risk' | 'requester' | 'fingerprint' | 'options'>;
+
+interface Judging {
+  readonly config: Config;
+  readonly judge: PolicyJudge;
+  readonly scene: PolicyScene;
+  readonly label: (guest: ChangedGuest) => string;
+}
+
+/** No policy may ask for more approvals (policies/needs.ts). */
+const MAX_APPROVALS = 9;
+
+/** Asks the policies about every aspect of a plan, with the votes that count. */
+export function judgePlan(
+  request: JudgedRequest,
+  votes: readonly Vote[],
+  { config, judge, scene, label }: Judging,
+): PolicyVerdict {
+  const { plan, requester, options } = request;
+  const aspects = planAspects(plan, ownActionOf(request, judge), scene.person.automation !== undefined);
+  const decide = (counted: readonly Vote[]): PolicyVerdict => {
+    const asked = readingContext(scene);
+    const context = {
+      ...asked.context,
+      ...tallyVotes(counted, requester, request.fingerprint),
+      ...grantedByOverride(counted, request.fingerprint, config),
+      reason: requesterReason({ options, requester, votes: counted }),
+    };
+    const { verdict, refused } = judge.decideAll({ ...asked, context }, aspects);
+    if (!refused) return verdict;
+    const part = describeRefusedPart({
+      plan,
+      action: request.action,
+      refused,
+      isRaised: isRiskAbove(refused.context.risk, judge.riskOf(request.action) ?? ''),
+      label,
+    });
+    if (!part) return verdict;
+    return { ...verdict, part: { ...part, why: verdict.why }, why: [...part.lines, verdict.why].join(' ') };
+  };
+  let verdict = decide(votes);
+  // Where each approval needs a second factor, one without it does not count, and is asked for as if it were not there.
+  const { needs } = verdict;
+  const validVotes = votes.filter((vote) => vote.factor || !needsSecondFactorFor(vote.kind, needs));
+  if (validVotes.length < votes.length) verdict = decide(validVotes);
+  if (acceptsOwnProof(request)) return verdict;
+  return { ...verdict, needs: verdict.needs.map(withoutProof) };
+}
+
+/** A request has the risk of its effects, which may be above that of its action. */
+export function ownActionOf({ action, risk }: Pick<RequestRecord, 'action' | 'risk'>, judge: PolicyJudge): OwnAction {
+  return { action, risk: judge.riskOf(action) ?? risk };
+}
+
+/** An emergency override stands for every approval a policy can ask for, and for nothing else. */
+function grantedByOverride(votes: readonly Vote[], fingerprint: string, config: Config): Partial<PolicyCircumstances> {
+  const vote = overrideVote({ votes, fingerprint });
+  if (!vote) return {};
+  const roles = Object.keys(roleTable(config));
+  const approvals = Object.fromEntries(roles.map((role) => [role, MAX_APPROVALS]));
+  const granted = { approvals, approvers: MAX_APPROVALS };
+  // An override without a second factor leaves that answer to the other votes.
+  return vote.factor ? { ...granted, secondFactor: true } : granted;
+}
+
+/** A signature shows that an account belongs to the requester; it says nothing about anybody else. */
+export function acceptsOwnProof({ plan, requester }: Pick<RequestRecord, 'plan' | 'requester'>): boolean {
+  return plan.target.kind === 'person' && plan.target.id === requester;
+}
+
+/** The second factor of the approvers goes with an approval, and that of the requester with a confirmation. */
+const VERB_WITH_FACTOR = { approvers: 'approve', requester: 'confirm' } as const;
+
+/** Says whether such a click counts only with a second factor. An override stands in for anybody who would have given one. */
+export function needsSecondFactorFor(verb: string, needs: readonly PolicyNeed[]): boolean {
+  const whose = needs.find((need) => need.kind === 'second-factor')?.of;
+  return whose !== undefined && (verb === VERB_WITH_FACTOR[whose] || verb === 'break-glass');
+}
+
+function withoutProof(need: PolicyNeed): PolicyNeed {
+  if (need.kind !== 'approvals') return need;
+  const { orProof: _, ...rest } = need;
+  return rest;
+}

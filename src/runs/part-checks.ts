@@ -1,0 +1,157 @@
+import { isGuestChange } from '../core/changes/change.ts';
+import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
+import { isBookkeeping, type PlanPart, partOfStep, partsOfPlan } from '../core/changes/parts.ts';
+import { changesOfPlan, changesOfStep } from '../core/changes/step-changes.ts';
+import { type Failure, failure } from '../core/failure.ts';
+import { KeyedQueue } from '../core/keyed-queue.ts';
+import { endsTemporaryStep, type PlannedStep } from '../core/plan.ts';
+import { STOPPED_BY_CHECK } from '../core/request.ts';
+import { MINUTE, toMs } from '../core/time-units.ts';
+import { throwIfInterrupted } from './interrupted.ts';
+import type { RunContext, RunJournal } from './journal.ts';
+
+/** With `again`, time has passed and nothing is decided. With `refused`, only this step is left out. */
+export type PartVerdict =
+  | { readonly kind: 'go' | 'again' }
+  | { readonly kind: 'refused' | 'stop'; readonly note: string };
+
+const PAUSE_MS = 5000;
+/** The lists of Proxmox are up to ten seconds old, and may still show what the run's last step has ended. */
+const LOOKS_AT_REFUSAL = 3;
+/** An installation restarts the API, and a node that has just booted answers slowly. */
+const LOOKS_AT_UNREADABLE = 12;
+/** Each check reads the cluster anew. So for every so many steps of a plan, it takes one more guest along. */
+const STEPS_PER_EXTRA_GUEST = 40;
+const CHECK_HOLDS_MS = toMs(MINUTE);
+
+const NOT_CHECKED = failure('unavailable', { what: '', why: 'the leading bot did not check it', next: '' });
+
+/**
+ * Has the checks and policies asked again before each part of a run, and before each further guest in it. What is due
+ * follows from the journal, so a restart of the bot leaves no check out.
+ */
+export class PartChecks {
+  readonly #context: RunContext;
+  readonly #journal: RunJournal;
+  readonly #parts: readonly PlanPart[];
+  /** Steps that run beside each other ask in turn, so that none begins while their part may still be refused. */
+  readonly #queue = new KeyedQueue();
+  readonly #passedAt = new Map<number, number>();
+  readonly #openedParts = new Set<PlanPart>();
+  readonly #waits = new Map<number, { readonly since: number; readonly looks: number }>();
+  #stop: PartVerdict | undefined;
+
+  constructor(context: RunContext, journal: RunJournal) {
+    const { plan } = context.request;
+    this.#context = context;
+    this.#journal = journal;
+    this.#parts = plan.target.vmid === undefined ? partsOfPlan(plan) : [];
+    // The whole plan was checked right before the run.
+    if (!plan.steps[0]?.gate) this.#passedAt.set(0, context.parts.clock.now());
+  }
+
+  async before(n: number, step: PlannedStep): Promise<PartVerdict> {
+    const part = partOfStep(this.#parts, n);
+    if (!part) return { kind: 'go' };
+    const { parts, signal } = this.#context;
+    const verdict = await this.#queue.run('check', async () => this.#stop ?? this.#decide(n, step, part));
+    if (verdict.kind === 'again') await parts.clock.wait(PAUSE_MS, signal);
+    throwIfInterrupted(signal);
+    return verdict;
+  }
+
+  async #decide(n: number, step: PlannedStep, part: PlanPart): Promise<PartVerdict> {
+    const { parts, request } = this.#context;
+    const refusal = await this.#findRefusal(n, part);
+    if (!refusal) {
+      this.#openedParts.add(part);
+      return { kind: 'go' };
+    }
+    const why = [refusal.what, refusal.why].filter(Boolean).join(': ');
+    const isIndependent = step.alone && part.kind !== 'empty' && guestsOf(step) !== '' && !step.causes;
+    // Among many guests, one that is refused must not hold up the others.
+    if (!(isIndependent && part.kind === 'work') && this.#looksAgain(n, refusal)) {
+      await parts.side.changed(request.id, `waiting: ${why}`);
+      return { kind: 'again' };
+    }
+    const note = [`${STOPPED_BY_CHECK}. ${why}`, refusal.next && `Next: ${refusal.next}`].filter(Boolean).join('\n');
+    if (isIndependent && refusal.kind !== 'forbidden') return { kind: 'refused', note };
+    this.#stop = { kind: 'stop', note };
+    return this.#stop;
+  }
+
+  async #findRefusal(n: number, part: PlanPart): Promise<Failure | undefined> {
+    const { clock } = this.#context.parts;
+    const passedAt = this.#passedAt.get(n);
+    if (passedAt !== undefined && clock.now() - passedAt < CHECK_HOLDS_MS) return undefined;
+    // No guest is interrupted for a node that cannot be emptied.
+    if (part.kind === 'empty' && !this.#hasBegun(part))
+      return this.#ask(indicesOf(part).filter((index) => !this.#journal.hasBegun(index)));
+    const own = this.#stepsToCheck(n, part);
+    if (own.length === 0) return undefined;
+    const together = [...new Set([...own, ...this.#stepsToTakeAlong(n, part)])].sort((a, b) => a - b);
+    if (together.length === own.length || (await this.#ask(together))) return this.#ask(own);
+    for (const index of together) this.#passedAt.set(index, clock.now());
+    return undefined;
+  }
+
+  #hasBegun(part: PlanPart): boolean {
+    return this.#openedParts.has(part) || indicesOf(part).some((n) => (this.#journal.row(n)?.sent ?? 0) > 0);
+  }
+
+  /** All that a part does to one guest is checked before the first of it, since half way is no safe point. */
+  #stepsToCheck(n: number, part: PlanPart): readonly number[] {
+    const { plan } = this.#context.request;
+    const step = plan.steps[n];
+    if (!step || this.#journal.hasBegun(n) || endsTemporaryStep(plan, step) || onlyTakesNote(step)) return [];
+    if (part.kind !== 'work') return [n];
+    const guests = guestsOf(step);
+    if (guests === '' && n > part.first) return [];
+    const isOfSameGuests = (other: PlannedStep) => guests === '' || guestsOf(other) === guests;
+    if (onlyEndsAccess(changesOfPlan({ steps: part.steps.filter(isOfSameGuests) }))) return [];
+    const same = part.steps.flatMap((other, index) => (isOfSameGuests(other) ? part.first + index : []));
+    if (same.some((index) => this.#journal.row(index)?.state === 'done')) return [];
+    return same.filter((index) => index >= n);
+  }
+
+  #stepsToTakeAlong(n: number, { kind, node }: PlanPart): readonly number[] {
+    const extra = Math.floor(this.#context.request.plan.steps.length / STEPS_PER_EXTRA_GUEST);
+    const steps: number[] = [];
+    for (let next = n + 1; next <= n + extra; next += 1) {
+      const part = partOfStep(this.#parts, next);
+      if (part?.kind !== kind || part.node !== node) break;
+      steps.push(...this.#stepsToCheck(next, part));
+    }
+    return steps;
+  }
+
+  async #ask(steps: readonly number[]): Promise<Failure | undefined> {
+    const { parts, request, signal } = this.#context;
+    const result = await parts.side.lastCheck(request, steps);
+    throwIfInterrupted(signal);
+    return result.go ? undefined : (result.failure ?? NOT_CHECKED);
+  }
+
+  #looksAgain(n: number, { kind, passesWithin }: Failure): boolean {
+    const now = this.#context.parts.clock.now();
+    const { since = now, looks = 1 } = this.#waits.get(n) ?? {};
+    this.#waits.set(n, { since, looks: passesWithin ? looks : looks + 1 });
+    if (passesWithin) return now - since < toMs(passesWithin);
+    if (kind === 'forbidden') return false;
+    return looks < (kind === 'unavailable' || kind === 'no-quorum' ? LOOKS_AT_UNREADABLE : LOOKS_AT_REFUSAL);
+  }
+}
+
+const indicesOf = ({ first, steps }: PlanPart): readonly number[] => steps.map((_, index) => first + index);
+
+/** Returns the vmids that a step changes, as a text to compare. */
+function guestsOf(step: PlannedStep): string {
+  const changes = changesOfStep(step).filter(isGuestChange);
+  return [...new Set(changes.map(({ vmid }) => vmid))].join();
+}
+
+/** What has happened is written down, whatever has changed since. */
+const onlyTakesNote = (step: PlannedStep): boolean =>
+  changesOfStep(step).every(
+    (change) => isBookkeeping(change) || change.kind === 'node-emptied' || change.kind === 'node-returned',
+  );
