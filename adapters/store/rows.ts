@@ -1,3 +1,4 @@
+import type { Plan } from '../../src/core/plan.ts';
 import type { RequestRecord, StepState, Vote } from '../../src/core/request.ts';
 import type { OutboxMessage, StoredStep } from '../../src/core/store.ts';
 import { storableText, type Tables } from './schema.ts';
@@ -10,6 +11,16 @@ function optionalNumber(value: number | null): number | undefined {
 
 function optionalJson(json: string | null | undefined) {
   return json ? JSON.parse(json) : undefined;
+}
+
+const LARGE_PLAN_LENGTH = 100_000;
+let lastLargePlan: { readonly json: string; readonly plan: Plan } | undefined;
+
+/** A run reads its request many times in each step. At 500 guests, parsing the plan anew took half of all its CPU time. */
+function parsePlan(json: string): Plan {
+  if (json.length < LARGE_PLAN_LENGTH) return JSON.parse(json);
+  if (lastLargePlan?.json !== json) lastLargePlan = { json, plan: JSON.parse(json) };
+  return lastLargePlan.plan;
 }
 
 export function toRequest(
@@ -29,7 +40,7 @@ export function toRequest(
     actor: JSON.parse(row.actor_json),
     place: JSON.parse(row.place_json),
     posted: optionalJson(postedJson),
-    plan: JSON.parse(row.plan_json),
+    plan: parsePlan(row.plan_json),
     fingerprint: row.fingerprint,
     votes,
     createdAt: Number(row.created_at),
