@@ -20,6 +20,7 @@ import { leavesGatewayCheck } from './leaves-gateway.ts';
 import { lockCheck } from './lock.ts';
 import { mountPointCheck } from './mount-point.ts';
 import { newerDataCheck } from './newer-data.ts';
+import { nextBootCheck } from './next-boot.ts';
 import { nodeBusyCheck } from './node-busy.ts';
 import { nodeMissedCheck } from './node-missed.ts';
 import { nodeOnlineCheck } from './node-online.ts';
@@ -42,6 +43,7 @@ import { secondCopyCheck } from './second-copy.ts';
 import { sizesFitCheck } from './sizes-fit.ts';
 import { sizesForHaCheck } from './sizes-for-ha.ts';
 import { snapshotsEndCheck } from './snapshots-end.ts';
+import { startsAtBootCheck } from './starts-at-boot.ts';
 import { unplannedGuestsCheck } from './unplanned-guests.ts';
 import { usedNumberCheck } from './used-number.ts';
 import { vmLayoutCheck } from './vm-layout.ts';
@@ -63,6 +65,10 @@ export const checks: readonly PlanCheck[] = [
   haStateCheck,
   productionCheck,
   quorumMarginCheck,
+
+  // What the boot of a node brings.
+  nextBootCheck,
+  startsAtBootCheck,
 
   // Whether it can run with new sizes.
   sizesFitCheck,

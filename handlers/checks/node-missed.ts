@@ -1,3 +1,4 @@
+import { describeCephError } from '../../src/core/ceph.ts';
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { hasStages } from '../../src/core/changes/stages.ts';
@@ -11,9 +12,22 @@ export const nodeMissedCheck = defineCheck({
   name: 'node-missed',
   kinds: ['node-off'],
   async inspect(changes, context) {
-    return { risks: (await Promise.all(changes.map((change) => absenceRisks(change, context)))).flat() };
+    const risks = await Promise.all([
+      ...changes.map((change) => absenceRisks(change, context)),
+      cephErrorRisks(context),
+    ]);
+    return { risks: risks.flat() };
   },
 });
+
+/** This is no refusal, since the reboot of one node may be the remedy. */
+async function cephErrorRisks({ everything }: CheckContext): Promise<readonly PlanRisk[]> {
+  const ceph = await everything.ceph();
+  if (ceph?.health !== 'HEALTH_ERR') return [];
+  return [
+    { code: 'ceph-error', says: `${describeCephError(ceph)}. One node less can make that worse.`, items: ceph.errors },
+  ];
+}
 
 async function absenceRisks(
   { node, reboot }: ChangeOf<'node-off'>,

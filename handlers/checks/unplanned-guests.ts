@@ -4,12 +4,11 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
 import { readNodeGuests } from '../node/maintenance/guests.ts';
-import { readOnbootGuests } from '../node/maintenance/power-steps.ts';
 import { guestsHaMovesHome } from '../node/return/moved-by-ha.ts';
 import { assertReturnKeepsNewerData } from '../node/return/newer-data.ts';
 
 /**
- * What is done to a node also stops, starts and moves guests. Other checks, the policies and the approvers know only of
+ * What is done to a node also stops and moves guests. Other checks, the policies and the approvers know only of
  * those that the plan names, and by the node's turn there may be more.
  */
 export const unplannedGuestsCheck = defineCheck({
@@ -40,7 +39,7 @@ async function assertAllLeave(node: string, context: CheckContext): Promise<void
 }
 
 async function assertOnlyPlannedGoDown(
-  { node, reboot }: ChangeOf<'node-off'>,
+  { node }: ChangeOf<'node-off'>,
   isStillToEmpty: boolean,
   context: CheckContext,
 ): Promise<void> {
@@ -50,11 +49,6 @@ async function assertOnlyPlannedGoDown(
   await refuseAny(unplanned, (names) => `${names} would go DOWN with ${node}`, context);
   const managed = going.filter(({ vmid }) => guests.services.has(vmid));
   await refuseAny(managed, (names) => `HA now runs ${names} on ${node}`, context);
-  if (!reboot) return;
-  const caused = context.plan.steps.flatMap(({ causes = [] }) => causes).filter((change) => change.kind === 'start');
-  const onboot = await readOnbootGuests({ ...guests, running: [] }, context);
-  const started = onboot.filter((guest) => !caused.some(({ vmid }) => vmid === guest.vmid));
-  await refuseAny(started, (names) => `${node} would START ${names} when it boots`, context);
 }
 
 async function assertOnlyPlannedComeHome(node: string, context: CheckContext): Promise<void> {

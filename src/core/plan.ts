@@ -159,8 +159,9 @@ export const riskKeys = (risk: PlanRisk): readonly string[] => [
   ...(risk.items ?? []).map((item) => `${riskKey(risk)}:${item}`),
 ];
 
-/** Whether any step of the plan can be undone. */
-export const hasUndoSteps = ({ steps }: Pick<Plan, 'steps'>): boolean => steps.some(({ undo = [] }) => undo.length > 0);
+/** Whether any step of the plan can be undone, other than one that only borrows a shared state. */
+export const hasUndoSteps = ({ steps }: Pick<Plan, 'steps'>): boolean =>
+  steps.some(({ undo = [], shared }) => undo.length > 0 && !shared);
 
 /** Such a step does the same as the undo of the temporary one, so either may be sent in place of the other. */
 export const endsTemporaryStep = ({ steps }: Pick<Plan, 'steps'>, { goesWith }: PlannedStep): boolean =>
@@ -208,6 +209,11 @@ export interface PlannedStep<E extends Effect = Effect> {
    * are not: after a lost answer, when a later result is unknown, and after a long absence of the bot.
    */
   readonly temporary?: true;
+  /**
+   * Others may want the state of this temporary step too. If it is there already, the step is left out. It is then not
+   * ended either, nor while somebody claims it by this record.
+   */
+  readonly shared?: { readonly shelf: string; readonly key: string };
   /** What to type on a node when neither the bot nor the API can clean up, for example `pct unlock 112`. */
   readonly byHand?: readonly string[];
   /**

@@ -94,7 +94,7 @@ async function downtimesOfRun(
       node,
       isUpdate: hasStages(plan),
       isSole: rebootStep?.probe.kind === 'node-power' && rebootStep.probe.sole === true,
-      losesQuorum: rebootStep?.gate?.probes.some((probe) => probe.kind === 'node-empty' && probe.losesQuorum) ?? false,
+      losesQuorum: plan.risks.some(({ code, items }) => code === 'quorum' && items?.includes(`on:${node}`)),
       vmids: changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])),
       rebootedAt,
       backAt,

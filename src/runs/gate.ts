@@ -32,7 +32,7 @@ export async function waitAtGate({ gate }: PlannedStep, tools: GateTools): Promi
     const evidence = lacking.map((answer) => answer.evidence).join('; ');
     throwIfInterrupted(signal);
     if (lacking.length === 0 || (await tools.isCancelled())) return undefined;
-    if (gate.seconds === 0) return evidence;
+    if (gate.seconds === 0 || lacking.some(({ gaveUp }) => gaveUp !== undefined)) return evidence;
     if (clock.now() >= giveUpAt) return `waited ${formatDuration(gate.seconds)} in vain: ${evidence}`;
     if (evidence !== shown?.evidence || clock.now() - shown.at >= REPEAT_LINE_MS) {
       shown = { evidence, at: clock.now() };

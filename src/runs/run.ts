@@ -14,6 +14,7 @@ import { lastStepHasWaited, secondsSinceLastStep } from './pauses.ts';
 import { routingWriter } from './routing-writer.ts';
 import type { RunnerParts } from './runner-hooks.ts';
 import { SameGuestCheck } from './same-guest.ts';
+import { leaveSharedStateToOthers } from './shared-state.ts';
 import { runSignature } from './signature.ts';
 import { RunUndo } from './undo.ts';
 
@@ -146,6 +147,7 @@ export class PlanRun {
       if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST);
       // The row is then failed already, so `perform` below sends nothing.
       if (objection !== undefined) await this.#journal.refuse(n, planned, objection);
+      else await leaveSharedStateToOthers(this.#request.plan, n, planned, this.#journal);
     }
     const row = await this.#journal.perform(n, planned.name, planned.says, {
       ...planned,

@@ -16,6 +16,7 @@ import {
   settingsChangeOf,
 } from './pending-settings.ts';
 import type { SameGuestCheck } from './same-guest.ts';
+import { ownsSharedState, sharedStepEndedBy } from './shared-state.ts';
 
 /** The last undo row of a step is kept for dropping the settings that the step left pending. */
 const REVERT_INDEX = 9;
@@ -66,11 +67,14 @@ export class RunUndo {
     for (const [n, planned] of [...steps.entries()].reverse()) {
       const row = this.#journal.row(n);
       if (!row || row.state === 'pending' || planned.alone || !isToUndo(planned)) continue;
+      if (await this.#isLeftToOthers(planned)) continue;
       // What a stage has done stays on purpose, and its command says in what state that leaves each node.
-      if (planned.stage !== undefined && (row.state === 'done' || planned.probe.kind === 'book')) continue;
+      if (planned.stage !== undefined && !planned.temporary && (row.state === 'done' || planned.probe.kind === 'book'))
+        continue;
       const leftover = await this.#findLeftover(planned, row);
       if (leftover.state === 'no') continue;
-      if (leftover.state === 'unclear') {
+      // A shared state that cannot be read now was absent before this run asked for it.
+      if (leftover.state === 'unclear' && !planned.shared) {
         left.push(...this.#describeLeftover(planned, leftover));
         continue;
       }
@@ -97,11 +101,15 @@ export class RunUndo {
     const lines: string[] = [];
     for (const [n, planned] of this.#request.plan.steps.entries()) {
       const { temporary, undo = [] } = planned;
-      if (!temporary || !this.#journal.hasBegun(n)) continue;
+      if (!temporary || !this.#journal.hasBegun(n) || (await this.#isLeftToOthers(planned))) continue;
       const remains = await this.#sendUndoCalls(n, planned, undo);
       lines.push(...(remains.length > 0 ? remains : undo.map(({ says }) => `${says}: done`)));
     }
     return lines;
+  }
+
+  async #isLeftToOthers(planned: PlannedStep): Promise<boolean> {
+    return planned.shared !== undefined && !(await ownsSharedState(this.#request.plan, planned, this.#journal));
   }
 
   #markUndone(row: StoredStep): Promise<void> {
@@ -114,6 +122,7 @@ export class RunUndo {
     for (const [n, planned] of this.#request.plan.steps.entries()) {
       const row = this.#journal.row(n);
       if (planned.goesWith === undefined || !row || row.state === 'pending' || row.state === 'undone') continue;
+      if (sharedStepEndedBy(this.#request.plan, planned)) continue;
       const parent = this.#journal.rows.find((other) => other.n < FIRST_UNDO_ROW && other.name === planned.goesWith);
       if (parent?.state === 'undone') {
         if (row.state === 'done') await this.#markUndone(row);

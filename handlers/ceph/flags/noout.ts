@@ -3,7 +3,7 @@ import type { CephSummary } from '../../../src/core/ceph.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { endStampSchema, type KeptRecords, readRecords } from '../../../src/core/kept-records.ts';
-import type { Effect, PlannedStep, PlanRisk, Probe } from '../../../src/core/plan.ts';
+import type { Effect, NodeCall, PlannedStep, PlanRisk, Probe } from '../../../src/core/plan.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { findNodeForCall } from '../../backup/job-changes/steps.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
@@ -32,6 +32,11 @@ export async function nooutStep(
   what: string,
 ): Promise<{ readonly step: PlannedStep; readonly through: string | null }> {
   const call = await callThroughNode(on, context, what);
+  return { through: call?.node ?? null, step: nooutFlagStep(on, call) };
+}
+
+/** Without `call`, the token changes the flag. */
+export function nooutFlagStep(on: boolean, call: NodeCall | undefined): PlannedStep {
   const setTo = (want: boolean): { says: string; call: Effect; probe: Probe } => {
     const says = want ? 'Setting noout' : 'Unsetting noout';
     const probe: Probe = { kind: 'ceph-noout', want };
@@ -40,15 +45,12 @@ export async function nooutStep(
   };
   const settle = { probe: setTo(on).probe, seconds: 30 };
   return {
-    through: call?.node ?? null,
-    step: {
-      name: 'flag',
-      ...setTo(on),
-      repeat: 'refused',
-      settle,
-      undo: [{ ...setTo(!on), needsMarker: false }],
-      byHand: [nooutCommand(on)],
-    },
+    name: 'flag',
+    ...setTo(on),
+    repeat: 'refused',
+    settle,
+    undo: [{ ...setTo(!on), needsMarker: false }],
+    byHand: [nooutCommand(on)],
   };
 }
 

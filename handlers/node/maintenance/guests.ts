@@ -2,6 +2,7 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { Guest, HaService } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
 import { type GuestNamer, visibleGuestNamer } from '../../cards/guest-names.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
 import { yesNoOption } from '../../options/index.ts';
@@ -86,4 +87,14 @@ export function factPerGuest<T extends { readonly guest: Guest }>(
 export function pausedReplicationFacts({ replicatedHere, named }: NodeGuests): readonly Fact[] {
   if (replicatedHere.length === 0) return [];
   return [{ label: 'Not replicated meanwhile', value: named(replicatedHere) }];
+}
+
+/** Returns the guests that the node starts when it boots, also if they are off now. It leaves HA's guests to HA. */
+export async function readOnbootGuests(
+  { running, stopped, services }: NodeGuests,
+  { everything }: PlanContext,
+): Promise<readonly Guest[]> {
+  const guests = [...running, ...stopped].filter(({ vmid }) => !services.has(vmid));
+  const details = await mapWithLimit(guests, (guest) => everything.guestDetailFromConfig(guest));
+  return details.filter(({ onboot, template }) => onboot && !template);
 }

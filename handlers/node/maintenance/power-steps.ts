@@ -1,12 +1,15 @@
+import type { Fact } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { mapWithLimit } from '../../../src/core/slices.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { startStep } from '../../operations/guest-power-steps.ts';
 import { nodePowerStep } from '../../operations/node-power-step.ts';
-import type { NodeGuests } from './guests.ts';
+import { checkpointStep, readNodeBackProbe, WAIT_UNTIL_ALL_BACK } from './after-boot.ts';
+import { type NodeGuests, readOnbootGuests } from './guests.ts';
+import { planNooutForReboot, rebootNooutFacts } from './noout.ts';
 
 /**
  * Plans that a node goes down with its running guests, and after a reboot that they run again. `stoppedOnboot` are off
@@ -22,7 +25,7 @@ export async function planPowerSteps(
   const reboots = verb === 'reboot';
   const onboot = reboots ? await readOnbootGuests(guests, context) : [];
   const stoppedOnboot = onboot.filter(({ status }) => status === 'stopped');
-  const starts = onboot.filter(({ status }) => status !== 'stopped').map(({ vmid }) => vmid);
+  const starts = onboot.map(({ vmid }) => vmid);
   const goes = guests.running.map(({ vmid }) => vmid);
   let powerStep: PlannedStep = nodePowerStep(node, verb, { goes, starts, sole });
   if (stoppedOnboot.length > 0)
@@ -40,12 +43,32 @@ const startAgainStep = (guest: Guest): PlannedStep => ({
   needs: ['reboot'],
 });
 
-/** Returns the guests that the node starts when it boots, also if they are off now. It leaves HA's guests to HA. */
-export async function readOnbootGuests(
-  { running, stopped, services }: NodeGuests,
-  { everything }: PlanContext,
-): Promise<readonly Guest[]> {
-  const guests = [...running, ...stopped].filter(({ vmid }) => !services.has(vmid));
-  const details = await mapWithLimit(guests, (guest) => everything.guestDetailFromConfig(guest));
-  return details.filter(({ onboot }) => onboot);
+/** Adds to the steps of a plain reboot: noout around them, and the wait until all that is up now is up again. */
+export async function withNooutAndBootCheck(
+  node: string,
+  steps: readonly PlannedStep[],
+  context: PlanContext,
+): Promise<{ readonly steps: readonly PlannedStep[]; readonly facts: readonly Fact[] }> {
+  const { everything, nodes } = context;
+  // A node that cannot say what it has may need its reboot all the more. The check `next-boot` reports its own part.
+  const [upNow, boot, ceph, noout] = await Promise.all([
+    attempt(() => readNodeBackProbe(node, context)),
+    attempt(() => nodes.nextBoot(node, false)),
+    everything.ceph(),
+    planNooutForReboot(node, context),
+  ]);
+  const release = answerOf(boot)?.kernel;
+  const kernel = release ? { release, isRequired: false } : undefined;
+  const probe = { kind: 'node-back', node, ...answerOf(upNow), cephDaemons: ceph?.up, kernel } as const;
+  const back: PlannedStep = {
+    ...checkpointStep('back', { cluster: everything.name, node }, `Checking that all is up again on ${node}`),
+    settle: { probe, seconds: WAIT_UNTIL_ALL_BACK },
+    otherwise: `check ${node} in Proxmox, before any guest moves there and before another node reboots`,
+    alone: true,
+  };
+  const facts = rebootNooutFacts(ceph, [node], noout.set);
+  if (release) facts.push({ label: 'Boots kernel', value: release });
+  if ('failed' in upNow)
+    facts.push({ label: 'NOT checked afterwards', value: `network and storages: ${upNow.failed}` });
+  return { steps: [...noout.set, ...steps, back, ...noout.unset], facts };
 }

@@ -13,7 +13,7 @@ import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
 import type { Plan, PlanRisk } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { countOf, formatAge, formatDuration } from '../../../src/core/text/format.ts';
-import { HOUR, toSeconds } from '../../../src/core/time-units.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { nodePowerByHand } from '../../operations/by-hand/cluster.ts';
 import { countUnplannedStops } from '../../operations/node-power-step.ts';
@@ -21,6 +21,7 @@ import { requireNode, requireNodeOnline } from '../../operations/preconditions.t
 import { POWER_PRIVILEGES } from '../../operations/privileges.ts';
 import { nodeOption, optional } from '../../options/index.ts';
 import { nodeReturnOffer } from '../drain/last-drain.ts';
+import { startedByBootLines } from './after-boot.ts';
 import {
   assertNoNodeRunInDoubt,
   guestsDownOption,
@@ -29,8 +30,8 @@ import {
   pausedReplicationFacts,
   readNodeGuests,
 } from './guests.ts';
-import { missingNooutFacts } from './noout-fact.ts';
-import { planPowerSteps } from './power-steps.ts';
+import { shutdownNooutFacts } from './noout.ts';
+import { planPowerSteps, withNooutAndBootCheck } from './power-steps.ts';
 import { prefetchForNodeChecks } from './prefetch.ts';
 
 /** `node reboot` and `node shutdown` are one command here. They differ in whether the node and its guests come back. */
@@ -109,7 +110,11 @@ async function planNodePower(
   let intent: NodePowerIntent = { node: name, guests: vmids };
   if (isOnlyNode) intent = { ...intent, sole: true };
   if (await context.kept.entry(DRAIN_RECORDS, `${reader.name}/${name}`)) intent = { ...intent, emptied: true };
-  const { steps, stoppedOnboot } = await planPowerSteps(name, verb, guests, intent.sole, context);
+  const power = await planPowerSteps(name, verb, guests, intent.sole, context);
+  const { steps, facts } =
+    verb === 'reboot'
+      ? await withNooutAndBootCheck(name, power.steps, context)
+      : { steps: power.steps, facts: shutdownNooutFacts(await context.everything.ceph(), name) };
   const whatRuns = running.length === 0 ? 'no guest runs there' : `nothing else runs there than ${named(running)}`;
   return {
     refusal: what,
@@ -117,10 +122,7 @@ async function planNodePower(
     title: `${order} node ${name}`,
     intent,
     guards: [...guards, { code: `guests:${vmids.join()}`, says: whatRuns }],
-    observations: [
-      ...powerFacts(uptime, guests, stoppedOnboot),
-      ...missingNooutFacts(await context.everything.ceph(), [name], 2 * HOUR),
-    ],
+    observations: [...powerFacts(uptime, guests, power.stoppedOnboot), ...facts],
     risks: downtimeRisks(guests, verb),
     steps,
     reserves: [],
@@ -138,7 +140,6 @@ function powerFacts(uptime: number | undefined, guests: NodeGuests, stoppedOnboo
   const facts: Fact[] = [];
   if (uptime !== undefined) facts.push({ label: 'Up', value: `for ${formatAge(uptime)}` });
   if (staysOff.length > 0) facts.push({ label: 'Already off', value: named(staysOff) });
-  if (stoppedOnboot.length > 0) facts.push({ label: 'Off now, but started at boot', value: named(stoppedOnboot) });
   return [...facts, ...pausedReplicationFacts(guests)];
 }
 
@@ -176,11 +177,11 @@ function previewLines(verb: NodePowerVerb, { intent }: NodePowerPlan): readonly 
 }
 
 function rebootResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
-  const { startedAt = 0, endedAt = startedAt, result } = run.steps[0] ?? {};
+  const { startedAt = 0, endedAt = startedAt, result } = run.steps.find(({ name }) => name === 'reboot') ?? {};
   const { name } = plan.target;
   const seconds = Math.ceil(toSeconds(endedAt - startedAt));
   const title = `Rebooted: ${name} is back after ${formatDuration(seconds)}`;
-  const lines = [...lateGuestLines(plan, run)];
+  const lines = [...lateGuestLines(plan, run), ...startedByBootLines(plan, run)];
   if (plan.intent.guests.length > 0) lines.push('All guests that ran there run again.');
   else if (countUnplannedStops(result) === 0) lines.push('No guest was down.');
   if (!plan.intent.emptied) return resultCard(title, run, lines);
@@ -190,7 +191,7 @@ function rebootResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
 
 /** Proxmox has no way to keep guests from being started while a node is told to go down. */
 function lateGuestLines({ target }: Plan, { steps }: RunRecord): readonly string[] {
-  const lateGuests = countUnplannedStops(steps[0]?.result);
+  const lateGuests = steps.reduce((total, { result }) => total + countUnplannedStops(result), 0);
   if (lateGuests === 0) return [];
   const which = lateGuests === 1 ? 'It was started' : 'They were started';
   return [

@@ -8,6 +8,7 @@ import { resultCard } from '../../cards/change-cards.ts';
 import { countUnplannedStops, guestsNotMovedBack } from '../../operations/node-power-step.ts';
 import { nodeUpdateOffer } from '../../update/packages/words.ts';
 import { nodeReturnOffer } from '../drain/last-drain.ts';
+import { startedByBootLines } from '../maintenance/after-boot.ts';
 import type { NodeUpdateIntent } from './intent.ts';
 import { readTurnStates, turnStateLines } from './progress.ts';
 
@@ -16,7 +17,13 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
   const names = states.map(({ turn }) => turn.node);
   const { startedAt = 0, endedAt = startedAt } = run;
   const subject = names.length > 1 ? countOf(names.length, 'node') : names.join();
-  const lines = turnStateLines(states);
+  // What people have accepted for the boot is still so afterwards.
+  const bootRisks = plan.risks.filter(({ code }) => ['missing-modules', 'boot-loader', 'boot-unknown'].includes(code));
+  const lines = [
+    ...turnStateLines(states),
+    ...startedByBootLines(plan, run),
+    ...bootRisks.map(({ says }) => `As approved: ${says}`),
+  ];
   const offers: CommandOffer[] = [];
 
   const lateGuests = run.steps.reduce((total, { result }) => total + countUnplannedStops(result), 0);
@@ -25,7 +32,7 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
   const notHome = run.steps.flatMap(({ result }) => guestsNotMovedBack(result)).length;
   if (notHome > 0)
     lines.push(`HA did NOT move ${countOf(notHome, 'guest')} home. Its rules may be against it: {root}ha list`);
-  else if (states.some(({ turn, hasRebooted }) => hasRebooted && turn.moves.length > 0))
+  else if (states.some(({ turn, hasTouchedGuests }) => hasTouchedGuests && turn.moves.length > 0))
     lines.push('All guests that moved are home again.');
 
   const due = states.filter(({ isRebootDue }) => isRebootDue).map(({ turn }) => turn.node);
@@ -39,6 +46,6 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
   }
   const result = due.length > 0 ? 'Updated, reboot still DUE' : 'Updated';
   const title = `${result}: ${subject}, in ${formatDuration(Math.ceil(toSeconds(endedAt - startedAt)))}`;
-  const tone = due.length + lateGuests + notHome > 0 ? 'warning' : 'good';
+  const tone = due.length + bootRisks.length + lateGuests + notHome > 0 ? 'warning' : 'good';
   return { ...resultCard(title, run, lines), tone, offers };
 }

@@ -7,7 +7,7 @@ import { estimateMovingSeconds, summarizeDowntime } from '../../guest/migration/
 import { mostImportantPackagesFirst } from '../../update/packages/words.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { factPerGuest } from '../maintenance/guests.ts';
-import { missingNooutFacts } from '../maintenance/noout-fact.ts';
+import { rebootNooutFacts } from '../maintenance/noout.ts';
 import type { UpdateStage } from './stage.ts';
 
 /** A card cuts its details from the end, so the guests that notice nothing of their move come last. */
@@ -16,7 +16,6 @@ export function updatePlanFacts(stages: readonly UpdateStage[], ceph: CephSummar
   const rebooting = stages.filter(({ cycle }) => cycle).map(({ intent }) => intent.node);
   const details = [
     ...packageFacts(stages),
-    ...stages.flatMap(startedGuestFacts),
     ...stages.flatMap((stage) => moveFacts(stage, 'lxc')),
     ...stages.flatMap((stage) => moveFacts(stage, 'qemu')),
   ];
@@ -24,8 +23,11 @@ export function updatePlanFacts(stages: readonly UpdateStage[], ceph: CephSummar
   return [
     { label: 'Takes', value: describeDuration(seconds, stages), stands: 'in-summary' },
     ...interruptedFacts(stages),
-    // The time is a guess, and noout must outlast the run.
-    ...missingNooutFacts(ceph, rebooting, 2 * seconds),
+    ...rebootNooutFacts(
+      ceph,
+      rebooting,
+      stages.flatMap(({ steps }) => steps),
+    ),
     ...[...distinct.values()].map((fact): Fact => ({ ...fact, stands: 'in-details' })),
   ];
 }
@@ -42,11 +44,6 @@ function interruptedFacts(stages: readonly UpdateStage[]): readonly Fact[] {
   return [
     { label: 'Restarted by each move', value: first.guests.named(containers, MOST_GUESTS_NAMED), stands: 'in-summary' },
   ];
-}
-
-function startedGuestFacts({ cycle, intent: { node } }: UpdateStage): readonly Fact[] {
-  if (!cycle?.stoppedOnboot.length) return [];
-  return [{ label: `Off now, but started when ${node} boots`, value: cycle.guests.named(cycle.stoppedOnboot) }];
 }
 
 function moveFacts({ cycle, intent: { node } }: UpdateStage, type: GuestType): readonly Fact[] {

@@ -49,5 +49,5 @@ export type NodeTurn = {
 export const MOST_NODE_LINES = 8;
 
 /** The steps of each stage that the cards ask about. */
-export const updateStepName = (step: 'install' | 'spare' | 'reboot' | 'back' | 'end', node: string): string =>
+export const updateStepName = (step: 'install' | 'reboot' | 'back' | 'ceph' | 'kernel' | 'end', node: string): string =>
   `${step}-${node}`;

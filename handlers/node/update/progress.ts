@@ -6,6 +6,7 @@ import { countOf } from '../../../src/core/text/format.ts';
 import { type InstallOutcome, installOutcomeOf } from '../../operations/update-steps.ts';
 import { describeOldServices, linesByNodes, nodeUpdateOffer } from '../../update/packages/words.ts';
 import { nodeReturnOffer } from '../drain/last-drain.ts';
+import { startedByBootLines } from '../maintenance/after-boot.ts';
 import { MOST_NODE_LINES, type NodeTurn, type NodeUpdateIntent, updateStepName } from './intent.ts';
 
 /** This file reads from the journal in what state each node is, and says how to go on. */
@@ -16,11 +17,15 @@ interface TurnState {
   readonly outcome: InstallOutcome | undefined;
   readonly reboot: StepRecord | undefined;
   readonly back: StepRecord | undefined;
+  readonly ceph: StepRecord | undefined;
+  readonly kernel: StepRecord | undefined;
   readonly end: StepRecord | undefined;
   readonly hasRebooted: boolean;
   readonly isRebootDue: boolean;
   /** Guests have left it or went down with it, or it is in maintenance, and not all of that was taken back. */
   readonly needsReturn: boolean;
+  /** The run has begun to empty it, or has done so. */
+  readonly hasTouchedGuests: boolean;
 }
 
 const wasSent = (row: StepRecord | undefined): boolean => row !== undefined && row.sent > 0;
@@ -30,13 +35,17 @@ const mayHaveRebooted = (row: StepRecord | undefined): boolean =>
   wasSent(row) && !(row?.state === 'failed' && row.ours === false);
 
 const concernsGuests = ({ call, probe }: PlannedStep): boolean =>
-  changesOfStep({ call, probe }).some(({ kind }) => !['record', 'node-update', 'node-off'].includes(kind));
+  changesOfStep({ call, probe }).some(
+    ({ kind }) => !['record', 'node-update', 'node-off', 'ceph-noout'].includes(kind),
+  );
 
 export function readTurnStates({ intent, steps }: Plan<NodeUpdateIntent>, run: RunRecord): readonly TurnState[] {
   const rows = new Map(run.steps.map((row) => [row.name, row]));
   return intent.nodes.map((turn) => {
-    const points = ['install', 'reboot', 'back', 'end'] as const;
-    const [install, reboot, back, end] = points.map((point) => rows.get(updateStepName(point, turn.node)));
+    const points = ['install', 'reboot', 'back', 'ceph', 'kernel', 'end'] as const;
+    const [install, reboot, back, ceph, kernel, end] = points.map((point) =>
+      rows.get(updateStepName(point, turn.node)),
+    );
     const outcome = installOutcomeOf(install?.result);
     const ofGuests = steps
       .filter((step) => step.stage === turn.node && concernsGuests(step))
@@ -46,7 +55,20 @@ export function readTurnStates({ intent, steps }: Plan<NodeUpdateIntent>, run: R
     const isRebootDue = isInstalled && !mayHaveRebooted(reboot) && (outcome?.rebootDue ?? turn.rebootFor.length > 0);
     const hasTouchedGuests = ofGuests.some((row) => (row === reboot ? mayHaveRebooted(row) : wasSent(row)));
     const needsReturn = hasTouchedGuests && !ofGuests.every((row) => row?.state === 'done');
-    return { turn, install, outcome, reboot, back, end, hasRebooted, isRebootDue, needsReturn };
+    return {
+      turn,
+      install,
+      outcome,
+      reboot,
+      back,
+      ceph,
+      kernel,
+      end,
+      hasRebooted,
+      isRebootDue,
+      needsReturn,
+      hasTouchedGuests,
+    };
   });
 }
 
@@ -63,7 +85,7 @@ function describeTurnState(state: TurnState): string {
   const parts = [describeInstallation(state), describeReboot(state)];
   if (needsReturn) parts.push('its guests are not all back');
   if (end?.state === 'failed') parts.push('the cluster did NOT come to rest afterwards');
-  return parts.filter(Boolean).join(', ') || 'not begun';
+  return parts.filter(Boolean).join(', ') || (state.hasTouchedGuests ? 'moving its guests away' : 'not begun');
 }
 
 function describeInstallation({ turn, install, outcome }: TurnState): string | undefined {
@@ -76,8 +98,19 @@ function describeInstallation({ turn, install, outcome }: TurnState): string | u
   return 'installation FAILED, not rebooted';
 }
 
-function describeReboot({ turn, install, reboot, back, hasRebooted, isRebootDue }: TurnState): string | undefined {
+function describeReboot({
+  turn,
+  install,
+  reboot,
+  back,
+  ceph,
+  kernel,
+  hasRebooted,
+  isRebootDue,
+}: TurnState): string | undefined {
   if (hasRebooted && back?.state === 'failed') return 'rebooted, but its network or storage is NOT back';
+  if (ceph?.state === 'failed') return 'rebooted, but daemons of Ceph are NOT back';
+  if (kernel?.state === 'failed') return 'rebooted, but NOT seen with the planned kernel';
   if (hasRebooted) return 'rebooted';
   if (mayHaveRebooted(reboot)) return reboot?.state === 'intent' ? 'rebooting' : 'NOT seen back from its reboot';
   if (wasSent(reboot)) return 'NOT rebooted';
@@ -112,8 +145,10 @@ export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pi
     const soFar = turnStateLines(states.map((state) => ({ ...state, needsReturn: false })));
     return { lines: [...soFar, ...waitingLines(plan, run)] };
   }
-  const lines = turnStateLines(states);
-  for (const { turn, reboot, back } of states) {
+  const lines = [...turnStateLines(states), ...startedByBootLines(plan, run)];
+  for (const { turn, reboot, back, kernel } of states) {
+    if (kernel?.state === 'failed')
+      lines.push(`Another reboot will not help. On ${turn.node}, check GRUB_DEFAULT and: proxmox-boot-tool status`);
     if (mayHaveRebooted(reboot) && (reboot?.state !== 'done' || back?.state === 'failed'))
       lines.push(`If a new kernel is the cause, boot ${turn.kernel} from the boot menu of ${turn.node}.`);
   }
@@ -122,16 +157,24 @@ export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pi
 
   const away = states.filter(({ needsReturn }) => needsReturn).map(({ turn }) => turn.node);
   const rest = states.filter((state) => !state.hasRebooted && state.end === undefined).map(({ turn }) => turn.node);
+  const options = givenOptions(plan.intent);
   const offers = away.map(nodeReturnOffer);
+  for (const { turn } of states.filter(
+    (state) => state.needsReturn && wasSent(state.install) && !mayHaveRebooted(state.reboot),
+  )) {
+    lines.push(`To finish ${turn.node} first, while it is empty: ${updateCommand([turn.node], options)}`);
+    offers.unshift(nodeUpdateOffer(`Finish ${turn.node}`, [turn.node], options));
+  }
   for (const node of away) lines.push(`Next: when ${node} is fit for guests, {root}node return ${node}`);
   if (rest.length > 0) {
-    const options = givenOptions(plan.intent);
-    const typed = [rest.join(','), ...Object.entries(options).map(([name, value]) => `${name}:${value}`)].join(' ');
-    lines.push(`To go on with the rest: {root}node update ${typed}`);
+    lines.push(`To go on with the rest: ${updateCommand(rest, options)}`);
     offers.push(nodeUpdateOffer('Go on with the rest', rest, options));
   }
   return { lines, offers };
 }
+
+const updateCommand = (nodes: readonly string[], options: Readonly<Record<string, string>>): string =>
+  ['{root}node update', nodes.join(','), ...Object.entries(options).map((option) => option.join(':'))].join(' ');
 
 /** A step has no row while it waits at its gate. */
 function waitingLines({ steps }: Plan, run: RunRecord): readonly string[] {

@@ -1,7 +1,7 @@
-import type { Guest, Node } from '../../../src/core/cluster.ts';
+import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlannedStep, PlanRisk, Probe } from '../../../src/core/plan.ts';
+import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 import { checkRebootRights } from '../../operations/token-rights.ts';
@@ -9,12 +9,19 @@ import { drainRisks, type StayingGuest } from '../drain/consequences.ts';
 import { readEmptiedNodes } from '../drain/emptied-nodes.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { planDrainSteps } from '../drain/steps.ts';
+import {
+  checkpointStep,
+  type NodeBackProbe,
+  readNodeBackProbe,
+  WAIT_UNTIL_ALL_BACK,
+} from '../maintenance/after-boot.ts';
 import { type NodeGuests, readNodeGuests } from '../maintenance/guests.ts';
+import { planNooutForReboot } from '../maintenance/noout.ts';
 import { planPowerSteps } from '../maintenance/power-steps.ts';
 import { prefetchForDrainMoves, prefetchForNodeChecks } from '../maintenance/prefetch.ts';
+import type { NodeToUpdate } from './choose-nodes.ts';
 import { type NodeUpdateIntent, type TurnSetting, updateStepName } from './intent.ts';
 import { assertMayGoDownWithNode, placeGuestsForReboot } from './leaving-guests.ts';
-import { checkpointStep } from './settled.ts';
 import { planWayBack } from './way-back.ts';
 
 /** A node is emptied, rebooted and filled again, by the steps of `node drain`, `node reboot` and `node return`. */
@@ -25,17 +32,19 @@ export interface RebootCycle {
   readonly moves: readonly DrainMove[];
   /** These go down with the node. */
   readonly stuck: readonly StayingGuest[];
-  readonly stoppedOnboot: readonly Guest[];
   readonly wasEmptied: boolean;
 }
 
-/** A backup of one of its guests may have to end first. */
-const WAIT_UNTIL_SPARE = 15 * MINUTE;
-/** Network storage may come up minutes after the node. */
-const WAIT_UNTIL_ALL_BACK = 10 * MINUTE;
+/** HA and replication take a while to come to rest after the moves, and after an installation. */
+const WAIT_UNTIL_SETTLED = 15 * MINUTE;
 
+/**
+ * The node is emptied before `installation`. So guests move only to packages that are the same or newer, which Proxmox
+ * requires for a live migration, and none runs there if dpkg fails.
+ */
 export async function planRebootCycle(
-  node: Node,
+  { node, updates, reboot: rebootWhen }: NodeToUpdate,
+  installation: readonly PlannedStep[],
   { wanted, settled, updated }: TurnSetting,
   context: PlanContext<NodeUpdateIntent>,
 ): Promise<RebootCycle> {
@@ -62,11 +71,6 @@ export async function planRebootCycle(
     what,
   );
   const staying = guests.running.filter(({ vmid }) => stuck.some(({ guest }) => guest.vmid === vmid));
-  const runsOnly = (allowed: readonly Guest[]): Probe => {
-    const probe = { kind: 'node-empty', node: name, spare: true, except: allowed.map(({ vmid }) => vmid) } as const;
-    return losesQuorum ? { ...probe, losesQuorum } : probe;
-  };
-
   const drain =
     whyNoneMoves === undefined ? await planDrainSteps(node, { moves, stuck: [], stoppedMoves: [] }, context, what) : [];
   const power = await planPowerSteps(name, 'reboot', { ...guests, running: staying }, isSole || undefined, context);
@@ -74,32 +78,41 @@ export async function planRebootCycle(
   if (!reboot) throw new Error(`the reboot of ${name} has no step`);
   const wayBack = await planWayBack(name, drain, moves, context, what);
   const ofNode = (step: PlannedStep): PlannedStep => ({ ...step, name: `${step.name}-${name}`, needs: undefined });
+  const noout = await planNooutForReboot(name, context);
+  const atRest = { probes: [settled], seconds: WAIT_UNTIL_SETTLED };
+  const checks = await planChecksAfterBoot(place, updates.kernel.bootsAfter, context);
+  const onlyIf = rebootWhen === 'if-due' ? { step: updateStepName('install', name), reports: 'rebootDue' } : undefined;
+  const ifRebootIsDue = (some: readonly PlannedStep[]) => some.map((step) => ({ ...step, onlyIf }));
   const steps = [
-    checkpointStep('spare', place, `Checking that the cluster can do without ${name}`, {
-      probes: [settled, runsOnly(guests.running)],
-      seconds: WAIT_UNTIL_SPARE,
-    }),
+    checkpointStep('spare', place, `Waiting for quorum, HA, replication and Ceph before ${name}`, atRest),
     ...drain.map((step) => ofNode(asRequiredStep(step, staying))),
-    // Whatever was started there since the plan keeps the node up.
-    {
-      ...reboot,
-      name: updateStepName('reboot', name),
-      gate: { probes: [runsOnly(staying)], seconds: WAIT_UNTIL_SPARE },
-    },
-    checkpointStep('back', place, `Checking the network and the storages of ${name}`, {
-      probes: [await readAllBackProbe(name, context)],
-      seconds: WAIT_UNTIL_ALL_BACK,
-    }),
-    ...[...starts, ...wayBack].map(ofNode),
+    ...noout.set,
+    ...installation,
+    ...ifRebootIsDue([{ ...ofNode(reboot), gate: atRest }, checks.back, ...starts.map(ofNode), ...checks.ceph]),
+    ...noout.unset,
+    ...wayBack.map(ofNode),
+    // A node with its old kernel is fit for its guests, so they come home before that ends the run.
+    ...ifRebootIsDue(checks.kernel),
   ];
+  return { steps, risks: drainRisks(moves, [], guests), guests, moves, stuck, wasEmptied };
+}
+
+async function planChecksAfterBoot(
+  place: { readonly cluster: string; readonly node: string },
+  release: string | null,
+  context: PlanContext,
+) {
+  const { node } = place;
+  const check = (point: 'back' | 'ceph' | 'kernel', subject: string, wanted: Partial<NodeBackProbe>) =>
+    checkpointStep(point, place, `Checking ${subject}`, {
+      probes: [{ kind: 'node-back', node, ...wanted }],
+      seconds: WAIT_UNTIL_ALL_BACK,
+    });
+  const cephDaemons = (await context.everything.ceph())?.up;
   return {
-    steps,
-    risks: drainRisks(moves, [], guests),
-    guests,
-    moves,
-    stuck,
-    stoppedOnboot: power.stoppedOnboot,
-    wasEmptied,
+    back: check('back', `the network and the storages of ${node}`, await readNodeBackProbe(node, context)),
+    ceph: cephDaemons ? [check('ceph', `the daemons of Ceph after ${node}`, { cephDaemons })] : [],
+    kernel: release ? [check('kernel', `the kernel of ${node}`, { kernel: { release, isRequired: true } })] : [],
   };
 }
 
@@ -127,20 +140,4 @@ function asRequiredStep(drainStep: PlannedStep, staying: readonly Guest[]): Plan
   if (step.settle?.probe.kind !== 'node-empty' || !step.settle.probe.spare) return step;
   const probe = { ...step.settle.probe, except: staying.map(({ vmid }) => vmid) };
   return { ...step, settle: { ...step.settle, probe }, otherwise: undefined };
-}
-
-async function readAllBackProbe(node: string, { everything }: PlanContext): Promise<Probe> {
-  const [interfaces, storages] = await Promise.all([everything.nodeInterfaces(node), everything.storages(node)]);
-  return {
-    kind: 'node-back',
-    node,
-    interfaces: interfaces
-      .filter(({ active }) => active)
-      .map(({ name }) => name)
-      .toSorted(),
-    storages: storages
-      .filter(({ active }) => active)
-      .map(({ id }) => id)
-      .toSorted(),
-  };
 }

@@ -1,10 +1,8 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlannedStep, Probe } from '../../../src/core/plan.ts';
+import type { Probe } from '../../../src/core/plan.ts';
 import { reasonsClusterIsUnsettled } from '../../../src/core/pve/cluster-settled.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
-import { recordStep } from '../../operations/node-and-record-steps.ts';
-import { updateStepName } from './intent.ts';
 
 /** The state of the cluster that an update needs before each node, and must leave behind after it. */
 
@@ -34,20 +32,6 @@ export async function readSettledProbe({ everything }: PlanContext, what: string
       .filter((id) => working.has(id))
       .toSorted(),
   } as const;
-  return (await everything.ceph()) ? { ...probe, hasCeph: true } : probe;
-}
-
-/** How far the last update has brought each node. The key is `<cluster>/<node>`. */
-const UPDATE_RECORDS = 'updates';
-
-/** This step only waits at its gate, and then notes that the node has come so far. */
-export function checkpointStep(
-  point: 'spare' | 'back' | 'end',
-  { cluster, node }: { readonly cluster: string; readonly node: string },
-  says: string,
-  gate: NonNullable<PlannedStep['gate']>,
-): PlannedStep {
-  const call = { shelf: UPDATE_RECORDS, key: `${cluster}/${node}`, value: { cluster, node, point, run: '{run}' } };
-  const { undo: _, ...step } = recordStep(call, null, { name: updateStepName(point, node), says });
-  return { ...step, gate };
+  const ceph = await everything.ceph();
+  return ceph ? { ...probe, hasCeph: true, cephDaemons: ceph.up } : probe;
 }

@@ -5,11 +5,11 @@ import { HOUR, MINUTE } from '../../../src/core/time-units.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { installUpdatesStep } from '../../operations/update-steps.ts';
 import { countSecurityUpdates } from '../../update/packages/words.ts';
+import { checkpointStep } from '../maintenance/after-boot.ts';
 import { hasPackagesToChange } from './choose-nodes.ts';
 import { type NodeTurn, type NodeUpdateIntent, type TurnSetting, updateStepName } from './intent.ts';
 import type { NodeInOrder } from './order.ts';
 import { planRebootCycle, type RebootCycle } from './reboot-cycle.ts';
-import { checkpointStep } from './settled.ts';
 
 /** The turn of one node. */
 export interface UpdateStage {
@@ -36,20 +36,19 @@ export async function planUpdateStage(
   const { settled } = setting;
   const node = turn.node.name;
   const cluster = context.reader.name;
-  const steps: PlannedStep[] = [];
+  const installation: PlannedStep[] = [];
   if (hasPackagesToChange(updates)) {
     const step = installUpdatesStep(cluster, node, updates);
     // The last node must not be the first to say that its config does not allow this.
     await withRefusalTitle('No node was updated', () => context.nodes.dryRun(step.call));
-    steps.push({
+    installation.push({
       ...step,
       name: updateStepName('install', node),
       gate: { probes: [settled], seconds: WAIT_BEFORE_INSTALL },
     });
   }
-  const cycle = reboot === 'no' ? undefined : await planRebootCycle(turn.node, setting, context);
-  const onlyIf = reboot === 'if-due' ? { step: updateStepName('install', node), reports: 'rebootDue' } : undefined;
-  steps.push(...(cycle?.steps ?? []).map((step) => ({ ...step, onlyIf })));
+  const cycle = reboot === 'no' ? undefined : await planRebootCycle(turn, installation, setting, context);
+  const steps = [...(cycle?.steps ?? installation)];
   const says = `Waiting for quorum, HA, replication and Ceph after ${node}`;
   steps.push(checkpointStep('end', { cluster, node }, says, { probes: [settled], seconds: WAIT_AFTER_NODE }));
   return {

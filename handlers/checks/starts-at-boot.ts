@@ -1,0 +1,21 @@
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { readNodeGuests, readOnbootGuests } from '../node/maintenance/guests.ts';
+
+/** A node starts each guest that has Start at boot, also one that somebody has stopped on purpose. */
+export const startsAtBootCheck = defineCheck({
+  name: 'starts-at-boot',
+  kinds: ['node-off'],
+  concerns: ({ reboot }) => reboot,
+  async inspect(changes, context) {
+    return { risks: (await Promise.all(changes.map(({ node }) => startRisks(node, context)))).flat() };
+  },
+});
+
+async function startRisks(node: string, context: CheckContext): Promise<readonly PlanRisk[]> {
+  const guests = await readNodeGuests(node, context);
+  const started = await readOnbootGuests({ ...guests, running: [] }, context);
+  if (started.length === 0) return [];
+  const says = `Off now, but STARTED when ${node} boots: ${guests.named(started)}. To prevent that, clear Start at boot.`;
+  return [{ code: 'starts-at-boot', says, items: started.map(({ vmid }) => String(vmid)) }];
+}
