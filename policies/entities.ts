@@ -112,6 +112,7 @@ export function contextFor(circumstances: PolicyCircumstances, roles: Iterable<s
     channel: circumstances.channel,
     risk: circumstances.risk,
     riskCodes: [...circumstances.riskCodes],
+    effects: [...(circumstances.effects ?? [])],
     cores: circumstances.sizes?.cores ?? 0,
     memoryMiB: circumstances.sizes?.memoryMiB ?? 0,
     diskGiB: circumstances.sizes?.diskGiB ?? 0,

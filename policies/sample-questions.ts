@@ -139,6 +139,7 @@ export class SampleQuestions {
       channel: this.#text('channel', 'C0'),
       risk,
       riskCodes: this.#someTexts('riskCodes'),
+      effects: this.#someTexts('effects'),
       sizes: {
         cores: this.#number('cores', 0),
         memoryMiB: this.#number('memoryMiB', 0),

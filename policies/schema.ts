@@ -178,6 +178,7 @@ function actionDeclarations(
     channel: text,
     risk: text,
     riskCodes: texts,
+    effects: texts,
     cores: wholeNumber,
     memoryMiB: wholeNumber,
     diskGiB: wholeNumber,

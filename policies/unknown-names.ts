@@ -1,4 +1,5 @@
 import type { PolicyJson } from '@cedar-policy/cedar-wasm/nodejs';
+import { EFFECT_NAMES } from '../src/core/changes/change-effects.ts';
 import { mentionsOf } from './inspect.ts';
 
 const ENTITY_TYPES = ['Cluster', 'Person', 'Automation'] as const;
@@ -26,5 +27,7 @@ export function remarksOnUnknownNames(policy: PolicyJson, configuredNames: Confi
       if (!configured.includes(name)) remarks.push(`names the ${type.toLowerCase()} ${name}, but there is ${existing}`);
     }
   }
+  for (const name of new Set(mentions.texts('effects')).difference(new Set(EFFECT_NAMES)))
+    remarks.push(`names the effect ${name}, but there is only ${EFFECT_NAMES.join(', ')}`);
   return remarks;
 }

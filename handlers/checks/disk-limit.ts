@@ -2,8 +2,8 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
+import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
-import { readDiskSize } from '../guest/resize/disk.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
 /** The disk of a container may have no limit. Proxmox counts that as 0, so any size is "larger" and caps it. */

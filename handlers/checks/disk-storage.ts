@@ -1,4 +1,5 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
+import { confirmedEffects } from '../../src/core/changes/change-effects.ts';
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail, Storage, Volume } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -10,6 +11,7 @@ import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { bytesToCopy } from '../guest/disk-contents.ts';
 import { judgeDiskReplication } from '../guest/replicated-disks.ts';
 import { refusalTitleFor } from './changes/guests.ts';
+import { asHaRemoval } from './failover-ends.ts';
 
 /** A disk that comes onto a storage must fit there, and must reach the nodes that replication and HA count on. */
 export const diskStorageCheck = defineCheck({
@@ -21,6 +23,7 @@ export const diskStorageCheck = defineCheck({
       risks: found.flatMap(({ risks = [] }) => risks),
       observations: found.flatMap(({ observations = [] }) => observations),
       notes: found.flatMap(({ notes = [] }) => notes),
+      actions: found.flatMap(({ actions = [] }) => actions),
     };
   },
 });
@@ -65,12 +68,15 @@ async function inspectArrival(change: Arrival, context: CheckContext): Promise<C
   const targets = jobs.filter((job) => job.guest === guest.vmid && !job.removing).map(({ target }) => target);
   const isCopied = targets.length > 0 && judgeDiskReplication(disk, storage) === 'copied';
   const risks = [...(await replicationRisks(disk, targets, context)), ...(await haRisks(disk, isCopied, context))];
-  if (change.kind === 'attach-disk') return { risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })) };
+  const riskCodes = risks.map(({ code }) => code);
+  const actions = confirmedEffects(change, riskCodes).includes('ends-failover') ? [asHaRemoval(guest)] : [];
+  if (change.kind === 'attach-disk') return { actions, risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })) };
   if (disk.bytes === undefined || storage.free === undefined)
     risks.push({ code: 'room-unknown', says: `Whether it fits on ${storage.id} is not known.` });
   const free = storage.free === undefined ? 'unknown' : formatBytes(storage.free);
   return {
     risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })),
+    actions,
     observations: [{ label: `Free on ${storage.id}`, value: free }],
     notes: isCopied ? [`The next replication copies the whole disk to ${targets.join(' and ')}.`] : [],
   };

@@ -21,6 +21,7 @@ export const disksThereCheck = defineCheck({
     'remove-disk',
     'replication',
     'ha',
+    'other',
   ],
   concerns(change) {
     if (change.kind === 'replication') return change.how !== 'disable';

@@ -4,7 +4,7 @@ import type { Guest, GuestDetail } from '../../src/core/cluster.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { type GuestNamer, visibleGuestNamer } from '../cards/guest-names.ts';
-import { INTERRUPTING_KINDS, interruptedBy, isOnlyMoved, mayInterrupt } from './changes/interruptions.ts';
+import { interruptedBy, isOnlyMoved } from './changes/interruptions.ts';
 import { addressesOfCard, areOnSameNetwork, connectedCards, gatewaysOfCard } from './network/cards.ts';
 import { nodeHasAddress, readNeighbours, readNodeAddresses } from './network/neighbours.ts';
 
@@ -16,8 +16,7 @@ const MOST_NAMED = 8;
 /** A node or a guest may be the gateway of other guests, which are cut off while it is away. */
 export const gatewayCheck = defineCheck({
   name: 'gateway',
-  kinds: INTERRUPTING_KINDS,
-  concerns: mayInterrupt,
+  effects: ['interrupts'],
   async inspect(changes, context) {
     const { guests, nodes } = interruptedBy(changes, context);
     const routers = guests

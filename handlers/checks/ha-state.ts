@@ -11,7 +11,7 @@ import { refusalTitleFor } from './changes/guests.ts';
 /** HA acts on its guests by itself: it may be moving one, may have given up on it, and keeps a stopped one off. */
 export const haStateCheck = defineCheck({
   name: 'ha-state',
-  kinds: ['start', 'stop', 'move', 'rollback', 'replace', 'destroy'],
+  kinds: ['start', 'stop', 'move', 'rollback', 'replace', 'destroy', 'other'],
   concerns: (change) => change.kind !== 'stop' || change.how !== 'with-node',
   async inspect(changes, context) {
     const services = await context.everything.haServices();

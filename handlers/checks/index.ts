@@ -8,6 +8,7 @@ import { diskStorageCheck } from './disk-storage.ts';
 import { disksOfOthersCheck } from './disks-of-others.ts';
 import { disksThereCheck } from './disks-there.ts';
 import { emptiedNodeCheck } from './emptied-node.ts';
+import { failoverEndsCheck } from './failover-ends.ts';
 import { failoverPrunesCheck } from './failover-prunes.ts';
 import { fileAccessCheck } from './file-access.ts';
 import { fileCopiesCheck } from './file-copies.ts';
@@ -81,6 +82,7 @@ export const checks: readonly PlanCheck[] = [
   emptiedNodeCheck,
   canRunThereCheck,
   haCanStartCheck,
+  failoverEndsCheck,
 
   // Who else depends on a guest or a node.
   gatewayCheck,

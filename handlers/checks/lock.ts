@@ -1,4 +1,4 @@
-import type { GuestChange } from '../../src/core/changes/change.ts';
+import { type GuestChange, isGuestChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { requireUnlocked } from '../operations/preconditions.ts';
 import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
@@ -6,30 +6,9 @@ import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
 /** Proxmox locks a guest while it works on it, and refuses other work then. */
 export const lockCheck = defineCheck({
   name: 'lock',
-  kinds: [
-    'replace',
-    'destroy',
-    'start',
-    'stop',
-    'move',
-    'rollback',
-    'snapshot',
-    'back-up',
-    'delete-backup',
-    'configure',
-    'resize-disk',
-    'add-disk',
-    'attach-disk',
-    'move-disk',
-    'remove-disk',
-    'ha',
-    'restore-file',
-    'undo-file',
-    'run-script',
-    'restart-unit',
-  ],
-  concerns: (change) => change.kind !== 'ha' || change.how === 'add',
-  async inspect(changes, context) {
+  unlessSkipped: 'lock',
+  async inspect(all, context) {
+    const changes = all.filter(isGuestChange);
     const byGuest = Map.groupBy(changes, ({ vmid }) => vmid);
     const guards = guestsNotRecovered(changes, context).flatMap((listed) => {
       // The list of the cluster is up to ten seconds old.

@@ -1,42 +1,23 @@
+import { isGuestChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
+import { fail } from '../../src/core/failure.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
 
-/** The node of a guest does the work. While it is offline, nothing about the guest can be changed or believed. */
+/** While a node is offline, nothing about it or its guests can be changed or believed. */
 export const nodeOnlineCheck = defineCheck({
   name: 'node-online',
-  kinds: [
-    'replace',
-    'destroy',
-    'start',
-    'stop',
-    'move',
-    'rollback',
-    'snapshot',
-    'back-up',
-    'replication',
-    'configure',
-    'resize-disk',
-    'add-disk',
-    'attach-disk',
-    'move-disk',
-    'remove-disk',
-    'unlock',
-    'ha',
-    'restore-file',
-    'undo-file',
-    'run-script',
-    'restart-unit',
-    'web',
-  ],
-  // A job is switched off and on in the cluster's configuration, and after a failover that must be possible.
-  concerns: (change) => change.kind !== 'replication' || !['disable', 'enable'].includes(change.how),
+  unlessSkipped: 'node-online',
+  concerns: (change) => isGuestChange(change) || 'node' in change,
   async inspect(changes, context) {
-    const guests = guestsNotRecovered(changes, context);
-    return {
-      guards: await Promise.all(
-        guests.map((guest) => requireGuestReachable(guest, context, refusalTitleFor(guest, context))),
-      ),
-    };
+    const guests = guestsNotRecovered(changes.filter(isGuestChange), context);
+    const guards = await Promise.all(
+      guests.map((guest) => requireGuestReachable(guest, context, refusalTitleFor(guest, context))),
+    );
+    const named = new Set(changes.flatMap((change) => ('node' in change ? change.node : [])));
+    const offline = (await context.everything.nodes()).find(({ name, online }) => !online && named.has(name));
+    if (offline)
+      fail('unavailable', { what: context.what, why: `${offline.name} is offline`, next: 'wait until it is back' });
+    return { guards };
   },
 });

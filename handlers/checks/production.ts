@@ -1,28 +1,23 @@
+import { type ChangeKind, isGuestChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
+import { SCHEDULED_SNAPSHOT_NAME } from '../../src/core/defaults.ts';
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
 import { guestsOfChanges } from './changes/guests.ts';
 
 /** A person who approves an interruption or a loss should know that the guest is tagged as production. */
-export const productionCheck = defineCheck({
+export const productionCheck = defineCheck<ChangeKind>({
   name: 'production',
-  kinds: [
-    'replace',
-    'destroy',
-    'stop',
-    'move',
-    'recover',
-    'rollback',
-    'delete-backup',
-    'resize-disk',
-    'attach-disk',
-    'move-disk',
-    'remove-disk',
-    'ha',
-    'replication',
-  ],
-  concerns: (change) => change.kind !== 'replication' || change.how === 'remove',
+  effects: ['interrupts', 'deletes', 'ends-failover'],
+  // These interrupt nothing if all goes well, but change where the guest or its data is.
+  kinds: ['move', 'recover', 'resize-disk', 'attach-disk', 'move-disk', 'ha'],
+  // A rule of the site about this danger must not hold up the expiry of snapshots, or the saving of data.
+  concerns: (change) =>
+    !change.does.includes('keeps-data') &&
+    !(change.kind === 'snapshot' && SCHEDULED_SNAPSHOT_NAME.test(change.snapshot)),
   async inspect(changes, context) {
-    const tagged = guestsOfChanges(changes, context).filter((guest) => productionTagRisks(guest).length > 0);
+    const tagged = guestsOfChanges(changes.filter(isGuestChange), context).filter(
+      (guest) => productionTagRisks(guest).length > 0,
+    );
     const isOnlyTarget = tagged.every(({ vmid }) => vmid === context.plan.target.vmid);
     const names = [...new Set(tagged.map(context.label))];
     const aboutAll = `People depend on what is tagged as production: ${names.join(', ')}.`;

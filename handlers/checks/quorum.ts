@@ -1,48 +1,11 @@
-import type { PlanChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 
-/** These write below /etc/pve, or let a guest run that may then run twice. */
-const KINDS = [
-  'create',
-  'replace',
-  'destroy',
-  'start',
-  'stop',
-  'move',
-  'recover',
-  'rollback',
-  'snapshot',
-  'back-up',
-  'delete-backup',
-  'join-backup-job',
-  'set-retention',
-  'set-backup-schedule',
-  'remove-backup-job',
-  'replication',
-  'configure',
-  'resize-disk',
-  'add-disk',
-  'attach-disk',
-  'move-disk',
-  'remove-disk',
-  'unlock',
-  'ha',
-  'ha-rule',
-  'restore-file',
-  'undo-file',
-  'node-off',
-  'node-update',
-  'node-emptied',
-  'node-returned',
-  'maintenance',
-] as const satisfies readonly PlanChange['kind'][];
-
 /** Without quorum Proxmox refuses every write, and nobody knows where a guest runs. */
 export const quorumCheck = defineCheck({
   name: 'quorum',
-  kinds: KINDS,
+  unlessSkipped: 'quorum',
   async inspect(_changes, context) {
     await assertQuorum(context, context.what);
     return { guards: [{ code: 'quorate', says: 'the cluster has quorum' }] };

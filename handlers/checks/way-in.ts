@@ -4,15 +4,14 @@ import { canonicalIp } from '../../src/core/ip-addresses.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { hostsBot, isSameHost } from '../guest/hosts-bot.ts';
-import { INTERRUPTING_KINDS, interruptedBy, isOnlyMoved, mayInterrupt } from './changes/interruptions.ts';
+import { interruptedBy, isOnlyMoved } from './changes/interruptions.ts';
 import { addressesOfCard } from './network/cards.ts';
 import { readNodeAddresses } from './network/neighbours.ts';
 
 /** People reach the cluster through the bot, the jump host and the reverse proxy. Each runs on some node or guest. */
 export const wayInCheck = defineCheck({
   name: 'way-in',
-  kinds: INTERRUPTING_KINDS,
-  concerns: mayInterrupt,
+  effects: ['interrupts'],
   async inspect(changes, context) {
     const { guests, nodes } = interruptedBy(changes, context);
     const ofNodes = await Promise.all(nodes.map((node) => risksOfNode(node, context)));

@@ -9,11 +9,12 @@ import {
 } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { GuestType, Plan, PlanRisk } from '../../src/core/plan.ts';
+import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { assertDiskExists } from '../guest/missing-disks.ts';
-import { describeDiskSize, readDiskSize } from '../guest/resize/disk.ts';
+import { describeDiskSize } from '../guest/resize/disk.ts';
 import { diskByHand } from '../operations/by-hand/disks.ts';
 import { type AttachedDisk, attachDiskStep, writeDiskSettings } from '../operations/disk-steps.ts';
 import { guestPrivileges, POWER_PRIVILEGES } from '../operations/privileges.ts';

@@ -1,6 +1,7 @@
 import type { BackupJob, GuestDetail, ReplicationJob, Storage, Volume } from '../../src/core/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { describeNodePathKind, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { countOf, formatBytes } from '../../src/core/text/format.ts';
@@ -8,7 +9,6 @@ import { jobsWorkingFor } from '../backup/losses/ended-jobs.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { volumesNotBackedUp } from '../guest/backups.ts';
 import { type DiskReplication, judgeDiskReplication } from '../guest/replicated-disks.ts';
-import { readDiskSize } from '../guest/resize/disk.ts';
 import { GUEST_NOUN } from '../guest/type-words.ts';
 import { guestOption } from '../options/index.ts';
 import { isUnusedDisk } from './changes/guest.ts';

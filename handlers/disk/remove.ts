@@ -1,7 +1,8 @@
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
-import { describeDiskSize, readDiskSize } from '../guest/resize/disk.ts';
+import { describeDiskSize } from '../guest/resize/disk.ts';
 import { diskByHand } from '../operations/by-hand/disks.ts';
 import { removeDiskStep } from '../operations/disk-steps.ts';
 import { DISK_SPACE_PRIVILEGE, guestPrivileges } from '../operations/privileges.ts';
@@ -9,6 +10,7 @@ import { withProtectionLifted } from '../operations/protection-steps.ts';
 import { unusedDiskOption } from '../options/disks.ts';
 import { guestOption, optional } from '../options/index.ts';
 import { assertOwnDisk, chooseUnusedDisk, findGuestWithDisks, LIFTS_PROTECTION_LINE } from './changes/guest.ts';
+import { describeLastUse } from './changes/last-use.ts';
 
 const options = { vmid: guestOption, volume: optional(unusedDiskOption) };
 
@@ -46,12 +48,13 @@ async function plan(
   // Proxmox would only drop the entry, and keep the data (pve-container 6.1, qemu-server 9.2, source).
   assertOwnDisk(guest, disk, 'Proxmox deletes only a guest’s own disks', what);
   const size = await readDiskSize(guest, disk, context.reader);
+  const { observations, risks } = await describeLastUse(guest, volid, context);
   return {
     ...planBasics,
     title: `Delete unused disk ${volid} of ${guestLabel(guest)}`,
     intent: { key, volid },
-    observations: [{ label: `Size of ${key}`, value: describeDiskSize(size) }],
-    risks: [],
+    observations: [{ label: `Size of ${key}`, value: describeDiskSize(size) }, ...observations],
+    risks,
     steps: withProtectionLifted(guest, removeDiskStep(guest, disk)),
   };
 }

@@ -6,6 +6,7 @@ import { type Plan, type PlanRisk, riskKey } from '../core/plan.ts';
 import type { PolicyAspect, PolicyResource } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { accessMinutesOf } from './access-length.ts';
+import { effectsOfPlan } from './plan-effects.ts';
 import { changedGuestResource, requestResource, targetResource } from './policy-questions.ts';
 
 /** These functions list all that the policies are asked about one plan. It may run once each of these aspects is allowed. */
@@ -32,22 +33,29 @@ export function planAspects(
 ): readonly [PlanAspect, ...PlanAspect[]] {
   const planRisk = riskOfPlan(own.risk, plan);
   const riskCodes = [...new Set(plan.risks.flatMap((danger) => [danger.code, riskKey(danger)]))];
+  const codesOf = codesByGuest(plan.risks);
+  // A case of `policy test` has no steps, and names its effects in the circumstances that all aspects share.
+  const effects = plan.steps && effectsOfPlan({ ...plan, steps: plan.steps }, codesOf);
+  const found = { riskCodes, ...(effects && { effects: effects.ofPlan }) };
+  const foundFor = (guest: ChangedGuest) => ({
+    riskCodes: codesOf(guest.vmid),
+    ...(effects && { effects: effects.byGuest.get(guest) }),
+  });
   const accessMinutes = accessMinutesOf(plan);
   const sizes = withAccess(largestSizes((plan.guests ?? []).map((guest) => guest.sizes)), accessMinutes);
   // An effect that raises the risk is approved as its own command would be, without a confirmation on top.
   let ownContext: PolicyAspect['context'] = { risk: own.risk };
   if (planRisk !== own.risk) ownContext = { ...ownContext, ...CONFIRMED };
 
-  const whole = { action: own.action, resource: targetResource(plan), context: { ...ownContext, riskCodes, sizes } };
+  const whole = { action: own.action, resource: targetResource(plan), context: { ...ownContext, ...found, sizes } };
   const cluster = { type: 'Cluster', cluster: plan.cluster } as const;
   const otherActions = (plan.also ?? []).map(({ action, risk }) => ({
     action,
     resource: cluster,
-    context: { risk, riskCodes },
+    context: { risk, ...found },
   }));
-  const codesOf = codesByGuest(plan.risks);
   const ofGuests = (plan.guests ?? []).flatMap((guest) =>
-    aspectsOfGuest(guest, codesOf(guest.vmid), { plan, own, ownContext, isSchedule, accessMinutes }),
+    aspectsOfGuest(guest, foundFor(guest), { plan, own, ownContext, isSchedule, accessMinutes }),
   );
   return [whole, ...otherActions, ...aspectsOfStages(plan, whole), ...ofGuests, ...atRaisedRisk(whole, planRisk)];
 }
@@ -85,11 +93,11 @@ const withAccess = (sizes: PlannedSizes | undefined, accessMinutes: number): Pla
 /** A guest is asked about under the command's own action, and under the action of each single command with the same effect. */
 function aspectsOfGuest(
   guest: ChangedGuest,
-  riskCodes: readonly string[],
+  found: Pick<PolicyAspect['context'], 'riskCodes' | 'effects'>,
   { plan, own, ownContext, isSchedule, accessMinutes }: WholePlan,
 ): readonly PlanAspect[] {
   const resource = changedGuestResource(guest);
-  const guestContext = { riskCodes, sizes: withAccess(guest.sizes, accessMinutes) };
+  const guestContext = { ...found, sizes: withAccess(guest.sizes, accessMinutes) };
   // A permit for a command on one guest or node need not name the other guests that it touches.
   const hasSingleTarget = plan.target.vmid !== undefined || plan.target.kind === 'node';
   const underOwnAction: PlanAspect = {

@@ -48,6 +48,8 @@ export interface PolicyCircumstances {
   readonly channel: string;
   readonly risk: string;
   readonly riskCodes: readonly string[];
+  /** What the plan does to the resource. Before there is a plan, it is missing. */
+  readonly effects?: readonly string[];
   /** The sizes that the guest is to get. */
   readonly sizes?: PlannedSizes;
   /** The day from 1 (Monday) to 7, and the minutes since midnight, in the cluster's time zone. */
@@ -85,7 +87,7 @@ export interface PolicyAspect {
    * as one of that risk's group.
    */
   readonly context: Pick<PolicyCircumstances, 'risk'> &
-    Partial<Pick<PolicyCircumstances, 'riskCodes' | 'sizes' | 'confirmed'>>;
+    Partial<Pick<PolicyCircumstances, 'riskCodes' | 'effects' | 'sizes' | 'confirmed'>>;
   /** The permit of another aspect covers it, so only forbids count. */
   readonly permitted?: boolean;
 }

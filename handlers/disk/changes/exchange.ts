@@ -1,7 +1,8 @@
 import type { ClusterReader, GuestDetail, Volume } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
+import type { CurrentDiskSize } from '../../../src/core/pve/disk-size.ts';
 import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
-import { type CurrentDiskSize, describeDiskSize } from '../../guest/resize/disk.ts';
+import { describeDiskSize } from '../../guest/resize/disk.ts';
 import { assertOwnDisk, describeDiskChoices, disksInUse, findDisk } from './guest.ts';
 
 /** An unused disk takes the place of one that is in use. */

@@ -1,10 +1,10 @@
-import type { ClusterReader, Guest, GuestDetail, Storage, Volume } from '../../../src/core/cluster.ts';
+import type { GuestDetail, Storage, Volume } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plan.ts';
+import { type CurrentDiskSize, readDiskSize } from '../../../src/core/pve/disk-size.ts';
 import { describeNodePathKind, isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
-import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import type { DiskSize } from '../../options/index.ts';
 import { judgeDiskReplication } from '../replicated-disks.ts';
 import type { ResizeIntent } from './intent.ts';
@@ -18,9 +18,6 @@ export interface DiskResize {
   /** The new size in bytes. */
   readonly to: number;
 }
-
-/** The size is in bytes, where the disk has a limit that is known. */
-export type CurrentDiskSize = number | 'unlimited' | 'unknown';
 
 export const describeDiskSize = (size: CurrentDiskSize): string =>
   typeof size === 'number' ? formatBytes(size) : size;
@@ -98,18 +95,6 @@ export async function resolveDiskResize(
     });
   // When the plan is made again before the run, `+10G` means what people approved, not ten more than there are by then.
   return { disk, storage, from, to: previous?.intent.bytes ?? from + bytes };
-}
-
-/** The size comes from the storage, where our token may see that, since the one in the configuration is only a note. */
-export async function readDiskSize({ node }: Guest, disk: Volume, reader: ClusterReader): Promise<CurrentDiskSize> {
-  const { storage } = disk;
-  if (storage === undefined) return 'unknown';
-  const contents = await attempt(() => reader.contents(node, storage));
-  const listed = answerOf(contents)?.find(({ volid }) => volid === disk.volid)?.size;
-  if (listed) return listed;
-  // Only a subvolume can be without a limit.
-  if (listed === 0 && /[:/](subvol|basevol)-/.test(disk.volid)) return 'unlimited';
-  return disk.unlimited ? 'unlimited' : (disk.bytes ?? 'unknown');
 }
 
 /** The growth must also fit where the disk is replicated to, since a full storage there ends the replication. */

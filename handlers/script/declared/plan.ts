@@ -27,6 +27,12 @@ interface Place {
   readonly parts: PlanInsideGuest['parts'];
 }
 
+const DECLARED_RISKS = {
+  routine: [],
+  disruptive: [{ code: 'script-disruptive', says: 'This script may interrupt what runs there.' }],
+  destructive: [{ code: 'script-destructive', says: 'This script may delete data, and interrupt what runs there.' }],
+} as const;
+
 export async function planScript(
   script: SiteScript,
   typed: TypedValues,
@@ -61,6 +67,7 @@ export async function planScript(
     title: `Run script ${name} ${place.words}`,
     intent: { name, summary, sha256, place: place.words, values, timeout, output },
     observations: [],
+    risks: [...place.parts.risks, ...DECLARED_RISKS[script.risk]],
     steps: [step],
     reserves: [],
   };

@@ -5,6 +5,7 @@ import { configuredRolesOfPerson } from '../../access/explain-policy.ts';
 import { planAspects } from '../../access/plan-aspects.ts';
 import { initialCircumstances, policyQuestion } from '../../access/policy-questions.ts';
 import type { Config } from '../../config/schema.ts';
+import { EFFECT_NAMES } from '../../core/changes/change-effects.ts';
 import type { Command } from '../../core/command.ts';
 import { fail } from '../../core/failure.ts';
 import { configuredServices, type Platform } from '../../core/platforms.ts';
@@ -52,6 +53,7 @@ const caseSchema = z.strictObject({
     .default('2026-01-06 12:00')
     .describe('Local time in the cluster, 2026-01-06 12:00 (a Tuesday) by default.'),
   risks: z.array(z.string()).default([]).describe('Dangers found in the plan.'),
+  effects: z.array(z.enum(EFFECT_NAMES)).default([]).describe('What the plan does.'),
   approvedBy: z.array(z.string()).default([]).describe('People or roles who approved.'),
   given: z
     .array(z.enum(['confirmed', 'typed', 'proven', 'secondFactor', 'reason', 'readonly']))
@@ -140,6 +142,7 @@ function judgeCase(testCase: Case, file: string, parts: PolicyTestContext): Poli
   const asked = policyQuestion(scene, action, risk, resourceOf(testCase, cluster, commands), {
     ...initialCircumstances(scene, risk),
     riskCodes: testCase.risks,
+    effects: testCase.effects,
     sizes: testCase.sizes,
     approvals,
     approvers: voters.length,

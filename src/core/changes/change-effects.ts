@@ -2,14 +2,14 @@
 export const EFFECT_NAMES = [
   // A guest, one of its services or a node is away, for a while or for ever.
   'interrupts',
-  // A disk, a snapshot, a backup or a replica is gone afterwards.
+  // A disk, a snapshot, a backup, a replica or the last changes of a guest are gone afterwards.
   'deletes',
   // If its node fails, the guest no longer comes up on another one with current data.
   'ends-failover',
   // A guest or one of its disks is left out of backups.
   'ends-backups',
   'gives-access',
-  // A guest gets cores, memory or disk space.
+  // The cores, the memory or the disk space of a guest are set.
   'adds-size',
   // It saves data, or keeps data from being overwritten.
   'keeps-data',
@@ -34,4 +34,8 @@ export interface ChangeEffects {
 /** Lists the effects that the change may have, and that these dangers confirm. */
 export function confirmedEffects({ may }: ChangeEffects, riskCodes: readonly string[]): readonly EffectName[] {
   return EFFECT_NAMES.filter((effect) => may?.[effect]?.some((code) => riskCodes.includes(code)));
+}
+
+export function effectsOfChange(change: ChangeEffects, riskCodes: readonly string[]): readonly EffectName[] {
+  return [...change.does, ...confirmedEffects(change, riskCodes)];
 }

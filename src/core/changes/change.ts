@@ -32,6 +32,8 @@ type GuestFacts = ChangeSubject &
 /** An operation needs a kind of its own only if a check reads its details. Otherwise its effects say all. */
 interface GeneralChange {
   readonly kind: 'other';
+  /** What the guest has afterwards. A change that adds size without saying so is above every cap. */
+  readonly sizes?: PlannedSizes;
 }
 
 interface ChangeSubject {
@@ -220,6 +222,7 @@ export interface ChangedGuest {
 export interface PlannedSizes {
   readonly cores?: number;
   readonly memoryMiB?: number;
+  /** All disks of the guest together. */
   readonly diskGiB?: number;
   /** How long SSH access lasts. Only the questions to policies have it, and no plan stores it. */
   readonly accessMinutes?: number;

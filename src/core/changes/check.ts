@@ -4,16 +4,21 @@ import type { Failure } from '../failure.ts';
 import type { Guest, GuestDetail } from '../guests.ts';
 import type { Plan, PlanGuard, PlanRisk } from '../plan.ts';
 import type { ChangeKind, ChangeOf, GuestAction, PlanChange } from './change.ts';
+import type { DefaultCheck, EffectName } from './change-effects.ts';
 
 /**
- * A check looks for one danger in every plan that has a change of its kinds. `handlers/checks/index.ts` lists all
- * checks.
+ * A check looks for one danger in every plan that has a change with one of its `effects` or of its `kinds`. One that
+ * names neither looks at every change. `handlers/checks/index.ts` lists all checks.
  */
 export interface PlanCheck<K extends ChangeKind = ChangeKind> {
   /** The name of its file. */
   readonly name: string;
-  readonly kinds: readonly K[];
-  /** This narrows `kinds`, where only some changes of a kind can meet the danger. */
+  readonly effects?: readonly EffectName[];
+  /** This is for a check that reads the details of a change, such as the target of a move. */
+  readonly kinds?: readonly K[];
+  /** A change that opts out of this default check is left out. */
+  readonly unlessSkipped?: DefaultCheck;
+  /** This narrows the choice, where only some of these changes can meet the danger. */
   concerns?(change: ChangeOf<K>): boolean;
   /** It is called with at least one change, and throws Failed to refuse the plan. */
   inspect(changes: readonly ChangeOf<K>[], context: CheckContext): Promise<CheckFindings>;

@@ -7,6 +7,7 @@ import { titleInSentence } from '../plan-title.ts';
 import { guestLabel } from '../pve/guest-label.ts';
 import { backupOverlapFacts } from './backup-overlap.ts';
 import { type ChangedGuest, isGuestChange, type PlanChange } from './change.ts';
+import { effectsOfChange } from './change-effects.ts';
 import {
   describeChangedGuest,
   describeNewGuest,
@@ -125,9 +126,21 @@ async function markHiddenGuests(guests: readonly ChangedGuest[], { everything, r
   return guests.map((guest): ChangedGuest => (hidden.has(guest.vmid) ? { ...guest, isHidden: true } : guest));
 }
 
-/** Picks the changes that a check looks at. */
-export const changesForCheck = (check: PlanCheck, changes: readonly PlanChange[]): readonly PlanChange[] =>
-  changes.filter((change) => check.kinds.includes(change.kind) && (check.concerns?.(change) ?? true));
+/** Picks the changes that a check looks at. `risks` are the dangers that the command itself has named. */
+export function changesForCheck(
+  check: PlanCheck,
+  changes: readonly PlanChange[],
+  risks: readonly PlanRisk[] = [],
+): readonly PlanChange[] {
+  const { effects, kinds, unlessSkipped } = check;
+  const riskCodes = [...new Set(risks.map(({ code }) => code))];
+  return changes.filter((change) => {
+    if (unlessSkipped && change.skips?.[unlessSkipped]) return false;
+    const hasEffect = effects?.some((effect) => effectsOfChange(change, riskCodes).includes(effect));
+    const isChosen = hasEffect || kinds?.includes(change.kind) || (!effects && !kinds);
+    return isChosen && (check.concerns?.(change) ?? true);
+  });
+}
 
 /** The checks run in parallel. If several refuse, the first in the list counts, and not the quickest. */
 export async function runChecks(
@@ -136,7 +149,7 @@ export async function runChecks(
   inspected = context.changes,
 ): Promise<readonly CheckFindings[]> {
   const running = checks.map(async (check) => {
-    const changes = changesForCheck(check, inspected);
+    const changes = changesForCheck(check, inspected, context.plan.risks);
     if (changes.length === 0) return {};
     return check.inspect(changes, context);
   });

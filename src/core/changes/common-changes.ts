@@ -1,4 +1,5 @@
 import { SCHEDULED_SNAPSHOT_NAME } from '../defaults.ts';
+import type { GuestType } from '../guests.ts';
 import type { CausedChange, ChangeOf, EquivalentAction, FactsOf, PlanChange } from './change.ts';
 import type { ChangeEffects, EffectName } from './change-effects.ts';
 import { disruptive, routine } from './guest-actions.ts';
@@ -7,16 +8,33 @@ import { disruptive, routine } from './guest-actions.ts';
 
 export const WRITES_NO_CONFIG = 'it writes nothing below /etc/pve';
 
-/** A backup job may be bound to a node, and each job prunes by its own rules. */
-export const ON_ANOTHER_NODE: ChangeEffects['may'] = { 'ends-backups': ['backups-end'] };
-export const WHEN_JOB_PRUNES: ChangeEffects['may'] = {};
-export const WITH_ANOTHER_DISK: ChangeEffects['may'] = {
-  'ends-failover': ['disk-not-replicated', 'ha-without-disk', 'old-disk-stops-replication'],
+type PossibleEffects = ChangeEffects['may'];
+
+const LOST_BACKUPS = ['deletes-backups', 'may-delete-backups'];
+const LOST_CHANGES = ['overwrites-target', 'deletes-lost-changes'];
+
+export const WHEN_JOB_PRUNES: PossibleEffects = { deletes: LOST_BACKUPS };
+export const WHEN_RESTORED: PossibleEffects = { ...WHEN_JOB_PRUNES, 'gives-access': ['access-returns'] };
+/** A backup job may be bound to a node, each job prunes by its own rules, and the node may have other data of the guest. */
+export const ON_ANOTHER_NODE: PossibleEffects = {
+  deletes: [...LOST_BACKUPS, ...LOST_CHANGES],
+  'ends-backups': ['backups-end'],
+  'gives-access': ['access-returns'],
 };
-export const WHEN_RESTORED: ChangeEffects['may'] = {};
+export const UNDER_OTHER_HA_RULES: PossibleEffects = { ...ON_ANOTHER_NODE, 'ends-failover': ['ha-no-disks'] };
+export const WITH_ANOTHER_DISK: PossibleEffects = {
+  'ends-failover': ['disk-not-replicated', 'ha-without-disk', 'old-disk-stops-replication'],
+  'ends-backups': ['not-backed-up'],
+};
+export const WITH_OLDER_FILE: PossibleEffects = { 'gives-access': ['gives-access'] };
+/** The bot cannot know what a script does, so it goes by the risk that the site has given it. */
+export const AS_SCRIPT_IS_DECLARED: PossibleEffects = {
+  interrupts: ['script-disruptive', 'script-destructive'],
+  deletes: ['script-destructive'],
+};
 
 export function createChange(facts: FactsOf<'create'>): PlanChange {
-  return { ...facts, kind: 'create', does: ['adds-size'], countsAs: [] };
+  return { ...facts, kind: 'create', does: ['adds-size'], may: WHEN_RESTORED, countsAs: [] };
 }
 
 export function startChange(facts: FactsOf<'start'>): PlanChange {
@@ -35,12 +53,21 @@ export function moveChange(facts: FactsOf<'move'>): ChangeOf<'move'> {
   return { ...facts, kind: 'move', does, may: ON_ANOTHER_NODE, countsAs: [disruptive('{guest}.migrate')] };
 }
 
+/** A VM goes on running while it moves. */
+export const isLiveMove = ({ kind }: PlanChange, type: GuestType | undefined): boolean =>
+  kind === 'move' && type === 'qemu';
+
 export function configureChange(facts: FactsOf<'configure'>): PlanChange {
   const sets = (...keys: string[]) => keys.some((key) => key in facts.values);
   const resizes = sets('cores', 'sockets', 'memory', 'swap');
   const countsAs = resizes ? [routine('{guest}.resize')] : [];
   if (sets('hostname', 'name')) countsAs.push(routine('{guest}.rename'));
-  return { ...facts, kind: 'configure', does: resizes ? ['adds-size'] : [], countsAs };
+  return {
+    ...facts,
+    kind: 'configure',
+    does: resizes ? ['adds-size'] : [],
+    countsAs,
+  };
 }
 
 export function resizeDiskChange(facts: FactsOf<'resize-disk'>): PlanChange {
@@ -75,6 +102,7 @@ export function replicationChange(facts: Omit<FactsOf<'replication'>, 'vmid'>): 
     kind: 'replication',
     vmid: Number.parseInt(job, 10),
     does: [],
+    may: { deletes: LOST_CHANGES },
     countsAs: [routine(`replication.${how}`)],
     skips: { lock: 'a job is no part of the configuration of its guest' },
   };
@@ -85,7 +113,7 @@ export function replicationChange(facts: Omit<FactsOf<'replication'>, 'vmid'>): 
   return { ...change, does: how === 'disable' ? ['ends-failover', 'keeps-data'] : [], skips };
 }
 
-/** HA starts or stops a guest to bring it into the requested state, and recovers none that is ignored or disabled. */
+/** HA starts or stops a guest to bring it into the requested state, and recovers none that it ignores. */
 export function haChange(facts: FactsOf<'ha'>): PlanChange {
   const { how, state } = facts;
   const does: EffectName[] = [];
@@ -95,9 +123,9 @@ export function haChange(facts: FactsOf<'ha'>): PlanChange {
     does.push('interrupts');
     countsAs.push({ ...disruptive('{guest}.shutdown'), unlessAlready: 'stopped' });
   }
-  if (how === 'remove' || (how === 'set' && (state === 'ignored' || state === 'disabled'))) does.push('ends-failover');
+  if (how === 'remove' || (how === 'set' && state === 'ignored')) does.push('ends-failover');
   const skips = how === 'add' ? {} : { lock: 'HA must be able to let go of a guest that is stuck' };
-  return { ...facts, kind: 'ha', does, may: ON_ANOTHER_NODE, countsAs, skips };
+  return { ...facts, kind: 'ha', does, may: UNDER_OTHER_HA_RULES, countsAs, skips };
 }
 
 export function accessChange(facts: FactsOf<'access'>): PlanChange {

@@ -1,6 +1,6 @@
 import { parseRankedNodes } from '../ha.ts';
 import type { PlanChange } from './change.ts';
-import { ON_ANOTHER_NODE } from './common-changes.ts';
+import { UNDER_OTHER_HA_RULES } from './common-changes.ts';
 
 /** `nodes` is written as Proxmox writes it, and is undefined if the rule is removed. `sids` look like `ct:103`. */
 export function haRuleChange(
@@ -16,6 +16,6 @@ export function haRuleChange(
     home,
     vmids: sids?.map((sid) => Number(sid.split(':')[1])),
     does: [],
-    may: ON_ANOTHER_NODE,
+    may: UNDER_OTHER_HA_RULES,
   };
 }

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { filePathIn } from '../archive-source.ts';
 import type { PlanChange } from '../changes/change.ts';
+import { WITH_OLDER_FILE } from '../changes/common-changes.ts';
 import { routine } from '../changes/guest-actions.ts';
 import { MINUTE } from '../time-units.ts';
 import {
@@ -214,7 +215,14 @@ export const FILE_VERBS = {
     secondsInVm: VM_SECONDS,
     byHand: showRestoreRecord,
     changes: (call) => [
-      { ...guestOf(call), kind: 'undo-file', run: call.args.run, does: [], countsAs: [routine('file.undo')] },
+      {
+        ...guestOf(call),
+        kind: 'undo-file',
+        run: call.args.run,
+        does: [],
+        may: WITH_OLDER_FILE,
+        countsAs: [routine('file.undo')],
+      },
     ],
   }),
 };
@@ -230,6 +238,7 @@ function restoreChanges(call: VerbCall<{ vmid: number; from: string; overwrite: 
       inPlace: args.overwrite,
       from,
       does: [],
+      may: WITH_OLDER_FILE,
       countsAs: [routine('file.restore')],
     },
   ];

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { howToInspectBackup, unitsIfOnlyTheyFailed } from '../backup-check.ts';
 import type { CallResult } from '../call-result.ts';
 import type { PlanChange } from '../changes/change.ts';
-import { WRITES_NO_CONFIG } from '../changes/common-changes.ts';
+import { AS_SCRIPT_IS_DECLARED, WRITES_NO_CONFIG } from '../changes/common-changes.ts';
 import { FailedWithResult, failure } from '../failure.ts';
 import type { Json } from '../json.ts';
 import type { SiteScriptResult, UnitLog } from '../node-allowances.ts';
@@ -129,9 +129,9 @@ export const SCRIPT_VERBS = {
 };
 
 function scriptChanges({ cluster, node, args: { vmid } }: VerbCall<{ vmid?: number }>): readonly PlanChange[] {
-  const skips = { quorum: WRITES_NO_CONFIG };
-  if (vmid === undefined) return [{ kind: 'node-script', node, does: [], skips }];
-  return [{ cluster, vmid, kind: 'run-script', does: [], countsAs: [], skips }];
+  const effects = { does: [], may: AS_SCRIPT_IS_DECLARED, skips: { quorum: WRITES_NO_CONFIG } };
+  if (vmid === undefined) return [{ kind: 'node-script', node, ...effects }];
+  return [{ cluster, vmid, kind: 'run-script', countsAs: [], ...effects }];
 }
 
 const PIECE_OF_LINE = new RegExp(`.{1,${MAX_LINE_LENGTH}}`, 'gsu');

@@ -1,0 +1,21 @@
+import type { ClusterReader } from '../cluster.ts';
+import { Failed } from '../failure.ts';
+import type { Guest, Volume } from '../guests.ts';
+
+/** A number is in bytes. */
+export type CurrentDiskSize = number | 'unlimited' | 'unknown';
+
+/** The size comes from the storage, where our token may see that, since the one in the configuration is only a note. */
+export async function readDiskSize({ node }: Guest, disk: Volume, reader: ClusterReader): Promise<CurrentDiskSize> {
+  const { storage } = disk;
+  if (storage === undefined) return 'unknown';
+  const contents = await reader.contents(node, storage).catch((error: unknown) => {
+    if (error instanceof Failed) return undefined;
+    throw error;
+  });
+  const listed = contents?.find(({ volid }) => volid === disk.volid)?.size;
+  if (listed) return listed;
+  // Only a subvolume can be without a limit.
+  if (listed === 0 && /[:/](subvol|basevol)-/.test(disk.volid)) return 'unlimited';
+  return disk.unlimited ? 'unlimited' : (disk.bytes ?? 'unknown');
+}
