@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import type { BackupFile } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { BackupFilesAnswer } from './schema.ts';
+import type { BackupFilesAnswer } from '../../src/core/pve/answers/for-commands.ts';
 
 type FileRows = z.output<typeof BackupFilesAnswer>;
 

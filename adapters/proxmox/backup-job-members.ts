@@ -1,15 +1,15 @@
 import type { BackupJob, CallResult } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { ApiCall } from '../../src/core/plan.ts';
+import { BackupJobsAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { backupJobMemberParams } from '../../src/core/pve/backup-jobs.ts';
 import { backupJobsFrom } from './backup-jobs.ts';
 import type { ProxmoxClient, ReadOnlyClient } from './client.ts';
-import { apiReads } from './endpoints.ts';
 import { fetchAnswer } from './fetch-answer.ts';
-import { BackupJobsAnswer } from './schema.ts';
 
 /** The job is taken from the list, which every version answers alike, whether there is such a job or not. */
-export async function fetchBackupJob(client: ReadOnlyClient, id: string): Promise<BackupJob | undefined> {
+async function fetchBackupJob(client: ReadOnlyClient, id: string): Promise<BackupJob | undefined> {
   const rows = await fetchAnswer(client, apiReads.backupJobs(), BackupJobsAnswer);
   return backupJobsFrom(rows).find((job) => job.id === id);
 }

@@ -1,10 +1,10 @@
 import type { z } from 'zod';
 import type { BackupJob, RunningBackup } from '../../src/core/cluster.ts';
 import { isVzdumpJob } from '../../src/core/pve/answers/backup-jobs.ts';
+import type { BackupDefaultsAnswer, BackupJobsAnswer, TasksAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { retentionFromProxmox } from '../../src/core/pve/retention.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import type { BackupDefaultsAnswer, BackupJobsAnswer, TasksAnswer } from './schema.ts';
 
 /** A job without a schedule has an old `starttime` and runs daily. */
 export function backupJobsFrom(rows: z.output<typeof BackupJobsAnswer>): readonly BackupJob[] {

@@ -3,12 +3,13 @@ import type { Clock } from '../../src/core/clock.ts';
 import type { Node } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { findNodeByName } from '../../src/core/find-node.ts';
+import * as schema from '../../src/core/pve/answers/for-commands.ts';
+import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import type { ReadOnlyClient } from './client.ts';
-import { type ApiRead, apiReads } from './endpoints.ts';
 import { hiddenListFailure } from './errors.ts';
+import { parseProxmoxAnswerInSlices } from './fetch-answer.ts';
 import { nodesFrom } from './guests.ts';
 import { holdsPrivilege, privilegesByPathFrom } from './missing-privileges.ts';
-import * as schema from './schema.ts';
 
 /** A reader of a cluster asks each question at most once. Only one that failed may be asked again. */
 export class CachingReader {
@@ -69,7 +70,7 @@ export class CachingReader {
 
   protected get<S extends z.ZodType>(read: ApiRead, answerSchema: S): Promise<z.output<S>> {
     return this.askOnce(`${read.path}?${JSON.stringify(read.query)}`, async () =>
-      schema.parseProxmoxAnswerInSlices(answerSchema, (await this.client.get(read)).data, this.client.attempt(read)),
+      parseProxmoxAnswerInSlices(answerSchema, (await this.client.get(read)).data, this.client.attempt(read)),
     );
   }
 

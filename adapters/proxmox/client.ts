@@ -1,8 +1,9 @@
 import { Agent, type Dispatcher } from 'undici';
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { ApiCall } from '../../src/core/plan.ts';
+import { PermissionsAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import { assertCleanApiPath, assertTokenForm, failOnBadAddress, isCleanApiPath, parseBaseUrl } from './addresses.ts';
-import { type ApiRead, apiReads } from './endpoints.ts';
 import {
   type ApiAttempt,
   closedConnectionFailure,
@@ -21,7 +22,6 @@ import {
 } from './http.ts';
 import { type PrivilegesByPath, parsePermissionError, privilegesByPathFrom, tokenIdOf } from './missing-privileges.ts';
 import { isEntryNodeBroken, isPmxcfsDown, sentStateOf, wasConnectionCut } from './retry.ts';
-import { PermissionsAnswer } from './schema.ts';
 import { createTlsConnector, NotConnected, PinMismatch, type TlsTrust } from './tls.ts';
 
 /** All timeouts are in milliseconds. */

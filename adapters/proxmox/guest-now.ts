@@ -1,25 +1,23 @@
 import type { CurrentGuest, GuestLocation } from '../../src/core/guest-lookup.ts';
 import type { GuestSettings } from '../../src/core/guest-settings.ts';
-import { guestIdentityOf, parseGuestSetup } from '../../src/core/pve/guest-config.ts';
-import { taskSucceeded } from '../../src/core/pve/upid.ts';
-import { mapWithLimit } from '../../src/core/slices.ts';
-import type { ReadOnlyClient } from './client.ts';
-import { apiReads } from './endpoints.ts';
-import { fetchAnswer } from './fetch-answer.ts';
-import { guestStatusFrom, isGuestResource } from './guests.ts';
 import {
   fetchGuestSettings,
   fetchGuestStatus,
   readWhereGuestIs,
   type StepTimes,
   stepStartOnNodeMs,
-} from './probes/lookups.ts';
-import { ResourcesAnswer } from './schema.ts';
-import { fetchTaskState, listGuestTasks } from './tasks.ts';
+} from '../../src/core/operations/lookups.ts';
+import type { ProbedCluster } from '../../src/core/operations/operation.ts';
+import { ResourcesAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
+import { guestIdentityOf, parseGuestSetup } from '../../src/core/pve/guest-config.ts';
+import { guestStatusFrom, isGuestResource } from '../../src/core/pve/guest-status.ts';
+import { taskSucceeded } from '../../src/core/pve/upid.ts';
+import { mapWithLimit } from '../../src/core/slices.ts';
 
 /** The guest's own node is asked, since the cluster's list of guests is up to ten seconds old. */
-export async function readGuestNow(client: ReadOnlyClient, expected: GuestLocation): Promise<CurrentGuest | undefined> {
-  const found = await readWhereGuestIs(client, expected, async (asker, spot) => {
+export async function readGuestNow(cluster: ProbedCluster, expected: GuestLocation): Promise<CurrentGuest | undefined> {
+  const found = await readWhereGuestIs(cluster, expected, async (asker, spot) => {
     const [status, settings] = await Promise.all([fetchGuestStatus(asker, spot), fetchGuestSettings(asker, spot)]);
     return status && settings && { status, settings };
   });
@@ -50,28 +48,27 @@ function currentValues(settings: GuestSettings): Record<string, string> {
 
 /** Every destroy leaves a task on its node, also that of somebody at a shell. */
 export async function wasGuestDestroyed(
-  client: ReadOnlyClient,
+  cluster: ProbedCluster,
   { node, vmid }: GuestLocation,
   since: StepTimes,
 ): Promise<boolean> {
-  const upids = await listGuestTasks(
-    client,
+  const upids = await cluster.guestTasks(
     node,
     vmid,
     ['vzdestroy', 'qmdestroy'],
-    await stepStartOnNodeMs(client, node, since),
+    await stepStartOnNodeMs(cluster, node, since),
   );
-  const states = await Promise.all(upids.map((upid) => fetchTaskState(client, upid, node)));
+  const states = await Promise.all(upids.map((upid) => cluster.taskState(upid, node)));
   return states.some(({ exit }) => taskSucceeded(exit));
 }
 
 /** Guests of a node that reports nothing are left out, since no wait would bring their rows up to date. */
-export async function findOutdatedInList(client: ReadOnlyClient, vmids: readonly number[]): Promise<readonly number[]> {
-  const rows = await fetchAnswer(client, apiReads.resources(), ResourcesAnswer);
+export async function findOutdatedInList(cluster: ProbedCluster, vmids: readonly number[]): Promise<readonly number[]> {
+  const rows = await cluster.read(apiReads.resources(), ResourcesAnswer);
   const reporting = new Set(rows.flatMap((row) => (row.type === 'node' && row.status === 'online' ? row.node : [])));
   const listed = rows.filter(isGuestResource).filter(({ node, vmid }) => vmids.includes(vmid) && reporting.has(node));
   const outdated = await mapWithLimit(listed, async (row) => {
-    const now = await fetchGuestStatus(client, row);
+    const now = await fetchGuestStatus(cluster, row);
     if (!now) return [];
     const isSameState = guestStatusFrom(row.status, undefined) === guestStatusFrom(now.status, now.qmpstatus);
     return isSameState && row.name === now.name ? [] : [row.vmid];

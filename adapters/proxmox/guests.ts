@@ -1,9 +1,14 @@
 import type { z } from 'zod';
 import type { Guest, GuestDetail, MigrationObstacles, Node } from '../../src/core/cluster.ts';
+import type {
+  GuestStatusAnswer,
+  MovePreconditionAnswer,
+  ResourceRow,
+} from '../../src/core/pve/answers/for-commands.ts';
 import type { GuestResource } from '../../src/core/pve/answers/resources.ts';
 import { type GuestConfig, parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
+import { guestStatusFrom, isGuestResource } from '../../src/core/pve/guest-status.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import type { GuestStatusAnswer, MovePreconditionAnswer, ResourceRow } from './schema.ts';
 
 export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
   return rows
@@ -43,8 +48,6 @@ export function guestsFrom(rows: readonly ResourceRow[], names: Map<number, stri
   return guests.sort((a, b) => a.vmid - b.vmid);
 }
 
-export const isGuestResource = (row: ResourceRow): row is GuestResource => row.type === 'lxc' || row.type === 'qemu';
-
 export const guestTemplatesFrom = (rows: readonly ResourceRow[]): readonly Guest[] =>
   rows
     .filter(isGuestResource)
@@ -77,17 +80,6 @@ function guestFrom(
     diskTotal: row.maxdisk,
     uptime: row.uptime,
   };
-}
-
-/**
- * `qmp` is what QEMU says of a VM; the list of resources has that in `status`. With any other word, from `io-error` to
- * `prelaunch`, the VM's process is there and its processor stands still (PVE 9.2, source).
- */
-export function guestStatusFrom(status: string | undefined, qmp: string | undefined): Guest['status'] {
-  const reported = status === 'running' ? (qmp ?? status) : status;
-  if (reported === 'running' || reported === 'stopped') return reported;
-  if (reported === undefined || reported === 'unknown') return 'unknown';
-  return 'paused';
 }
 
 export const hasPendingChanges = (now: GuestConfig, next: GuestConfig): boolean =>

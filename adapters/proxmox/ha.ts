@@ -7,9 +7,14 @@ import {
   type HaSetup,
   parseRankedNodes,
 } from '../../src/core/ha.ts';
+import type {
+  HaGroupsAnswer,
+  HaResourcesAnswer,
+  HaRulesAnswer,
+  HaStatusAnswer,
+} from '../../src/core/pve/answers/for-commands.ts';
 import { stateInHaStatus } from '../../src/core/pve/answers/ha.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import type { HaGroupsAnswer, HaResourcesAnswer, HaRulesAnswer, HaStatusAnswer } from './schema.ts';
 
 /** Rules say where HA lets its guests run in Proxmox VE 9, and groups in 8. Both are read into the same form. */
 

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { LoadSample } from '../../src/core/load-history.ts';
-import type * as schema from './schema.ts';
+import type * as schema from '../../src/core/pve/answers/for-commands.ts';
 
 /** Guests and nodes have different names for the same values. */
 export function historySamplesFrom(rows: z.output<typeof schema.RrdAnswer>): readonly LoadSample[] {

@@ -2,6 +2,7 @@ import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterConnection } from '../../src/core/cluster.ts';
 import { ProxmoxClient, type ProxmoxEvent, type ProxmoxTimeouts } from './client.ts';
 import { findOutdatedInList, readGuestNow, wasGuestDestroyed } from './guest-now.ts';
+import { probedCluster } from './probe.ts';
 import { RawReader } from './raw-reader.ts';
 import { ProxmoxReader } from './reader.ts';
 import { DEFAULT_TASK_POLLING, type TaskPolling } from './tasks.ts';
@@ -33,6 +34,7 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
   const client = new ProxmoxClient(options);
   const guestNames = new Map<number, string>();
   const rawReader = new RawReader(client, options.clock);
+  const probed = probedCluster(client, options.clock);
   return {
     name: options.name,
     reader: () => new ProxmoxReader(client, options.clock, guestNames),
@@ -40,9 +42,9 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
     observeAllNodes: (endpoint) => rawReader.observeAllNodes(endpoint),
     writer: new ProxmoxWriter(client, options.clock, { ...DEFAULT_TASK_POLLING, ...options.patience }),
     guestLookup: {
-      find: (expected) => readGuestNow(client, expected),
-      findOutdatedInList: (vmids) => findOutdatedInList(client, vmids),
-      wasDestroyed: (spot, since) => wasGuestDestroyed(client, spot, { intentAt: since, now: options.clock.now() }),
+      find: (expected) => readGuestNow(probed, expected),
+      findOutdatedInList: (vmids) => findOutdatedInList(probed, vmids),
+      wasDestroyed: (spot, since) => wasGuestDestroyed(probed, spot, { intentAt: since, now: options.clock.now() }),
     },
     close: () => client.close(),
   };

@@ -3,11 +3,11 @@ import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterMember, Membership } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { type ClusterStatusRow, type CorosyncNodeRow, QdeviceStatus } from '../../src/core/pve/answers/cluster.ts';
+import { ClusterNodesAnswer, ClusterStatusAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import type { ReadOnlyClient } from './client.ts';
-import { apiReads } from './endpoints.ts';
 import { fetchAnswer } from './fetch-answer.ts';
-import { ClusterNodesAnswer, ClusterStatusAnswer } from './schema.ts';
 
 type NodeRow = ClusterStatusRow & { readonly name: string };
 

@@ -1,9 +1,9 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { Observation } from '../../src/core/news.ts';
 import { ClusterStatusRow } from '../../src/core/pve/answers/cluster.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import type { AnswerOrError, ProxmoxClient } from './client.ts';
-import { apiReads } from './endpoints.ts';
 import { refusalMessage } from './errors.ts';
 import type { ApiResponse } from './http.ts';
 

@@ -25,7 +25,12 @@ import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import type { GuestSetup } from '../../src/core/guests.ts';
 import type { HistoryPeriod, LoadSample } from '../../src/core/load-history.ts';
 import type { ContainerInterface, DnsSettings, NodeInterface, Subnet } from '../../src/core/networks.ts';
+import { unlessNotFound } from '../../src/core/operations/lookups.ts';
+import * as schema from '../../src/core/pve/answers/for-commands.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
+import { isGuestResource } from '../../src/core/pve/guest-status.ts';
+import { replicationJobFrom, replicationStateFrom } from '../../src/core/pve/replication-jobs.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import type { NodeTasks, TaskFilter, TaskWithLog } from '../../src/core/tasks.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
@@ -33,23 +38,12 @@ import { toMs } from '../../src/core/time-units.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
 import type { ReadOnlyClient } from './client.ts';
-import { apiReads } from './endpoints.ts';
-import {
-  guestDetailFrom,
-  guestsFrom,
-  guestTemplatesFrom,
-  hasPendingChanges,
-  isGuestResource,
-  moveObjectionsFrom,
-} from './guests.ts';
+import { guestDetailFrom, guestsFrom, guestTemplatesFrom, hasPendingChanges, moveObjectionsFrom } from './guests.ts';
 import { haHomesFrom, haManagerFrom, haSetupFrom } from './ha.ts';
 import { historySamplesFrom } from './history.ts';
 import { readMembership } from './membership.ts';
 import { privilegesByPathFrom } from './missing-privileges.ts';
 import { ContainerInterfacesAnswer, nodeInterfaceFrom, SubnetsAnswer } from './networks.ts';
-import { unlessNotFound } from './probes/lookups.ts';
-import { replicationJobFrom, replicationStateFrom } from './replication.ts';
-import * as schema from './schema.ts';
 import { guestSettingsFrom } from './settings.ts';
 import { snapshotsFrom } from './snapshots.ts';
 import { nodeStillAnswers } from './still-answers.ts';

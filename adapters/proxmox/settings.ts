@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { GuestSettings, StoredVolume } from '../../src/core/guest-settings.ts';
-import type { PendingSettingsAnswer, StorageContentAnswer } from './schema.ts';
+import type { PendingSettingsAnswer, StorageContentAnswer } from '../../src/core/pve/answers/for-commands.ts';
 
 /** A VM's memory is written as `4096` or `current=4096`. */
 function normalise(key: string, value: string | undefined): string | undefined {

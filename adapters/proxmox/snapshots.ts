@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import type { Snapshot, Snapshots } from '../../src/core/cluster.ts';
+import type { SnapshotsAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import type { SnapshotsAnswer } from './schema.ts';
 
 type Row = z.output<typeof SnapshotsAnswer>[number];
 

@@ -1,8 +1,8 @@
 import { Failed } from '../../src/core/failure.ts';
+import { ClusterStatusAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
 import type { ReadOnlyClient } from './client.ts';
-import { apiReads } from './endpoints.ts';
 import { fetchAnswer } from './fetch-answer.ts';
-import { ClusterStatusAnswer } from './schema.ts';
 
 /**
  * A node that is only cut off still answers, whatever the others say of it, and its guests run. So every address is

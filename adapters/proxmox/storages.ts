@@ -1,7 +1,12 @@
 import type { z } from 'zod';
 import type { BackupStorage, CtTemplate, OfferedTemplate, Storage } from '../../src/core/cluster.ts';
+import type {
+  AppliancesAnswer,
+  StorageConfigAnswer,
+  StorageContentAnswer,
+  StoragesAnswer,
+} from '../../src/core/pve/answers/for-commands.ts';
 import { StorageLocation } from '../../src/core/pve/answers/storage.ts';
-import type { AppliancesAnswer, StorageConfigAnswer, StorageContentAnswer, StoragesAnswer } from './schema.ts';
 
 function splitContent(content = ''): string[] {
   return content

@@ -1,12 +1,12 @@
 import { Failed, fail } from '../../src/core/failure.ts';
 import { num } from '../../src/core/pve/answers/fields.ts';
+import { TaskLogAnswer, TasksAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { type NodeTasks, type TaskFilter, type TaskWithLog, UNREAD_LINES, vmidsOfTask } from '../../src/core/tasks.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
 import type { ReadOnlyClient } from './client.ts';
-import { apiReads } from './endpoints.ts';
-import { fetchAnswer } from './fetch-answer.ts';
-import { parseProxmoxAnswer, TaskLogAnswer, TasksAnswer } from './schema.ts';
+import { fetchAnswer, parseProxmoxAnswer } from './fetch-answer.ts';
 import { fetchTaskState } from './tasks.ts';
 
 /** These functions read the tasks of anybody, for people who look something up. */

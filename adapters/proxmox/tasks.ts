@@ -2,6 +2,8 @@ import type { Clock } from '../../src/core/clock.ts';
 import type { TaskResult } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { num } from '../../src/core/pve/answers/fields.ts';
+import { TaskLogAnswer, TaskStatus, TasksAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { maskRawLxcLineInLog } from '../../src/core/pve/raw-lxc-lines.ts';
 import { TaskFindings } from '../../src/core/pve/task-findings.ts';
 import { readUpid, taskSucceeded, taskWasKilled, type Upid } from '../../src/core/pve/upid.ts';
@@ -10,10 +12,8 @@ import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import type { ReadOnlyClient } from './client.ts';
-import { apiReads } from './endpoints.ts';
-import { fetchAnswer } from './fetch-answer.ts';
+import { fetchAnswer, parseProxmoxAnswer } from './fetch-answer.ts';
 import { MigrationLog } from './migration-log.ts';
-import { parseProxmoxAnswer, TaskLogAnswer, TaskStatus, TasksAnswer } from './schema.ts';
 
 /** These times, in milliseconds, set how a task is followed. */
 export interface TaskPolling {
@@ -203,15 +203,6 @@ class LogReader {
     return rows.map((row) => truncate(maskRawLxcLineInLog(row.t ?? ''), 1_000));
   }
 }
-
-/** A task is ours when it has our token and the right guest, and began no earlier than `sinceMs` by its node's clock. */
-export const listOurTasks = (
-  client: ReadOnlyClient,
-  node: string,
-  vmid: number,
-  types: readonly string[],
-  sinceMs: number,
-): Promise<readonly string[]> => listGuestTasks(client, node, vmid, types, sinceMs, client.tokenId);
 
 /** This lists UPIDs, the newest first, of anybody whose tasks we may see, or of `who` alone. */
 export async function listGuestTasks(

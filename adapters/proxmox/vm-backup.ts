@@ -3,6 +3,8 @@ import { createTarDecoder, type ParsedTarEntry } from 'modern-tar';
 import type { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
+import type { BackupFilesAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import {
   type BackupFileOwner,
@@ -13,8 +15,6 @@ import {
 import { brokenDownloadError, decompressDownload } from './backup-archive.ts';
 import { backupFilesFrom } from './backup-files.ts';
 import type { ReadOnlyClient } from './client.ts';
-import { type ApiRead, apiReads } from './endpoints.ts';
-import type { BackupFilesAnswer } from './schema.ts';
 
 /** This reads a VM's backup through file-restore. docs/internals/proxmox-behaviour.md says how that behaves. */
 

@@ -6,7 +6,7 @@ import { type ApiCall, type Effect, isApiCall, type Probe } from '../../src/core
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { changeBackupJobMembers } from './backup-job-members.ts';
 import type { ProxmoxClient } from './client.ts';
-import { probeCluster } from './probes/index.ts';
+import { probeCluster } from './probe.ts';
 import { followTask, type TaskPolling } from './tasks.ts';
 
 const WITHOUT_TASK = /\/schedule_now$|^\/nodes\/[^/]+\/status$/;

@@ -1,8 +1,8 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { FACTOR_RESET_RECORDS } from '../../src/core/kept-records.ts';
+import { recordStep } from '../../src/core/operations/record.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { recordStep } from '../operations/node-and-record-steps.ts';
 import { personOption } from '../options/index.ts';
 import { fullDateText } from '../options/time-limits.ts';
 

@@ -1,11 +1,11 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { describeSilence, readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
+import { recordStep } from '../../src/core/operations/record.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { formatWholeDuration } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { recordStep } from '../operations/node-and-record-steps.ts';
 import {
   alertKindOption,
   guestOption,

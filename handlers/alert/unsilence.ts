@@ -1,9 +1,9 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { describeSilence, readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
+import { recordStep } from '../../src/core/operations/record.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
-import { recordStep } from '../operations/node-and-record-steps.ts';
 import { silenceIdOption } from '../options/index.ts';
 
 type UnsilenceIntent = { readonly id: string; readonly what: string };

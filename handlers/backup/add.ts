@@ -1,7 +1,7 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
+import { CREATE_BACKUP_JOB } from '../../src/core/operations/backup-jobs.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { inProxmox } from '../operations/by-hand/guests.ts';
 import {
   backupScheduleOption,
   guestsOption,
@@ -29,7 +29,7 @@ export const backupAdd = defineCommand({
   },
   positional: ['job'],
   action: 'backup.add',
-  byHand: inProxmox('create a backup job', 'Datacenter → Backup'),
+  byHand: CREATE_BACKUP_JOB.byHand,
   risk: 'disruptive',
   needsSsh: { unless: 'Sys.Modify' },
   version: 1,

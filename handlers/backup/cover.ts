@@ -1,8 +1,8 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
+import { JOIN_BACKUP_JOB } from '../../src/core/operations/backup-jobs.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { coverByHand } from '../operations/by-hand/cluster.ts';
 import { backupJobOption, guestsOption, optional } from '../options/index.ts';
 import { type CoverIntent, planBackupCover } from './job-changes/add-guests.ts';
 
@@ -16,7 +16,7 @@ export const backupCover = defineCommand({
   },
   positional: ['vmid', 'job'],
   action: 'backup.cover',
-  byHand: coverByHand,
+  byHand: JOIN_BACKUP_JOB.byHand,
   risk: 'routine',
   needsSsh: { unless: 'Sys.Modify' },
   version: 1,

@@ -1,6 +1,7 @@
 import type { Backup } from '../../src/core/cluster.ts';
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { DELETE_BACKUP, deleteBackupStep } from '../../src/core/operations/backups.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
@@ -8,10 +9,7 @@ import { toMs } from '../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { isUsableBackup } from '../guest/backups.ts';
 import { readArchivedGuest } from '../guest/restore/archive.ts';
-import { inProxmox } from '../operations/by-hand/guests.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
-import { deleteBackupStep } from '../operations/restore-steps.ts';
 import { backupVolumeOption, guestOption, nodeOption, optional } from '../options/index.ts';
 
 const options = {
@@ -29,8 +27,8 @@ export const backupDelete = defineCommand({
   options,
   positional: ['vmid'],
   action: 'backup.delete',
-  byHand: inProxmox('delete it', 'under Backups of the storage'),
-  privileges: SEE_BACKUPS_PRIVILEGES,
+  byHand: DELETE_BACKUP.byHand,
+  privileges: DELETE_BACKUP.privileges,
   risk: 'destructive',
   version: 1,
   plan,

@@ -1,16 +1,16 @@
 import type { BackupJob } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { REMOVE_BACKUP_JOB, removeJobStep } from '../../src/core/operations/backup-jobs.ts';
+import { doneByNode } from '../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../src/core/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { describeBackupRetention } from '../../src/core/pve/retention.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { inProxmox } from '../operations/by-hand/guests.ts';
 import { backupJobOption } from '../options/index.ts';
 import { backupJobStorage } from './inventory/storages.ts';
 import {
   assertSeesGuestsOfJob,
-  backupJobPath,
   findBackupJob,
   findNodeForCall,
   type ThroughNodeIntent,
@@ -26,7 +26,7 @@ export const backupRemove = defineCommand({
   options: { job: backupJobOption },
   positional: ['job'],
   action: 'backup.remove',
-  byHand: inProxmox('remove the backup job', 'Datacenter → Backup'),
+  byHand: REMOVE_BACKUP_JOB.byHand,
   risk: 'disruptive',
   needsSsh: { unless: 'Sys.Modify' },
   version: 1,
@@ -57,7 +57,7 @@ async function plan(
   }
   const job = findBackupJob(jobs, wanted, what);
   await assertSeesGuestsOfJob(job, context, what);
-  const step = await removeJobStep(job, requireMarker(job, what), context, what);
+  const step = await removalStep(job, requireMarker(job, what), context, what);
   return {
     refusal: what,
     target: { kind: 'cluster', id: reader.name, name: reader.name },
@@ -86,26 +86,14 @@ function requireMarker({ comment = '' }: BackupJob, what: string): string {
   });
 }
 
-async function removeJobStep(
+async function removalStep(
   job: BackupJob,
   marker: string,
   context: PlanContext<ThroughNodeIntent>,
   what: string,
 ): Promise<PlannedStep> {
-  const path = backupJobPath(job);
-  const byHand = `pvesh delete ${path}`;
-  let call: PlannedStep['call'] = { method: 'DELETE', path, params: {} };
-  if (!(await tokenMayChangeJob(context, job)))
-    call = await findNodeForCall({ verb: 'backup.remove', args: { job: job.id, marker } }, context, what, byHand);
-  const probe = { kind: 'backup-job-gone', job: job.id, marker } as const;
-  return {
-    name: 'remove-job',
-    says: `Removing backup job ${job.id}`,
-    call,
-    probe,
-    repeat: 'refused',
-    settle: { probe, seconds: 30 },
-    stays: `Backup job ${job.id} is removed. Its backups stay.`,
-    byHand: [byHand],
-  };
+  const step = removeJobStep(job, marker);
+  if (await tokenMayChangeJob(context, job)) return step;
+  const args = { job: job.id, marker };
+  return doneByNode(step, await findNodeForCall({ verb: 'backup.remove', args }, context, what, step.byHand[0]));
 }

@@ -1,18 +1,18 @@
 import type { BackupJob } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { jobRetentionStep, SET_JOB_RETENTION } from '../../src/core/operations/backup-jobs.ts';
+import { doneByNode } from '../../src/core/operations/node-verb.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { isNodeCall, type Plan, type PlannedStep } from '../../src/core/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { type BackupRetention, describeBackupRetention, retentionParameter } from '../../src/core/pve/retention.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { inProxmox } from '../operations/by-hand/guests.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { backupJobOption, retentionOption } from '../options/index.ts';
 import { serverPruningLines } from './inventory/server-pruning.ts';
 import {
   assertSeesGuestsOfJob,
-  backupJobPath,
   findBackupJob,
   findNodeForCall,
   type ThroughNodeIntent,
@@ -36,7 +36,7 @@ export const backupRetention = defineCommand({
   options: { job: backupJobOption, keep: retentionOption },
   positional: ['job', 'keep'],
   action: 'backup.retention',
-  byHand: inProxmox('change the retention of the job', 'Datacenter → Backup'),
+  byHand: SET_JOB_RETENTION.byHand,
   privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'destructive',
   needsSsh: { unless: 'Sys.Modify' },
@@ -125,20 +125,9 @@ async function retentionStep(
   what: string,
 ): Promise<PlannedStep> {
   const rule = retentionParameter(keep);
-  const byHand = `pvesh set ${backupJobPath(job)} --prune-backups ${rule}`;
-  let call: PlannedStep['call'] = { method: 'PUT', path: backupJobPath(job), params: { 'prune-backups': rule } };
-  if (!(await tokenMayChangeJob(context, job))) {
-    const args = { job: job.id, keep: rule, was: job.keep && retentionParameter(job.keep) };
-    call = await findNodeForCall({ verb: 'backup.retention', args }, context, what, byHand);
-  }
-  const probe = { kind: 'backup-job-keeps', job: job.id, keep: rule } as const;
-  return {
-    name: 'retention',
-    says: `Changing what backup job ${job.id} keeps`,
-    call,
-    probe,
-    repeat: 'refused',
-    settle: { probe, seconds: 30 },
-    byHand: [byHand],
-  };
+  const step = jobRetentionStep(job, rule);
+  if (await tokenMayChangeJob(context, job)) return step;
+  const wanted = { job: job.id, keep: rule };
+  const args = job.keep ? { ...wanted, was: retentionParameter(job.keep) } : wanted;
+  return doneByNode(step, await findNodeForCall({ verb: 'backup.retention', args }, context, what, step.byHand[0]));
 }

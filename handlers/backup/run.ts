@@ -1,5 +1,6 @@
 import type { Backup, BackupJob, GuestDetail, Storage } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { BACK_UP, backupStep } from '../../src/core/operations/backups.ts';
 import type { Plan, PlanRisk } from '../../src/core/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
@@ -9,10 +10,7 @@ import { toSeconds } from '../../src/core/time-units.ts';
 import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { backupJobsIfPermitted, disksNotBackedUp, newestUsableBackup } from '../guest/backups.ts';
-import { backupStep } from '../operations/backup-step.ts';
-import { backupByHand } from '../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { guestOption, optional, storageOption } from '../options/index.ts';
 import {
   assertBelowBackupLimit,
@@ -46,7 +44,7 @@ export const backupRun = defineCommand({
   },
   positional: ['vmid'],
   action: 'backup.run',
-  byHand: backupByHand,
+  byHand: BACK_UP.byHand,
   aliases: [
     'vzdump {vmid}',
     'vzdump {vmid} --storage {storage}',
@@ -56,7 +54,7 @@ export const backupRun = defineCommand({
     'ct backup {vmid}',
     'vm backup {vmid}',
   ],
-  privileges: SEE_BACKUPS_PRIVILEGES,
+  privileges: BACK_UP.privileges,
   risk: 'routine',
   version: 1,
   plan,

@@ -1,16 +1,15 @@
 import type { BackupJob } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { jobScheduleStep, SET_JOB_SCHEDULE } from '../../src/core/operations/backup-jobs.ts';
+import { doneByNode } from '../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../src/core/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { quoteForShell } from '../cards/shell-word.ts';
-import { inProxmox } from '../operations/by-hand/guests.ts';
 import { backupJobOption, backupScheduleOption } from '../options/index.ts';
 import { forecastJobRuns, rarerRunsRisks } from './job-changes/run-times.ts';
 import {
   assertSeesGuestsOfJob,
-  backupJobPath,
   findBackupJob,
   findNodeForCall,
   type ThroughNodeIntent,
@@ -27,7 +26,7 @@ export const backupSchedule = defineCommand({
   options: { job: backupJobOption, schedule: backupScheduleOption },
   positional: ['job', 'schedule'],
   action: 'backup.schedule',
-  byHand: inProxmox('change the schedule of the job', 'Datacenter → Backup'),
+  byHand: SET_JOB_SCHEDULE.byHand,
   risk: 'disruptive',
   needsSsh: { unless: 'Sys.Modify' },
   version: 1,
@@ -76,31 +75,9 @@ async function scheduleStep(
   context: PlanContext<ThroughNodeIntent>,
   what: string,
 ): Promise<PlannedStep> {
-  const path = backupJobPath(job);
-  const byHand = `pvesh set ${path} --schedule ${quoteForShell(schedule)}`;
-  let call: PlannedStep['call'] = { method: 'PUT', path, params: { schedule } };
-  let undoCall: PlannedStep['call'] = { method: 'PUT', path, params: { schedule: job.schedule } };
-  if (!(await tokenMayChangeJob(context, job))) {
-    const args = { job: job.id, schedule, was: job.schedule };
-    const onNode = await findNodeForCall({ verb: 'backup.schedule', args }, context, what, byHand);
-    call = onNode;
-    undoCall = { ...onNode, args: { job: job.id, schedule: job.schedule, was: schedule } };
-  }
-  const probe = { kind: 'backup-job-runs', job: job.id, schedule } as const;
-  const undo = {
-    says: `Giving backup job ${job.id} its old schedule again`,
-    call: undoCall,
-    probe: { ...probe, schedule: job.schedule },
-    needsMarker: false,
-  };
-  return {
-    name: 'schedule',
-    says: `Changing when backup job ${job.id} runs`,
-    call,
-    probe,
-    repeat: 'refused',
-    settle: { probe, seconds: 30 },
-    undo: [undo],
-    byHand: [byHand],
-  };
+  const step = jobScheduleStep(job, schedule);
+  if (await tokenMayChangeJob(context, job)) return step;
+  const args = { job: job.id, schedule, was: job.schedule };
+  const call = await findNodeForCall({ verb: 'backup.schedule', args }, context, what, step.byHand[0]);
+  return doneByNode(step, call, { ...call, args: { job: job.id, schedule: job.schedule, was: schedule } });
 }

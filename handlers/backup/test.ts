@@ -3,6 +3,10 @@ import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { destroyStep } from '../../src/core/operations/guest/destroy.ts';
+import { POWER_GUEST, startStep, stopStep } from '../../src/core/operations/guest/power.ts';
+import { RESTORE_GUEST } from '../../src/core/operations/guest/restore.ts';
+import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import { type NodeCall, type Plan, type PlannedStep, RUN_MARKER } from '../../src/core/plan.ts';
 import { type GuestRef, guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
@@ -23,10 +27,6 @@ import {
   restoredCopyFacts,
   restoredCopyIntent,
 } from '../guest/restore/plan-copy.ts';
-import { destroyStep } from '../operations/create-destroy-steps.ts';
-import { startStep, stopStep } from '../operations/guest-power-steps.ts';
-import { nodeProgramStep } from '../operations/node-and-record-steps.ts';
-import { RESTORE_COPY_PRIVILEGES } from '../operations/privileges.ts';
 import { backupOption as from, guestOption, optional } from '../options/index.ts';
 import { type PortComparison, planPortComparison } from './restore-test/ports.ts';
 
@@ -48,7 +48,7 @@ export const backupTest = defineCommand({
   options: { vmid: guestOption, from: optional(from) },
   positional: ['vmid', 'from'],
   action: 'backup.test',
-  privileges: RESTORE_COPY_PRIVILEGES,
+  privileges: [...RESTORE_GUEST.privileges, ...POWER_GUEST.privileges],
   risk: 'routine',
   version: 1,
   plan: async ({ vmid, from }, context: PlanContext<TestIntent>) =>

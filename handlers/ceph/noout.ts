@@ -2,16 +2,16 @@ import type { Fact } from '../../src/core/card.ts';
 import { MAX_NOOUT_SECONDS } from '../../src/core/ceph.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { nooutCommand, SET_NOOUT } from '../../src/core/operations/ceph-noout.ts';
+import { recordStep } from '../../src/core/operations/record.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { countOf, formatWholeDuration } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { nooutByHand } from '../operations/by-hand/cluster.ts';
-import { recordStep } from '../operations/node-and-record-steps.ts';
 import { defineOption, durationReader } from '../options/define.ts';
 import { optional, reasonOption } from '../options/index.ts';
 import { fullDateOfStamp } from '../options/time-limits.ts';
-import { cephLock, NO_CEPH, NOOUT, nooutCommand, nooutStep, readNooutRecord } from './flags/noout.ts';
+import { cephLock, NO_CEPH, NOOUT, nooutStep, readNooutRecord } from './flags/noout.ts';
 
 const AT_ITS_END = 'At its end Bascule unsets it. If disks are still down then, it asks first.';
 
@@ -32,7 +32,7 @@ export const cephNoout = defineCommand({
   },
   positional: ['for'],
   action: 'ceph.noout',
-  byHand: nooutByHand('set'),
+  byHand: SET_NOOUT.byHand('set'),
   risk: 'routine',
   needsSsh: { unless: 'Sys.Modify' },
   version: 1,

@@ -1,20 +1,12 @@
 import type { Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { nooutCommand, SET_NOOUT } from '../../src/core/operations/ceph-noout.ts';
+import { recordStep } from '../../src/core/operations/record.ts';
 import { type PlanRisk, parseStamp } from '../../src/core/plan.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { nooutByHand } from '../operations/by-hand/cluster.ts';
-import { recordStep } from '../operations/node-and-record-steps.ts';
 import { fullDateOfStamp } from '../options/time-limits.ts';
-import {
-  cephLock,
-  NO_CEPH,
-  NOOUT,
-  nooutCommand,
-  nooutStep,
-  readNooutRecord,
-  riskOfUnsettingNoout,
-} from './flags/noout.ts';
+import { cephLock, NO_CEPH, NOOUT, nooutStep, readNooutRecord, riskOfUnsettingNoout } from './flags/noout.ts';
 
 const COPYING_RESUMES = 'Ceph again makes new copies of the data on disks that stay down.';
 
@@ -32,7 +24,7 @@ export const cephUnset = defineCommand({
   examples: ['ceph unset'],
   options: {},
   action: 'ceph.unset',
-  byHand: nooutByHand('unset'),
+  byHand: SET_NOOUT.byHand('unset'),
   risk: 'disruptive',
   needsSsh: { unless: 'Sys.Modify' },
   version: 1,

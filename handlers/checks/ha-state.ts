@@ -5,7 +5,7 @@ import { fail } from '../../src/core/failure.ts';
 import { haGaveUp, haIsMoving, haServiceFor } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { secondsToWaitFor } from '../../src/core/pve/remaining-guests.ts';
-import { GUEST_TOOL } from '../guest/type-words.ts';
+import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
 /** HA acts on its guests by itself: it may be moving one, may have given up on it, and keeps a stopped one off. */

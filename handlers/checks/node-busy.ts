@@ -9,8 +9,8 @@ import {
   remainingGuests,
   secondsToWaitFor,
 } from '../../src/core/pve/remaining-guests.ts';
+import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
-import { GUEST_TOOL } from '../guest/type-words.ts';
 
 /** Work that is cut off half way leaves a lock and half a copy. So a node is left alone while any is under way there. */
 export const nodeBusyCheck = defineCheck({

@@ -1,5 +1,5 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { GUEST_NOUN } from '../guest/type-words.ts';
+import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 
 /** Protection exists to keep disks. So only a person who may lift it may delete a disk of a protected guest. */
 export const protectedDiskCheck = defineCheck({

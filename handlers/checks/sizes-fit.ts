@@ -3,9 +3,9 @@ import type { GuestDetail, Node } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
+import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { countOf, formatBytes, formatMiB } from '../../src/core/text/format.ts';
 import { nextVmLayout } from '../guest/resize/vm-layout.ts';
-import { GUEST_NOUN } from '../guest/type-words.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 import { type ResizedGuest, resizedGuests, setsCoresOrMemory } from './changes/resizes.ts';
 

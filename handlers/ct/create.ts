@@ -1,22 +1,16 @@
 import { isFixedAddressRule } from '../../src/core/address-rule.ts';
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { newDiskLine } from '../../src/core/operations/disk/add.ts';
+import { DOWNLOAD_TEMPLATE, downloadTemplateStep } from '../../src/core/operations/downloads.ts';
+import { CREATE_CT, createCtStep } from '../../src/core/operations/guest/create-ct.ts';
+import { POWER_GUEST, startStep } from '../../src/core/operations/guest/power.ts';
+import { PRIVILEGES_IF_REPLICATED } from '../../src/core/operations/privileges.ts';
+import { addReplicationStep } from '../../src/core/operations/replication.ts';
 import { type ApiCall, type Plan, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../src/core/plan.ts';
 import { formatBytes, formatMiB, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { addressReservation } from '../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../guest/hostname-and-vmid.ts';
 import { readUsedVmids } from '../guest/used-vmids.ts';
-import { inProxmox } from '../operations/by-hand/guests.ts';
-import { createCtStep } from '../operations/create-destroy-steps.ts';
-import { newDiskLine } from '../operations/disk-steps.ts';
-import { startStep } from '../operations/guest-power-steps.ts';
-import {
-  DISK_SPACE_PRIVILEGE,
-  guestPrivileges,
-  POWER_PRIVILEGES,
-  PRIVILEGES_IF_REPLICATED,
-} from '../operations/privileges.ts';
-import { addReplicationStep } from '../operations/replication-steps.ts';
-import { downloadTemplateStep } from '../operations/template-step.ts';
 import { containerDisksOption } from '../options/disks.ts';
 import {
   accessExpiresOption,
@@ -112,21 +106,12 @@ export const ctCreate = defineCommand({
   options,
   positional: ['hostname', 'node'],
   action: 'ct.create',
-  byHand: inProxmox('create it', 'with Create CT'),
+  byHand: CREATE_CT.byHand,
   privileges: [
-    guestPrivileges(
-      'VM.Allocate',
-      'VM.Config.CPU',
-      'VM.Config.Disk',
-      'VM.Config.Memory',
-      'VM.Config.Network',
-      'VM.Config.Options',
-    ),
-    ...POWER_PRIVILEGES,
+    ...CREATE_CT.privileges,
+    ...POWER_GUEST.privileges,
     ...PRIVILEGES_IF_REPLICATED,
-    DISK_SPACE_PRIVILEGE,
-    { path: '/storage', privileges: ['Datastore.AllocateTemplate'], without: 'cannot download a missing template' },
-    { path: '/sdn/zones/localnetwork', privileges: ['SDN.Use'] },
+    ...DOWNLOAD_TEMPLATE.privileges,
   ],
   risk: 'disruptive',
   version: 2,

@@ -1,6 +1,7 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import { RUN_MARKER } from '../../src/core/plan.ts';
 import { hasMarker } from '../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
@@ -10,7 +11,6 @@ import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { unlockByHand } from '../operations/by-hand/guests.ts';
-import { nodeProgramStep } from '../operations/node-and-record-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { tokenHasPrivilege } from '../operations/token-rights.ts';
 import { ctOption } from '../options/index.ts';

@@ -5,15 +5,13 @@ import {
   type PlanBody,
   type PlanContext,
 } from '../../src/core/command.ts';
+import { ADD_DISK, addDiskStep } from '../../src/core/operations/disk/add.ts';
+import { CONFIGURE_GUEST, withProtectionLifted } from '../../src/core/operations/guest/config.ts';
 import type { GuestType, Plan } from '../../src/core/plan.ts';
 import { newDiskFormat } from '../../src/core/pve/disk-formats.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
-import { diskByHand } from '../operations/by-hand/disks.ts';
-import { addDiskStep } from '../operations/disk-steps.ts';
-import { DISK_SPACE_PRIVILEGE, guestPrivileges } from '../operations/privileges.ts';
-import { withProtectionLifted } from '../operations/protection-steps.ts';
 import { diskBackupOption, diskReplicateOption, mountPointOption, newDiskSizeOption } from '../options/disks.ts';
 import { guestOption, optional, storageOption } from '../options/index.ts';
 import { findGuestWithDisks, LIFTS_PROTECTION_LINE, NOT_BACKED_UP_RISK, requireDiskStorage } from './changes/guest.ts';
@@ -45,8 +43,8 @@ export const diskAdd = defineCommand({
   options,
   positional: ['vmid', 'size', 'path'],
   action: 'disk.add',
-  byHand: diskByHand('add a disk', 'Add'),
-  privileges: [guestPrivileges('VM.Config.Disk', 'VM.Config.Options'), DISK_SPACE_PRIVILEGE],
+  byHand: ADD_DISK.byHand,
+  privileges: [...ADD_DISK.privileges, ...CONFIGURE_GUEST.privileges],
   risk: 'routine',
   version: 1,
   plan,

@@ -8,6 +8,10 @@ import {
   type PlanContext,
 } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { writeDiskSettings } from '../../src/core/operations/disk/add.ts';
+import { ATTACH_DISK, type AttachedDisk, attachDiskStep } from '../../src/core/operations/disk/attach.ts';
+import { CONFIGURE_GUEST, withProtectionLifted } from '../../src/core/operations/guest/config.ts';
+import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
 import type { GuestType, Plan, PlanRisk } from '../../src/core/plan.ts';
 import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
@@ -15,10 +19,6 @@ import type { RunRecord } from '../../src/core/request.ts';
 import { POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { assertDiskExists } from '../guest/missing-disks.ts';
 import { describeDiskSize } from '../guest/resize/disk.ts';
-import { diskByHand } from '../operations/by-hand/disks.ts';
-import { type AttachedDisk, attachDiskStep, writeDiskSettings } from '../operations/disk-steps.ts';
-import { guestPrivileges, POWER_PRIVILEGES } from '../operations/privileges.ts';
-import { withProtectionLifted } from '../operations/protection-steps.ts';
 import { diskBackupOption, diskReplicateOption, mountPointOption, unusedDiskOption } from '../options/disks.ts';
 import { guestOption, optional, timeoutOption, volumeOption } from '../options/index.ts';
 import { assertFitsPlace, chooseDiskToReplace, readSettingsToTakeOver } from './changes/exchange.ts';
@@ -65,8 +65,8 @@ export const diskAttach = defineCommand({
   options,
   positional: ['vmid', 'volume'],
   action: 'disk.attach',
-  byHand: diskByHand('attach an unused disk', 'Edit'),
-  privileges: [guestPrivileges('VM.Config.Disk', 'VM.Config.Options'), ...POWER_PRIVILEGES],
+  byHand: ATTACH_DISK.byHand,
+  privileges: [...ATTACH_DISK.privileges, ...CONFIGURE_GUEST.privileges, ...POWER_GUEST.privileges],
   risk: 'disruptive',
   version: 1,
   plan,

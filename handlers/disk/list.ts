@@ -3,13 +3,13 @@ import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/
 import { fail } from '../../src/core/failure.ts';
 import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { describeNodePathKind, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { countOf, formatBytes } from '../../src/core/text/format.ts';
 import { jobsWorkingFor } from '../backup/losses/ended-jobs.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { volumesNotBackedUp } from '../guest/backups.ts';
 import { type DiskReplication, judgeDiskReplication } from '../guest/replicated-disks.ts';
-import { GUEST_NOUN } from '../guest/type-words.ts';
 import { guestOption } from '../options/index.ts';
 import { isUnusedDisk } from './changes/guest.ts';
 

@@ -7,6 +7,8 @@ import {
   type PlanContext,
 } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { MOVE_DISK, moveDiskStep } from '../../src/core/operations/disk/move.ts';
+import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
 import type { GuestType, Plan } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { describeNodePathKind } from '../../src/core/pve/volumes.ts';
@@ -15,9 +17,6 @@ import { formatBytes, formatWholeDuration } from '../../src/core/text/format.ts'
 import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { bytesToCopy } from '../guest/disk-contents.ts';
-import { diskByHand } from '../operations/by-hand/disks.ts';
-import { moveDiskStep } from '../operations/disk-steps.ts';
-import { DISK_SPACE_PRIVILEGE, guestPrivileges, POWER_PRIVILEGES } from '../operations/privileges.ts';
 import { guestOption, optional, storageOption, timeoutOption, volumeOption } from '../options/index.ts';
 import { describeDiskChoices, disksInUse, findDisk, findGuestWithDisks, requireDiskStorage } from './changes/guest.ts';
 import { whileShutDown } from './changes/shut-down.ts';
@@ -46,8 +45,8 @@ export const diskMove = defineCommand({
   positional: ['vmid', 'storage'],
   aliases: ['pct move-volume {vmid} {volume} {storage}', 'qm move-disk {vmid} {volume} {storage}'],
   action: 'disk.move',
-  byHand: diskByHand('move a disk', 'Move Storage'),
-  privileges: [guestPrivileges('VM.Config.Disk'), DISK_SPACE_PRIVILEGE, ...POWER_PRIVILEGES],
+  byHand: MOVE_DISK.byHand,
+  privileges: [...MOVE_DISK.privileges, ...POWER_GUEST.privileges],
   risk: 'disruptive',
   version: 1,
   plan,

@@ -1,12 +1,10 @@
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { REMOVE_DISK, removeDiskStep } from '../../src/core/operations/disk/remove.ts';
+import { CONFIGURE_GUEST, withProtectionLifted } from '../../src/core/operations/guest/config.ts';
 import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { describeDiskSize } from '../guest/resize/disk.ts';
-import { diskByHand } from '../operations/by-hand/disks.ts';
-import { removeDiskStep } from '../operations/disk-steps.ts';
-import { DISK_SPACE_PRIVILEGE, guestPrivileges } from '../operations/privileges.ts';
-import { withProtectionLifted } from '../operations/protection-steps.ts';
 import { unusedDiskOption } from '../options/disks.ts';
 import { guestOption, optional } from '../options/index.ts';
 import { assertOwnDisk, chooseUnusedDisk, findGuestWithDisks, LIFTS_PROTECTION_LINE } from './changes/guest.ts';
@@ -23,8 +21,8 @@ export const diskRemove = defineCommand({
   options,
   positional: ['vmid', 'volume'],
   action: 'disk.remove',
-  byHand: diskByHand('delete an unused disk', 'Remove'),
-  privileges: [guestPrivileges('VM.Config.Disk', 'VM.Config.Options'), DISK_SPACE_PRIVILEGE],
+  byHand: REMOVE_DISK.byHand,
+  privileges: [...REMOVE_DISK.privileges, ...CONFIGURE_GUEST.privileges],
   risk: 'destructive',
   version: 1,
   plan,

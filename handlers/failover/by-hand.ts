@@ -1,5 +1,5 @@
 import type { GuestType } from '../../src/core/plan.ts';
-import { GUEST_NOUN, GUEST_TOOL } from '../guest/type-words.ts';
+import { GUEST_NOUN, GUEST_TOOL } from '../../src/core/pve/type-words.ts';
 
 /**
  * People type these lines as root to start the guest of a node that is off. Refusals and the recovery plan share them.

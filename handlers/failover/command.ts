@@ -1,12 +1,13 @@
 import type { Card } from '../../src/core/card.ts';
 import type { GuestType } from '../../src/core/cluster.ts';
 import { type ChangeCommand, type CommandOption, defineCommand } from '../../src/core/command.ts';
+import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
+import { PRIVILEGES_IF_REPLICATED } from '../../src/core/operations/privileges.ts';
 import type { Plan } from '../../src/core/plan.ts';
+import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../src/core/pve/type-words.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../guest/type-words.ts';
 import { recoverByHand } from '../operations/by-hand/guests.ts';
-import { POWER_PRIVILEGES, PRIVILEGES_IF_REPLICATED } from '../operations/privileges.ts';
 import { ctOption, optional, seenOption, targetOption, vmOption } from '../options/index.ts';
 import { planRecovery, type RecoverIntent } from './plan.ts';
 
@@ -33,7 +34,7 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     positional: ['vmid'],
     action: `${noun}.recover`,
     byHand: recoverByHand(type),
-    privileges: [...POWER_PRIVILEGES, ...PRIVILEGES_IF_REPLICATED],
+    privileges: [...POWER_GUEST.privileges, ...PRIVILEGES_IF_REPLICATED],
     risk: 'disruptive',
     needsSsh: true,
     version: 1,

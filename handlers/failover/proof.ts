@@ -4,10 +4,10 @@ import { fail } from '../../src/core/failure.ts';
 import type { PlanGuard } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { findSignOfLife } from '../../src/core/pve/sign-of-life.ts';
+import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { formatClockTime } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
-import { GUEST_NOUN } from '../guest/type-words.ts';
 import { isSeenExample } from '../options/index.ts';
 
 /**

@@ -3,6 +3,8 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FilePath, FileVersion } from '../../src/core/nodes.ts';
+import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node-verb.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import type { NodeCall, Plan, PlanGuard, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
@@ -14,9 +16,7 @@ import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, pathForPlan, splitPath, typedPath } from '../guest/file-paths.ts';
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
 import { findLostFilesByHand } from '../operations/by-hand/guests.ts';
-import { nodeProgramStep, nodeProgramUndo } from '../operations/node-and-record-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { fileVersionOption, guestOption, optional, overwriteOption, pathOption } from '../options/index.ts';
 import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
 import {

@@ -1,11 +1,11 @@
 import type { CommandOffer } from '../../src/core/card.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf, formatDayNear, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { displayPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
 import { guestOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
 import { findWriteObstacle, obstacleLines, withoutRefusedRestores } from './restore/obstacles.ts';

@@ -2,7 +2,7 @@ import type { Guest, HaService } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { haServiceFor } from '../../src/core/ha.ts';
 import type { GuestType, PlanRisk } from '../../src/core/plan.ts';
-import { GUEST_NOUN } from './type-words.ts';
+import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 
 /** Several commands ask whether HA manages a guest, and whether it is tagged as production. */
 

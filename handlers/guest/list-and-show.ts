@@ -16,6 +16,7 @@ import { Failed } from '../../src/core/failure.ts';
 import type { HistoryPeriod } from '../../src/core/load-history.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { GUEST_NOUN, GUEST_WORD } from '../../src/core/pve/type-words.ts';
 import {
   countOf,
   formatAge,
@@ -35,7 +36,6 @@ import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { newestUsableBackup, volumesNotBackedUp } from './backups.ts';
 import { haSid } from './ha-and-tags.ts';
 import { readAgentAddressFacts, readNetworkFacts } from './network-facts.ts';
-import { GUEST_NOUN, GUEST_WORD } from './type-words.ts';
 
 /** This file answers `list` and `show` for containers and VMs, which differ in little. */
 

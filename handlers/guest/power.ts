@@ -9,19 +9,17 @@ import {
 } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haIsMoving, haIsStarting } from '../../src/core/ha.ts';
+import { POWER_GUEST, rebootStep, shutdownStep, startStep, stopStep } from '../../src/core/operations/guest/power.ts';
 import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../src/core/pve/type-words.ts';
 import { formatAge, formatWholeDuration } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
-import { powerByHand } from '../operations/by-hand/guests.ts';
-import { rebootStep, shutdownStep, startStep, stopStep } from '../operations/guest-power-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
-import { POWER_PRIVILEGES } from '../operations/privileges.ts';
 import { ctOption, optional, timeoutOption, vmOption } from '../options/index.ts';
 import { readHaService } from './ha-and-tags.ts';
 import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, FORCED_OFF_IF_LATE, IF_LATE_UNDER_HA } from './shutdown.ts';
-import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from './type-words.ts';
 
 /** Start, shutdown, stop and reboot of containers and VMs are eight commands that differ in one row of a table. */
 
@@ -135,8 +133,8 @@ export function powerCommand(type: GuestType, verb: PowerVerb): ChangeCommand<Pl
     positional: ['vmid'],
     aliases: [`${GUEST_TOOL[type]} ${verb} {vmid}`],
     action: `${noun}.${verb}`,
-    byHand: powerByHand(type, verb),
-    privileges: POWER_PRIVILEGES,
+    byHand: POWER_GUEST.byHand(type, verb),
+    privileges: POWER_GUEST.privileges,
     risk: row.risk,
     version: 1,
     plan(values, context) {

@@ -1,21 +1,21 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { ApiCall, GuestType, Plan, PlanRisk, Probe } from '../../src/core/plan.ts';
-import { apiPath } from '../../src/core/pve/api-path.ts';
+import {
+  CONFIGURE_GUEST,
+  RENAME_CT_PRIVILEGES,
+  renameByHand,
+  renameStep,
+} from '../../src/core/operations/guest/config.ts';
+import type { GuestType, Plan, PlanRisk } from '../../src/core/plan.ts';
 import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
-import { renameByHand } from '../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
-import { guestPrivileges } from '../operations/privileges.ts';
 import { ctOption, hostnameOption, vmOption } from '../options/index.ts';
 /** This file defines `ct rename` and `vm rename`. */
 import { publishedSitesFacts } from '../proxy/sites/published.ts';
 import { assertHostnameFree } from './hostname-and-vmid.ts';
 
 type RenameIntent = { readonly node: string; readonly vmid: number; readonly from: string; readonly hostname: string };
-
-/** Proxmox keeps the name under another key for each type of guest. */
-const NAME_KEY = { lxc: 'hostname', qemu: 'name' } as const;
 
 const INSIDE_CONTAINER = 'Inside it, the name changes at its next start.';
 const INSIDE_VM = 'Inside it, the name stays, unless cloud-init sets it at its next start.';
@@ -34,7 +34,7 @@ export const renameContainer = defineCommand({
   aliases: ['pct set {vmid} --hostname {hostname}'],
   action: 'ct.rename',
   byHand: renameByHand('lxc'),
-  privileges: [guestPrivileges('VM.Config.Network')],
+  privileges: RENAME_CT_PRIVILEGES,
   plan: ({ vmid, hostname }, context: PlanContext<RenameIntent>) => planRename('lxc', vmid, hostname, context),
   preview: (plan) => previewCard(plan, [`${POWER_UNCHANGED_LINE} ${INSIDE_CONTAINER}`, OLD_NAME_ELSEWHERE]),
   result: (plan, run) => resultCard(renamedTitle(plan), run, [INSIDE_CONTAINER]),
@@ -49,7 +49,7 @@ export const renameVm = defineCommand({
   aliases: ['qm set {vmid} --name {hostname}'],
   action: 'vm.rename',
   byHand: renameByHand('qemu'),
-  privileges: [guestPrivileges('VM.Config.Options')],
+  privileges: CONFIGURE_GUEST.privileges,
   plan: ({ vmid, hostname }, context: PlanContext<RenameIntent>) => planRename('qemu', vmid, hostname, context),
   preview: (plan) => previewCard(plan, [`${POWER_UNCHANGED_LINE} ${INSIDE_VM}`, OLD_NAME_ELSEWHERE]),
   result: (plan, run) => resultCard(renamedTitle(plan), run, [INSIDE_VM]),
@@ -80,19 +80,6 @@ async function planRename(
   await requireGuestReachable(guest, context, what);
   await assertHostnameFree(hostname, context, what, vmid);
   const { mac, protection } = await reader.guestDetail(guest);
-  const setHostname = (name: string): ApiCall => ({
-    method: 'PUT',
-    path: apiPath('nodes', node, type, vmid, 'config'),
-    params: { [NAME_KEY[type]]: name },
-  });
-  const hasHostname = (value: string): Probe => ({
-    kind: 'guest-config',
-    node,
-    type,
-    vmid,
-    key: NAME_KEY[type],
-    value,
-  });
   return {
     refusal: what,
     target: guestTarget(guest, { identity: mac, protected: protection }),
@@ -101,24 +88,7 @@ async function planRename(
     guards: [],
     observations: [{ label: 'State', value: guest.status }, ...(await publishedSitesFacts(guest, context, 'rename'))],
     risks: await cloudInitRisks(guest, context),
-    steps: [
-      {
-        name: 'rename',
-        says: `Renaming ${vmid} ${name} to ${hostname}`,
-        call: setHostname(hostname),
-        probe: hasHostname(hostname),
-        // The value is absolute, so a repeat changes nothing.
-        repeat: 'refused',
-        undo: [
-          {
-            says: `Renaming ${vmid} back to ${name}`,
-            call: setHostname(name),
-            probe: hasHostname(name),
-            needsMarker: false,
-          },
-        ],
-      },
-    ],
+    steps: [renameStep(guest, hostname)],
     reserves: [`hostname/${reader.name}/${hostname}`],
     locks: [`guest/${reader.name}/${vmid}`],
   };

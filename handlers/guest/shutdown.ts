@@ -1,7 +1,7 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
+import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
-import { GUEST_NOUN } from './type-words.ts';
 
 /** This holds for every shutdown of one guest, whether it was asked for or a change of its disks needs it. */
 

@@ -9,12 +9,12 @@ import type {
 import type { PlanContext, ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanGuard, PlanRisk } from '../../src/core/plan.ts';
+import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
 import { findClosestMatch } from '../../src/core/text/closest-match.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { countOf, formatAge, formatBytes } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
-import { GUEST_TOOL } from './type-words.ts';
 
 /** This file reads and describes a guest's snapshots, and the storages and replication jobs that they affect. */
 

@@ -1,6 +1,7 @@
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { addToHaByHand, addToHaCall, type HaSettings, haStep, removeFromHaCall } from '../../src/core/operations/ha.ts';
 import type { PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
@@ -12,8 +13,6 @@ import {
   readGuestWithFailoverFacts,
 } from '../failover/ha-forecast.ts';
 import { haSid } from '../guest/ha-and-tags.ts';
-import { addToHaByHand } from '../operations/by-hand/cluster.ts';
-import { addToHaCall, type HaSettings, haStep, removeFromHaCall } from '../operations/ha-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, haRuleOptions } from '../options/index.ts';
 import {

@@ -2,6 +2,13 @@ import type { Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaPlacement, HaService, HaSetup } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import {
+  CHANGE_HA,
+  type HaExecutingNode,
+  type HaSettings,
+  haStep,
+  setHaResourceCall,
+} from '../../src/core/operations/ha.ts';
 import type { Plan, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -12,8 +19,6 @@ import {
   readGuestWithFailoverFacts,
 } from '../failover/ha-forecast.ts';
 import { haSid } from '../guest/ha-and-tags.ts';
-import { setHaByHand } from '../operations/by-hand/cluster.ts';
-import { type HaExecutingNode, type HaSettings, haStep, setHaResourceCall } from '../operations/ha-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, haRuleOptions, haStateOption, optional } from '../options/index.ts';
 import {
@@ -38,7 +43,7 @@ export const haSet = defineCommand({
   options: { vmid: guestOption, ...haRuleOptions, state: optional(haStateOption) },
   positional: ['vmid'],
   action: 'ha.set',
-  byHand: setHaByHand,
+  byHand: CHANGE_HA.byHand,
   aliases: [
     'ha-manager set {vmid} --state {state}',
     'ha-manager set ct:{vmid} --state {state}',

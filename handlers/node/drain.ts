@@ -1,10 +1,11 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { DRAIN_RECORDS } from '../../src/core/kept-records.ts';
+import { MIGRATE_GUEST } from '../../src/core/operations/guest/migrate.ts';
+import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { estimateMovingSeconds } from '../guest/migration/downtime.ts';
 import { maintenanceByHand } from '../operations/by-hand/cluster.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
-import { guestPrivileges } from '../operations/privileges.ts';
 import { nodeOption, optional, silenceForOption, untilTimeOption } from '../options/index.ts';
 import { type DrainIntent, drainPreview, drainResult } from './drain/cards.ts';
 import { chooseDrainTargets } from './drain/choose-targets.ts';
@@ -36,7 +37,7 @@ export const nodeDrain = defineCommand({
   positional: ['node'],
   action: 'node.drain',
   byHand: maintenanceByHand('enable'),
-  privileges: [guestPrivileges('VM.Migrate', 'VM.PowerMgmt')],
+  privileges: [...MIGRATE_GUEST.privileges, ...POWER_GUEST.privileges],
   risk: 'disruptive',
   version: 1,
   plan: (wanted, context) => plan(wanted, context),

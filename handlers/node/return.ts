@@ -3,6 +3,10 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
 import { DRAIN_RECORDS } from '../../src/core/kept-records.ts';
+import { MIGRATE_GUEST } from '../../src/core/operations/guest/migrate.ts';
+import { POWER_GUEST, startStep } from '../../src/core/operations/guest/power.ts';
+import { guestsNotMovedBack } from '../../src/core/operations/node/power.ts';
+import { recordStep } from '../../src/core/operations/record.ts';
 import type { Plan, PlannedStep } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { mapWithLimit } from '../../src/core/slices.ts';
@@ -12,11 +16,7 @@ import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
 import { describeConcurrency } from '../guest/migration/downtime.ts';
 import { maintenanceByHand } from '../operations/by-hand/cluster.ts';
-import { startStep } from '../operations/guest-power-steps.ts';
-import { recordStep } from '../operations/node-and-record-steps.ts';
-import { guestsNotMovedBack } from '../operations/node-power-step.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
-import { guestPrivileges } from '../operations/privileges.ts';
 import { nodeOption } from '../options/index.ts';
 import { DRAIN_SILENCE_REASON, readLastDrain } from './drain/last-drain.ts';
 import { assertNoNodeRunInDoubt, nodeMaintenanceLock } from './maintenance/guests.ts';
@@ -33,7 +33,7 @@ export const nodeReturn = defineCommand({
   positional: ['node'],
   action: 'node.return',
   byHand: maintenanceByHand('disable'),
-  privileges: [guestPrivileges('VM.Migrate', 'VM.PowerMgmt')],
+  privileges: [...MIGRATE_GUEST.privileges, ...POWER_GUEST.privileges],
   risk: 'disruptive',
   version: 1,
   plan: ({ node: wanted }, context) => plan(wanted, context),

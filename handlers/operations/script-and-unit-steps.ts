@@ -1,10 +1,9 @@
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
+import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../src/core/plan.ts';
 import { nodeCall, verbLinesByHand } from '../../src/core/verbs/call.ts';
-import type { VerbName } from '../../src/core/verbs/index.ts';
-import { NODE_VERBS } from '../../src/core/verbs/index.ts';
-import { nodeProgramStep } from './node-and-record-steps.ts';
+import { NODE_VERBS, type VerbName } from '../../src/core/verbs/index.ts';
 
 /** A container or VM, or without `vmid` the node itself. */
 export interface ScriptTarget {

@@ -1,3 +1,4 @@
+import type { DiskSize } from '../../src/core/guest-settings.ts';
 import { readSize } from '../../src/core/text/read-size.ts';
 import { defineOption, integerReader, quoteTyped, sizeReader } from './define.ts';
 
@@ -16,12 +17,6 @@ export const swapOption = defineOption({
   takes: 'words',
   read: sizeReader('MiB', 0, 1_048_576),
 });
-
-export interface DiskSize {
-  readonly mib: number;
-  /** The size is added to what the disk has. */
-  readonly more: boolean;
-}
 
 /** A number alone is GiB. */
 export const diskSizeOption = defineOption<DiskSize>({

@@ -1,8 +1,7 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
+import { ADD_REPLICATION } from '../../src/core/operations/replication.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { addReplicationByHand } from '../operations/by-hand/cluster.ts';
-import { REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
 import { guestOption, optional, scheduleOption, targetOption } from '../options/index.ts';
 import { type NewReplicationIntent, planNewReplicationJob } from './jobs/plan-new-job.ts';
 import { NO_SECOND_NODE } from './safeguards/new-job.ts';
@@ -18,12 +17,12 @@ export const replicationAdd = defineCommand({
   },
   positional: ['vmid', 'target'],
   action: 'replication.add',
-  byHand: addReplicationByHand,
+  byHand: ADD_REPLICATION.byHand,
   aliases: [
     'pvesr create-local-job {vmid}-* {target}',
     'pvesr create-local-job {vmid}-* {target} --schedule "{schedule}"',
   ],
-  privileges: REPLICATION_PRIVILEGES,
+  privileges: ADD_REPLICATION.privileges,
   onSingleNode: NO_SECOND_NODE,
   risk: 'routine',
   version: 1,

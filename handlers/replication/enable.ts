@@ -1,10 +1,8 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { SWITCH_REPLICATION, switchReplicationStep } from '../../src/core/operations/replication.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { replicationByHand } from '../operations/by-hand/cluster.ts';
-import { REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
-import { switchReplicationStep } from '../operations/replication-steps.ts';
 import { replicationJobOption } from '../options/index.ts';
 import {
   describeLastSync,
@@ -21,9 +19,9 @@ export const replicationEnable = defineCommand({
   options: { job: replicationJobOption },
   positional: ['job'],
   action: 'replication.enable',
-  byHand: replicationByHand('enable'),
+  byHand: SWITCH_REPLICATION.byHand('enable'),
   aliases: ['pvesr enable {job}'],
-  privileges: REPLICATION_PRIVILEGES,
+  privileges: SWITCH_REPLICATION.privileges,
   risk: 'routine',
   version: 1,
   async plan({ job }, context: PlanContext<ReplicationJobIntent>) {

@@ -1,8 +1,6 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
+import { REMOVE_REPLICATION, removeReplicationStep } from '../../src/core/operations/replication.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { replicationByHand } from '../operations/by-hand/cluster.ts';
-import { REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
-import { removeReplicationStep } from '../operations/replication-steps.ts';
 import { replicationJobOption } from '../options/index.ts';
 import {
   describeLastSync,
@@ -20,9 +18,9 @@ export const replicationRemove = defineCommand({
   options: { job: replicationJobOption },
   positional: ['job'],
   action: 'replication.remove',
-  byHand: replicationByHand('remove'),
+  byHand: REMOVE_REPLICATION.byHand,
   aliases: ['pvesr delete {job}'],
-  privileges: REPLICATION_PRIVILEGES,
+  privileges: REMOVE_REPLICATION.privileges,
   risk: 'disruptive',
   version: 1,
   async plan({ job }, context: PlanContext<ReplicationJobIntent>) {

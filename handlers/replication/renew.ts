@@ -1,10 +1,10 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { inProxmox } from '../../src/core/operations/by-hand.ts';
+import { REPLICATION_PRIVILEGES } from '../../src/core/operations/privileges.ts';
+import { addReplicationStep, deleteReplicaStep } from '../../src/core/operations/replication.ts';
 import { describeReplicationError } from '../../src/core/pve/replication-cause.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { inProxmox } from '../operations/by-hand/guests.ts';
-import { REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
-import { addReplicationStep, deleteReplicaStep } from '../operations/replication-steps.ts';
 import { replicationJobOption } from '../options/index.ts';
 import {
   describeLastSync,

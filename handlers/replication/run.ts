@@ -1,12 +1,10 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { RUN_REPLICATION, runReplicationStep } from '../../src/core/operations/replication.ts';
 import { describeReplicationError } from '../../src/core/pve/replication-cause.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { replicationByHand } from '../operations/by-hand/cluster.ts';
-import { REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
-import { runReplicationStep } from '../operations/replication-steps.ts';
 import { replicationJobOption } from '../options/index.ts';
 import {
   describeLastSync,
@@ -28,7 +26,7 @@ export const replicationRun = defineCommand({
   options: { job: replicationJobOption },
   positional: ['job'],
   action: 'replication.run',
-  byHand: replicationByHand('run'),
+  byHand: RUN_REPLICATION.byHand,
   aliases: [
     'pvesr schedule-now {job}',
     'pvesr run --id {job}',
@@ -37,7 +35,7 @@ export const replicationRun = defineCommand({
     'pvesr run -id {job}',
     'pvesr run {job}',
   ],
-  privileges: REPLICATION_PRIVILEGES,
+  privileges: RUN_REPLICATION.privileges,
   risk: 'routine',
   version: 1,
   async plan({ job }, context: PlanContext<ReplicationJobIntent>) {

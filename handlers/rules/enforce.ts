@@ -1,6 +1,6 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
+import { CONFIGURE_GUEST } from '../../src/core/operations/guest/config.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { guestPrivileges } from '../operations/privileges.ts';
 import { guestOption } from '../options/index.ts';
 import { type ExceptionIntent, planRuleException } from './exceptions/plan.ts';
 import { houseRuleOption } from './exceptions/rule-option.ts';
@@ -12,7 +12,7 @@ export const rulesEnforce = defineCommand({
   options: { vmid: guestOption, rule: houseRuleOption },
   positional: ['vmid', 'rule'],
   action: 'rules.enforce',
-  privileges: [guestPrivileges('VM.Config.Options')],
+  privileges: CONFIGURE_GUEST.privileges,
   risk: 'routine',
   version: 1,
   plan: (wanted, context: PlanContext<ExceptionIntent>) => planRuleException(wanted, undefined, context),

@@ -1,8 +1,8 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
+import { CONFIGURE_GUEST } from '../../src/core/operations/guest/config.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { guestPrivileges } from '../operations/privileges.ts';
 import { expiresOption, guestOption, optional, reasonOption } from '../options/index.ts';
 import { type ExceptionIntent, planRuleException } from './exceptions/plan.ts';
 import { houseRuleOption } from './exceptions/rule-option.ts';
@@ -19,7 +19,7 @@ export const rulesExcept = defineCommand({
   },
   positional: ['vmid', 'rule'],
   action: 'rules.except',
-  privileges: [guestPrivileges('VM.Config.Options')],
+  privileges: CONFIGURE_GUEST.privileges,
   risk: 'routine',
   version: 1,
   plan: (wanted, context: PlanContext<ExceptionIntent>) => {

@@ -1,9 +1,9 @@
 import type { Card } from '../../src/core/card.ts';
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
+import { guestPrivileges, REPLICATION_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { guestPrivileges, REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
 import { choiceOption, guestOption, optional } from '../options/index.ts';
 import { planRuleFixes, type RuleFixIntent } from './fixes/plan.ts';
 

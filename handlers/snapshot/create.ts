@@ -1,6 +1,7 @@
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { CREATE_SNAPSHOT, createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { volumesNotBackedUp } from '../guest/backups.ts';
@@ -12,10 +13,7 @@ import {
   readSnapshotStorages,
   summarizeSnapshots,
 } from '../guest/snapshots.ts';
-import { snapshotByHand } from '../operations/by-hand/guests.ts';
 import { assertNotReserved, requireGuestReachable } from '../operations/preconditions.ts';
-import { SNAPSHOT_PRIVILEGES } from '../operations/privileges.ts';
-import { createSnapshotStep } from '../operations/snapshot-steps.ts';
 import { descriptionOption, guestOption, newSnapshotOption, optional } from '../options/index.ts';
 import { snapshotRetentionOf } from './schedule/retention.ts';
 
@@ -41,9 +39,9 @@ export const snapshotCreate = defineCommand({
   options: { vmid: guestOption, snapshot: newSnapshotOption, description: optional(descriptionOption) },
   positional: ['vmid', 'snapshot'],
   action: 'snapshot.create',
-  byHand: snapshotByHand('snapshot'),
+  byHand: CREATE_SNAPSHOT.byHand,
   aliases: ['pct snapshot {vmid} {snapshot}', 'qm snapshot {vmid} {snapshot}'],
-  privileges: SNAPSHOT_PRIVILEGES,
+  privileges: CREATE_SNAPSHOT.privileges,
   risk: 'routine',
   version: 1,
   plan,

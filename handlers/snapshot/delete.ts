@@ -1,5 +1,6 @@
 import type { Snapshot } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { DELETE_SNAPSHOT, deleteSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -14,10 +15,7 @@ import {
   snapshotRemark,
   summarizeSnapshots,
 } from '../guest/snapshots.ts';
-import { snapshotByHand } from '../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
-import { SNAPSHOT_PRIVILEGES } from '../operations/privileges.ts';
-import { deleteSnapshotStep } from '../operations/snapshot-steps.ts';
 import { guestOption, snapshotOption } from '../options/index.ts';
 import { assertNotReplicationBase } from './on-node/replication-base.ts';
 import { readSnapshotsOnNode } from './on-node/zfs-snapshots.ts';
@@ -31,9 +29,9 @@ export const snapshotDelete = defineCommand({
   options: { vmid: guestOption, snapshot: snapshotOption },
   positional: ['vmid', 'snapshot'],
   action: 'snapshot.delete',
-  byHand: snapshotByHand('delsnapshot'),
+  byHand: DELETE_SNAPSHOT.byHand,
   aliases: ['pct delsnapshot {vmid} {snapshot}', 'qm delsnapshot {vmid} {snapshot}'],
-  privileges: SNAPSHOT_PRIVILEGES,
+  privileges: DELETE_SNAPSHOT.privileges,
   risk: 'disruptive',
   version: 1,
   plan: ({ vmid, snapshot }, context: PlanContext<DeleteIntent>) => plan(vmid, snapshot, context),

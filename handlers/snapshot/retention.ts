@@ -2,13 +2,12 @@ import type { Card, Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import type { SnapshotClass } from '../../src/core/defaults.ts';
 import { fail } from '../../src/core/failure.ts';
+import { createSnapshotStep, DELETE_SNAPSHOT, deleteSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { Plan, PlanGuard, PlannedStep, PlanTarget } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { SNAPSHOT_PRIVILEGES } from '../operations/privileges.ts';
-import { createSnapshotStep, deleteSnapshotStep } from '../operations/snapshot-steps.ts';
 import { defineOption, quoteTyped } from '../options/define.ts';
 import { guestOption, optional } from '../options/index.ts';
 import {
@@ -46,7 +45,7 @@ export const snapshotKeep = defineCommand({
   },
   positional: ['vmid'],
   action: 'snapshot.keep',
-  privileges: SNAPSHOT_PRIVILEGES,
+  privileges: DELETE_SNAPSHOT.privileges,
   risk: 'routine',
   version: 1,
   plan: ({ vmid, keep }, context: PlanContext<RetentionIntent>) => plan(vmid, keep, context),

@@ -2,13 +2,15 @@ import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest, GuestDetail, HaService, Snapshot, Snapshots } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { startStep } from '../../src/core/operations/guest/power.ts';
+import { deleteSnapshotStep, ROLL_BACK, rollbackStep } from '../../src/core/operations/snapshots.ts';
 import type { Plan, PlanGuard, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
+import { quoteForShell } from '../../src/core/text/shell-word.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { quoteForShell } from '../cards/shell-word.ts';
 import { attempt, describeAttempt } from '../cluster/reading/attempt.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
 import { describeLastBackup } from '../guest/list-and-show.ts';
@@ -22,11 +24,7 @@ import {
   type SnapshotStorages,
   summarizeSnapshots,
 } from '../guest/snapshots.ts';
-import { snapshotByHand } from '../operations/by-hand/guests.ts';
-import { startStep } from '../operations/guest-power-steps.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
-import { guestPrivileges } from '../operations/privileges.ts';
-import { deleteSnapshotStep, rollbackStep } from '../operations/snapshot-steps.ts';
 import { checkRollbackRight } from '../operations/token-rights.ts';
 import { guestOption, optional, snapshotOption, yesNoOption } from '../options/index.ts';
 import { assertNotReplicationBase } from './on-node/replication-base.ts';
@@ -64,7 +62,7 @@ export const snapshotRollback = defineCommand({
   },
   positional: ['vmid', 'snapshot'],
   action: 'snapshot.rollback',
-  byHand: snapshotByHand('rollback'),
+  byHand: ROLL_BACK.byHand,
   aliases: [
     // Proxmox's tools leave the guest stopped by default, while this command starts a guest that was running.
     { typed: 'pct rollback {vmid} {snapshot}', sets: { start: 'no' } },
@@ -74,7 +72,7 @@ export const snapshotRollback = defineCommand({
     { typed: 'qm rollback {vmid} {snapshot} --start 0', sets: { start: 'no' } },
     { typed: 'qm rollback {vmid} {snapshot} --start 1', sets: { start: 'yes' } },
   ],
-  privileges: [{ ...guestPrivileges('VM.Snapshot.Rollback'), onRequest: true }],
+  privileges: ROLL_BACK.privileges,
   risk: 'destructive',
   version: 1,
   plan,

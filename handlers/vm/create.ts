@@ -1,6 +1,8 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { inProxmox } from '../operations/by-hand/guests.ts';
-import { CREATE_GUEST_PRIVILEGES, NEW_VM_PRIVILEGES } from '../operations/privileges.ts';
+import { DOWNLOAD_IMAGE } from '../../src/core/operations/downloads.ts';
+import { CREATE_VM } from '../../src/core/operations/guest/create-vm.ts';
+import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
+import { PRIVILEGES_IF_REPLICATED } from '../../src/core/operations/privileges.ts';
 import { vmCreatePreview, vmCreateResult } from './create/cards.ts';
 import { VM_CREATE_OPTIONS } from './create/options.ts';
 import { planVmCreate } from './create/plan.ts';
@@ -16,8 +18,13 @@ export const vmCreate = defineCommand({
   options: VM_CREATE_OPTIONS,
   positional: ['hostname', 'node'],
   action: 'vm.create',
-  byHand: inProxmox('create it', 'with Create VM, or with Clone on a template'),
-  privileges: [...CREATE_GUEST_PRIVILEGES, ...NEW_VM_PRIVILEGES],
+  byHand: CREATE_VM.byHand,
+  privileges: [
+    ...CREATE_VM.privileges,
+    ...POWER_GUEST.privileges,
+    ...PRIVILEGES_IF_REPLICATED,
+    ...DOWNLOAD_IMAGE.privileges,
+  ],
   risk: 'disruptive',
   version: 1,
   plan: planVmCreate,

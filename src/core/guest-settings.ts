@@ -37,3 +37,9 @@ export interface StorageUse {
   /** If a guest might use a volume without being listed here, this says why. */
   readonly unknown?: string;
 }
+
+export interface DiskSize {
+  readonly mib: number;
+  /** The size is added to what the disk has. */
+  readonly more: boolean;
+}

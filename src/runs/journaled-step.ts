@@ -1,6 +1,7 @@
 import type { Clock } from '../core/clock.ts';
 import type { ClusterWriter, ProbeAnswer, StepTrace, TaskResult } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
+import { operationOf } from '../core/operations/index.ts';
 import type { Effect, Probe } from '../core/plan.ts';
 import { noteWithWarnings } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
@@ -41,26 +42,6 @@ export interface StepTools {
 }
 
 const MAX_SENDS = 3;
-
-/** These probes ask for a state that may hold without this run. For them, "was so already" ends the step as done. */
-export const STATE_PROBES: readonly Probe['kind'][] = [
-  'guest-running',
-  'guest-config',
-  'guest-moved',
-  'guest-settings',
-  'disk-size',
-  'template-there',
-  'replication-disabled',
-  'backup-job-takes',
-  'backup-job-keeps',
-  'backup-job-runs',
-  'replication-gone',
-  'replication-stays',
-  'ha-entry',
-  'ceph-noout',
-  'node-verb',
-  'book',
-];
 
 /**
  * A step that is under way: its row in the journal, and what has been seen of its result so far. It sends no call and
@@ -161,7 +142,7 @@ export class JournaledStep {
 
   /** Says whether the probe found the wanted state, although not provably by this run, and that is enough for this step. */
   isAlreadySo({ state }: ProbeAnswer): boolean {
-    return state === 'already' && STATE_PROBES.includes(this.work.probe.kind);
+    return state === 'already' && operationOf(this.work.probe).proof === 'state';
   }
 
   /**

@@ -1,12 +1,12 @@
 import type { Clock } from '../core/clock.ts';
-import type { CallResult, ClusterConnection, ClusterWriter, ProbeAnswer } from '../core/cluster.ts';
+import type { CallResult, ClusterConnection, ClusterWriter } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
 import type { NodeWriter, SshConnection } from '../core/nodes.ts';
+import { definitionOf } from '../core/operations/index.ts';
 import { canonicalJson, isApiCall, isNodeCall, type NodeCall, type RecordWrite } from '../core/plan.ts';
 import type { Store } from '../core/store.ts';
 import { compareUnitsWithOriginal } from './copy-units.ts';
 import { nodesWithoutSsh } from './nodes-without-ssh.ts';
-import { probeVmAnswers } from './vm-answers.ts';
 
 export interface RoutingWriterParts {
   readonly store: Pick<Store, 'keptRecord' | 'writeRecord'>;
@@ -40,13 +40,11 @@ export function routingWriter(
       return compareUnitsWithOriginal(answer, effect.original, nodes);
     },
     async probe(probe, trace) {
-      if (probe.kind === 'node-verb') return nodeWriterFor(probe.call).probe(probe.call, run);
-      if (probe.kind === 'book') return probeRecord(probe.call, run, parts);
-      if (probe.kind === 'vm-answers') {
-        const nodes = parts.ssh.get(writer.name)?.reader ?? nodesWithoutSsh(writer.name);
-        return probeVmAnswers(probe, trace, { writer, nodes, clock: parts.clock });
-      }
-      return writer.probe(probe, trace);
+      const { probeInRun } = definitionOf(probe);
+      if (!probeInRun) return writer.probe(probe, trace);
+      const { clock, ssh, store } = parts;
+      const nodes = ssh.get(writer.name)?.reader ?? nodesWithoutSsh(writer.name);
+      return probeInRun({ run, api: writer, nodes, store, nodeWriterFor }, probe, { ...trace, now: clock.now() });
     },
   };
 }
@@ -77,17 +75,4 @@ async function writeRecord(
     { at, id: run, kind: 'book', who: 'bot', body: { shelf, key, value } },
   ]);
   return { says: value === null ? 'entry removed' : 'noted' };
-}
-
-async function probeRecord(
-  { shelf, key, value }: RecordWrite,
-  run: string,
-  { store }: RoutingWriterParts,
-): Promise<ProbeAnswer> {
-  const entry = await store.keptRecord(shelf, key);
-  const name = `entry ${key} of ${shelf}`;
-  if (!entry) return { state: value === null ? 'done' : 'absent', evidence: `there is no ${name}` };
-  if (canonicalJson(entry.value) !== canonicalJson(value))
-    return { state: 'absent', evidence: `${name} says something else, written by run ${entry.run}` };
-  return { state: entry.run === run ? 'done' : 'already', evidence: `${name} was written by run ${entry.run}` };
 }

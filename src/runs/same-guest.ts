@@ -3,6 +3,7 @@ import { changesOfStep } from '../core/changes/step-changes.ts';
 import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
 import type { CurrentGuest, GuestLookup } from '../core/guest-lookup.ts';
+import { operationOf } from '../core/operations/index.ts';
 import { fillPlaceholders, isRecordWrite, type PlannedStep, RUN_MARKER } from '../core/plan.ts';
 import { hasMarker } from '../core/pve/guest-config.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
@@ -10,7 +11,6 @@ import type { RequestRecord } from '../core/request.ts';
 import { mapWithLimit } from '../core/slices.ts';
 import { toMs } from '../core/time-units.ts';
 import type { RunnerParts } from './runner-hooks.ts';
-import { whyAnotherDisk } from './same-disk.ts';
 
 /** A guest whose node does not answer is read again after each of these pauses. */
 const RETRY_PAUSES_MS = [1000, 5000] as const;
@@ -184,20 +184,15 @@ export class SameGuestCheck {
     return `${guestLabel(guest)} has another name now, so it may not be the guest that was approved`;
   }
 
-  /** A guest that was stopped meanwhile is no objection to a move: it moves, and stays off. */
   #whyUnexpectedState(found: CurrentGuest, { change, guest }: CheckedChange, n: number): string | undefined {
     const label = guestLabel(guest);
     const node = this.#expectedNode(n, guest.vmid) ?? found.node;
     const hasArrived = change.kind === 'move' && change.target === found.node;
     if (hasArrived) return undefined;
     if (found.node !== node) return `${label} is on ${found.node} now, and no longer on ${node}`;
-    const otherDisk = whyAnotherDisk(change, found);
-    if (otherDisk !== undefined) return `${label} ${otherDisk}`;
-    if (found.status === 'stopped') return undefined;
-    const wasOff = change.kind === 'move' ? !change.running : this.#before.get(guest.vmid)?.status === 'stopped';
-    const wouldStopIt = change.kind === 'move' || change.kind === 'rollback';
-    if (wasOff && wouldStopIt) return `${label} was started meanwhile, and nobody approved interrupting it`;
-    return undefined;
+    const probe = this.#request.plan.steps[n]?.probe;
+    const objection = probe && operationOf(probe).guard?.(probe, found, this.#before.get(guest.vmid));
+    return objection && `${label} ${objection}`;
   }
 }
 

@@ -1,10 +1,11 @@
 import type { CallResult, ProbeAnswer, TaskResult } from '../core/cluster.ts';
 import { Failed, FailedWithResult, type Failure } from '../core/failure.ts';
+import { operationOf } from '../core/operations/index.ts';
 import { isNodeCall, type Probe } from '../core/plan.ts';
 import type { StoredStep } from '../core/store.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { throwIfInterrupted, unlessInterrupted } from './interrupted.ts';
-import { describeTaskFailure, JournaledStep, STATE_PROBES, type StepTools, type StepWork } from './journaled-step.ts';
+import { describeTaskFailure, JournaledStep, type StepTools, type StepWork } from './journaled-step.ts';
 import { LostAnswer, type NormalCourse } from './lost-answer.ts';
 
 /**
@@ -24,9 +25,6 @@ const REPLICATION_PAUSE_MS = 30_000;
 const LOCKED_BY_BACKUP = /is locked \(backup\)/;
 const BACKUP_PAUSE_MS = toMs(MINUTE);
 const LONGEST_BACKUP_MS = toMs(6 * HOUR);
-
-/** These probes know more than a failed task: a move can end with "migration problems" although the guest has moved. */
-const PROBED_AFTER_FAILED_TASK: readonly Probe['kind'][] = ['guest-running', 'guest-moved', 'guest-replaced'];
 
 /** Brings the step to done, failed or in-doubt and resolves its final row. It resumes from whatever state the row is in. */
 export async function performStep(work: StepWork, row: StoredStep, tools: StepTools): Promise<StoredStep> {
@@ -150,7 +148,7 @@ class StepPerformer implements NormalCourse {
 
     // Some calls are refused only in their task. After a repeat, that can mean that the first try got through.
     const { kind } = step.work.probe;
-    if (!step.wasRepeated && !PROBED_AFTER_FAILED_TASK.includes(kind)) return step.end('failed', note);
+    if (!step.wasRepeated && !operationOf(step.work.probe).probesFailedTask) return step.end('failed', note);
     const seen = await step.probe();
     if (kind === 'guest-replaced') return step.end('failed', `${seen.evidence}\n${note}`);
     if (seen.state === 'unknown' && step.wasRepeated) return this.#lostAnswer.recover(note);
@@ -224,8 +222,6 @@ class StepPerformer implements NormalCourse {
 }
 
 /** The other probes say "done" of a task, which may be the task of an earlier run. */
-function asksForState({ kind }: Probe): boolean {
-  return STATE_PROBES.includes(kind) || kind === 'guest-gone' || kind === 'snapshot-gone' || kind === 'backup-gone';
-}
+const asksForState = (probe: Probe): boolean => operationOf(probe).proof !== 'trace';
 
 const exitStatusIn = (note: string): string => note.split('\n', 1)[0] ?? '';

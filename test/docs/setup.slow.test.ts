@@ -7,11 +7,11 @@ import type { WorldSpec } from '../../adapters/simulator/cluster/types.ts';
 import { slackManifest } from '../../adapters/slack/index.ts';
 import launcher from '../../bin/bascule.cjs';
 import { commands } from '../../handlers/index.ts';
-import { withPrivilegesOfSite } from '../../handlers/operations/privileges.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import manifest from '../../package.json' with { type: 'json' };
 import { makeRegistry } from '../../src/commands/registry.ts';
 import { vmDefaultsSchema } from '../../src/config/schema-vms.ts';
+import { withPrivilegesOfSite } from '../../src/core/operations/privileges.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { read } from './pages.ts';
 

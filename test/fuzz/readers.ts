@@ -6,8 +6,7 @@ import { cachedLoginSchema } from '../../adapters/github/cache.ts';
 import { applyKeyRules, parseKeyList } from '../../adapters/github/keys.ts';
 import { verifySshSignature } from '../../adapters/github/signature.ts';
 import { failureFromRefusal } from '../../adapters/proxmox/errors.ts';
-import { replicationJobFrom, replicationStateFrom } from '../../adapters/proxmox/replication.ts';
-import * as proxmox from '../../adapters/proxmox/schema.ts';
+import { parseProxmoxAnswer } from '../../adapters/proxmox/fetch-answer.ts';
 import { snapshotsFrom } from '../../adapters/proxmox/snapshots.ts';
 import { slackDeliveryId } from '../../adapters/slack/deduplicate.ts';
 import { readFilledFields, readModalMetadata } from '../../adapters/slack/forms.ts';
@@ -24,8 +23,10 @@ import { checkOptions, missingOptions, parseCommandText, parseStructuredCommand 
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { Card } from '../../src/core/card.ts';
 import { Failed } from '../../src/core/failure.ts';
+import * as proxmox from '../../src/core/pve/answers/for-commands.ts';
 import { firstMacOf, hasMarker, parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { replicationRootCause } from '../../src/core/pve/replication-cause.ts';
+import { replicationJobFrom, replicationStateFrom } from '../../src/core/pve/replication-jobs.ts';
 import { findCauseInLinesAbove } from '../../src/core/pve/vzdump-failure-cause.ts';
 import { readVzdumpLog } from '../../src/core/pve/vzdump-log.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
@@ -288,7 +289,7 @@ export const readers: Readonly<Record<string, Reader>> = {
     },
   ),
   'answers of Proxmox': reader(0.1, rows, (data) => {
-    for (const schema of schemas) may(() => proxmox.parseProxmoxAnswer(schema as never, data, attempt));
+    for (const schema of schemas) may(() => parseProxmoxAnswer(schema as never, data, attempt));
     const jobs = proxmox.ReplicationJobsAnswer.safeParse(data);
     if (jobs.success) jobs.data.map(replicationJobFrom);
     const states = proxmox.ReplicationStatesAnswer.safeParse(data);

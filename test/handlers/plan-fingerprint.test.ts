@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { createCtStep } from '../../handlers/operations/create-destroy-steps.ts';
-import { startStep } from '../../handlers/operations/guest-power-steps.ts';
-import { nodeProgramStep, recordStep } from '../../handlers/operations/node-and-record-steps.ts';
-import { addReplicationStep } from '../../handlers/operations/replication-steps.ts';
+import { createCtStep } from '../../src/core/operations/guest/create-ct.ts';
+import { startStep } from '../../src/core/operations/guest/power.ts';
+import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
+import { recordStep } from '../../src/core/operations/record.ts';
+import { addReplicationStep } from '../../src/core/operations/replication.ts';
 import {
   type ApiCall,
   canonicalJson,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { guestStatusFrom } from '../../adapters/proxmox/guests.ts';
+import { guestStatusFrom } from '../../src/core/pve/guest-status.ts';
 import { gistOf, Living } from './detector-driver.ts';
 
 const NOW = 1_795_221_000;

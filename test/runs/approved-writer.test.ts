@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
-import { createCtStep } from '../../handlers/operations/create-destroy-steps.ts';
-import { stopStep } from '../../handlers/operations/guest-power-steps.ts';
-import { addReplicationStep } from '../../handlers/operations/replication-steps.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { createCtStep } from '../../src/core/operations/guest/create-ct.ts';
+import { stopStep } from '../../src/core/operations/guest/power.ts';
+import { addReplicationStep } from '../../src/core/operations/replication.ts';
 import { type ApiCall, type Plan, RUN_MARKER } from '../../src/core/plan.ts';
 import { restrictToApprovedPlan } from '../../src/runs/approved-writer.ts';
 import { hurried } from '../support/fakes/bot-world.ts';

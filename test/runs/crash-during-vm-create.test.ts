@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { createVmStep } from '../../handlers/operations/new-vm-steps.ts';
 import type { ClusterWriter } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
+import { createVmStep } from '../../src/core/operations/guest/create-vm.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { performStep } from '../../src/runs/step.ts';
 

@@ -1,10 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { nodeProgramStep, recordStep } from '../../handlers/operations/node-and-record-steps.ts';
-import { switchReplicationStep } from '../../handlers/operations/replication-steps.ts';
 import type { CallResult, ClusterWriter, ProbeAnswer } from '../../src/core/cluster.ts';
 import type { KeptRecord } from '../../src/core/kept-records.ts';
 import type { SshConnection } from '../../src/core/nodes.ts';
+import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
+import { recordStep } from '../../src/core/operations/record.ts';
+import { switchReplicationStep } from '../../src/core/operations/replication.ts';
 import {
   canonicalJson,
   type Effect,

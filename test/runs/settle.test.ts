@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { startStep } from '../../handlers/operations/guest-power-steps.ts';
-import { migrateStep } from '../../handlers/operations/migration-step.ts';
-import { deleteReplicaStep } from '../../handlers/operations/replication-steps.ts';
 import type { ClusterWriter, ProbeAnswer } from '../../src/core/cluster.ts';
+import { migrateStep } from '../../src/core/operations/guest/migrate.ts';
+import { startStep } from '../../src/core/operations/guest/power.ts';
+import { deleteReplicaStep } from '../../src/core/operations/replication.ts';
 import type { StepWork } from '../../src/runs/journaled-step.ts';
 import { performStep } from '../../src/runs/step.ts';
 

@@ -1,15 +1,16 @@
 import type { BackupJob, Guest } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { createJobStep, type NewBackupJob } from '../../../src/core/operations/backup-jobs.ts';
+import { doneByNode } from '../../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { type BackupRetention, describeBackupRetention, retentionParameter } from '../../../src/core/pve/retention.ts';
 import { countOf } from '../../../src/core/text/format.ts';
-import { quoteForShell } from '../../cards/shell-word.ts';
 import { findWantedGuests } from './add-guests.ts';
 import { chooseJobStorage } from './new-job-storage.ts';
 import { forecastJobRuns } from './run-times.ts';
-import { backupJobPath, findNodeForCall, type ThroughNodeIntent, tokenMayChangeJob } from './steps.ts';
+import { findNodeForCall, type ThroughNodeIntent, tokenMayChangeJob } from './steps.ts';
 
 export interface WantedBackupJob {
   readonly job?: string | undefined;
@@ -45,7 +46,7 @@ export async function planNewBackupJob(
   const runs = forecastJobRuns(schedule, context, what);
   const { storage, keep, facts, risks } = await chooseJobStorage(wanted, guests, context, what);
   const vmids = guests.map(({ vmid }) => vmid);
-  const step = await createJobStep({ job, schedule, storage, keep: retentionParameter(keep), vmids }, context, what);
+  const step = await creationStep({ job, schedule, storage, keep: retentionParameter(keep), vmids }, context, what);
   const names = guests.map(({ vmid, name }) => `${vmid} ${name}`);
   return {
     refusal: what,
@@ -106,55 +107,15 @@ async function chooseGuests(
   return guests;
 }
 
-type JobSettings = {
-  readonly job: string;
-  readonly schedule: string;
-  readonly storage: string;
-  readonly keep: string;
-  readonly vmids: readonly number[];
-};
-
-async function createJobStep(
-  settings: JobSettings,
+async function creationStep(
+  settings: NewBackupJob,
   context: PlanContext<NewJobIntent>,
   what: string,
 ): Promise<PlannedStep> {
-  const { job, schedule, storage, keep, vmids } = settings;
-  const params = {
-    id: job,
-    schedule,
-    storage,
-    vmid: vmids.join(','),
-    'prune-backups': keep,
-    mode: 'snapshot',
-    compress: 'zstd',
-    // A destroyed guest is found again by the name in the notes of its backups.
-    'notes-template': '{{guestname}}',
-  };
-  const options = Object.entries(params).map(([name, value]) => `--${name} ${quoteForShell(value)}`);
-  const byHand = `pvesh create /cluster/backup ${options.join(' ')}`;
-  let call: PlannedStep['call'] = {
-    method: 'POST',
-    path: '/cluster/backup',
-    params: { ...params, comment: RUN_MARKER },
-  };
-  let undoCall: PlannedStep['call'] = { method: 'DELETE', path: backupJobPath({ id: job }), params: {} };
-  if (!(await tokenMayChangeJob(context, { storage }))) {
-    const rehearsal = { verb: 'backup.add', args: { ...settings, marker: 'bascule:rehearsal' } } as const;
-    const onNode = await findNodeForCall(rehearsal, context, what, byHand);
-    call = { ...onNode, args: { ...settings, marker: RUN_MARKER } };
-    undoCall = { ...onNode, verb: 'backup.remove', args: { job, marker: RUN_MARKER } };
-  }
-  const probe = { kind: 'backup-job-made', ...settings } as const;
-  const gone = { kind: 'backup-job-gone', job } as const;
-  return {
-    name: 'backup-job',
-    says: `Creating backup job ${job}`,
-    call,
-    probe,
-    repeat: 'refused',
-    settle: { probe, seconds: 30 },
-    undo: [{ says: `Removing backup job ${job} again`, call: undoCall, probe: gone, needsMarker: false }],
-    byHand: [byHand],
-  };
+  const step = createJobStep(settings);
+  if (await tokenMayChangeJob(context, settings)) return step;
+  const args = { ...settings, marker: 'bascule:rehearsal' };
+  const call = await findNodeForCall({ verb: 'backup.add', args }, context, what, step.byHand[0]);
+  const undoCall = { ...call, verb: 'backup.remove', args: { job: settings.job, marker: RUN_MARKER } } as const;
+  return doneByNode(step, { ...call, args: { ...settings, marker: RUN_MARKER } }, undoCall);
 }

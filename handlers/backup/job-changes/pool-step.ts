@@ -1,7 +1,8 @@
 import type { BackupJob, Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { ApiCall, PlannedStep, Probe } from '../../../src/core/plan.ts';
+import { addToPoolStep } from '../../../src/core/operations/backup-jobs.ts';
+import type { ApiCall, PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 
@@ -19,31 +20,10 @@ export async function joinPoolStep(
     fail('conflict', { what, why, next: 'choose another job: {root}backup jobs' });
   }
   const vmids = joining.map(({ vmid }) => vmid);
-  const byHand = `pvesh set /pools --poolid ${pool} --vms ${vmids.join(',')}`;
+  const step = addToPoolStep(job, pool, vmids);
   if (!(await tokenHasPrivilege(context, 'Pool.Allocate', `/pool/${pool}`))) {
     const why = `Backup job ${job.id} takes pool ${pool}, and the bot's token may not add guests to it`;
-    fail('no-privilege', { what, why, next: `on any node, as root: ${byHand}` });
+    fail('no-privilege', { what, why, next: `on any node, as root: ${step.byHand[0]}` });
   }
-  const probe = (want: boolean): Probe => ({ kind: 'backup-job-takes', job: job.id, vmids, want });
-  const call = (extraParams: ApiCall['params']): ApiCall => ({
-    method: 'PUT',
-    path: '/pools',
-    params: { poolid: pool, vms: vmids.join(','), ...extraParams },
-  });
-  return {
-    name: 'backup-job',
-    says: `Adding ${vmids.join(', ')} to pool ${pool}`,
-    call: call({}),
-    probe: probe(true),
-    repeat: 'refused',
-    undo: [
-      {
-        says: `Taking ${vmids.join(', ')} out of pool ${pool} again`,
-        call: call({ delete: 1 }),
-        probe: probe(false),
-        needsMarker: false,
-      },
-    ],
-    byHand: [byHand],
-  };
+  return step;
 }

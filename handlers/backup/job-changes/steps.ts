@@ -1,9 +1,10 @@
 import type { BackupJob, ClusterReader } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import type { ApiCall, BackupJobMembers, NodeCall, PlannedStep, Probe, UndoCall } from '../../../src/core/plan.ts';
-import { apiPath } from '../../../src/core/pve/api-path.ts';
-import { backupJobIncludes, backupJobMemberParams } from '../../../src/core/pve/backup-jobs.ts';
+import { addToJobStep } from '../../../src/core/operations/backup-jobs.ts';
+import { doneByNode } from '../../../src/core/operations/node-verb.ts';
+import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import type { ChangingVerbName, VerbArgs } from '../../../src/core/verbs/index.ts';
@@ -34,8 +35,6 @@ export async function assertSeesGuestsOfJob(
   if (guests.some(({ vmid }) => !visible.has(vmid)))
     fail('forbidden', { what, why: 'It also takes guests that you may not see', next: 'ask an admin' });
 }
-
-export const backupJobPath = ({ id }: Pick<BackupJob, 'id'>): string => apiPath('cluster', 'backup', id);
 
 /** `through` is the node that changes the job. It is null where the bot's token does that. */
 export type ThroughNodeIntent = { readonly through?: string | null };
@@ -85,55 +84,16 @@ export async function findNodeForCall<V extends ChangingVerbName>(
   );
 }
 
-/** Reading back is part of the step: of two changes at once Proxmox keeps the later one only. */
-const READ_BACK_SECONDS = 30;
-
-/** The step adds guests to a job's list, or takes them off the exclusions of a job for all guests. */
+/** The token makes the call where it may, and a node otherwise. */
 export async function joinBackupJobStep(
   job: BackupJob,
   vmids: readonly number[],
   context: PlanContext<ThroughNodeIntent>,
   what: string,
-): Promise<PlannedStep<ApiCall | NodeCall>> {
-  const byHand = manualJoinCommand(job, vmids);
-  const effect = await membersCall(job, vmids, context, what, byHand);
-  const probe = (want: boolean): Probe => ({ kind: 'backup-job-takes', job: job.id, vmids, want });
-  const undo: UndoCall = {
-    says: `Taking ${vmids.join(', ')} out of backup job ${job.id} again`,
-    call: effect('leave'),
-    probe: probe(false),
-    needsMarker: false,
-  };
-  return {
-    name: 'backup-job',
-    says: `Adding ${vmids.join(', ')} to backup job ${job.id}`,
-    call: effect('join'),
-    probe: probe(true),
-    repeat: 'refused',
-    settle: { probe: probe(true), seconds: READ_BACK_SECONDS },
-    otherwise: `somebody changed the job at the same time: see {root}backup jobs, then ask again`,
-    undo: [undo],
-    byHand: [byHand],
-  };
-}
-
-/** The token makes the call where it may, and a node otherwise. */
-async function membersCall(
-  job: BackupJob,
-  vmids: readonly number[],
-  context: PlanContext<ThroughNodeIntent>,
-  what: string,
-  byHand: string,
-): Promise<(change: BackupJobMembers['change']) => ApiCall | NodeCall> {
-  if (await tokenMayChangeJob(context, job))
-    return (change) => ({ method: 'PUT', path: backupJobPath(job), params: {}, members: { change, vmids } });
+): Promise<PlannedStep> {
+  const step = addToJobStep(job, vmids);
+  if (await tokenMayChangeJob(context, job)) return step;
   const args = { job: job.id, vmids, join: true };
-  const call = await findNodeForCall({ verb: 'backup.cover', args }, context, what, byHand);
-  return (change) => ({ ...call, args: { ...args, join: change === 'join' } });
-}
-
-function manualJoinCommand(job: BackupJob, vmids: readonly number[]): string {
-  const [changed] = Object.entries(backupJobMemberParams(job, { change: 'join', vmids }) ?? {});
-  const [name, value] = changed ?? ['vmid', vmids.join(',')];
-  return `pvesh set ${backupJobPath(job)} --${name} ${value}`;
+  const call = await findNodeForCall({ verb: 'backup.cover', args }, context, what, step.byHand[0]);
+  return doneByNode(step, call, { ...call, args: { ...args, join: false } });
 }

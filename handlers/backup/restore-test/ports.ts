@@ -1,11 +1,11 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
+import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import type { GuestRef } from '../../../src/core/pve/guest-label.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { whyNodeWouldRefuse } from '../../guest/restore/detach.ts';
-import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
 
 /** This file compares a restored copy with its original: a port that is open there must be open in the copy too. */
 

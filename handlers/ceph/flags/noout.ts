@@ -3,7 +3,9 @@ import type { CephSummary } from '../../../src/core/ceph.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { endStampSchema, type KeptRecords, readRecords } from '../../../src/core/kept-records.ts';
-import type { Effect, NodeCall, PlannedStep, PlanRisk, Probe } from '../../../src/core/plan.ts';
+import { nooutCommand, setNooutStep } from '../../../src/core/operations/ceph-noout.ts';
+import { doneByNode } from '../../../src/core/operations/node-verb.ts';
+import type { NodeCall, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { findNodeForCall } from '../../backup/job-changes/steps.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
@@ -23,8 +25,6 @@ export const cephLock = (cluster: string): string => `ceph/${cluster}`;
 
 export const NO_CEPH = 'The node that Bascule talks to has no Ceph';
 
-export const nooutCommand = (on: boolean): string => `ceph osd ${on ? 'set' : 'unset'} noout`;
-
 /** `through` is the node that changes the flag, for the plan's intent. It is null where the token does that. */
 export async function nooutStep(
   on: boolean,
@@ -37,21 +37,8 @@ export async function nooutStep(
 
 /** Without `call`, the token changes the flag. */
 export function nooutFlagStep(on: boolean, call: NodeCall | undefined): PlannedStep {
-  const setTo = (want: boolean): { says: string; call: Effect; probe: Probe } => {
-    const says = want ? 'Setting noout' : 'Unsetting noout';
-    const probe: Probe = { kind: 'ceph-noout', want };
-    if (call) return { says, call: { ...call, args: { on: want } }, probe };
-    return { says, call: { method: 'PUT', path: '/cluster/ceph/flags/noout', params: { value: Number(want) } }, probe };
-  };
-  const settle = { probe: setTo(on).probe, seconds: 30 };
-  return {
-    name: 'flag',
-    ...setTo(on),
-    repeat: 'refused',
-    settle,
-    undo: [{ ...setTo(!on), needsMarker: false }],
-    byHand: [nooutCommand(on)],
-  };
+  const step = setNooutStep(on);
+  return call ? doneByNode(step, { ...call, args: { on } }, { ...call, args: { on: !on } }) : step;
 }
 
 /** Proxmox asks for Sys.Modify on everything, so a node does it where the token has no such right. */

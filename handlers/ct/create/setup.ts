@@ -1,10 +1,10 @@
 import { Buffer } from 'node:buffer';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
+import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../../src/core/plan.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { nodeCall, verbLinesByHand } from '../../../src/core/verbs/call.ts';
-import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
 import {
   grantAgainCommands,
   type InitialAccess,

@@ -1,9 +1,9 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { shutdownStep, startStep } from '../../../src/core/operations/guest/power.ts';
 import { formatWholeDuration } from '../../../src/core/text/format.ts';
 import { readHaService } from '../../guest/ha-and-tags.ts';
 import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, IF_LATE_UNDER_HA } from '../../guest/shutdown.ts';
-import { shutdownStep, startStep } from '../../operations/guest-power-steps.ts';
 
 type DiskWork = Pick<PlanBody<never>, 'risks' | 'steps'>;
 

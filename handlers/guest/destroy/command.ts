@@ -2,19 +2,20 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { Backup, Guest, GuestDetail, Node, ReplicationJob, Volume } from '../../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { CONFIGURE_GUEST } from '../../../src/core/operations/guest/config.ts';
+import { DESTROY_GUEST, destroyStep } from '../../../src/core/operations/guest/destroy.ts';
+import { PRIVILEGES_IF_REPLICATED } from '../../../src/core/operations/privileges.ts';
+import { deleteReplicaStep } from '../../../src/core/operations/replication.ts';
 import type { GuestType, Plan, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { awaitLater } from '../../../src/core/slices.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
 import { HOUR, toSeconds } from '../../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../../cards/change-cards.ts';
 import { type Attempt, answerOf, attempt, describeAttempt } from '../../cluster/reading/attempt.ts';
-import { destroyByHand } from '../../operations/by-hand/guests.ts';
-import { destroyStep } from '../../operations/create-destroy-steps.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
-import { guestPrivileges, PRIVILEGES_IF_REPLICATED } from '../../operations/privileges.ts';
-import { deleteReplicaStep } from '../../operations/replication-steps.ts';
 import { choiceOption, confirmOption, ctOption, optional, vmOption } from '../../options/index.ts';
 import { publishedSitesFacts } from '../../proxy/sites/published.ts';
 import { leftJumpAccessFacts } from '../../ssh/grants/jump-address.ts';
@@ -22,7 +23,6 @@ import { newestUsableBackup, volumesNotBackedUp } from '../backups.ts';
 import { readHaService } from '../ha-and-tags.ts';
 import { describeLastBackup } from '../list-and-show.ts';
 import { volumesDeletedWithGuest } from '../own-disks.ts';
-import { GUEST_NOUN } from '../type-words.ts';
 
 /** This file defines `ct destroy` and `vm destroy`. */
 
@@ -47,7 +47,7 @@ const OPTIONS = { confirm: optional(confirmOption), replicas: optional(replicasO
 
 const SHARED = {
   positional: ['vmid'],
-  privileges: [guestPrivileges('VM.Allocate', 'VM.Config.Options'), ...PRIVILEGES_IF_REPLICATED],
+  privileges: [...DESTROY_GUEST.privileges, ...CONFIGURE_GUEST.privileges, ...PRIVILEGES_IF_REPLICATED],
   risk: 'destructive',
   version: 1,
   preview: (plan: Plan<DestroyIntent>) => previewCard(plan, ['Deletes its disks. Only a backup can bring it back.']),
@@ -60,7 +60,7 @@ export const destroyContainer = defineCommand({
   examples: ['ct destroy 103', 'ct destroy 103 reason:"moved to 104"'],
   options: { vmid: ctOption, ...OPTIONS },
   action: 'ct.destroy',
-  byHand: destroyByHand('lxc'),
+  byHand: DESTROY_GUEST.byHand('lxc'),
   aliases: ['pct destroy {vmid}'],
   plan: (request, context: PlanContext<DestroyIntent>) => planDestroy('lxc', request, context),
   result: (plan, run) => destroyResult('CT', plan, run),
@@ -73,7 +73,7 @@ export const destroyVm = defineCommand({
   examples: ['vm destroy 200', 'vm destroy 200 reason:"moved to 201"'],
   options: { vmid: vmOption, ...OPTIONS },
   action: 'vm.destroy',
-  byHand: destroyByHand('qemu'),
+  byHand: DESTROY_GUEST.byHand('qemu'),
   aliases: ['qm destroy {vmid}'],
   plan: (request, context: PlanContext<DestroyIntent>) => planDestroy('qemu', request, context),
   result: (plan, run) => destroyResult('VM', plan, run),

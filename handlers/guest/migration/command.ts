@@ -1,17 +1,16 @@
 import type { Card } from '../../../src/core/card.ts';
 import type { GuestType } from '../../../src/core/cluster.ts';
 import { type ChangeCommand, type CommandOption, defineCommand } from '../../../src/core/command.ts';
+import { MIGRATE_GUEST } from '../../../src/core/operations/guest/migrate.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { asMigrationResult } from '../../../src/core/pve/migration-result.ts';
+import { GUEST_NOUN, GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
 import type { RunRecord, StepRecord } from '../../../src/core/request.ts';
 import { formatDuration } from '../../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
-import { migrateByHand } from '../../operations/by-hand/guests.ts';
-import { guestPrivileges } from '../../operations/privileges.ts';
 import { ctOption, optional, targetOption, vmOption } from '../../options/index.ts';
 import { publishedSitesFacts } from '../../proxy/sites/published.ts';
-import { GUEST_NOUN, GUEST_TOOL } from '../type-words.ts';
 import { type MigrationIntent, planMigration } from './plan.ts';
 
 /** `ct migrate` and `vm migrate` differ only in what happens to the guest while it moves. */
@@ -40,9 +39,9 @@ export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions, Migr
     },
     positional: ['vmid', 'target'],
     action: `${noun}.migrate`,
-    byHand: migrateByHand(type),
+    byHand: MIGRATE_GUEST.byHand(type),
     aliases: aliasesFor(type),
-    privileges: [guestPrivileges('VM.Migrate')],
+    privileges: MIGRATE_GUEST.privileges,
     risk: 'disruptive',
     version: 1,
     async plan(wanted, context) {

@@ -1,15 +1,13 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { CONFIGURE_GUEST, protectionStep } from '../../../src/core/operations/guest/config.ts';
 import type { GuestType, Plan } from '../../../src/core/plan.ts';
 import { guestIdentityOf } from '../../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../../src/core/pve/type-words.ts';
 import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../../cards/change-cards.ts';
-import { protectionByHand } from '../../operations/by-hand/disks.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
-import { guestPrivileges } from '../../operations/privileges.ts';
-import { protectionStep } from '../../operations/protection-steps.ts';
 import { ctOption, vmOption } from '../../options/index.ts';
-import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../type-words.ts';
 
 /** This file defines `protect` and `unprotect`, for containers and VMs. */
 
@@ -47,8 +45,8 @@ export function protectionCommand(type: GuestType, verb: Verb) {
     positional: ['vmid'],
     aliases: [`${GUEST_TOOL[type]} set {vmid} --protection ${isOn ? 1 : 0}`],
     action: `${noun}.${verb}`,
-    byHand: protectionByHand(type, isOn),
-    privileges: [guestPrivileges('VM.Config.Options')],
+    byHand: CONFIGURE_GUEST.byHand(type, isOn),
+    privileges: CONFIGURE_GUEST.privileges,
     risk,
     version: 1,
     plan: ({ vmid }, context: PlanContext<ProtectionIntent>) => planProtection(type, verb, vmid, context),

@@ -1,13 +1,13 @@
 import type { Card, Fact } from '../../../src/core/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
+import type { SizeSettings } from '../../../src/core/operations/guest/settings.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { CurrentDiskSize } from '../../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { capitalize, countOf, formatBytes, formatMiB } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
-import type { SizeSettings } from '../../operations/resize-steps.ts';
 import type { DiskResize } from './disk.ts';
 import type { ResizeIntent } from './intent.ts';
 import { type RequestedSizes, type SizeKey, sizeKeysOf } from './sizes.ts';

@@ -1,17 +1,16 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { GuestSettings } from '../../../src/core/guest-settings.ts';
+import type { DiskSize, GuestSettings } from '../../../src/core/guest-settings.ts';
+import { GROW_DISK, growDiskStep } from '../../../src/core/operations/disk/grow.ts';
+import { CHANGE_SETTINGS, sizesStep } from '../../../src/core/operations/guest/settings.ts';
 import type { GuestType, PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
-import { resizeByHand } from '../../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
-import { DISK_SPACE_PRIVILEGE, guestPrivileges } from '../../operations/privileges.ts';
-import { growDiskStep, sizesStep } from '../../operations/resize-steps.ts';
 import {
   ctOption,
-  type DiskSize,
   diskSizeOption,
   memoryOption,
   newCoresOption,
@@ -20,7 +19,6 @@ import {
   vmOption,
   volumeOption,
 } from '../../options/index.ts';
-import { GUEST_NOUN } from '../type-words.ts';
 import { describeNewSizes, resizeFacts, resizePreview, resizeResult } from './cards.ts';
 import { chooseDiskToResize, type DiskResize, requireRoomToGrow, resolveDiskResize } from './disk.ts';
 import type { ResizeIntent } from './intent.ts';
@@ -47,7 +45,7 @@ const setAliases = (tool: string, keys: readonly string[]): readonly string[] =>
 
 const SHARED = {
   positional: ['vmid'],
-  privileges: [guestPrivileges('VM.Config.CPU', 'VM.Config.Memory', 'VM.Config.Disk'), DISK_SPACE_PRIVILEGE],
+  privileges: [...CHANGE_SETTINGS.privileges, ...GROW_DISK.privileges],
   risk: 'routine',
   version: 1,
   preview: resizePreview,
@@ -62,7 +60,7 @@ export const resizeContainer = defineCommand({
   options: { vmid: ctOption, ...OPTIONS, swap: optional(swapOption) },
   aliases: ['pct resize {vmid} {volume} "{disk}"', ...setAliases('pct', ['cores', 'memory', 'swap'])],
   action: 'ct.resize',
-  byHand: resizeByHand('lxc'),
+  byHand: CHANGE_SETTINGS.byHand('lxc'),
   plan: (request, context) => planResize('lxc', request, context),
 });
 
@@ -78,7 +76,7 @@ export const resizeVm = defineCommand({
     ...setAliases('qm', ['cores', 'memory']),
   ],
   action: 'vm.resize',
-  byHand: resizeByHand('qemu'),
+  byHand: CHANGE_SETTINGS.byHand('qemu'),
   plan: (request, context) => planResize('qemu', request, context),
 });
 

@@ -1,11 +1,12 @@
 import type { GuestDetail, Storage, Volume } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import type { DiskSize } from '../../../src/core/guest-settings.ts';
 import type { PlanGuard } from '../../../src/core/plan.ts';
 import { type CurrentDiskSize, readDiskSize } from '../../../src/core/pve/disk-size.ts';
 import { describeNodePathKind, isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
-import type { DiskSize } from '../../options/index.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { judgeDiskReplication } from '../replicated-disks.ts';
 import type { ResizeIntent } from './intent.ts';
 

@@ -1,13 +1,13 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { growDiskStep } from '../../../src/core/operations/disk/grow.ts';
+import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
-import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
-import { growDiskStep } from '../../operations/resize-steps.ts';
 import type { DiskResize } from './disk.ts';
 
 /**

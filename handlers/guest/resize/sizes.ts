@@ -1,6 +1,6 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import { type GuestSettings, settingAtNextStart } from '../../../src/core/guest-settings.ts';
-import type { SizeSettings } from '../../operations/resize-steps.ts';
+import type { SizeSettings } from '../../../src/core/operations/guest/settings.ts';
 import { builtInMemory, currentVmLayout, layoutsToSuit, roundUpToModules } from './vm-layout.ts';
 
 /** This file works out which of a guest's cores, memory and swap change, and when that takes effect. */

@@ -1,9 +1,10 @@
 import { type ChangeCommand, defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { POWER_GUEST } from '../../../src/core/operations/guest/power.ts';
+import { RESTORE_GUEST } from '../../../src/core/operations/guest/restore.ts';
+import { PRIVILEGES_IF_REPLICATED } from '../../../src/core/operations/privileges.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { inProxmox } from '../../operations/by-hand/guests.ts';
-import { PRIVILEGES_IF_REPLICATED, RESTORE_COPY_PRIVILEGES } from '../../operations/privileges.ts';
 import * as options from '../../options/index.ts';
 import { findGuestOrDestroyed } from '../list-and-show.ts';
 import { restoredCopyPreview, restoredCopyResult } from './copy-cards.ts';
@@ -53,8 +54,8 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
     positional: ['vmid', 'from'],
     aliases,
     action: `${noun}.restore`,
-    byHand: inProxmox('restore it', 'under Backups of the storage'),
-    privileges: [...RESTORE_COPY_PRIVILEGES, ...PRIVILEGES_IF_REPLICATED],
+    byHand: RESTORE_GUEST.byHand,
+    privileges: [...RESTORE_GUEST.privileges, ...POWER_GUEST.privileges, ...PRIVILEGES_IF_REPLICATED],
     risk: 'disruptive',
     version: 1,
     plan: async (wanted, context: PlanContext<GuestRestoreIntent>): Promise<PlanBody<GuestRestoreIntent>> => {

@@ -1,8 +1,8 @@
 import type { Card } from '../../../src/core/card.ts';
 import type { GuestType, Plan } from '../../../src/core/plan.ts';
+import { GUEST_TOOL, GUEST_WORD } from '../../../src/core/pve/type-words.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
-import { GUEST_TOOL, GUEST_WORD } from '../type-words.ts';
 import type { CopyIntent } from './intent.ts';
 import { emptyDisksLines, ID_MAP_LINE, nodePathsNotRestoredLines, summarizeRawLineKeys } from './left-out.ts';
 import { putBackRawLinesCommand } from './root-commands.ts';

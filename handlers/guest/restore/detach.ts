@@ -1,9 +1,9 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed } from '../../../src/core/failure.ts';
+import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { type NodeCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
 import { type GuestRef, guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
-import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
 
 /** This file plans what the node program does to a copy that does not exist yet. */
 

@@ -1,9 +1,9 @@
 import type { Card } from '../../../src/core/card.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
-import { GUEST_NOUN } from '../type-words.ts';
 import { rawLinesBlock, restoredGuestType } from './copy-cards.ts';
 import type { InPlaceIntent } from './intent.ts';
 import { emptyDisksLines, summarizeRawLineKeys } from './left-out.ts';

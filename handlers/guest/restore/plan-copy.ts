@@ -3,8 +3,11 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { startStep } from '../../../src/core/operations/guest/power.ts';
+import { restoreStep } from '../../../src/core/operations/guest/restore.ts';
 import type { Plan, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { awaitLater } from '../../../src/core/slices.ts';
 import {
   formatAge,
@@ -16,14 +19,11 @@ import {
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { startStep } from '../../operations/guest-power-steps.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
-import { restoreStep } from '../../operations/restore-steps.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import { isUsableBackup } from '../backups.ts';
 import { assertHostnameFree } from '../hostname-and-vmid.ts';
 import { prefetchEquipment } from '../placement/new-guest.ts';
-import { GUEST_NOUN } from '../type-words.ts';
 import { readUsedVmids } from '../used-vmids.ts';
 import { assertBackupIsOfGuest, readArchivedGuest } from './archive.ts';
 import { backupJobsCoveringCopy } from './backup-jobs.ts';

@@ -2,27 +2,27 @@ import type { ArchivedGuest } from '../../../src/core/backups.ts';
 import type { Backup, Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { startStep } from '../../../src/core/operations/guest/power.ts';
+import { replaceStep, restoreStep } from '../../../src/core/operations/guest/restore.ts';
 import { type PlanGuard, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { diskContentType } from '../../../src/core/pve/volumes.ts';
 import { awaitLater } from '../../../src/core/slices.ts';
 import { countOf, formatDayNear } from '../../../src/core/text/format.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
-import { startStep } from '../../operations/guest-power-steps.ts';
 import {
   assertNotReserved,
   requireGuestReachable,
   requireNode,
   requireNodeOnline,
 } from '../../operations/preconditions.ts';
-import { replaceStep, restoreStep } from '../../operations/restore-steps.ts';
 import { bareIp } from '../address.ts';
 import { haSid, readHaService } from '../ha-and-tags.ts';
 import { assertHostnameFree } from '../hostname-and-vmid.ts';
 import { prefetchEquipment } from '../placement/new-guest.ts';
 import { readTakenAddresses, type TakenAddresses } from '../taken-addresses.ts';
-import { GUEST_NOUN } from '../type-words.ts';
 import { assertBackupIsOfGuest, readArchivedGuest } from './archive.ts';
 import { disksOnStorages, restoredDiskSetting } from './copy-parameters.ts';
 import type { BaseRestoreIntent, GuestRestoreIntent, InPlaceIntent } from './intent.ts';

@@ -1,6 +1,7 @@
 import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { safetyBackupStep } from '../../../src/core/operations/backups.ts';
 import type { PlanGuard, PlannedStep } from '../../../src/core/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import {
@@ -9,7 +10,6 @@ import {
   listStoredBackups,
   pickBackupStorage,
 } from '../../backup/destination/storage.ts';
-import { safetyBackupStep } from '../../operations/restore-steps.ts';
 import { backupJobsIfPermitted, newestUsableBackup, takesBackups, volumesNotBackedUp } from '../backups.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 

@@ -1,6 +1,15 @@
 import type { CausedChange } from '../../../src/core/changes/change.ts';
 import type { GuestDetail, HaPlacement, HaRule, HaSetup } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
+import {
+  type HaExecutingNode,
+  type HaSettings,
+  haStep,
+  setHaGroupCall,
+  setHaRuleCall,
+  type WantedHaGroup,
+  type WantedHaRule,
+} from '../../../src/core/operations/ha.ts';
 import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import {
   ANY_NODE,
@@ -11,15 +20,6 @@ import {
   type NodePreference,
 } from '../../failover/ha-forecast.ts';
 import { haSid } from '../../guest/ha-and-tags.ts';
-import {
-  type HaExecutingNode,
-  type HaSettings,
-  haStep,
-  setHaGroupCall,
-  setHaRuleCall,
-  type WantedHaGroup,
-  type WantedHaRule,
-} from '../../operations/ha-steps.ts';
 import { requireNode } from '../../operations/preconditions.ts';
 import { commandToReplicateNow } from '../../replication/status/job-states.ts';
 

@@ -1,10 +1,10 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { SILENCE_RECORDS } from '../../../src/core/incident.ts';
+import { recordStep } from '../../../src/core/operations/record.ts';
 import { formatStamp, type PlannedStep } from '../../../src/core/plan.ts';
 import { formatDateAndTime, formatWholeDuration } from '../../../src/core/text/format.ts';
 import { silenceId } from '../../alert/silences/id.ts';
-import { recordStep } from '../../operations/node-and-record-steps.ts';
 import { readTime } from '../../options/read-time.ts';
 import { DRAIN_SILENCE_REASON } from './last-drain.ts';
 

@@ -2,13 +2,13 @@ import type { CausedChange } from '../../../src/core/changes/change.ts';
 import type { Guest, Node } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
+import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
+import { shutdownStep } from '../../../src/core/operations/guest/power.ts';
+import { recordStep } from '../../../src/core/operations/record.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 import { migrationConcurrency, migrationTimeout } from '../../guest/migration/downtime.ts';
 import { canMigrateConnections } from '../../guest/migration/plan.ts';
-import { shutdownStep } from '../../operations/guest-power-steps.ts';
-import { migrateStep } from '../../operations/migration-step.ts';
-import { recordStep } from '../../operations/node-and-record-steps.ts';
 import { planHaMaintenanceStep } from '../maintenance/ha-mode.ts';
 import type { DrainMove, StuckGuest } from './placement.ts';
 

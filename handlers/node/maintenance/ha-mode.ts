@@ -1,9 +1,9 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import type { PlannedStep, Probe } from '../../../src/core/plan.ts';
 import { nodeCall, verbLinesByHand } from '../../../src/core/verbs/call.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
-import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
 
 /** Only the program on a node can switch HA's maintenance mode of that node. */
 export async function planHaMaintenanceStep(

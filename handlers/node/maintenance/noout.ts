@@ -1,8 +1,9 @@
 import type { Fact } from '../../../src/core/card.ts';
 import type { CephSummary } from '../../../src/core/ceph.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
+import { nooutCommand } from '../../../src/core/operations/ceph-noout.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
-import { NOOUT, nooutCommand, nooutFlagStep } from '../../ceph/flags/noout.ts';
+import { NOOUT, nooutFlagStep } from '../../ceph/flags/noout.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 

@@ -1,12 +1,12 @@
 import type { Fact } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
+import { startStep } from '../../../src/core/operations/guest/power.ts';
+import { nodePowerStep } from '../../../src/core/operations/node/power.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { startStep } from '../../operations/guest-power-steps.ts';
-import { nodePowerStep } from '../../operations/node-power-step.ts';
 import { checkpointStep, readNodeBackProbe, WAIT_UNTIL_ALL_BACK } from './after-boot.ts';
 import { type NodeGuests, readOnbootGuests } from './guests.ts';
 import { planNooutForReboot, rebootNooutFacts } from './noout.ts';

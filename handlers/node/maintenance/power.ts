@@ -10,15 +10,14 @@ import {
 } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
+import { POWER_GUEST } from '../../../src/core/operations/guest/power.ts';
+import { countUnplannedStops, POWER_NODE } from '../../../src/core/operations/node/power.ts';
 import type { Plan, PlanRisk } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { countOf, formatAge, formatDuration } from '../../../src/core/text/format.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
-import { nodePowerByHand } from '../../operations/by-hand/cluster.ts';
-import { countUnplannedStops } from '../../operations/node-power-step.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
-import { POWER_PRIVILEGES } from '../../operations/privileges.ts';
 import { nodeOption, optional } from '../../options/index.ts';
 import { nodeReturnOffer } from '../drain/last-drain.ts';
 import { startedByBootLines } from './after-boot.ts';
@@ -68,7 +67,7 @@ const WORDS = {
 export function nodePowerCommand(verb: NodePowerVerb): ChangeCommand<PowerOptions, NodePowerIntent> {
   const reboots = verb === 'reboot';
   // After a reboot the bot starts the guests that the node does not start by itself.
-  const startPrivileges = reboots ? POWER_PRIVILEGES : [];
+  const startPrivileges = reboots ? POWER_GUEST.privileges : [];
   return defineCommand<PowerOptions, NodePowerIntent>({
     name: `node ${verb}`,
     summary: WORDS[verb].summary,
@@ -76,9 +75,9 @@ export function nodePowerCommand(verb: NodePowerVerb): ChangeCommand<PowerOption
     options: { node: nodeOption, down: optional(guestsDownOption, 'Its guests may go down with it; default: no') },
     positional: ['node'],
     action: `node.${verb}`,
-    byHand: nodePowerByHand(verb),
+    byHand: POWER_NODE.byHand(verb),
     aliases: [`pvesh create /nodes/{node}/status --command ${verb}`],
-    privileges: [{ path: '/nodes', privileges: ['Sys.PowerMgmt'] }, ...startPrivileges],
+    privileges: [...POWER_NODE.privileges, ...startPrivileges],
     risk: 'disruptive',
     version: 1,
     plan: (wanted, context) => planNodePower(verb, wanted, context),

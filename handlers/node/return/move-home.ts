@@ -1,6 +1,7 @@
 import type { Fact } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
+import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { isGuestMigrating } from '../../../src/core/pve/remaining-guests.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
@@ -13,7 +14,6 @@ import {
 import { canMigrateConnections } from '../../guest/migration/plan.ts';
 import { assumeNodeReturned, readMigrationFacts } from '../../guest/migration/read-facts.ts';
 import { migrationTargets } from '../../guest/migration/targets.ts';
-import { migrateStep } from '../../operations/migration-step.ts';
 import type { LastDrain } from '../drain/last-drain.ts';
 import { HIDDEN_GUESTS_LABEL } from '../maintenance/guests.ts';
 

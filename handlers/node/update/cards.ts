@@ -1,11 +1,11 @@
 import type { CommandOffer } from '../../../src/core/card.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
+import { countUnplannedStops, guestsNotMovedBack } from '../../../src/core/operations/node/power.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { countOf, formatDuration } from '../../../src/core/text/format.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { resultCard } from '../../cards/change-cards.ts';
-import { countUnplannedStops, guestsNotMovedBack } from '../../operations/node-power-step.ts';
 import { nodeUpdateOffer } from '../../update/packages/words.ts';
 import { nodeReturnOffer } from '../drain/last-drain.ts';
 import { startedByBootLines } from '../maintenance/after-boot.ts';

@@ -9,8 +9,8 @@ import {
   grantSchema,
   readRecords,
 } from '../../../src/core/kept-records.ts';
+import { recordStep } from '../../../src/core/operations/record.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
-import { recordStep } from '../../operations/node-and-record-steps.ts';
 import { defineOption } from '../../options/index.ts';
 import { describeGithubKey, githubKeyRisks, requirePerson } from '../../ssh/github/linked-people.ts';
 import { linuxAccountName } from '../../ssh/grants/steps.ts';

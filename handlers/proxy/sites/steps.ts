@@ -1,6 +1,6 @@
+import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/operations/node-verb.ts';
 import { type NodeCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
-import { nodeProgramStep, nodeProgramUndo } from '../../operations/node-and-record-steps.ts';
 
 /** The node program does these steps inside the proxy's container. */
 

@@ -3,8 +3,8 @@ import type { PlanContext, ReadContext } from '../../../src/core/command.ts';
 import type { ProxyRules } from '../../../src/core/defaults.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { WebSite, WebSites } from '../../../src/core/nodes.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
-import { GUEST_NOUN } from '../../guest/type-words.ts';
 
 /** The container that serves the web sites of the others, as the config names it. */
 export interface WebProxy {

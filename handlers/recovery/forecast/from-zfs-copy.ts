@@ -1,5 +1,6 @@
 import type { PlanRisk } from '../../../src/core/plan.ts';
 import { formatDateAndTime } from '../../../src/core/text/format.ts';
+import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
 import {
   type CopiedDisk,
@@ -8,7 +9,6 @@ import {
   describeMissingCopies,
   wereCopiesSearched,
 } from '../../../src/core/zfs-copies.ts';
-import { quoteForShell } from '../../cards/shell-word.ts';
 import { linesToMoveInHa, linesToStart, notAMemberLine } from '../../failover/by-hand.ts';
 import type { FailoverFacts } from '../../failover/ha-forecast.ts';
 import { arrivingRestarted } from '../../guest/placement/arrival.ts';

@@ -1,10 +1,10 @@
 import type { ReplicationJob, Volume } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { addReplicationStep } from '../../../src/core/operations/replication.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
-import { addReplicationStep } from '../../operations/replication-steps.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
 import {
   freeReplicationJobId,

@@ -1,8 +1,8 @@
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import type { GuestRule } from '../../../src/core/defaults.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { type ApiCall, fillPlaceholders, type Probe } from '../../../src/core/plan.ts';
-import { apiPath } from '../../../src/core/pve/api-path.ts';
+import { tagsAndNotesStep } from '../../../src/core/operations/guest/config.ts';
+import { fillPlaceholders } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
@@ -29,7 +29,7 @@ export async function planRuleException(
   const what = `${label} has the same exceptions as before`;
   await requireGuestReachable(found, context, what);
   const guest = await reader.guestDetail(found);
-  const { description, node, tags, type, vmid } = guest;
+  const { description, node, tags, vmid } = guest;
   const tag = exceptionTag(rule);
   const newTags = tags.filter((existing) => existing.toLowerCase() !== tag);
   if (exception) newTags.push(tag);
@@ -51,11 +51,6 @@ export async function planRuleException(
       why: 'Its notes hold a text in braces that the bot would change',
       next: `change them in Proxmox: the tag ${tag}, and in the notes a line that begins with ${tag}:`,
     });
-  const key = after.tags === before.tags ? 'description' : 'tags';
-  const effect = (values: typeof after): { readonly call: ApiCall; readonly probe: Probe } => ({
-    call: { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params: parameters(values) },
-    probe: { kind: 'guest-config', node, type, vmid, key, value: values[key] },
-  });
   let title = `End the exception of ${label} from house rule ${rule}`;
   if (exception) title = `Let ${label} differ from house rule ${rule}`;
   return {
@@ -69,29 +64,8 @@ export async function planRuleException(
       ...unchosenRulesFacts(context.defaults),
     ],
     risks: [],
-    steps: [
-      {
-        name: 'exception',
-        says: `Changing tags and notes of ${label}`,
-        ...effect(after),
-        // The values are absolute, so a repeat changes nothing.
-        repeat: 'refused',
-        undo: [{ says: 'Writing the old tags and notes again', ...effect(before), needsMarker: false }],
-      },
-    ],
+    steps: [tagsAndNotesStep(guest, after, before)],
     reserves: [],
     locks: [`guest/${reader.name}/${vmid}`],
   };
-}
-
-/** Proxmox takes no empty tags, so an empty value is deleted instead. */
-function parameters(values: { readonly tags: string; readonly description: string }): ApiCall['params'] {
-  const params: Record<string, string> = {};
-  const emptyKeys: string[] = [];
-  for (const [key, value] of Object.entries(values)) {
-    if (value === '') emptyKeys.push(key);
-    else params[key] = value;
-  }
-  if (emptyKeys.length > 0) params['delete'] = emptyKeys.join(',');
-  return params;
 }

@@ -1,8 +1,8 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import { type GuestSettings, settingAtNextStart } from '../../../src/core/guest-settings.ts';
+import { type SizeSettings, sizesStep } from '../../../src/core/operations/guest/settings.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { type SizeSettings, sizesStep } from '../../operations/resize-steps.ts';
 import type { Breach } from '../breaches/of-guest.ts';
 
 /** The step sets what the rules say. All values are absolute and take effect at once, so a repeat changes nothing. */

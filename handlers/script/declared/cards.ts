@@ -5,8 +5,8 @@ import { isNodeCall, type Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { formatDuration, formatWholeDuration } from '../../../src/core/text/format.ts';
 import { hideLiteralSecrets } from '../../../src/core/text/script-secrets.ts';
+import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
-import { quoteForShell } from '../../cards/shell-word.ts';
 import { lastLinesForCard } from '../../service/units/last-lines.ts';
 import type { ScriptIntent } from './plan.ts';
 

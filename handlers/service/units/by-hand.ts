@@ -1,5 +1,5 @@
 import type { ByHand, ByHandFacts } from '../../../src/core/by-hand.ts';
-import { nodeOfGuest, vmidWord, wordOr } from '../../operations/by-hand/words.ts';
+import { nodeOfGuest, vmidWord, wordOr } from '../../../src/core/operations/by-hand.ts';
 
 export const restartUnitByHand = ({ unit }: { readonly unit?: string }, facts: ByHandFacts): ByHand =>
   insideGuest(`restart ${unit ?? 'the service'}`, `systemctl restart ${wordOr('UNIT', unit)}`, facts);

@@ -3,9 +3,9 @@ import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { guestIdentityOf } from '../../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { productionTagRisks } from '../../guest/ha-and-tags.ts';
-import { GUEST_NOUN } from '../../guest/type-words.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import type { ScriptTarget } from '../../operations/script-and-unit-steps.ts';
 

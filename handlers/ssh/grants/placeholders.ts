@@ -2,8 +2,8 @@ import { fail } from '../../../src/core/failure.ts';
 import { isPlaceholderName, placeholderName } from '../../../src/core/guest-logins.ts';
 import { GRANT_RECORDS, grantSchema, type KeptRecords } from '../../../src/core/kept-records.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
+import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/operations/node-verb.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
-import { nodeProgramStep, nodeProgramUndo } from '../../operations/node-and-record-steps.ts';
 import type { AccountInGuest, PlannedGrant } from './key-lines.ts';
 
 /**

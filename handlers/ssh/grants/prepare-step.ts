@@ -1,7 +1,7 @@
 import type { AccessSupport, SshNeed } from '../../../src/core/guest-logins.ts';
+import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
-import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
 import { kindAndVmid } from './granted-guest.ts';
 import type { PlannedGrant } from './key-lines.ts';
 

@@ -7,8 +7,8 @@ import {
   type KeptRecords,
   QUEUED_GRANT_RECORDS,
 } from '../../../src/core/kept-records.ts';
+import { recordStep } from '../../../src/core/operations/record.ts';
 import type { Json, PlannedStep, RecordWrite } from '../../../src/core/plan.ts';
-import { recordStep } from '../../operations/node-and-record-steps.ts';
 import { kindAndVmid } from './granted-guest.ts';
 
 /**

@@ -1,9 +1,10 @@
 import { GRANT_RECORDS, type Grant, grantKey } from '../../../src/core/kept-records.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
+import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/operations/node-verb.ts';
+import { recordStep } from '../../../src/core/operations/record.ts';
 import { isRecordWrite, type Json, type PlannedStep } from '../../../src/core/plan.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { nodeCall, verbLinesByHand } from '../../../src/core/verbs/call.ts';
-import { nodeProgramStep, nodeProgramUndo, recordStep } from '../../operations/node-and-record-steps.ts';
 import { kindAndVmid } from './granted-guest.ts';
 import {
   type AccessEnd,

@@ -4,7 +4,7 @@ import type { ZfsSnapshots } from '../../../src/core/nodes.ts';
 import { volumeName } from '../../../src/core/pve/volume-use.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { findListedZfsVolume } from '../../../src/core/pve/zfs-volumes.ts';
-import { quoteForShell } from '../../cards/shell-word.ts';
+import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { otherNodeOfJob } from '../../replication/safeguards/newer-data.ts';
 import { pvesmFreeCommands, type StorageScan, totalVolumeSize, type UsageRow } from './row.ts';

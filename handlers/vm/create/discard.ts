@@ -1,8 +1,8 @@
 import type { PlanContext } from '../../../src/core/command.ts';
+import { nodeProgramUndo } from '../../../src/core/operations/node-verb.ts';
 import { RUN_MARKER, type UndoCall } from '../../../src/core/plan.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { whyNodeWouldRefuse } from '../../guest/restore/detach.ts';
-import { nodeProgramUndo } from '../../operations/node-and-record-steps.ts';
 import type { NewVm } from './steps.ts';
 
 /**

@@ -1,5 +1,6 @@
 import type { ParsedOptions, PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { addReplicationStep } from '../../../src/core/operations/replication.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { whyImageIsTooLarge } from '../../../src/core/pve/image-size.ts';
 import { formatBytes, formatUsedOfTotal } from '../../../src/core/text/format.ts';
@@ -19,7 +20,6 @@ import { planReplicationJob, whyNoReplicaIsNeeded } from '../../ct/create/replic
 import { addressReservation } from '../../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../../guest/hostname-and-vmid.ts';
 import { readUsedVmids } from '../../guest/used-vmids.ts';
-import { addReplicationStep } from '../../operations/replication-steps.ts';
 import { chooseCpuType, chooseVmDns } from './cpu-and-dns.ts';
 import { planDiscardUndo } from './discard.ts';
 import type { VmCreateIntent } from './intent.ts';

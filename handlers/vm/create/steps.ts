@@ -1,19 +1,16 @@
 import { GIB } from '../../../src/core/byte-units.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { DnsSettings } from '../../../src/core/networks.ts';
+import { growNewDiskStep } from '../../../src/core/operations/disk/grow.ts';
+import { verifyImageStep } from '../../../src/core/operations/downloads.ts';
+import { cloneVmStep, createVmStep } from '../../../src/core/operations/guest/create-vm.ts';
+import { startStep } from '../../../src/core/operations/guest/power.ts';
+import { configureCloneStep } from '../../../src/core/operations/guest/settings.ts';
 import { type PlannedStep, RUN_MARKER, type UndoCall } from '../../../src/core/plan.ts';
 import { newDiskFormat } from '../../../src/core/pve/disk-formats.ts';
 import { parseGuestSetup, parsePropertyString, VOLUME_KEY } from '../../../src/core/pve/guest-config.ts';
 import type { VmRules } from '../../../src/core/vm-rules.ts';
 import { type ContainerNetwork, fixedAddressesOf } from '../../ct/create/network.ts';
-import { startStep } from '../../operations/guest-power-steps.ts';
-import {
-  cloneVmStep,
-  configureCloneStep,
-  createVmStep,
-  growNewDiskStep,
-  verifyImageStep,
-} from '../../operations/new-vm-steps.ts';
 import type { VmCreateIntent } from './intent.ts';
 import { encodeCloudInitKeys, type VmOwner, vmOwnerNote } from './owner.ts';
 import type { VmPlacement } from './placement.ts';

@@ -1,10 +1,10 @@
 import { privilegesForCommands } from '../../../adapters/proxmox/command-privileges.ts';
 import { pveSetupText } from '../../../adapters/proxmox/setup-text.ts';
 import { commands } from '../../../handlers/index.ts';
-import { withPrivilegesOfSite } from '../../../handlers/operations/privileges.ts';
 import { readConfig } from '../../config/read.ts';
 import { type Command, shownCommandName } from '../../core/command.ts';
 import { fail } from '../../core/failure.ts';
+import { withPrivilegesOfSite } from '../../core/operations/privileges.ts';
 import { webhooksUrl } from '../../monitoring/webhooks.ts';
 import { type OptionValues, readPveOption } from '../option-values.ts';
 import { print } from '../print.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseArchivedConfig } from '../../../adapters/proxmox/archived-guest.ts';
+import { parseArchivedConfig } from '../../../src/core/pve/archived-guest.ts';
 
 test('a container’s configuration in its backup: no address stays in what is sent again', () => {
   const file = `#notes: with a colon

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
-import { CephPoolsAnswer, CephStatusAnswer } from '../../../adapters/proxmox/schema.ts';
+import { CephPoolsAnswer, CephStatusAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { reasonsCephNeedsNode } from '../../../src/core/pve/node-needed.ts';
 
 /** As `crushtool -d` writes it. */

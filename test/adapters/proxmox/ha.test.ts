@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { haHomesFrom } from '../../../adapters/proxmox/ha.ts';
-import { HaGroupsAnswer, HaResourcesAnswer, HaRulesAnswer } from '../../../adapters/proxmox/schema.ts';
+import { HaGroupsAnswer, HaResourcesAnswer, HaRulesAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 
 const homes = (resources: unknown, rules: unknown = [], groups: unknown = []) =>
   haHomesFrom(HaResourcesAnswer.parse(resources), HaRulesAnswer.parse(rules), HaGroupsAnswer.parse(groups));

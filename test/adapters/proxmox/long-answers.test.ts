@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { parseProxmoxAnswer, parseProxmoxAnswerInSlices } from '../../../adapters/proxmox/fetch-answer.ts';
 import { parseApiBody } from '../../../adapters/proxmox/http.ts';
-import { parseProxmoxAnswer, parseProxmoxAnswerInSlices, ResourcesAnswer } from '../../../adapters/proxmox/schema.ts';
+import { ResourcesAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 
 const attempt = { cluster: 'off', method: 'GET', path: '/cluster/resources', token: 'a@pve!b=secret' } as const;

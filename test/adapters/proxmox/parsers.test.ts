@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { ReadOnlyClient } from '../../../adapters/proxmox/client.ts';
-import { probeCluster } from '../../../adapters/proxmox/probes/index.ts';
+import { probeCluster } from '../../../adapters/proxmox/probe.ts';
 import { ProxmoxReader } from '../../../adapters/proxmox/reader.ts';
 import { followTask } from '../../../adapters/proxmox/tasks.ts';
 import type { ClusterReader } from '../../../src/core/cluster.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ReadOnlyClient } from '../../../adapters/proxmox/client.ts';
-import { probeCluster } from '../../../adapters/proxmox/probes/index.ts';
+import { probeCluster } from '../../../adapters/proxmox/probe.ts';
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
 import { Failed, type FailureKind } from '../../../src/core/failure.ts';
 import type { Probe } from '../../../src/core/plan.ts';

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { guestsFrom } from '../../../adapters/proxmox/guests.ts';
 import { grantPrivilegeLine } from '../../../adapters/proxmox/missing-privileges.ts';
-import { ResourcesAnswer } from '../../../adapters/proxmox/schema.ts';
 import type { WorldSpec } from '../../../adapters/simulator/index.ts';
+import { ResourcesAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { type Setting, setUp } from '../../support/fakes/proxmox-client.ts';
 

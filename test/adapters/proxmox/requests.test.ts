@@ -1,32 +1,32 @@
 import { describe, expect, test } from 'vitest';
-import { type ApiRead, apiReads } from '../../../adapters/proxmox/endpoints.ts';
-import * as backupStepModule from '../../../handlers/operations/backup-step.ts';
-import * as createDestroyStepsModule from '../../../handlers/operations/create-destroy-steps.ts';
-import * as disks from '../../../handlers/operations/disk-steps.ts';
-import * as guestPowerStepsModule from '../../../handlers/operations/guest-power-steps.ts';
-import * as newVms from '../../../handlers/operations/new-vm-steps.ts';
-import * as protection from '../../../handlers/operations/protection-steps.ts';
-import * as replicationStepsModule from '../../../handlers/operations/replication-steps.ts';
-import * as sizes from '../../../handlers/operations/resize-steps.ts';
-import * as restoring from '../../../handlers/operations/restore-steps.ts';
-import * as snapshotStepsModule from '../../../handlers/operations/snapshot-steps.ts';
-import * as templates from '../../../handlers/operations/template-step.ts';
+import { backupStep, deleteBackupStep, safetyBackupStep } from '../../../src/core/operations/backups.ts';
+import { addDiskStep } from '../../../src/core/operations/disk/add.ts';
+import { attachDiskStep } from '../../../src/core/operations/disk/attach.ts';
+import { growDiskStep, growNewDiskStep } from '../../../src/core/operations/disk/grow.ts';
+import { moveDiskStep } from '../../../src/core/operations/disk/move.ts';
+import { removeDiskStep } from '../../../src/core/operations/disk/remove.ts';
+import { downloadTemplateStep, verifyImageStep } from '../../../src/core/operations/downloads.ts';
+import { protectionStep } from '../../../src/core/operations/guest/config.ts';
+import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
+import { cloneVmStep, createVmStep } from '../../../src/core/operations/guest/create-vm.ts';
+import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
+import { rebootStep, shutdownStep, startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
+import { replaceStep, restoreStep } from '../../../src/core/operations/guest/restore.ts';
+import { configureCloneStep, sizesStep } from '../../../src/core/operations/guest/settings.ts';
+import { DEFINITIONS } from '../../../src/core/operations/index.ts';
+import {
+  addReplicationStep,
+  deleteReplicaStep,
+  removeReplicationStep,
+  runReplicationStep,
+  switchReplicationStep,
+} from '../../../src/core/operations/replication.ts';
+import { createSnapshotStep, deleteSnapshotStep, rollbackStep } from '../../../src/core/operations/snapshots.ts';
 import { isApiCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
-import * as apiPathModule from '../../../src/core/pve/api-path.ts';
-import * as guestLabelModule from '../../../src/core/pve/guest-label.ts';
+import { type ApiRead, apiReads } from '../../../src/core/pve/api-reads.ts';
 import { complaints, type Facts, facts, factsAreHere, type Sent } from '../../support/fakes/proxmox-api-description.ts';
 
 const NAS = { id: 'nas', type: 'nfs', content: ['images'], shared: true, active: true };
-
-const operations = {
-  ...apiPathModule,
-  ...backupStepModule,
-  ...createDestroyStepsModule,
-  ...guestLabelModule,
-  ...guestPowerStepsModule,
-  ...replicationStepsModule,
-  ...snapshotStepsModule,
-};
 
 const upid = 'UPID:ovh1:000007F1:0005131F:6B00E5FD:vzcreate:110:bot@pve!chatops:';
 
@@ -157,45 +157,43 @@ const create = {
   'ssh-public-keys': 'ssh-ed25519 AAAA bob',
 };
 
-const steps = { ...operations, ...disks, ...newVms, ...protection, ...restoring, ...sizes, ...templates };
-
 /** Every builder of a step; a new one fails the test below until it is listed here. */
 const built: { readonly [name: string]: readonly PlannedStep[] } = {
-  startStep: [steps.startStep(ct, { undo: true }), steps.startStep(vm)],
-  stopStep: [steps.stopStep(ct), steps.stopStep(vm)],
-  shutdownStep: [steps.shutdownStep(ct, 60), steps.shutdownStep(vm, 60)],
-  rebootStep: [steps.rebootStep(ct, 60), steps.rebootStep(vm, 60)],
-  createCtStep: [steps.createCtStep('ovh1', 103, 'robotoff', create)],
+  startStep: [startStep(ct, { undo: true }), startStep(vm)],
+  stopStep: [stopStep(ct), stopStep(vm)],
+  shutdownStep: [shutdownStep(ct, 60), shutdownStep(vm, 60)],
+  rebootStep: [rebootStep(ct, 60), rebootStep(vm, 60)],
+  createCtStep: [createCtStep('ovh1', 103, 'robotoff', create)],
   verifyImageStep: [64, 128].map((length) =>
-    steps.verifyImageStep('ovh1', 'local', 'a.qcow2', { url: 'https://example.org/a', checksum: 'a'.repeat(length) }),
+    verifyImageStep('ovh1', 'local', 'a.qcow2', { url: 'https://example.org/a', checksum: 'a'.repeat(length) }),
   ),
-  createVmStep: [steps.createVmStep(vm, { name: 'win', scsi0: 'tank:0,import-from=local:import/a.qcow2' }, {})],
-  cloneVmStep: [steps.cloneVmStep(vm, { node: 'ovh2', vmid: 9000 }, { storage: 'ceph', pool: 'web' }, {})],
-  configureCloneStep: [steps.configureCloneStep(vm, { ciuser: 'alice', ipconfig0: 'ip=dhcp' }, ['cipassword'])],
-  growNewDiskStep: [steps.growNewDiskStep(vm, 'scsi0', 20)],
+  createVmStep: [createVmStep(vm, { name: 'win', scsi0: 'tank:0,import-from=local:import/a.qcow2' }, {})],
+  cloneVmStep: [cloneVmStep(vm, { node: 'ovh2', vmid: 9000 }, { storage: 'ceph', pool: 'web' }, {})],
+  configureCloneStep: [configureCloneStep(vm, { ciuser: 'alice', ipconfig0: 'ip=dhcp' }, ['cipassword'])],
+  growNewDiskStep: [growNewDiskStep(vm, 'scsi0', 20)],
   downloadTemplateStep: [
-    steps.downloadTemplateStep('ovh1', 'local', { file: 'debian-13.tar.zst', name: 'debian-13', from: 'example.org' }),
+    downloadTemplateStep('ovh1', 'local', { file: 'debian-13.tar.zst', name: 'debian-13', from: 'example.org' }),
   ],
-  destroyStep: [steps.destroyStep(ct, 'BC:24:11:00:00:01'), steps.destroyStep(vm, 'BC:24:11:00:00:01')],
-  addReplicationStep: [steps.addReplicationStep('103-0', 'ovh2', '*/5', 'x')],
-  removeReplicationStep: [steps.removeReplicationStep('103-0')],
+  destroyStep: [destroyStep(ct, 'BC:24:11:00:00:01'), destroyStep(vm, 'BC:24:11:00:00:01')],
+  addReplicationStep: [addReplicationStep('103-0', 'ovh2', '*/5', 'x')],
+  removeReplicationStep: [removeReplicationStep('103-0')],
   deleteReplicaStep: [
-    steps.deleteReplicaStep(
+    deleteReplicaStep(
       { id: '103-0', target: 'ovh2', schedule: '*/5', comment: 'x', disabled: true, rate: 10, removing: false },
       'x',
     ),
   ],
-  switchReplicationStep: [steps.switchReplicationStep('103-0', true), steps.switchReplicationStep('103-0', false)],
-  runReplicationStep: [steps.runReplicationStep('103-0', 'ovh1', 'ovh2', 180)],
-  safetyBackupStep: [steps.safetyBackupStep(ct, { storage: 'backups', compress: 'zstd' }, ['rootfs'])],
+  switchReplicationStep: [switchReplicationStep('103-0', true), switchReplicationStep('103-0', false)],
+  runReplicationStep: [runReplicationStep('103-0', 'ovh1', 'ovh2', 180)],
+  safetyBackupStep: [safetyBackupStep(ct, { storage: 'backups', compress: 'zstd' }, ['rootfs'])],
   replaceStep: [
-    steps.replaceStep(ct, 'backups:backup/vzdump-lxc-103-2026_11_15-02_30_00.tar.zst', 'BC:24:11:00:01:03', {
+    replaceStep(ct, 'backups:backup/vzdump-lxc-103-2026_11_15-02_30_00.tar.zst', 'BC:24:11:00:01:03', {
       ...{ storage: 'local-zfs', rootfs: 'local-zfs:8' },
     }),
-    steps.replaceStep(vm, 'backups:backup/vzdump-qemu-200-2026_11_15-02_30_00.vma.zst', 'BC:24:11:00:02:00', {}),
+    replaceStep(vm, 'backups:backup/vzdump-qemu-200-2026_11_15-02_30_00.vma.zst', 'BC:24:11:00:02:00', {}),
   ],
   restoreStep: [
-    steps.restoreStep(ct, 'pbs:backup/ct/103/2026-11-12T01:00:01Z', {
+    restoreStep(ct, 'pbs:backup/ct/103/2026-11-12T01:00:01Z', {
       ...{
         storage: 'local-zfs',
         hostname: 'robotoff-backup',
@@ -207,7 +205,7 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
       ...{ rootfs: 'local-zfs:0.5,acl=1', mp0: 'local-zfs:8,mp=/srv,backup=1' },
       net0: 'name=eth0,bridge=vmbr0,type=veth,ip=10.1.0.103/24,gw=10.1.0.1,link_down=1',
     }),
-    steps.restoreStep(vm, 'backups:backup/vzdump-qemu-200-2026_11_15-02_30_00.vma.zst', {
+    restoreStep(vm, 'backups:backup/vzdump-qemu-200-2026_11_15-02_30_00.vma.zst', {
       ...{
         storage: 'local-zfs',
         name: 'win-backup',
@@ -220,48 +218,46 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
       net0: 'virtio,bridge=vmbr0,firewall=1,link_down=1',
     }),
   ],
-  backupStep: [steps.backupStep(ct, 'backups', 'zstd'), steps.backupStep(vm, 'pbs.old_1', '0')],
-  createSnapshotStep: [steps.createSnapshotStep(ct, 'before-upgrade', 'v2'), steps.createSnapshotStep(vm, 'b2', '')],
-  deleteSnapshotStep: [steps.deleteSnapshotStep(ct, 'before-upgrade', 1), steps.deleteSnapshotStep(vm, 'b2', 1)],
+  backupStep: [backupStep(ct, 'backups', 'zstd'), backupStep(vm, 'pbs.old_1', '0')],
+  createSnapshotStep: [createSnapshotStep(ct, 'before-upgrade', 'v2'), createSnapshotStep(vm, 'b2', '')],
+  deleteSnapshotStep: [deleteSnapshotStep(ct, 'before-upgrade', 1), deleteSnapshotStep(vm, 'b2', 1)],
   deleteBackupStep: [
-    steps.deleteBackupStep('ovh1', {
+    deleteBackupStep('ovh1', {
       storage: 'nas',
       vmid: 103,
       volid: 'nas:backup/vzdump-lxc-103-2026_11_21-02_30_00.tar.zst',
     }),
-    steps.deleteBackupStep('ovh1', { storage: 'pbs', vmid: 103, volid: 'pbs:backup/ct/103/2026-11-21T01:30:00Z' }),
+    deleteBackupStep('ovh1', { storage: 'pbs', vmid: 103, volid: 'pbs:backup/ct/103/2026-11-21T01:30:00Z' }),
   ],
   sizesStep: [
-    steps.sizesStep(ct, { cores: 2, memory: 512, swap: 0 }, { cores: null, memory: 256, swap: 512 }),
-    steps.sizesStep(vm, { cores: 2, memory: 4096 }, { cores: null, memory: 2048 }),
+    sizesStep(ct, { cores: 2, memory: 512, swap: 0 }, { cores: null, memory: 256, swap: 512 }),
+    sizesStep(vm, { cores: 2, memory: 4096 }, { cores: null, memory: 2048 }),
   ],
-  protectionStep: [steps.protectionStep(ct, false), steps.protectionStep(vm, true)],
+  protectionStep: [protectionStep(ct, false), protectionStep(vm, true)],
   addDiskStep: [
-    steps.addDiskStep(ct, { key: 'mp0', storage: 'tank', gib: 5, path: '/srv', backup: true, replicate: false }),
-    steps.addDiskStep(vm, { key: 'scsi1', storage: 'tank', gib: 5, backup: false, replicate: true }),
+    addDiskStep(ct, { key: 'mp0', storage: 'tank', gib: 5, path: '/srv', backup: true, replicate: false }),
+    addDiskStep(vm, { key: 'scsi1', storage: 'tank', gib: 5, backup: false, replicate: true }),
   ],
   attachDiskStep: [
-    steps.attachDiskStep(ct, { unused: { key: 'unused0', volid: 'tank:b' }, key: 'mp0', settings: ['mp=/srv'] }),
-    steps.attachDiskStep(ct, {
+    attachDiskStep(ct, { unused: { key: 'unused0', volid: 'tank:b' }, key: 'mp0', settings: ['mp=/srv'] }),
+    attachDiskStep(ct, {
       unused: { key: 'unused0', volid: 'a:b' },
       key: 'rootfs',
       settings: [],
       replaces: 'tank:c',
     }),
-    steps.attachDiskStep(vm, { unused: { key: 'unused0', volid: 'tank:b' }, key: 'scsi1', settings: ['backup=1'] }),
+    attachDiskStep(vm, { unused: { key: 'unused0', volid: 'tank:b' }, key: 'scsi1', settings: ['backup=1'] }),
   ],
   moveDiskStep: [
-    steps.moveDiskStep(ct, { key: 'rootfs', volid: 'a:subvol-103-disk-0', replicate: true }, NAS),
-    steps.moveDiskStep(vm, { key: 'scsi0', volid: 'a:vm-200-disk-0', replicate: true }, NAS),
+    moveDiskStep(ct, { key: 'rootfs', volid: 'a:subvol-103-disk-0', replicate: true }, NAS),
+    moveDiskStep(vm, { key: 'scsi0', volid: 'a:vm-200-disk-0', replicate: true }, NAS),
   ],
-  removeDiskStep: [ct, vm].map((guest) =>
-    steps.removeDiskStep(guest, { key: 'unused0', volid: 'a:b', replicate: true }),
-  ),
+  removeDiskStep: [ct, vm].map((guest) => removeDiskStep(guest, { key: 'unused0', volid: 'a:b', replicate: true })),
   growDiskStep: [
-    steps.growDiskStep(ct, 'rootfs', 'local-zfs:subvol-103-disk-0', 1536 * 1024 ** 2),
-    steps.growDiskStep(vm, 'scsi0', 'local-zfs:vm-200-disk-0', 1024 ** 4),
+    growDiskStep(ct, 'rootfs', 'local-zfs:subvol-103-disk-0', 1536 * 1024 ** 2),
+    growDiskStep(vm, 'scsi0', 'local-zfs:vm-200-disk-0', 1024 ** 4),
   ],
-  rollbackStep: [steps.rollbackStep(ct, 'before-upgrade'), steps.rollbackStep(vm, 'b2')],
+  rollbackStep: [rollbackStep(ct, 'before-upgrade'), rollbackStep(vm, 'b2')],
 };
 
 const callsOf = (step: PlannedStep) =>
@@ -287,7 +283,9 @@ const questions: Record<string, ApiRead[]> = Object.fromEntries(
 
 test('every question and every step is tried here', () => {
   expect(Object.keys(samples).sort()).toEqual(Object.keys(apiReads).sort());
-  const builders = Object.keys(steps).filter((name) => name.endsWith('Step'));
+  const builders = Object.values(DEFINITIONS).flatMap((one) =>
+    'steps' in one && one.probe ? Object.keys(one.steps) : [],
+  );
   expect(Object.keys(built).sort()).toEqual(builders.sort());
 });
 

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { ReadOnlyClient } from '../../../adapters/proxmox/client.ts';
-import type { ApiRead } from '../../../adapters/proxmox/endpoints.ts';
 import { DEFAULT_TASK_POLLING, followTask } from '../../../adapters/proxmox/tasks.ts';
+import type { ApiRead } from '../../../src/core/pve/api-reads.ts';
 
 const UPID = 'UPID:ovh1:000A1B2C:0123ABCD:67890ABC:vzstart:100:root@pam:';
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { pveSetupScript } from '../../../adapters/proxmox/setup-block.ts';
 import { commands } from '../../../handlers/index.ts';
-import { withoutReplicationPrivileges } from '../../../handlers/operations/privileges.ts';
 import { readPastedToken } from '../../../src/cli/init/pasted-token.ts';
+import { withoutReplicationPrivileges } from '../../../src/core/operations/privileges.ts';
 
 /** The block that people paste into a root shell, run by a real bash. The programs of the node write down what they are asked. */
 

@@ -1,26 +1,17 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { TaskMatch } from '../../../adapters/simulator/index.ts';
-import * as backupStepModule from '../../../handlers/operations/backup-step.ts';
-import * as createDestroyStepsModule from '../../../handlers/operations/create-destroy-steps.ts';
-import * as guestPowerStepsModule from '../../../handlers/operations/guest-power-steps.ts';
-import * as replicationStepsModule from '../../../handlers/operations/replication-steps.ts';
-import * as snapshotStepsModule from '../../../handlers/operations/snapshot-steps.ts';
 import type { ClusterConnection, ProbeAnswer, StepTrace } from '../../../src/core/cluster.ts';
+import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
+import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
+import { rebootStep, shutdownStep, startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
+import {
+  addReplicationStep,
+  removeReplicationStep,
+  switchReplicationStep,
+} from '../../../src/core/operations/replication.ts';
 import type { Effect, PlannedStep, Probe } from '../../../src/core/plan.ts';
-import * as apiPathModule from '../../../src/core/pve/api-path.ts';
-import * as guestLabelModule from '../../../src/core/pve/guest-label.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { type Setting, setUp } from '../../support/fakes/proxmox-client.ts';
-
-const steps = {
-  ...apiPathModule,
-  ...backupStepModule,
-  ...createDestroyStepsModule,
-  ...guestLabelModule,
-  ...guestPowerStepsModule,
-  ...replicationStepsModule,
-  ...snapshotStepsModule,
-};
 
 const run = '01JD3VABCD';
 const params = {
@@ -35,7 +26,7 @@ const params = {
   protection: true,
   description: `made by bascule:${run}`,
 };
-const create = steps.createCtStep('ovh1', 130, 'robo2', params);
+const create = createCtStep('ovh1', 130, 'robo2', params);
 const created: Probe = create.probe;
 const ofCreate: TaskMatch = { type: 'vzcreate', id: '130' };
 const postLxc = { method: 'POST', path: '/nodes/ovh1/lxc' } as const;
@@ -159,12 +150,12 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a guest that was there before is started by us or was already so', async () => {
-    const step = steps.startStep({ node: 'ovh3', type: 'lxc', vmid: 115, name: 'matomo' });
+    const step = startStep({ node: 'ovh3', type: 'lxc', vmid: 115, name: 'matomo' });
     expect(await probe(step.probe)).toMatchObject({ state: 'absent', evidence: 'CT 115 on ovh3 is stopped' });
     const { upid } = await done(step.call);
     expect(await probe(step.probe, { upid })).toMatchObject({ state: 'done' });
     expect(await failureOf(cluster.writer.send(step.call))).toMatchObject({ kind: 'conflict', sent: 'refused' });
-    const running = steps.startStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: 'staging' });
+    const running = startStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: 'staging' });
     expect(await probe(running.probe)).toMatchObject({ state: 'already', evidence: 'CT 120 on ovh4 is running' });
   });
 
@@ -172,7 +163,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
     ['lxc', 'ovh4', 120, 'vzreboot'],
     ['qemu', 'ovh4', 200, 'qmreboot'],
   ] as const)('a reboot of a %s is known by its task alone', async (type, node, vmid, task) => {
-    const step = steps.rebootStep({ node, type, vmid, name: '' }, 30);
+    const step = rebootStep({ node, type, vmid, name: '' }, 30);
     expect(await probe(step.probe)).toMatchObject({ state: 'absent' });
     const { upid, end } = await done(step.call);
     expect(end.ok).toBe(true);
@@ -182,14 +173,14 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a reboot long before ours is not ours', async () => {
-    const step = steps.rebootStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: '' }, 30);
+    const step = rebootStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: '' }, 30);
     await done(step.call);
     expect(await probe(step.probe, { intentAt: Date.now() + 600_000 })).toMatchObject({ state: 'absent' });
   });
 
   test.each([
-    ['stop', steps.stopStep],
-    ['shutdown', steps.shutdownStep],
+    ['stop', stopStep],
+    ['shutdown', shutdownStep],
   ] as const)('a %s is done when the guest is down', async (_, stepFor) => {
     const step = stepFor({ node: 'ovh4', type: 'lxc', vmid: 120, name: 'staging' }, 20);
     expect(await probe(step.probe)).toMatchObject({ state: 'absent' });
@@ -198,7 +189,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('with HA the task is over at once and the guest decides', async () => {
-    const step = steps.stopStep({ node: 'ovh2', type: 'lxc', vmid: 103, name: 'robotoff' });
+    const step = stopStep({ node: 'ovh2', type: 'lxc', vmid: 103, name: 'robotoff' });
     const { upid, end } = await done(step.call);
     expect(upid).toContain(':hastop:');
     expect(end.ok).toBe(true);
@@ -220,15 +211,15 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   test('on a dead node nothing can be told', async () => {
     await world.sim.unplug('ovh4');
     for (const step of [
-      steps.startStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: '' }),
-      steps.rebootStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: '' }, 30),
-      steps.destroyStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: '' }, 'BC:24:11:00:00:01'),
+      startStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: '' }),
+      rebootStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: '' }, 30),
+      destroyStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: '' }, 'BC:24:11:00:00:01'),
     ])
       expect(await probe(step.probe)).toMatchObject({ state: 'unknown' });
   });
 
   test('a replication job is known by its mark', async () => {
-    const step = steps.addReplicationStep('101-0', 'ovh2', '*/5', '');
+    const step = addReplicationStep('101-0', 'ovh2', '*/5', '');
     const marked: PlannedStep['call'] = { ...step.call, params: { ...step.call.params, comment: `bascule:${run}` } };
     expect(await probe(step.probe)).toMatchObject({ state: 'absent' });
     expect(await cluster.writer.send(marked)).toEqual({});
@@ -239,7 +230,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a replication job marked for removal counts as gone', async () => {
-    const step = steps.removeReplicationStep('117-0');
+    const step = removeReplicationStep('117-0');
     expect(await probe(step.probe)).toMatchObject({ state: 'absent' });
     await cluster.writer.send(step.call);
     expect(['done', 'already']).toContain((await probe(step.probe)).state);
@@ -248,7 +239,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
 
   test('a replication job is switched off and on', async () => {
     for (const disable of [true, false]) {
-      const step = steps.switchReplicationStep('117-0', disable);
+      const step = switchReplicationStep('117-0', disable);
       expect(await probe(step.probe)).toMatchObject({ state: 'absent' });
       await cluster.writer.send(step.call);
       expect(await probe(step.probe)).toMatchObject({ state: 'already' });
@@ -265,7 +256,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
 
   test('what has no right to change is told the right that it lacks', async () => {
     const failure = await failureOf(
-      world.connect({ token: 'bascule@pve!watch' }).writer.send(steps.removeReplicationStep('117-0').call),
+      world.connect({ token: 'bascule@pve!watch' }).writer.send(removeReplicationStep('117-0').call),
     );
     expect(failure).toMatchObject({ kind: 'no-privilege', sent: 'refused' });
     expect(failure.next).toContain(pve === '8.4' ? "'Datastore.Allocate," : ",VM.Replicate'");
@@ -274,8 +265,8 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   test('a node without quorum changes nothing and says so', async () => {
     world.sim.partition(['ovh1'], ['ovh2', 'ovh3', 'ovh4']);
     cluster = world.connect({ nodes: ['ovh1'] });
-    const stop = steps.stopStep({ node: 'ovh1', type: 'lxc', vmid: 101, name: '' });
-    for (const call of [create.call, stop.call, steps.switchReplicationStep('117-0', true).call])
+    const stop = stopStep({ node: 'ovh1', type: 'lxc', vmid: 101, name: '' });
+    for (const call of [create.call, stop.call, switchReplicationStep('117-0', true).call])
       expect(await failureOf(cluster.writer.send(call))).toMatchObject({ kind: 'no-quorum', sent: 'refused' });
   });
 

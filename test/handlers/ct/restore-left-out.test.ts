@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { parseArchivedConfig } from '../../../adapters/proxmox/archived-guest.ts';
 import type { ChangeCommand } from '../../../src/core/command.ts';
+import { parseArchivedConfig } from '../../../src/core/pve/archived-guest.ts';
 import { parseGuestConfigFile, parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
 import { backup, fourNodes } from '../../support/views/fake-cluster-reader.ts';

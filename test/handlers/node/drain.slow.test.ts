@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { migrateStep } from '../../../handlers/operations/migration-step.ts';
+import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import type { RequestRecord, RunRecord } from '../../../src/core/request.ts';
 import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { noRecords, planOf, refusalOf } from '../../support/views/call-command.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { privilegesForCommands } from '../../../adapters/proxmox/command-privileges.ts';
-import { withPrivilegesOfSite } from '../../../handlers/operations/privileges.ts';
 import { vmCreate } from '../../../handlers/vm/create.ts';
 import { vmDefaultsSchema } from '../../../src/config/schema-vms.ts';
+import { withPrivilegesOfSite } from '../../../src/core/operations/privileges.ts';
 
 const image = { url: 'https://cloud.example.org/noble.img', checksum: 'a'.repeat(64) };
 

@@ -1,4 +1,4 @@
-import { createCtStep } from '../../../handlers/operations/create-destroy-steps.ts';
+import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
 import type { RequestRecord } from '../../../src/core/request.ts';
 import type { ProxmoxTask } from '../../../src/core/tasks.ts';

@@ -2,8 +2,8 @@ import { type CommandWithPrivileges, findLackingPrivileges } from '../../../../a
 import { grantPrivilegeLine } from '../../../../adapters/proxmox/missing-privileges.ts';
 import { checkNetworkRights } from '../../../../handlers/guest/placement/network.ts';
 import { commands } from '../../../../handlers/index.ts';
-import { PRIVILEGES_IF_REPLICATED, withoutReplicationPrivileges } from '../../../../handlers/operations/privileges.ts';
 import type { ClusterConnection } from '../../../core/cluster.ts';
+import { PRIVILEGES_IF_REPLICATED, withoutReplicationPrivileges } from '../../../core/operations/privileges.ts';
 import { explainInitError } from '../proxmox.ts';
 import type { Prompter } from '../types.ts';
 

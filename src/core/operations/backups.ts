@@ -1,0 +1,195 @@
+import type { Backup } from '../backups.ts';
+import type { ByHand, ByHandFacts } from '../by-hand.ts';
+import { destructive, routine } from '../changes/guest-actions.ts';
+import type { ProbeAnswer } from '../cluster.ts';
+import type { ApiCall } from '../effects.ts';
+import type { GuestLocation } from '../guest-lookup.ts';
+import { type PlannedStep, RUN_MARKER } from '../plan.ts';
+import type { ProbeOfKind, TimedTrace } from '../probe.ts';
+import { BackupConfigAnswer, StorageContentAnswer } from '../pve/answers/for-commands.ts';
+import { apiPath } from '../pve/api-path.ts';
+import { apiReads, guestTypeAndVmid } from '../pve/api-reads.ts';
+import { parseArchivedConfig } from '../pve/archived-guest.ts';
+import { backupJobIncludes } from '../pve/backup-jobs.ts';
+import { type GuestRef, guestLabel, guestTool } from '../pve/guest-label.ts';
+import { taskSucceeded, taskWasKilled } from '../pve/upid.ts';
+import { MINUTE } from '../time-units.ts';
+import { inProxmox, onItsNode, vmidWord, wordOr } from './by-hand.ts';
+import { hasMarkOfRun, stillRunning, withTaskEnd } from './evidence.ts';
+import { fetchGuestConfig, findOurTask, probeAnswer, readWhereGuestIs } from './lookups.ts';
+import type { Operation, ProbedCluster } from './operation.ts';
+import { SEE_BACKUPS_PRIVILEGES } from './privileges.ts';
+
+declare module '../probe.ts' {
+  interface Probes {
+    /**
+     * The proof is the task, or a finished backup with this run's marker in its notes. It must contain all disks in
+     * `holds`.
+     */
+    'backup-made': GuestLocation & { readonly storage: string; readonly holds?: readonly string[] };
+    'backup-gone': { readonly node: string; readonly vmid: number; readonly storage: string; readonly volid: string };
+  }
+}
+
+/**
+ * Backs a guest up while it runs. A second call would make a second backup. Notes need a storage to be named, and with
+ * `remove: 0` no older backup is pruned. A backup that is killed leaves the lock, which no token can clear.
+ */
+export function backupStep(guest: GuestRef, storage: string, compress: string): PlannedStep<ApiCall> {
+  const { node, type, vmid } = guest;
+  return {
+    name: 'backup',
+    says: `Backing up ${guestLabel(guest)} to ${storage}`,
+    call: {
+      method: 'POST',
+      path: apiPath('nodes', node, 'vzdump'),
+      params: { vmid, storage, mode: 'snapshot', compress, remove: 0, 'notes-template': `{{guestname}} ${RUN_MARKER}` },
+    },
+    probe: { kind: 'backup-made', node, type, vmid, storage },
+    repeat: 'never',
+    byHand: [
+      `ssh root@${node} pvesm list ${storage} --vmid ${vmid}`,
+      `ssh root@${node} ${guestTool(type)} unlock ${vmid}`,
+    ],
+  };
+}
+
+/**
+ * Backs up all disks before they are destroyed, protected from retention. The backup counts only once it is seen to hold
+ * each disk. If a later step fails, its card names this backup.
+ */
+export function safetyBackupStep(
+  guest: GuestRef,
+  destination: { readonly storage: string; readonly compress: string },
+  disks: readonly string[],
+): PlannedStep<ApiCall> {
+  const { storage, compress } = destination;
+  const step = backupStep(guest, storage, compress);
+  const { node, type, vmid } = guest;
+  const noun = type === 'lxc' ? 'ct' : 'vm';
+  return {
+    ...step,
+    call: { ...step.call, params: { ...step.call.params, protected: 1 } },
+    settle: { probe: { kind: 'backup-made', node, type, vmid, storage, holds: disks }, seconds: MINUTE },
+    otherwise: 'see its log in Proxmox: without a whole backup nothing is replaced',
+    stays: `The backup that was made first, {made}. If ${guestLabel(guest)} is gone or damaged now, this brings it back: {root}${noun} restore vmid:${vmid} from:{made} node:${node} replace:yes`,
+  };
+}
+
+/** Without `--storage` vzdump writes to the node's own disk, and without `--remove 0` it prunes older backups. */
+function backupByHand({ storage }: { readonly storage?: string }, facts: ByHandFacts): ByHand {
+  const { backupJobs = [], guest } = facts;
+  const own = backupJobs.filter((job) => guest && backupJobIncludes(job, guest));
+  const ofJob = (own.find(({ enabled }) => enabled) ?? own[0])?.storage;
+  const vmid = vmidWord(facts);
+  const line = `vzdump ${vmid} --storage ${wordOr('STORAGE', storage ?? ofJob)} --mode snapshot --compress zstd --remove 0`;
+  return onItsNode(`back up ${vmid}`, facts, line);
+}
+
+export const BACK_UP = {
+  steps: { backupStep, safetyBackupStep },
+  undo: { none: 'the backup may be needed' },
+  privileges: SEE_BACKUPS_PRIVILEGES,
+  byHand: backupByHand,
+  changes: ({ vmid, storage }) => [
+    { kind: 'back-up', vmid, storage, does: ['keeps-data'], countsAs: [routine('backup.run')] },
+  ],
+  guard: null,
+  proof: 'trace',
+  /** A backup that carries the mark is whole: notes are there only once the archive is (PVE 8.4). */
+  async probe(cluster, wanted, trace) {
+    const task = await findOurTask(cluster, wanted, ['vzdump'], trace);
+    if (task?.running) return stillRunning(task);
+    const guest = guestTypeAndVmid(wanted.type, wanted.vmid);
+    const volid = await findMarkedBackup(cluster, wanted, trace);
+    if (volid !== undefined && wanted.holds) return checkDisks(cluster, wanted.node, volid, wanted.holds);
+    if (volid !== undefined) return probeAnswer('done', `${volid} carries our mark`, task?.upid);
+    if (wanted.holds)
+      return probeAnswer(
+        'absent',
+        withTaskEnd(`${wanted.storage} holds no backup of ${guest} of ours`, task),
+        task?.upid,
+      );
+    if (task && taskSucceeded(task.exit))
+      return probeAnswer('done', withTaskEnd(`the backup of ${guest} was made`, task), task.upid);
+    if (task && taskWasKilled(task.exit)) {
+      const found = await readWhereGuestIs(cluster, wanted, fetchGuestConfig);
+      if (found?.seen['lock'] === 'backup')
+        return probeAnswer(
+          'partial',
+          withTaskEnd(`${guest} is locked (backup) and ${wanted.storage} holds no backup of ours`, task),
+          task.upid,
+        );
+    }
+    return probeAnswer(
+      'absent',
+      withTaskEnd(`${wanted.storage} holds no backup of ${guest} of ours`, task),
+      task?.upid,
+    );
+  },
+} satisfies Operation<'backup-made'>;
+
+/** The backup's own configuration says whether it has all these disks. */
+async function checkDisks(
+  cluster: ProbedCluster,
+  node: string,
+  volid: string,
+  disks: readonly string[],
+): Promise<ProbeAnswer> {
+  const read = apiReads.backupConfig(node, volid);
+  const archived = parseArchivedConfig(await cluster.read(read, BackupConfigAnswer));
+  const missing = disks.filter((key) => !archived.disks.some((disk) => disk.key === key && disk.held));
+  if (missing.length > 0) return probeAnswer('absent', `${volid} does not hold ${missing.join(', ')}`);
+  return { ...probeAnswer('done', `${volid} holds ${disks.join(', ')}`), result: volid };
+}
+
+async function findMarkedBackup(
+  cluster: ProbedCluster,
+  { node, storage, vmid }: ProbeOfKind<'backup-made'>,
+  trace: TimedTrace,
+): Promise<string | undefined> {
+  const read = apiReads.backups(node, storage, vmid);
+  const rows = await cluster.read(read, StorageContentAnswer);
+  return rows.find(({ notes }) => hasMarkOfRun(notes, trace))?.volid;
+}
+
+/** Deletes one backup with its log and notes. Its name holds the second it was made, so a repeat cannot hit another. */
+export function deleteBackupStep(
+  node: string,
+  { storage, vmid, volid }: Pick<Backup, 'storage' | 'vmid' | 'volid'>,
+): PlannedStep<ApiCall> {
+  return {
+    name: 'delete',
+    says: `Deleting backup ${volid}`,
+    call: { method: 'DELETE', path: apiPath('nodes', node, 'storage', storage, 'content', volid), params: {} },
+    probe: { kind: 'backup-gone', node, vmid, storage, volid },
+    repeat: 'refused',
+    byHand: [`ssh root@${node} pvesm list ${storage} --vmid ${vmid}`],
+  };
+}
+
+export const DELETE_BACKUP = {
+  steps: { deleteBackupStep },
+  undo: { none: 'the backup is deleted' },
+  privileges: SEE_BACKUPS_PRIVILEGES,
+  byHand: inProxmox('delete it', 'under Backups of the storage'),
+  changes: ({ vmid, volid }) => [
+    {
+      kind: 'delete-backup',
+      vmid,
+      backup: volid,
+      does: ['deletes'],
+      countsAs: [destructive('backup.delete')],
+      skips: { 'node-online': 'any node that has the storage can delete a backup' },
+    },
+  ],
+  guard: null,
+  proof: 'absence',
+  /** The task of a deletion is filed under the storage and not under the guest, so only the list tells. */
+  async probe(cluster, { node, storage, vmid, volid }) {
+    const read = apiReads.backups(node, storage, vmid);
+    const rows = await cluster.read(read, StorageContentAnswer);
+    if (rows.some((row) => row.volid === volid)) return probeAnswer('absent', `${volid} is still there`);
+    return probeAnswer('done', `there is no ${volid}`);
+  },
+} satisfies Operation<'backup-gone'>;

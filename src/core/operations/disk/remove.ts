@@ -1,0 +1,55 @@
+import { destructive } from '../../changes/guest-actions.ts';
+import type { Volume } from '../../cluster.ts';
+import type { ApiCall } from '../../effects.ts';
+import type { GuestLocation } from '../../guest-lookup.ts';
+import type { PlannedStep } from '../../plan.ts';
+import { parseGuestSetup } from '../../pve/guest-config.ts';
+import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
+import { withTaskEnd } from '../evidence.ts';
+import { probeAnswer } from '../lookups.ts';
+import type { Operation } from '../operation.ts';
+import { DISK_SPACE_PRIVILEGE, guestPrivileges } from '../privileges.ts';
+import { configCall, diskByHand, leftPending, readChangedSettings, whyAnotherVolume } from './keys.ts';
+
+declare module '../../probe.ts' {
+  interface Probes {
+    /** The configuration no longer names this unused disk. */
+    'disk-removed': GuestLocation & { readonly key: string; readonly volid: string };
+  }
+}
+
+export function removeDiskStep(guest: GuestRef, { key, volid }: Volume): PlannedStep<ApiCall> {
+  const { node, type, vmid } = guest;
+  const probe = { kind: 'disk-removed', node, type, vmid, key, volid } as const;
+  return {
+    name: 'remove',
+    says: `Deleting ${volid} of ${guestLabel(guest)}`,
+    call: configCall(guest, { delete: key }),
+    probe,
+    repeat: 'never',
+    settle: { probe, seconds: 20 },
+    stays: `${volid} is deleted, which cannot be undone.`,
+  };
+}
+
+export const REMOVE_DISK = {
+  steps: { removeDiskStep },
+  undo: { none: 'the disk is deleted' },
+  privileges: [guestPrivileges('VM.Config.Disk'), DISK_SPACE_PRIVILEGE],
+  byHand: diskByHand('delete an unused disk', 'Remove'),
+  changes: ({ vmid, key, volid }) => [
+    { kind: 'remove-disk', vmid, disk: key, volid, does: ['deletes'], countsAs: [destructive('disk.remove')] },
+  ],
+  guard: ({ key, volid }, { settings }) => whyAnotherVolume(key, volid, settings),
+  proof: 'trace',
+  async probe(cluster, wanted, trace) {
+    const read = await readChangedSettings(cluster, wanted, trace);
+    if (read.answer) return read.answer;
+    const { found, guest, task } = read;
+    const current = Object.fromEntries([...found.seen].flatMap(([key, { now }]) => (now ? [[key, now]] : [])));
+    const disk = parseGuestSetup(current).volumes.find(({ volid }) => volid === wanted.volid);
+    if (!disk) return probeAnswer('done', `${guest} no longer has ${wanted.volid}`, task?.upid);
+    if (found.seen.get(disk.key)?.next === null) return leftPending(found.spot, disk.key);
+    return probeAnswer('absent', withTaskEnd(`${guest} still has ${wanted.volid} as ${disk.key}`, task), task?.upid);
+  },
+} satisfies Operation<'disk-removed'>;

@@ -1,0 +1,144 @@
+import type { ByHand, ByHandFacts } from '../../by-hand.ts';
+import { configureChange } from '../../changes/common-changes.ts';
+import type { ApiCall } from '../../effects.ts';
+import type { GuestLocation } from '../../guest-lookup.ts';
+import type { GuestType, PlannedStep } from '../../plan.ts';
+import type { Probe } from '../../probe.ts';
+import { apiPath } from '../../pve/api-path.ts';
+import { parseTags } from '../../pve/guest-config.ts';
+import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
+import { GUEST_TOOL } from '../../pve/type-words.ts';
+import { nodeOfGuest, onItsNode, vmidWord, wordOr } from '../by-hand.ts';
+import { answerWithoutGuest, describeSpot } from '../evidence.ts';
+import { fetchGuestConfig, probeAnswer, readWhereGuestIs } from '../lookups.ts';
+import type { Operation } from '../operation.ts';
+import { guestPrivileges } from '../privileges.ts';
+
+/** These settings take effect at once. Their values are absolute, so a repeat changes nothing. */
+
+declare module '../../probe.ts' {
+  interface Probes {
+    'guest-config': GuestLocation & { readonly key: string; readonly value: string };
+  }
+}
+
+/** `params` may set more than the one key that is probed. */
+function setKey({ node, type, vmid }: GuestRef, key: string, value: string | number, params = { [key]: value }) {
+  const call: ApiCall = { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params };
+  const probe: Probe = { kind: 'guest-config', node, type, vmid, key, value: String(value) };
+  return { call, probe };
+}
+
+const setProtection = (guest: GuestRef, isOn: boolean) => ({
+  says: `${isOn ? 'Setting' : 'Lifting'} the protection of ${guestLabel(guest)}`,
+  ...setKey(guest, 'protection', isOn ? 1 : 0),
+});
+
+export function protectionStep(guest: GuestRef, isOn: boolean): PlannedStep<ApiCall> {
+  return { name: isOn ? 'protect' : 'unprotect', ...setProtection(guest, isOn), repeat: 'refused' };
+}
+
+/** Lifts the protection for this one step, if the guest has it. It is set again however the run ends. */
+export function withProtectionLifted(
+  guest: GuestRef & { readonly protection: boolean },
+  step: PlannedStep,
+): readonly PlannedStep[] {
+  if (!guest.protection) return [step];
+  const undo = [{ ...setProtection(guest, true), needsMarker: false }];
+  return [
+    { ...protectionStep(guest, false), undo, temporary: true },
+    step,
+    { ...protectionStep(guest, true), goesWith: 'unprotect' },
+  ];
+}
+
+/** Proxmox keeps the name under another key for each type of guest. */
+const NAME_KEY = { lxc: 'hostname', qemu: 'name' } as const;
+
+export function renameStep(guest: GuestRef, newName: string): PlannedStep<ApiCall> {
+  const { name, type, vmid } = guest;
+  return {
+    name: 'rename',
+    says: `Renaming ${vmid} ${name} to ${newName}`,
+    ...setKey(guest, NAME_KEY[type], newName),
+    repeat: 'refused',
+    undo: [{ says: `Renaming ${vmid} back to ${name}`, ...setKey(guest, NAME_KEY[type], name), needsMarker: false }],
+  };
+}
+
+/** Proxmox counts the name of a container among its network settings. */
+export const RENAME_CT_PRIVILEGES = [guestPrivileges('VM.Config.Network')];
+
+export const renameByHand =
+  (type: GuestType) =>
+  ({ hostname }: { readonly hostname?: string }, facts: ByHandFacts): ByHand => {
+    const flag = type === 'lxc' ? '--hostname' : '--name';
+    const vmid = vmidWord(facts);
+    return onItsNode(`rename ${vmid}`, facts, `${GUEST_TOOL[type]} set ${vmid} ${flag} ${wordOr('NAME', hostname)}`);
+  };
+
+type TagsAndNotes = { readonly tags: string; readonly description: string };
+
+export function tagsAndNotesStep(guest: GuestRef, after: TagsAndNotes, before: TagsAndNotes): PlannedStep<ApiCall> {
+  const key = after.tags === before.tags ? 'description' : 'tags';
+  const write = (values: TagsAndNotes) => setKey(guest, key, values[key], settingsParams(values));
+  return {
+    name: 'exception',
+    says: `Changing tags and notes of ${guestLabel(guest)}`,
+    ...write(after),
+    repeat: 'refused',
+    undo: [{ says: 'Writing the old tags and notes again', ...write(before), needsMarker: false }],
+  };
+}
+
+/** Proxmox takes no empty value, so such a setting is deleted instead. */
+export function settingsParams(values: Readonly<Record<string, string | number | null>>) {
+  const params: Record<string, string | number> = {};
+  const emptyKeys: string[] = [];
+  for (const [key, value] of Object.entries(values)) {
+    if (value === '' || value === null) emptyKeys.push(key);
+    else params[key] = value;
+  }
+  if (emptyKeys.length > 0) params['delete'] = emptyKeys.join(',');
+  return params;
+}
+
+const protectionByHand =
+  (type: GuestType, isOn: boolean) =>
+  (_options: unknown, facts: ByHandFacts): ByHand => {
+    const vmid = vmidWord(facts);
+    return {
+      does: isOn ? `protect ${vmid}` : `lift the protection of ${vmid}`,
+      on: nodeOfGuest(facts),
+      lines: [`${GUEST_TOOL[type]} set ${vmid} --protection ${isOn ? 1 : 0}`],
+    };
+  };
+
+export const CONFIGURE_GUEST = {
+  steps: { protectionStep, renameStep, tagsAndNotesStep },
+  undo: ['guest-config'],
+  privileges: [guestPrivileges('VM.Config.Options')],
+  byHand: protectionByHand,
+  changes: ({ vmid, key, value }) => [configureChange({ vmid, values: { [key]: value } })],
+  guard: null,
+  proof: 'state',
+  /** The value itself is the only trace of a change: who made it is not recorded. */
+  async probe(cluster, wanted) {
+    const found = await readWhereGuestIs(cluster, wanted, fetchGuestConfig);
+    if (!found) return answerWithoutGuest(cluster, wanted, 'absent');
+    // Proxmox leaves out keys that are not set; every one we switch is off by default.
+    const value = found.seen[wanted.key] ?? (wanted.value === '0' ? '0' : '');
+    const isSet = asProxmoxStores(wanted.key, value) === asProxmoxStores(wanted.key, wanted.value);
+    let shown = value || '(not set)';
+    // Notes are long, and not for a log.
+    if (wanted.key === 'description') shown = isSet ? 'the notes as wanted' : 'the notes of before';
+    return probeAnswer(isSet ? 'already' : 'absent', `${describeSpot(found.spot)} has ${wanted.key}: ${shown}`);
+  },
+} satisfies Operation<'guest-config'>;
+
+/** Proxmox sorts tags and ends notes with a line feed (VE 9.2, source). */
+function asProxmoxStores(key: string, value: string): string {
+  if (key === 'tags') return parseTags(value).join(';');
+  if (key === 'description') return value.trimEnd();
+  return value;
+}

@@ -1,0 +1,158 @@
+import { z } from 'zod';
+import { createChange } from '../../changes/common-changes.ts';
+import type { ApiCall } from '../../effects.ts';
+import { Failed } from '../../failure.ts';
+import type { PlannedStep } from '../../plan.ts';
+import { apiPath } from '../../pve/api-path.ts';
+import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
+import { taskSucceeded } from '../../pve/upid.ts';
+import { toMs } from '../../time-units.ts';
+import { inProxmox } from '../by-hand.ts';
+import { stillRunning, withTaskEnd } from '../evidence.ts';
+import { fetchGuestConfig, findOurTask, probeAnswer } from '../lookups.ts';
+import type { Condition, Operation, ProbedRun } from '../operation.ts';
+import { CREATE_GUEST_PRIVILEGES } from '../privileges.ts';
+import { judgeExistingCreation, judgeMissingCreation, probeCreation, removeCreatedGuest } from './creation.ts';
+
+/** The facts here are from the source of qemu-server 8.4 and 9.2. */
+
+declare module '../../probe.ts' {
+  interface Probes {
+    /**
+     * A VM was made, from nothing or as a clone of `template`. Its call does not show what the VM will be, so `settings`
+     * holds those that it has once the plan is through, with each new disk as `storage:GiB`.
+     */
+    'vm-created': {
+      readonly node: string;
+      readonly vmid: number;
+      readonly settings: { readonly [key: string]: string };
+      readonly template?: { readonly node: string; readonly vmid: number };
+    };
+    /** The VM runs, and answers a ping of its node or has had `seconds` for that. The result is a {@link VmPingResult}. */
+    'vm-answers': { readonly node: string; readonly vmid: number; readonly address: string; readonly seconds: number };
+  }
+}
+
+type Settings = Readonly<Record<string, string>>;
+
+/** `settings` are those that the VM has when the plan is through. Proxmox refuses a second VM with that vmid. */
+export function createVmStep(vm: GuestRef, params: ApiCall['params'], settings: Settings): PlannedStep<ApiCall> {
+  const { node, vmid } = vm;
+  return {
+    name: 'create',
+    says: `Creating ${guestLabel(vm)} on ${node}`,
+    call: { method: 'POST', path: apiPath('nodes', node, 'qemu'), params: { vmid, ...params } },
+    probe: { kind: 'vm-created', node, vmid, settings },
+    repeat: 'refused',
+    undo: removeCreatedGuest(vm),
+    byHand: cleanupLines(node, vmid, String(params['scsi0']).replace(/:.*/, '')),
+  };
+}
+
+/**
+ * No token can clear a lock. A disk that was being written is in no configuration yet, so the last line lists it.
+ * `qm rescan` would also enter the disks that an earlier guest with that number has left, and they would be destroyed.
+ */
+function cleanupLines(node: string, vmid: number, storage: string): readonly string[] {
+  return [
+    `qm unlock ${vmid}`,
+    `qm stop ${vmid}`,
+    `qm set ${vmid} --protection 0`,
+    `qm destroy ${vmid} --purge 1`,
+    `pvesm list ${storage} --vmid ${vmid}`,
+  ].map((command) => `ssh root@${node} ${command}`);
+}
+
+/** Without `full` the VM would depend on its template for good. A killed clone stays locked beside its template. */
+export function cloneVmStep(
+  vm: GuestRef,
+  template: { readonly node: string; readonly vmid: number },
+  params: ApiCall['params'],
+  settings: Settings,
+): PlannedStep<ApiCall> {
+  const { name, node, vmid } = vm;
+  let cloneParams: ApiCall['params'] = { newid: vmid, name, full: 1, ...params };
+  let byHand = cleanupLines(template.node, vmid, String(params['storage']));
+  if (node !== template.node) {
+    cloneParams = { ...cloneParams, target: node };
+    byHand = [...byHand, `if it has arrived on ${node}, type these for that node`];
+  }
+  return {
+    name: 'create',
+    says: `Cloning template ${template.vmid} to ${guestLabel(vm)} on ${node}`,
+    call: {
+      method: 'POST',
+      path: apiPath('nodes', template.node, 'qemu', template.vmid, 'clone'),
+      params: cloneParams,
+    },
+    probe: { kind: 'vm-created', node, vmid, settings, template: { node: template.node, vmid: template.vmid } },
+    repeat: 'refused',
+    undo: removeCreatedGuest(vm),
+    byHand,
+  };
+}
+
+export const CREATE_VM = {
+  steps: { createVmStep, cloneVmStep },
+  undo: ['guest-config', 'guest-gone', 'node-verb'],
+  privileges: [
+    ...CREATE_GUEST_PRIVILEGES,
+    { path: '/vms', privileges: ['VM.Config.HWType'], ifConfigured: 'images' },
+    { path: '/vms', privileges: ['VM.Clone'], ifConfigured: 'templates' },
+  ],
+  byHand: inProxmox('create it', 'with Create VM, or with Clone on a template'),
+  changes: ({ vmid, node, settings }) => [createChange({ vmid, node, type: 'qemu', given: settings })],
+  guard: null,
+  proof: 'trace',
+  /** The task of a clone runs on the node of its template and has that number. The new VM is there until it is whole. */
+  async probe(cluster, { node, vmid, template }, trace) {
+    const spot = { node, type: 'qemu', vmid } as const;
+    if (!template) return probeCreation(cluster, spot, 'qmcreate', trace);
+    const task = await findOurTask(cluster, { ...template, type: 'qemu' }, ['qmclone'], trace);
+    if (task?.running) return stillRunning(task);
+    const besideTemplate = await fetchGuestConfig(cluster, { ...spot, node: template.node });
+    if (besideTemplate?.['lock'] === 'clone') {
+      const evidence = withTaskEnd(`VM ${vmid} on ${template.node} is half made and locked (clone)`, task);
+      return { ...probeAnswer(task ? 'partial' : 'unknown', evidence, task?.upid), locked: true };
+    }
+    const config = node === template.node ? besideTemplate : await fetchGuestConfig(cluster, spot);
+    if (config) return judgeExistingCreation(spot, config, task, trace);
+    // A task that was only found by the template's number, and ended well, has made the VM of the run before.
+    const isOfAnotherRun = trace.upid === undefined && task !== undefined && taskSucceeded(task.exit);
+    return judgeMissingCreation(cluster, spot, isOfAnotherRun ? undefined : task, trace);
+  },
+} satisfies Operation<'vm-created'>;
+
+export type VmPingResult =
+  | { readonly ping: 'answered' | 'silent' }
+  | { readonly ping: 'not-asked'; readonly why: string };
+
+export const VM_ANSWERS = {
+  onlyWaits: true,
+  /**
+   * Cloud images mostly lack the guest agent, so the API cannot tell whether a VM has booted, and its node pings it. A VM
+   * that runs has started, also if a firewall drops pings. So when the time is up, the result says what was seen.
+   */
+  async probeInRun({ api, nodes }, { node, vmid, address, seconds }, trace) {
+    const running = await api.probe({ kind: 'guest-running', node, type: 'qemu', vmid, want: true }, trace);
+    if (running.state !== 'done' && running.state !== 'already') return running;
+    const result = await pingFrom(node, address, nodes);
+    if (result.ping !== 'silent' || trace.now >= trace.intentAt + toMs(seconds)) return { ...running, result };
+    return { state: 'absent', evidence: `${running.evidence}, and does not answer at ${address} yet`, underWay: true };
+  },
+} satisfies Condition<'vm-answers'>;
+
+const pingsSchema = z.tuple([z.object({ result: z.string() })]);
+
+async function pingFrom(node: string, address: string, nodes: ProbedRun['nodes']): Promise<VmPingResult> {
+  try {
+    const { pings } = await nodes.systemFacts(node, { pings: { to: [{ address }] } });
+    if (pings?.state !== 'ok') return { ping: 'not-asked', why: pings?.why ?? `${node} gave no answer` };
+    const [answer] = pingsSchema.safeParse(pings.facts).data ?? [];
+    if (!answer) return { ping: 'not-asked', why: `the answer of ${node} cannot be read` };
+    return { ping: answer.result === 'ok' ? 'answered' : 'silent' };
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return { ping: 'not-asked', why: error.failure.why };
+  }
+}

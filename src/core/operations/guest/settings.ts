@@ -1,0 +1,137 @@
+import type { ByHand, ByHandFacts } from '../../by-hand.ts';
+import { configureChange } from '../../changes/common-changes.ts';
+import type { ApiCall } from '../../effects.ts';
+import type { GuestLocation } from '../../guest-lookup.ts';
+import { type DiskSize, settingAtNextStart } from '../../guest-settings.ts';
+import type { GuestType, PlannedStep } from '../../plan.ts';
+import type { Probe } from '../../probe.ts';
+import { apiPath } from '../../pve/api-path.ts';
+import { guestTypeAndVmid } from '../../pve/api-reads.ts';
+import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
+import { GUEST_TOOL } from '../../pve/type-words.ts';
+import { nodeOfGuest, vmidWord, wordOr } from '../by-hand.ts';
+import { fetchGuestSettings, probeAnswer, readWhereGuestIs } from '../lookups.ts';
+import type { Operation } from '../operation.ts';
+import { guestPrivileges } from '../privileges.ts';
+import { settingsParams } from './config.ts';
+
+/** A running guest may get these settings only at its next start. They are absolute, so a repeat changes nothing. */
+
+declare module '../../probe.ts' {
+  interface Probes {
+    /** Each key has its value, now or from the next start on. An empty text stands for the default. */
+    'guest-settings': GuestLocation & { readonly values: { readonly [key: string]: string } };
+  }
+}
+
+/** The keys are those of the guest's configuration. Null restores the default. */
+export type SizeSettings = Readonly<Record<string, number | null>>;
+
+/** Changes cores, memory and swap. The wait afterwards reads which of them a running VM gets only at its next start. */
+export function sizesStep(guest: GuestRef, sizes: SizeSettings, before: SizeSettings): PlannedStep<ApiCall> {
+  const { call, probe } = setSizes(guest, sizes);
+  const names = Object.keys(sizes).join(', ');
+  return {
+    name: 'sizes',
+    says: `Changing ${names} of ${guestLabel(guest)}`,
+    call,
+    probe,
+    repeat: 'refused',
+    settle: { probe, seconds: 20 },
+    undo: [{ says: `Setting the old ${names} again`, ...setSizes(guest, before), needsMarker: false }],
+  };
+}
+
+function setSizes(
+  { node, type, vmid }: GuestRef,
+  sizes: SizeSettings,
+): { readonly call: ApiCall; readonly probe: Probe } {
+  const params = settingsParams(sizes);
+  const values = Object.fromEntries(Object.entries(sizes).map(([key, value]) => [key, String(value ?? '')]));
+  return {
+    call: { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params },
+    probe: { kind: 'guest-settings', node, type, vmid, values },
+  };
+}
+
+/**
+ * Replaces what a clone has inherited, before its first start. The keys carry the marker of the run, so the probe cannot
+ * mistake those of the template for them.
+ */
+export function configureCloneStep(
+  vm: GuestRef,
+  values: Readonly<Record<string, string>>,
+  removed: readonly string[],
+): PlannedStep<ApiCall> {
+  const { node, type, vmid } = vm;
+  const params = removed.length > 0 ? { ...values, delete: removed.join(',') } : values;
+  const probed = Object.entries(values).filter(([key]) => ['ciuser', 'ipconfig0', 'sshkeys'].includes(key));
+  const unset = removed.map((key) => [key, ''] as const);
+  return {
+    name: 'settings',
+    says: `Giving ${guestLabel(vm)} its own address, keys and settings`,
+    call: { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params },
+    probe: { kind: 'guest-settings', node, type, vmid, values: Object.fromEntries([...probed, ...unset]) },
+    repeat: 'refused',
+    goesWith: 'create',
+    own: true,
+  };
+}
+
+interface NewSizes {
+  readonly cores?: number;
+  readonly memory?: number;
+  readonly swap?: number;
+  readonly disk?: DiskSize;
+  readonly volume?: string;
+}
+
+const resizeByHand =
+  (type: GuestType) =>
+  ({ cores, memory, swap, disk, volume }: NewSizes, facts: ByHandFacts): ByHand => {
+    const vmid = vmidWord(facts);
+    const settings = Object.entries({ cores, memory, swap }).flatMap(([key, value]) =>
+      value === undefined ? [] : `--${key} ${value}`,
+    );
+    const lines: string[] = [];
+    if (settings.length > 0) lines.push(`${GUEST_TOOL[type]} set ${vmid} ${settings.join(' ')}`);
+    if (disk) lines.push(growDiskLine(type, vmid, disk, volume));
+    if (lines.length === 0) return { does: `resize ${vmid}`, inProxmox: 'under Resources or Hardware of the guest' };
+    const caution = disk && 'Proxmox cannot make a disk smaller again.';
+    return { does: `resize ${vmid}`, on: nodeOfGuest(facts), caution, lines };
+  };
+
+/** The tools take the key of a disk, and not its path inside the guest. */
+function growDiskLine(type: GuestType, vmid: string, { mib, more }: DiskSize, volume: string | undefined): string {
+  const amount = mib % 1024 === 0 ? `${mib / 1024}G` : `${mib}M`;
+  const size = more ? `+${amount}` : amount;
+  const key = volume?.startsWith('/') ? undefined : volume;
+  if (type === 'qemu') return `qm disk resize ${vmid} ${wordOr('DISK', key)} ${size}`;
+  const isRoot = volume === undefined || volume === '/';
+  return `pct resize ${vmid} ${isRoot ? 'rootfs' : wordOr('DISK', key)} ${size}`;
+}
+
+export const CHANGE_SETTINGS = {
+  steps: { sizesStep, configureCloneStep },
+  undo: ['guest-settings'],
+  privileges: [guestPrivileges('VM.Config.CPU', 'VM.Config.Memory')],
+  byHand: resizeByHand,
+  changes: ({ vmid, values }) => [configureChange({ vmid, values })],
+  guard: null,
+  proof: 'state',
+  /** Who changed the settings is not recorded. `result` names those that wait for the next start, which is no failure. */
+  async probe(cluster, wanted) {
+    const found = await readWhereGuestIs(cluster, wanted, fetchGuestSettings);
+    const guest = guestTypeAndVmid(wanted.type, wanted.vmid);
+    if (!found) return probeAnswer('unknown', `${guest} is not there`);
+    const { seen: settings } = found;
+    const keys = Object.keys(wanted.values);
+    const evidence = `${guest} has ${keys.map((key) => `${key} ${settingAtNextStart(settings, key) ?? '(default)'}`).join(', ')}`;
+    if (keys.some((key) => (settingAtNextStart(settings, key) ?? '') !== wanted.values[key]))
+      return probeAnswer('absent', evidence);
+    const waiting = keys.filter((key) => settings.get(key)?.next !== undefined);
+    const already = { ...probeAnswer('already', evidence), result: { waiting } };
+    // A value that Proxmox has refused is pending too, and only its answer tells the two apart.
+    return waiting.length > 0 ? { ...already, again: true } : already;
+  },
+} satisfies Operation<'guest-settings'>;

@@ -1,0 +1,303 @@
+import { z } from 'zod';
+import type { ByHand, ByHandFacts } from '../by-hand.ts';
+import type { PlanChange } from '../changes/change.ts';
+import { haChange } from '../changes/common-changes.ts';
+import { haRuleChange } from '../changes/ha-rule-change.ts';
+import type { ApiCall } from '../effects.ts';
+import { asText } from '../json.ts';
+import { type NodeCall, type PlannedStep, RUN_MARKER, type UndoCall } from '../plan.ts';
+import type { Probe, ProbeOfKind } from '../probe.ts';
+import { apiPath } from '../pve/api-path.ts';
+import { apiReads } from '../pve/api-reads.ts';
+import { GUEST_NOUN } from '../pve/type-words.ts';
+import { quoteForShell } from '../text/shell-word.ts';
+import { nodeCall } from '../verbs/call.ts';
+import { ANY_NODE, vmidWord } from './by-hand.ts';
+import { hasMarkOfRun } from './evidence.ts';
+import { probeAnswer, unlessNotFound } from './lookups.ts';
+import type { Operation } from './operation.ts';
+
+/**
+ * These steps change HA's configuration. The API wants Sys.Console on / for that, which is a shell on every node. So no
+ * role has it, and the node program makes the change where the token may not. All values are absolute, so a repeat
+ * changes nothing.
+ */
+
+declare module '../probe.ts' {
+  interface Probes {
+    /** An entry of HA's configuration has at least the settings in `want`, or is gone if that is null. */
+    'ha-entry': {
+      readonly of: 'resources' | 'rules' | 'groups';
+      /** `ct:103`, or the name of a rule or group. */
+      readonly id: string;
+      readonly want: { readonly [setting: string]: string } | null;
+    };
+  }
+}
+
+/** The node whose program makes the change. If it is undefined, the API is called. */
+export type HaExecutingNode = Pick<NodeCall, 'cluster' | 'node'> | undefined;
+
+export interface HaSettings {
+  readonly state?: string;
+  /** Only Proxmox VE 9 has it for each guest. In 8 it belongs to the group. */
+  readonly failback?: boolean;
+  /** Only Proxmox VE 8 has groups. Null takes the guest out of its group. */
+  readonly group?: string | null;
+}
+
+interface ProbedCall {
+  readonly call: ApiCall | NodeCall;
+  readonly probe: Probe;
+}
+
+/** Splits a service id such as `ct:103` into the arguments of the node program. */
+const guestArgs = (sid: string) => ({ type: sid.slice(0, 2), vmid: Number(sid.slice(3)) });
+
+const settingsAsArgs = ({ state, failback, group }: HaSettings) => ({
+  state,
+  failback,
+  group: group === null ? '' : group,
+});
+
+export function addToHaCall(
+  sid: string,
+  settings: HaSettings & { readonly state: string },
+  node: HaExecutingNode,
+): ProbedCall {
+  if (node)
+    return viaNode(
+      nodeCall(node, 'ha.add', {
+        ...guestArgs(sid),
+        ...settingsAsArgs(settings),
+        state: settings.state,
+        marker: RUN_MARKER,
+      }),
+    );
+  const want = settingsAsParams(settings);
+  return viaApi('POST', 'resources', sid, { sid, ...want, comment: RUN_MARKER }, want);
+}
+
+function viaNode(call: NodeCall): ProbedCall {
+  return { call, probe: { kind: 'node-verb', call } };
+}
+
+type HaProbe = ProbeOfKind<'ha-entry'>;
+
+function viaApi(
+  method: ApiCall['method'],
+  collection: HaProbe['of'],
+  id: string,
+  params: ApiCall['params'],
+  want: HaProbe['want'],
+): ProbedCall {
+  const segments = ['cluster', 'ha', collection];
+  if (method !== 'POST') segments.push(id);
+  return {
+    call: { method, path: apiPath(...segments), params },
+    probe: { kind: 'ha-entry', of: collection, id, want },
+  };
+}
+
+const bit = (value: boolean): string => (value ? '1' : '0');
+
+function settingsAsParams({ state, failback, group }: HaSettings): Readonly<Record<string, string>> {
+  const params: Record<string, string> = {};
+  if (state !== undefined) params['state'] = state;
+  if (failback !== undefined) params['failback'] = bit(failback);
+  if (group !== undefined) params['group'] = group ?? '';
+  return params;
+}
+
+export function setHaResourceCall(sid: string, settings: HaSettings, node: HaExecutingNode): ProbedCall {
+  if (node) return viaNode(nodeCall(node, 'ha.set', { ...guestArgs(sid), ...settingsAsArgs(settings) }));
+  const want = settingsAsParams(settings);
+  const { group, ...withoutGroup } = want;
+  if (group === '') return viaApi('PUT', 'resources', sid, { ...withoutGroup, delete: 'group' }, want);
+  return viaApi('PUT', 'resources', sid, want, want);
+}
+
+export function removeFromHaCall(sid: string, node: HaExecutingNode): ProbedCall {
+  if (node) return viaNode(nodeCall(node, 'ha.remove', guestArgs(sid)));
+  return viaApi('DELETE', 'resources', sid, {}, null);
+}
+
+export interface WantedHaRule {
+  readonly name: string;
+  /** All guests that the rule is to have. Without any, the rule is removed. */
+  readonly guests: readonly string[];
+  /** The nodes with their priorities: `ovh1:2,ovh3:1`. */
+  readonly nodes: string;
+  readonly strict: boolean;
+  /** The rule exists already. */
+  readonly there: boolean;
+}
+
+export function setHaRuleCall(
+  { name, guests, nodes, strict, there: exists }: WantedHaRule,
+  node: HaExecutingNode,
+): ProbedCall {
+  if (guests.length === 0) {
+    if (node) return viaNode(nodeCall(node, 'ha.rule', { rule: name, guests }));
+    return viaApi('DELETE', 'rules', name, {}, null);
+  }
+  if (node) return viaNode(nodeCall(node, 'ha.rule', { rule: name, guests, nodes, strict }));
+  const want = { resources: guests.join(','), nodes, strict: bit(strict) };
+  // Without the type, Proxmox knows none of the other settings.
+  const params = { type: 'node-affinity', ...want };
+  if (exists) return viaApi('PUT', 'rules', name, params, want);
+  return viaApi('POST', 'rules', name, { rule: name, ...params }, want);
+}
+
+export interface WantedHaGroup {
+  readonly name: string;
+  /** If this is undefined, the group is removed. */
+  readonly nodes?: string;
+  readonly strict: boolean;
+  readonly failback: boolean;
+  /** The group exists already. */
+  readonly there: boolean;
+}
+
+export function setHaGroupCall(
+  { name, nodes, strict, failback, there: exists }: WantedHaGroup,
+  node: HaExecutingNode,
+): ProbedCall {
+  if (nodes === undefined) {
+    if (node) return viaNode(nodeCall(node, 'ha.group', { group: name }));
+    return viaApi('DELETE', 'groups', name, {}, null);
+  }
+  if (node) return viaNode(nodeCall(node, 'ha.group', { group: name, nodes, strict, failback }));
+  const want = { nodes, restricted: bit(strict), nofailback: bit(!failback) };
+  if (exists) return viaApi('PUT', 'groups', name, want, want);
+  return viaApi('POST', 'groups', name, { group: name, ...want }, want);
+}
+
+export function haStep(
+  name: string,
+  says: string,
+  work: ProbedCall,
+  undo?: { readonly says: string; readonly work: ProbedCall },
+): PlannedStep {
+  const step: PlannedStep = { name, says, ...work, repeat: 'refused' };
+  if (!undo) return step;
+  const undoCall: UndoCall = { says: undo.says, ...undo.work, needsMarker: false };
+  return { ...step, undo: [undoCall] };
+}
+
+const HA_PAGE = 'Datacenter → HA';
+
+/** HA does not check whether a node has the disks, so its nodes have to be chosen with it. */
+export const addToHaByHand = (): ByHand => ({ does: 'add the guest to HA and choose its nodes', inProxmox: HA_PAGE });
+
+export const removeFromHaByHand = (_options: unknown, facts: ByHandFacts): ByHand => ({
+  does: `take ${vmidWord(facts)} out of HA`,
+  on: ANY_NODE,
+  lines: [`ha-manager remove ${serviceId(facts)}`],
+});
+
+/** `ha-manager` takes a bare vmid as well. */
+function serviceId(facts: ByHandFacts): string {
+  const type = facts.guest?.type;
+  return type ? `${GUEST_NOUN[type]}:${vmidWord(facts)}` : vmidWord(facts);
+}
+
+interface HaChange {
+  readonly nodes?: unknown;
+  readonly strict?: boolean;
+  readonly failback?: boolean;
+  readonly state?: string;
+}
+
+function setHaByHand({ nodes, strict, failback, state }: HaChange, facts: ByHandFacts): ByHand {
+  const vmid = vmidWord(facts);
+  const changesNodes = nodes !== undefined || strict !== undefined;
+  if (!changesNodes && failback !== undefined && state === undefined) return failbackByHand(failback, facts);
+  if (changesNodes || failback !== undefined || state === undefined) {
+    return { does: `change HA of ${vmid}`, inProxmox: HA_PAGE };
+  }
+  const line = `ha-manager set ${serviceId(facts)} --state ${quoteForShell(state)}`;
+  return { does: `set ${vmid} to ${state} in HA`, on: ANY_NODE, lines: [line] };
+}
+
+const MOVES_HOME = 'HA then moves it home, which overwrites the disks there: first copy out what only they have.';
+
+/** On Proxmox VE 9 failback is a setting of the guest. On 8 it is one of its group, with the opposite sense. */
+function failbackByHand(isAllowed: boolean, facts: ByHandFacts): ByHand {
+  const { guest, haSetup } = facts;
+  const does = `${isAllowed ? 'allow' : 'stop'} the HA failback of ${vmidWord(facts)}`;
+  const movesHome = isAllowed ? MOVES_HOME : undefined;
+  if (haSetup?.kind === 'rules') {
+    return {
+      does,
+      on: ANY_NODE,
+      caution: movesHome,
+      lines: [`ha-manager set ${serviceId(facts)} --failback ${Number(isAllowed)}`],
+    };
+  }
+  const group = haSetup?.rules.find(({ guests }) => guests.some((sid) => sid.endsWith(`:${guest?.vmid ?? ''}`)));
+  if (haSetup?.kind !== 'groups' || !group) return { does, inProxmox: HA_PAGE };
+  const forAll = group.guests.length > 1 ? 'It counts for every guest of that HA group.' : undefined;
+  return {
+    does,
+    on: ANY_NODE,
+    caution: [movesHome, forAll].filter(Boolean).join(' ') || undefined,
+    lines: [`ha-manager groupset ${quoteForShell(group.name)} --nofailback ${Number(!isAllowed)}`],
+  };
+}
+
+const Entry = z.record(z.string(), z.unknown());
+
+export const CHANGE_HA = {
+  steps: { haStep },
+  undo: ['ha-entry'],
+  privileges: [],
+  byHand: setHaByHand,
+  changes: (probe, { call }) => [haEntryChange(probe, call)],
+  guard: null,
+  proof: 'state',
+  /** Who changed an entry is not recorded; only one that we made has our mark. */
+  async probe(cluster, { of: collection, id, want }, trace) {
+    const entry = await unlessNotFound(cluster.read(apiReads.haEntry(collection, id), Entry));
+    if (!entry) return probeAnswer(want ? 'absent' : 'already', `HA has no ${id}`);
+    if (!want) return probeAnswer('absent', `HA still has ${id}`);
+    const differing = Object.keys(want).filter((key) => normalise(key, entry[key]) !== normalise(key, want[key]));
+    if (differing.length > 0) return probeAnswer('absent', `${id} has other settings in HA: ${differing.join(', ')}`);
+    const comment = typeof entry['comment'] === 'string' ? entry['comment'] : '';
+    return probeAnswer(hasMarkOfRun(comment, trace) ? 'done' : 'already', `HA has ${id} as wanted`);
+  },
+} satisfies Operation<'ha-entry'>;
+
+/** Proxmox leaves these settings out when they have their default. */
+const DEFAULTS: Readonly<Record<string, string>> = { state: 'started', failback: '1' };
+
+const LIST_KEYS = new Set(['nodes', 'resources']);
+
+/**
+ * Values are compared in one spelling: lists come back in another order than they were sent, and a priority of 0 is
+ * left out.
+ */
+function normalise(key: string, value: unknown): string {
+  const text = value === undefined || value === null ? (DEFAULTS[key] ?? '') : asText(value);
+  if (LIST_KEYS.has(key))
+    return text
+      .split(/[,;\s]+/)
+      .map((item) => item.replace(/:0$/, ''))
+      .sort()
+      .join();
+  if (text === 'enabled') return 'started';
+  if (text === '0') return '';
+  return text;
+}
+
+function haEntryChange({ of, id, want }: ProbeOfKind<'ha-entry'>, call: ApiCall | undefined): PlanChange {
+  if (of === 'rules')
+    return haRuleChange(id, want?.['nodes'], want?.['strict'] === '1', want?.['resources']?.split(','));
+  if (of === 'groups') return haRuleChange(id, want?.['nodes'], want?.['restricted'] === '1');
+  const vmid = Number(id.split(':')[1]);
+  if (want === null) return haChange({ how: 'remove', vmid });
+  const { state, group } = want;
+  const failback = want['failback'] === undefined ? undefined : want['failback'] === '1';
+  const how = call?.method === 'POST' ? 'add' : 'set';
+  return haChange({ how, vmid, state, failback, group });
+}

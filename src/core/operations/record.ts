@@ -1,0 +1,64 @@
+import { accessChangeByRecord } from '../changes/access-changes.ts';
+import type { PlanChange } from '../changes/change.ts';
+import { accessChange } from '../changes/common-changes.ts';
+import type { RecordWrite } from '../effects.ts';
+import { DRAIN_RECORDS } from '../kept-records.ts';
+import { canonicalJson, type Effect, type Json, type PlannedStep } from '../plan.ts';
+import type { StepDetails } from './node-verb.ts';
+import type { Operation } from './operation.ts';
+
+declare module '../probe.ts' {
+  interface Probes {
+    /** The kept record is as this run wrote it, or is gone if the run removed it. */
+    book: { readonly call: RecordWrite };
+  }
+}
+
+/** `before` is the value that the undo writes, and null if the record did not exist. */
+export function recordStep(call: RecordWrite, before: Json, { name, says }: StepDetails): PlannedStep {
+  const undoCall: RecordWrite = { ...call, value: before };
+  return {
+    name,
+    says,
+    call,
+    probe: { kind: 'book', call },
+    repeat: 'refused',
+    undo: [
+      {
+        says: 'Restoring the record of the bot',
+        call: undoCall,
+        probe: { kind: 'book', call: undoCall },
+        needsMarker: false,
+      },
+    ],
+  };
+}
+
+export const WRITE_RECORD = {
+  steps: { recordStep },
+  undo: ['book'],
+  privileges: [],
+  byHand: { none: 'only the bot writes its records' },
+  changes: ({ call }, { undoCall }) => [recordChange(call, undoCall)],
+  guard: null,
+  proof: 'state',
+  async probeInRun({ store, run }, { call }) {
+    const { shelf, key, value } = call;
+    const entry = await store.keptRecord(shelf, key);
+    const name = `entry ${key} of ${shelf}`;
+    if (!entry) return { state: value === null ? 'done' : 'absent', evidence: `there is no ${name}` };
+    if (canonicalJson(entry.value) !== canonicalJson(value))
+      return { state: 'absent', evidence: `${name} says something else, written by run ${entry.run}` };
+    return { state: entry.run === run ? 'done' : 'already', evidence: `${name} was written by run ${entry.run}` };
+  },
+} satisfies Operation<'book'>;
+
+function recordChange(call: RecordWrite, undoCall: Effect | undefined): PlanChange {
+  const { shelf, key, value } = call;
+  const [cluster = '', nodeOrVmid = ''] = key.split('/');
+  if (shelf === DRAIN_RECORDS && value === null) return { kind: 'node-returned', node: nodeOrVmid, does: [] };
+  if (shelf === DRAIN_RECORDS) return { kind: 'node-emptied', node: nodeOrVmid, does: ['interrupts'] };
+  const how = accessChangeByRecord(call, undoCall);
+  if (how) return accessChange({ cluster, vmid: Number(nodeOrVmid), how });
+  return { kind: 'record', shelf, does: [], skips: { quorum: 'only the store of the bot changes' } };
+}

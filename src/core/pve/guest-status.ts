@@ -1,0 +1,16 @@
+import type { Guest } from '../cluster.ts';
+import type { ResourceRow } from './answers/for-commands.ts';
+import type { GuestResource } from './answers/resources.ts';
+
+/**
+ * `qmp` is what QEMU says of a VM; the list of resources has that in `status`. With any other word, from `io-error` to
+ * `prelaunch`, the VM's process is there and its processor stands still (PVE 9.2, source).
+ */
+export function guestStatusFrom(status: string | undefined, qmp: string | undefined): Guest['status'] {
+  const reported = status === 'running' ? (qmp ?? status) : status;
+  if (reported === 'running' || reported === 'stopped') return reported;
+  if (reported === undefined || reported === 'unknown') return 'unknown';
+  return 'paused';
+}
+
+export const isGuestResource = (row: ResourceRow): row is GuestResource => row.type === 'lxc' || row.type === 'qemu';
