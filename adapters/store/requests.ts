@@ -135,6 +135,24 @@ export async function acquireRequestLocks(
   }
 }
 
+const slotsOfLocks = (locks: readonly string[]): string[] => locks.map((lock) => `lock:${lock}`);
+
+export async function releaseRequestLocks(tx: Tx, request: string, locks: readonly string[]): Promise<void> {
+  // PostgreSQL refuses an empty list.
+  if (locks.length === 0) return;
+  await tx.deleteFrom('slots').where('request', '=', request).where('name', 'in', slotsOfLocks(locks)).execute();
+}
+
+export async function readLockHolder(
+  db: Kysely<Tables>,
+  locks: readonly string[],
+  except: string,
+): Promise<string | undefined> {
+  if (locks.length === 0) return undefined;
+  const held = db.selectFrom('slots').select('request').where('name', 'in', slotsOfLocks(locks));
+  return (await held.where('request', '!=', except).orderBy('name').executeTakeFirst())?.request;
+}
+
 /** Makes records of the rows, with their votes and the message that shows each. */
 export async function toRequestRecords(
   db: Kysely<Tables>,

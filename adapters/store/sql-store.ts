@@ -216,6 +216,14 @@ export class SqlStore implements Store {
     });
   }
 
+  unlock(request: string, locks: readonly string[]) {
+    return this.#asLeader((tx) => requests.releaseRequestLocks(tx, request, locks));
+  }
+
+  lockHolder(locks: readonly string[], except: string) {
+    return requests.readLockHolder(this.#db, locks, except);
+  }
+
   lostLocks(request: string) {
     return requests.lostLocks(this.#db, request);
   }

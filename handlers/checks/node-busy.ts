@@ -55,8 +55,8 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
       passesWithin: secondsToWaitFor(busy[0].guest),
     });
   // A reboot starts its own guests again, and whoever comes next waits for its lock.
-  const otherRuns = plans.map(changesOfPlan).filter((changes) => !changes.some(({ kind }) => kind === 'node-off'));
-  if (otherRuns.flat().some((change) => bringsGuest(change, node)))
+  const otherRuns = plans.filter((plan) => !changesOfPlan(plan).some(({ kind }) => kind === 'node-off'));
+  if (otherRuns.flatMap(({ current }) => changesOfPlan(current)).some((change) => bringsGuest(change, node)))
     fail('conflict', {
       what,
       why: `Another run is about to put a guest on ${node}, or to start one there`,

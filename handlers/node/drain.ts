@@ -1,5 +1,6 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { DRAIN_RECORDS } from '../../src/core/kept-records.ts';
+import { nodeMaintenanceLock } from '../../src/core/locks.ts';
 import { MIGRATE_GUEST } from '../../src/core/operations/guest/migrate.ts';
 import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
@@ -17,7 +18,6 @@ import {
   assertNoNodeRunInDoubt,
   factPerGuest,
   guestsDownOption,
-  nodeMaintenanceLock,
   pausedReplicationFacts,
   readNodeGuests,
 } from './maintenance/guests.ts';

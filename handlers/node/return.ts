@@ -3,6 +3,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
 import { DRAIN_RECORDS } from '../../src/core/kept-records.ts';
+import { nodeMaintenanceLock } from '../../src/core/locks.ts';
 import { MIGRATE_GUEST } from '../../src/core/operations/guest/migrate.ts';
 import { POWER_GUEST, startStep } from '../../src/core/operations/guest/power.ts';
 import { guestsNotMovedBack } from '../../src/core/operations/node/power.ts';
@@ -19,7 +20,7 @@ import { maintenanceByHand } from '../operations/by-hand/cluster.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { nodeOption } from '../options/index.ts';
 import { DRAIN_SILENCE_REASON, readLastDrain } from './drain/last-drain.ts';
-import { assertNoNodeRunInDoubt, nodeMaintenanceLock } from './maintenance/guests.ts';
+import { assertNoNodeRunInDoubt } from './maintenance/guests.ts';
 import { planHaMaintenanceStep } from './maintenance/ha-mode.ts';
 import { planMoveHome } from './return/move-home.ts';
 import { guestsHaMovesHome } from './return/moved-by-ha.ts';

@@ -1,11 +1,12 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { nodeMaintenanceLock } from '../../src/core/locks.ts';
 import { guestPrivileges } from '../../src/core/operations/privileges.ts';
 import type { PlanTarget } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { nodeUpdateByHand } from '../operations/by-hand/cluster.ts';
 import { optional, yesNoOption } from '../options/index.ts';
-import { assertNoNodeRunInDoubt, guestsDownOption, nodeMaintenanceLock } from './maintenance/guests.ts';
+import { assertNoNodeRunInDoubt, guestsDownOption } from './maintenance/guests.ts';
 import { updateResult } from './update/cards.ts';
 import { chooseNodesToUpdate, nodesOption } from './update/choose-nodes.ts';
 import { estimateUpdateSeconds, updatePlanFacts } from './update/facts.ts';

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type KeptRecord, QUEUED_GRANT_RECORDS } from '../../src/core/kept-records.ts';
+import { strictLocks } from '../../src/core/locks.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
@@ -46,7 +47,7 @@ async function run(context: ScheduleContext): Promise<void> {
     ),
   );
   const guests = await reader.guests();
-  const heldLocks = new Set((await context.requests(OPEN_STATES)).flatMap(({ plan }) => plan.locks));
+  const heldLocks = new Set((await context.requests(OPEN_STATES)).flatMap(({ plan }) => strictLocks(plan)));
   for (const entry of entries) {
     const queued = readQueued(entry);
     const guest = guests.find(({ vmid }) => vmid === queued.grant.vmid);

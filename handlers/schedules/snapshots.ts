@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { Guest } from '../../src/core/cluster.ts';
 import type { SnapshotClass } from '../../src/core/defaults.ts';
+import { strictLocks } from '../../src/core/locks.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
@@ -40,7 +41,7 @@ async function run(context: ScheduleContext): Promise<void> {
   const { defaults, reader, requestCommand } = context;
   if (defaults.snapshots.length === 0) return;
   const open = await context.requests(OPEN_STATES);
-  const held = open.filter(({ state }) => LOCKING_STATES.includes(state)).flatMap(({ plan }) => plan.locks);
+  const held = open.filter(({ state }) => LOCKING_STATES.includes(state)).flatMap(({ plan }) => strictLocks(plan));
   const reserved = new Set([...open.flatMap(({ plan }) => plan.reserves), ...held.map((lock) => `lock:${lock}`)]);
   const skipped: SkippedSnapshotWork[] = [];
   const guests = await reader.guests();

@@ -119,7 +119,7 @@ export interface PlanContext<I extends Intent = AnyIntent> extends CommandContex
   /**
    * The plans of the other approved or running requests in this cluster, no matter who asked. They must never be shown.
    */
-  underWay(): Promise<readonly Plan[]>;
+  underWay(): Promise<readonly PlanUnderWay[]>;
   /**
    * When the command plans again right before its run, this is the approved plan. Keep its choices where they still
    * hold.
@@ -231,4 +231,9 @@ export interface SuggestionContext extends Pick<ReadContext, 'reader' | 'nodes' 
   readonly typed: Readonly<Record<string, string>>;
   /** Whether the policies let the person ask for this command in that guest, perhaps with approvals. */
   mayRunOn(guest: Guest): Promise<boolean>;
+}
+
+export interface PlanUnderWay extends Plan {
+  /** What it does now: of node maintenance only one part, and nothing while it waits for another run. */
+  readonly current: Pick<Plan, 'steps'>;
 }

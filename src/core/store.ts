@@ -87,6 +87,10 @@ export interface Store extends IncidentStore, MonitoringStore {
    * never get them back.
    */
   lock(request: string, locks: readonly string[], from?: readonly string[]): Promise<string | undefined>;
+  /** (leader) Gives back those of the locks that the request holds. */
+  unlock(request: string, locks: readonly string[]): Promise<void>;
+  /** The id of a request other than `except` that holds one of the locks. */
+  lockHolder(locks: readonly string[], except: string): Promise<string | undefined>;
   lostLocks(request: string): Promise<readonly string[]>;
   steps(request: string): Promise<readonly StoredStep[]>;
   /** Whether a step of any run has started that task. */

@@ -16,7 +16,7 @@ import { escalatedCardKey, mirroredCardKey, requestCardKey } from '../messages/k
 import { ANSWER_NOTICE_PREFIX, storedOffer, withButtons } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { approvalPlaces, escalationPlaces, isDirectMessage, placeKey } from '../messages/places.ts';
-import { describeRivalRun, LOCK_HOLDING_STATES, requestsSharingLocks, runLaneOf } from '../runs/queue.ts';
+import { describeRivalRun, isRecovery, LOCK_HOLDING_STATES, requestsSharingLocks } from '../runs/queue.ts';
 import { describeApprovers } from './approvers.ts';
 import { requestCard } from './cards.ts';
 import { denialCard, isFreshDenial } from './denial.ts';
@@ -230,7 +230,7 @@ export class RequestMessages {
 
   /** In an emergency nobody should wonder whether an earlier run is in the way. */
   async #rivalLines(request: RequestRecord): Promise<readonly string[]> {
-    if (request.state !== 'waiting' || runLaneOf(request) !== 'emergency') return [];
+    if (request.state !== 'waiting' || !isRecovery(request)) return [];
     const begun = await this.#parts.store.requests({
       states: LOCK_HOLDING_STATES,
       cluster: request.cluster,

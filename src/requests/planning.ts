@@ -24,6 +24,7 @@ import type { ChatPlace } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import type { ChangeCommand, PlanContext, RequestHistory, ShowProgress } from '../core/command.ts';
+import type { PlanUnderWay } from '../core/command-contexts.ts';
 import type { Defaults } from '../core/defaults.ts';
 import { fail } from '../core/failure.ts';
 import type { Github } from '../core/github.ts';
@@ -42,6 +43,7 @@ import { nodesWithoutSsh } from '../runs/nodes-without-ssh.ts';
 import { whyNodeMayBeOn } from './node-still-off.ts';
 import { readNodeOutage } from './outages.ts';
 import { type JudgedRequest, judgePlan, ownActionOf } from './plan-verdict.ts';
+import { readPlansUnderWay } from './under-way.ts';
 import { withUnseenPools } from './unseen-pools.ts';
 import { windowEndFacts } from './window-end.ts';
 
@@ -205,7 +207,7 @@ export class Planning {
       });
     const everything = connection.reader();
     const kept = recordsWithCurrentIds(store, people);
-    let underWay: Promise<readonly Plan[]> | undefined;
+    let underWay: Promise<readonly PlanUnderWay[]> | undefined;
     return {
       asker: asking.person,
       clock,
@@ -216,7 +218,7 @@ export class Planning {
       defaults: this.defaults(asking.cluster),
       bot: botHome(config),
       reserved: await store.reserved(asking.cluster, asking.except),
-      underWay: () => (underWay ??= plansUnderWay(store, asking.cluster, asking.except)),
+      underWay: () => (underWay ??= readPlansUnderWay(store, asking.cluster, asking.except)),
       showProgress: asking.showProgress,
       previous: asking.previous,
       heldBack: asking.person.automation ? this.heldBack(asking.person, asking.place, asking.cluster) : undefined,
@@ -324,11 +326,6 @@ const CHANGES_HIDDEN_GUEST: PolicyVerdict = {
   policies: [],
   why: 'It changes a guest that you may not see.',
 };
-
-async function plansUnderWay(store: Store, cluster: string, except: string | undefined): Promise<readonly Plan[]> {
-  const requests = await store.requests({ cluster, states: ['approved', 'running'], limit: 1000 });
-  return requests.filter(({ id }) => id !== except).map(({ plan }) => plan);
-}
 
 const onlyRequesterCanGive = (need: PolicyNeed): boolean =>
   need.kind !== 'approvals' && !(need.kind === 'second-factor' && need.of === 'approvers');

@@ -253,7 +253,13 @@ export class Requests {
   }
 
   async #expireOne({ id }: RequestRecord, at: number): Promise<void> {
-    const note = 'nobody decided in time';
+    // A request that was sent back had all its approvals once, and the audit has why they did not last.
+    const sentBack = (await this.#parts.store.auditOf(id)).findLast(({ kind }) => kind === 'asks-again');
+    const why = sentBack?.body['why'];
+    const note =
+      typeof why === 'string'
+        ? `it was approved, but did not run, and was not approved again\n${why}`
+        : 'nobody decided in time';
     await this.#parts.store.changeRequestState(id, ['waiting'], 'expired', { endedAt: at, note }, [
       { at, id, kind: 'outcome', who: 'bot', body: { state: 'expired' } },
     ]);

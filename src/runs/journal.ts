@@ -1,9 +1,11 @@
 import type { ClusterWriter, ProbeAnswer, StepTrace } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import type { Json } from '../core/json.ts';
+import { LEFT_ALONE } from '../core/own-work.ts';
 import type { PlannedStep } from '../core/plan.ts';
-import type { RequestRecord } from '../core/request.ts';
+import { noteWithWarnings, type RequestRecord } from '../core/request.ts';
 import type { NewAuditEntry, StoredStep } from '../core/store.ts';
+import { Interrupted } from './interrupted.ts';
 import type { StepWork } from './journaled-step.ts';
 import type { RunnerParts } from './runner-hooks.ts';
 import type { SameGuestCheck } from './same-guest.ts';
@@ -16,7 +18,7 @@ export const undoRowNumber = (stepNumber: number, undoIndex: number): number =>
 
 /** What the parts of one run share. */
 export interface RunContext {
-  readonly parts: RunnerParts;
+  readonly parts: RunnerParts & { onLocksFreed(): void };
   readonly request: RequestRecord;
   readonly writer: ClusterWriter;
   readonly sameGuest: SameGuestCheck;
@@ -66,11 +68,13 @@ export class RunJournal {
     const stored = this.row(n);
     const allowedWork: StepWork = this.#context.cutOff ? { ...work, repeat: 'never' } : work;
     const log: string[] = [];
+    const { signal } = this.#context;
+    const { lost } = work;
     const row = await performStep(allowedWork, stored ?? this.#pendingRow(n, name, says), {
       writer: this.#context.writer,
       clock: this.#parts.clock,
       run: this.#request.id,
-      signal: this.#context.signal,
+      signal: lost ? AbortSignal.any([signal, lost]) : signal,
       write: (step, kind) => this.write(step, kind),
       hasTask: (upid) => this.#parts.store.hasTask(upid),
       interruptions: (startedAt) => this.#context.sameGuest.interruptions(n, startedAt),
@@ -78,9 +82,32 @@ export class RunJournal {
         log.push(line);
         this.#parts.side.changed(this.#request.id, line).catch(this.#parts.onBroken);
       },
+    }).catch((error: unknown) => {
+      if (!(error instanceof Interrupted) || signal.aborted) throw error;
+      return this.#abandon(this.row(n) ?? this.#pendingRow(n, name, says), String(lost?.reason));
     });
     if (row !== stored) await this.#parts.side.stepEnded(this.#request, row, log);
     return row;
+  }
+
+  /** The step fails and is not left in doubt, since a run in doubt would hold up the repair of the cluster. */
+  async #abandon(row: StoredStep, why: string): Promise<StoredStep> {
+    const note = row.sent > 0 ? `${why}. How far this step got is UNKNOWN` : why;
+    const ended: StoredStep = { ...row, state: 'failed', note, endedAt: this.#parts.clock.now() };
+    await this.write(ended, 'result');
+    return ended;
+  }
+
+  /** Ends a step whose guest somebody else has moved or stopped. No call is sent, and the result card says why. */
+  async leaveAlone(n: number, { name, says }: PlannedStep, why: string): Promise<void> {
+    const row = this.#pendingRow(n, name, `${says}: left out`);
+    const note = noteWithWarnings('left out', [why]);
+    await this.write({ ...row, state: 'done', note, result: LEFT_ALONE, endedAt: this.#parts.clock.now() }, 'result');
+  }
+
+  /** Keeps a fact for a step that has not begun. */
+  noteAhead(n: number, { name, says }: PlannedStep, result: Json): Promise<void> {
+    return this.write({ ...this.#pendingRow(n, name, says), result }, 'noted');
   }
 
   /** Ends the step as failed without sending its call. */

@@ -21,6 +21,8 @@ export interface StepWork {
   readonly own?: true;
   /** The call undoes an earlier step. */
   readonly undoes?: true;
+  /** It is aborted, with the reason as text, when a node that the step waits for is lost. */
+  readonly lost?: AbortSignal | undefined;
   /** Says why the call may not be sent once more, for example because the run was cancelled. */
   readonly againstRepeat?: () => Promise<string | undefined>;
 }
@@ -30,7 +32,7 @@ export interface StepTools {
   readonly clock: Clock;
   /** The id of the run. */
   readonly run: string;
-  /** It is aborted when the bot stops. */
+  /** It is aborted when the bot stops, or gives the step up. */
   readonly signal: AbortSignal;
   /** Commits the row and its audit entry in one transaction. */
   write(row: StoredStep, kind: string): Promise<void>;

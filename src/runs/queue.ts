@@ -1,6 +1,8 @@
-import type { ChangeKind, PlanChange } from '../core/changes/change.ts';
+import { type ChangeKind, isGuestChange, type PlanChange } from '../core/changes/change.ts';
+import type { EffectName } from '../core/changes/change-effects.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import { Failed } from '../core/failure.ts';
+import { isNodeMaintenance } from '../core/locks.ts';
 import type { RequestRecord, RequestState } from '../core/request.ts';
 
 /** These functions decide which approved request may begin, and word the note of one that has to wait. */
@@ -29,16 +31,21 @@ const LONG_CHANGES: ReadonlySet<ChangeKind> = new Set([
   'node-update',
 ]);
 
+const URGENT_EFFECTS: readonly EffectName[] = ['keeps-data', 'ends-access', 'gives-access'];
+
 /** In these states a request has begun and holds its locks. */
 export const LOCK_HOLDING_STATES: readonly RequestState[] = ['running', 'undoing', 'in-doubt'];
 
-/** Each lane has its own places, so that long runs never hold up short ones. An emergency needs no place. */
-export type RunLane = 'emergency' | 'short' | 'long';
+/**
+ * Each lane has its own places, so that long runs hold up neither short ones nor `urgent` ones, such as a snapshot. An
+ * emergency needs no place.
+ */
+export type RunLane = 'emergency' | 'short' | 'urgent' | 'long';
 
 type WithPlan = Pick<RequestRecord, 'plan'>;
 
 /** A stored plan may hold a call that this version does not know. Its own run reports that; it must not stop the others. */
-function knownChanges({ plan }: WithPlan): readonly PlanChange[] {
+export function knownChanges({ plan }: WithPlan): readonly PlanChange[] {
   try {
     return changesOfPlan(plan);
   } catch (error) {
@@ -47,14 +54,32 @@ function knownChanges({ plan }: WithPlan): readonly PlanChange[] {
   }
 }
 
+export const isRecovery = (request: WithPlan): boolean => recoveries(request).length > 0;
+
 const recoveries = (request: WithPlan) => knownChanges(request).filter((change) => change.kind === 'recover');
 
 const isLong = (change: PlanChange): boolean =>
   LONG_CHANGES.has(change.kind) || (change.kind === 'replication' && change.how === 'run');
 
-export function runLaneOf(request: WithPlan): RunLane {
-  if (recoveries(request).length > 0) return 'emergency';
-  return knownChanges(request).some(isLong) ? 'long' : 'short';
+const isEmergency = (request: RequestRecord): boolean =>
+  isRecovery(request) || request.votes.some(({ kind }) => kind === 'break-glass');
+
+/**
+ * What is urgent does not wait for node maintenance. All changes of access count, since one that waited would hold up the
+ * end of access behind it.
+ */
+export function isUrgent(request: RequestRecord): boolean {
+  if (isEmergency(request)) return true;
+  const changes = knownChanges(request).filter(isGuestChange);
+  const cannotWait = ({ does }: PlanChange) => does.some((effect) => URGENT_EFFECTS.includes(effect));
+  // A schedule deletes its expired snapshots in the run that makes the new ones.
+  return changes.some(cannotWait) && changes.every((change) => cannotWait(change) || change.kind === 'snapshot');
+}
+
+export function runLaneOf(request: RequestRecord): RunLane {
+  if (isEmergency(request)) return 'emergency';
+  if (!knownChanges(request).some(isLong)) return 'short';
+  return isUrgent(request) ? 'urgent' : 'long';
 }
 
 /** A run that this process works on. */
@@ -68,16 +93,17 @@ export interface AdmittedRun {
 export function fullLaneNote(lane: RunLane, runs: readonly AdmittedRun[], now: number): string | undefined {
   if (lane === 'emergency') return undefined;
   const inLane = runs.filter((run) => run.lane === lane);
-  const holdingPlaces = inLane.filter((run) => lane === 'long' || now - run.since < SHORT_RUN_MS);
+  const holdingPlaces = inLane.filter((run) => lane !== 'short' || now - run.since < SHORT_RUN_MS);
   if (holdingPlaces.length < MAX_RUNS_PER_LANE) return undefined;
-  const others = lane === 'long' ? 'long runs' : 'runs';
+  const others = lane === 'short' ? 'runs' : 'long runs';
   return `waits for one of ${MAX_RUNS_PER_LANE} other ${others} to end: no more run at once`;
 }
 
 /** Returns the note of a request that needs a lock which `holder` has. */
 export function waitingForRunNote(request: WithPlan, holder: RequestRecord): string {
   const sharesGuest = sharedLocks(request, holder).some((lock) => lock.startsWith('guest/'));
-  const where = sharesGuest ? 'on the same guest' : 'that may not run at the same time';
+  const takeTurns = isNodeMaintenance(request.plan) && isNodeMaintenance(holder.plan);
+  const where = sharesGuest && !takeTurns ? 'on the same guest' : 'that may not run at the same time';
   const waits = `waits for run ${holder.id} ${where} (${holder.command})`;
   if (holder.state !== 'in-doubt') return waits;
   return `${waits}, whose result is UNKNOWN\nNext: check that run, then close it: {root}run cancel id:${holder.id}`;

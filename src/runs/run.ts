@@ -5,9 +5,10 @@ import type { StoredStep } from '../core/store.ts';
 import { restrictToApprovedPlan } from './approved-writer.ts';
 import { isStepNeedless, waitAtGate } from './gate.ts';
 import { throwIfInterrupted } from './interrupted.ts';
-import { FIRST_UNDO_ROW, RunJournal } from './journal.ts';
+import { FIRST_UNDO_ROW, type RunContext, RunJournal } from './journal.ts';
 import { describeWhatStepsMade, manualCleanupLines } from './leftover-lines.ts';
 import { waitUntilListed } from './listed-guests.ts';
+import { noteStoppedGuests } from './own-guests.ts';
 import { groupParallelSteps, type NumberedStep, runStepsInParallel } from './parallel-steps.ts';
 import { PartChecks } from './part-checks.ts';
 import { lastStepHasWaited, secondsSinceLastStep } from './pauses.ts';
@@ -16,6 +17,7 @@ import type { RunnerParts } from './runner-hooks.ts';
 import { SameGuestCheck } from './same-guest.ts';
 import { leaveSharedStateToOthers } from './shared-state.ts';
 import { runSignature } from './signature.ts';
+import { StepTurns, type TurnVerdict } from './step-turns.ts';
 import { RunUndo } from './undo.ts';
 
 /** Ends the run. It is called only once the steps that run beside each other have ended. */
@@ -32,6 +34,7 @@ export class PlanRun {
   readonly #request: RequestRecord;
   readonly #journal: RunJournal;
   readonly #undoing: RunUndo;
+  readonly #turns: StepTurns;
   readonly #partChecks: PartChecks;
   readonly #sameGuest: SameGuestCheck;
   readonly #guestLookup: GuestLookup;
@@ -47,7 +50,7 @@ export class PlanRun {
   #unattendedSeconds: number | undefined;
 
   /** `cutOff` says why nothing more may begin. What is under way is still followed to its end. */
-  constructor(parts: RunnerParts, request: RequestRecord, signal: AbortSignal, cutOff?: string) {
+  constructor(parts: RunContext['parts'], request: RequestRecord, signal: AbortSignal, cutOff?: string) {
     this.#cutOff = cutOff;
     this.#parts = parts;
     this.#request = request;
@@ -70,15 +73,21 @@ export class PlanRun {
     this.#sameGuest = new SameGuestCheck(request, connection.guestLookup, parts, signal);
     const context = { parts, request, writer, sameGuest: this.#sameGuest, signal, cutOff };
     this.#journal = new RunJournal(context);
+    this.#turns = new StepTurns(context, this.#journal, connection);
     this.#partChecks = new PartChecks(context, this.#journal);
     this.#undoing = new RunUndo(context, this.#journal, connection.guestLookup);
   }
 
   async finish(): Promise<void> {
-    const { plan } = this.#request;
     await this.#journal.load();
     this.#unattendedSeconds = secondsSinceLastStep(this.#journal.rows, this.#parts.clock.now());
     if (this.#request.state === 'undoing') return this.#undo(this.#whyUndoing());
+    const { lostNodes } = this.#turns;
+    return lostNodes ? lostNodes.watchDuring(() => this.#performSteps()) : this.#performSteps();
+  }
+
+  async #performSteps(): Promise<void> {
+    const { plan } = this.#request;
     for (const group of groupParallelSteps(plan.steps)) {
       if (this.#beginsStageAfterFailure(group)) break;
       const endRun = await this.#performGroup(group);
@@ -142,6 +151,7 @@ export class PlanRun {
     if (!this.#journal.hasBegun(n)) {
       if (danger) return () => this.#startUndo(`${planned.says}: not done, ${danger}`);
       const objection = await this.#sameGuest.objectionToStep(n);
+      await noteStoppedGuests(n, this.#request.plan, this.#journal, this.#sameGuest);
       throwIfInterrupted(this.#signal);
       // That check may have waited for a node, and somebody may have cancelled meanwhile.
       if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST);
@@ -153,18 +163,22 @@ export class PlanRun {
       ...planned,
       repeat: danger ? 'never' : planned.repeat,
       againstRepeat: () => this.#objectionToRepeat(n),
+      lost: this.#turns.lostNodes?.signalFor(planned),
     });
     if (row.state === 'failed' && row.sent > 0) await this.#undoing.dropPendingSettings(n, planned);
     return this.#afterStep(planned, row);
   }
 
-  /** After every wait both are asked again, so that a step begins on fresh answers only. */
+  /** After every wait all are asked again, so that a step begins on fresh answers only. */
   async #passGateAndChecks(n: number, planned: PlannedStep): Promise<EndRun | undefined> {
+    await this.#turns.reach(n);
     for (;;) {
       const endRun = await this.#passGate(n, planned);
       if (endRun) return endRun;
       if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST);
-      const verdict = await this.#partChecks.before(n, planned);
+      let verdict: TurnVerdict = await this.#turns.before(n, planned);
+      if (verdict.kind === 'go') verdict = await this.#partChecks.before(n, planned);
+      if (verdict.kind === 'left-alone') await this.#journal.leaveAlone(n, planned, verdict.note);
       if (verdict.kind === 'stop') return () => this.#startUndo(verdict.note);
       if (verdict.kind === 'refused') await this.#journal.refuse(n, planned, verdict.note);
       if (verdict.kind !== 'again') return undefined;
@@ -176,7 +190,7 @@ export class PlanRun {
       journal: this.#journal,
       clock: this.#parts.clock,
       signal: this.#signal,
-      isCancelled: () => this.#isCancelled(),
+      isCancelled: async () => this.#turns.endsBefore(n) || this.#isCancelled(),
       onWait: (line) => this.#parts.side.changed(this.#request.id, line),
     });
     if (objection === undefined) return undefined;
@@ -223,7 +237,7 @@ export class PlanRun {
   async #objectionToRepeat(n: number): Promise<string | undefined> {
     const objection = await this.#sameGuest.objectionToRepeatOrUndo(n);
     if (await this.#isCancelled()) return 'the run was cancelled';
-    return objection;
+    return this.#turns.endsBefore(n) ? this.#turns.lostNodes?.why : objection;
   }
 
   /** After a long absence of the bot, the run is neither continued nor undone: nobody would expect either any more. */

@@ -5,9 +5,11 @@ import { formatDuration } from '../core/text/format.ts';
 import { toSeconds } from '../core/time-units.ts';
 import type { BotAbsence } from './downtime.ts';
 import { Interrupted } from './interrupted.ts';
+import { RunLocks } from './locks.ts';
 import {
   type AdmittedRun,
   fullLaneNote,
+  isRecovery,
   LOCK_HOLDING_STATES,
   type RunLane,
   recoveryOvertakes,
@@ -80,15 +82,14 @@ export class Runner {
       const laneIsFull = fullLaneNote(lane, [...this.#running.values()], clock.now());
       if (laneIsFull !== undefined) return laneIsFull;
     }
-    const holderId = await store.lock(request.id, request.plan.locks);
+    const holderId = await new RunLocks(store, request).takeToBegin();
     if (holderId === undefined) return undefined;
-    const rivals = await this.#findRivals(request);
-    const holder = rivals.find((rival) => rival.id === holderId);
+    const holder = await store.request(holderId);
     if (!holder) return `waits for run ${holderId}`;
-    const mayOvertake = isNew && lane === 'emergency' && recoveryOvertakes(request, holder);
+    const mayOvertake = isNew && recoveryOvertakes(request, holder);
     if (!mayOvertake) return waitingForRunNote(request, holder);
     // An emergency takes the locks of others only after its last check.
-    const blocker = rivals.find(
+    const blocker = (await this.#findRivals(request)).find(
       (rival) => LOCK_HOLDING_STATES.includes(rival.state) && !recoveryOvertakes(request, rival),
     );
     return blocker && waitingForRunNote(request, blocker);
@@ -103,9 +104,9 @@ export class Runner {
 
   /** Resolves whether the request now holds all its locks. An emergency takes them from the runs that it overtakes. */
   async #takeLocks(request: RequestRecord): Promise<boolean> {
-    const rivals = runLaneOf(request) === 'emergency' ? await this.#findRivals(request) : [];
+    const rivals = isRecovery(request) ? await this.#findRivals(request) : [];
     const overtaken = rivals.filter((rival) => recoveryOvertakes(request, rival)).map(({ id }) => id);
-    return (await this.#parts.store.lock(request.id, request.plan.locks, overtaken)) === undefined;
+    return (await new RunLocks(this.#parts.store, request).takeToBegin(overtaken)) === undefined;
   }
 
   async #setNote(request: RequestRecord, note: string): Promise<void> {
@@ -127,7 +128,8 @@ export class Runner {
       // limits count from the later approval.
       const begun = (await this.#parts.store.request(request.id)) ?? request;
       if (planFingerprint(begun.plan) !== begun.fingerprint) return await this.#endInDoubt(begun, PLAN_WAS_ALTERED);
-      await new PlanRun(this.#parts, begun, this.#stop.signal, this.#whyCutOff(begun)).finish();
+      const parts = { ...this.#parts, onLocksFreed: () => void this.wake() };
+      await new PlanRun(parts, begun, this.#stop.signal, this.#whyCutOff(begun)).finish();
     } catch (error) {
       if (error instanceof Interrupted) return;
       if (!(error instanceof LostLead))

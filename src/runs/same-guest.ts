@@ -84,6 +84,12 @@ export class SameGuestCheck {
     return lines.flat();
   }
 
+  /** Resolves undefined if the guest of step `n` is gone or cannot be read. */
+  async readGuestOfStep(n: number): Promise<CurrentGuest | undefined> {
+    const [checked] = this.#checkedChanges(n);
+    return checked && this.#tryReadGuest(n, checked.guest);
+  }
+
   /** Picks the changes of step `n` whose guest can and must be checked. */
   #checkedChanges(n: number): readonly CheckedChange[] {
     const { cluster, guests = [] } = this.#request.plan;

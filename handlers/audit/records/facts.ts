@@ -54,6 +54,7 @@ const KIND_WORDS: Readonly<Record<string, string>> = {
   plan: 'planned',
   verdict: 'checked by policy',
   vote: 'voted',
+  noted: 'noted for a later step',
   intent: 'step started',
   result: 'step finished',
   undo: 'undo started',

@@ -5,7 +5,7 @@ import { DRAIN_RECORDS, drainSchema, readRecords } from '../../../src/core/kept-
 /** A node that takes no guests, since it may go off at any time. */
 export interface EmptiedNode {
   readonly node: string;
-  /** With `emptying` and `going-off`, such a run is approved or under way. With `maintenance`, only HA says so. */
+  /** With `emptying` and `going-off`, a run is at that very part. With `maintenance`, only HA says so. */
   readonly state: 'emptied' | 'emptying' | 'going-off' | 'maintenance';
   /** This is a sentence without its full stop: `ovh2 was emptied, and may go off at any time`. */
   readonly why: string;
@@ -25,7 +25,7 @@ export async function readEmptiedNodes({
     readRecords(kept, DRAIN_RECORDS, drainSchema),
     underWay(),
   ]);
-  const changes = plans.flatMap(changesOfPlan);
+  const changes = plans.flatMap(({ current }) => changesOfPlan(current));
   // Of several reasons for one node, the last counts.
   const emptied = new Map<string, EmptiedNode>();
   const mark = (node: string, state: EmptiedNode['state']) => emptied.set(node, describeEmptied(node, state));

@@ -2,6 +2,7 @@ import type { CommandOffer } from '../../../src/core/card.ts';
 import type { ChangeKind } from '../../../src/core/changes/change.ts';
 import { changesOfPlan, changesOfStep } from '../../../src/core/changes/step-changes.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
+import { mayBeOwnWork, wasLeftAlone } from '../../../src/core/own-work.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import type { RequestRecord, StepRecord } from '../../../src/core/request.ts';
 import { DAY, toMs } from '../../../src/core/time-units.ts';
@@ -95,10 +96,15 @@ const isSameWork = ({ state, startedAt = 0 }: RequestRecord, later: RequestRecor
 
 /** A move that failed may have brought the guest there all the same: where it is now decides. */
 function effectsOfDrain({ plan }: RequestRecord, stepRecords: readonly StepRecord[]): Omit<LastDrain, 'run'> {
-  const begun = new Set(stepRecords.filter(({ state }) => state !== 'pending').map(({ name }) => name));
-  const changes = plan.steps
-    .filter(({ name }) => begun.has(name))
-    .flatMap(({ call, probe }) => changesOfStep({ call, probe }));
+  const rows = new Map(stepRecords.map((row) => [row.name, row]));
+  const changesWhere = (counts: (step: PlannedStep, row: StepRecord) => boolean) =>
+    plan.steps.flatMap((step) => {
+      const row = rows.get(step.name);
+      return row && counts(step, row) ? changesOfStep({ call: step.call, probe: step.probe }) : [];
+    });
+  const changes = changesWhere(mayBeOwnWork);
+  const leftAlone = changesWhere((_, row) => wasLeftAlone(row));
+  const wasOff = (vmid: number) => leftAlone.some((change) => change.kind === 'start' && change.vmid === vmid);
   const moved: { vmid: number; to: string }[] = [];
   for (const change of changes) {
     if (change.kind === 'move' && change.target && change.target !== plan.target.id)
@@ -106,7 +112,10 @@ function effectsOfDrain({ plan }: RequestRecord, stepRecords: readonly StepRecor
   }
   return {
     moved,
-    down: changes.filter((change) => change.kind === 'stop').map(({ vmid }) => vmid),
-    maintenance: changes.some(({ kind }) => kind === 'maintenance'),
+    down: changes
+      .filter((change) => change.kind === 'stop')
+      .map(({ vmid }) => vmid)
+      .filter((vmid) => !wasOff(vmid)),
+    maintenance: changesWhere((_, row) => row.state !== 'pending').some(({ kind }) => kind === 'maintenance'),
   };
 }

@@ -2,6 +2,7 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { Guest, HaService } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { nodeMaintenanceLock } from '../../../src/core/locks.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { type GuestNamer, visibleGuestNamer } from '../../cards/guest-names.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
@@ -10,9 +11,6 @@ import { yesNoOption } from '../../options/index.ts';
 /** This file reads and describes the guests of a node that is to be emptied or switched off. */
 
 export const guestsDownOption = yesNoOption('down', 'Shut down guests that cannot move; default: no');
-
-/** Nodes leave one at a time: the cluster may bear the loss of either of two, but not of both. */
-export const nodeMaintenanceLock = (cluster: string): string => `nodes/${cluster}`;
 
 /** A run whose result is unknown still holds the lock of the nodes, and would keep this one waiting. */
 export async function assertNoNodeRunInDoubt({ reader, records }: PlanContext, what: string): Promise<void> {

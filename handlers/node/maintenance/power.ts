@@ -10,6 +10,7 @@ import {
 } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
+import { nodeMaintenanceLock } from '../../../src/core/locks.ts';
 import { POWER_GUEST } from '../../../src/core/operations/guest/power.ts';
 import { countUnplannedStops, POWER_NODE } from '../../../src/core/operations/node/power.ts';
 import type { Plan, PlanRisk } from '../../../src/core/plan.ts';
@@ -25,7 +26,6 @@ import {
   assertNoNodeRunInDoubt,
   guestsDownOption,
   type NodeGuests,
-  nodeMaintenanceLock,
   pausedReplicationFacts,
   readNodeGuests,
 } from './guests.ts';

@@ -1,6 +1,7 @@
 import type { CommandOffer } from '../../../src/core/card.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
 import { countUnplannedStops, guestsNotMovedBack } from '../../../src/core/operations/node/power.ts';
+import { wasLeftAlone } from '../../../src/core/own-work.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { countOf, formatDuration } from '../../../src/core/text/format.ts';
@@ -32,7 +33,10 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
   const notHome = run.steps.flatMap(({ result }) => guestsNotMovedBack(result)).length;
   if (notHome > 0)
     lines.push(`HA did NOT move ${countOf(notHome, 'guest')} home. Its rules may be against it: {root}ha list`);
-  else if (states.some(({ turn, hasTouchedGuests }) => hasTouchedGuests && turn.moves.length > 0))
+  else if (
+    !run.steps.some(wasLeftAlone) &&
+    states.some(({ turn, hasTouchedGuests }) => hasTouchedGuests && turn.moves.length > 0)
+  )
     lines.push('All guests that moved are home again.');
 
   const due = states.filter(({ isRebootDue }) => isRebootDue).map(({ turn }) => turn.node);

@@ -1,4 +1,5 @@
 import { GRANT_RECORDS, grantSchema, readRecords } from '../../../src/core/kept-records.ts';
+import { strictLocks } from '../../../src/core/locks.ts';
 import type { RequestState } from '../../../src/core/request.ts';
 import type { ScheduleContext } from '../../../src/core/schedule.ts';
 
@@ -8,7 +9,7 @@ export const RUNNING_STATES: readonly RequestState[] = ['approved', 'running', '
 
 /** The runs are read first: one that ends in between has recorded its grants by then. */
 export async function readGrantsAndLocks({ cluster, kept, requests }: ScheduleContext) {
-  const locks = new Set((await requests(RUNNING_STATES)).flatMap(({ plan }) => plan.locks));
+  const locks = new Set((await requests(RUNNING_STATES)).flatMap(({ plan }) => strictLocks(plan)));
   const all = await readRecords(kept, GRANT_RECORDS, grantSchema);
   return {
     isBusy: (vmid: number) => locks.has(`guest/${cluster}/${vmid}`),

@@ -160,6 +160,17 @@ onEachEngine(postgres, () => {
     expect(await store.lock('r1', ['b'])).toBeUndefined();
   });
 
+  test('a run gives back only its own locks, and others see who has the rest', async () => {
+    for (const id of ['r1', 'r2']) await create(id, [], undefined, 'approved');
+    await store.lock('r1', ['a', 'b']);
+    await store.unlock('r1', []);
+    await store.unlock('r1', ['a']);
+    await store.unlock('r2', ['b']);
+    const holders = [[], ['a'], ['a', 'b']].map((locks) => store.lockHolder(locks, 'r2'));
+    expect(await Promise.all(holders)).toEqual([undefined, undefined, 'r1']);
+    expect(await store.lockHolder(['b'], 'r1')).toBeUndefined();
+  });
+
   test('a step of the journal is written whole, over its earlier self', async () => {
     await create('r1');
     await store.writeStep(step(1, { name: 'start' }), []);

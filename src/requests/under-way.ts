@@ -1,0 +1,28 @@
+import type { PlanUnderWay } from '../core/command-contexts.ts';
+import { currentPart, isNodeMaintenance } from '../core/locks.ts';
+import type { PlannedStep } from '../core/plan.ts';
+import type { RequestRecord } from '../core/request.ts';
+import type { Store } from '../core/store.ts';
+
+/** Reads the plans of the approved and running requests of a cluster, and how far each has got. */
+export async function readPlansUnderWay(
+  store: Store,
+  cluster: string,
+  except: string | undefined,
+): Promise<readonly PlanUnderWay[]> {
+  const requests = await store.requests({ cluster, states: ['approved', 'running'], limit: 1000 });
+  const others = requests.filter(({ id }) => id !== except);
+  return Promise.all(
+    others.map(async (other) => ({ ...other.plan, current: { steps: await readCurrentSteps(other, store) } })),
+  );
+}
+
+async function readCurrentSteps(
+  { id, note, plan, state }: RequestRecord,
+  store: Store,
+): Promise<readonly PlannedStep[]> {
+  // An approved request has a note only while it waits for another run. It is checked again before it begins.
+  if (state === 'approved' && note !== '') return [];
+  if (!isNodeMaintenance(plan)) return plan.steps;
+  return currentPart(plan, await store.steps(id))?.steps ?? [];
+}

@@ -1,0 +1,123 @@
+import { type ChangeKind, isGuestChange } from '../core/changes/change.ts';
+import { type PlanPart, partOfStep, partsOfPlan } from '../core/changes/parts.ts';
+import { changesOfPlan } from '../core/changes/step-changes.ts';
+import { currentPart, isNodeMaintenance } from '../core/locks.ts';
+import type { Plan } from '../core/plan.ts';
+import type { RequestRecord } from '../core/request.ts';
+import type { Store } from '../core/store.ts';
+import { isUrgent, knownChanges, LOCK_HOLDING_STATES, requestsSharingLocks } from './queue.ts';
+
+/**
+ * A plan names all its locks. Its run holds those of guests and nodes only for the part that works on them, and the
+ * others from start to end. No run waits while it holds a guest or a node, so two cannot wait for each other.
+ *
+ * Node maintenance stores no lock of a guest or node at all. Its journal shows which part is under way, and other runs
+ * keep off that part unless they are urgent. In turn, each of its steps waits for whoever has the lock.
+ */
+export class RunLocks {
+  readonly #store: Store;
+  readonly #request: RequestRecord;
+  readonly #parts: readonly PlanPart[];
+  readonly #lasting: readonly string[];
+  #heldPart: PlanPart | undefined;
+
+  constructor(store: Store, request: RequestRecord) {
+    this.#store = store;
+    this.#request = request;
+    this.#parts = lockingParts(request);
+    const named = request.plan.locks.filter((lock) => this.#parts.length === 0 || !isOfGuestOrNode(lock));
+    this.#lasting = [...named, ...impliedLocks(request)];
+  }
+
+  /**
+   * Takes what the run needs to begin or to be resumed, also from the runs in `overtaken`. Resolves the id of a run that
+   * is in its way.
+   */
+  async takeToBegin(overtaken: readonly string[] = []): Promise<string | undefined> {
+    const { id, plan, state } = this.#request;
+    if (state !== 'approved') return this.#store.lock(id, this.#lasting);
+    const [first] = this.#parts;
+    const ofPart = first ? locksOfSteps(plan, first) : [];
+    if (!isNodeMaintenance(plan)) return this.#take([...this.#lasting, ...ofPart], overtaken);
+    const holder = await this.#store.lockHolder(ofPart, id);
+    if (holder === undefined) return this.#store.lock(id, this.#lasting);
+    await this.#store.unlock(id, this.#lasting);
+    return holder;
+  }
+
+  /** Gives back what the part of step `n` does not need. Resolves whether that is another part than before. */
+  async releaseBefore(n: number): Promise<boolean> {
+    const { id, plan } = this.#request;
+    const part = partOfStep(this.#parts, n);
+    if (!part || part === this.#heldPart) return false;
+    this.#heldPart = part;
+    const kept = isNodeMaintenance(plan) ? [] : locksOfSteps(plan, part);
+    await this.#store.unlock(
+      id,
+      plan.locks.filter((lock) => isOfGuestOrNode(lock) && !kept.includes(lock)),
+    );
+    return true;
+  }
+
+  /** Takes what step `n` needs. Resolves the id of a run that is in its way. */
+  async takeForStep(n: number): Promise<string | undefined> {
+    const { id, plan } = this.#request;
+    const part = partOfStep(this.#parts, n);
+    if (!part) return undefined;
+    if (!isNodeMaintenance(plan)) return this.#take(locksOfSteps(plan, part), []);
+    return this.#store.lockHolder(locksOfSteps(plan, { node: part.node, steps: plan.steps.slice(n, n + 1) }), id);
+  }
+
+  async #take(locks: readonly string[], overtaken: readonly string[]): Promise<string | undefined> {
+    const { id } = this.#request;
+    const begun = await this.#store.requests({ states: LOCK_HOLDING_STATES, limit: 500 });
+    const maintenances = requestsSharingLocks(this.#request, begun).filter(({ plan }) => isNodeMaintenance(plan));
+    // Up to 0.3.0 they stored all their locks.
+    for (const other of maintenances) await this.#store.unlock(other.id, locks.filter(isOfGuestOrNode));
+    // The lock comes first, so that a maintenance which reaches the guest right now sees it.
+    const holder = (await this.#store.lock(id, locks, overtaken)) ?? (await this.#findAtWork(maintenances, locks));
+    if (holder !== undefined) await this.#store.unlock(id, locks);
+    return holder;
+  }
+
+  async #findAtWork(maintenances: readonly RequestRecord[], locks: readonly string[]): Promise<string | undefined> {
+    if (isUrgent(this.#request)) return undefined;
+    for (const { id, plan } of maintenances) {
+      if (knownChanges({ plan }).length === 0) return id;
+      const part = currentPart(plan, await this.#store.steps(id));
+      if (part && locksOfSteps(plan, part).some((lock) => locks.includes(lock))) return id;
+    }
+    return undefined;
+  }
+}
+
+const isOfGuestOrNode = (lock: string): boolean => /^(guest|node)\//.test(lock);
+
+/** The list is empty for a run that holds everything to its end: it has one part, or a failure undoes earlier parts. */
+function lockingParts({ plan }: RequestRecord): readonly PlanPart[] {
+  if (knownChanges({ plan }).length === 0) return [];
+  const parts = partsOfPlan(plan);
+  if (isNodeMaintenance(plan)) return parts;
+  const isUndoneAsWhole = plan.steps.some(({ alone, undo = [] }) => !alone && undo.length > 0);
+  return parts.length === 1 || isUndoneAsWhole ? [] : parts;
+}
+
+function locksOfSteps({ cluster, locks }: Plan, { node, steps }: Pick<PlanPart, 'node' | 'steps'>): readonly string[] {
+  const changes = changesOfPlan({ steps }).filter(isGuestChange);
+  const touched = new Set(changes.map((change) => `guest/${change.cluster ?? cluster}/${change.vmid}`));
+  if (node !== undefined) touched.add(`node/${cluster}/${node}`);
+  return locks.filter((lock) => touched.has(lock));
+}
+
+const BACKUP_JOB_CHANGES: readonly ChangeKind[] = ['remove-backup-job', 'set-retention', 'set-backup-schedule'];
+
+/** These follow from what a plan changes, so no command can forget them, and stored plans have them too. */
+function impliedLocks({ cluster, plan }: RequestRecord): readonly string[] {
+  const locks = knownChanges({ plan }).flatMap((change) => {
+    // What a change of one job means for a guest depends on its other jobs.
+    if (BACKUP_JOB_CHANGES.includes(change.kind)) return [`backup-jobs/${cluster}`];
+    // A step writes all keys as they were planned. It would bring back those that another run has removed since.
+    return change.kind === 'access' ? [`access/${change.cluster ?? cluster}/${change.vmid}`] : [];
+  });
+  return [...new Set(locks)];
+}

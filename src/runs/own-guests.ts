@@ -1,0 +1,50 @@
+import { LEFT_ALONE, mayBeOwnWork, wasLeftAlone } from '../core/own-work.ts';
+import type { Plan } from '../core/plan.ts';
+import { mapWithLimit } from '../core/slices.ts';
+import type { RunJournal } from './journal.ts';
+import type { SameGuestCheck } from './same-guest.ts';
+
+/** Node maintenance moves back and starts only the guests that it has itself moved and stopped. */
+
+/** Says why step `n` is left out, if so. The card shows that after what the step says. */
+export async function whyLeftAlone(
+  n: number,
+  plan: Plan,
+  journal: RunJournal,
+  sameGuest: SameGuestCheck,
+): Promise<string | undefined> {
+  const row = journal.row(n);
+  if (row && wasLeftAlone(row)) return 'somebody else had stopped it before the reboot, so this run did not start it';
+  const { probe, stage } = plan.steps[n] ?? {};
+  if (probe?.kind !== 'guest-moved') return undefined;
+  const away = [...plan.steps.slice(0, n).entries()].findLast(
+    ([, step]) => step.stage === stage && step.probe.kind === 'guest-moved' && step.probe.vmid === probe.vmid,
+  );
+  if (away) {
+    const [awayNumber, awayStep] = away;
+    if (mayBeOwnWork(awayStep, journal.row(awayNumber))) return undefined;
+    return 'this run did not move it away, so it stays where it is';
+  }
+  const found = await sameGuest.readGuestOfStep(n);
+  return found?.node === probe.target ? 'it was there already, and this run did not move it' : undefined;
+}
+
+/** If step `n` is a reboot, this writes down which guests are off before it. Afterwards nothing would show that. */
+export async function noteStoppedGuests(
+  n: number,
+  plan: Plan,
+  journal: RunJournal,
+  sameGuest: SameGuestCheck,
+): Promise<void> {
+  const reboot = plan.steps[n]?.probe;
+  if (reboot?.kind !== 'node-power') return;
+  const starts = [...plan.steps.entries()].filter(
+    ([later, { probe }]) => later > n && probe.kind === 'guest-running' && reboot.goes?.includes(probe.vmid),
+  );
+  await mapWithLimit(starts, async ([later, start]) => {
+    const found = await sameGuest.readGuestOfStep(later);
+    if (found?.status === 'stopped') await journal.noteAhead(later, start, LEFT_ALONE);
+    // Somebody has started it again while the bot was restarted.
+    else if (found && journal.row(later)) await journal.noteAhead(later, start, {});
+  });
+}
