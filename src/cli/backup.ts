@@ -1,14 +1,6 @@
 import { once } from 'node:events';
-import {
-  createReadStream,
-  createWriteStream,
-  existsSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { createWriteStream, existsSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { z } from 'zod';
@@ -24,6 +16,7 @@ import { countOf } from '../core/text/format.ts';
 import { withBotFileOwnership } from './file-owner.ts';
 import type { OptionValues } from './option-values.ts';
 import { print } from './print.ts';
+import { asOwnerOfStore } from './without-root.ts';
 
 /**
  * `bascule backup FILE` writes the keys into a file of their own, `FILE.keys`. Somebody who gets hold of only one of the
@@ -39,10 +32,8 @@ const keyFile = z.strictObject({
 export const runBackup = (file: string | undefined, options: OptionValues): Promise<void> =>
   backUpStore(file, readConfig(options.config, process.env, 'of the store'));
 
-export async function runRestore(file: string | undefined, options: OptionValues): Promise<void> {
-  const config = readConfig(options.config, process.env, 'of the store');
-  await withBotFileOwnership(config, 'Nothing was restored', () => restoreStore(file, config));
-}
+export const runRestore = (file: string | undefined, options: OptionValues): Promise<void> =>
+  restoreStore(file, readConfig(options.config, process.env, 'of the store'));
 
 export async function backUpStore(
   file: string | undefined,
@@ -63,9 +54,11 @@ export async function backUpStore(
   // A failure surfaces where `written` is awaited below.
   written.catch(() => undefined);
   try {
-    const rows = await dumpStore(config.store, async (line) => {
-      if (!gzip.write(`${line}\n`)) await Promise.race([once(gzip, 'drain'), written]);
-    });
+    const rows = await asOwnerOfStore(config, () =>
+      dumpStore(config.store, async (line) => {
+        if (!gzip.write(`${line}\n`)) await Promise.race([once(gzip, 'drain'), written]);
+      }),
+    );
     gzip.end();
     await written;
     renameSync(partialFile, file);
@@ -76,12 +69,13 @@ export async function backUpStore(
     throw error;
   }
   // An account that may only read makes a good backup all the same.
-  await recordStoreBackupTime(config.store, Date.now()).catch((error: Error) =>
+  await asOwnerOfStore(config, () => recordStoreBackupTime(config.store, Date.now())).catch((error: Error) =>
     report(`The bot will not know of this backup, since the store cannot be written: ${error.message}`),
   );
-  const keys = exportKeyFiles(config.keys);
+  const keys = await asOwnerOfStore(config, () => exportKeyFiles(config.keys));
   if (Object.keys(keys).length === 0) return;
-  const replaced = currentAndReplacedKeys(config.keys, 'audit').map((key) => key.toString('hex'));
+  const auditKeys = await asOwnerOfStore(config, () => currentAndReplacedKeys(config.keys, 'audit'));
+  const replaced = auditKeys.map((key) => key.toString('hex'));
   writeFileSync(`${file}.keys`, `${JSON.stringify({ ...keys, replaced: replaced.slice(1) })}\n`, { mode: 0o600 });
   report(
     `Saved the keys (${Object.keys(keys).join(' and ')}) to ${file}.keys. Next: store the two files in different places.`,
@@ -102,10 +96,14 @@ export async function restoreStore(
     });
   const { replaced = [], ...keys } = existsSync(`${file}.keys`) ? readKeys(`${file}.keys`) : {};
   const hasKeys = Object.keys(keys).length > 0;
-  // The keys come first, because they can be refused before anything has changed.
-  restoreKeyFiles(config.keys, keys);
-  restoreReplacedKeys(config.keys, 'audit', replaced);
-  const rows = await loadStore(config.store, readGzipLines(file));
+  // It is opened here, since the bot's account may be unable to.
+  const backup = await open(file);
+  const rows = await withBotFileOwnership(config, 'Nothing was restored', () => {
+    // The keys come first, because they can be refused before anything has changed.
+    restoreKeyFiles(config.keys, keys);
+    restoreReplacedKeys(config.keys, 'audit', replaced);
+    return loadStore(config.store, readGzipLines(file, backup));
+  }).finally(() => backup.close());
   report(`Restored the store: ${countOf(rows, 'row')}. ${describeStore(config)}`);
   if (hasKeys) report(`Restored the keys (${Object.keys(keys).join(' and ')}) to ${config.keys}.`);
   else
@@ -120,9 +118,10 @@ function describeStore(config: Pick<Config, 'store' | 'keys'>): string {
   return `The store is ${home.file ?? `the database ${home.database ?? ''}`}.`;
 }
 
-async function* readGzipLines(file: string): AsyncGenerator<string> {
+async function* readGzipLines(file: string, opened: FileHandle): AsyncGenerator<string> {
   const gunzip = createGunzip().setEncoding('utf8');
-  createReadStream(file)
+  opened
+    .createReadStream()
     .on('error', (error) => gunzip.destroy(error))
     .pipe(gunzip);
   let rest = '';

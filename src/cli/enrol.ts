@@ -30,20 +30,22 @@ const MAX_TRIES = 5;
 
 export async function runEnrol(names: readonly string[], options: OptionValues): Promise<void> {
   const config = readConfig(options.config, process.env, 'of the store');
+  // Below, this would name the bot's account.
+  const account = userInfo().username;
   await withBotFileOwnership(config, 'Nobody was enrolled', async () => {
     const factors = openSecondFactors(config);
     try {
       if (options.list) return print((await listEnrolments(factors)).join('\n'));
       const person = findPersonId(names, config);
-      if (options.remove) return print(await removeEnrolment(factors, person, systemClock, userInfo().username));
-      await enrolAtTerminal(factors, person);
+      if (options.remove) return print(await removeEnrolment(factors, person, systemClock, account));
+      await enrolAtTerminal(factors, person, account);
     } finally {
       await factors.close();
     }
   });
 }
 
-async function enrolAtTerminal(factors: SecondFactors, person: string): Promise<void> {
+async function enrolAtTerminal(factors: SecondFactors, person: string, account: string): Promise<void> {
   if (!process.stdin.isTTY || !process.stdout.isTTY)
     fail('bad-input', {
       what: 'Nobody was enrolled',
@@ -62,7 +64,7 @@ async function enrolAtTerminal(factors: SecondFactors, person: string): Promise<
       }),
     );
   try {
-    await enrolInteractively(factors, person, systemClock, { say: print, ask, account: userInfo().username });
+    await enrolInteractively(factors, person, systemClock, { say: print, ask, account });
   } finally {
     lines.close();
   }

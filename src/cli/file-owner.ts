@@ -14,10 +14,11 @@ import {
 import { basename, dirname, join, relative } from 'node:path';
 import type { Config } from '../config/schema.ts';
 import { fail } from '../core/failure.ts';
+import { asOwnerOfStore } from './without-root.ts';
 
 /**
- * Runs `work` on the bot's files, then hands what root created there to the bot's account, which could not read
- * it otherwise and would not start again. The owner of the files, or else of their folder, is taken for that
+ * Runs `work` on the bot's files as the bot's account. Where root has to do it, what root created is handed to that
+ * account, which could not read it otherwise. The owner of the files, or else of their folder, is taken for that
  * account. Throws Failed, with `what`, for anybody but root and that account.
  */
 export async function withBotFileOwnership<T>(
@@ -36,17 +37,19 @@ export async function withBotFileOwnership<T>(
       why: `${existingPath} belongs to another account, which could not read the new files`,
       next: 'run this command as root, or as the account of the bot',
     });
-  try {
-    return await work();
-  } finally {
-    if (currentUid === 0 && uid !== 0) {
-      const candidates = places.flatMap(({ path, existingBefore }) => [
-        ...newFoldersAbove(path, existingBefore),
-        ...filesOf(path),
-      ]);
-      for (const path of candidates) handOver(path, uid, gid);
+  return asOwnerOfStore({ keys, store }, async () => {
+    try {
+      return await work();
+    } finally {
+      if (process.geteuid?.() === 0 && uid !== 0) {
+        const candidates = places.flatMap(({ path, existingBefore }) => [
+          ...newFoldersAbove(path, existingBefore),
+          ...filesOf(path),
+        ]);
+        for (const path of candidates) handOver(path, uid, gid);
+      }
     }
-  }
+  });
 }
 
 /** Links above the path, such as the one that systemd makes for `DynamicUser`, are resolved here and never again. */

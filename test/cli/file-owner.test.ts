@@ -32,14 +32,14 @@ test.skipIf(process.getuid?.() !== 0)(
 
     await backUpStore(join(folder, 'backup.gz'), old, quiet);
     const fresh = home('fresh');
-    await withBotFileOwnership(fresh, 'x', () => restoreStore(join(folder, 'backup.gz'), fresh, quiet));
+    await restoreStore(join(folder, 'backup.gz'), fresh, quiet);
     expect(foreign(join(folder, 'fresh'))).toEqual([]);
 
     // With DynamicUser, the folder of the bot is a link of root's.
     home('private');
     symlinkSync('private', join(folder, 'linked'));
     const linked = { store: { file: join(folder, 'linked/x.sqlite') }, keys: join(folder, 'linked/keys') };
-    await withBotFileOwnership(linked, 'x', () => restoreStore(join(folder, 'backup.gz'), linked, quiet));
+    await restoreStore(join(folder, 'backup.gz'), linked, quiet);
     expect(foreign(join(folder, 'private'))).toEqual([]);
 
     // The bot could put a link there, to become the owner of what it leads to.

@@ -8,6 +8,7 @@ import { fail } from '../../core/failure.ts';
 import type { AuditEntry } from '../../core/request.ts';
 import type { OptionValues } from '../option-values.ts';
 import { readConfigWithStoreSecrets } from '../store-config.ts';
+import { asOwnerOfStore } from '../without-root.ts';
 
 /** Runs `bascule audit export`. The bot may run beside it. */
 export async function exportAudit(options: OptionValues): Promise<void> {
@@ -38,7 +39,10 @@ export async function exportAudit(options: OptionValues): Promise<void> {
     );
   };
   const store = options.file === undefined ? config.store : { file: options.file };
-  const reader = openAudit(store);
+  await asOwnerOfStore({ ...config, store }, () => printEntries(openAudit(store), isWanted));
+}
+
+async function printEntries(reader: AuditReader, isWanted: (entry: AuditEntry) => boolean): Promise<void> {
   try {
     await pipeline(Readable.from(jsonLines(reader, isWanted)), process.stdout, { end: false });
   } catch (error) {

@@ -12,13 +12,14 @@ import { parseAuditAnchor, readAuditAnchors } from '../../health/audit-anchors.t
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { readConfigWithStoreSecrets } from '../store-config.ts';
+import { asOwnerOf, asOwnerOfStore } from '../without-root.ts';
 
 /**
  * Runs `bascule audit verify`, and resolves with the exit code: 1 when anything is wrong. The bot may run beside it.
  */
 export async function verifyAudit(options: OptionValues): Promise<0 | 1> {
   const config = readConfigWithStoreSecrets(options.config);
-  const keys = currentAndReplacedKeys(config.keys, 'audit').map(createAuditSealer);
+  const keys = await asOwnerOfStore(config, () => currentAndReplacedKeys(config.keys, 'audit').map(createAuditSealer));
   const anchors = [
     ...anchorsFromFile(options, config),
     ...(options.head ?? []).map((head) => parseAuditAnchor(head, '--head')),
@@ -44,9 +45,9 @@ type Proofs = {
 
 /** `--file` may name an export or a store. Without it, the store of the config is checked. */
 function verifyRecords(config: Config, file: string | undefined, proofs: Proofs): Promise<AuditCheckResult> {
-  if (file === undefined) return verifyStore(config.store, proofs);
+  if (file === undefined) return asOwnerOfStore(config, () => verifyStore(config.store, proofs));
   if (existsSync(file) && !isSqliteFile(file)) return verifyExport(file, proofs);
-  return verifyStore({ file }, proofs);
+  return asOwnerOf(file, () => verifyStore({ file }, proofs));
 }
 
 async function verifyStore(store: Config['store'], proofs: Proofs): Promise<AuditCheckResult> {

@@ -14,14 +14,15 @@ import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { Failed } from '../../core/failure.ts';
 import { groupsOfRole } from '../../core/platforms.ts';
 import type { PolicyNeed, PolicyResource } from '../../core/policy.ts';
+import { asOwnerOfStore } from '../without-root.ts';
 import { type DoctorCheck, failedFinding, okFinding } from './check.ts';
 
 /** These checks cover all that the bot keeps: its store, its keys, second factors and the audit's anchor. */
 export function storeAndKeyChecks(config: Config): DoctorCheck[] {
   return [
-    { about: 'store', look: () => examineStore(config.store) },
+    { about: 'store', look: () => asOwnerOfStore(config, () => examineStore(config.store)) },
     ...(['audit', 'factor'] as const).map((purpose) =>
-      storeBackedCheck(`key ${purpose}`, () => keyFindings(purpose, config)),
+      storeBackedCheck(`key ${purpose}`, () => asOwnerOfStore(config, () => keyFindings(purpose, config))),
     ),
     storeBackedCheck('second factors', () => secondFactorFindings(config)),
     { about: 'audit anchor', look: async () => anchorFileFindings(config.audit.anchor.file) },
@@ -94,8 +95,11 @@ async function secondFactorFindings(config: Config): Promise<DoctorFinding[]> {
   const { canOverride, commandNames } = secondFactorUses(config);
   if (commandNames.length === 0 && !canOverride) return [okFinding(about, 'no command needs one')];
   const hasEnrolments = 'url' in config.store || existsSync(enrolmentsFile(config.store.file));
-  const factors = hasEnrolments ? openSecondFactors(config) : undefined;
-  const enrolled = await (factors?.list() ?? Promise.resolve([])).finally(() => factors?.close());
+  const enrolled = await asOwnerOfStore(config, async () => {
+    if (!hasEnrolments) return [];
+    const factors = openSecondFactors(config);
+    return factors.list().finally(() => factors.close());
+  });
   const found: DoctorFinding[] = [];
   if (canOverride) {
     const says =

@@ -18,6 +18,7 @@ import { noticePlaces } from '../../messages/places.ts';
 import { newRequestId } from '../../requests/draft.ts';
 import { commandPrefixAt } from '../../requests/planning.ts';
 import {
+  type SelftestProgress,
   type SelftestSite,
   type SelftestVerdict,
   type SelftestWish,
@@ -30,6 +31,7 @@ import { type OptionValues, readPveOption } from '../option-values.ts';
 import { print } from '../print.ts';
 import { namedOrOnlyCluster } from '../setup/cluster.ts';
 import { exitOnBrokenStore } from '../start.ts';
+import { asOwnerOfStore } from '../without-root.ts';
 import { failWithoutBot, followSelftest, NOT_BEGUN } from './follow.ts';
 import { selftestReport } from './report.ts';
 
@@ -49,13 +51,18 @@ export async function runSelftest(options: OptionValues): Promise<number> {
       next: 'add alerts: or channels: to it in the config, and restart the bot',
     });
   if ('file' in config.store && !existsSync(config.store.file)) failWithoutBot('the bot has never run with this store');
-  const line = openSelftestChannel(config.store);
-  try {
-    await line.setting('leading').catch((error: Error) => failWithoutBot(`its store cannot be read: ${error.message}`));
-    return await run(wish, line, config, options);
-  } finally {
-    await line.close();
-  }
+  const progress = await asOwnerOfStore(config, async () => {
+    const line = openSelftestChannel(config.store);
+    try {
+      await line
+        .setting('leading')
+        .catch((error: Error) => failWithoutBot(`its store cannot be read: ${error.message}`));
+      return await follow(wish, line, config, options);
+    } finally {
+      await line.close();
+    }
+  });
+  return conclude(wish, progress, config, options);
 }
 
 async function runInDemo(options: OptionValues): Promise<number> {
@@ -69,7 +76,8 @@ async function runInDemo(options: OptionValues): Promise<number> {
     print(`The chat of the demo: ${url}
 As Alice, press Start. Then confirm each request that asks her; some want the container’s number typed.
 As Oscar, approve each request that waits for an approval.`);
-    return await run(wish, selftestChannelOver(config.store, store), config, options);
+    const progress = await follow(wish, selftestChannelOver(config.store, store), config, options);
+    return conclude(wish, progress, config, options);
   } finally {
     await stop();
   }
@@ -130,15 +138,19 @@ function makePrinter(config: Config, cluster: string): (text: string) => void {
   return (text) => print(visibleBlock(withRoot(text, root)));
 }
 
-async function run(wish: SelftestWish, line: SelftestChannel, config: Config, options: OptionValues): Promise<number> {
+function follow(wish: SelftestWish, line: SelftestChannel, config: Config, options: OptionValues) {
   const say = makePrinter(config, wish.cluster);
-  const progress = await followSelftest(wish, {
+  return followSelftest(wish, {
     line,
     clock,
     say,
     interrupted: listenForInterrupt(),
     isDemo: options.demo,
   });
+}
+
+/** Prints and saves the report, and returns the exit code. */
+function conclude(wish: SelftestWish, progress: SelftestProgress, config: Config, options: OptionValues): number {
   const report = selftestReport(progress, config);
   print(`\n${report}\n`);
   if (progress.onlyRemoves && progress.left.length === 0) print('For a new selftest, run this again.');

@@ -4,8 +4,8 @@ import { fail } from '../../core/failure.ts';
 import { SERVICE_NAME, servicePlaces } from './places.ts';
 
 /**
- * Root opens the store and the keys in a folder that the bot can write. A bot that was taken over could put a link in
- * their place, and have root create or change any file of the machine. Throws Failed if root would meet such a link.
+ * A link among the store and the keys is a sign that the bot was taken over. Where root cannot work on them as the bot's
+ * account, it could also have root create or change any file of the machine. Throws Failed if there is such a link.
  */
 export function assertNoPlantedLinks(): void {
   if (process.getuid?.() !== 0) return;
