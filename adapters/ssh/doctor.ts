@@ -10,6 +10,7 @@ import { allowVmsLine } from '../../src/core/vm-allowance.ts';
 import { nodeProgramSha256, nodeVerbs } from './agent/program.ts';
 import { releasedAgent } from './agent/released.ts';
 import { checkAllowances } from './doctor-allowances.ts';
+import { checkLimits, type ExpectedLimits } from './doctor-limits.ts';
 import { FORCED_COMMAND } from './forced-command.ts';
 import { NODE_PROGRAM_PATH } from './node-paths.ts';
 
@@ -22,6 +23,8 @@ export interface ExpectedNode {
   readonly sudo: boolean;
   /** The scripts and units that the config wants this node to list. Without it, they are not compared. */
   readonly allowances?: NodeAllowances;
+  /** Without it, what the node leaves open is not named. */
+  readonly limits?: ExpectedLimits;
 }
 
 /** These verbs do nothing but what root's lists name. */
@@ -55,6 +58,7 @@ export async function checkNodeSetup(
     ...checkBindMounts(about('bind mounts'), hello),
     ...checkVms(about('VMs'), node, hello),
   ];
+  if (expected.limits) findings.push(...checkLimits(node, hello, expected.limits));
   if (expected.allowances) findings.push(...checkAllowances(node, hello, expected.allowances));
   if (!hello.verbs.includes('setup.facts')) {
     const says = 'this node does not allow the check (verb setup.facts)';

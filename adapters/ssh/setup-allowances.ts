@@ -9,7 +9,8 @@ import { NODE_CONFIG_PATH, NODE_PROGRAM_PATH } from './node-paths.ts';
  */
 export const setAllowancesScript = (
   wanted: WantedAllowances,
-): string => String.raw`# Sets siteScripts and units of the node's config, and allows the verbs that they need. All else stays.
+): string => String.raw`# Sets siteScripts and units of the node's config, and allows the verbs that they need.
+# Where it has the list scripts, setup scripts and templates are added to that. All else stays.
 use strict;
 use warnings;
 no warnings 'once';
@@ -44,6 +45,11 @@ for my $key (qw(siteScripts units)) {
     push @told, map { "removed from $key: " . substr $_, 1, -1 } grep { !exists $has{$_} } @had;
     push @told, map { "added to $key: " . substr $_, 1, -1 } grep { !exists $had{$_} } @has;
     if (@has) { $config->{$key} = $wanted->{$key} } else { delete $config->{$key} }
+}
+for my $sum ($config->{scripts} ? @{ $wanted->{scripts} // [] } : ()) {
+    next if grep { $_ eq $sum } @{ $config->{scripts} };
+    push @{ $config->{scripts} }, $sum;
+    push @told, "added to scripts: $sum";
 }
 my %needs = ('script.run' => scalar @{ $wanted->{siteScripts} });
 for my $use (qw(restart log)) { $needs{"unit.$use"} = grep { @{ $_->{$use} } } @{ $wanted->{units} } }

@@ -12,7 +12,7 @@ import {
 } from './node-paths.ts';
 import { hereDocument } from './setup.ts';
 import { allowancesCommands } from './setup-allowances.ts';
-import { addVerbsCommands, addVmsCommands } from './setup-vms.ts';
+import { addPrivilegedCommands, addVerbsCommands, addVmsCommands, restrictCommands } from './setup-vms.ts';
 
 const LOCKS = '/run/bascule-node';
 
@@ -65,6 +65,17 @@ export const nodeVmsScript = (vms: readonly string[]): string =>
     `Lets Bascule give SSH access and restore files in these VMs, which makes it root in them. All else stays as it is.`,
     addVmsCommands(vms),
   );
+
+export const nodePrivilegedScript = (vmids: readonly string[]): string =>
+  rootScript(
+    'Lets Bascule be root in these privileged containers, from where it can become root on this node.',
+    addPrivilegedCommands(vmids),
+  );
+
+/** The program is updated first, since an older one does not know the limits. */
+export const nodeRestrictScript = (scriptHashes: readonly string[]): string =>
+  nodeUpdateScript() +
+  rootScript(`Adds the limits of a new set-up to ${NODE_CONFIG_PATH}. All else stays.`, restrictCommands(scriptHashes));
 
 export const nodeVerbsScript = (verbs: readonly string[]): string =>
   rootScript(`Adds to the verbs that ${NODE_CONFIG_PATH} allows. All else stays as it is.`, addVerbsCommands(verbs));

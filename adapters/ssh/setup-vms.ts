@@ -2,7 +2,7 @@ import { fail } from '../../src/core/failure.ts';
 import { nodeVerbs } from './agent/program.ts';
 import { NODE_CONFIG_PATH, NODE_PROGRAM_PATH } from './node-paths.ts';
 
-/** What `bascule setup node --vms` and `--verbs` add to the config of a node. */
+/** What `bascule setup node --vms`, `--privileged`, `--verbs` and `--restrict` add to the config of a node. */
 
 /** Throws Failed bad-input unless each is a number or a range, which is safe as a word of a script. */
 export function assertVmidRanges(ranges: readonly string[]): void {
@@ -18,13 +18,10 @@ export function assertVmidRanges(ranges: readonly string[]): void {
 }
 
 /**
- * This script is run as `perl - PROGRAM CONFIG ENTRY…`. It prints a line if it adds any. `check` looks at the installed
- * program first, since an older one would refuse the whole config for what it does not know.
+ * This script is run as `perl - PROGRAM CONFIG ENTRY…`. `edit` changes `$config`, and puts a line into `@told` for each
+ * change. It looks at the installed program first, since an older one would refuse a config with what it does not know.
  */
-const addToListScript = (
-  list: 'vms' | 'verbs',
-  check: string,
-): string => String.raw`# Adds to "${list}" of the node's config. All else stays.
+const editConfigScript = (purpose: string, edit: string): string => String.raw`# ${purpose} All else stays.
 use strict;
 use warnings;
 no warnings 'once';
@@ -33,50 +30,92 @@ my ($program, $path, @wanted) = splice @ARGV;
 require $program;
 ($main::CONFIG, $main::OWNER) = ($path, $>);
 eval {
-${check}
+    my $allowed = node_config();
     my $json = JSON::PP->new->utf8->canonical->pretty->indent_length(1);
     my $config = $json->decode(trusted_text($path, 262_144));
-    my %has = map { $_ => 1 } @{ $config->{${list}} // [] };
-    my @added = grep { !$has{$_}++ } @wanted or exit;
-    push @{ $config->{${list}} }, @added;
+    my @told;
+${edit}
+    @told or exit;
     my $text = $json->encode($config);
     die { why => 'it would be larger than 256 KiB' } if length $text > 262_144;
     replace_file($path, $text, (stat $path)[2] & 0777);
-    print "added to ${list} in $path: @added\n";
+    print "$_\n" for @told;
     1;
 } or die "$path was not changed: " . (ref $@ ? $@->{why} : $@) . "\n";
 `;
 
+const addToListScript = (list: 'vms' | 'privileged' | 'verbs', check: string): string =>
+  editConfigScript(
+    `Adds to "${list}" of the node's config.`,
+    `${check}
+    my %has = map { $_ => 1 } @{ $config->{${list}} // [] };
+    my @added = grep { !$has{$_}++ } @wanted or exit;
+    push @{ $config->{${list}} }, @added;
+    push @told, "added to ${list} in $path: @added";`,
+  );
+
+const CHECK_VMIDS = `    for my $range (@wanted) {
+        my ($first, $last) = @{ vmid_range($range) };
+        grep { $_->[0] <= $last && $_->[1] >= $first } @{ $allowed->{vmids} } or die { why => "$range is not in its vmids. Add it there first" };
+    }`;
+
 export const ADD_VMS_SCRIPT = addToListScript(
   'vms',
   `    defined &inside_vm or die { why => "the program is $main::VERSION, and VMs need 1.9.0. First run: bascule node update" };
-    my $allowed = node_config()->{vmids};
-    for my $range (@wanted) {
-        my ($first, $last) = @{ vmid_range($range) };
-        grep { $_->[0] <= $last && $_->[1] >= $first } @{$allowed} or die { why => "$range is not in its vmids. Add it there first" };
+${CHECK_VMIDS}`,
+);
+
+export const ADD_PRIVILEGED_SCRIPT = addToListScript(
+  'privileged',
+  `    $config->{privileged} or die { why => 'all privileged containers are open here. To close the others, add --restrict' };
+${CHECK_VMIDS}`,
+);
+
+const RESTRICT_SCRIPT = editConfigScript(
+  "Adds the limits of a new set-up that the node's config lacks.",
+  `    if (!$config->{scripts}) {
+        $config->{scripts} = [@wanted];
+        push @told, "only these scripts and templates are allowed now: @wanted";
+    }
+    if (!$config->{privileged}) {
+        $config->{privileged} = [];
+        my @here = grep { is_privileged(guest_config($_)) } map { m{/([0-9]+)[.]conf$} } glob "$main::GUESTS/*.conf";
+        push @told, 'privileged containers are closed now, unless --privileged names them. On this node: ' . ("@here" || 'none');
+    }
+    if (!exists $config->{jumpToNodes}) {
+        $config->{jumpToNodes} = JSON::PP::false();
+        push @told, 'new jump lines cannot lead to nodes or loopback now';
     }`,
 );
 
 export const ADD_VERBS_SCRIPT = addToListScript(
   'verbs',
-  `    node_config();
-    $main::VERB{$_} or die { why => "the program is $main::VERSION, and has no $_. First run: bascule node update" } for @wanted;`,
+  `    $main::VERB{$_} or die { why => "the program is $main::VERSION, and has no $_. First run: bascule node update" } for @wanted;`,
 );
 
-export const addVmsCommand = (vms: readonly string[]): string[] => [
+export const editConfigCommand = (entries: readonly string[]): string[] => [
   'perl',
   '-',
   NODE_PROGRAM_PATH,
   NODE_CONFIG_PATH,
-  ...vms,
+  ...entries,
 ];
 
 /** Lines of a shell script. */
 export function addVmsCommands(vms: readonly string[]): string {
   if (vms.length === 0) return '';
   assertVmidRanges(vms);
-  return addToListCommands(ADD_VMS_SCRIPT, vms, 'VMs');
+  return editConfigCommands(ADD_VMS_SCRIPT, vms, 'these VMs are allowed already');
 }
+
+export function addPrivilegedCommands(vmids: readonly string[]): string {
+  if (vmids.length === 0) return '';
+  assertVmidRanges(vmids);
+  return editConfigCommands(ADD_PRIVILEGED_SCRIPT, vmids, 'these containers are allowed already');
+}
+
+export const restrictCommands = (scriptHashes: readonly string[]): string =>
+  editConfigCommands(RESTRICT_SCRIPT, scriptHashes, 'this node has all limits already');
 
 /** Throws Failed bad-input for a verb that the program does not have. */
 export function addVerbsCommands(verbs: readonly string[]): string {
@@ -87,14 +126,14 @@ export function addVerbsCommands(verbs: readonly string[]): string {
       why: `"${unknown}" is no verb of the node program`,
       next: 'bascule doctor names those that a node does not allow',
     });
-  return addToListCommands(ADD_VERBS_SCRIPT, verbs, 'verbs');
+  return editConfigCommands(ADD_VERBS_SCRIPT, verbs, 'these verbs are allowed already');
 }
 
-function addToListCommands(script: string, entries: readonly string[], noun: string): string {
-  return `told=$(perl - ${NODE_PROGRAM_PATH} ${NODE_CONFIG_PATH} ${entries.join(' ')} <<'BASCULE_END'
+function editConfigCommands(script: string, entries: readonly string[], ifUnchanged: string): string {
+  return `told=$(${editConfigCommand(entries).join(' ')} <<'BASCULE_END'
 ${script}BASCULE_END
 )
-printf '%s\\n' "\${told:-these ${noun} are allowed already}"
+printf '%s\\n' "\${told:-${ifUnchanged}}"
 [ -z "$told" ] || changed=1
 `;
 }

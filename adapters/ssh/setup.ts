@@ -14,7 +14,14 @@ import {
 } from './node-paths.ts';
 import { allowancesCommands, SET_ALLOWANCES_COMMAND, setAllowancesScript } from './setup-allowances.ts';
 import { ADD_BINDS_SCRIPT, DATASET_NAME_PATTERN } from './setup-binds.ts';
-import { ADD_VMS_SCRIPT, addVmsCommand, addVmsCommands, assertVmidRanges } from './setup-vms.ts';
+import {
+  ADD_PRIVILEGED_SCRIPT,
+  ADD_VMS_SCRIPT,
+  addPrivilegedCommands,
+  addVmsCommands,
+  assertVmidRanges,
+  editConfigCommand,
+} from './setup-vms.ts';
 
 /** What one site wants of its nodes. Everything is checked, since it ends in a script that root runs. */
 export interface NodeSetupOptions {
@@ -28,6 +35,10 @@ export interface NodeSetupOptions {
   readonly vmids: readonly string[];
   /** VMs in which SSH access and files are allowed, written like `vmids`. They are added to those that a node allows. */
   readonly vms?: readonly string[];
+  /** Privileged containers inside which changes are allowed. They are written and added like `vms`. */
+  readonly privileged?: readonly string[];
+  /** The SHA-256 of the setup scripts and templates that a new node takes. By default it takes none. */
+  readonly scripts?: readonly string[];
   /** Verbs the nodes allow (agent/README.md). */
   readonly verbs: readonly string[];
   /** Whether people may be given sudo in containers. */
@@ -101,8 +112,8 @@ function checkOptions(options: NodeSetupOptions): Site {
   if (account === jump) failBadOption('the bot and the people cannot share one account');
   const publicKey = options.publicKey.trim();
   if (!PUBLIC_KEY.test(publicKey)) failBadOption('the public key is not one line of a .pub file');
-  const { vms = [] } = options;
-  assertVmidRanges([...vmids, ...vms]);
+  const { vms = [], privileged = [], scripts = [] } = options;
+  assertVmidRanges([...vmids, ...vms, ...privileged]);
   for (const verb of verbs) if (!/^[a-z]+(?:\.[a-z]+){0,2}$/.test(verb)) failBadOption(`"${verb}" is no verb`);
   for (const name of binds)
     if (!DATASET_NAME_PATTERN.test(name))
@@ -123,6 +134,8 @@ function checkOptions(options: NodeSetupOptions): Site {
     binds,
     vmids,
     vms,
+    privileged,
+    scripts,
     verbs,
     publicKey,
     keyLine,
@@ -130,8 +143,9 @@ function checkOptions(options: NodeSetupOptions): Site {
   };
 }
 
-function nodeConfig({ vmids, verbs, sudo, jump, binds }: Site): string {
-  const config: Record<string, unknown> = { v: 1, vmids, verbs, sudo, jump: [] };
+function nodeConfig({ vmids, verbs, sudo, jump, binds, scripts }: Site): string {
+  const limits = { scripts, privileged: [], jumpToNodes: false };
+  const config: Record<string, unknown> = { v: 1, vmids, verbs, sudo, jump: [], ...limits };
   if (jump !== undefined) config['jump'] = [jump];
   if (binds.length > 0) config['binds'] = binds;
   return `${JSON.stringify(config, undefined, 2)}\n`;
@@ -227,14 +241,14 @@ function bindsTask({ binds }: Site): string {
 `;
 }
 
-function vmsTask({ vms }: Site): string {
-  if (vms.length === 0) return '';
-  return `- name: The VMs in which SSH access and files are allowed (only added)
+function guestsTask(site: Site, list: 'vms' | 'privileged', title: string): string {
+  if (site[list].length === 0) return '';
+  return `- name: ${title} (only added)
   ansible.builtin.command:
-    argv: ${JSON.stringify(addVmsCommand(vms))}
-    stdin: "{{ lookup('ansible.builtin.file', 'add-vms.pl') }}"
-  register: bascule_vms
-  changed_when: bascule_vms.stdout != ''
+    argv: ${JSON.stringify(editConfigCommand(site[list]))}
+    stdin: "{{ lookup('ansible.builtin.file', 'add-${list}.pl') }}"
+  register: bascule_${list}
+  changed_when: bascule_${list}.stdout != ''
 `;
 }
 
@@ -253,7 +267,7 @@ function installScript(site: Site, { helper, helperSha256, config, sudoers, sshd
   return `#!/bin/sh
 # Sets up one Proxmox VE node for Bascule. Run it as root; run again, it changes only what differs.
 # It never replaces ${NODE_CONFIG_PATH}, which is this node's own word on what Bascule may do.
-# Only what --binds and --vms name is added to it, and with --allow its scripts and units are set.
+# Only what --binds, --vms and --privileged name is added to it, and with --allow its scripts and units are set.
 set -eu
 umask 077
 [ "$(id -u)" = 0 ] || { echo 'run this as root' >&2; exit 1; }
@@ -282,7 +296,7 @@ put ${NODE_PROGRAM_PATH} 0755 < "$work/helper"
 if [ ! -e ${NODE_CONFIG_PATH} ]; then
 ${hereDocument(`put ${NODE_CONFIG_PATH} 0644`, config)}
 fi
-${bindsCommands(site)}${addVmsCommands(site.vms)}${site.allowances ? allowancesCommands(site.allowances) : ''}
+${bindsCommands(site)}${addVmsCommands(site.vms)}${addPrivilegedCommands(site.privileged)}${site.allowances ? allowancesCommands(site.allowances) : ''}
 # 3. the accounts
 ${accountCommands(site)}
 # 4. sudo, only if sudo itself finds it sound
@@ -320,6 +334,8 @@ function ansibleRole(
 `;
   const userTasks = accounts.map(({ name, shell }) => userTask(name, shell)).join('');
   const folderTasks = accounts.map(({ keyFolder }) => folderTask(keyFolder)).join('');
+  const vmsTask = guestsTask(site, 'vms', 'The VMs in which SSH access and files are allowed');
+  const privilegedTask = guestsTask(site, 'privileged', 'The privileged containers inside which changes are allowed');
   const tasks = `---
 - name: sudo is installed (if not, apt-get install sudo)
   ansible.builtin.command: visudo -V
@@ -335,7 +351,7 @@ function ansibleRole(
     that: ansible_check_mode or bascule_helper.stat.checksum == '${helperSha256}'
 - name: What this node allows (never replaced)
   ansible.builtin.copy: { src: bascule-node.json, dest: ${NODE_CONFIG_PATH}, owner: root, group: root, mode: '0644', force: false }
-${bindsTask(site)}${vmsTask(site)}${allowancesTask(site)}${userTasks}${folderTasks}- name: The bot's key, each can only run bascule-node
+${bindsTask(site)}${vmsTask}${privilegedTask}${allowancesTask(site)}${userTasks}${folderTasks}- name: The bot's key, each can only run bascule-node
   ansible.builtin.copy:
     dest: ${BOT_KEYS_FOLDER}/${account}
     owner: root
@@ -362,6 +378,7 @@ ${indented(`${keyLine}\n`, 6)}- name: The one sudoers line
   };
   if (site.binds.length > 0) role['files/add-binds.pl'] = ADD_BINDS_SCRIPT;
   if (site.vms.length > 0) role['files/add-vms.pl'] = ADD_VMS_SCRIPT;
+  if (site.privileged.length > 0) role['files/add-privileged.pl'] = ADD_PRIVILEGED_SCRIPT;
   if (site.allowances) role['files/set-allowances.pl'] = setAllowancesScript(site.allowances);
   role['files/sudoers'] = sudoers;
   role['files/sshd.conf'] = sshd;

@@ -8,6 +8,7 @@ import { POWER_GUEST, startStep, stopStep } from '../../src/core/operations/gues
 import { RESTORE_GUEST } from '../../src/core/operations/guest/restore.ts';
 import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import { type NodeCall, type Plan, type PlannedStep, RUN_MARKER } from '../../src/core/plan.ts';
+import { findPrivilegedRefusal } from '../../src/core/privileged-containers.ts';
 import { type GuestRef, guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { formatAge, formatDayNear } from '../../src/core/text/format.ts';
@@ -71,7 +72,7 @@ async function plan(
   const full = detail?.disk ? undefined : room.risks[0];
   if (full) fail('conflict', { what, why: full.says.replace(/\.$/, ''), next: 'free space there, then ask again' });
   assertNoJobStartsMeanwhile(chosen, context, what);
-  const services = await serviceCheckStep(copy, guest, context);
+  const services = await serviceCheckStep(chosen, guest, context);
   const isNewest = from === undefined || from === 'latest';
   const facts: Fact[] = [];
   const checks: PlannedStep[] = [];
@@ -129,10 +130,11 @@ const IN_A_VM = 'the bot cannot look into a VM';
 
 /** Returns the step that checks the services in a container, or why its node cannot do that. */
 async function serviceCheckStep(
-  { node, type, vmid }: GuestRef,
+  { copy, archived }: ResolvedCopy,
   original: GuestRef,
   context: PlanContext,
 ): Promise<StepOrReason> {
+  const { node, type, vmid } = copy;
   if (type === 'qemu') return { why: IN_A_VM };
   const args = { vmid, run: '{run}', script: BACKUP_CHECK_SCRIPT, minutes: 10 };
   const call: NodeCall = {
@@ -143,6 +145,8 @@ async function serviceCheckStep(
   };
   const why = await whyNodeWouldRefuse(call, context);
   if (why !== undefined) return { why };
+  const refusal = archived.setup.unprivileged ? undefined : await findPrivilegedRefusal(context.nodes, copy);
+  if (refusal) return { why: `${refusal.why}. To allow them, ${refusal.next}` };
   const step = nodeProgramStep(call, { name: 'check', says: `Checking the services in the copy ${vmid}` });
   return { step: { ...step, goesWith: 'restore' } };
 }

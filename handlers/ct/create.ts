@@ -7,6 +7,7 @@ import { POWER_GUEST, startStep } from '../../src/core/operations/guest/power.ts
 import { PRIVILEGES_IF_REPLICATED } from '../../src/core/operations/privileges.ts';
 import { addReplicationStep } from '../../src/core/operations/replication.ts';
 import { type ApiCall, type Plan, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../src/core/plan.ts';
+import { assertPrivilegedIsOpen } from '../../src/core/privileged-containers.ts';
 import { formatBytes, formatMiB, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { addressReservation } from '../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../guest/hostname-and-vmid.ts';
@@ -179,6 +180,8 @@ async function creationSteps(
   const newGuest: PlannedContainer = { ...guest, cluster: context.reader.name, mac: mac ?? '', ip };
   const { beforeStart, afterStart } = containerSetupSteps(docker, setup, access, newGuest, context.root);
   await dryRunSetupSteps([...beforeStart, ...afterStart], context, what);
+  if (afterStart.length > 0 && !context.defaults.ct.unprivileged)
+    await assertPrivilegedIsOpen(context.nodes, newGuest, what);
   const create = createCtStep(guest.node, vmid, hostname, createParameters(container, context));
   const steps: PlannedStep[] = [];
   if (place.download) steps.push(downloadTemplateStep(guest.node, place.template.storage, place.download));

@@ -11,6 +11,7 @@ import {
   type PlannedStep,
   type PlanRisk,
 } from '../../src/core/plan.ts';
+import { findPrivilegedRefusal } from '../../src/core/privileged-containers.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
@@ -91,7 +92,7 @@ async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): 
     fail('conflict', {
       what,
       why: left.join('; '),
-      next: 'start the guests, or wait until they run; then ask again',
+      next: all.length > 0 ? 'start the guests, or wait until they run; then ask again' : 'fix that, then ask again',
     });
   const applied = syncs.map(({ change, reachable }) => (reachable ? change : { ...change, added: [] }));
   return {
@@ -159,7 +160,7 @@ async function planEachGrant(
   const syncs: GrantSync[] = [];
   const left: string[] = [];
   let hidden = false;
-  for (const change of changes) {
+  for (let change of changes) {
     const { grant } = change;
     const guest = shown.find((candidate) => mayBeGrantedGuest(candidate, grant));
     if (!guest) {
@@ -167,13 +168,22 @@ async function planEachGrant(
       else left.push(`${kindAndVmid(grant)} ${grant.guest} is gone`);
       continue;
     }
-    if (guest.status !== 'unknown' && (await reader.guestDetail(guest)).mac !== grant.identity) {
+    const detail = guest.status === 'unknown' ? undefined : await reader.guestDetail(guest);
+    if (detail && detail.mac !== grant.identity) {
       left.push(`${guestLabel(guest)} is another ${containerOrVm(guest)} now: its number was given again`);
       continue;
     }
     const obstacle = await whyUnreachable(guest, nodes);
     const reachable = obstacle === undefined;
-    const keys = keysToWrite(change, seen, reachable && !only);
+    const addsToPrivileged = reachable && change.added.length > 0 && guest.type === 'lxc' && !detail?.unprivileged;
+    const refusal = addsToPrivileged ? await findPrivilegedRefusal(nodes, guest) : undefined;
+    if (refusal) {
+      // The node would refuse the whole step for a new key, and the old ones would stay.
+      left.push(`${refusal.why}, so it gets no new keys. To allow them, ${refusal.next}`);
+      if (change.removed.length === 0) continue;
+      change = { ...change, added: [] };
+    }
+    const keys = keysToWrite(change, seen, reachable && !only && !refusal);
     const queued = reachable ? undefined : await readQueuedAccess(kept, grant);
     syncs.push({ change, guest, reachable, keys, steps: grantSyncSteps({ change, guest, reachable, keys }, queued) });
     if (!reachable) left.push(describeUnreachable(guest, change, obstacle, queued));

@@ -26,6 +26,8 @@ export interface OptionValues extends InitValues {
   readonly allow?: boolean;
   readonly verbs?: string;
   readonly vms?: string;
+  readonly privileged?: string;
+  readonly restrict?: boolean;
   readonly binds?: string;
   readonly from?: string;
   readonly for?: readonly string[];

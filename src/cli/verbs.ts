@@ -183,6 +183,13 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
         value: 'LIST',
         says: 'Prints a script that allows SSH access and files in these VMs too, such as 200-299. The bot is then root in them. With --script or --ansible it is added to those. Default: none.',
       },
+      privileged: {
+        value: 'LIST',
+        says: 'Prints a script that allows changes inside these privileged containers, such as 105. From there the bot can become root on the node. With --script or --ansible it is added to those. Default: none.',
+      },
+      restrict: {
+        says: 'Prints a script that updates the program on a node and adds the limits of a new set-up: only listed scripts and templates, no privileged containers, no jumps to nodes.',
+      },
       verbs: {
         value: 'LIST',
         says: 'Prints a script that allows these actions too, such as ct.ssh.prepare, on a node that was set up before they existed.',
@@ -192,7 +199,7 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
         says: 'ZFS data sets whose bind mounts the file commands may work in, such as tank/photos. They are added to those that the node allows. Default: none.',
       },
       allow: {
-        says: 'Prints a script that lists the scripts and units of the config on a node, in place of those that it lists. With --script or --ansible it is added to those.',
+        says: 'Prints a script that lists the scripts and units of the config on a node, in place of those that it lists, and adds its setup scripts and templates. With --script or --ansible it is added to those.',
       },
       from: { value: 'LIST', says: 'Addresses the bot may connect from, with commas between them. Default: any.' },
     },

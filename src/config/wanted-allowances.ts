@@ -1,5 +1,9 @@
+import { createHash } from 'node:crypto';
+import { BACKUP_CHECK_SCRIPT } from '../core/backup-check.ts';
+import type { SiteTemplate } from '../core/defaults.ts';
 import type { AllowedArgument, WantedAllowances } from '../core/node-allowances.ts';
 import type { SiteScriptOption } from '../core/site-scripts.ts';
+import { readDefaults } from './defaults.ts';
 import type { Config } from './schema.ts';
 import { readSiteScripts } from './site-scripts.ts';
 
@@ -18,9 +22,25 @@ export function wantedAllowances(config: Pick<Config, 'scripts' | 'clusters'>, c
       seconds: timeout,
       args: options.map(allowedArgumentOf),
     })),
+    scripts: wantedScriptHashes(config, cluster),
     units: (entry?.house.units ?? []).map(({ guests, restart, log }) => ({ guests: guests.map(String), restart, log })),
   };
 }
+
+/** The SHA-256 of every text that the bot sends with `ct.script` or `proxy.site`, by its name for people. */
+export function wantedScripts(config: Pick<Config, 'clusters'>, cluster: string): Record<string, string> {
+  const { scripts = {}, proxy } = readDefaults(config).get(cluster) ?? {};
+  const templates: Record<string, SiteTemplate> = proxy ? { default: proxy.template, ...proxy.templates } : {};
+  return Object.fromEntries([
+    ['the check of backup test', createHash('sha256').update(BACKUP_CHECK_SCRIPT).digest('hex')],
+    ...Object.entries(scripts).map(([name, { sha256 }]) => [`setup script ${name}`, sha256]),
+    ...Object.entries(templates).map(([name, { sha256 }]) => [`template ${name}`, sha256]),
+  ]);
+}
+
+export const wantedScriptHashes = (config: Pick<Config, 'clusters'>, cluster: string): string[] => [
+  ...new Set(Object.values(wantedScripts(config, cluster))),
+];
 
 function allowedArgumentOf(option: SiteScriptOption): AllowedArgument {
   const { name } = option;

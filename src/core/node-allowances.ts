@@ -61,6 +61,8 @@ export type UnitUse = (typeof UNIT_USES)[number];
 /** What the bot's config wants of all nodes of a cluster. A script names the nodes on which it may run itself. */
 export interface WantedAllowances {
   readonly siteScripts: readonly (Omit<AllowedScript, 'node'> & { readonly nodes: readonly string[] })[];
+  /** The SHA-256 of setup scripts and templates, for the list `scripts`. */
+  readonly scripts?: readonly string[];
   readonly units: readonly AllowedUnits[];
 }
 

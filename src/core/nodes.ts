@@ -54,6 +54,12 @@ export interface NodeProgramInfo {
   readonly vmids: readonly string[];
   /** The VMs in which it may touch accounts, keys and files. A program from before 1.9.0 knows none. */
   readonly vms?: readonly string[] | undefined;
+  /** The SHA-256 of the setup scripts and templates that it takes. Without the list, it takes any. */
+  readonly scripts?: readonly string[] | null | undefined;
+  /** The privileged containers inside which it makes changes. Without the list, it does so in all. */
+  readonly privileged?: readonly string[] | undefined;
+  /** Whether a jump line may lead to a node or to loopback. Where root has not said, it may. */
+  readonly jumpToNodes?: boolean | undefined;
   readonly sudo: boolean;
   /** The jump accounts that it allows. */
   readonly jump: readonly string[];

@@ -1,7 +1,8 @@
+import { hash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { afterwards, told, until } from './asking.ts';
 import { type Container, container } from './container.ts';
-import { machine, NODE } from './machine.ts';
+import { machine, NODE, refusal } from './machine.ts';
 
 /** One container through the life of a grant. Each test goes on from the one before. */
 
@@ -110,13 +111,15 @@ test('a missing sudo is seen, and apt installs it from the container’s own sou
 
 test('a script runs once, and its failure is kept', async () => {
   const script = { vmid, run: 'run-1', script: '#!/bin/sh\necho done\necho not all >&2\nexit 3\n' };
-  expect(await told('script/run', 'ct.script', script)).toMatchObject({
-    exit: 3,
-    unready: null,
-    stdout: { text: 'done\n' },
-    stderr: { text: 'not all\n' },
+  await machine.allowing({ scripts: [hash('sha256', script.script)] }, async () => {
+    expect(await told('script/run', 'ct.script', script)).toMatchObject({
+      exit: 3,
+      unready: null,
+      stdout: { text: 'done\n' },
+      stderr: { text: 'not all\n' },
+    });
+    expect(await told('script/again', 'ct.script', script)).toMatchObject({ kind: 'conflict' });
   });
-  expect(await told('script/again', 'ct.script', script)).toMatchObject({ kind: 'conflict' });
   expect(await told('script/probe', 'ct.script', script, 'probe')).toMatchObject({ state: 'partial' });
 });
 
@@ -144,7 +147,13 @@ describe('the jump account', () => {
   test('opens what its line names and nothing else, until the line goes', async () => {
     const own = (await machine.sh(NEW_KEY)).trim();
     const lines = [`restrict,port-forwarding,permitopen="127.0.0.1:22",${LATER} ${own} ${marker}`];
-    expect(await told('jump/set', 'jump.keys.set', { user, marker, lines })).toMatchObject({ changed: true });
+    for (const address of ['127.0.0.1', '10.0.2.15']) {
+      const toNode = { user, marker, lines: lines.map((line) => line.replace('127.0.0.1', address)) };
+      expect(await refusal(machine.ask('jump.keys.set', toNode))).toMatchObject({ kind: 'forbidden' });
+    }
+    await machine.allowing({ jumpToNodes: true }, async () => {
+      expect(await told('jump/set', 'jump.keys.set', { user, marker, lines })).toMatchObject({ changed: true });
+    });
     expect(await told('jump/keys', 'jump.keys', { user })).toMatchObject({ keys: [{ marker }] });
     expect(await jump('127.0.0.1:22')).toContain('SSH-2.0-OpenSSH');
     expect(await jump('127.0.0.2:22')).toContain('administratively prohibited');

@@ -125,6 +125,7 @@ test('a privileged container copies by itself, and the snapshot is unmounted aft
     zfs snapshot ${privileged.dataset}@s1`);
   await privileged.start();
   const restore = { vmid: 503, run: 'r1', path: '/srv/null', from: 's1', overwrite: true, stamp: STAMP };
-  expect((await machine.ask('file.restore', restore)).changed).toBe(true);
+  const restored = await machine.allowing({ privileged: [503] }, () => machine.ask('file.restore', restore));
+  expect(restored.changed).toBe(true);
   expect(await privileged.sh('cat /proc/mounts')).not.toContain('@');
 });

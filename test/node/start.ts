@@ -52,6 +52,10 @@ export async function install(folder: string): Promise<void> {
 function setupScript(folder: string): string {
   const config = join(folder, 'bascule.yaml');
   const { port, hostKey } = addressOf(folder);
+  const template = join(folder, 'site.conf');
+  writeFileSync(template, readFileSync(new URL('../../adapters/simulator/demo-site.conf', import.meta.url)), {
+    mode: 0o600,
+  });
   const off = {
     urls: ['https://127.0.0.1:8006'],
     token: 'bascule@pve!operate=00000000-0000-0000-0000-000000000000',
@@ -59,7 +63,7 @@ function setupScript(folder: string): string {
       key: `\${file:${join(folder, 'bot')}}`,
       nodes: { ovh2: { host: '127.0.0.1', port, hostKeys: [hostKey] } },
     },
-    house: { ssh: { jump: { node: 'ovh2', host: 'gate.example.org' } } },
+    house: { ssh: { jump: { node: 'ovh2', host: 'gate.example.org' } }, proxy: { vmid: 701, template } },
   };
   writeFileSync(config, stringify({ clusters: { off } }), { mode: 0o600 });
   const bascule = join(import.meta.dirname, '../../bin/bascule.cjs');

@@ -232,11 +232,11 @@ describe('a node', () => {
     expect(FORCED_COMMAND).toBe(command);
   });
 
-  test('is set up again in the same files, with the same settings', () => {
+  test('is set up again in the same files, with the same settings and the limits of a new node', () => {
     const publicKey = `ssh-ed25519 ${'A'.repeat(67)}B bascule@bot`;
     const [jump] = settings.jump;
     const { config, script } = nodeSetup({ ...settings, jump, publicKey });
-    expect(JSON.parse(config)).toEqual(settings);
+    expect(JSON.parse(config)).toEqual({ ...settings, scripts: [], privileged: [], jumpToNodes: false });
     for (const file of files) expect(script).toMatch(new RegExp(`^(put|install -d .*?) ${file}( |$)`, 'm'));
   });
 });

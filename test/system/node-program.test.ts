@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
@@ -8,7 +9,18 @@ import { nodeSetup } from '../../adapters/ssh/setup.ts';
 import { nodeRemovalScript, nodeUpdateScript } from '../../adapters/ssh/setup-upkeep.ts';
 import { ALL_VERBS } from '../bascule-node/world.ts';
 import { useRealTime } from '../setup/time.ts';
-import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VERBS, VMID } from './node/real-node.ts';
+import {
+  allowInThisTest,
+  openStage,
+  ROOTFS,
+  ran,
+  STAGE_TIMEOUT,
+  type Stage,
+  sh,
+  unfit,
+  VERBS,
+  VMID,
+} from './node/real-node.ts';
 
 // A real sshd judges the ends of keys.
 useRealTime();
@@ -363,6 +375,8 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
 
     test('get a script run once, whose words come back', async () => {
       const script = '#!/bin/bash\necho "I am $(id -un)"; cat /proc/self/uid_map; env | sort; exit 4\n';
+      expect((await stage.ask('ct.script', { vmid: VMID, run: 'post-1', script })).error.kind).toBe('forbidden');
+      allowInThisTest({ scripts: [hash('sha256', script)] });
       const done = await stage.ask('ct.script', { vmid: VMID, run: 'post-1', script });
       expect(done.result.exit).toBe(4);
       expect(done.result.stdout.text).toMatch(/^I am root\n\s+0\s+100000\s+65536\n/);
@@ -402,6 +416,8 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
       });
 
       const grant = async (seconds: number): Promise<void> => {
+        // The container has no network, so its sshd is reached on loopback.
+        allowInThisTest({ jumpToNodes: true });
         const line = `restrict,port-forwarding,permitopen="127.0.0.1:${port}",expiry-time="${utc(seconds)}" ${key} ${MARKER}`;
         const set = await stage.ask('jump.keys.set', { user: 'bascule-jump', marker: MARKER, lines: [line] });
         expect(set.result).toMatchObject({ changed: true });

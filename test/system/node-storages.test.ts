@@ -2,7 +2,17 @@ import { createHash, randomUUID } from 'node:crypto';
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { asRoot, portrait } from './node/file-tree-checks.ts';
-import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
+import {
+  allowInThisTest,
+  openStage,
+  ROOTFS,
+  ran,
+  STAGE_TIMEOUT,
+  type Stage,
+  sh,
+  unfit,
+  VMID,
+} from './node/real-node.ts';
 
 /** Files of a real container whose volumes are not on ZFS, from snapshots and vzdump files. storages.sh makes them. */
 
@@ -213,6 +223,8 @@ describe.skipIf(unfit() !== undefined)('files on other storages than ZFS', () =>
 
   test('the backup of a privileged container is unpacked without root, and its owners are still right', async () => {
     editConfig((config) => config.replace('unprivileged: 1\n', ''));
+    expect(await ask('restore', restoring('/image/site', dump()))).toMatchObject({ kind: 'forbidden' });
+    allowInThisTest({ privileged: [VMID] });
     asRoot(`cd ${root}/image; rm -r site*; chown 0:0 .`);
     const noRoot = `my $run = \\&command; *command = sub { die if "@{$_[1]}" =~ /u:0:0:.*--extract.--file=-.-vv/s; &$run }`;
     expect(await ask('restore', restoring('/image/site', dump()), noRoot)).toMatchObject({ changed: true });

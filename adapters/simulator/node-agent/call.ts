@@ -94,6 +94,9 @@ export interface AgentConfig {
   jump: readonly string[];
   /** Only scripts with these SHA-256 may run. Without the list, any may. */
   scripts?: readonly string[];
+  /** `hello` reports these two. Only the real program has their guards. */
+  privileged?: readonly string[];
+  jumpToNodes?: boolean;
   /** The file verbs may work in bind mounts on these data sets. */
   binds?: readonly string[];
   /** These two lists are taken as sound: only the real program looks for faults in them. */

@@ -48,13 +48,18 @@ function ctScriptProbe(args: ScriptArgs, call: AgentCall): object {
 }
 
 /** A node's config may restrict scripts and site templates to those with certain hashes. */
-export function mustAllowHash({ config }: AgentCall, kind: 'script' | 'template', sha256: string, what: string): void {
+export function mustAllowHash(
+  { agent, config }: AgentCall,
+  kind: 'script' | 'template',
+  sha256: string,
+  what: string,
+): void {
   if (config.scripts && !config.scripts.includes(sha256))
     fault(
       'forbidden',
       what,
       `this node does not allow the ${kind} with SHA-256 ${sha256}`,
-      'add it to scripts in /etc/bascule-node.json',
+      `an admin runs: bascule setup node --allow | ssh root@${agent.node} sh`,
     );
 }
 

@@ -44,6 +44,8 @@ function hello(_args: object, call: AgentCall): object {
     sudo: config.sudo,
     jump: [...config.jump].sort(),
     scripts: config.scripts?.toSorted() ?? null,
+    ...(config.privileged && { privileged: config.privileged }),
+    ...(config.jumpToNodes !== undefined && { jumpToNodes: config.jumpToNodes }),
   };
   if (isBefore150(call)) return answer;
   const binds = (config.binds ?? []).toSorted();

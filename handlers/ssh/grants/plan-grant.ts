@@ -12,6 +12,7 @@ import {
   type PlannedStep,
   type PlanRisk,
 } from '../../../src/core/plan.ts';
+import { assertPrivilegedIsOpen } from '../../../src/core/privileged-containers.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { assertVmAllowed } from '../../../src/core/vm-allowance.ts';
@@ -104,6 +105,7 @@ async function readGrantFacts(wanted: GrantOptions, context: PlanContext): Promi
   const guards = [await requireGuestReachable(guest, context, what), requireUnlocked(guest, what)];
   await assertVmAllowed(context.nodes, guest, what);
   const [detail, seen] = await Promise.all([reader.guestDetail(guest), fetchLinkedKeys(who, github, what)]);
+  if (guest.type === 'lxc' && !detail.unprivileged) await assertPrivilegedIsOpen(context.nodes, guest, what);
   const identity = requireMacAddress(detail, what);
   const before = await readGrant(kept, grantKey(reader.name, guest.vmid, user));
   let route = await chooseSshRoute(detail, context, what, wanted.jump);

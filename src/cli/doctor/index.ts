@@ -8,7 +8,7 @@ import { lintPolicies } from '../../../policies/index.ts';
 import { connectBackupServers, namesKnownToPolicies, policyOptions } from '../../app.ts';
 import { type ConfigWithRemarks, readConfigWithRemarks } from '../../config/read.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
-import { wantedAllowances } from '../../config/wanted-allowances.ts';
+import { wantedAllowances, wantedScripts } from '../../config/wanted-allowances.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterReader, PveVersion } from '../../core/cluster.ts';
 import type { DoctorFinding } from '../../core/doctor-finding.ts';
@@ -256,7 +256,10 @@ function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): Doct
       try {
         const jump = house.ssh.jump?.node === node ? house.ssh.jump.account : undefined;
         const allowances = allowancesOfNode(wantedAllowances(config, cluster), node);
-        const found = await checkNodeSetup(node, ssh, { account: shell.user, sudo: house.ssh.sudo, jump, allowances });
+        const isOnlyCluster = Object.keys(config.clusters).length === 1;
+        const limits = { scripts: wantedScripts(config, cluster), cluster: isOnlyCluster ? undefined : cluster };
+        const expected = { account: shell.user, sudo: house.ssh.sudo, jump, allowances, limits };
+        const found = await checkNodeSetup(node, ssh, expected);
         const nodes = connectNodes(cluster, ssh, systemClock).reader;
         const singleClusterConfig = { ...config, clusters: { [cluster]: entry } };
         return [...found, ...(await withReader(singleClusterConfig, (reader) => volumeFindings(node, reader, nodes)))];

@@ -3,11 +3,12 @@ import { dirname, join } from 'node:path';
 import ssh2 from 'ssh2';
 import { nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
-import { nodeSetup } from '../../../adapters/ssh/setup.ts';
+import { type NodeSetupOptions, nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
 import { connectClusters } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
+import { wantedScriptHashes } from '../../config/wanted-allowances.ts';
 import { systemClock } from '../../core/clock.ts';
 import { Failed, fail } from '../../core/failure.ts';
 import { makeLog } from '../../core/log.ts';
@@ -44,7 +45,8 @@ export const sshStep = (file: string, isJumpHostNamed: boolean, vms?: readonly s
     const peopleJump = entry.house.ssh.jump ? undefined : await askForPeopleJumpNode(prompter, addresses);
     const account = entry.house.ssh.jump?.account ?? (peopleJump && JUMP_ACCOUNT);
     const script = join(folder, SCRIPT_FILE);
-    writeFileSync(script, scriptFor(key, entry, account, vms), { mode: 0o644 });
+    const scripts = wantedScriptHashes({ clusters: { [name]: entry } }, name);
+    writeFileSync(script, scriptFor(key, entry, { jump: account, vms, scripts }), { mode: 0o644 });
     const nodes = await askForHostKeys(prompter, { addresses, entry, jump, key, script });
     const written = Object.entries(nodes).map(([node, host]) => [node, withoutUsualPort(host)]);
     const shell: Record<string, unknown> = { key: `\${file:${KEY_FILE}}`, nodes: Object.fromEntries(written) };
@@ -153,15 +155,13 @@ function newKey(): string {
 function scriptFor(
   key: string,
   { house, shell }: ClusterConfig,
-  jump: string | undefined,
-  vms?: readonly string[],
+  allowed: Pick<NodeSetupOptions, 'jump' | 'vms' | 'scripts'>,
 ): string {
   const { script } = nodeSetup({
     publicKey: publicKeyOf(key),
     account: shell?.user,
-    jump,
+    ...allowed,
     vmids: ['100-999999999'],
-    vms,
     verbs: nodeVerbs(),
     sudo: house.ssh.sudo,
   });

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
 import { nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { ALL_VERBS } from '../../bascule-node/world.ts';
 
@@ -258,4 +259,12 @@ async function startSshd(folder: string): Promise<{ port: number; stop(): Promis
         child.kill();
       }),
   };
+}
+
+/** Changes settings of the node's config until the test ends. */
+export function allowInThisTest(settings: object): void {
+  const path = '/etc/bascule-node.json';
+  const before = readFileSync(path, 'utf8');
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(before), ...settings }));
+  onTestFinished(() => writeFileSync(path, before));
 }

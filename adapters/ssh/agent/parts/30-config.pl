@@ -45,11 +45,12 @@ sub read_all {
     return $text;
 }
 
-my %CONFIG_KEYS = map { $_ => 1 } qw(v vmids vms verbs sudo jump scripts binds siteScripts units);
+my %CONFIG_KEYS = map { $_ => 1 } qw(v vmids vms verbs sudo jump scripts binds siteScripts units privileged jumpToNodes);
 
 # /etc/bascule-node.json: {"v":1, "vmids":["100-199",205], "verbs":["hello",…], "sudo":false, "jump":["name"],
 # "scripts":["sha256 of a script that ct.script may run",…] or left out for any, "binds":["tank/photos"],
-# "siteScripts":[…], "units":[…], "vms":["200-299"] for the VMs in which accounts, keys and files may be touched}
+# "siteScripts":[…], "units":[…], "vms":["200-299"] for the VMs in which accounts, keys and files may be touched,
+# "privileged":[105] for the privileged containers that are open, or left out for all, "jumpToNodes":false}
 sub node_config {
     my $text = trusted_text($CONFIG, 262_144);
     fault('forbidden', 'nothing was done', "$CONFIG is missing", 'run what bascule setup node --script prints') if !defined $text;
@@ -63,12 +64,16 @@ sub node_config {
         vmids   => [map { vmid_range($_) } config_list($config, 'vmids')],
         vms     => [map { vmid_range($_, 'vms') } config_list($config, 'vms', 1)],
         verbs   => { map { $_ => 1 } map { known_verb($_) } config_list($config, 'verbs') },
-        sudo    => exists $config->{sudo} ? config_flag($config->{sudo}) : 0,
+        sudo    => exists $config->{sudo} ? config_flag($config, 'sudo') : 0,
         jump    => { map { $_ => 1 } map { config_name($_, qr/\A([a-z_][a-z0-9_-]{0,31})\z/x, 'jump') } config_list($config, 'jump', 1) },
         binds   => { map { $_ => 1 } map { config_name($_, qr{\A([A-Za-z][A-Za-z0-9_.: -]*(?:/[A-Za-z0-9_.: -]+)*)\z}x, 'binds') } config_list($config, 'binds', 1) },
         scripts => exists $config->{scripts}
           ? { map { $_ => 1 } map { config_name($_, qr/\A([0-9a-f]{64})\z/x, 'scripts') } config_list($config, 'scripts') }
           : undef,
+        privileged => exists $config->{privileged}
+          ? [map { vmid_range($_, 'privileged') } config_list($config, 'privileged')]
+          : undef,
+        jumpToNodes => exists $config->{jumpToNodes} ? config_flag($config, 'jumpToNodes') : undef,
         unchecked => { %{$config}{qw(siteScripts units)} },
     };
 }
@@ -86,9 +91,9 @@ sub config_list {
 }
 
 sub config_flag {
-    my ($value) = @_;
-    config_fault('says neither true nor false for sudo') if !JSON::PP::is_bool($value);
-    return $value ? 1 : 0;
+    my ($config, $key) = @_;
+    config_fault("says neither true nor false for $key") if !JSON::PP::is_bool($config->{$key});
+    return $config->{$key} ? 1 : 0;
 }
 
 sub config_name {

@@ -27,6 +27,8 @@ sub hello {
         binds   => [sort keys %{ $config->{binds} }],
         scripts => defined $config->{scripts} ? [sort keys %{ $config->{scripts} }] : undef,
         allowances => allowances($config),
+        $config->{privileged} ? (privileged => range_texts($config->{privileged})) : (),
+        defined $config->{jumpToNodes} ? (jumpToNodes => flag($config->{jumpToNodes})) : (),
     };
 }
 

@@ -160,6 +160,14 @@ sub marked_lines {
     return grep { my $its = marker_of(key_line($_)); defined $its && $its eq $marker } split /\n/x, $text;
 }
 
+# Returns those of the lines that the file does not have under this marker, with the same key and the same options.
+sub new_key_lines {
+    my ($text, $marker, @lines) = @_;
+    my $access = sub { return join ' ', @{ key_line($_[0]) }{qw(options type base64)} };
+    my %there = map { $access->($_) => 1 } marked_lines($text, $marker);
+    return grep { !$there{ $access->($_) } } @lines;
+}
+
 # Describes each key line of a file. A line that is neither a key nor a comment is reported as unreadable, with its text.
 sub key_facts {
     my ($text, $most) = @_;

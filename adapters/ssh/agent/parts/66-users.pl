@@ -165,6 +165,7 @@ sub ct_user_ensure {
     must_run($vmid, $args->{mac});
     my @users = users_of($vmid);
     my ($user) = grep { $_->{name} eq $name } @users;
+    must_be_open_container($vmid, $config) if !$user || $args->{sudo};
     my $there = stat_inside($vmid, sudo_file($name), '/etc/sudoers.d', '/bin/bash');
     if ($user) {
         person_or_fault($vmid, $user);

@@ -56,12 +56,13 @@ sub ct_keys_probe {
 
 # Everything is done as the user, so any link that they planted leads only where they could write themselves.
 sub ct_keys_set {
-    my ($args) = @_;
+    my ($args, $config) = @_;
     my ($vmid, $name) = @{$args}{qw(vmid user)};
     my @lines = wanted_lines($args);
     my $now = keys_now($args);
     my $what = "the keys of $name in $KIND $vmid were not changed";
     @lines = localize_expiry($vmid, $what, @lines);
+    must_be_open_container($vmid, $config) if !$args->{foreign} && new_key_lines($now->{text}, $args->{marker}, @lines);
     my $text = $args->{foreign} ? change_markers($now->{text}, $args->{marker}, $args->{foreign}, @lines) : replace_marked_lines($now->{text}, $args->{marker}, @lines);
     must_have_adopted_all($args, $text, @lines) if ($args->{foreign} // '') eq 'adopt';
     my $removed = scalar marked_lines($now->{text}, $args->{marker});
@@ -123,10 +124,21 @@ sub jump_keys_probe {
     return lines_state(without_borrowed_options(jump_text($args, $config)), $args->{marker}, @lines);
 }
 
+# Lines that are there already pass, so that one key of an old grant can always be removed.
+sub must_jump_away_from_nodes {
+    my ($args, $old, @lines) = @_;
+    my @new = new_key_lines(without_borrowed_options($old), $args->{marker}, @lines);
+    my %addresses = map { tr/[]//dr => 1 } map { /permitopen="([^"]+):[0-9]+"/gx } @new;
+    must_lead_away_from_nodes($_, 'the jump host was not opened', 'correct the address of the guest')
+      for sort keys %addresses;
+    return;
+}
+
 sub jump_keys_set {
     my ($args, $config) = @_;
     my @lines = checked_lines($args, 1);
     my $old = jump_text($args, $config);
+    must_jump_away_from_nodes($args, $old, @lines) if !($config->{jumpToNodes} // 1);
     my $text = with_borrowed_options(replace_marked_lines($old, $args->{marker}, @lines));
     return { user => $args->{user}, changed => false(), lines => scalar @lines } if $text eq $old;
     # If the file grew too large to be read again, nobody could revoke a grant.

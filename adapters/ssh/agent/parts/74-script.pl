@@ -44,8 +44,7 @@ sub ct_script {
     my ($args, $config) = @_;
     my ($vmid, $folder) = ($args->{vmid}, script_folder($args));
     my $what = "the script was not run in CT $vmid";
-    my $sum = Digest::SHA::sha256_hex($args->{script});
-    fault('forbidden', $what, "this node does not allow the script with SHA-256 $sum", "add it to scripts in $CONFIG") if $config->{scripts} && !$config->{scripts}{$sum};
+    my $sum = must_be_listed_text('script', $args->{script}, $config, $what);
     my $guest = must_run($vmid);
     must_inside($vmid, ['mkdir', '-p', '-m', '700', '--', '/var/lib/bascule/scripts'], { changes => 1 }, $what);
     my $begun = $DRY_RUN ? record_dry_run("CT $vmid:", ['mkdir', '-m', '700', '--', $folder]) : inside($vmid, ['mkdir', '-m', '700', '--', $folder], {});

@@ -147,9 +147,8 @@ sub proxy_site {
     my ($vmid, $domain) = @{$args}{qw(vmid domain)};
     my ($what, $file) = ("$domain was not published", site_file($domain));
     bad_input('guest and owner come together') if defined $args->{guest} xor defined $args->{owner};
-    my $sum = Digest::SHA::sha256_hex($args->{template});
-    fault('forbidden', $what, "this node does not allow the template with SHA-256 $sum", "add it to scripts in $CONFIG") if $config->{scripts} && !$config->{scripts}{$sum};
-    must_be_upstream($args, $what);
+    must_be_listed_text('template', $args->{template}, $config, $what);
+    must_lead_away_from_nodes($args->{address}, $what, 'name the address of the machine that has the web site');
     must_run($vmid, $args->{mac});
     my ($before, $now) = must_be_free_domain($args, $what);
     must_keep_default_servers($args, $before, $what);

@@ -1,26 +1,6 @@
 
 # ---- what a new site needs, although nginx -t passes without it; and the addresses of a VM behind the proxy ---------------
 
-# Lists the IPv4 addresses that this node has now, and those under which the cluster knows its nodes.
-sub ipv4_of_nodes {
-    my @own = (file_text('/proc/net/fib_trie') // '') =~ m{([0-9.]{7,15})\n(?:[ ]+/[^\n]*\n)*?[ ]+/32[ ]host[ ]LOCAL}gx;
-    my @members = (file_text('/etc/pve/.members') // '') =~ /"ip":\s*"([0-9.]+)"/gx;
-    my @links = (file_text('/etc/pve/corosync.conf') // '') =~ /^\s*ring[0-7]_addr:\s*([0-9.]+)\s*$/gmx;
-    return (@own, @members, @links);
-}
-
-# Ends the call if the site would open a node, or what is meant for one machine or link alone, to the internet. An address
-# has one spelling here, since an_ipv4 takes no other.
-sub must_be_upstream {
-    my ($args, $what) = @_;
-    my $address = $args->{address};
-    my ($first) = split /[.]/x, $address;
-    my $next = 'name the address of the machine that has the web site';
-    fault('forbidden', $what, "$address is loopback, link-local or no address of a machine", $next) if $first == 0 || $first == 127 || $first >= 224 || $address =~ /\A169[.]254[.]/x;
-    fault('forbidden', $what, "$address belongs to a node", $next) if grep { $_ eq $address } ipv4_of_nodes();
-    return;
-}
-
 # Lists the files that a directive names by a whole path without variables.
 sub files_named_by {
     my ($text, $directive) = @_;

@@ -84,7 +84,10 @@ sub authorize_and_run {
     local @WOULD = ();
     my $lock = $entry->{changes} eq 'vmid' ? "ct-$args->{vmid}" : $entry->{changes};
     $lock = $lock->($args) if ref $lock;
-    my $result = with_lock($lock, sub { $entry->{run}->($args, $config) });
+    my $result = with_lock($lock, sub {
+        must_allow_change($verb, $args->{vmid}, $config);
+        return $entry->{run}->($args, $config);
+    });
     return $DRY_RUN ? { would => [@WOULD] } : $result;
 }
 
