@@ -36,7 +36,7 @@ export async function nooutStep(
 }
 
 /** Without `call`, the token changes the flag. */
-export function nooutFlagStep(on: boolean, call: NodeCall | undefined): PlannedStep {
+export function nooutFlagStep(on: boolean, call: NodeCall<'ceph.noout'> | undefined): PlannedStep {
   const step = setNooutStep(on);
   return call ? doneByNode(step, { ...call, args: { on } }, { ...call, args: { on: !on } }) : step;
 }

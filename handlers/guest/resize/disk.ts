@@ -6,7 +6,6 @@ import type { PlanGuard } from '../../../src/core/plan.ts';
 import { type CurrentDiskSize, readDiskSize } from '../../../src/core/pve/disk-size.ts';
 import { describeNodePathKind, isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
-import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { judgeDiskReplication } from '../replicated-disks.ts';
 import type { ResizeIntent } from './intent.ts';
 
