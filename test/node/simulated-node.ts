@@ -1,4 +1,5 @@
 import type { Simulator } from '../../adapters/simulator/index.ts';
+import { packagesOf } from '../../adapters/simulator/systems/packages.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { machine, NODE } from './machine.ts';
 
@@ -36,12 +37,14 @@ export class SimulatedNodeOfMachine {
     await this.mirror();
   }
 
-  /** Makes the API say that the node is up, with the machine's uptime, and with its bridge and pool if it has them. */
+  /** Makes the API say that the node is up, with the machine's uptime and kernel, and its bridge and pool if any. */
   async mirror(): Promise<void> {
     const links = await machine.sh('ls /sys/class/net');
     const hasPool = (await machine.tries('mountpoint /tank')).code === 0;
     const uptime = Number.parseFloat(await machine.sh('cat /proc/uptime'));
+    const kernel = (await machine.sh('uname -r')).trim();
     const { world } = this.#simulator;
+    Object.assign(packagesOf(world, NODE), { kernels: [kernel], runningKernel: kernel });
     const node = world.node(NODE);
     node.bridges = this.#bridges.filter(({ iface }) => links.split('\n').includes(iface));
     this.#simulator.switchStorage('tank', hasPool);

@@ -31,7 +31,7 @@ afterAll(removeHaManager);
 
 const countBoots = async (): Promise<number> => Number(await machine.sh('journalctl -q --list-boots | wc -l'));
 
-test('the bot is killed while dpkg runs, and the next one installs, empties, reboots and brings the guests home', async () => {
+test('the bot is killed while dpkg runs, and the next one installs, reboots and brings the guests home', async () => {
   const stage = await openStage(60, 0, { world: clusterAroundMachine(), shell: machine.shell });
   onTestFinished(() => stage.close());
   const { simulator } = stage;
@@ -50,6 +50,7 @@ test('the bot is killed while dpkg runs, and the next one installs, empties, reb
     `${NODE}: 2 updates, REBOOT for intel-microcode, moves 2 guests away and back.`,
   );
   await stage.clicks('nina', 'Approve', `update node ${NODE}`);
+  await node.passOnMaintenance('enable');
   await machine.until('grep -x 2 /var/log/app-installs');
   await first.kill();
   expect(first.process.signalCode).toBe('SIGKILL');
@@ -58,13 +59,10 @@ test('the bot is killed while dpkg runs, and the next one installs, empties, reb
   await stage.bot(store);
   // One more probe may be of the first bot. The second is of the next, which finds dpkg still at work.
   await machine.until(`test $(${COUNT_PROBES}) -ge ${Number(probesAtKill) + 2}`);
-  expect(await machine.sh('pgrep -cx dpkg; rm /run/app-waits')).toBe('1\n');
-  // Until HA has the order for the maintenance, the node stays up and can be asked.
-  await machine.until('ls /etc/pve/ha');
   const run = (await machine.sh('basename -s .json /var/lib/bascule-updates/runs/*.json')).trim();
   const before = await machine.reader.updateStatus(NODE, run);
-  expect(before).toMatchObject({ state: 'done', rebootDue: true, rebootFor: ['intel-microcode'] });
-  await node.passOnMaintenance('enable');
+  expect(before.state).toBe('running');
+  expect(await machine.sh('pgrep -cx dpkg; rm /run/app-waits')).toBe('1\n');
 
   await until('the bot orders the reboot', () => node.reboots.length > 0, PATIENCE);
   const placesAtReboot = places();

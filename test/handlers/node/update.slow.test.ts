@@ -82,6 +82,9 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
   expect(failed).toContain('ovh4: not begun');
   expect(failed).toContain('ovh2 keeps its own /etc/ssl/openssl.cnf');
   expect(reboots()).toEqual(['ovh1', 'ovh2']);
+  await world.oscar.clicks('Return ovh3');
+  await world.nina.clicks('Approve', 'return node ovh3');
+  await world.oscar.reads('Returned: ovh3');
   expect(places()).toEqual(before);
 
   for (const node of ['ovh3', 'ovh4'])
@@ -98,7 +101,7 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
   await world.oscar.reads('Up to date: cluster off');
 });
 
-test('Stop lets dpkg end, and neither empties that node nor begins the next', async () => {
+test('Stop lets dpkg end, and neither reboots that node nor begins the next', async () => {
   await open();
   world.tasks.hold(() => effects('update.install').length > 0);
   await approve('node update ovh2 ovh3', 'update 2 nodes');
@@ -108,7 +111,7 @@ test('Stop lets dpkg end, and neither empties that node nor begins the next', as
   world.tasks.release();
   const card = await world.oscar.reads('Stopped in part', 'ovh2: 5 packages updated, reboot still due');
   expect(card).toContain('To go on with the rest: /pve node update ovh2,ovh3');
-  expect(world.writes()).toEqual([]);
+  expect(reboots()).toEqual([]);
   expect(effects('update.install')).toHaveLength(1);
 });
 
@@ -223,15 +226,16 @@ test('packages that change after the approval are not installed', async () => {
   expect(effects('update.install')).toHaveLength(1);
 });
 
-test('a reboot that turns out not to be due is left out, and no guest moves', async () => {
+test('a reboot that turns out not to be due is left out, and the guests come home', async () => {
   await open();
+  const before = places();
   world.tasks.hold(() => effects('update.install').length > 0);
   await approve('node update ovh2', 'update node ovh2');
   await reaches('install-ovh2', 'intent');
   packages('ovh2').pinnedKernel = packages('ovh2').runningKernel;
   world.tasks.release();
   await world.oscar.reads('Updated: ovh2', 'ovh2: 5 packages updated, no reboot');
-  expect(world.writes()).toEqual([]);
+  expect([reboots(), places()]).toEqual([[], before]);
 });
 
 test('the refusal of a major version has a button that runs the checker of Proxmox', async () => {

@@ -60,15 +60,16 @@ test('no node is updated while placement groups of Ceph are not clean', async ()
   expect(why).toBe('Not all placement groups of Ceph are active and clean');
 });
 
-test('the card says that noout is not set, where a node with OSDs reboots', async () => {
+test('the card says what becomes of noout, where a node with OSDs reboots', async () => {
   const cephLines = async (node: string, noout: boolean) => {
     const world = cluster();
     world.ceph = { whole: true, agreeing: [], monitors: 0, disksOn: ['ovh1'], pools: [], noout };
     const { lines = [] } = nodeUpdate.preview((await planOf('node update', { node }, world, { nodes })) as UpdatePlan);
     return lines.filter((line) => String(line).startsWith('Ceph'));
   };
-  expect(await cephLines('ovh1', false)).toEqual([expect.stringMatching(/NOT set.*ceph noout for:1h/)]);
-  expect([...(await cephLines('ovh1', true)), ...(await cephLines('ovh4', false))]).toEqual([]);
+  expect(await cephLines('ovh1', false)).toEqual([expect.stringMatching(/set for each reboot, and unset/)]);
+  expect(await cephLines('ovh1', true)).toEqual([expect.stringMatching(/set already/)]);
+  expect(await cephLines('ovh4', false)).toEqual([]);
 });
 
 test('a plan that was stored before facts said where they stand has the card and the fingerprint that it had', async () => {
