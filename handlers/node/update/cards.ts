@@ -18,12 +18,12 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
   const names = states.map(({ turn }) => turn.node);
   const { startedAt = 0, endedAt = startedAt } = run;
   const subject = names.length > 1 ? countOf(names.length, 'node') : names.join();
-  // What people have accepted for the boot is still so afterwards.
+  // What people have accepted for the boot still needs their work afterwards.
   const bootRisks = plan.risks.filter(({ code }) => ['missing-modules', 'boot-loader', 'boot-unknown'].includes(code));
   const lines = [
     ...turnStateLines(states),
     ...startedByBootLines(plan, run),
-    ...bootRisks.map(({ says }) => `As approved: ${says}`),
+    ...bootRisks.map(({ says }) => `The plan warned: ${says}`),
   ];
   const offers: CommandOffer[] = [];
 

@@ -1,3 +1,4 @@
+import type { CommandOffer } from '../../../src/core/card.ts';
 import { changesOfStep } from '../../../src/core/changes/step-changes.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
 import type { Plan, PlannedStep } from '../../../src/core/plan.ts';
@@ -148,33 +149,40 @@ export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pi
   const lines = [...turnStateLines(states), ...startedByBootLines(plan, run)];
   for (const { turn, reboot, back, kernel } of states) {
     if (kernel?.state === 'failed')
-      lines.push(`Another reboot will not help. On ${turn.node}, check GRUB_DEFAULT and: proxmox-boot-tool status`);
+      lines.push(`Before ${turn.node} reboots again, check its GRUB_DEFAULT and: proxmox-boot-tool status`);
     if (mayHaveRebooted(reboot) && (reboot?.state !== 'done' || back?.state === 'failed'))
       lines.push(`If a new kernel is the cause, boot ${turn.kernel} from the boot menu of ${turn.node}.`);
   }
   // Until somebody has closed such a run, every command for a node is refused.
   if (run.state === 'in-doubt') return { lines };
 
-  const away = states.filter(({ needsReturn }) => needsReturn).map(({ turn }) => turn.node);
-  const rest = states.filter((state) => !state.hasRebooted && state.end === undefined).map(({ turn }) => turn.node);
-  const options = givenOptions(plan.intent);
-  const offers = away.map(nodeReturnOffer);
-  for (const { turn } of states.filter(
-    (state) => state.needsReturn && wasSent(state.install) && !mayHaveRebooted(state.reboot),
-  )) {
-    lines.push(`To finish ${turn.node} first, while it is empty: ${updateCommand([turn.node], options)}`);
-    offers.unshift(nodeUpdateOffer(`Finish ${turn.node}`, [turn.node], options));
-  }
-  for (const node of away) lines.push(`Next: when ${node} is fit for guests, {root}node return ${node}`);
-  if (rest.length > 0) {
-    lines.push(`To go on with the rest: ${updateCommand(rest, options)}`);
-    offers.push(nodeUpdateOffer('Go on with the rest', rest, options));
-  }
-  return { lines, offers };
+  const onward = waysToGoOn(states, givenOptions(plan.intent));
+  return { lines: [...lines, ...onward.lines], offers: onward.offers };
 }
 
-const updateCommand = (nodes: readonly string[], options: Readonly<Record<string, string>>): string =>
-  ['{root}node update', nodes.join(','), ...Object.entries(options).map((option) => option.join(':'))].join(' ');
+function waysToGoOn(states: readonly TurnState[], options: Readonly<Record<string, string>>) {
+  const lines: string[] = [];
+  const offers: CommandOffer[] = [];
+  const offerUpdate = (label: string, purpose: string, some: readonly TurnState[]) => {
+    const nodes = some.map(({ turn }) => turn.node);
+    const typed = [nodes.join(','), ...Object.entries(options).map((option) => option.join(':'))].join(' ');
+    lines.push(`${purpose}: {root}node update ${typed}`);
+    offers.push(nodeUpdateOffer(label, nodes, options));
+  };
+  const rest = states.filter(({ hasRebooted, end }) => !hasRebooted && end === undefined);
+  const away = states.find(({ needsReturn }) => needsReturn);
+  if (away) {
+    const { node } = away.turn;
+    const holdsUpOthers = rest.some((state) => state !== away && state.turn.reboot !== 'no');
+    if (holdsUpOthers) lines.push(`No other node can reboot until the guests of ${node} are home.`);
+    if (holdsUpOthers && wasSent(away.install) && !mayHaveRebooted(away.reboot))
+      offerUpdate(`Finish ${node}`, `To finish ${node} while it is empty`, [away]);
+    lines.push(`Next: when ${node} is fit for guests, {root}node return ${node}`);
+    offers.push(nodeReturnOffer(node));
+  }
+  if (rest.length > 0) offerUpdate('Go on with the rest', 'To go on with the rest', rest);
+  return { lines, offers };
+}
 
 /** A step has no row while it waits at its gate. */
 function waitingLines({ steps }: Plan, run: RunRecord): readonly string[] {

@@ -1,5 +1,7 @@
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
+import { describeMissingCephDaemons } from '../../../src/core/ceph.ts';
 import { CephPoolsAnswer, CephStatusAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { reasonsCephNeedsNode } from '../../../src/core/pve/node-needed.ts';
 
@@ -61,4 +63,24 @@ test('Ceph can do without the disks of a node while each pool keeps the copies t
 test('a pool that does not choose among nodes may have all its copies on one', () => {
   const [why] = without('ovh2', pool('scratch', 3, 2, 'anywhere'));
   expect(why).toContain('Ceph pool scratch may have several copies of the same data on ovh2');
+});
+
+function recorded(name: string, more: object = {}) {
+  const text = readFileSync(new URL(`../../recordings/programs/ceph/${name}/status.json`, import.meta.url), 'utf8');
+  return cephFrom(CephStatusAnswer.parse({ ...JSON.parse(text), ...more }), [], '');
+}
+
+test('each kind of daemon that was up is missed, also one that only stood by or that Ceph does not count', () => {
+  const fsmap = (status: string, standbys: number) => ({ fsmap: { by_rank: [{ status }], 'up:standby': standbys } });
+  const { up = {} } = recorded('health-ok', fsmap('up:active', 1));
+  const missed = (name: string, more: object = fsmap('up:active', 1)) =>
+    describeMissingCephDaemons(up, recorded(name, more)).join();
+  expect(missed('ok-after-osd-return')).toBe('');
+  expect(missed('warn-osd-down')).toContain('2 of its 3 OSDs');
+  expect(missed('warn-mon-down')).toContain('2 of its 3 monitors');
+  expect(missed('warn-mgr-down')).toContain('0 of its 1 managers');
+  expect(missed('health-ok', fsmap('up:active', 0))).toContain('1 of its 2 metadata servers');
+  expect(missed('health-ok', fsmap('up:replay', 1))).toContain('1 of its 2 metadata servers');
+  expect(missed('health-ok', { fsmap: undefined })).toContain('does not say how many metadata servers');
+  expect(recorded('err-full')).toMatchObject({ health: 'HEALTH_ERR', errors: expect.arrayContaining(['OSD_FULL']) });
 });

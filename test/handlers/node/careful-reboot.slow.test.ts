@@ -74,7 +74,7 @@ test('noout that somebody asks for during the turn stays, also when the run is s
   await open();
   await approveAndHoldInApt('node update ovh3', 'update node ovh3');
   await world.oscar.says('ceph noout for:2h');
-  await world.oscar.clicks('Confirm', 'Ceph noout');
+  await world.oscar.clicks('Run it', 'Ceph noout');
   await world.oscar.reads('Ceph noout is set for 2 h');
   await world.oscar.clicks('Stop here', 'ovh3');
   await world.oscar.reads('Stopping');
@@ -88,13 +88,13 @@ test('a failed build and a warning of the boot loader stop the reboot until some
   packages('ovh3').missingModule = { name: 'r8125', because: 'build-fails' };
   packages('ovh3').loaderWarning = 'grub-install: error: disk not found';
   const dangers = ['ovh3 would boot WITHOUT r8125', 'grub-install: error: disk not found'];
-  expect(await approve('node update ovh3', 'update node ovh3')).not.toMatch(/r8125|grub/);
-  console.log(await world.oscar.reads('Stopped', '[Finish ovh3]', ...dangers));
+  expect(await approve('node update ovh3,ovh2', 'update 2 nodes')).not.toMatch(/r8125|grub/);
+  await world.oscar.reads('Stopped', '[Finish ovh3]', ...dangers);
   expect([nooutAtReboots, hasNoout()]).toEqual([[], false]);
   await world.oscar.clicks('Finish ovh3');
-  console.log(await world.oscar.reads('Approval needed', ...dangers));
+  await world.oscar.reads('Approval needed', ...dangers);
   await world.nina.clicks('Approve', 'update node ovh3');
-  console.log(await world.oscar.reads('Updated: ovh3', 'rebooted', '[Return ovh3]', ...dangers));
+  await world.oscar.reads('Updated: ovh3', 'rebooted', '[Return ovh3]', ...dangers);
   await world.oscar.clicks('Return ovh3');
   await world.nina.clicks('Approve', 'return node ovh3');
   await world.oscar.reads('Returned: ovh3');
@@ -105,9 +105,7 @@ test('an OSD that does not come back ends the run, although all placement groups
   await open(() => (ceph().lostDaemon = 'osd'));
   await approve('node update ovh3,ovh2', 'update 2 nodes');
   await failsInTimeAfter('node update', 'back-ovh3');
-  console.log(
-    await world.oscar.reads('FAILED', 'only 5 of its 6 OSDs up', 'daemons of Ceph are NOT back', 'ovh2: not begun'),
-  );
+  await world.oscar.reads('FAILED', 'only 5 of its 6 OSDs up', 'daemons of Ceph are NOT back', 'ovh2: not begun');
   expect([installs(), hasNoout()]).toEqual([1, false]);
 });
 
@@ -150,8 +148,9 @@ test('node reboot holds noout too, warns of another kernel, and fails where a me
   packages('ovh3').missingModule = { name: 'drbd', because: 'no-headers' };
   expect(await approve('node reboot ovh3 down:yes', 'reboot node ovh3')).toContain('WITHOUT drbd');
   await world.oscar.reads('Rebooted: ovh3', 'NOT the planned 6.17.9-1-pve', 'STARTED by the boot: 115 matomo');
-  await approve('node reboot ovh1 down:yes', 'reboot node ovh1');
-  await failsInTimeAfter('node reboot', 'start-117');
-  console.log(await world.oscar.reads('FAILED', 'only 2 of its 3 metadata servers up'));
+  await approve('node reboot ovh3 down:yes', 'reboot node ovh3');
+  await world.slack.waitFor(() => nooutAtReboots.length === 2, 'the second reboot');
+  await failsInTimeAfter('node reboot', 'start-115');
+  await world.oscar.reads('FAILED', 'only 2 of its 3 metadata servers up');
   expect([nooutAtReboots, hasNoout()]).toEqual([[true, true], false]);
 });
