@@ -71,7 +71,8 @@ async function plan(
     risks: [],
     steps: [step],
     reserves: [],
-    locks: [`backup-job/${reader.name}/${job.id}`],
+    // Two removals at once would each count on the job of the other.
+    locks: [`backup-job/${reader.name}/${job.id}`, `backup-job-removal/${reader.name}`],
   };
 }
 

@@ -121,3 +121,16 @@ test.each(WAYS)('a job from chat is removed although the answer is lost, and no 
   await world.oscar.reads('Backup job extra removed', 'NO backup job is left for 110 metabase.');
   expect([...jobs().keys()]).toEqual(['backup-nightly']);
 });
+
+test('of two removals that are approved at once, the second asks again before it takes the last job of a guest', async () => {
+  world = await openWorld({ ssh: true });
+  const ids = ['first', 'second'];
+  for (const id of ids) jobs().set(id, { ...jobs().get('backup-nightly')!, id, vmid: '110', comment: 'bascule:r-1' });
+  for (const id of ids) {
+    await world.oscar.says(`backup remove ${id}`);
+    await world.nina.reads(`remove backup job ${id}`, 'Still in job');
+  }
+  await Promise.all(ids.map((id) => world.nina.clicks('Approve', `remove backup job ${id}`)));
+  await world.nina.reads('NO backup job is left for 110', 'Waiting for 1 approval');
+  expect(ids.filter((id) => jobs().has(id))).toHaveLength(1);
+});
