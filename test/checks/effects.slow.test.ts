@@ -27,8 +27,8 @@ async function open(condition = '', config: WorldOptions['config'] = {}): Promis
 
 async function expectForbidden(...lines: string[]) {
   for (const line of lines) {
-    await world.oscar.says(line);
-    await world.oscar.reads(`${line.split(' ', 2).join(' ')} NOT ALLOWED`, 'site.rule');
+    await world.alice.says(line);
+    await world.alice.reads(`${line.split(' ', 2).join(' ')} NOT ALLOWED`, 'site.rule');
   }
 }
 

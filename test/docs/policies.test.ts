@@ -25,8 +25,8 @@ describe('docs/policies.md', () => {
   test.each([
     ['ovh', 'home'],
     ['home', 'ovh'],
-  ])('shows thirteen policies that load, change something, and pass the tests it shows, with %s first', (...names) => {
-    expect(examples).toHaveLength(13);
+  ])('shows fourteen policies that load, change something, and pass the tests it shows, with %s first', (...names) => {
+    expect(examples).toHaveLength(14);
     const directory = site(Object.fromEntries(examples.map((text, i) => [`${i}.cedar`, text])));
     const config = configSchema.parse({
       slack: { botToken: 'x', appToken: 'x' },
@@ -43,7 +43,7 @@ describe('docs/policies.md', () => {
     const roles = expandRoles(roleTable(config));
     const tested = testPolicies(yaml, 'policies.md', { config, judge: loadJudge(config), roles, commands });
     expect(tested.filter(({ wrong }) => wrong !== undefined)).toEqual([]);
-    expect(tested).toHaveLength(15);
+    expect(tested).toHaveLength(16);
     expect(lintPolicies(policyOptions(config))).toEqual([]);
   });
 

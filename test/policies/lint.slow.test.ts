@@ -69,11 +69,13 @@ when { resource.cluster == "home" } unless { context.approvals.admin >= 9 };
 @id("cluster") forbid (principal, action in Action::"changes", resource in Cluster::"hoem");
 @id("attribute") forbid (principal, action in Action::"changes", resource is Guest) when { resource.cluster == "hoem" };
 @id("guest") forbid (principal, action in Action::"changes", resource == Guest::"hoem/104");
+@id("effect") forbid (principal, action in Action::"changes", resource) when { context.effects.contains("delete") };
 @id("person") forbid (principal == Person::"alcie", action in Action::"changes", resource);
 @id("schedule") forbid (principal == Automation::"key-drfit", action == Action::"ct.start", resource);
 `);
     for (const id of ['cluster', 'attribute', 'guest'])
       expect(found[id]).toContain('names the cluster hoem, but there is only home');
+    expect(found['effect']).toContain('names the effect delete, but there is only interrupts, deletes');
     expect(found['person']).toContain('names the person alcie, but there is only alice, carl');
     expect(found['schedule']).toContain('names the automation key-drfit');
   });
