@@ -1,7 +1,7 @@
 import type { Fact } from '../core/card.ts';
 import { expectedSecondsOf } from '../core/changes/duration.ts';
 import { partsOfPlan } from '../core/changes/parts.ts';
-import type { Plan } from '../core/plan.ts';
+import { endsTemporaryStep, type Plan } from '../core/plan.ts';
 import type { PolicyNeed, PolicyVerdict } from '../core/policy.ts';
 import { formatDuration, formatTimeWithZone } from '../core/text/format.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
@@ -40,7 +40,7 @@ export function windowEndFacts(
 /** Guests that went down with their node are started again at any hour. */
 function isJudgedAgain(plan: Plan): boolean {
   const judged = partsOfPlan(plan).filter(({ kind }) => kind !== 'wait' && kind !== 'restart');
-  return judged.flatMap(({ steps }) => steps).length > 1;
+  return judged.flatMap(({ steps }) => steps).filter((step) => !step.temporary && !endsTemporaryStep(plan, step)).length > 1;
 }
 
 function findFirstMinute(last: number, holds: (minute: number) => boolean): number | undefined {

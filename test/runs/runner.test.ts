@@ -46,7 +46,7 @@ function runner(writer: Partial<ClusterWriter>, lastCheck: RunnerHooks['lastChec
   });
 }
 
-async function approved(id: string): Promise<void> {
+async function approved(id: string, changes: Partial<Plan> = {}): Promise<void> {
   const place = { platform: 'web', channel: 'ops' } as const;
   const plan: Plan = {
     command: 'ct stop',
@@ -61,6 +61,7 @@ async function approved(id: string): Promise<void> {
     steps: [stopStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: 'staging' })],
     reserves: [],
     locks: ['guest/off/120'],
+    ...changes,
   };
   const record: RequestRecord = {
     id,
@@ -143,4 +144,25 @@ test('sent back and approved again during its last check, a run does not begin w
   await one.settled();
   expect(sends).toHaveLength(2);
   expect(broken).toEqual([]);
+});
+
+test('many guests are checked several at a time, none goes unchecked, and a refusal hits only its own', async () => {
+  const steps = Array.from({ length: 120 }, (_, n) => ({
+    ...stopStep({ node: 'ovh4', type: 'lxc', vmid: 200 + n, name: 'web' }),
+    name: `stop-${n}`,
+    alone: true as const,
+  }));
+  await approved('many', { target: { kind: 'cluster', id: 'off', name: 'off' }, steps });
+  const passed: (readonly number[])[] = [];
+  const running = runner({ send: async () => ({}), probe: async () => ({ state: 'done', evidence: 'it is off' }) }, async (_, asked = [0]) => {
+    if (asked.includes(50)) return { go: false, failure: { kind: 'conflict', what: '', why: 'locked', next: '' } };
+    passed.push(asked);
+    return { go: true };
+  });
+  running.wake();
+  await expect.poll(async () => (await store.request('many'))?.state).toBe('failed');
+  await running.stop();
+  expect((await store.steps('many')).filter(({ state }) => state !== 'done').map(({ n }) => n)).toEqual([50]);
+  expect(new Set(passed.flat()).size).toBe(119);
+  expect(passed.length).toBeLessThan(40);
 });
