@@ -10,6 +10,7 @@ import {
   secondsToWaitFor,
 } from '../../src/core/pve/remaining-guests.ts';
 import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
 
 /** Work that is cut off half way leaves a lock and half a copy. So a node is left alone while any is under way there. */
@@ -61,6 +62,7 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
       what,
       why: `Another run is about to put a guest on ${node}, or to start one there`,
       next: 'try again when that has ended: {root}approval list',
+      passesWithin: 15 * MINUTE,
     });
 }
 

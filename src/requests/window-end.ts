@@ -4,13 +4,12 @@ import { partsOfPlan } from '../core/changes/parts.ts';
 import { endsTemporaryStep, type Plan } from '../core/plan.ts';
 import type { PolicyNeed, PolicyVerdict } from '../core/policy.ts';
 import { formatDuration, formatTimeWithZone } from '../core/text/format.ts';
-import { MINUTE, toMs } from '../core/time-units.ts';
+import { MINUTE, toMs, WEEK } from '../core/time-units.ts';
 
-const MINUTE_MS = toMs(MINUTE);
 /** A question about hundreds of guests is slow, so a closed time that is shorter than this may be missed. */
 const MINUTES_BETWEEN_QUESTIONS = 15;
 /** Policies know only the weekday and the time of day. */
-const MINUTES_PER_WEEK = 7 * 24 * 60;
+const MINUTES_PER_WEEK = WEEK / MINUTE;
 
 /** A maintenance window is whatever the policies make of the time. So they are asked about the times that a run would last. */
 export function windowEndFacts(
@@ -22,7 +21,7 @@ export function windowEndFacts(
   if (minutes === 0) return [];
   const atStart = judgeAt(now);
   if (atStart.answer === 'denied') return [];
-  const timeAfter = (minute: number) => (Math.floor(now / MINUTE_MS) + minute) * MINUTE_MS;
+  const timeAfter = (minute: number) => now + toMs(minute * MINUTE);
   const isClosed = (minute: number) => isStricter(judgeAt(timeAfter(minute)), atStart);
   const closesAfter = findFirstMinute(Math.min(minutes, MINUTES_PER_WEEK), isClosed);
   if (closesAfter === undefined) return [];
@@ -40,7 +39,9 @@ export function windowEndFacts(
 /** Guests that went down with their node are started again at any hour. */
 function isJudgedAgain(plan: Plan): boolean {
   const judged = partsOfPlan(plan).filter(({ kind }) => kind !== 'wait' && kind !== 'restart');
-  return judged.flatMap(({ steps }) => steps).filter((step) => !step.temporary && !endsTemporaryStep(plan, step)).length > 1;
+  return (
+    judged.flatMap(({ steps }) => steps).filter((step) => !step.temporary && !endsTemporaryStep(plan, step)).length > 1
+  );
 }
 
 function findFirstMinute(last: number, holds: (minute: number) => boolean): number | undefined {

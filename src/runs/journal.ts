@@ -11,10 +11,8 @@ import type { RunnerParts } from './runner-hooks.ts';
 import type { SameGuestCheck } from './same-guest.ts';
 import { performStep } from './step.ts';
 
-/** The rows of undo calls are numbered from here on, behind the plan's own steps. Each step has room for ten. */
-export const FIRST_UNDO_ROW = 1000;
-export const undoRowNumber = (stepNumber: number, undoIndex: number): number =>
-  FIRST_UNDO_ROW + stepNumber * 10 + undoIndex;
+/** The rows of undo calls are numbered from here on, or behind the steps of a plan that has more. */
+const FIRST_UNDO_ROW = 1000;
 
 /** What the parts of one run share. */
 export interface RunContext {
@@ -51,6 +49,16 @@ export class RunJournal {
     return this.#rows;
   }
 
+  /** The rows of the plan's own steps, without those of undo calls. */
+  get stepRows(): readonly StoredStep[] {
+    return this.#rows.filter(({ n }) => n < this.#request.plan.steps.length);
+  }
+
+  /** Each step has room for ten undo calls. */
+  undoRowNumber(stepNumber: number, undoIndex: number): number {
+    return Math.max(FIRST_UNDO_ROW, this.#request.plan.steps.length) + stepNumber * 10 + undoIndex;
+  }
+
   row(n: number): StoredStep | undefined {
     return this.#rows.find((row) => row.n === n);
   }
@@ -60,7 +68,7 @@ export class RunJournal {
   }
 
   isDone(name: string): boolean {
-    return this.#rows.some((row) => row.n < FIRST_UNDO_ROW && row.name === name && row.state === 'done');
+    return this.stepRows.some((row) => row.name === name && row.state === 'done');
   }
 
   /** Sends the call, or goes on with it where an earlier process has left it. */

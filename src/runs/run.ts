@@ -5,7 +5,7 @@ import type { StoredStep } from '../core/store.ts';
 import { restrictToApprovedPlan } from './approved-writer.ts';
 import { isStepNeedless, waitAtGate } from './gate.ts';
 import { throwIfInterrupted } from './interrupted.ts';
-import { FIRST_UNDO_ROW, type RunContext, RunJournal } from './journal.ts';
+import { type RunContext, RunJournal } from './journal.ts';
 import { describeWhatStepsMade, manualCleanupLines } from './leftover-lines.ts';
 import { waitUntilListed } from './listed-guests.ts';
 import { noteStoppedGuests } from './own-guests.ts';
@@ -242,7 +242,7 @@ export class PlanRun {
 
   /** After a long absence of the bot, the run is neither continued nor undone: nobody would expect either any more. */
   async #endAfterAbsence(why: string): Promise<void> {
-    const begun = this.#journal.rows.filter(({ n, state }) => n < FIRST_UNDO_ROW && state !== 'pending');
+    const begun = this.#journal.stepRows.filter(({ state }) => state !== 'pending');
     const results = begun.map(({ says, state, note }) => {
       if (state === 'done') return `${says}: done`;
       return `${says}: ${note.replaceAll('\n', '; ')}`;
@@ -269,7 +269,7 @@ export class PlanRun {
   }
 
   #whyUndoing(): string {
-    const failed = this.#journal.rows.find((row) => row.n < FIRST_UNDO_ROW && row.state === 'failed');
+    const failed = this.#journal.stepRows.find((row) => row.state === 'failed');
     if (failed) return `${failed.says} failed: ${failed.note}`;
     return this.#request.note || STOPPED_ON_REQUEST;
   }

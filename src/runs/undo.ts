@@ -5,7 +5,7 @@ import type { GuestSettings } from '../core/guest-settings.ts';
 import { isNodeCall, type PlannedStep, RUN_MARKER, type UndoCall } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
-import { FIRST_UNDO_ROW, type RunContext, type RunJournal, undoRowNumber } from './journal.ts';
+import type { RunContext, RunJournal } from './journal.ts';
 import type { StepWork } from './journaled-step.ts';
 import { describeWhatStays, manualCleanupLines } from './leftover-lines.ts';
 import {
@@ -123,7 +123,7 @@ export class RunUndo {
       const row = this.#journal.row(n);
       if (planned.goesWith === undefined || !row || row.state === 'pending' || row.state === 'undone') continue;
       if (sharedStepEndedBy(this.#request.plan, planned)) continue;
-      const parent = this.#journal.rows.find((other) => other.n < FIRST_UNDO_ROW && other.name === planned.goesWith);
+      const parent = this.#journal.stepRows.find((other) => other.name === planned.goesWith);
       if (parent?.state === 'undone') {
         if (row.state === 'done') await this.#markUndone(row);
         continue;
@@ -218,7 +218,7 @@ export class RunUndo {
   }
 
   #hasUndoBegun({ n }: StoredStep): boolean {
-    return this.#journal.hasBegun(undoRowNumber(n, 0));
+    return this.#journal.hasBegun(this.#journal.undoRowNumber(n, 0));
   }
 
   /** Resolves no lines if the step was undone. Otherwise they say what is still there, and what to type to clear it. */
@@ -232,7 +232,7 @@ export class RunUndo {
     const againstRepeat = () => this.#sameGuest.objectionToRepeatOrUndo(n);
     for (const [index, undo] of undoCalls.entries()) {
       if (undo.ifLocked && !isLocked) continue;
-      const rowNumber = undoRowNumber(n, index);
+      const rowNumber = this.#journal.undoRowNumber(n, index);
       const begun = this.#journal.rows.find((row) => row.n === rowNumber && row.state !== 'pending');
 
       const notOurs = await this.#checkMarker(undo, begun);
@@ -277,7 +277,7 @@ export class RunUndo {
     const settings = await this.#readSettings(change);
     if (!settings || (await this.#sameGuest.objectionToRepeatOrUndo(n))) return;
     const keys = keysLeftPending(change, settings);
-    const rowNumber = undoRowNumber(n, REVERT_INDEX);
+    const rowNumber = this.#journal.undoRowNumber(n, REVERT_INDEX);
     if (keys.length === 0 && !this.#journal.hasBegun(rowNumber)) return;
     const { says, call, probe } = revertPendingCall(change, keys);
     await this.#journal.perform(rowNumber, `undo:${planned.name}:revert`, says, {

@@ -40,7 +40,11 @@ describe('an update leaves the next node alone, says why and offers the rest', (
   test.each<[string, () => unknown, RegExp]>([
     ['a guest gets a bridge that its target lacks', () => addLocalBridge(104), /104 mongodb.*vmbr7/],
     ['the bot is restarted after such a change', () => world.restart(() => addLocalBridge(104)), /vmbr7/],
-    ['the target fills up', () => (guest(117).config['memory'] = world.simulator.world.node('ovh1').memory / 2 ** 20), /NEW.*\n.*ovh1 runs out of memory/i],
+    [
+      'the target fills up',
+      () => (guest(117).config['memory'] = world.simulator.world.node('ovh1').memory / 2 ** 20),
+      /NEW.*\n.*ovh1 runs out of memory/i,
+    ],
     ['another guest arrives', () => (guest(120).node = 'ovh2'), /120 staging would still run on ovh2/],
     ['the approver loses her role', () => world.config.people['nina']!.roles.splice(0), /nina may no longer approve/],
     [
@@ -90,6 +94,11 @@ test('a guest that can no longer run at home stays where it runs, and the others
   expect(card).toContain('vmbr7');
   expect(card).toContain('node return ovh2');
   expect([guest(103).node, guest(104).node, guest(104).running]).toEqual(['ovh2', 'ovh1', true]);
+  delete guest(104).config['net1'];
+  await world.oscar.says('node return ovh2');
+  await world.nina.clicks('Approve');
+  await world.becomes('done', 'node return');
+  expect(guest(104).node).toBe('ovh2');
 });
 
 test('a drain checks each guest before its own move, and its button goes on with the rest', async () => {

@@ -154,15 +154,37 @@ test('many guests are checked several at a time, none goes unchecked, and a refu
   }));
   await approved('many', { target: { kind: 'cluster', id: 'off', name: 'off' }, steps });
   const passed: (readonly number[])[] = [];
-  const running = runner({ send: async () => ({}), probe: async () => ({ state: 'done', evidence: 'it is off' }) }, async (_, asked = [0]) => {
-    if (asked.includes(50)) return { go: false, failure: { kind: 'conflict', what: '', why: 'locked', next: '' } };
-    passed.push(asked);
-    return { go: true };
-  });
-  running.wake();
-  await expect.poll(async () => (await store.request('many'))?.state).toBe('failed');
-  await running.stop();
+  const running = runner(
+    { send: async () => ({}), probe: async () => ({ state: 'done', evidence: 'it is off' }) },
+    async (_, asked = [0]) => {
+      if (asked.includes(50)) return { go: false, failure: { kind: 'conflict', what: '', why: 'locked', next: '' } };
+      passed.push(asked);
+      return { go: true };
+    },
+  );
+  await running.wake();
+  await running.settled();
   expect((await store.steps('many')).filter(({ state }) => state !== 'done').map(({ n }) => n)).toEqual([50]);
   expect(new Set(passed.flat()).size).toBe(119);
   expect(passed.length).toBeLessThan(40);
+});
+
+test('in a plan of over a thousand steps, an undo is not mistaken for a step that is done', async () => {
+  const stop = stopStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: 'staging' });
+  const undo = [{ says: 'Undoing', call: { ...stop.call, path: '/undo' }, probe: stop.probe, needsMarker: false }];
+  const steps = Array.from({ length: 1001 }, (_, n) => ({ ...stop, name: `stop-${n}`, undo }));
+  await approved('long', { steps });
+  await store.changeRequestState('long', ['approved'], 'undoing', {}, []);
+  const row = { request: 'long', says: '', note: '', sent: 1, ours: true };
+  await store.writeStep({ ...row, n: 0, name: 'stop-0', state: 'done' }, []);
+  await store.writeStep({ ...row, n: 1000, name: 'stop-1000', state: 'done' }, []);
+  const sent: unknown[] = [];
+  const send = async (call: unknown) => {
+    sent.push(call);
+    return {};
+  };
+  const running = runner({ send, probe: async () => seen('done') });
+  await running.wake();
+  await running.settled();
+  expect(sent).toHaveLength(2);
 });
