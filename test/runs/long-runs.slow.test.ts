@@ -50,8 +50,9 @@ test('an update holds only the guests of its current part, lets what is urgent p
   // Version 0.3.0 stored all locks of the plan.
   expect(await world.store.lock(update, plan.locks)).toBeUndefined();
   await world.restart();
-  await works('ct stop 104');
-  await works('ct start 104');
+  await works('ct reboot 104');
+  await works('replication disable 103-0');
+  world.simulator.world.state.jobs.get('103-0')!.disable = false;
   await works('ssh revoke person:oscar vmid:110');
   await works('snapshot create vmid:110 snapshot:meanwhile');
 
@@ -67,12 +68,11 @@ test('an update holds only the guests of its current part, lets what is urgent p
   await world.alice.fills('Emergency override…', { reason: 'it overwrites files' });
   expect(await ends(override)).toMatchObject({ state: 'done' });
 
-  const rename = await begins('ct rename 110 renamed');
-  await world.oscar.reads(rename, `Waits for run ${update}`);
+  const start = await begins('ct start 110');
+  await world.oscar.reads(start, `Waits for run ${update}`);
   world.guest(104)!.lock = 'backup';
   backedUp.lock = undefined;
-  expect(await ends(rename)).toMatchObject({ state: 'done' });
-  await works('ct start 110');
+  expect(await ends(start)).toMatchObject({ state: 'done' });
   expect([backedUp.node, await stateOf(update)]).toEqual(['ovh3', 'running']);
 });
 

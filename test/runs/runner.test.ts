@@ -188,3 +188,40 @@ test('in a plan of over a thousand steps, an undo is not mistaken for a step tha
   await running.settled();
   expect(sent).toHaveLength(2);
 });
+
+describe('plans over several guests', () => {
+  const stopping = (...vmids: number[]): Partial<Plan> => ({
+    target: { kind: 'cluster', id: 'off', name: 'off' },
+    steps: vmids.map((vmid) => ({
+      ...stopStep({ node: 'ovh4', type: 'lxc', vmid, name: '' }),
+      name: `stop-${vmid}`,
+      alone: true,
+    })),
+    locks: vmids.map((vmid) => `guest/off/${vmid}`),
+  });
+
+  test('two that take the same guests in opposite order hold one each, and both end', async () => {
+    await approved('r1', stopping(120, 121));
+    await approved('r2', stopping(121, 120));
+    const answer = Promise.withResolvers<object>();
+    const one = runner({ send: () => answer.promise, probe: async () => seen('done') });
+    await one.wake();
+    const holders = await Promise.all([120, 121].map((vmid) => store.lockHolder([`guest/off/${vmid}`], '')));
+    answer.resolve({});
+    await one.settled();
+    expect(holders).toEqual(['r1', 'r2']);
+    expect((await store.requests({})).map(({ state }) => state)).toEqual(['done', 'done']);
+  });
+
+  test('a guest that a run in doubt holds is left out, and holds up no other', async () => {
+    await approved('r1');
+    await store.lock('r1', ['guest/off/120']);
+    await store.changeRequestState('r1', ['approved'], 'in-doubt', {}, []);
+    await approved('r2', stopping(119, 120, 121));
+    const one = runner({ send: async () => ({}), probe: async () => seen('done') });
+    await one.wake();
+    await one.settled();
+    expect((await store.steps('r2')).map(({ sent }) => sent)).toEqual([1, 0, 1]);
+    expect((await store.request('r2'))?.note).toContain('run cancel id:r1');
+  });
+});

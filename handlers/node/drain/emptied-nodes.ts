@@ -35,8 +35,10 @@ export async function readEmptiedNodes({
   for (const change of changes) {
     if (change.kind === 'node-off') mark(change.node, 'going-off');
   }
+  // The record goes only when the last guest is home, which can take hours.
+  const returning = changes.filter((change) => change.kind === 'node-returned').map(({ node }) => node);
   for (const { cluster, node } of drains) {
-    if (cluster === everything.name) mark(node, 'emptied');
+    if (cluster === everything.name && !returning.includes(node)) mark(node, 'emptied');
   }
   for (const change of changes) {
     if (change.kind === 'node-emptied') mark(change.node, 'emptying');
