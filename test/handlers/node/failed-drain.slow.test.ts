@@ -27,11 +27,12 @@ describe('emptying a node that does not come to its end', () => {
     await world.slack.waitFor(() => nodeStatus() === 'maintenance', 'the maintenance to begin');
     await world.simulator.unplug('ovh4');
     world.tasks.release();
-    const { id } = await world.request('node drain');
-    const begun = async () => (await world.store.steps(id)).some(({ name }) => name === 'check');
-    await world.slack.waitFor(begun, 'the last check to begin');
-    world.clock.passes(70_000);
-    const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', 'must NOT go off: ovh4');
+    const stateLater = async () => {
+      world.clock.passes(10_000);
+      return (await world.request('node drain')).state;
+    };
+    await expect.poll(stateLater, { interval: 200 }).toBe('failed');
+    const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', 'ovh4 is unreachable');
     expect(card).toContain('ovh2 stays in maintenance: HA starts nothing there');
     expect(card).toContain('To end that: /pve node return node:ovh2');
     expect(card).not.toContain('written by run');
