@@ -271,7 +271,7 @@ test('later, one answer each lets the bot change things and log in to the nodes'
   await ssh.answers('Paste the lines with SHA256', lines[0]!);
   await ssh.sees('The bot can log in to ovh1, ovh2, ovh3, ovh4.');
   expect(await ssh.ended, ssh.said()).toBe(0);
-  expect(readdirSync(folder)).toContain('bascule-node.sh');
+  expect(readFileSync(join(folder, 'bascule-node.sh'), 'utf8')).toMatch(/"scripts": \[\s+"[0-9a-f]{64}"/);
   expect(readdirSync(folder).filter((name) => name.includes('.old'))).toEqual(['bascule.yaml.old']);
 
   mkdirSync(join(folder, 'var'), { mode: 0o700 });
