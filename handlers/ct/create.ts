@@ -182,7 +182,7 @@ async function creationSteps(
   await dryRunSetupSteps([...beforeStart, ...afterStart], context, what);
   if (afterStart.length > 0 && !context.defaults.ct.unprivileged)
     await assertPrivilegedIsOpen(context.nodes, newGuest, what);
-  const create = createCtStep(guest.node, vmid, hostname, createParameters(container, context));
+  const create = createCtStep(guest.node, vmid, hostname, createParameters(container, context), place.storage.id);
   const steps: PlannedStep[] = [];
   if (place.download) steps.push(downloadTemplateStep(guest.node, place.template.storage, place.download));
   steps.push({ ...create, byHand: [...createLockHint(newGuest, context), ...(create.byHand ?? [])] });

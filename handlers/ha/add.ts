@@ -91,9 +91,9 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
   let settings: HaSettings & { readonly state: string } = { state };
   if (group) settings = { ...settings, ...group.settings };
   else if (!failback) settings = { ...settings, failback };
-  const add = haStep('add', `Putting ${label} under HA`, addToHaCall(sid, settings, channel), {
+  const add = haStep('add', `Putting ${label} under HA`, addToHaCall(found, settings, channel), {
     says: `Taking ${label} out of HA`,
-    work: removeFromHaCall(sid, channel),
+    work: removeFromHaCall(found, channel),
   });
   const steps: readonly PlannedStep[] = group
     ? [...group.steps, add]

@@ -52,7 +52,7 @@ async function plan(
   const manualCommand = `ha-manager remove ${sid}`;
   const channel = await chooseHaChannel(context, found, what, manualCommand);
   const rule = currentHaRule(setup, sid);
-  const steps: PlannedStep[] = [haStep('remove', `Taking ${label} out of HA`, removeFromHaCall(sid, channel))];
+  const steps: PlannedStep[] = [haStep('remove', `Taking ${label} out of HA`, removeFromHaCall(found, channel))];
   // Rules of Proxmox VE 9 lose the guest by themselves; a group of 8 that was made for it alone would stay.
   if (setup.kind === 'groups' && rule?.guests.length === 1 && `${rule.name}-`.startsWith(`home-${found.vmid}-`)) {
     const removal = setHaGroupCall({ name: rule.name, strict: false, failback: true, there: true }, channel);

@@ -187,10 +187,15 @@ function updateSteps(
   }
   const preferenceSteps = group?.steps ?? haRuleSteps(detail, home, setup, channel);
   if (Object.keys(settings).length === 0) return preferenceSteps;
-  const settingsStep = haStep('set', `Changing what HA does with ${label}`, setHaResourceCall(sid, settings, channel), {
-    says: `Restoring what HA did with ${label}`,
-    work: setHaResourceCall(sid, oldSettings, channel),
-  });
+  const settingsStep = haStep(
+    'set',
+    `Changing what HA does with ${label}`,
+    setHaResourceCall(detail, settings, channel),
+    {
+      says: `Restoring what HA did with ${label}`,
+      work: setHaResourceCall(detail, oldSettings, channel),
+    },
+  );
   return [...preferenceSteps, settingsStep];
 }
 

@@ -3,6 +3,7 @@ import { DRAIN_RECORDS } from '../../src/core/kept-records.ts';
 import { nodeMaintenanceLock } from '../../src/core/locks.ts';
 import { MIGRATE_GUEST } from '../../src/core/operations/guest/migrate.ts';
 import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
+import { anyGuestPrivilegeOf } from '../../src/core/operations/privileges.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { estimateMovingSeconds } from '../guest/migration/downtime.ts';
 import { maintenanceByHand } from '../operations/by-hand/cluster.ts';
@@ -37,7 +38,7 @@ export const nodeDrain = defineCommand({
   positional: ['node'],
   action: 'node.drain',
   byHand: maintenanceByHand('enable'),
-  privileges: [...MIGRATE_GUEST.privileges, ...POWER_GUEST.privileges],
+  privileges: anyGuestPrivilegeOf(...MIGRATE_GUEST.privileges, ...POWER_GUEST.privileges),
   risk: 'disruptive',
   version: 1,
   plan: (wanted, context) => plan(wanted, context),

@@ -7,6 +7,7 @@ import { nodeMaintenanceLock } from '../../src/core/locks.ts';
 import { MIGRATE_GUEST } from '../../src/core/operations/guest/migrate.ts';
 import { POWER_GUEST, startStep } from '../../src/core/operations/guest/power.ts';
 import { guestsNotMovedBack } from '../../src/core/operations/node/power.ts';
+import { anyGuestPrivilegeOf } from '../../src/core/operations/privileges.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import type { Plan, PlannedStep } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
@@ -34,7 +35,7 @@ export const nodeReturn = defineCommand({
   positional: ['node'],
   action: 'node.return',
   byHand: maintenanceByHand('disable'),
-  privileges: [...MIGRATE_GUEST.privileges, ...POWER_GUEST.privileges],
+  privileges: anyGuestPrivilegeOf(...MIGRATE_GUEST.privileges, ...POWER_GUEST.privileges),
   risk: 'disruptive',
   version: 1,
   plan: ({ node: wanted }, context) => plan(wanted, context),

@@ -23,7 +23,7 @@ test.each([
       now += ms;
     },
   };
-  const step = createVmStep({ node: 'ovh1', type: 'qemu', vmid: 202, name: 'builder' }, {}, {});
+  const step = createVmStep({ node: 'ovh1', type: 'qemu', vmid: 202, name: 'builder' }, 'tank', {}, {});
   const row = {
     request: 'r',
     n: 0,

@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { DiskSize, GuestSettings } from '../../../src/core/guest-settings.ts';
 import { GROW_DISK, growDiskStep } from '../../../src/core/operations/disk/grow.ts';
 import { CHANGE_SETTINGS, sizesStep } from '../../../src/core/operations/guest/settings.ts';
+import { anyGuestPrivilegeOf } from '../../../src/core/operations/privileges.ts';
 import type { GuestType, PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
@@ -45,7 +46,7 @@ const setAliases = (tool: string, keys: readonly string[]): readonly string[] =>
 
 const SHARED = {
   positional: ['vmid'],
-  privileges: [...CHANGE_SETTINGS.privileges, ...GROW_DISK.privileges],
+  privileges: anyGuestPrivilegeOf(...CHANGE_SETTINGS.privileges, ...GROW_DISK.privileges),
   risk: 'routine',
   version: 1,
   preview: resizePreview,

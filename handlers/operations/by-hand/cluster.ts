@@ -1,7 +1,7 @@
 import type { ByHand } from '../../../src/core/by-hand.ts';
 import { ANY_NODE, wordOr } from '../../../src/core/operations/by-hand.ts';
 
-/** How people change replication, HA, nodes and Ceph without the bot. Most of it is the cluster's shared configuration. */
+/** How people maintain and update nodes without the bot. */
 
 export const maintenanceByHand =
   (verb: 'enable' | 'disable') =>

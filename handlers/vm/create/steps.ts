@@ -79,7 +79,7 @@ function imageSteps(vm: NewVm, { file, image }: ImageSource, context: PlanContex
   const disk = { 'import-from': volid, discard: 'on', iothread: 1, ...newDiskFormat('qemu', vm.place.storage) };
   const scsi0 = `${storage}:0,${joinProperties(disk)}`;
   const whenGrown = { ...settings, scsi0: `${storage}:${intent.diskGiB}` };
-  const create = createVmStep(refOf(intent), { ...settings, scsi0 }, whenGrown);
+  const create = createVmStep(refOf(intent), storage, { ...settings, scsi0 }, whenGrown);
   return [
     verifyImageStep(intent.node, rules.importStorage, file, image),
     // The size of the disk in an image is known only after its download.

@@ -1,4 +1,3 @@
-import { SCHEDULED_SNAPSHOT_NAME } from '../defaults.ts';
 import type { GuestType } from '../guests.ts';
 import type { CausedChange, ChangeOf, EquivalentAction, FactsOf, PlanChange } from './change.ts';
 import type { ChangeEffects, EffectName } from './change-effects.ts';
@@ -72,45 +71,6 @@ export function configureChange(facts: FactsOf<'configure'>): PlanChange {
 
 export function resizeDiskChange(facts: FactsOf<'resize-disk'>): PlanChange {
   return { ...facts, kind: 'resize-disk', does: ['adds-size'], countsAs: [routine('{guest}.resize')] };
-}
-
-export function snapshotChange(facts: FactsOf<'snapshot'>): PlanChange {
-  const creates = facts.how === 'create';
-  const action = creates ? routine('snapshot.create') : disruptive('snapshot.delete');
-  // Scheduled snapshots are made and expired by `snapshot retention`, so they keep the risk of that command.
-  const countsAs = SCHEDULED_SNAPSHOT_NAME.test(facts.snapshot) ? [] : [action];
-  return { ...facts, kind: 'snapshot', does: [creates ? 'keeps-data' : 'deletes'], countsAs };
-}
-
-export function joinBackupJobChange(facts: FactsOf<'join-backup-job'>): PlanChange {
-  const reason = 'only the job or the pool changes, and these belong to the cluster';
-  return {
-    ...facts,
-    kind: 'join-backup-job',
-    does: [],
-    may: WHEN_JOB_PRUNES,
-    countsAs: [routine('backup.cover')],
-    skips: { lock: reason, 'node-online': reason },
-  };
-}
-
-/** The id of a replication job begins with the number of its guest: `103-0`. */
-export function replicationChange(facts: Omit<FactsOf<'replication'>, 'vmid'>): PlanChange {
-  const { how, job } = facts;
-  const change: PlanChange = {
-    ...facts,
-    kind: 'replication',
-    vmid: Number.parseInt(job, 10),
-    does: [],
-    may: { deletes: LOST_CHANGES },
-    countsAs: [routine(`replication.${how}`)],
-    skips: { lock: 'a job is no part of the configuration of its guest' },
-  };
-  if (how === 'add' || how === 'run') return change;
-  if (how === 'remove')
-    return { ...change, does: ['deletes', 'ends-failover'], countsAs: [disruptive('replication.remove')] };
-  const skips = { ...change.skips, 'node-online': 'after a node has failed, its jobs must be switched off and on' };
-  return { ...change, does: how === 'disable' ? ['ends-failover', 'keeps-data'] : [], skips };
 }
 
 /** HA starts or stops a guest to bring it into the requested state, and recovers none that it ignores. */

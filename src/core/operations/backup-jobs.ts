@@ -1,9 +1,10 @@
 import type { ByHand } from '../by-hand.ts';
-import { joinBackupJobChange, WHEN_JOB_PRUNES } from '../changes/common-changes.ts';
+import type { FactsOf, PlanChange } from '../changes/change.ts';
+import { WHEN_JOB_PRUNES } from '../changes/common-changes.ts';
+import { routine } from '../changes/guest-actions.ts';
 import type { BackupJob } from '../cluster.ts';
-import type { ApiCall } from '../effects.ts';
-import { type PlannedStep, RUN_MARKER } from '../plan.ts';
-import type { Probe, ProbeOfKind } from '../probe.ts';
+import { type ApiCall, type PlannedStep, type Probe, RUN_MARKER } from '../plan.ts';
+import type { ProbeOfKind } from '../probe.ts';
 import { ResourcesAnswer } from '../pve/answers/for-commands.ts';
 import { apiPath } from '../pve/api-path.ts';
 import { apiReads } from '../pve/api-reads.ts';
@@ -247,3 +248,15 @@ export const JOIN_BACKUP_JOB = {
     return probeAnswer('partial', evidence);
   },
 } satisfies Operation<'backup-job-takes'>;
+
+function joinBackupJobChange(facts: FactsOf<'join-backup-job'>): PlanChange {
+  const reason = 'only the job or the pool changes, and these belong to the cluster';
+  return {
+    ...facts,
+    kind: 'join-backup-job',
+    does: [],
+    may: WHEN_JOB_PRUNES,
+    countsAs: [routine('backup.cover')],
+    skips: { lock: reason, 'node-online': reason },
+  };
+}

@@ -1,10 +1,8 @@
-import type { Backup } from '../backups.ts';
 import type { ByHand, ByHandFacts } from '../by-hand.ts';
 import { destructive, routine } from '../changes/guest-actions.ts';
-import type { ProbeAnswer } from '../cluster.ts';
-import type { ApiCall } from '../effects.ts';
+import type { Backup, ProbeAnswer } from '../cluster.ts';
 import type { GuestLocation } from '../guest-lookup.ts';
-import { type PlannedStep, RUN_MARKER } from '../plan.ts';
+import { type ApiCall, type PlannedStep, RUN_MARKER } from '../plan.ts';
 import type { ProbeOfKind, TimedTrace } from '../probe.ts';
 import { BackupConfigAnswer, StorageContentAnswer } from '../pve/answers/for-commands.ts';
 import { apiPath } from '../pve/api-path.ts';
@@ -104,12 +102,9 @@ export const BACK_UP = {
     const volid = await findMarkedBackup(cluster, wanted, trace);
     if (volid !== undefined && wanted.holds) return checkDisks(cluster, wanted.node, volid, wanted.holds);
     if (volid !== undefined) return probeAnswer('done', `${volid} carries our mark`, task?.upid);
-    if (wanted.holds)
-      return probeAnswer(
-        'absent',
-        withTaskEnd(`${wanted.storage} holds no backup of ${guest} of ours`, task),
-        task?.upid,
-      );
+    const evidence = withTaskEnd(`${wanted.storage} holds no backup of ${guest} of ours`, task);
+    const none = probeAnswer('absent', evidence, task?.upid);
+    if (wanted.holds) return none;
     if (task && taskSucceeded(task.exit))
       return probeAnswer('done', withTaskEnd(`the backup of ${guest} was made`, task), task.upid);
     if (task && taskWasKilled(task.exit)) {
@@ -121,11 +116,7 @@ export const BACK_UP = {
           task.upid,
         );
     }
-    return probeAnswer(
-      'absent',
-      withTaskEnd(`${wanted.storage} holds no backup of ${guest} of ours`, task),
-      task?.upid,
-    );
+    return none;
   },
 } satisfies Operation<'backup-made'>;
 

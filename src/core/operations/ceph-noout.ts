@@ -1,7 +1,6 @@
 import type { ByHand } from '../by-hand.ts';
 import { nooutChange } from '../changes/common-changes.ts';
-import type { ApiCall } from '../effects.ts';
-import type { PlannedStep } from '../plan.ts';
+import type { ApiCall, PlannedStep } from '../plan.ts';
 import { CephFlagAnswer } from '../pve/answers/for-commands.ts';
 import { apiReads } from '../pve/api-reads.ts';
 import { probeAnswer } from './lookups.ts';

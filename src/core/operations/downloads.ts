@@ -1,16 +1,15 @@
 import { WRITES_NO_CONFIG } from '../changes/common-changes.ts';
 import type { OfferedTemplate } from '../cluster.ts';
-import type { ApiCall } from '../effects.ts';
 import { Failed } from '../failure.ts';
-import type { PlannedStep } from '../plan.ts';
+import type { ApiCall, PlannedStep } from '../plan.ts';
 import { StorageContentAnswer, VolumeAnswer } from '../pve/answers/for-commands.ts';
 import { apiPath } from '../pve/api-path.ts';
 import { apiReads } from '../pve/api-reads.ts';
 import { whyImageIsTooLarge } from '../pve/image-size.ts';
-import { readUpid, taskSucceeded, taskWasKilled } from '../pve/upid.ts';
+import { taskSucceeded, taskWasKilled } from '../pve/upid.ts';
 import type { CloudImage } from '../vm-rules.ts';
 import { describeTaskEnd, stillRunning } from './evidence.ts';
-import { probeAnswer, storageOfVolume, unlessNotFound } from './lookups.ts';
+import { probeAnswer, readTask, storageOfVolume } from './lookups.ts';
 import type { Condition, Operation } from './operation.ts';
 
 /** The facts here are from the source of pve-storage 8.3 and 9.1. */
@@ -60,8 +59,8 @@ export const DOWNLOAD_TEMPLATE = {
    * its task could be found: only the task that Proxmox named is read. A second download of the same file does no harm.
    */
   async probe(cluster, { node, volid }, { upid }) {
-    const task = upid ? await unlessNotFound(cluster.taskState(upid, readUpid(upid)?.node ?? node)) : undefined;
-    if (task?.running) return probeAnswer('running', `task ${upid ?? 'of the download'} still runs`, upid);
+    const task = await readTask(cluster, upid, node);
+    if (task?.running) return stillRunning(task);
     const read = apiReads.content(node, storageOfVolume(volid), 'vztmpl');
     const rows = await cluster.read(read, StorageContentAnswer);
     if (!rows.some((row) => row.volid === volid)) return probeAnswer('absent', `${volid} is not on ${node}`, upid);
@@ -118,9 +117,8 @@ export const DOWNLOAD_IMAGE = {
    * call is sent again, which downloads nothing if the right file is there.
    */
   async probe(cluster, { node, volid }, { upid }) {
-    const state = upid && (await unlessNotFound(cluster.taskState(upid, readUpid(upid)?.node ?? node)));
-    if (!upid || !state) return probeAnswer('absent', `no task of ours is known to have checked ${volid}`);
-    const task = { upid, ...state };
+    const task = await readTask(cluster, upid, node);
+    if (!task) return probeAnswer('absent', `no task of ours is known to have checked ${volid}`);
     if (task.running) return stillRunning(task);
     if (taskSucceeded(task.exit)) return probeAnswer('done', `${volid} on ${node} has the right checksum`, upid);
     if (OTHER_FILE_WAS_THERE.test(task.exit)) {

@@ -1,12 +1,13 @@
 import { z } from 'zod';
+import { haSid } from '../../../handlers/guest/ha-and-tags.ts';
 import type { ByHand, ByHandFacts } from '../by-hand.ts';
 import type { PlanChange } from '../changes/change.ts';
 import { haChange } from '../changes/common-changes.ts';
 import { haRuleChange } from '../changes/ha-rule-change.ts';
-import type { ApiCall } from '../effects.ts';
+import type { GuestLocation } from '../guest-lookup.ts';
 import { asText } from '../json.ts';
-import { type NodeCall, type PlannedStep, RUN_MARKER, type UndoCall } from '../plan.ts';
-import type { Probe, ProbeOfKind } from '../probe.ts';
+import { type ApiCall, type NodeCall, type PlannedStep, type Probe, RUN_MARKER, type UndoCall } from '../plan.ts';
+import type { ProbeOfKind } from '../probe.ts';
 import { apiPath } from '../pve/api-path.ts';
 import { apiReads } from '../pve/api-reads.ts';
 import { GUEST_NOUN } from '../pve/type-words.ts';
@@ -51,8 +52,9 @@ interface ProbedCall {
   readonly probe: Probe;
 }
 
-/** Splits a service id such as `ct:103` into the arguments of the node program. */
-const guestArgs = (sid: string) => ({ type: sid.slice(0, 2), vmid: Number(sid.slice(3)) });
+type HaGuest = Pick<GuestLocation, 'type' | 'vmid'>;
+
+const guestArgs = ({ type, vmid }: HaGuest) => ({ type: GUEST_NOUN[type], vmid });
 
 const settingsAsArgs = ({ state, failback, group }: HaSettings) => ({
   state,
@@ -61,21 +63,21 @@ const settingsAsArgs = ({ state, failback, group }: HaSettings) => ({
 });
 
 export function addToHaCall(
-  sid: string,
+  guest: HaGuest,
   settings: HaSettings & { readonly state: string },
   node: HaExecutingNode,
 ): ProbedCall {
   if (node)
     return viaNode(
       nodeCall(node, 'ha.add', {
-        ...guestArgs(sid),
+        ...guestArgs(guest),
         ...settingsAsArgs(settings),
         state: settings.state,
         marker: RUN_MARKER,
       }),
     );
   const want = settingsAsParams(settings);
-  return viaApi('POST', 'resources', sid, { sid, ...want, comment: RUN_MARKER }, want);
+  return viaApi('POST', 'resources', haSid(guest), { sid: haSid(guest), ...want, comment: RUN_MARKER }, want);
 }
 
 function viaNode(call: NodeCall): ProbedCall {
@@ -109,17 +111,17 @@ function settingsAsParams({ state, failback, group }: HaSettings): Readonly<Reco
   return params;
 }
 
-export function setHaResourceCall(sid: string, settings: HaSettings, node: HaExecutingNode): ProbedCall {
-  if (node) return viaNode(nodeCall(node, 'ha.set', { ...guestArgs(sid), ...settingsAsArgs(settings) }));
+export function setHaResourceCall(guest: HaGuest, settings: HaSettings, node: HaExecutingNode): ProbedCall {
+  if (node) return viaNode(nodeCall(node, 'ha.set', { ...guestArgs(guest), ...settingsAsArgs(settings) }));
   const want = settingsAsParams(settings);
   const { group, ...withoutGroup } = want;
-  if (group === '') return viaApi('PUT', 'resources', sid, { ...withoutGroup, delete: 'group' }, want);
-  return viaApi('PUT', 'resources', sid, want, want);
+  if (group === '') return viaApi('PUT', 'resources', haSid(guest), { ...withoutGroup, delete: 'group' }, want);
+  return viaApi('PUT', 'resources', haSid(guest), want, want);
 }
 
-export function removeFromHaCall(sid: string, node: HaExecutingNode): ProbedCall {
-  if (node) return viaNode(nodeCall(node, 'ha.remove', guestArgs(sid)));
-  return viaApi('DELETE', 'resources', sid, {}, null);
+export function removeFromHaCall(guest: HaGuest, node: HaExecutingNode): ProbedCall {
+  if (node) return viaNode(nodeCall(node, 'ha.remove', guestArgs(guest)));
+  return viaApi('DELETE', 'resources', haSid(guest), {}, null);
 }
 
 export interface WantedHaRule {

@@ -90,13 +90,15 @@ export async function findOurTask(
   types: readonly string[],
   trace: TimedTrace,
 ): Promise<OurTask | undefined> {
-  let { upid } = trace;
-  if (upid === undefined) {
-    const sinceMs = await stepStartOnNodeMs(cluster, spot.node, trace);
-    [upid] = await cluster.guestTasks(spot.node, spot.vmid, types, sinceMs, cluster.tokenId);
-  }
+  if (trace.upid !== undefined) return readTask(cluster, trace.upid, spot.node);
+  const sinceMs = await stepStartOnNodeMs(cluster, spot.node, trace);
+  const [upid] = await cluster.guestTasks(spot.node, spot.vmid, types, sinceMs, cluster.tokenId);
+  return readTask(cluster, upid, spot.node);
+}
+
+export async function readTask(cluster: ProbedCluster, upid: string | undefined, node: string) {
   if (upid === undefined) return undefined;
-  const state = await unlessNotFound(cluster.taskState(upid, readUpid(upid)?.node ?? spot.node));
+  const state = await unlessNotFound(cluster.taskState(upid, readUpid(upid)?.node ?? node));
   return state && { upid, ...state };
 }
 

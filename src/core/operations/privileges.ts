@@ -5,6 +5,12 @@ import type { VmRules } from '../vm-rules.ts';
 
 export const guestPrivileges = (...privileges: string[]): RequiredPrivileges => ({ path: '/vms', privileges });
 
+/** Joins rights on guests into one entry. A command is offered to a token that has any right of its first entry. */
+export function anyGuestPrivilegeOf(...needs: readonly RequiredPrivileges[]): readonly RequiredPrivileges[] {
+  const onGuests = needs.filter(({ path }) => path === '/vms').flatMap(({ privileges }) => privileges);
+  return [guestPrivileges(...onGuests), ...needs.filter(({ path }) => path !== '/vms')];
+}
+
 export const DISK_SPACE_PRIVILEGE: RequiredPrivileges = { path: '/storage', privileges: ['Datastore.AllocateSpace'] };
 
 export const NETWORK_PRIVILEGE: RequiredPrivileges = { path: '/sdn/zones/localnetwork', privileges: ['SDN.Use'] };

@@ -1,9 +1,8 @@
 import { accessChangeByRecord } from '../changes/access-changes.ts';
 import type { PlanChange } from '../changes/change.ts';
 import { accessChange } from '../changes/common-changes.ts';
-import type { RecordWrite } from '../effects.ts';
 import { DRAIN_RECORDS } from '../kept-records.ts';
-import { canonicalJson, type Effect, type Json, type PlannedStep } from '../plan.ts';
+import { canonicalJson, type Effect, type Json, type PlannedStep, type RecordWrite } from '../plan.ts';
 import type { StepDetails } from './node-verb.ts';
 import type { Operation } from './operation.ts';
 

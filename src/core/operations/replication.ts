@@ -1,9 +1,9 @@
 import type { ByHand, ByHandFacts } from '../by-hand.ts';
-import { replicationChange } from '../changes/common-changes.ts';
+import type { FactsOf, PlanChange } from '../changes/change.ts';
+import { LOST_CHANGES } from '../changes/common-changes.ts';
+import { disruptive, routine } from '../changes/guest-actions.ts';
 import type { ReplicationJob } from '../cluster.ts';
-import type { ApiCall } from '../effects.ts';
-import { type PlannedStep, RUN_MARKER } from '../plan.ts';
-import type { Probe } from '../probe.ts';
+import { type ApiCall, type PlannedStep, type Probe, RUN_MARKER } from '../plan.ts';
 import { ReplicationJobRow, ReplicationStateRow } from '../pve/answers/replication.ts';
 import { apiPath } from '../pve/api-path.ts';
 import { apiReads } from '../pve/api-reads.ts';
@@ -317,3 +317,22 @@ export const RUN_REPLICATION = {
     return probeAnswer('absent', `replication job ${id} has not run since`);
   },
 } satisfies Operation<'replication-ran'>;
+
+/** The id of a replication job begins with the number of its guest: `103-0`. */
+function replicationChange(facts: Omit<FactsOf<'replication'>, 'vmid'>): PlanChange {
+  const { how, job } = facts;
+  const change: PlanChange = {
+    ...facts,
+    kind: 'replication',
+    vmid: Number.parseInt(job, 10),
+    does: [],
+    may: { deletes: LOST_CHANGES },
+    countsAs: [routine(`replication.${how}`)],
+    skips: { lock: 'a job is no part of the configuration of its guest' },
+  };
+  if (how === 'add' || how === 'run') return change;
+  if (how === 'remove')
+    return { ...change, does: ['deletes', 'ends-failover'], countsAs: [disruptive('replication.remove')] };
+  const skips = { ...change.skips, 'node-online': 'after a node has failed, its jobs must be switched off and on' };
+  return { ...change, does: how === 'disable' ? ['ends-failover', 'keeps-data'] : [], skips };
+}

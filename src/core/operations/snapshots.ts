@@ -1,12 +1,13 @@
 import type { z } from 'zod';
 import type { ByHand, ByHandFacts } from '../by-hand.ts';
-import { snapshotChange, WHEN_RESTORED } from '../changes/common-changes.ts';
-import { destructive } from '../changes/guest-actions.ts';
+import type { FactsOf, PlanChange } from '../changes/change.ts';
+import { WHEN_RESTORED } from '../changes/common-changes.ts';
+import { destructive, disruptive, routine } from '../changes/guest-actions.ts';
 import type { ProbeAnswer } from '../cluster.ts';
-import type { ApiCall } from '../effects.ts';
+import { SCHEDULED_SNAPSHOT_NAME } from '../defaults.ts';
 import type { GuestLocation } from '../guest-lookup.ts';
-import { type PlannedStep, RUN_MARKER } from '../plan.ts';
-import type { Probe, TimedTrace } from '../probe.ts';
+import { type ApiCall, type PlannedStep, type Probe, RUN_MARKER } from '../plan.ts';
+import type { TimedTrace } from '../probe.ts';
 import { SnapshotsAnswer } from '../pve/answers/for-commands.ts';
 import { apiPath } from '../pve/api-path.ts';
 import { apiReads, guestTypeAndVmid } from '../pve/api-reads.ts';
@@ -63,14 +64,9 @@ const deleteSnapshotCall = (guest: GuestRef, snapshot: string): ApiCall => ({
   params: {},
 });
 
-const snapshotGoneProbe = ({ node, type, vmid }: GuestRef, snapshot: string, identity: string): Probe => ({
-  kind: 'snapshot-gone',
-  node,
-  type,
-  vmid,
-  snapshot,
-  identity,
-});
+function snapshotGoneProbe({ node, type, vmid }: GuestRef, snapshot: string, identity: string): Probe {
+  return { kind: 'snapshot-gone', node, type, vmid, snapshot, identity };
+}
 
 /**
  * Makes a snapshot of the disks, without memory. A second one of that name fails in its task. One that is killed leaves
@@ -276,3 +272,11 @@ export const ROLL_BACK = {
     return probeAnswer(taskWasKilled(task.exit) ? 'unknown' : 'absent', describeTaskEnd(task), task.upid);
   },
 } satisfies Operation<'snapshot-rolled-back'>;
+
+function snapshotChange(facts: FactsOf<'snapshot'>): PlanChange {
+  const creates = facts.how === 'create';
+  const action = creates ? routine('snapshot.create') : disruptive('snapshot.delete');
+  // Scheduled snapshots are made and expired by `snapshot retention`, so they keep the risk of that command.
+  const countsAs = SCHEDULED_SNAPSHOT_NAME.test(facts.snapshot) ? [] : [action];
+  return { ...facts, kind: 'snapshot', does: [creates ? 'keeps-data' : 'deletes'], countsAs };
+}

@@ -1,19 +1,32 @@
 import { describe, expect, test } from 'vitest';
+import { backupJobsFrom } from '../../../adapters/proxmox/backup-jobs.ts';
+import {
+  addToJobStep,
+  addToPoolStep,
+  createJobStep,
+  jobRetentionStep,
+  jobScheduleStep,
+  removeJobStep,
+} from '../../../src/core/operations/backup-jobs.ts';
 import { backupStep, deleteBackupStep, safetyBackupStep } from '../../../src/core/operations/backups.ts';
+import { setNooutStep } from '../../../src/core/operations/ceph-noout.ts';
 import { addDiskStep } from '../../../src/core/operations/disk/add.ts';
 import { attachDiskStep } from '../../../src/core/operations/disk/attach.ts';
 import { growDiskStep, growNewDiskStep } from '../../../src/core/operations/disk/grow.ts';
 import { moveDiskStep } from '../../../src/core/operations/disk/move.ts';
 import { removeDiskStep } from '../../../src/core/operations/disk/remove.ts';
 import { downloadTemplateStep, verifyImageStep } from '../../../src/core/operations/downloads.ts';
-import { protectionStep } from '../../../src/core/operations/guest/config.ts';
+import { protectionStep, renameStep, tagsAndNotesStep } from '../../../src/core/operations/guest/config.ts';
 import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
 import { cloneVmStep, createVmStep } from '../../../src/core/operations/guest/create-vm.ts';
 import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
+import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import { rebootStep, shutdownStep, startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
 import { replaceStep, restoreStep } from '../../../src/core/operations/guest/restore.ts';
 import { configureCloneStep, sizesStep } from '../../../src/core/operations/guest/settings.ts';
+import { addToHaCall, haStep, removeFromHaCall } from '../../../src/core/operations/ha.ts';
 import { DEFINITIONS } from '../../../src/core/operations/index.ts';
+import { nodePowerStep } from '../../../src/core/operations/node/power.ts';
 import {
   addReplicationStep,
   deleteReplicaStep,
@@ -23,6 +36,7 @@ import {
 } from '../../../src/core/operations/replication.ts';
 import { createSnapshotStep, deleteSnapshotStep, rollbackStep } from '../../../src/core/operations/snapshots.ts';
 import { isApiCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
+import { BackupJobsAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { type ApiRead, apiReads } from '../../../src/core/pve/api-reads.ts';
 import { complaints, type Facts, facts, factsAreHere, type Sent } from '../../support/fakes/proxmox-api-description.ts';
 
@@ -157,8 +171,31 @@ const create = {
   'ssh-public-keys': 'ssh-ed25519 AAAA bob',
 };
 
+const [job] = backupJobsFrom(BackupJobsAnswer.parse([{ id: 'nightly', schedule: '02:30', vmid: '101' }]));
+
 /** Every builder of a step; a new one fails the test below until it is listed here. */
 const built: { readonly [name: string]: readonly PlannedStep[] } = {
+  migrateStep: [ct, vm].map((guest) =>
+    migrateStep(guest, { target: 'ovh2', running: true, managed: false, connections: false, seconds: 60 }),
+  ),
+  nodePowerStep: [nodePowerStep('ovh1', 'reboot', {}), nodePowerStep('ovh1', 'shutdown', {})],
+  renameStep: [renameStep(ct, 'web'), renameStep(vm, 'web')],
+  tagsAndNotesStep: [tagsAndNotesStep(ct, { tags: 'web', description: 'x' }, { tags: '', description: '' })],
+  haStep: [
+    haStep('add', 'x', addToHaCall(ct, { state: 'started' }, undefined), {
+      says: 'x',
+      work: removeFromHaCall(ct, undefined),
+    }),
+  ],
+  setNooutStep: [setNooutStep(true)],
+  createJobStep: [
+    createJobStep({ job: 'nightly', schedule: '02:30', storage: 'pbs', keep: 'keep-daily=7', vmids: [103] }),
+  ],
+  removeJobStep: [removeJobStep(job!, 'x')],
+  jobScheduleStep: [jobScheduleStep(job!, '03:30')],
+  jobRetentionStep: [jobRetentionStep(job!, 'keep-daily=7')],
+  addToJobStep: [addToJobStep(job!, [103])],
+  addToPoolStep: [addToPoolStep(job!, 'web', [103, 200])],
   startStep: [startStep(ct, { undo: true }), startStep(vm)],
   stopStep: [stopStep(ct), stopStep(vm)],
   shutdownStep: [shutdownStep(ct, 60), shutdownStep(vm, 60)],
@@ -167,7 +204,7 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
   verifyImageStep: [64, 128].map((length) =>
     verifyImageStep('ovh1', 'local', 'a.qcow2', { url: 'https://example.org/a', checksum: 'a'.repeat(length) }),
   ),
-  createVmStep: [createVmStep(vm, { name: 'win', scsi0: 'tank:0,import-from=local:import/a.qcow2' }, {})],
+  createVmStep: [createVmStep(vm, 'tank', { name: 'win', scsi0: 'tank:0,import-from=local:import/a.qcow2' }, {})],
   cloneVmStep: [cloneVmStep(vm, { node: 'ovh2', vmid: 9000 }, { storage: 'ceph', pool: 'web' }, {})],
   configureCloneStep: [configureCloneStep(vm, { ciuser: 'alice', ipconfig0: 'ip=dhcp' }, ['cipassword'])],
   growNewDiskStep: [growNewDiskStep(vm, 'scsi0', 20)],

@@ -1,9 +1,8 @@
 import { WITH_ANOTHER_DISK } from '../../changes/common-changes.ts';
 import { disruptive, routine } from '../../changes/guest-actions.ts';
 import type { Volume } from '../../cluster.ts';
-import type { ApiCall } from '../../effects.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
-import type { PlannedStep } from '../../plan.ts';
+import type { ApiCall, PlannedStep } from '../../plan.ts';
 import { parseVolume, volidOfLine } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { withTaskEnd } from '../evidence.ts';

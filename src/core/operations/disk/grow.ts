@@ -1,7 +1,6 @@
 import { resizeDiskChange } from '../../changes/common-changes.ts';
-import type { ApiCall } from '../../effects.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
-import type { PlannedStep } from '../../plan.ts';
+import type { ApiCall, PlannedStep } from '../../plan.ts';
 import { StorageContentAnswer } from '../../pve/answers/for-commands.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { apiReads } from '../../pve/api-reads.ts';

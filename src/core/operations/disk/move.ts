@@ -1,9 +1,8 @@
 import { WITH_ANOTHER_DISK } from '../../changes/common-changes.ts';
 import { disruptive } from '../../changes/guest-actions.ts';
 import type { Storage, Volume } from '../../cluster.ts';
-import type { ApiCall } from '../../effects.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
-import type { PlannedStep } from '../../plan.ts';
+import type { ApiCall, PlannedStep } from '../../plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { guestTypeAndVmid } from '../../pve/api-reads.ts';
 import { newDiskFormat } from '../../pve/disk-formats.ts';

@@ -1,8 +1,7 @@
 import { destructive } from '../../changes/guest-actions.ts';
 import type { Volume } from '../../cluster.ts';
-import type { ApiCall } from '../../effects.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
-import type { PlannedStep } from '../../plan.ts';
+import type { ApiCall, PlannedStep } from '../../plan.ts';
 import { parseGuestSetup } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { withTaskEnd } from '../evidence.ts';

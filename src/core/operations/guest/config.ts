@@ -1,9 +1,7 @@
 import type { ByHand, ByHandFacts } from '../../by-hand.ts';
 import { configureChange } from '../../changes/common-changes.ts';
-import type { ApiCall } from '../../effects.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
-import type { GuestType, PlannedStep } from '../../plan.ts';
-import type { Probe } from '../../probe.ts';
+import type { ApiCall, GuestType, PlannedStep, Probe } from '../../plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { parseTags } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
@@ -23,7 +21,8 @@ declare module '../../probe.ts' {
 }
 
 /** `params` may set more than the one key that is probed. */
-function setKey({ node, type, vmid }: GuestRef, key: string, value: string | number, params = { [key]: value }) {
+export function setConfigKey(guest: GuestLocation, key: string, value: string | number, params = { [key]: value }) {
+  const { node, type, vmid } = guest;
   const call: ApiCall = { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params };
   const probe: Probe = { kind: 'guest-config', node, type, vmid, key, value: String(value) };
   return { call, probe };
@@ -31,7 +30,7 @@ function setKey({ node, type, vmid }: GuestRef, key: string, value: string | num
 
 const setProtection = (guest: GuestRef, isOn: boolean) => ({
   says: `${isOn ? 'Setting' : 'Lifting'} the protection of ${guestLabel(guest)}`,
-  ...setKey(guest, 'protection', isOn ? 1 : 0),
+  ...setConfigKey(guest, 'protection', isOn ? 1 : 0),
 });
 
 export function protectionStep(guest: GuestRef, isOn: boolean): PlannedStep<ApiCall> {
@@ -60,9 +59,11 @@ export function renameStep(guest: GuestRef, newName: string): PlannedStep<ApiCal
   return {
     name: 'rename',
     says: `Renaming ${vmid} ${name} to ${newName}`,
-    ...setKey(guest, NAME_KEY[type], newName),
+    ...setConfigKey(guest, NAME_KEY[type], newName),
     repeat: 'refused',
-    undo: [{ says: `Renaming ${vmid} back to ${name}`, ...setKey(guest, NAME_KEY[type], name), needsMarker: false }],
+    undo: [
+      { says: `Renaming ${vmid} back to ${name}`, ...setConfigKey(guest, NAME_KEY[type], name), needsMarker: false },
+    ],
   };
 }
 
@@ -81,7 +82,7 @@ type TagsAndNotes = { readonly tags: string; readonly description: string };
 
 export function tagsAndNotesStep(guest: GuestRef, after: TagsAndNotes, before: TagsAndNotes): PlannedStep<ApiCall> {
   const key = after.tags === before.tags ? 'description' : 'tags';
-  const write = (values: TagsAndNotes) => setKey(guest, key, values[key], settingsParams(values));
+  const write = (values: TagsAndNotes) => setConfigKey(guest, key, values[key], settingsParams(values));
   return {
     name: 'exception',
     says: `Changing tags and notes of ${guestLabel(guest)}`,

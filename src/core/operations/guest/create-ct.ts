@@ -1,8 +1,7 @@
 import { createChange } from '../../changes/common-changes.ts';
-import type { ApiCall } from '../../effects.ts';
 import { Failed } from '../../failure.ts';
 import { reachableAddresses } from '../../networks.ts';
-import type { PlannedStep } from '../../plan.ts';
+import type { ApiCall, PlannedStep } from '../../plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { toMs } from '../../time-units.ts';
 import { inProxmox } from '../by-hand.ts';
@@ -38,8 +37,8 @@ export function createCtStep(
   vmid: number,
   name: string,
   params: ApiCall['params'],
+  storage?: string,
 ): PlannedStep<ApiCall> {
-  const storage = String(params['rootfs'] ?? '').split(':')[0];
   const byHand = [
     `ssh root@${node} pct unlock ${vmid}`,
     `ssh root@${node} pct stop ${vmid}`,

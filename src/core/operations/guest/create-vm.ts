@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { createChange } from '../../changes/common-changes.ts';
-import type { ApiCall } from '../../effects.ts';
 import { Failed } from '../../failure.ts';
-import type { PlannedStep } from '../../plan.ts';
+import type { ApiCall, PlannedStep } from '../../plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { taskSucceeded } from '../../pve/upid.ts';
@@ -36,7 +35,12 @@ declare module '../../probe.ts' {
 type Settings = Readonly<Record<string, string>>;
 
 /** `settings` are those that the VM has when the plan is through. Proxmox refuses a second VM with that vmid. */
-export function createVmStep(vm: GuestRef, params: ApiCall['params'], settings: Settings): PlannedStep<ApiCall> {
+export function createVmStep(
+  vm: GuestRef,
+  storage: string,
+  params: ApiCall['params'],
+  settings: Settings,
+): PlannedStep<ApiCall> {
   const { node, vmid } = vm;
   return {
     name: 'create',
@@ -45,7 +49,7 @@ export function createVmStep(vm: GuestRef, params: ApiCall['params'], settings: 
     probe: { kind: 'vm-created', node, vmid, settings },
     repeat: 'refused',
     undo: removeCreatedGuest(vm),
-    byHand: cleanupLines(node, vmid, String(params['scsi0']).replace(/:.*/, '')),
+    byHand: cleanupLines(node, vmid, storage),
   };
 }
 

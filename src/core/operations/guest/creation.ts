@@ -2,7 +2,7 @@ import type { ProbeAnswer } from '../../cluster.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
 import { RUN_MARKER, type UndoCall } from '../../plan.ts';
 import type { TimedTrace } from '../../probe.ts';
-import { apiPath } from '../../pve/api-path.ts';
+import { guestTypeAndVmid } from '../../pve/api-reads.ts';
 import type { GuestConfig } from '../../pve/guest-config.ts';
 import type { GuestRef } from '../../pve/guest-label.ts';
 import { CREATING_TASK_TYPES, readUpid, taskBeganBefore, taskSucceeded, taskWasKilled } from '../../pve/upid.ts';
@@ -10,26 +10,21 @@ import { toMs } from '../../time-units.ts';
 import { describeSpot, describeTaskEnd, hasMarkOfRun, stillRunning } from '../evidence.ts';
 import { fetchGuestConfig, findOurTask, locateGuest, type OurTask, probeAnswer } from '../lookups.ts';
 import type { ProbedCluster } from '../operation.ts';
+import { setConfigKey } from './config.ts';
+import { destroyStep } from './destroy.ts';
 
 /** Creating, cloning and restoring a guest are probed and undone alike. */
 
 /** These calls remove a guest that this run has made. A clone may be protected although its plan never said so. */
-export function removeCreatedGuest({ node, type, vmid }: Omit<GuestRef, 'name'>): readonly UndoCall[] {
-  const label = `${type === 'lxc' ? 'CT' : 'VM'} ${vmid}`;
-  return [
-    {
-      says: `Clearing the protection of ${label}`,
-      call: { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params: { protection: 0 } },
-      probe: { kind: 'guest-config', node, type, vmid, key: 'protection', value: '0' },
-      needsMarker: true,
-    },
-    {
-      says: `Destroying ${label}`,
-      call: { method: 'DELETE', path: apiPath('nodes', node, type, vmid), params: { purge: 1 } },
-      probe: { kind: 'guest-gone', node, type, vmid, identity: RUN_MARKER },
-      needsMarker: true,
-    },
-  ];
+export function removeCreatedGuest(guest: GuestLocation): readonly UndoCall[] {
+  const label = guestTypeAndVmid(guest.type, guest.vmid);
+  const unprotect = { says: `Clearing the protection of ${label}`, ...setConfigKey(guest, 'protection', 0) };
+  return [{ ...unprotect, needsMarker: true }, destroyCreatedGuest({ ...guest, name: '' })];
+}
+
+export function destroyCreatedGuest(guest: GuestRef): UndoCall {
+  const { says, call, probe } = destroyStep(guest, RUN_MARKER);
+  return { says, call, probe, needsMarker: true };
 }
 
 export async function probeCreation(

@@ -1,8 +1,7 @@
 import type { ByHand, ByHandFacts } from '../../by-hand.ts';
 import { destructive } from '../../changes/guest-actions.ts';
-import type { ApiCall } from '../../effects.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
-import type { GuestType, PlannedStep } from '../../plan.ts';
+import type { ApiCall, GuestType, PlannedStep } from '../../plan.ts';
 import type { TimedTrace } from '../../probe.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { firstMacOf, type GuestConfig } from '../../pve/guest-config.ts';

@@ -1,9 +1,7 @@
 import type { ByHand, ByHandFacts } from '../../by-hand.ts';
 import { startChange, stopChange } from '../../changes/common-changes.ts';
-import type { ApiCall } from '../../effects.ts';
 import type { CurrentGuest, GuestLocation } from '../../guest-lookup.ts';
-import type { GuestType, PlannedStep } from '../../plan.ts';
-import type { Probe } from '../../probe.ts';
+import type { ApiCall, GuestType, PlannedStep, Probe } from '../../plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { guestStatusFrom } from '../../pve/guest-status.ts';

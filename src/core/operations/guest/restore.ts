@@ -1,9 +1,8 @@
 import { createChange, WHEN_RESTORED } from '../../changes/common-changes.ts';
 import { destructive } from '../../changes/guest-actions.ts';
-import type { ApiCall } from '../../effects.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
 import { asText } from '../../json.ts';
-import { type PlannedStep, RUN_MARKER } from '../../plan.ts';
+import type { ApiCall, PlannedStep } from '../../plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { guestTypeAndVmid } from '../../pve/api-reads.ts';
 import { parseGuestSetup } from '../../pve/guest-config.ts';
@@ -15,7 +14,7 @@ import { stillRunning } from '../evidence.ts';
 import { fetchGuestConfig, findOurTask, guestTaskType, probeAnswer, stepStartOnNodeMs } from '../lookups.ts';
 import type { Condition, Operation, StoredCall } from '../operation.ts';
 import { DISK_SPACE_PRIVILEGE, guestPrivileges, NETWORK_PRIVILEGE } from '../privileges.ts';
-import { probeCreation } from './creation.ts';
+import { destroyCreatedGuest, probeCreation } from './creation.ts';
 
 declare module '../../probe.ts' {
   interface Probes {
@@ -48,14 +47,7 @@ export function restoreStep(guest: GuestRef, volid: string, params: ApiCall['par
     },
     probe: { kind: 'guest-restored', node, type, vmid },
     repeat: 'refused',
-    undo: [
-      {
-        says: `Destroying ${guestLabel(guest)}`,
-        call: { method: 'DELETE', path: apiPath('nodes', node, type, vmid), params: { purge: 1 } },
-        probe: { kind: 'guest-gone', node, type, vmid, identity: RUN_MARKER },
-        needsMarker: true,
-      },
-    ],
+    undo: [destroyCreatedGuest(guest)],
     byHand: [
       `ssh root@${node} ${tool} unlock ${vmid}`,
       `ssh root@${node} ${tool} destroy ${vmid} --purge 1`,

@@ -1,10 +1,8 @@
 import type { ByHand, ByHandFacts } from '../../by-hand.ts';
 import { configureChange } from '../../changes/common-changes.ts';
-import type { ApiCall } from '../../effects.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
 import { type DiskSize, settingAtNextStart } from '../../guest-settings.ts';
-import type { GuestType, PlannedStep } from '../../plan.ts';
-import type { Probe } from '../../probe.ts';
+import type { ApiCall, GuestType, PlannedStep, Probe } from '../../plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { guestTypeAndVmid } from '../../pve/api-reads.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
