@@ -1,6 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
+import { haSid } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import {
@@ -13,7 +14,6 @@ import {
   readGuestWithFailoverFacts,
   STARTS_WITH_OLD_DATA,
 } from '../failover/ha-forecast.ts';
-import { haSid } from '../guest/ha-and-tags.ts';
 import { attributeRisksToGuest } from './changes/guests.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
 

@@ -1,9 +1,10 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest, Node } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
+import { haSid } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { countOf, formatBytes } from '../../src/core/text/format.ts';
-import { haSid, readHaService } from '../guest/ha-and-tags.ts';
+import { readHaService } from '../guest/ha-and-tags.ts';
 import { nextVmLayout, type VmLayout } from '../guest/resize/vm-layout.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 import { type ResizedGuest, resizedGuests, setsCoresOrMemory } from './changes/resizes.ts';

@@ -1,8 +1,7 @@
 import type { Guest, HaService } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { haServiceFor } from '../../src/core/ha.ts';
-import type { GuestType, PlanRisk } from '../../src/core/plan.ts';
-import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
 
 /** Several commands ask whether HA manages a guest, and whether it is tagged as production. */
 
@@ -19,11 +18,6 @@ export async function readHaService(
 
 /** Finds the HA service of a guest among services that have been read already. */
 export const findHaService = haServiceFor;
-
-/** HA knows a guest by this id: `ct:103`. */
-export function haSid(guest: { readonly type: GuestType; readonly vmid: number }): string {
-  return `${GUEST_NOUN[guest.type]}:${guest.vmid}`;
-}
 
 const PRODUCTION_TAGS = new Set(['prod', 'production']);
 

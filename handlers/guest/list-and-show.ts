@@ -13,6 +13,7 @@ import type {
 } from '../../src/core/cluster.ts';
 import type { CardWithOffers, ReadContext } from '../../src/core/command.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { haSid } from '../../src/core/ha.ts';
 import type { HistoryPeriod } from '../../src/core/load-history.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
@@ -34,7 +35,6 @@ import { type Attempt, answerOf, attempt, describeAttempt } from '../cluster/rea
 import { requireNode } from '../operations/preconditions.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { newestUsableBackup, volumesNotBackedUp } from './backups.ts';
-import { haSid } from './ha-and-tags.ts';
 import { readAgentAddressFacts, readNetworkFacts } from './network-facts.ts';
 
 /** This file answers `list` and `show` for containers and VMs, which differ in little. */

@@ -1,6 +1,7 @@
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { haSid } from '../../src/core/ha.ts';
 import { addToHaByHand, addToHaCall, type HaSettings, haStep, removeFromHaCall } from '../../src/core/operations/ha.ts';
 import type { PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
@@ -12,7 +13,6 @@ import {
   forecastFailover,
   readGuestWithFailoverFacts,
 } from '../failover/ha-forecast.ts';
-import { haSid } from '../guest/ha-and-tags.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, haRuleOptions } from '../options/index.ts';
 import {

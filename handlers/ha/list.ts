@@ -2,6 +2,7 @@ import type { Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaManager, HaPlacement, HaService } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { setupAtNextStart } from '../../src/core/guests.ts';
+import { haSid } from '../../src/core/ha.ts';
 import { allInSlices, inSlices } from '../../src/core/slices.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
@@ -14,7 +15,6 @@ import {
   readFailoverFacts,
   STARTS_WITH_OLD_DATA,
 } from '../failover/ha-forecast.ts';
-import { haSid } from '../guest/ha-and-tags.ts';
 import { addStoredFiles } from '../guest/placement/files.ts';
 
 export const haList = defineCommand({

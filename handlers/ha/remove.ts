@@ -1,11 +1,11 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { haSid } from '../../src/core/ha.ts';
 import { haStep, removeFromHaByHand, removeFromHaCall, setHaGroupCall } from '../../src/core/operations/ha.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { ANY_NODE, describePreference } from '../failover/ha-forecast.ts';
-import { haSid } from '../guest/ha-and-tags.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption } from '../options/index.ts';
 import { currentHaRule } from './settings/node-preference.ts';

@@ -2,6 +2,7 @@ import type { Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaPlacement, HaService, HaSetup } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { haSid } from '../../src/core/ha.ts';
 import {
   CHANGE_HA,
   type HaExecutingNode,
@@ -18,7 +19,6 @@ import {
   type NodePreference,
   readGuestWithFailoverFacts,
 } from '../failover/ha-forecast.ts';
-import { haSid } from '../guest/ha-and-tags.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, haRuleOptions, haStateOption, optional } from '../options/index.ts';
 import {

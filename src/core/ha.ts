@@ -1,5 +1,6 @@
 import { cachePerObject } from './cache-per-object.ts';
 import type { Guest } from './guests.ts';
+import { GUEST_NOUN } from './pve/type-words.ts';
 import { naturalOrder } from './text/order.ts';
 
 /**
@@ -72,8 +73,7 @@ export function haServiceFor(
   guest: Pick<Guest, 'type' | 'vmid'>,
   services: readonly HaService[],
 ): HaService | undefined {
-  const prefix = guest.type === 'lxc' ? 'ct' : 'vm';
-  const candidates = bySid(services).get(`${prefix}:${guest.vmid}`);
+  const candidates = bySid(services).get(haSid(guest));
   return candidates?.find(({ requested }) => requested !== 'ignored');
 }
 
@@ -105,3 +105,8 @@ export const parseRankedNodes = (text = ''): HaPlacement['nodes'] =>
       return { name, priority: Number(priority ?? 0) || 0 };
     })
     .sort((a, b) => b.priority - a.priority || naturalOrder(a.name, b.name));
+
+/** HA knows a guest by this id: `ct:103`. */
+export function haSid(guest: Pick<Guest, 'type' | 'vmid'>): string {
+  return `${GUEST_NOUN[guest.type]}:${guest.vmid}`;
+}

@@ -28,7 +28,10 @@ test('a command asks for the rights of the operations in its plan', () => {
   // Which right a setting takes depends on its key.
   const fixed = steps.filter(({ probe }) => probe.kind !== 'guest-config' && probe.kind !== 'guest-settings');
   const lacking = fixed.flatMap(({ command, probe }) => {
-    const asked = names(commandNamed(command).privileges);
+    const { privileges } = commandNamed(command);
+    // A role that is given on request only adds to the ordinary ones.
+    if (privileges?.some(({ onRequest }) => onRequest)) return [];
+    const asked = names(privileges);
     return names(operationOf(probe).privileges).flatMap((name) => (asked.includes(name) ? [] : `${command}: ${name}`));
   });
   expect(lacking).toEqual([]);

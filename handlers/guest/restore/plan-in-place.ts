@@ -2,6 +2,7 @@ import type { ArchivedGuest } from '../../../src/core/backups.ts';
 import type { Backup, Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { haSid } from '../../../src/core/ha.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
 import { replaceStep, restoreStep } from '../../../src/core/operations/guest/restore.ts';
 import { type PlanGuard, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../../src/core/plan.ts';
@@ -19,7 +20,7 @@ import {
   requireNodeOnline,
 } from '../../operations/preconditions.ts';
 import { bareIp } from '../address.ts';
-import { haSid, readHaService } from '../ha-and-tags.ts';
+import { readHaService } from '../ha-and-tags.ts';
 import { assertHostnameFree } from '../hostname-and-vmid.ts';
 import { prefetchEquipment } from '../placement/new-guest.ts';
 import { readTakenAddresses, type TakenAddresses } from '../taken-addresses.ts';

@@ -1,6 +1,7 @@
 import type { CausedChange } from '../../../src/core/changes/change.ts';
 import type { GuestDetail, HaPlacement, HaRule, HaSetup } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { haSid } from '../../../src/core/ha.ts';
 import {
   type HaExecutingNode,
   type HaSettings,
@@ -19,7 +20,6 @@ import {
   isSamePreference,
   type NodePreference,
 } from '../../failover/ha-forecast.ts';
-import { haSid } from '../../guest/ha-and-tags.ts';
 import { requireNode } from '../../operations/preconditions.ts';
 import { commandToReplicateNow } from '../../replication/status/job-states.ts';
 

@@ -1,8 +1,8 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
+import { haSid } from '../../../src/core/ha.ts';
 import { formatBytes, formatDuration } from '../../../src/core/text/format.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 import { nodeRefusalLines } from '../../cards/node-refusals.ts';
-import { haSid } from '../../guest/ha-and-tags.ts';
 import { estimateBytesToCopy, secondsToCopy } from '../../guest/migration/downtime.ts';
 import type { MigrationFacts, MigrationTarget } from '../../guest/migration/facts.ts';
 import { migratesLive } from '../../guest/migration/live.ts';

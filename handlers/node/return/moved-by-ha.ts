@@ -1,8 +1,8 @@
 import type { Guest, HaPlacement } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import { haIsMoving, haIsStarting } from '../../../src/core/ha.ts';
+import { haIsMoving, haIsStarting, haSid } from '../../../src/core/ha.ts';
 import { haPriorityOf, haStartsGuestsOn } from '../../failover/ha-forecast.ts';
-import { findHaService, haSid } from '../../guest/ha-and-tags.ts';
+import { findHaService } from '../../guest/ha-and-tags.ts';
 
 /**
  * Lists the guests that HA moves to a node by itself once its maintenance ends: those that prefer it, and those that the

@@ -1,5 +1,6 @@
 import type { BackupStorage, GuestDetail, HaPlacement, Membership } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
+import { haSid } from '../../../src/core/ha.ts';
 import type { KeepOffOrder } from '../../../src/core/keep-off.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication-health.ts';
@@ -12,7 +13,7 @@ import { readKnownBackups } from '../../backup/inventory/known-backups.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { type FailoverFacts, readFailoverFacts } from '../../failover/ha-forecast.ts';
 import { newestUsableBackup } from '../../guest/backups.ts';
-import { findHaService, haSid } from '../../guest/ha-and-tags.ts';
+import { findHaService } from '../../guest/ha-and-tags.ts';
 import { addStoredFiles } from '../../guest/placement/files.ts';
 
 /** The recovery plan is made from this state, all of which is read from the running cluster. */

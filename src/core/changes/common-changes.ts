@@ -10,7 +10,7 @@ export const WRITES_NO_CONFIG = 'it writes nothing below /etc/pve';
 type PossibleEffects = ChangeEffects['may'];
 
 const LOST_BACKUPS = ['deletes-backups', 'may-delete-backups'];
-const LOST_CHANGES = ['overwrites-target', 'deletes-lost-changes'];
+export const LOST_CHANGES = ['overwrites-target', 'deletes-lost-changes'];
 
 export const WHEN_JOB_PRUNES: PossibleEffects = { deletes: LOST_BACKUPS };
 export const WHEN_RESTORED: PossibleEffects = { ...WHEN_JOB_PRUNES, 'gives-access': ['access-returns'] };

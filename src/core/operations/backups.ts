@@ -13,7 +13,7 @@ import { type GuestRef, guestLabel, guestTool } from '../pve/guest-label.ts';
 import { taskSucceeded, taskWasKilled } from '../pve/upid.ts';
 import { MINUTE } from '../time-units.ts';
 import { inProxmox, onItsNode, vmidWord, wordOr } from './by-hand.ts';
-import { hasMarkOfRun, stillRunning, withTaskEnd } from './evidence.ts';
+import { answerAfterTask, hasMarkOfRun, stillRunning, withTaskEnd } from './evidence.ts';
 import { fetchGuestConfig, findOurTask, probeAnswer, readWhereGuestIs } from './lookups.ts';
 import type { Operation, ProbedCluster } from './operation.ts';
 import { SEE_BACKUPS_PRIVILEGES } from './privileges.ts';
@@ -105,15 +105,14 @@ export const BACK_UP = {
     const evidence = withTaskEnd(`${wanted.storage} holds no backup of ${guest} of ours`, task);
     const none = probeAnswer('absent', evidence, task?.upid);
     if (wanted.holds) return none;
-    if (task && taskSucceeded(task.exit))
-      return probeAnswer('done', withTaskEnd(`the backup of ${guest} was made`, task), task.upid);
+    if (task && taskSucceeded(task.exit)) return answerAfterTask('done', `the backup of ${guest} was made`, task);
     if (task && taskWasKilled(task.exit)) {
       const found = await readWhereGuestIs(cluster, wanted, fetchGuestConfig);
       if (found?.seen['lock'] === 'backup')
-        return probeAnswer(
+        return answerAfterTask(
           'partial',
-          withTaskEnd(`${guest} is locked (backup) and ${wanted.storage} holds no backup of ours`, task),
-          task.upid,
+          `${guest} is locked (backup) and ${wanted.storage} holds no backup of ours`,
+          task,
         );
     }
     return none;

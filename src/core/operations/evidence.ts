@@ -17,6 +17,9 @@ export function withTaskEnd(evidence: string, task: OurTask | undefined): string
   return task ? `${evidence}; ${describeTaskEnd(task)}` : evidence;
 }
 
+export const answerAfterTask = (state: ProbeAnswer['state'], evidence: string, task: OurTask | undefined) =>
+  probeAnswer(state, withTaskEnd(evidence, task), task?.upid);
+
 /** A run leaves its mark in the notes or the comment of what it creates. */
 export function hasMarkOfRun(notes: string | undefined, trace: StepTrace): boolean {
   return hasMarker(notes, fillPlaceholders(RUN_MARKER, trace));

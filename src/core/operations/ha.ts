@@ -1,10 +1,10 @@
 import { z } from 'zod';
-import { haSid } from '../../../handlers/guest/ha-and-tags.ts';
 import type { ByHand, ByHandFacts } from '../by-hand.ts';
 import type { PlanChange } from '../changes/change.ts';
 import { haChange } from '../changes/common-changes.ts';
 import { haRuleChange } from '../changes/ha-rule-change.ts';
 import type { GuestLocation } from '../guest-lookup.ts';
+import { haSid } from '../ha.ts';
 import { asText } from '../json.ts';
 import { type ApiCall, type NodeCall, type PlannedStep, type Probe, RUN_MARKER, type UndoCall } from '../plan.ts';
 import type { ProbeOfKind } from '../probe.ts';

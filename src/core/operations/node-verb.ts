@@ -47,7 +47,7 @@ export function nodeProgramStep<C extends NodeCall>(
 
 export const NODE_VERB = {
   steps: { nodeProgramStep },
-  undo: ['node-verb'],
+  undo: ['node-verb', 'disk-size'],
   privileges: [],
   byHand: { none: 'each verb has its own' },
   changes: ({ call }, { undoCall }) => changesOfNodeCall(call, undoCall),

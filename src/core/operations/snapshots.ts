@@ -15,7 +15,7 @@ import { type GuestRef, guestLabel, guestTool } from '../pve/guest-label.ts';
 import { GUEST_TOOL } from '../pve/type-words.ts';
 import { taskSucceeded, taskWasKilled } from '../pve/upid.ts';
 import { onItsNode, vmidWord, wordOr } from './by-hand.ts';
-import { describeTaskEnd, hasMarkOfRun, matchesMark, stillRunning, withTaskEnd } from './evidence.ts';
+import { answerAfterTask, describeTaskEnd, hasMarkOfRun, matchesMark, stillRunning, withTaskEnd } from './evidence.ts';
 import { whyNotOff } from './guest/power.ts';
 import {
   fetchGuestConfig,
@@ -124,16 +124,11 @@ export const CREATE_SNAPSHOT = {
     if (task?.running) return stillRunning(task);
     const name = `snapshot ${wanted.snapshot} of ${guestTypeAndVmid(wanted.type, wanted.vmid)}`;
     const found = await readWhereGuestIs(cluster, wanted, (asker, spot) => readSnapshot(asker, spot, wanted.snapshot));
-    if (!found)
-      return probeAnswer(
-        'unknown',
-        withTaskEnd(`${guestTypeAndVmid(wanted.type, wanted.vmid)} is not there`, task),
-        task?.upid,
-      );
+    if (!found) return answerAfterTask('unknown', `${guestTypeAndVmid(wanted.type, wanted.vmid)} is not there`, task);
     const { row, lock } = found.seen;
     if (!row) return answerWithoutSnapshot(name, task);
     if (!hasMarkOfRun(row.description, trace))
-      return probeAnswer('already', withTaskEnd(`${name} exists without our mark`, task), task?.upid);
+      return answerAfterTask('already', `${name} exists without our mark`, task);
     const isComplete = !row.snapstate && (lock !== 'snapshot' || (task && taskSucceeded(task.exit)));
     if (isComplete) return probeAnswer('done', `${name} is there and carries our mark`, task?.upid);
     const state = row.snapstate ? `half made (${row.snapstate})` : 'under the lock snapshot';
@@ -172,7 +167,7 @@ function answerWithoutSnapshot(name: string, task: OurTask | undefined): ProbeAn
       `there is no ${name}, yet ${describeTaskEnd(task)}: somebody has deleted it`,
       task.upid,
     );
-  return probeAnswer('absent', withTaskEnd(`there is no ${name}`, task), task?.upid);
+  return answerAfterTask('absent', `there is no ${name}`, task);
 }
 
 /** Deletes the snapshot of that name and time. A repeat would delete a namesake made since. */
@@ -201,15 +196,15 @@ export const DELETE_SNAPSHOT = {
     if (task?.running) return stillRunning(task);
     const guest = guestTypeAndVmid(wanted.type, wanted.vmid);
     const found = await readWhereGuestIs(cluster, wanted, (asker, spot) => readSnapshot(asker, spot, wanted.snapshot));
-    if (!found) return probeAnswer('unknown', withTaskEnd(`${guest} is not there`, task), task?.upid);
+    if (!found) return answerAfterTask('unknown', `${guest} is not there`, task);
     const { row, lock } = found.seen;
     const name = `snapshot ${wanted.snapshot} of ${guest}`;
-    if (!row) return probeAnswer('done', withTaskEnd(`there is no ${name}`, task), task?.upid);
+    if (!row) return answerAfterTask('done', `there is no ${name}`, task);
     if (!isSameSnapshot(row, wanted.identity, trace))
       return probeAnswer('already', `${name} is another one than it was: somebody made it since`, task?.upid);
     if (row.snapstate === 'delete' || lock === 'snapshot-delete')
-      return probeAnswer(task ? 'partial' : 'unknown', withTaskEnd(`${name} is half deleted`, task), task?.upid);
-    return probeAnswer('absent', withTaskEnd(`${name} is still there`, task), task?.upid);
+      return answerAfterTask(task ? 'partial' : 'unknown', `${name} is half deleted`, task);
+    return answerAfterTask('absent', `${name} is still there`, task);
   },
 } satisfies Operation<'snapshot-gone'>;
 

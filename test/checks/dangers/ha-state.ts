@@ -1,4 +1,4 @@
-import { haSid } from '../../../handlers/guest/ha-and-tags.ts';
+import { haSid } from '../../../src/core/ha.ts';
 import type { Danger } from '../danger.ts';
 
 export const danger: Danger = {

@@ -120,6 +120,7 @@ const ipv4 = '(?:(?:25[0-5]|2[0-4]\\d|1?\\d?\\d)\\.){3}(?:25[0-5]|2[0-4]\\d|1?\\
 
 /** The formats that our requests meet, as PVE::JSONSchema and its users define them. */
 const formats: Readonly<Record<string, RegExp>> = {
+  'prune-backups': /^(keep-(all|last|hourly|daily|weekly|monthly|yearly)=\d+(,|$))+$/,
   'pve-task-status-type-list': /^(ok|warning|error|unknown)(,(ok|warning|error|unknown))*$/,
   'pve-sdn-vnet-id': /^[a-z][a-z0-9]{0,6}[a-z0-9]$/i,
   'pve-node': new RegExp(`^${dnsLabel}$`),

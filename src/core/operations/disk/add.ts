@@ -4,7 +4,7 @@ import type { GuestLocation } from '../../guest-lookup.ts';
 import type { ApiCall, PlannedStep } from '../../plan.ts';
 import { parsePropertyString, volidOfLine } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
-import { withTaskEnd } from '../evidence.ts';
+import { answerAfterTask } from '../evidence.ts';
 import { probeAnswer, storageOfVolume } from '../lookups.ts';
 import type { Operation } from '../operation.ts';
 import { DISK_SPACE_PRIVILEGE, guestPrivileges } from '../privileges.ts';
@@ -101,7 +101,7 @@ export const ADD_DISK = {
     const { key, storage } = wanted;
     const { now, next } = found.seen.get(key) ?? {};
     const line = now ?? next;
-    if (!line) return probeAnswer('absent', withTaskEnd(`${guest} has no ${key}`, task), task?.upid);
+    if (!line) return answerAfterTask('absent', `${guest} has no ${key}`, task);
     const volid = volidOfLine(line);
     if (storageOfVolume(volid) !== storage) return probeAnswer('already', `${guest} has another ${key}: ${volid}`);
     // Until the volume is made, the line has its size in place of a name.

@@ -5,8 +5,7 @@ import type { GuestLocation } from '../../guest-lookup.ts';
 import type { ApiCall, PlannedStep } from '../../plan.ts';
 import { parseVolume, volidOfLine } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
-import { withTaskEnd } from '../evidence.ts';
-import { probeAnswer } from '../lookups.ts';
+import { answerAfterTask } from '../evidence.ts';
 import type { Operation } from '../operation.ts';
 import { guestPrivileges } from '../privileges.ts';
 import {
@@ -106,7 +105,7 @@ export const ATTACH_DISK = {
     const { now, next } = found.seen.get(key) ?? {};
     if (now !== undefined && volidOfLine(now) === volid) return describeArrival(wanted, volid, true, task);
     if (!next || volidOfLine(next) !== volid)
-      return probeAnswer('absent', withTaskEnd(`${guest} does not have ${volid} as ${key}`, task), task?.upid);
+      return answerAfterTask('absent', `${guest} does not have ${volid} as ${key}`, task);
     return now === undefined ? describeArrival(wanted, volid, false, task) : leftPending(found.spot, key);
   },
 } satisfies Operation<'disk-attached'>;

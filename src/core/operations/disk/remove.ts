@@ -4,7 +4,7 @@ import type { GuestLocation } from '../../guest-lookup.ts';
 import type { ApiCall, PlannedStep } from '../../plan.ts';
 import { parseGuestSetup } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
-import { withTaskEnd } from '../evidence.ts';
+import { answerAfterTask } from '../evidence.ts';
 import { probeAnswer } from '../lookups.ts';
 import type { Operation } from '../operation.ts';
 import { DISK_SPACE_PRIVILEGE, guestPrivileges } from '../privileges.ts';
@@ -49,6 +49,6 @@ export const REMOVE_DISK = {
     const disk = parseGuestSetup(current).volumes.find(({ volid }) => volid === wanted.volid);
     if (!disk) return probeAnswer('done', `${guest} no longer has ${wanted.volid}`, task?.upid);
     if (found.seen.get(disk.key)?.next === null) return leftPending(found.spot, disk.key);
-    return probeAnswer('absent', withTaskEnd(`${guest} still has ${wanted.volid} as ${disk.key}`, task), task?.upid);
+    return answerAfterTask('absent', `${guest} still has ${wanted.volid} as ${disk.key}`, task);
   },
 } satisfies Operation<'disk-removed'>;

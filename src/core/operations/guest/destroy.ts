@@ -9,7 +9,7 @@ import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { GUEST_TOOL } from '../../pve/type-words.ts';
 import { taskSucceeded } from '../../pve/upid.ts';
 import { onItsNode, vmidWord } from '../by-hand.ts';
-import { answerWithoutGuest, describeSpot, matchesMark, stillRunning, withTaskEnd } from '../evidence.ts';
+import { answerAfterTask, answerWithoutGuest, describeSpot, matchesMark, stillRunning } from '../evidence.ts';
 import { fetchGuestConfig, findOurTask, guestTaskType, probeAnswer, readWhereGuestIs } from '../lookups.ts';
 import type { Operation } from '../operation.ts';
 import { guestPrivileges } from '../privileges.ts';
@@ -78,7 +78,7 @@ export const DESTROY_GUEST = {
     const found = await readWhereGuestIs(cluster, wanted, fetchGuestConfig);
     if (!found) {
       const gone = await answerWithoutGuest(cluster, wanted, 'done');
-      return probeAnswer(gone.state, withTaskEnd(gone.evidence, task), task?.upid);
+      return answerAfterTask(gone.state, gone.evidence, task);
     }
     const { spot, seen: config } = found;
     if (isSameGuest(config, wanted.identity, trace)) {
@@ -86,12 +86,8 @@ export const DESTROY_GUEST = {
       const hasBegunDeleting =
         task !== undefined && !taskSucceeded(task.exit) && !REFUSED_BEFORE_DELETING.test(task.exit);
       if (hasBegunDeleting)
-        return probeAnswer(
-          'partial',
-          withTaskEnd(`${stillThere}, but some of its disks may be deleted`, task),
-          task.upid,
-        );
-      return probeAnswer('absent', withTaskEnd(stillThere, task), task?.upid);
+        return answerAfterTask('partial', `${stillThere}, but some of its disks may be deleted`, task);
+      return answerAfterTask('absent', stillThere, task);
     }
     const lock = config['lock'];
     // A guest that is half made or half destroyed may have neither a mark nor a network card to know it by.
