@@ -3,7 +3,7 @@ import { expectedSecondsOf } from '../core/changes/duration.ts';
 import { partsOfPlan } from '../core/changes/parts.ts';
 import { endsTemporaryStep, type Plan } from '../core/plan.ts';
 import type { PolicyNeed, PolicyVerdict } from '../core/policy.ts';
-import { formatDuration, formatTimeWithZone } from '../core/text/format.ts';
+import { formatTimeWithZone } from '../core/text/format.ts';
 import { MINUTE, toMs, WEEK } from '../core/time-units.ts';
 
 /** A question about hundreds of guests is slow, so a closed time that is shorter than this may be missed. */
@@ -32,7 +32,7 @@ export function windowEndFacts(
   const rule = `from ${formatTimeWithZone(timeAfter(closesAfter), zone)}, ${who} ${answer === 'denied' ? 'forbids this' : 'asks for more'}`;
   const stops = plan.target.vmid === undefined && isJudgedAgain(plan);
   const outcome = stops ? 'and would STOP then, partly done' : 'and is not stopped once it has begun';
-  const value = `${rule}. It takes about ${formatDuration(minutes * MINUTE)}, ${outcome}`;
+  const value = `${rule}. It is likely to last longer, ${outcome}`;
   return [{ label: 'Maintenance window ENDS', value, stands: 'in-summary' }];
 }
 
