@@ -51,14 +51,14 @@ async function ask(command: string) {
 }
 
 test('a script and its arguments are shown letter for letter, also where a number is that of a hidden guest', async () => {
-  const { id, chats } = await ask('script short 103 note:"{root} token=abc"');
+  const { id, chats } = await ask('script short 103 note:"slack:U000OSCAR token=abc"');
   for (const text of chats) {
     expect(text).toContain(SHORT);
-    expect(text).toContain("note ($1): '{root} token=abc'");
+    expect(text).toContain("note ($1): 'slack:U000OSCAR token=abc'");
     expect(text).not.toContain('SHORTENED');
   }
   await world.vera.says(`approval show ${id}`);
-  await world.vera.reads(...SHORT.split('\n').map((line) => `| ${line}`), '- {root} token=abc');
+  await world.vera.reads(...SHORT.split('\n').map((line) => `| ${line}`), '- slack:U000OSCAR token=abc');
 });
 
 test('a long script comes whole as a file, less its literal secret', async () => {

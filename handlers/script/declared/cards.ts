@@ -18,7 +18,7 @@ export function scriptPreviewCard(plan: Plan<ScriptIntent>): Card {
   const shown = hideLiteralSecrets(script);
   if (shown !== script)
     lines.push('Each ***secret-N*** stands for one password or key in the script. Nothing else is hidden.');
-  // Only a block of code is shown letter for letter: in a line, `{root}` or the id of a person would be replaced.
+  // Only a block of code is shown letter for letter: in a line, the id of a person would become their name.
   const args = values.map(({ name, value }, index) => `${name} ($${index + 1}): ${quoteForShell(value)}`);
   // When the script changes while a request waits, the next card names this as the difference.
   const version = { label: 'Version of the script', value: sha256.slice(0, 12) };
