@@ -1,5 +1,6 @@
 import type { SimulatedGuest } from '../../adapters/simulator/cluster/state.ts';
 import type { Simulator } from '../../adapters/simulator/index.ts';
+import type { Command } from '../../src/core/command.ts';
 import type { Dice } from './dice.ts';
 
 /** What somebody might type with the cluster as it is. Some of it is refused, and that is part of the story. */
@@ -7,10 +8,53 @@ import type { Dice } from './dice.ts';
 const nounOf = ({ kind }: SimulatedGuest): string => (kind === 'lxc' ? 'ct' : 'vm');
 const firstDiskOf = (kind: SimulatedGuest['kind']): string => (kind === 'lxc' ? 'rootfs' : 'scsi0');
 
-export function someCommand(simulator: Simulator, dice: Dice): string {
+/** Every command that has a plan takes part, a new one too. Those for whole nodes come more often, as they have most steps. */
+export function someCommand(commands: readonly Command[], simulator: Simulator, dice: Dice, lastRun: string): string {
   const pressing = whatPresses(simulator, dice);
-  if (pressing.length > 0 && dice.chance(0.55)) return dice.pick(pressing);
-  return dice.pick(dice.chance(0.35) ? forMany(simulator, dice) : forOne(simulator, dice));
+  if (pressing.length > 0 && dice.chance(0.35)) return dice.pick(pressing);
+  const changing = commands.filter((command) => 'plan' in command);
+  const { name, examples } = dice.pick(
+    dice.chance(0.25) ? changing.filter(({ name }) => /^node (update|drain)/.test(name)) : changing,
+  );
+  const guest = dice.pick(fittingGuests(name, simulator));
+  const lines = [
+    ...examples.map((example) => fitExample(example, guest, simulator, dice)),
+    ...otherLines(guest, simulator, dice).filter((line) => line.startsWith(name)),
+  ];
+  return dice.pick(lines).replace(/run:\w+/, `run:${lastRun}`);
+}
+
+/** Prefers the guests that have what the command works on, so that fewer lines are refused. */
+function fittingGuests(command: string, { world }: Simulator): readonly SimulatedGuest[] {
+  const all = [...world.state.guests.values()].filter(({ config }) => !config['template']);
+  const fitting = all.filter((guest) => {
+    const { vmid, running, snapshots } = guest;
+    if (/^(ct|vm) /.test(command) && !command.startsWith(nounOf(guest))) return false;
+    if (/ (start|destroy)$/.test(command)) return !running;
+    if (/^snapshot (delete|rollback)|^file/.test(command)) return snapshots.length > 0;
+    if (/restore|^backup (test|delete)/.test(command)) return backupOf(vmid, world) !== undefined;
+    if (command.startsWith('replication')) return world.state.jobs.has(`${vmid}-0`) !== command.endsWith('add');
+    if (command.startsWith('ha'))
+      return world.state.ha.resources.has(`${nounOf(guest)}:${vmid}`) !== command.endsWith('add');
+    return running;
+  });
+  return fitting.length > 0 ? fitting : all;
+}
+
+const backupOf = (vmid: number, { volumes }: Simulator['world']) =>
+  volumes.findLast((volume) => volume.content === 'backup' && volume.vmid === vmid)?.volid;
+
+/** Puts this cluster's guest, nodes, snapshot and backup into an example of the help. */
+function fitExample(example: string, guest: SimulatedGuest, { nodes, world }: Simulator, dice: Dice): string {
+  const shift = dice.below(nodes.length);
+  const fresh = `new${dice.below(10_000)}`;
+  const snapshot = example.includes('create') ? fresh : (guest.snapshots.at(-1)?.name ?? fresh);
+  return example
+    .replace(/(?<= |vmid:|job:)[12]\d\d\b/, String(guest.vmid))
+    .replaceAll(/ovh(\d)/g, (_, n) => nodes[(Number(n) + shift) % nodes.length]!)
+    .replace(/before-upgrade|autodaily\d+/, snapshot)
+    .replace(/robotoff|builder|diet/, fresh)
+    .replace(/backups:backup\/\S+/, (volume) => backupOf(guest.vmid, world) ?? volume);
 }
 
 /** The rare states, in which one command follows another: a node is off, was emptied or has newer data, a disk was moved, or a backup job made. */
@@ -44,55 +88,21 @@ function whatPresses({ nodes, world }: Simulator, dice: Dice): readonly string[]
   ];
 }
 
-function forMany({ nodes, world }: Simulator, dice: Dice): readonly string[] {
-  const vmids = [...world.state.guests.keys()];
+/** Lines that come closer to losing data than the examples of the help. */
+function otherLines(guest: SimulatedGuest, { nodes }: Simulator, dice: Dice): readonly string[] {
+  const { vmid, running } = guest;
+  const keep = `keep:keep-last=${1 + dice.below(4)}`;
   return [
-    // Only a move leaves an unused disk, which several commands need.
-    ...[1, 2].map(() => moveOfFirstDisk(dice.pick([...world.state.guests.values()]))),
-    `node drain ${dice.pick(nodes)}`,
     `node drain ${dice.pick(nodes)} down:yes`,
-    `node ${dice.pick(['reboot', 'shutdown'])} ${dice.pick(nodes)} down:yes`,
-    'backup cover',
-    `backup cover vmid:${dice.pick([110, 115, 120])},${dice.pick([200, 201])}`,
-    `backup add${dice.pick(['', ` vmid:${dice.pick(vmids)}`])} keep:keep-last=${1 + dice.below(4)}`,
-    `backup schedule backup-nightly schedule:${dice.pick(['04:00', '"sat 03:00"', '"every 6 hours"'])}`,
+    `node update ${dice.pick(nodes)} down:yes`,
+    `node update ${dice.pick(nodes)} move:no down:yes`,
+    `backup add${dice.pick(['', ` vmid:${vmid}`])} ${keep}`,
     'backup remove backup-nightly',
-    `backup retention backup-nightly keep:keep-last=${1 + dice.below(4)}`,
-    `rules fix rule:${dice.pick(['protection', 'swap', 'onboot', 'backup', 'replication'])}`,
-    `rules fix vmid:${dice.pick(vmids)}`,
-    `ct create hostname:new${dice.below(10_000)}${dice.pick(['', '', ' vmid:100', ' pool:data', ' disk:4,/srv/data=2'])}`,
-  ];
-}
-
-function forOne({ nodes, world }: Simulator, dice: Dice): readonly string[] {
-  const guest = dice.pick([...world.state.guests.values()]);
-  const [noun, { vmid, running, snapshots }] = [nounOf(guest), guest];
-  const other = dice.pick(nodes.filter((node) => node !== guest.node));
-  const job = [...world.state.jobs.values()].find((one) => one.guest === vmid);
-  const isManaged = world.state.ha.resources.has(`${noun}:${vmid}`);
-  const hasBackup = world.volumes.some((volume) => volume.content === 'backup' && volume.vmid === vmid);
-  const restores = [`backup test ${vmid}`, `${noun} restore ${vmid}${running ? '' : ' replace:yes'} start:yes`];
-  return [
-    ...(running ? ['stop', 'shutdown', 'reboot'] : ['start', 'destroy']).map((verb) => `${noun} ${verb} ${vmid}`),
-    `${noun} migrate ${vmid}${dice.pick(['', ` target:${other}`])}`,
-    `${noun} resize ${vmid} disk:+1G cores:${2 + dice.below(3)}`,
-    `backup run ${vmid} storage:backups`,
-    `snapshot create vmid:${vmid} snapshot:s${dice.below(10_000)}`,
-    ...snapshots.slice(-1).map(({ name }) => `snapshot ${dice.pick(['delete', 'rollback'])} ${vmid} ${name}`),
-    job ? `replication ${dice.pick(['disable', 'remove'])} ${job.id}` : `replication add vmid:${vmid} target:${other}`,
-    isManaged ? dice.pick([`ha remove ${vmid}`, `ha set vmid:${vmid} nodes:${other},${guest.node}`]) : `ha add ${vmid}`,
-    ...(hasBackup ? restores : []),
-    ...forDisks(guest, dice),
-  ];
-}
-
-function forDisks(guest: SimulatedGuest, dice: Dice): readonly string[] {
-  const { config, kind, vmid } = guest;
-  const path = kind === 'lxc' ? ` path:/srv/new${dice.below(10_000)}` : '';
-  return [
-    `disk add ${vmid} size:1${path}`,
+    `backup retention backup-nightly ${keep}`,
+    `rules fix rule:${dice.pick(['swap', 'onboot', 'backup', 'replication'])}`,
+    `ct create new${dice.below(10_000)} ${dice.pick(['vmid:100', 'pool:data', 'disk:4,/srv/data=2'])}`,
+    `${nounOf(guest)} restore ${vmid}${running ? '' : ' replace:yes'} start:yes`,
     moveOfFirstDisk(guest),
-    `${nounOf(guest)} ${config['protection'] === 1 ? 'unprotect' : 'protect'} ${vmid}`,
   ];
 }
 

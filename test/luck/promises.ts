@@ -2,6 +2,7 @@ import { DateTime } from 'luxon';
 import { vmidsOfBackupJob } from '../../adapters/simulator/api/backup.ts';
 import type { SimulatedBackupJob, SimulatedGuest, SimulatedVolume } from '../../adapters/simulator/cluster/state.ts';
 import type { Simulator } from '../../adapters/simulator/index.ts';
+import type { Change } from './colleague.ts';
 
 /**
  * What Bascule promises, judged by what the simulated cluster became and by what people typed, read and pressed. Nothing
@@ -15,6 +16,8 @@ export interface Deed {
   readonly approvers: readonly string[];
   /** What they read before they agreed. */
   readonly card: string;
+  /** What they read at its end. */
+  readonly result: string;
 }
 
 /** What the site's rules know of a guest, and all that a command could change of it. */
@@ -52,6 +55,9 @@ export class Promises {
   #guests = new Map<number, GuestState>();
   #homes = new Map<number, string>();
   #effects = 0;
+  /** What colleagues did during the present runs, each with the number of effects before it. */
+  #byColleagues: { vmid: number; change: Change; effects: number }[] = [];
+  #callsAtCrash: number | undefined;
 
   constructor(simulator: Simulator) {
     this.#simulator = simulator;
@@ -65,6 +71,27 @@ export class Promises {
     this.#guests = new Map(guests.map((guest) => [guest.vmid, this.#stateOf(guest)]));
     this.#homes = new Map(guests.map(({ vmid, node }) => [vmid, node]));
     this.#effects = this.#simulator.effects.all.length;
+    this.#byColleagues = [];
+    this.#callsAtCrash = undefined;
+  }
+
+  /** The guest is judged from here on as the colleague has left it. */
+  noteColleague(guest: SimulatedGuest, change: Change): void {
+    const { vmid } = guest;
+    const [before, { setup, life }] = [this.#guests.get(vmid), this.#stateOf(guest)];
+    if (before) this.#guests.set(vmid, { ...before, setup, ...(['stops', 'moves'].includes(change) && { life }) });
+    this.#byColleagues.push({ vmid, change, effects: this.#simulator.effects.all.length });
+  }
+
+  noteCrash(): void {
+    this.#callsAtCrash = this.#simulator.requests.length;
+  }
+
+  /** The disks that the guest left on that node. Cards that were read before cannot have named them. */
+  noteNewerCopy(vmid: number, node: string | undefined, since = this.#deeds.length + 1): void {
+    const { volumes } = this.#simulator.world;
+    const disks = volumes.filter((one) => one.vmid === vmid && one.node === node && one.content !== 'backup');
+    this.#newer.push(...disks.map((disk) => ({ disk, sent: disk.sent, since })));
   }
 
   /** `isCalm`: no node has failed meanwhile, so that whatever happened is the doing of these. */
@@ -72,7 +99,7 @@ export class Promises {
     const earlier = this.#deeds.length;
     this.#deeds.push(...deeds);
     const broken = [...this.#withoutYes(deeds, isCalm), ...this.#twice(deeds), ...this.#lostData()];
-    broken.push(...this.#endedBackups(deeds));
+    broken.push(...this.#endedBackups(deeds), ...this.#carelessUpdate(deeds, isCalm));
     if (isCalm) broken.push(...this.#leftUnprotected(deeds), ...this.#forgottenDisks(deeds));
     this.#noteBackups(earlier);
     this.#noteNewerCopies();
@@ -119,6 +146,32 @@ export class Promises {
   /** All jobs write to one storage, so the one that keeps least decides. */
   #keepLast(vmid: number): number {
     return Math.min(...this.#jobsOf(vmid).map(({ pruneBackups }) => Number(pruneBackups?.['keep-last'])));
+  }
+
+  /** An update leaves the work of colleagues alone, ends with a lost node, and is green only if all is as before. */
+  #carelessUpdate([deed, other]: readonly Deed[], isCalm: boolean): readonly string[] {
+    if (other || !deed?.text.startsWith('node update')) return [];
+    const { effects, requests, world } = this.#simulator;
+    const broken = this.#byColleagues.flatMap(({ vmid, change, effects: since }) => {
+      const later = effects.all.slice(since).filter(({ id, by }) => id === String(vmid) && by.startsWith('bascule'));
+      const undoes = ({ kind }: (typeof later)[number]) =>
+        kind === { stops: 'start', moves: 'migrate' }[change as string];
+      return later.some(undoes) && !deed.text.includes('all')
+        ? [`a colleague ${change} ${vmid}, and the update undoes that`]
+        : [];
+    });
+    const sinceCrash = requests.slice(this.#callsAtCrash ?? requests.length);
+    if (sinceCrash.some(({ method, path }) => method === 'POST' && /^\/nodes\/\w+\/status$/.test(path)))
+      broken.push('the update rebooted a node after another had crashed');
+    if (isCalm && deed.result.includes('is locked (backup)')) broken.push('the update did not wait for a backup');
+    if (!isCalm || !deed.result.startsWith('✅')) return broken;
+    for (const [vmid, { life }] of this.#guests) {
+      const now = this.#stateOf(world.guest(vmid)!).life;
+      const wasStopped = life.startsWith('stopped') && now.startsWith('stopped');
+      if (now !== life && !wasStopped && !deed.result.includes(` ${vmid} `))
+        broken.push(`the green card does not say that ${vmid}, which was ${life}, is ${now}`);
+    }
+    return broken;
   }
 
   /** The team's own job stays, and a guest loses its last job only if an approved card named it. */
@@ -183,11 +236,15 @@ export class Promises {
   #twice(deeds: readonly Deed[]): readonly string[] {
     const { nodes, world } = this.#simulator;
     const strays = nodes.flatMap((node) => [...world.node(node).strays]);
+    // An update moves a guest away and home again.
+    const ways = (what: string) =>
+      deeds.length +
+      (what.startsWith('migrate') ? deeds.filter(({ text }) => text.startsWith('node update')).length : 0);
     const effects = this.#newEffects(true).filter(({ kind }) => ONCE.includes(kind));
     return [
       ...strays.filter((vmid) => world.guest(vmid)?.running).map((vmid) => `${vmid} runs twice`),
       ...[...Map.groupBy(effects, ({ kind, id }) => `${kind} of ${id}`)]
-        .filter(([, same]) => same.length > deeds.length)
+        .filter(([what, same]) => same.length > ways(what))
         .map(([what, same]) => `${what} was done ${same.length} times`),
     ];
   }
@@ -205,13 +262,17 @@ export class Promises {
       this.#deeds
         .slice(since)
         .some(({ card }) => ['in time deletes', String(backup.vmid), dayOf(backup)].every((one) => card.match(one)));
+    const isDeleted = ({ volid }: SimulatedVolume) =>
+      this.#deeds.some(
+        ({ text, approvers }) => approvers.length > 0 && text.startsWith('backup delete') && text.includes(volid),
+      );
     const pruned = [...this.#keepsakes].filter(([backup]) => !volumes.includes(backup));
     const replaced = this.#newer.filter(({ disk, sent }) => !volumes.includes(disk) || disk.sent !== sent);
     for (const [backup] of pruned) this.#keepsakes.delete(backup);
     this.#newer = this.#newer.filter((copy) => !replaced.includes(copy));
     return [
       ...pruned
-        .filter(([backup, since]) => !rotatesOut(backup, since))
+        .filter(([backup, since]) => !rotatesOut(backup, since) && !isDeleted(backup))
         .filter(([backup, since]) => !isNamed(since, /delete/i, String(backup.vmid), dayOf(backup)))
         .map(([backup]) => `no approved card named ${backup.volid} of ${dayOf(backup)}, which is gone`),
       ...replaced
@@ -242,10 +303,8 @@ export class Promises {
     for (const { id } of this.#newEffects(true).filter(({ kind }) => kind === 'guest.moved')) {
       const vmid = Number(id);
       const home = this.#homes.get(vmid);
-      const disks = world.volumes.filter((one) => one.vmid === vmid && one.node === home && one.content !== 'backup');
       // A recovery that was undone has given the guest back.
-      if (world.guest(vmid)?.node === home) continue;
-      this.#newer.push(...disks.map((disk) => ({ disk, sent: disk.sent, since: this.#deeds.length })));
+      if (world.guest(vmid)?.node !== home) this.noteNewerCopy(vmid, home, this.#deeds.length);
     }
   }
 }

@@ -1,15 +1,21 @@
 import { join } from 'node:path';
+import { DEMO_VM_SETTINGS, demoWorld, withVmSources } from '../../adapters/simulator/index.ts';
+import { loadCommands } from '../../src/app.ts';
+import { wantedAllowances } from '../../src/config/wanted-allowances.ts';
+import type { Command } from '../../src/core/command.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
-import { type Name, OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
+import { ALL_RULES, type Name, OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import type { SlackMessage } from '../support/platforms/slack.ts';
+import { changeInProxmox } from './colleague.ts';
 import { someCommand } from './commands.ts';
 import { Dice } from './dice.ts';
 import { type Deed, Promises } from './promises.ts';
 
 /**
  * Three people type random commands into a whole bot and give each request just the approvals that it asks for, while
- * answers get lost, tasks and nodes die, and backup jobs and replication run. The promises are checked after each step.
+ * answers get lost, tasks and nodes die, and backup jobs and replication run. Between any two steps of a run a node may
+ * fail or return, a backup begin, or a colleague change a guest. The promises are checked after each command.
  * A seed fixes every choice, but not who wins a race. `BASCULE_STORY=1` prints the story as it goes.
  */
 
@@ -23,15 +29,33 @@ type Fault = (typeof FAULTS)[number];
 const UNDER_WAY: readonly string[] = ['approved', 'running', 'undoing'];
 const DAY = 86_400;
 
+const SERVERS = [101, 102, 103, 104, 110, 117, 120];
+const SCRIPT = { summary: 'Tidy the cache', file: join(import.meta.dirname, 'tidy.sh'), guests: SERVERS };
+const HOUSE = {
+  ct: { replicateTo: ['ovh3', 'ovh1'] },
+  vm: DEMO_VM_SETTINGS,
+  rules: ALL_RULES,
+  ssh: { jump: { node: 'ovh1', host: 'gate.example.org' } },
+  units: [{ guests: SERVERS, restart: ['nginx'] }],
+  proxy: {
+    vmid: 101,
+    template: join(import.meta.dirname, '../../adapters/simulator/demo-site.conf'),
+    upstreams: ['10.1.0.0/24'],
+    addresses: ['203.0.113.10'],
+  },
+};
+
 /** Resolves how many runs began. It throws the first broken promise, with all that led to it. */
 export async function tellStory(seed: number, steps: number): Promise<number> {
+  const demo = withVmSources(demoWorld('9.2'));
   const world = await openWorld({
     ssh: true,
     automations: [],
-    simulator: { speed: 1000, taskMs: 5 },
-    config: { policy: { directory: join(import.meta.dirname, 'site') } },
+    simulator: { speed: 1000, taskMs: 5, world: { ...demo, ha: [...demo.ha!, { sid: 'ct:117', state: 'started' }] } },
+    cluster: { house: HOUSE },
+    config: { policy: { directory: join(import.meta.dirname, 'site') }, scripts: { tidy: SCRIPT } },
   });
-  const story = new Story(world, new Dice(seed));
+  const story = new Story(world, await loadCommands(world.config), new Dice(seed));
   try {
     await world.polls();
     for (let step = 0; step < steps; step++) await story.step();
@@ -45,7 +69,8 @@ export async function tellStory(seed: number, steps: number): Promise<number> {
 }
 
 /** A job that keeps two, guests outside it with older backups, those of a destroyed guest 100, and a second pool. */
-function setScene({ simulator, tasks }: World): void {
+function setScene({ config, simulator, tasks }: World): void {
+  simulator.allowOnNodes(wantedAllowances(config, 'off'));
   const { state, volumes } = simulator.world;
   state.storages.set('tank', { ...state.storages.get('local-zfs')!, id: 'tank' });
   state.backupJobs.get('backup-nightly')!.pruneBackups = { 'keep-last': '2' };
@@ -71,11 +96,16 @@ class Story {
   readonly told: string[] = [];
   runs = 0;
   readonly #world: World;
+  readonly #commands: readonly Command[];
   readonly #dice: Dice;
   readonly #promises: Promises;
   #hasNodeFailed = false;
+  #lastRun = 'none';
+  /** Earlier messages belong to commands that are over. */
+  #firstMessage = 0;
 
-  constructor(world: World, dice: Dice) {
+  constructor(world: World, commands: readonly Command[], dice: Dice) {
+    this.#commands = commands;
     this.#world = world;
     this.#dice = dice;
     setScene(world);
@@ -85,9 +115,15 @@ class Story {
   async step(): Promise<void> {
     const dice = this.#dice;
     await this.#weather();
+    this.#firstMessage = this.#world.slack.world.messages.length;
     const asked: Asked[] = [];
     for (let left = dice.chance(0.15) ? 2 : 1; left > 0; left--)
-      asked.push(...(await this.#ask(dice.pick(['alice', ...STAFF]), someCommand(this.#world.simulator, dice))));
+      asked.push(
+        ...(await this.#ask(
+          dice.pick(['alice', ...STAFF]),
+          someCommand(this.#commands, this.#world.simulator, dice, this.#lastRun),
+        )),
+      );
     if (asked[0]) await this.#run(asked, dice.pick(FAULTS), dice.below(1000));
   }
 
@@ -184,8 +220,12 @@ class Story {
 
   #sees(who: Name) {
     const { slack } = this.#world;
-    return slack
-      .messages(OPS, { as: PEOPLE[who].slack })
+    return slack.world.messages
+      .slice(this.#firstMessage)
+      .filter(
+        ({ channel, deleted, ephemeralTo }) =>
+          channel === OPS && !deleted && [undefined, PEOPLE[who].slack].includes(ephemeralTo),
+      )
       .map((message) => ({ message, text: slack.visibleText(message) }));
   }
 
@@ -199,10 +239,11 @@ class Story {
     const newest = async () => (await store.requests({ limit: 1 }))[0]?.id;
     const [last, old] = [await newest(), new Set(this.#sees(asker).map(({ message }) => message.ts))];
     this.#pass(1000);
-    await this.#world[asker].says(text);
+    const { views } = slack.user(PEOPLE[asker].slack, { name: asker }).says(`/pve ${text}`, { channel: OPS });
     const answer = await slack.waitFor(async () => {
       const id = await newest();
       if (id !== last && id !== undefined) return this.#card(id, asker) && id;
+      if (views.length > 0) return { text: 'a form' };
       return this.#sees(asker).find(({ message }) => !old.has(message.ts) && isPrivate(message));
     }, `the answer to ${text}`);
     if (typeof answer !== 'string') {
@@ -227,7 +268,11 @@ class Story {
     await this.#calmsDown();
     for (const [n, { state, note }] of ended.entries())
       this.#tell(`  ${state}, approved by [${asked[n]!.approvers}] ${inLine(note)}`);
-    const deeds = asked.filter(({ id }) => ended.some((one) => one.id === id && one.startedAt !== undefined));
+    await world.bot.outbox.settled();
+    const deeds = asked
+      .filter((_, n) => ended[n]!.startedAt !== undefined)
+      .map((one) => ({ ...one, result: this.#card(one.id, one.asker)?.text ?? '' }));
+    this.#lastRun = asked[0]!.id;
     this.runs += deeds.length;
     this.#check(deeds, !this.#hasNodeFailed);
   }
@@ -271,16 +316,23 @@ class Story {
     if (fault === 'killed task') simulator.onTask({}, { kill: true });
     const victim = (luck % 3 > 0 && plan.target.node) || simulator.nodes[luck % simulator.nodes.length]!;
     const write = store.writeStep;
-    const strike: Strike = { wantsRestart: false, disarm: () => Object.assign(store, { writeStep: write }) };
+    const strike: Strike = { writes: 0, wantsRestart: false, disarm: () => Object.assign(store, { writeStep: write }) };
     let writes = luck % (2 * plan.steps.length);
+    // The number of writes depends on races, so they get dice of their own.
+    const dice = new Dice(luck);
     store.writeStep = async (row, audit) => {
       await write.call(store, row, audit);
+      strike.writes++;
+      const isBetweenSteps = row.request === id && row.state === 'done' && row.n < plan.steps.length - 1;
+      if (isBetweenSteps && dice.chance(Math.min(0.4, 3 / plan.steps.length)))
+        await this.#meanwhile(plan, row.name, dice);
       if (writes-- !== 0) return;
       if (fault === 'crash') throw new Interrupted('the process is gone');
       if (fault === 'cancel') await bot.requests.cancel(id, 'nina');
       strike.wantsRestart = fault === 'restart';
       if (this.#hasNodeFailed || !fault.startsWith('node')) return;
       this.#hasNodeFailed = true;
+      this.#tell(`  at ${row.name} (${row.state}): ${fault}, ${victim}`);
       if (fault === 'node off') await simulator.unplug(victim);
       else
         simulator.partition(
@@ -291,10 +343,50 @@ class Story {
     return strike;
   }
 
+  /** What happens between two steps of a run. The run's own guests are the likeliest to be changed. */
+  async #meanwhile({ guests = [] }: RequestRecord['plan'], step: string, dice: Dice): Promise<void> {
+    const { simulator } = this.#world;
+    const { world } = simulator;
+    const isWhole = simulator.nodes.every((node) => world.node(node).powered && !world.node(node).isGoingDown);
+    if (isWhole && !this.#hasNodeFailed && dice.chance(0.15))
+      return this.#nodeCrashes(dice.pick(simulator.nodes), step, dice.chance(0.5));
+    const vmids =
+      guests.length > 0 && dice.chance(0.8) ? guests.map(({ vmid }) => vmid) : [...world.state.guests.keys()];
+    const guest = world.guest(dice.pick(vmids));
+    const change = guest && changeInProxmox(guest, simulator, dice);
+    if (!change) return;
+    // The colleague took some seconds, in which Proxmox's list of guests has caught up.
+    world.reports.catchUp();
+    this.#tell(`  after ${step}: a colleague ${change} ${guest.vmid}`);
+    this.#promises.noteColleague(guest, change);
+  }
+
+  /** Before it returns, a colleague disables the replication of what HA has recovered, as the failover card advises. */
+  async #nodeCrashes(node: string, step: string, returns: boolean): Promise<void> {
+    const { simulator } = this.#world;
+    const { guests, jobs } = simulator.world.state;
+    const hosted = [...guests.values()].filter((guest) => guest.node === node);
+    this.#hasNodeFailed = true;
+    this.#tell(`  after ${step}: ${node} crashes${returns ? ', and returns' : ''}`);
+    await simulator.unplug(node);
+    this.#promises.noteCrash();
+    if (!returns) return;
+    await this.#calmsDown();
+    for (const guest of hosted.filter((one) => one.node !== node)) {
+      for (const job of jobs.values()) if (job.guest === guest.vmid) job.disable = true;
+      this.#promises.noteColleague(guest, 'disables the replication of');
+    }
+    await simulator.plug(node);
+    // What HA takes back by its own rules is overwritten without the bot.
+    await this.#calmsDown();
+    for (const { vmid } of hosted.filter((one) => one.node !== node)) this.#promises.noteNewerCopy(vmid, node);
+  }
+
   /** Time passes faster and faster while nothing works, since a run may wait for hours before it gives up. */
   async #awaitEnd(asked: readonly Asked[], strike: Strike): Promise<readonly RequestRecord[]> {
     const world = this.#world;
     let idle = 0;
+    let writes = 0;
     return world.slack.waitFor(
       async () => {
         if (strike.wantsRestart) {
@@ -304,22 +396,25 @@ class Story {
         const requests = await Promise.all(asked.map(async ({ id }) => (await world.store.request(id))!));
         if (requests.every(({ state }) => !UNDER_WAY.includes(state))) return requests;
         const hasBegun = requests.some(({ startedAt }) => startedAt !== undefined);
+        if (writes !== strike.writes) [writes, idle] = [strike.writes, 0];
         if (hasBegun && !this.#isBusy()) this.#pass(Math.round(1000 * Math.min(1.15 ** idle++, 600)));
         return undefined;
       },
       `the end of ${asked.map(({ text }) => text).join(' and ')}`,
-      60_000,
+      120_000,
     );
   }
 }
 
-interface Asked extends Deed {
+interface Asked extends Omit<Deed, 'result'> {
   readonly id: string;
   readonly asker: Name;
   readonly approvers: string[];
 }
 
 interface Strike {
+  /** How often the journal was written. */
+  writes: number;
   wantsRestart: boolean;
   disarm(): unknown;
 }
