@@ -1,6 +1,6 @@
 import type { CallResult, ProbeAnswer } from './cluster.ts';
 import type { FilePath } from './effects.ts';
-import type { AccessSupport, LoginFacts, StrayHome } from './guest-logins.ts';
+import type { AccessSupport } from './guest-logins.ts';
 import type { ReportedAllowances, UnitLog, UnitLogArgs } from './node-allowances.ts';
 import type {
   FileFacts,
@@ -11,8 +11,9 @@ import type {
   ShownFileContent,
 } from './node-files.ts';
 import type { NodeUpdateReader } from './node-updates.ts';
-import type { GuestType, Json, NodeCall, NodeSource } from './plan.ts';
+import type { Json, NodeCall, NodeSource } from './plan.ts';
 import type { NodeAnswer, NodeQuestions } from './systems.ts';
+import type { VerbAnswer, VerbArgs } from './verbs/index.ts';
 
 /** The contract for reaching the node program over SSH, and the answers that it gives. */
 
@@ -218,181 +219,29 @@ export interface NodeReader extends NodeUpdateReader {
   dryRun(call: Pick<NodeCall, 'node' | 'verb' | 'args' | 'asIs'>): Promise<Json>;
 }
 
-export interface WebSites {
-  /** The sites that Bascule published. */
-  readonly sites: readonly WebSite[];
-  /** The server names of all other sites, in lower case and including wildcards, each with its file. */
-  readonly names: readonly { readonly name: string; readonly file: string }[];
-}
-
-export interface WebSite {
-  readonly domain: string;
-  /** Its further names, which may be wildcards. */
-  readonly aliases?: readonly string[] | undefined;
-  /** The vmid of the guest that serves the site. A site that leads to a plain address has none. */
-  readonly guest?: number | undefined;
-  /** The MAC address of that guest. */
-  readonly owner?: string | undefined;
-  /** nginx asks visitors for a password. */
-  readonly password?: boolean | undefined;
-  /** The guest's address when the site was published. */
-  readonly address: string;
-  readonly port: number;
-  /** The marker of the run that published it. */
-  readonly marker: string;
-  readonly https: boolean;
-  /** Somebody has changed its file by hand since. */
-  readonly edited: boolean;
-}
-
-export interface DomainReachArgs {
-  readonly vmid: number;
-  readonly domain: string;
-  readonly address: string;
-  readonly port: number;
-}
-
-export interface DomainReach {
-  /** The addresses of the domain. The list is empty if DNS does not know it. */
-  readonly addresses: readonly string[];
-  readonly open: boolean;
-}
-
-export interface LostGuestArgs {
-  readonly vmid: number;
-  readonly type: GuestType;
-  /** The guest's own node, which is off. */
-  readonly from: string;
-}
-
-export interface LostGuest {
-  readonly quorate: boolean;
-  /** The guest's own node is a member of the cluster now. */
-  readonly member: boolean;
-  /** Its disks, network, devices, sizes, lock and names, as they are written. Older programs report fewer keys. */
-  readonly config: Readonly<Record<string, string>>;
-}
-
-export interface ZfsSnapshots {
-  readonly vmid: number;
-  /** It is false if the guest belongs to another node, and only its replicas are here. */
-  readonly here: boolean;
-  readonly volumes: readonly ZfsVolume[];
-  /** The oldest comes first. */
-  readonly snapshots: readonly ZfsSnapshot[];
+export type WebSites = VerbAnswer<'proxy.sites'>;
+export type WebSite = WebSites['sites'][number];
+export type DomainReachArgs = VerbArgs<'proxy.reach'>;
+export type DomainReach = VerbAnswer<'proxy.reach'>;
+export type LostGuestArgs = VerbArgs<'guest.lost'>;
+export type LostGuest = VerbAnswer<'guest.lost'>;
+export type ZfsSnapshots = VerbAnswer<'zfs.snapshots'> & {
   /** The program is older than 1.5.0, and leaves out snapshots with a blank in their names. */
   readonly omitsBlanks?: true;
-}
+};
 
-export interface ZfsVolume {
-  readonly dataset: string;
-  /** A program from before 1.5.0 does not report it. */
-  readonly storage?: string | undefined;
-  /** The last part of the data set's name. A volume on another storage may have the same. */
-  readonly volume: string;
-  readonly role: string;
-  /** The bytes that it uses, including its snapshots. */
-  readonly used: number;
-  /** The bytes that deleting all its snapshots would free. A program from before 1.5.0 does not report it. */
-  readonly usedBySnapshots?: number | undefined;
-}
-
-export interface ZfsSnapshot {
-  readonly dataset: string;
-  readonly storage?: string | undefined;
-  readonly volume: string;
-  /** The volume's key in the configuration: `rootfs`, `mp0` … */
-  readonly role: string;
-  readonly name: string;
-  readonly class: 'autosnap' | 'replication' | 'vzdump' | 'base' | 'manual';
-  /** Proxmox does not know of this snapshot. */
-  readonly hidden: boolean;
-  /** Epoch seconds. */
-  readonly taken: number;
-  /**
-   * The bytes that only this snapshot holds. What several share counts for none of them, so a sum of these is too low.
-   */
-  readonly used: number;
-  readonly guid: string;
-  readonly holds: number;
-}
-
-export interface CtUser {
-  readonly name: string;
-  readonly uid: number;
-  readonly shell: string;
-  readonly home: string;
-  /** Nobody can log in with a password. */
-  readonly locked: boolean;
-  readonly expired: boolean;
-  readonly sudo: boolean;
-  readonly groups: readonly string[];
-  /** Bascule made the account. */
-  readonly ours: boolean;
-  readonly note: string;
-  /** The reasons why its keys may not work or could not be read. */
-  readonly troubles: readonly string[];
-  readonly keys: readonly CtKey[];
-}
+export type ZfsVolume = ZfsSnapshots['volumes'][number];
+export type ZfsSnapshot = ZfsSnapshots['snapshots'][number];
+export type CtUser = GuestAccounts['users'][number];
 
 /** A node program from before 1.9.0 reports only the users. */
-export interface GuestAccounts {
-  readonly users: readonly CtUser[];
-  readonly homes?: readonly StrayHome[] | undefined;
-  readonly login?: LoginFacts | undefined;
-}
+export type GuestAccounts = VerbAnswer<'ct.users'>;
 
 /** One line of an authorized_keys file. */
-export interface CtKey {
-  readonly file: string;
-  readonly line: number;
-  readonly type?: string;
-  readonly fingerprint?: string;
-  readonly options?: string;
-  readonly comment?: string;
-  readonly marker?: string;
-  readonly ours: boolean;
-  /** If the line is not a key, this says why. */
-  readonly unreadable?: string;
-}
-
+export type CtKey = CtUser['keys'][number];
 export type JumpKey = Omit<CtKey, 'file'>;
 
 /** How root can log in: not at all, only for the commands that a key names, with a key, or with a password. */
-export type RootLogin = 'no' | 'command' | 'key' | 'password';
-
-export interface NodeLogins {
-  /** How root can log in from outside the cluster. */
-  readonly outside: RootLogin;
-  /** How root can log in from each other node. Proxmox migrates and replicates guests that way. */
-  readonly nodes: readonly { readonly node: string; readonly address: string; readonly login: RootLogin }[];
-  /** The people who may use sudo and can log in with a password. */
-  readonly sudo: readonly string[];
-}
-
-export interface QuorumFacts {
-  readonly quorate: boolean;
-  readonly expected: number;
-  readonly total: number;
-  readonly needed: number;
-  /** Corosync says "Activity blocked", so this node does nothing that needs quorum. */
-  readonly blocked: boolean;
-  readonly flags: readonly string[];
-  /** The QDevice has the node id 0. */
-  readonly members: readonly {
-    readonly nodeid: number;
-    readonly name: string;
-    readonly votes: number;
-    readonly local: boolean;
-    /** The node's QDevice flags, such as `A,V,NMW`: alive, voting, no master wins. An N before a flag negates it. */
-    readonly qdevice?: string;
-  }[];
-  /**
-   * The peers that the node reaches over each corosync link, if it knows. An unreachable node is disconnected on all
-   * links.
-   */
-  readonly links?: readonly {
-    readonly link: number;
-    readonly peers: readonly { readonly nodeid: number; readonly connected: boolean }[];
-  }[];
-}
+export type RootLogin = NodeLogins['outside'];
+export type NodeLogins = VerbAnswer<'node.logins'>;
+export type QuorumFacts = VerbAnswer<'quorum.facts'>;

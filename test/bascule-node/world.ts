@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeProgram } from '../../adapters/ssh/agent/program.ts';
+import { VERB_NAMES } from '../../src/core/verbs/index.ts';
 
 /** A small node made of files: the real perl program, with make-believe pct, zfs and lxc-info beside it. */
 export interface NodeWorld {
@@ -41,63 +42,7 @@ export interface Answered {
   readonly stderr: string;
 }
 
-export const ALL_VERBS = [
-  'hello',
-  'zfs.snapshots',
-  'ct.users',
-  'ct.ssh.prepare',
-  'ct.user.ensure',
-  'ct.user.remove',
-  'ct.keys.set',
-  'jump.keys',
-  'jump.keys.set',
-  'ct.features',
-  'ct.quota',
-  'ct.unlock',
-  'vm.discard',
-  'ct.detach',
-  'ct.ports',
-  'ct.script',
-  'script.run',
-  'unit.restart',
-  'unit.log',
-  'quorum.facts',
-  'file.versions',
-  'file.stat',
-  'file.show',
-  'file.restore',
-  'file.undo',
-  'file.pack',
-  'file.unpack',
-  'setup.facts',
-  'node.logins',
-  'system.facts',
-  'node.maintenance',
-  'ceph.noout',
-  'guest.lost',
-  'guest.adopt',
-  'guest.return',
-  'backup.cover',
-  'backup.retention',
-  'backup.add',
-  'backup.remove',
-  'backup.schedule',
-  'ha.add',
-  'ha.set',
-  'ha.remove',
-  'ha.rule',
-  'ha.group',
-  'proxy.sites',
-  'proxy.reach',
-  'proxy.site',
-  'proxy.certificate',
-  'proxy.remove',
-  'update.list',
-  'update.refresh',
-  'update.install',
-  'update.status',
-  'update.check',
-];
+export const ALL_VERBS: string[] = [...VERB_NAMES];
 
 export const OPEN_CONFIG = { v: 1, vmids: ['100-199'], verbs: ALL_VERBS, sudo: true, jump: ['bascule-jump'] };
 

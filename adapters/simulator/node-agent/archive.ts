@@ -39,7 +39,7 @@ function mustBeVolume({ bind, path }: PathPlace, what: string): void {
   fault('refused', what, why, 'restore it from a snapshot of its data set');
 }
 
-async function filePack(args: PackArgs, call: AgentCall): Promise<object> {
+async function filePack(args: PackArgs, call: AgentCall) {
   const what = 'nothing was packed';
   const place = placeOfPath(args, call);
   mustBeVolume(place, what);
@@ -63,7 +63,7 @@ interface UnpackArgs extends Omit<FileRestoreArgs, 'guid'> {
   readonly sha256: string;
 }
 
-async function fileUnpack(args: UnpackArgs, call: AgentCall): Promise<object> {
+async function fileUnpack(args: UnpackArgs, call: AgentCall) {
   const what = 'nothing was restored';
   const place = placeOfPath(args, call);
   const names = restorePathsOf(place, args);
@@ -85,7 +85,7 @@ async function fileUnpack(args: UnpackArgs, call: AgentCall): Promise<object> {
   if (restorePlan.keep) files.moves(names.target, names.kept);
   files.moves(`${names.temporary}/${names.name}`, restorePlan.destination);
   files.does(['rmdir', '--', folder], () => rmdirSync(hostPath(files.root, names.temporary)));
-  if (call.would) return {};
+  if (call.would) return undefined;
   finishRestore(args, place, names, restorePlan, call);
   if (call.vm) countAgentCommand(call.vm, 'sh');
   return restoreAnswer(args, place, names, restorePlan, true, call);
@@ -144,14 +144,13 @@ const aLength: field.FieldCheck<number> = (name, value) => {
 const sha256 = field.aText(/^([0-9a-f]{64})$/, 'a SHA-256 (64 hex digits)');
 const path = { path: field.aPath, pathBase64: field.aPath64 };
 
-export const archiveVerbs: AgentVerbs = {
+export const archiveVerbs = {
   'file.pack': defineVerb({
     needs: { vmid: field.aVmid, from: field.aVersion },
     may: { ...path, volume: field.aVolume, guid: field.aGuid, bytes: aLength },
     run: filePack,
   }),
   'file.unpack': defineVerb({
-    vms: true,
     needs: {
       vmid: field.aVmid,
       run: field.anId,
@@ -162,7 +161,6 @@ export const archiveVerbs: AgentVerbs = {
       sha256,
     },
     may: path,
-    changes: true,
     archive: true,
     run: fileUnpack,
     probe: (args, call) => {
@@ -172,4 +170,4 @@ export const archiveVerbs: AgentVerbs = {
       return restoreState(args, place, restorePathsOf(place, args), call);
     },
   }),
-};
+} satisfies Partial<AgentVerbs>;

@@ -75,7 +75,7 @@ function jobGuestList(args: CoverArgs, call: AgentCall, what: string) {
   };
 }
 
-function backupCover(args: CoverArgs, call: AgentCall): object {
+function backupCover(args: CoverArgs, call: AgentCall) {
   const what = `backup job ${args.job} was not changed`;
   const { job, setting, list, guestsToChange } = jobGuestList(args, call, what);
   if (guestsToChange === 0) return { job: args.job, changed: false };
@@ -107,7 +107,7 @@ function jobRetention({ pruneBackups }: SimulatedBackupJob): string {
   return retentionParameter(keep);
 }
 
-function backupRetention({ job: id, keep, was = '' }: RetentionArgs, call: AgentCall): object {
+function backupRetention({ job: id, keep, was = '' }: RetentionArgs, call: AgentCall) {
   const what = `the retention of backup job ${id} was not changed`;
   const job = backupJob(call, id, what);
   const current = jobRetention(job);
@@ -126,19 +126,17 @@ function backupRetentionProbe({ job: id, keep }: RetentionArgs, call: AgentCall)
   return { state: 'absent', evidence };
 }
 
-export const backupJobVerbs: AgentVerbs = {
+export const backupJobVerbs = {
   'backup.cover': defineVerb({
     needs: { job: aBackupJob, vmids: someVmids, join: field.aFlag },
     may: {},
-    changes: true,
     run: backupCover,
     probe: backupCoverProbe,
   }),
   'backup.retention': defineVerb({
     needs: { job: aBackupJob, keep: aRetention },
     may: { was: aRetention },
-    changes: true,
     run: backupRetention,
     probe: backupRetentionProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

@@ -40,7 +40,7 @@ interface JobWrite {
   readonly schedule?: string;
 }
 
-function writeJobs(call: AgentCall, { job, what, pveshArguments, schedule }: JobWrite, work: () => void): object {
+function writeJobs(call: AgentCall, { job, what, pveshArguments, schedule }: JobWrite, work: () => void) {
   const refuse = (said: string) => fault('refused', what, `pvesh said: ${said} (exit code 255)`, CHECK_IT);
   runOrRecord(call, 'pvesh', pveshArguments, '', () => {
     if (schedule !== undefined && !parseSchedule(schedule)) refuse('schedule: invalid calendar event');
@@ -63,7 +63,7 @@ interface AddArgs extends MarkedJob {
   readonly vmids: readonly number[];
 }
 
-function addJob({ job, marker, schedule, storage, keep, vmids }: AddArgs, call: AgentCall): object {
+function addJob({ job, marker, schedule, storage, keep, vmids }: AddArgs, call: AgentCall) {
   const what = `backup job ${job} was not created`;
   const vmid = [...new Set(vmids)].sort((a, b) => a - b).join(',');
   requireGuestsOfJob({ vmid }, call, what);
@@ -88,7 +88,7 @@ function probeAddedJob({ job, marker }: AddArgs, call: AgentCall): object {
   return { state: 'already', evidence: 'somebody else made a job of that name' };
 }
 
-function removeJob({ job, marker }: MarkedJob, call: AgentCall): object {
+function removeJob({ job, marker }: MarkedJob, call: AgentCall) {
   const what = `backup job ${job} was not removed`;
   const existing = findJob(call, job);
   if (!existing) return { job, changed: false };
@@ -114,7 +114,7 @@ interface ScheduleArgs {
 const requireJob = (call: AgentCall, id: string, what: string): SimulatedBackupJob =>
   findJob(call, id) ?? fault('not-found', what, 'there is no such job', CHECK_IT);
 
-function scheduleJob({ job, schedule, was }: ScheduleArgs, call: AgentCall): object {
+function scheduleJob({ job, schedule, was }: ScheduleArgs, call: AgentCall) {
   const what = `the schedule of backup job ${job} was not changed`;
   const existing = requireJob(call, job, what);
   requireGuestsOfJob(existing, call, what);
@@ -132,7 +132,7 @@ function probeSchedule({ job, schedule }: ScheduleArgs, call: AgentCall): object
   return { state: current === schedule ? 'already' : 'absent', evidence: `its schedule is ${oneLine(current)}` };
 }
 
-export const backupScheduleVerbs: AgentVerbs = {
+export const backupScheduleVerbs = {
   'backup.add': defineVerb({
     needs: {
       job: aNewJob,
@@ -143,22 +143,19 @@ export const backupScheduleVerbs: AgentVerbs = {
       marker: field.aMarker,
     },
     may: {},
-    changes: true,
     run: addJob,
     probe: probeAddedJob,
   }),
   'backup.remove': defineVerb({
     needs: { job: aNewJob, marker: field.aMarker },
     may: {},
-    changes: true,
     run: removeJob,
     probe: probeRemovedJob,
   }),
   'backup.schedule': defineVerb({
     needs: { job: aBackupJob, schedule: aSchedule, was: aSchedule },
     may: {},
-    changes: true,
     run: scheduleJob,
     probe: probeSchedule,
   }),
-};
+} satisfies Partial<AgentVerbs>;

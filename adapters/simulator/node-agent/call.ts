@@ -1,4 +1,6 @@
 import type { NodeAllowances } from '../../../src/core/node-allowances.ts';
+import type { NextBoot } from '../../../src/core/node-updates.ts';
+import type { RawVerbAnswer, VerbArgs, VerbName } from '../../../src/core/verbs/index.ts';
 import type { EffectLog } from '../cluster/faults.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { SimulatedTasks } from '../cluster/tasks.ts';
@@ -136,34 +138,40 @@ export interface AgentCall {
   readonly after: { archive?: Buffer };
 }
 
-export interface AgentVerb {
+export interface AgentVerb<Needs = FieldChecks, May = FieldChecks, Answer = object, Args = never> {
   /** These fields are required. */
-  readonly needs: FieldChecks;
+  readonly needs: Needs;
   /** These fields are optional. */
-  readonly may: FieldChecks;
-  readonly changes: boolean;
+  readonly may: May;
   /** An archive follows its request. */
   readonly archive?: boolean;
-  /** It works in VMs too. */
-  readonly vms?: true;
-  readonly run: (args: never, call: AgentCall) => object | Promise<object>;
-  readonly probe?: (args: never, call: AgentCall) => object;
+  /** A dry run needs no answer. */
+  readonly run: (args: Args, call: AgentCall) => Answer | undefined | Promise<Answer | undefined>;
+  readonly probe?: (args: Args, call: AgentCall) => object;
 }
 
 /** Defines a verb so that the arguments of `run` and `probe` get the types of its fields. */
-export function defineVerb<Needs extends FieldChecks, May extends FieldChecks>(definition: {
-  needs: Needs;
-  may: May;
-  changes?: boolean;
-  archive?: boolean;
-  vms?: true;
-  run: (args: ArgsOf<Needs, May>, call: AgentCall) => object | Promise<object>;
-  probe?: (args: ArgsOf<Needs, May>, call: AgentCall) => object;
-}): AgentVerb {
-  return { changes: false, ...definition } as AgentVerb;
-}
+export const defineVerb = <Needs extends FieldChecks, May extends FieldChecks, Answer>(
+  verb: AgentVerb<Needs, May, Answer, NoInfer<ArgsOf<Needs, May>>>,
+) => verb;
 
-export type AgentVerbs = Readonly<Record<string, AgentVerb>>;
+type ChecksOf<Args, IsOptional> = {
+  readonly [Name in keyof Args as (undefined extends Args[Name] ? true : false) extends IsOptional
+    ? Name
+    : never]-?: FieldChecks[string];
+};
+
+/** With `boot`, and with `bytes`, these verbs answer something else. */
+type SecondAnswers = { 'update.list': NextBoot; 'file.pack': { bytes: number } };
+
+/** The twin has every verb that is defined, with its fields and its answer. */
+export type AgentVerbs = {
+  readonly [V in VerbName]: AgentVerb<
+    ChecksOf<VerbArgs<V>, false>,
+    ChecksOf<VerbArgs<V>, true>,
+    RawVerbAnswer<V> | SecondAnswers[V & keyof SecondAnswers]
+  >;
+};
 
 /** A program from before 1.3.0 neither lists folders nor restricts copies to root. */
 export const isBefore130 = ({ agent }: AgentCall): boolean => /^1\.[0-2]\./.test(agent.version);

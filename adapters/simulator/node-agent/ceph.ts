@@ -12,11 +12,10 @@ function cephHasNoout({ agent: { world, node } }: AgentCall, what: string): bool
   return cephOf(world).flags.has('noout');
 }
 
-export const cephVerbs: AgentVerbs = {
+export const cephVerbs = {
   'ceph.noout': defineVerb({
     needs: { on: field.aFlag },
     may: {},
-    changes: true,
     run({ on }, call) {
       if (cephHasNoout(call, 'noout was not changed') === on) return { on, changed: false };
       runOrRecord(call, 'pvesh', ['set', '/cluster/ceph/flags/noout', '--value', on ? '1' : '0'], '', () => {
@@ -32,4 +31,4 @@ export const cephVerbs: AgentVerbs = {
       return { state: 'absent', evidence };
     },
   }),
-};
+} satisfies Partial<AgentVerbs>;

@@ -21,7 +21,7 @@ function ctDetachProbe({ vmid }: DetachArgs, call: AgentCall): object {
   return { state: 'absent', evidence: `it has ${tied.join(', ')}` };
 }
 
-function ctDetach({ vmid, marker }: DetachArgs, call: AgentCall): object {
+function ctDetach({ vmid, marker }: DetachArgs, call: AgentCall) {
   const what = `CT ${vmid} was not changed`;
   const config = requireLocalConfig(call, vmid);
   if (!config.description.split(/\s+/).includes(marker))
@@ -42,12 +42,11 @@ function ctDetach({ vmid, marker }: DetachArgs, call: AgentCall): object {
   return { vmid, removed, changed: true };
 }
 
-export const detachVerbs: AgentVerbs = {
+export const detachVerbs = {
   'ct.detach': defineVerb({
     needs: { vmid: field.aVmid, marker: field.aMarker },
     may: {},
-    changes: true,
     run: ctDetach,
     probe: ctDetachProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

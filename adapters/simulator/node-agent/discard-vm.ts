@@ -70,7 +70,7 @@ function vmDiscardProbe({ vmid }: DiscardArgs, call: AgentCall): object {
   return { state: 'already', evidence: vm ? 'it is not locked' : 'it is not on this node' };
 }
 
-function vmDiscard(args: DiscardArgs, call: AgentCall): object {
+function vmDiscard(args: DiscardArgs, call: AgentCall) {
   const { vmid } = args;
   const { node, world } = call.agent;
   const vm = findLocalVm(call, vmid);
@@ -91,12 +91,11 @@ function vmDiscard(args: DiscardArgs, call: AgentCall): object {
   return { vmid, changed: true, evidence: 'it was removed with its disks' };
 }
 
-export const discardVmVerbs: AgentVerbs = {
+export const discardVmVerbs = {
   'vm.discard': defineVerb({
     needs: { vmid: field.aVmid, marker: field.aMarker, storage: field.aStorage },
     may: {},
-    changes: true,
     run: vmDiscard,
     probe: vmDiscardProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

@@ -43,7 +43,7 @@ function ctFeaturesProbe(args: FeaturesArgs, call: AgentCall): object {
   return { state: 'absent', evidence };
 }
 
-function ctFeatures(args: FeaturesArgs, call: AgentCall): object {
+function ctFeatures(args: FeaturesArgs, call: AgentCall) {
   const { vmid } = args;
   const what = `the features of CT ${vmid} were not changed`;
   const wanted = featuresWanted(args);
@@ -114,7 +114,7 @@ function ctUnlockProbe({ vmid }: UnlockArgs, call: AgentCall): object {
   return { state: 'already', evidence: 'it is not locked; who unlocked it is not recorded' };
 }
 
-function ctUnlock(args: UnlockArgs, call: AgentCall): object {
+function ctUnlock(args: UnlockArgs, call: AgentCall) {
   const { vmid } = args;
   const what = `CT ${vmid} was not unlocked`;
   const config = requireLocalConfig(call, vmid);
@@ -135,19 +135,17 @@ function ctUnlock(args: UnlockArgs, call: AgentCall): object {
   return { vmid, changed: true, evidence };
 }
 
-export const configVerbs: AgentVerbs = {
+export const configVerbs = {
   'ct.features': defineVerb({
     needs: { vmid: field.aVmid },
     may: { nesting: field.aFlag, keyctl: field.aFlag },
-    changes: true,
     run: ctFeatures,
     probe: ctFeaturesProbe,
   }),
   'ct.unlock': defineVerb({
     needs: { vmid: field.aVmid, marker: field.aMarker },
     may: { upid: field.anUpid },
-    changes: true,
     run: ctUnlock,
     probe: ctUnlockProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

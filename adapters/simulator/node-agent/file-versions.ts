@@ -23,7 +23,7 @@ import { type GuestDataset, guestDatasets, snapshotsOf } from './volumes.ts';
 
 /** These verbs only read: zfs.snapshots, file.versions, file.stat and file.show. */
 
-function zfsSnapshots({ vmid }: { vmid: number }, call: AgentCall): object {
+function zfsSnapshots({ vmid }: { vmid: number }, call: AgentCall) {
   const config = localConfig(call, vmid);
   const volumes = guestDatasets(call, vmid);
   const snapshots = volumes.flatMap((volume) =>
@@ -43,13 +43,13 @@ function zfsSnapshots({ vmid }: { vmid: number }, call: AgentCall): object {
   };
 }
 
-function volumeNames({ dataset, storage, disk, role }: GuestDataset, call: AgentCall): object {
+function volumeNames({ dataset, storage, disk, role }: GuestDataset, call: AgentCall) {
   const names = { dataset, volume: disk.name, role };
   if (isBefore150(call)) return names;
   return { ...names, storage };
 }
 
-function volumeFacts(volume: GuestDataset, call: AgentCall): object {
+function volumeFacts(volume: GuestDataset, call: AgentCall) {
   const { used, sharedBySnapshots = 0 } = volume.disk.volume;
   const facts = { ...volumeNames(volume, call), type: volume.type, used, refer: used - sharedBySnapshots };
   if (isBefore150(call)) return facts;
@@ -178,18 +178,20 @@ function cachingHasher(call: AgentCall): (entry: OpenedEntry, identity: string) 
   };
 }
 
-function fileVersions(args: PathArgs & { readonly from?: string }, call: AgentCall): object {
+function fileVersions(args: PathArgs & { readonly from?: string }, call: AgentCall) {
   const { from } = args;
   if (from !== undefined && isBefore190(call)) badInput('file.versions has no argument from');
   const place = withVzdumpFile(placeOfPath(args, call), from, call);
   if (from !== undefined && from !== 'live') requireSnapshot(place, from);
-  const versions: object[] = [];
-  const troubles: object[] = [];
+  const versions = [];
+  const troubles = [];
   let absent = 0;
   const hashOf = cachingHasher(call);
-  const snapshots = place.snapshots
-    .toReversed()
-    .map((snapshot) => ({ ...snapshotFacts(place.config, snapshot), name: versionName(snapshot) }));
+  const snapshots = place.snapshots.toReversed().map((snapshot) => ({
+    ...snapshotFacts(place.config, snapshot),
+    name: versionName(snapshot),
+    ...(namesVzdumpFile(snapshot.name) && { class: 'backup' }),
+  }));
   const live = { name: 'live', class: 'live', guid: null, taken: null, hidden: null };
   const { storageType } = place;
   const opening = namesVzdumpFile(from ?? '') ? call.agent.vzdumpProgress : undefined;
@@ -267,7 +269,7 @@ function openVersion(args: VersionArgs, call: AgentCall, what: string) {
 const LIST_LIMIT = 20_000;
 
 /** Lists every name below a folder, with the target of each link. */
-function listTree(root: string, folder: string, above = ''): object[] {
+function listTree(root: string, folder: string, above = ''): { path: string; target?: string | null }[] {
   return listFolderNames(root, folder).flatMap((name) => {
     const relative = joinRelative(folder, name);
     const path = visibleBytes(above + name, 14_000);
@@ -281,7 +283,7 @@ function listTree(root: string, folder: string, above = ''): object[] {
 const linkTarget = (root: string, relative: string): string =>
   visibleBytes(readlinkSync(hostPath(root, relative), 'buffer').toString('latin1'), 4000);
 
-function fileStat(args: VersionArgs & { readonly list?: boolean }, call: AgentCall): object {
+function fileStat(args: VersionArgs & { readonly list?: boolean }, call: AgentCall) {
   if (args.list !== undefined && isBefore130(call)) badInput('file.stat has no argument list');
   const { entry, facts } = openVersion(args, call, 'nothing was read');
   if (!entry.stat.isDirectory()) return facts;
@@ -294,7 +296,7 @@ function fileStat(args: VersionArgs & { readonly list?: boolean }, call: AgentCa
   return { ...facts, entries, bytes, complete: true };
 }
 
-function fileShow(args: VersionArgs, call: AgentCall): object {
+function fileShow(args: VersionArgs, call: AgentCall) {
   const { entry, facts } = openVersion(args, call, 'nothing was shown');
   if (entry.stat.isFile()) return { ...facts, ...shownFile(entry) };
   if (entry.stat.isDirectory()) return { ...facts, ...shownFolder(entry) };
@@ -303,7 +305,7 @@ function fileShow(args: VersionArgs, call: AgentCall): object {
 }
 
 /** Returns the first 64 KiB if the file is text. */
-function shownFile({ root, relative, stat }: OpenedEntry): object {
+function shownFile({ root, relative, stat }: OpenedEntry) {
   const bytes = readFileSync(hostPath(root, relative)).subarray(0, 65_536).toString('latin1');
   const whole = bytes.length >= stat.size;
   // A cut in the middle of a UTF-8 character is no sign of binary data.
@@ -312,7 +314,7 @@ function shownFile({ root, relative, stat }: OpenedEntry): object {
   return { text: visibleBytes(part, 80_000), whole };
 }
 
-function shownFolder({ root, relative }: OpenedEntry): object {
+function shownFolder({ root, relative }: OpenedEntry) {
   const names = listFolderNames(root, relative);
   const rows = names.slice(0, 1000).flatMap((name) => {
     const stat = lstatOf(root, joinRelative(relative, name));
@@ -326,19 +328,17 @@ function shownFolder({ root, relative }: OpenedEntry): object {
 const pathFields = { path: field.aPath, pathBase64: field.aPath64, volume: field.aVolume };
 const versionFields = { vmid: field.aVmid, from: aVersionOrBackup };
 
-export const fileVersionVerbs: AgentVerbs = {
+export const fileVersionVerbs = {
   'zfs.snapshots': defineVerb({ needs: { vmid: field.aVmid }, may: {}, run: zfsSnapshots }),
   'file.versions': defineVerb({
-    vms: true,
     needs: { vmid: field.aVmid },
     may: { ...pathFields, from: aVersionOrBackup },
     run: fileVersions,
   }),
   'file.stat': defineVerb({
-    vms: true,
     needs: versionFields,
     may: { ...pathFields, list: field.aFlag },
     run: fileStat,
   }),
-  'file.show': defineVerb({ vms: true, needs: versionFields, may: pathFields, run: fileShow }),
-};
+  'file.show': defineVerb({ needs: versionFields, may: pathFields, run: fileShow }),
+} satisfies Partial<AgentVerbs>;

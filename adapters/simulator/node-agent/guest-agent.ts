@@ -1,8 +1,9 @@
 import { isAmongGuests } from '../../../src/core/node-allowances.ts';
+import { NODE_VERBS, type VerbName } from '../../../src/core/verbs/index.ts';
 import { allowVmsLine } from '../../../src/core/vm-allowance.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { fault } from './answer.ts';
-import type { AgentConfig, AgentState, AgentVerb } from './call.ts';
+import type { AgentConfig, AgentState } from './call.ts';
 
 /** The way into a VM: what root allows, and how its guest agent fails. */
 
@@ -12,10 +13,10 @@ export const knowsVms = ({ version }: AgentState): boolean => !/^1\.[0-8]\./.tes
 export function allowedVm(
   agent: AgentState,
   config: AgentConfig,
-  verb: AgentVerb,
+  verb: VerbName,
   vmid: number,
 ): SimulatedGuest | undefined {
-  if (!verb.vms || !knowsVms(agent)) return undefined;
+  if (!NODE_VERBS[verb].rights.includes('vms') || !knowsVms(agent)) return undefined;
   const guest = agent.world.guest(vmid);
   if (guest?.kind !== 'qemu' || guest.node !== agent.node) return undefined;
   if (isAmongGuests(config.vms ?? [], vmid)) return guest;

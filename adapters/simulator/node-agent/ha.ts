@@ -72,7 +72,7 @@ function haRun(
   { file, id, wanted }: WantedEntry,
   argv: readonly string[],
   extraSettings: Settings = {},
-): object {
+) {
   const { agent } = call;
   const refused = (why: string) =>
     fault(
@@ -144,7 +144,7 @@ function haResource({ vmid, type, state, failback, group }: ResourceArgs): Requi
   return { file: 'resources', id: `${type}:${vmid}`, wanted };
 }
 
-function haAdd(args: ResourceArgs & { readonly marker: string }, call: AgentCall): object {
+function haAdd(args: ResourceArgs & { readonly marker: string }, call: AgentCall) {
   const entry = haResource(args);
   const { id, wanted } = entry;
   const current = haEntries(call, 'resources').get(id);
@@ -159,7 +159,7 @@ function haAdd(args: ResourceArgs & { readonly marker: string }, call: AgentCall
   return haRun(call, entry, ['add', id, ...haOptions(wanted), '--comment', args.marker], { comment: args.marker });
 }
 
-function haSet(args: ResourceArgs, call: AgentCall): object {
+function haSet(args: ResourceArgs, call: AgentCall) {
   const entry = haResource(args);
   const { id, wanted } = entry;
   if (Object.keys(wanted).length === 0) badInput('neither state, failback nor group is given');
@@ -172,7 +172,7 @@ function haSet(args: ResourceArgs, call: AgentCall): object {
 
 const removedResource = (args: ResourceArgs): WantedEntry => ({ file: 'resources', id: haResource(args).id });
 
-function haRemove(args: ResourceArgs, call: AgentCall): object {
+function haRemove(args: ResourceArgs, call: AgentCall) {
   const entry = removedResource(args);
   if (!haEntries(call, 'resources').has(entry.id)) return { id: entry.id, changed: false };
   return haRun(call, entry, ['remove', entry.id]);
@@ -195,7 +195,7 @@ function isAsWanted(current: object | undefined, wanted: Settings | undefined): 
   return current !== undefined && haDiffers(current, wanted).length === 0;
 }
 
-function haSetRule(args: RuleArgs, call: AgentCall): object {
+function haSetRule(args: RuleArgs, call: AgentCall) {
   const entry = haRule(args);
   const { id, wanted } = entry;
   if (wanted && (args.nodes === undefined || args.strict === undefined))
@@ -233,7 +233,7 @@ function haGroup({ group, nodes, strict = false, failback = true }: GroupArgs): 
   return { file: 'groups', id: group, wanted: { nodes, restricted: Number(strict), nofailback: Number(!failback) } };
 }
 
-function haSetGroup(args: GroupArgs, call: AgentCall): object {
+function haSetGroup(args: GroupArgs, call: AgentCall) {
   const entry = haGroup(args);
   const { id, wanted } = entry;
   const current = haEntries(call, 'groups').get(id);
@@ -265,40 +265,35 @@ const guests: field.FieldCheck<readonly string[]> = (key, value) => {
 const guestFields = { vmid: field.aVmid, type };
 const settingFields = { failback: field.aFlag, group: emptyOrName };
 
-export const haVerbs: AgentVerbs = {
+export const haVerbs = {
   'ha.add': defineVerb({
     needs: { ...guestFields, state, marker: field.aMarker },
     may: settingFields,
-    changes: true,
     run: haAdd,
     probe: (args, call) => haProbe(haResource(args), call, args.marker),
   }),
   'ha.set': defineVerb({
     needs: guestFields,
     may: { ...settingFields, state },
-    changes: true,
     run: haSet,
     probe: (args, call) => haProbe(haResource(args), call),
   }),
   'ha.remove': defineVerb({
     needs: guestFields,
     may: {},
-    changes: true,
     run: haRemove,
     probe: (args, call) => haProbe(removedResource(args), call),
   }),
   'ha.rule': defineVerb({
     needs: { rule: aHaName, guests },
     may: { nodes, strict: field.aFlag },
-    changes: true,
     run: haSetRule,
     probe: (args, call) => haProbe(haRule(args), call),
   }),
   'ha.group': defineVerb({
     needs: { group: aHaName },
     may: { nodes, strict: field.aFlag, failback: field.aFlag },
-    changes: true,
     run: haSetGroup,
     probe: (args, call) => haProbe(haGroup(args), call),
   }),
-};
+} satisfies Partial<AgentVerbs>;

@@ -1,4 +1,5 @@
 import { toSeconds } from '../../../src/core/time-units.ts';
+import { isReadingVerb, isVerb, type VerbName } from '../../../src/core/verbs/index.ts';
 import type { EffectLog } from '../cluster/faults.ts';
 import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
@@ -148,7 +149,7 @@ export class NodeAgent implements AgentState {
     }
   }
 
-  #handle(input: Buffer, logged: LoggedFields, after: AgentCall['after']): object | Promise<object> {
+  #handle(input: Buffer, logged: LoggedFields, after: AgentCall['after']): ReturnType<AgentVerb['run']> {
     const { text: requestText, archive } = splitRequestAndArchive(input);
     if (requestText.length > REQUEST_LIMIT) badInput(`the request is larger than ${REQUEST_LIMIT} bytes`);
     const request = parseRequest(requestText);
@@ -157,8 +158,8 @@ export class NodeAgent implements AgentState {
     if (request.v !== 1) badInput('v is not 1');
     logged.id = field.anId('id', request.id);
     const name = aVerb('verb', request.verb);
-    const verb = this.#verbs[name];
-    if (!verb || !Object.hasOwn(this.#verbs, name)) return badInput(`there is no verb ${name}`);
+    if (!isVerb(name) || !Object.hasOwn(this.#verbs, name)) return badInput(`there is no verb ${name}`);
+    const verb: AgentVerb = this.#verbs[name];
     logged.verb = name;
     const mode = Object.hasOwn(request, 'mode') ? aMode('mode', request.mode) : 'run';
     logged.mode = mode;
@@ -171,12 +172,12 @@ export class NodeAgent implements AgentState {
 
   /** The node's own config is checked before the verb reads anything. */
   #authorizeAndRun(
-    name: string,
+    name: VerbName,
     verb: AgentVerb,
     mode: string,
     args: Record<string, unknown>,
     parts: Omit<AgentCall, 'config'>,
-  ): object | Promise<object> {
+  ): ReturnType<AgentVerb['run']> {
     const { config } = this;
     if (!config)
       return fault(
@@ -198,12 +199,12 @@ export class NodeAgent implements AgentState {
     const hasArchive = parts.archive !== undefined;
     if (needsArchive && !hasArchive) badInput(`an archive must follow a run of ${name}`);
     if (hasArchive && !needsArchive) badInput(`no archive belongs to a ${mode} of ${name}`);
-    const call = { ...parts, config, vm: allowedVm(this, config, verb, Number(args.vmid)) };
+    const call = { ...parts, config, vm: allowedVm(this, config, name, Number(args.vmid)) };
     if (mode === 'probe') {
       if (!verb.probe) return badInput(`${name} changes nothing, so there is nothing to probe`);
       return verb.probe(args as never, call);
     }
-    if (!verb.changes || mode !== 'dry-run') return verb.run(args as never, call);
+    if (isReadingVerb(name) || mode !== 'dry-run') return verb.run(args as never, call);
     const would: { command: string[]; stdin: number }[] = [];
     return Promise.resolve(verb.run(args as never, { ...call, would })).then(() => ({ would }));
   }

@@ -214,8 +214,8 @@ export const markedLines = (text: string, marker: string): string[] =>
   text.split('\n').filter((line) => markerOfKey(parseAuthorizedKey(line)) === marker);
 
 /** Describes each key line of a file. A line that is neither a key nor a comment is reported as unreadable. */
-export function keyFacts(text: string, limit = 500): Record<string, unknown>[] {
-  const facts: Record<string, unknown>[] = [];
+export function keyFacts(text: string, limit = 500) {
+  const facts = [];
   for (const [index, line] of text.split('\n').entries()) {
     if (/^\s*(?:#.*)?$/.test(line)) continue;
     facts.push({ line: index + 1, ...lineFacts(line) });
@@ -224,7 +224,7 @@ export function keyFacts(text: string, limit = 500): Record<string, unknown>[] {
   return facts;
 }
 
-function lineFacts(line: string): object {
+function lineFacts(line: string) {
   const key = parseAuthorizedKey(line);
   if (!key) return { unreadable: visibleBytes(line, 200), ours: false };
   const marker = markerOfKey(key);

@@ -105,7 +105,7 @@ function ctKeysProbe(args: ContainerKeysArgs, call: AgentCall): object {
   return linesState(text, args.marker, localizeExpiry(inside, 'the keys were not compared', lines));
 }
 
-function ctKeysSet(args: ContainerKeysArgs, call: AgentCall): object {
+function ctKeysSet(args: ContainerKeysArgs, call: AgentCall) {
   const { vmid, user: name, marker, foreign } = args;
   const wanted = wantedLines(args);
   const current = keysNow(args, call);
@@ -169,7 +169,7 @@ function jumpText({ user }: Pick<KeysArgs, 'user'>, call: AgentCall): string {
   return call.agent.jumpKeys.get(user) ?? '';
 }
 
-const jumpKeys = ({ user }: Pick<KeysArgs, 'user'>, call: AgentCall): object => ({
+const jumpKeys = ({ user }: Pick<KeysArgs, 'user'>, call: AgentCall) => ({
   user,
   keys: keyFacts(withoutBorrowedOptions(jumpText({ user }, call)), 10_000),
 });
@@ -181,7 +181,7 @@ function jumpKeysProbe(args: KeysArgs, call: AgentCall): object {
 
 const JUMP_LIMIT = 4_194_304;
 
-function jumpKeysSet(args: KeysArgs, call: AgentCall): object {
+function jumpKeysSet(args: KeysArgs, call: AgentCall) {
   const { user, marker } = args;
   const lines = checkedLines(args, true);
   const old = jumpText(args, call);
@@ -203,15 +203,13 @@ function jumpKeysSet(args: KeysArgs, call: AgentCall): object {
 
 const wanted = { user: field.aUser, marker: field.aMarker, lines: field.someLines };
 
-export const keyVerbs: AgentVerbs = {
+export const keyVerbs = {
   'ct.keys.set': defineVerb({
-    vms: true,
     needs: { ...wanted, vmid: field.aVmid },
     may: { foreign: field.adoptOrRelease, mac: field.aMac },
-    changes: true,
     run: ctKeysSet,
     probe: ctKeysProbe,
   }),
   'jump.keys': defineVerb({ needs: { user: field.aUser }, may: {}, run: jumpKeys }),
-  'jump.keys.set': defineVerb({ needs: wanted, may: {}, changes: true, run: jumpKeysSet, probe: jumpKeysProbe }),
-};
+  'jump.keys.set': defineVerb({ needs: wanted, may: {}, run: jumpKeysSet, probe: jumpKeysProbe }),
+} satisfies Partial<AgentVerbs>;

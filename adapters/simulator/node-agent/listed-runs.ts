@@ -43,7 +43,7 @@ export function reachableTarget(
 }
 
 /** Keeps the last 16 KiB. */
-export function lastOutput(text: string): object {
+export function lastOutput(text: string) {
   const bytes = Buffer.from(text).toString('latin1');
   const cut = bytes.length > 16_384;
   const tail = cut ? bytes.slice(-16_384).replace(/^[\x80-\xbf]{1,3}/, '') : bytes;
@@ -60,13 +60,13 @@ interface RunKey {
 
 const keyOf = ({ run, vmid }: RunKey, subject: string): string => `${run}+${vmid ?? 'node'}+${subject}`;
 
-export function onceForRun(
+export function onceForRun<Answer>(
   { agent }: AgentCall,
   args: RunKey,
   subject: string,
   what: string,
-  work: () => { readonly worked: boolean; readonly answer: object } | { readonly refusal: Parameters<typeof fault> },
-): object {
+  work: () => { readonly worked: boolean; readonly answer: Answer } | { readonly refusal: Parameters<typeof fault> },
+): Answer {
   const runs = runsOf(agent);
   const key = keyOf(args, subject);
   if (runs.has(key)) fault('conflict', what, 'it was already started under this id', 'check it, then start a new run');

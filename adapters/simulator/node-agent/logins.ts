@@ -1,7 +1,7 @@
-import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
+import { type AgentCall, defineVerb } from './call.ts';
 
 /** node.logins reports what a test has set in place of the node's sshd and sudo. */
-function nodeLogins(_args: object, { agent }: AgentCall): object {
+function nodeLogins(_args: object, { agent }: AgentCall) {
   const { outside, between, sudo } = agent.logins;
   const others = [...agent.world.nodes.values()].filter(({ name }) => name !== agent.node);
   return {
@@ -11,4 +11,4 @@ function nodeLogins(_args: object, { agent }: AgentCall): object {
   };
 }
 
-export const loginVerbs: AgentVerbs = { 'node.logins': defineVerb({ needs: {}, may: {}, run: nodeLogins }) };
+export const loginVerbs = { 'node.logins': defineVerb({ needs: {}, may: {}, run: nodeLogins }) };

@@ -15,7 +15,7 @@ function maintenanceAsked({ agent: { node, world } }: AgentCall): boolean {
   return orders.findLast((order) => order.node === node)?.maintenance ?? requests[node]?.maintenance === 1;
 }
 
-function maintenance({ on }: MaintenanceArgs, call: AgentCall): object {
+function maintenance({ on }: MaintenanceArgs, call: AgentCall) {
   const { node, world } = call.agent;
   if (maintenanceAsked(call) === on) return { node, on, changed: false };
   runOrRecord(call, 'ha-manager', ['crm-command', 'node-maintenance', on ? 'enable' : 'disable', node], '', () => {
@@ -39,12 +39,11 @@ function maintenanceProbe({ on }: MaintenanceArgs, call: AgentCall): object {
   return { state: 'absent', evidence };
 }
 
-export const maintenanceVerbs: AgentVerbs = {
+export const maintenanceVerbs = {
   'node.maintenance': defineVerb({
     needs: { on: field.aFlag },
     may: {},
-    changes: true,
     run: maintenance,
     probe: maintenanceProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

@@ -1,3 +1,4 @@
+import type { ZfsSnapshot } from '../../../src/core/nodes.ts';
 import type { DiskSnapshot } from '../disks/index.ts';
 import { badInput, fault, visibleBytes } from './answer.ts';
 import { bindPlace, mustNotBeRaw } from './bind-mounts.ts';
@@ -11,10 +12,9 @@ import { diskSettings, parsedVolume, requireVolume, snapshotsOf } from './volume
 /** This finds where a path of a container lies, and the snapshots of that place. */
 
 /** Recognises the names that proxmox-autosnap, replication and vzdump give. Any other snapshot counts as manual. */
-function snapshotClass(name: string): string {
+function snapshotClass(name: string): ZfsSnapshot['class'] {
   if (/^__replicate_[0-9]+-[0-9]+_[0-9]+__$/.test(name)) return 'replication';
   if (/^auto(?:hourly|daily|weekly|monthly)[0-9]{12}$/.test(name)) return 'autosnap';
-  if (namesVzdumpFile(name)) return 'backup';
   if (name === 'vzdump') return 'vzdump';
   if (name === '__base__') return 'base';
   return 'manual';

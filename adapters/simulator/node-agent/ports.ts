@@ -22,7 +22,7 @@ function comparePorts({ vmid, wanted = [] }: PortsArgs, call: AgentCall) {
   return { open, missing: wanted.filter((port) => !open.includes(port)) };
 }
 
-function ctPorts(args: PortsArgs, call: AgentCall): object {
+function ctPorts(args: PortsArgs, call: AgentCall) {
   const { open, missing } = comparePorts(args, call);
   const { vmid } = args;
   if (missing.length > 0)
@@ -41,11 +41,11 @@ function ctPortsProbe(args: PortsArgs, call: AgentCall): object {
   return { state: 'absent', evidence: `no program listens on port ${missing.join(', ')}` };
 }
 
-export const portVerbs: AgentVerbs = {
+export const portVerbs = {
   'ct.ports': defineVerb({
     needs: { vmid: field.aVmid },
     may: { wanted: somePorts },
     run: ctPorts,
     probe: ctPortsProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

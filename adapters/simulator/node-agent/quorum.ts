@@ -1,9 +1,9 @@
 import { nodesVisibleFrom } from '../cluster/quorum.ts';
 import type { World } from '../cluster/world.ts';
-import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
+import { type AgentCall, defineVerb } from './call.ts';
 
 /** Lists which peers each of the two corosync links reaches, as corosync-cfgtool -s does. */
-function corosyncLinks(world: World, node: string): object[] {
+function corosyncLinks(world: World, node: string) {
   const side = nodesVisibleFrom(world.nodes.values(), node);
   const others = [...world.nodes.values()].filter(({ name }) => name !== node);
   const isPluggedIn = (name: string, link: number) => !world.cutLinks.has(`${name}/${link}`);
@@ -17,7 +17,7 @@ function corosyncLinks(world: World, node: string): object[] {
 }
 
 /** quorum.facts answers as corosync-quorumtool -siH would on this node. Node id 0 is the QDevice. */
-function quorumFacts(_args: object, { agent }: AgentCall): object {
+function quorumFacts(_args: object, { agent }: AgentCall) {
   const { world, node } = agent;
   const { expected, present, needed } = world.votes(node);
   const quorate = world.quorate(node);
@@ -36,7 +36,7 @@ function quorumFacts(_args: object, { agent }: AgentCall): object {
   };
 }
 
-function quorumMembers(world: World, node: string, presentVotes: number): object[] {
+function quorumMembers(world: World, node: string, presentVotes: number) {
   const side = nodesVisibleFrom(world.nodes.values(), node);
   const nodes = side.map((member) => ({
     nodeid: member.nodeid,
@@ -57,4 +57,4 @@ function quorumMembers(world: World, node: string, presentVotes: number): object
   return [...nodesWithFlags('A,NV,NMW'), { ...device, votes: 0, votesWhenUp: deviceVotes }];
 }
 
-export const quorumVerbs: AgentVerbs = { 'quorum.facts': defineVerb({ needs: {}, may: {}, run: quorumFacts }) };
+export const quorumVerbs = { 'quorum.facts': defineVerb({ needs: {}, may: {}, run: quorumFacts }) };

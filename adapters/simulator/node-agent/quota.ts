@@ -50,7 +50,7 @@ function ctQuotaProbe(args: QuotaArgs, call: AgentCall): object {
   return { state: 'absent', evidence };
 }
 
-function ctQuota(args: QuotaArgs, call: AgentCall): object {
+function ctQuota(args: QuotaArgs, call: AgentCall) {
   const { vmid, disk, mib } = args;
   const what = `${disk} of CT ${vmid} was not made smaller`;
   const { config, found } = volumeOf(args, call, what);
@@ -76,7 +76,7 @@ function ctQuota(args: QuotaArgs, call: AgentCall): object {
   return { vmid, disk, mib, changed: true };
 }
 
-export const quotaVerbs: AgentVerbs = {
+export const quotaVerbs = {
   'ct.quota': defineVerb({
     needs: {
       vmid: field.aVmid,
@@ -84,8 +84,7 @@ export const quotaVerbs: AgentVerbs = {
       mib: aMib,
     },
     may: { mac: field.aMac },
-    changes: true,
     run: ctQuota,
     probe: ctQuotaProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

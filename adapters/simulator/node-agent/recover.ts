@@ -50,7 +50,7 @@ function isMember({ agent }: AgentCall, node: string): boolean {
 const REPORTED_SETTING =
   /^(?:lock|onboot|hookscript|cicustom|hostname|name|memory|cores|sockets|rootfs|(?:lxc|net|mp|dev|hostpci|usb|virtiofs|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)$/;
 
-function guestLost(args: LostArgs, call: AgentCall): object {
+function guestLost(args: LostArgs, call: AgentCall) {
   const { agent } = call;
   const { lxc = '', ...all } = settingsIn(call, args.from, args);
   const rawDependencies = lxc.split('\n').filter((line) => /^lxc\.(mount\.entry|idmap|include)\b/.test(line));
@@ -117,7 +117,7 @@ function moveConfig(call: AgentCall, args: GuestArgs, from: string, to: string):
   });
 }
 
-function guestAdopt(args: LostArgs, call: AgentCall): object {
+function guestAdopt(args: LostArgs, call: AgentCall) {
   const { vmid, from } = args;
   const { node } = call.agent;
   const what = `guest ${vmid} was not taken over`;
@@ -147,7 +147,7 @@ function mustBeUntouched(call: AgentCall, what: string, { vmid }: GuestArgs): vo
   }
 }
 
-function guestReturn(args: ReturnArgs, call: AgentCall): object {
+function guestReturn(args: ReturnArgs, call: AgentCall) {
   const { vmid, type, to } = args;
   const { node, world } = call.agent;
   const what = `guest ${vmid} was not given back to ${to}`;
@@ -171,20 +171,18 @@ function placeProbe(call: AgentCall, args: GuestArgs, wanted: string, before: st
 const aNode = field.aText(/^([A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?)$/, 'the name of a node');
 const guestFields = { vmid: field.aVmid, type: field.aText(/^(lxc|qemu)$/, 'lxc or qemu') };
 
-export const recoverVerbs: AgentVerbs = {
+export const recoverVerbs = {
   'guest.lost': defineVerb({ needs: { ...guestFields, from: aNode }, may: {}, run: guestLost }),
   'guest.adopt': defineVerb({
     needs: { ...guestFields, from: aNode },
     may: {},
-    changes: true,
     run: guestAdopt,
     probe: (args, call) => placeProbe(call, args, call.agent.node, args.from),
   }),
   'guest.return': defineVerb({
     needs: { ...guestFields, to: aNode },
     may: {},
-    changes: true,
     run: guestReturn,
     probe: (args, call) => placeProbe(call, args, args.to, call.agent.node),
   }),
-};
+} satisfies Partial<AgentVerbs>;

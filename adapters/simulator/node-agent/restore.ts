@@ -148,7 +148,7 @@ function commandPaths(place: PathPlace, from: string, call: AgentCall, where?: '
   return { runsOn: `CT ${place.vmid}:`, live: `${place.point}/`, snapshot: `${place.point}/.zfs/snapshot/${from}/` };
 }
 
-function fileRestore(args: FileRestoreArgs, call: AgentCall): object {
+function fileRestore(args: FileRestoreArgs, call: AgentCall) {
   const what = 'nothing was restored';
   const place = withVzdumpFile(placeOfPath(args, call), args.from, call);
   const names = restorePathsOf(place, args);
@@ -161,7 +161,7 @@ function fileRestore(args: FileRestoreArgs, call: AgentCall): object {
   if (restorePlan.done) return restorePlan.done;
   mustFit(place, spaceTaken(source), what, call);
   copyIntoPlace(args, place, names, source, restorePlan.destination, restorePlan.keep, call);
-  if (call.would) return {};
+  if (call.would) return undefined;
   finishRestore(args, place, names, restorePlan, call);
   return restoreAnswer(args, place, names, restorePlan, true, call);
 }
@@ -185,7 +185,7 @@ export function prepareFileRestore(
   names: RestorePaths,
   call: AgentCall,
   what: string,
-): RestorePlan & { readonly done?: object } {
+): RestorePlan & { readonly done?: ReturnType<typeof restoreAnswer> } {
   const old = currentEntry(place, names.target);
   if (call.vm && !currentEntry(place, names.parent)) {
     const why = `there is no folder ${visiblePathInContainer(place, names.parent)}, and only single files come back into a VM`;
@@ -355,15 +355,14 @@ export function mustFit(place: PathPlace, neededBytes: number, what: string, cal
   fault('conflict', what, why, FREE_SPACE);
 }
 
-export const restoreVerbs: AgentVerbs = {
+export const restoreVerbs = {
   'file.restore': defineVerb({
     needs: { vmid: field.aVmid, run: field.anId, from: aVersionOrBackup, overwrite: field.aFlag, stamp: field.aStamp },
     may: { path: field.aPath, pathBase64: field.aPath64, guid: field.aGuid },
-    changes: true,
     run: fileRestore,
     probe: (args, call) => {
       const place = placeOfPath(args, call);
       return restoreState(args, place, restorePathsOf(place, args), call);
     },
   }),
-};
+} satisfies Partial<AgentVerbs>;

@@ -63,7 +63,7 @@ export function mustAllowHash(
     );
 }
 
-function ctScript(args: ScriptArgs, call: AgentCall): object {
+function ctScript(args: ScriptArgs, call: AgentCall) {
   const { vmid, script } = args;
   const folder = scriptFolder(args);
   const what = `the script was not run in CT ${vmid}`;
@@ -105,18 +105,17 @@ function ctScript(args: ScriptArgs, call: AgentCall): object {
 }
 
 /** Keeps the last 16 KiB. */
-function tailOf(text: string): object {
+function tailOf(text: string) {
   const bytes = Buffer.from(text).toString('latin1');
   const cut = bytes.length > 16_384;
   return { text: visibleBytes(bytes.slice(-16_384), 20_000), bytes: bytes.length, cut };
 }
 
-export const scriptVerbs: AgentVerbs = {
+export const scriptVerbs = {
   'ct.script': defineVerb({
     needs: { vmid: field.aVmid, run: field.anId, script: field.aScript },
     may: { minutes: field.someMinutes },
-    changes: true,
     run: ctScript,
     probe: ctScriptProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

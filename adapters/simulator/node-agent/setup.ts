@@ -7,7 +7,7 @@ import * as field from './fields.ts';
 /** sshd runs this for the bot's key, whatever command the client asks for. */
 const FORCED_COMMAND = 'env LC_ALL=C timeout -k 10 3600 sudo -n /usr/local/sbin/bascule-node';
 
-function setupFacts(args: { account: string; jump?: string }, { agent }: AgentCall): object {
+function setupFacts(args: { account: string; jump?: string }, { agent }: AgentCall) {
   const { setup } = agent;
   const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
   const fileFact = (name: string, path: string, mode = '0644', sum = sha256(`${agent.node} ${path}`)) => {
@@ -45,6 +45,6 @@ function setupFacts(args: { account: string; jump?: string }, { agent }: AgentCa
   };
 }
 
-export const setupVerbs: AgentVerbs = {
+export const setupVerbs = {
   'setup.facts': defineVerb({ needs: { account: field.aUser }, may: { jump: field.aUser }, run: setupFacts }),
-};
+} satisfies Partial<AgentVerbs>;

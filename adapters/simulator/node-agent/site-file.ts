@@ -63,7 +63,7 @@ const SITE_HEADER =
 
 /** Parses the first line of a site's file. Returns undefined if Bascule did not make the file. */
 export function siteFacts(text: string | undefined) {
-  const [, guest, owner, address, port, marker, sum, rest = ''] = SITE_HEADER.exec(text ?? '') ?? [];
+  const [, guest, owner, address, port, marker = '', sum, rest = ''] = SITE_HEADER.exec(text ?? '') ?? [];
   if (address === undefined) return undefined;
   return {
     guest: guest === undefined ? undefined : Number(guest),

@@ -7,6 +7,7 @@ import {
   MAX_SCRIPT_SECONDS,
   whyValueIsRefused,
 } from '../../../src/core/node-allowances.ts';
+import type { RawVerbAnswer } from '../../../src/core/verbs/index.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { badInput, fault, utf8Bytes } from './answer.ts';
@@ -83,7 +84,7 @@ function mustBeListed({ name, vmid, seconds, values }: RunArgs, sha256: string, 
   }
 }
 
-function runScript(args: RunArgs, call: AgentCall): object {
+function runScript(args: RunArgs, call: AgentCall) {
   const { name, values } = args;
   const { agent } = call;
   const what = `the script ${name} was not run`;
@@ -91,7 +92,7 @@ function runScript(args: RunArgs, call: AgentCall): object {
   const sha256 = createHash('sha256').update(text).digest('hex');
   mustBeListed(args, sha256, call, what);
   const target = reachableTarget(call, args, what);
-  let answer = {};
+  let answer: RawVerbAnswer<'script.run'> | undefined;
   runOrRecord(call, `${target.name}:`, [name, ...values.map(utf8Bytes)], args.script, () => {
     answer = onceForRun(call, args, `script+${name}`, what, () => {
       agent.happened('script.run', `${args.vmid ?? agent.node}/${name}/${args.run}`);
@@ -106,12 +107,11 @@ function runScript(args: RunArgs, call: AgentCall): object {
   return answer;
 }
 
-export const siteScriptVerbs: AgentVerbs = {
+export const siteScriptVerbs = {
   'script.run': defineVerb({
     needs,
     may,
-    changes: true,
     run: runScript,
     probe: (args, call) => probeOfRun(call, args, `script+${args.name}`),
   }),
-};
+} satisfies Partial<AgentVerbs>;

@@ -51,18 +51,18 @@ const aSiteText: field.FieldCheck<string> = (name, value) =>
 
 const sortedByPath = (files: ReadonlyMap<string, string>) => [...files].sort(([a], [b]) => compareBytes(a, b));
 
-function proxySites({ vmid }: { readonly vmid: number }, call: AgentCall): object {
+function proxySites({ vmid }: { readonly vmid: number }, call: AgentCall) {
   const what = `the web sites of CT ${vmid} are unknown`;
   const files = mustReadNginxConfig(new RunningContainer(call, vmid), what);
-  const ownSites: object[] = [];
-  const names: object[] = [];
+  const ownSites = [];
+  const names = [];
   for (const [path, text] of sortedByPath(files)) {
     const domainInPath = /^\/etc\/nginx\/conf\.d\/bascule-([a-z0-9.-]+)\.conf$/.exec(path)?.[1];
     const facts = siteFacts(text);
     if (domainInPath !== undefined && facts) {
       // The program leaves out what a site does not have.
       const given = Object.entries(facts).filter(([, value]) => value !== undefined);
-      ownSites.push({ domain: domainInPath, ...Object.fromEntries(given) });
+      ownSites.push({ domain: domainInPath, ...(Object.fromEntries(given) as typeof facts) });
       continue;
     }
     for (const name of serverNames(text)) {
@@ -79,7 +79,7 @@ function proxySites({ vmid }: { readonly vmid: number }, call: AgentCall): objec
 function proxyReach(
   args: { readonly vmid: number; readonly domain: string; readonly address: string; readonly port: number },
   call: AgentCall,
-): object {
+) {
   mustRun(call, args.vmid);
   const { outside } = call.agent;
   return {
@@ -167,7 +167,7 @@ function whyNotServed(inside: RunningContainer, file: string, what: string): str
   return undefined;
 }
 
-function proxySite(args: SiteArgs, call: AgentCall): object {
+function proxySite(args: SiteArgs, call: AgentCall) {
   const { vmid, https } = args;
   const what = `${args.domain} was not published`;
   const file = siteFile(args.domain);
@@ -183,7 +183,7 @@ function proxySite(args: SiteArgs, call: AgentCall): object {
   const before = inside.read(file);
   const text = siteText(args);
   writeSite(inside, file, text);
-  if (call.would) return {};
+  if (call.would) return undefined;
   const why = whyNotServed(inside, file, what);
   if (why !== undefined) {
     if (before === undefined) inside.remove(file);
@@ -205,7 +205,7 @@ function proxySiteProbe(args: SiteArgs, call: AgentCall): object {
   return { state: 'partial', evidence: 'its file is there; whether nginx has read it is not recorded' };
 }
 
-function proxyCertificate(args: DomainArgs, call: AgentCall): object {
+function proxyCertificate(args: DomainArgs, call: AgentCall) {
   const { vmid } = args;
   const what = `${args.domain} got no certificate`;
   const name = certificateName(args.domain);
@@ -249,7 +249,7 @@ function proxyCertificateProbe(args: DomainArgs, call: AgentCall): object {
   return { state: 'absent', evidence: 'it has no certificate' };
 }
 
-function proxyRemove(args: DomainArgs & { readonly marker?: string }, call: AgentCall): object {
+function proxyRemove(args: DomainArgs & { readonly marker?: string }, call: AgentCall) {
   const { vmid } = args;
   const what = `${args.domain} was not removed`;
   const file = siteFile(args.domain);
@@ -285,7 +285,7 @@ function proxyRemoveProbe(args: DomainArgs, call: AgentCall): object {
 const domainFields = { vmid: field.aVmid, domain: aDomain };
 const siteOptions = { mac: field.aMac, aliases: someAliases };
 
-export const siteVerbs: AgentVerbs = {
+export const siteVerbs = {
   'proxy.sites': defineVerb({ needs: { vmid: field.aVmid }, may: {}, run: proxySites }),
   'proxy.reach': defineVerb({
     needs: { ...domainFields, address: anIpv4, port: field.aPort },
@@ -302,22 +302,19 @@ export const siteVerbs: AgentVerbs = {
       https: field.aFlag,
     },
     may: { ...siteOptions, guest: field.aVmid, owner: field.aMac },
-    changes: true,
     run: proxySite,
     probe: proxySiteProbe,
   }),
   'proxy.certificate': defineVerb({
     needs: domainFields,
     may: siteOptions,
-    changes: true,
     run: proxyCertificate,
     probe: proxyCertificateProbe,
   }),
   'proxy.remove': defineVerb({
     needs: domainFields,
     may: { mac: field.aMac, marker: field.aMarker },
-    changes: true,
     run: proxyRemove,
     probe: proxyRemoveProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

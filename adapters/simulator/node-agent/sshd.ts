@@ -46,7 +46,7 @@ function readSshd(inside: RunningContainer, names: readonly string[]) {
   };
 }
 
-export function loginFacts(inside: RunningContainer, name: string, users: readonly ContainerAccount[]): object {
+export function loginFacts(inside: RunningContainer, name: string, users: readonly ContainerAccount[]) {
   const { missing, manager, port, runs, obstacles } = readSshd(inside, [name]);
   const { path, uid, taken } = chooseHome(inside, name, users);
   return {
@@ -97,7 +97,7 @@ function installNeeds(inside: RunningContainer, needs: readonly Need[], what: st
   return packages;
 }
 
-function prepare(args: PrepareArgs, call: AgentCall): object {
+function prepare(args: PrepareArgs, call: AgentCall) {
   const { vmid, install } = args;
   if (install.includes('sudo') && !call.config.sudo)
     fault(
@@ -113,7 +113,7 @@ function prepare(args: PrepareArgs, call: AgentCall): object {
   const installed = needs.length > 0 ? installNeeds(inside, needs, what, call) : [];
   if (!runs && !install.includes('sshd')) fault('conflict', what, 'its sshd does not run', 'ask for the access again');
   if (!runs) inside.run(['systemctl', 'enable', '--now', 'ssh.service'], '', () => inside.remove(SWITCHED_OFF));
-  if (call.would) return {};
+  if (call.would) return undefined;
   const changed = installed.length > 0 || !runs;
   if (changed) call.agent.happened('ct.ssh.prepare', vmid);
   if (args.port !== undefined && args.port !== port)
@@ -145,13 +145,11 @@ const someUsers: field.FieldCheck<string[]> = (name, value) => {
   return value.map((user) => field.aUser(name, user));
 };
 
-export const sshdVerbs: AgentVerbs = {
+export const sshdVerbs = {
   'ct.ssh.prepare': defineVerb({
     needs: { vmid: field.aVmid, users: someUsers, install: someNeeds },
     may: { mac: field.aMac, port: field.aPort },
-    vms: true,
-    changes: true,
     run: prepare,
     probe: prepareProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

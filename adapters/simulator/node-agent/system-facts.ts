@@ -51,7 +51,7 @@ function someQuestions(field: string, value: unknown) {
     });
 }
 
-export const systemFactsVerbs: AgentVerbs = {
+export const systemFactsVerbs = {
   'system.facts': defineVerb({
     needs: { ask: someQuestions },
     may: {},
@@ -62,4 +62,4 @@ export const systemFactsVerbs: AgentVerbs = {
       return { answers: Object.fromEntries(answers) };
     },
   }),
-};
+} satisfies Partial<AgentVerbs>;

@@ -112,7 +112,7 @@ function mustHaveFreeSpace(args: UndoArgs, record: RestoreRecord, place: PathPla
 }
 
 /** Nothing that changed since is touched, and nothing is deleted. */
-function fileUndo(args: UndoArgs, call: AgentCall): object {
+function fileUndo(args: UndoArgs, call: AgentCall) {
   const { record, place, names } = recordedRestore(args, call);
   if (record.state === 'undone') return { vmid: args.vmid, changed: false, evidence: 'it was undone before' };
   if (record.state !== 'done' && !movedNothing(record, place, names, call))
@@ -140,13 +140,11 @@ function fileUndo(args: UndoArgs, call: AgentCall): object {
   };
 }
 
-export const undoVerbs: AgentVerbs = {
+export const undoVerbs = {
   'file.undo': defineVerb({
-    vms: true,
     needs: { vmid: field.aVmid, run: field.anId },
     may: {},
-    changes: true,
     run: fileUndo,
     probe: fileUndoProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

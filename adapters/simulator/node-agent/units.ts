@@ -1,6 +1,7 @@
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
 import { MAX_UNIT_LOG_LINES, shortUnitName, type UnitUse, unitsAllowedIn } from '../../../src/core/node-allowances.ts';
 import { SYSTEMD_UNIT_NAME } from '../../../src/core/systemd-units.ts';
+import type { RawVerbAnswer } from '../../../src/core/verbs/index.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { containerServicesOf } from '../systems/services.ts';
 import { reviveSitesOf } from '../systems/web.ts';
@@ -57,14 +58,14 @@ function journalOf(call: AgentCall, guest: SimulatedGuest, unit: string): string
   ];
 }
 
-function restartUnit(args: UnitArgs & { readonly run: string }, call: AgentCall): object {
+function restartUnit(args: UnitArgs & { readonly run: string }, call: AgentCall) {
   const { vmid, unit } = args;
   const short = shortUnitName(unit);
   const what = `${unit} was not restarted`;
   const { name, guest, refusal } = reachUnit(args, 'restart', call, what);
-  let answer = {};
+  let answer: RawVerbAnswer<'unit.restart'> | undefined;
   runOrRecord(call, `${name}:`, ['systemctl', 'restart', '--', unit], '', () => {
-    answer = onceForRun(call, args, `unit+${unit}`, what, () => {
+    answer = onceForRun<typeof answer>(call, args, `unit+${unit}`, what, () => {
       if (refusal) return { refusal };
       call.agent.happened('unit.restart', `${vmid}/${unit}/${args.run}`);
       const started = journalLine(call, `Started ${short}.service.`);
@@ -81,7 +82,7 @@ function restartUnit(args: UnitArgs & { readonly run: string }, call: AgentCall)
   return answer;
 }
 
-function readUnitLog(args: UnitArgs & { readonly lines: number }, call: AgentCall): object {
+function readUnitLog(args: UnitArgs & { readonly lines: number }, call: AgentCall) {
   const { unit, lines } = args;
   const { guest, refusal } = reachUnit(args, 'log', call, `the log of ${unit} was not read`);
   if (refusal) fault(...refusal);
@@ -89,11 +90,10 @@ function readUnitLog(args: UnitArgs & { readonly lines: number }, call: AgentCal
   return { unit, output: lastOutput(last.map((line) => `${line}\n`).join('')) };
 }
 
-export const unitVerbs: AgentVerbs = {
+export const unitVerbs = {
   'unit.restart': defineVerb({
     needs: { vmid: field.aVmid, run: field.anId, unit: aUnit },
     may: { mac: field.aMac },
-    changes: true,
     run: restartUnit,
     probe: (args, call) => probeOfRun(call, args, `unit+${args.unit}`),
   }),
@@ -102,4 +102,4 @@ export const unitVerbs: AgentVerbs = {
     may: {},
     run: readUnitLog,
   }),
-};
+} satisfies Partial<AgentVerbs>;

@@ -16,7 +16,7 @@ interface InstallArgs {
 const NOT_INSTALLED = 'nothing was installed';
 const logFileOf = (run: string): string => `/var/lib/bascule-updates/runs/${run}.log`;
 
-function install({ digest, run }: InstallArgs, call: AgentCall): object {
+function install({ digest, run }: InstallArgs, call: AgentCall) {
   const { agent } = call;
   const packages = packagesOf(agent.world, agent.node);
   const answer = ({ upgrade }: SimulatedInstallation) => ({
@@ -122,11 +122,10 @@ function probe({ run }: InstallArgs, { agent }: AgentCall): object {
   return { state, evidence: describeInstallation(run, status), touched, rebootDue, keptConfigs, needrestart };
 }
 
-export const updateInstallVerbs: AgentVerbs = {
+export const updateInstallVerbs = {
   'update.install': defineVerb({
     needs: { digest: field.aText(/^([0-9a-f]{64})$/, 'a SHA-256 (64 hex digits)'), run: field.anId },
     may: {},
-    changes: true,
     run: install,
     probe,
   }),
@@ -135,4 +134,4 @@ export const updateInstallVerbs: AgentVerbs = {
     may: {},
     run: ({ run }, { agent }) => statusOf(run, agent),
   }),
-};
+} satisfies Partial<AgentVerbs>;

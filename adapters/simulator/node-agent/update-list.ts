@@ -231,7 +231,7 @@ function checkMajorUpgrade({ world, node }: AgentState): MajorUpgradeCheck {
   };
 }
 
-export const updateListVerbs: AgentVerbs = {
+export const updateListVerbs = {
   'update.list': defineVerb({
     needs: {},
     may: { boot: field.aFlag, upgraded: field.aFlag },
@@ -239,4 +239,4 @@ export const updateListVerbs: AgentVerbs = {
   }),
   'update.refresh': defineVerb({ needs: {}, may: {}, run: (_, { agent }) => refresh(agent) }),
   'update.check': defineVerb({ needs: {}, may: {}, run: (_, { agent }) => checkMajorUpgrade(agent) }),
-};
+} satisfies Partial<AgentVerbs>;

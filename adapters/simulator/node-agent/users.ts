@@ -20,7 +20,7 @@ const isPerson = ({ uid }: ContainerAccount): boolean => uid >= 1000 && uid < 65
 const isOurs = ({ gecos }: ContainerAccount): boolean => gecos.startsWith('bascule=');
 const ADMIN_GROUPS = ['sudo', 'wheel', 'admin', 'root'];
 
-function ctUsers({ vmid, homes, login }: { vmid: number; homes?: boolean; login?: string }, call: AgentCall): object {
+function ctUsers({ vmid, homes, login }: { vmid: number; homes?: boolean; login?: string }, call: AgentCall) {
   if ((homes || login) && !keepsUids(call)) badInput(`ct.users has no field named ${homes ? 'homes' : 'login'}`);
   const inside = new RunningContainer(call, vmid);
   const what = `the users of ${guestLabelOf(call, vmid)} are unknown`;
@@ -28,7 +28,7 @@ function ctUsers({ vmid, homes, login }: { vmid: number; homes?: boolean; login?
   if (users.length > 2000)
     fault('refused', what, 'its passwd names more than 2000', `check it inside the ${inside.noun}`);
   let reads = 0;
-  const reported: object[] = [];
+  const reported = [];
   for (const user of users) {
     const files = ['authorized_keys', 'authorized_keys2']
       .map((name) => `${user.home}/.ssh/${name}`)
@@ -46,8 +46,8 @@ function ctUsers({ vmid, homes, login }: { vmid: number; homes?: boolean; login?
   };
 }
 
-function userFacts(inside: RunningContainer, user: ContainerAccount, files: readonly string[]): object {
-  const keys: object[] = [];
+function userFacts(inside: RunningContainer, user: ContainerAccount, files: readonly string[]) {
+  const keys = [];
   const troubles = strictTroubles(inside, user, files);
   for (const file of files) {
     const read = readKeyFileAsUser(inside, user, file);
@@ -72,7 +72,7 @@ function userFacts(inside: RunningContainer, user: ContainerAccount, files: read
   };
 }
 
-function keyFactsInUtc(inside: RunningContainer, text: string): Record<string, unknown>[] {
+function keyFactsInUtc(inside: RunningContainer, text: string) {
   return keyFacts(text).map((fact) => {
     if (!fact['ours']) return fact;
     return { ...fact, options: expiryInUtc(inside, String(fact['options'])) };
@@ -115,7 +115,7 @@ function ctUserEnsureProbe(args: EnsureArgs, call: AgentCall): object {
   return { state: 'already', evidence };
 }
 
-function ctUserEnsure(args: EnsureArgs, call: AgentCall): object {
+function ctUserEnsure(args: EnsureArgs, call: AgentCall) {
   const { vmid, user: name, marker, sudo } = args;
   const what = `${name} was not set up in ${guestLabelOf(call, vmid)}`;
   if (sudo && !call.config.sudo)
@@ -176,7 +176,7 @@ function ctUserRemoveProbe(args: RemoveArgs, call: AgentCall): object {
   return { state: 'already', evidence: `no account ${args.user}; who removed it is not recorded` };
 }
 
-function ctUserRemove(args: RemoveArgs, call: AgentCall): object {
+function ctUserRemove(args: RemoveArgs, call: AgentCall) {
   const { vmid, user: name, home } = args;
   const what = `${name} was not removed from ${guestLabelOf(call, vmid)}`;
   const inside = new RunningContainer(call, vmid, args.mac);
@@ -207,27 +207,22 @@ function ctUserRemove(args: RemoveArgs, call: AgentCall): object {
 
 const userFields = { vmid: field.aVmid, user: field.aUser };
 
-export const userVerbs: AgentVerbs = {
+export const userVerbs = {
   'ct.users': defineVerb({
-    vms: true,
     needs: { vmid: field.aVmid },
     may: { homes: field.aFlag, login: field.aUser },
     run: ctUsers,
   }),
   'ct.user.ensure': defineVerb({
-    vms: true,
     needs: { ...userFields, marker: field.aMarker, sudo: field.aFlag },
     may: { adopt: field.aFlag, mac: field.aMac },
-    changes: true,
     run: ctUserEnsure,
     probe: ctUserEnsureProbe,
   }),
   'ct.user.remove': defineVerb({
-    vms: true,
     needs: { ...userFields, home: field.keepOrRemove },
     may: { adopt: field.aFlag, mac: field.aMac },
-    changes: true,
     run: ctUserRemove,
     probe: ctUserRemoveProbe,
   }),
-};
+} satisfies Partial<AgentVerbs>;

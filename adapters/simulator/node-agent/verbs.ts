@@ -32,7 +32,7 @@ import { parseVmidRange } from './vmid-ranges.ts';
 
 /** This registers every verb that the simulated bascule-node knows. */
 
-function hello(_args: object, call: AgentCall): object {
+function hello(_args: object, call: AgentCall) {
   const { agent, config } = call;
   const answer = {
     version: agent.version,

@@ -63,7 +63,8 @@ export async function findNodeForCall<V extends ChangingVerbName>(
   let firstRefusal: Failed | undefined;
   for (const node of names) {
     try {
-      const call = nodeCall({ cluster: reader.name, node }, verb, args);
+      // Plans keep the order of keys that they were released with.
+      const call = Object.assign({ verb, args, node }, nodeCall({ cluster: reader.name, node }, verb, args));
       await nodes.dryRun(call);
       return call;
     } catch (error) {

@@ -48,6 +48,7 @@ const authorizedKey = () =>
     comment: optionalText(1000),
     marker: optionalText(100),
     ours: z.boolean(),
+    /** If the line is not a key, this says why. */
     unreadable: optionalText(1000),
   });
 
@@ -57,12 +58,15 @@ const user = () =>
     uid: count,
     shell: text(1000),
     home: path,
+    /** Nobody can log in with a password. */
     locked: z.boolean(),
     expired: z.boolean(),
     sudo: z.boolean(),
     groups: list(name),
+    /** Bascule made the account. */
     ours: z.boolean(),
     note: text(1000),
+    /** The reasons why its keys may not work or could not be read. */
     troubles: list(text(4000)),
     keys: list(authorizedKey().extend({ file: path })),
   });
@@ -103,7 +107,7 @@ export const ACCOUNT_VERBS = {
   'ct.ssh.prepare': defineChangingVerb({
     since: '1.9',
     subject: 'install what SSH access needs',
-    rights: ['vmids', 'vms', 'sudo'],
+    rights: ['vmids', 'vms', 'sudo', 'privileged'],
     args: { vmid, mac, users: arg.texts, install: arg.texts, port: arg.optionalNumber },
     answer: () => z.object({ installed: z.array(line), port: wholeNumber, doubts: z.array(line), changed }),
     result: ({ installed, port, doubts, changed }) => ({
@@ -120,7 +124,7 @@ export const ACCOUNT_VERBS = {
   'ct.user.ensure': defineChangingVerb({
     since: '1.0',
     subject: 'add the user',
-    rights: ['vmids', 'vms', 'sudo'],
+    rights: ['vmids', 'vms', 'sudo', 'privileged'],
     args: { ...account, marker, sudo: arg.flag, adopt: arg.optionalFlag },
     answer: () => z.object({ made: z.boolean(), sudo: z.boolean(), changed }),
     result: ({ made, sudo, changed }) => {
@@ -152,7 +156,7 @@ export const ACCOUNT_VERBS = {
   'ct.keys.set': defineChangingVerb({
     since: '1.0',
     subject: 'set the SSH keys',
-    rights: ['vmids', 'vms'],
+    rights: ['vmids', 'vms', 'privileged'],
     args: { ...account, marker, lines: arg.texts, foreign: z.enum(['adopt', 'release']).optional() },
     ...keysSet,
     probe: repeatable,
@@ -173,7 +177,7 @@ export const ACCOUNT_VERBS = {
   'jump.keys.set': defineChangingVerb({
     since: '1.0',
     subject: 'set the keys for the jump host',
-    rights: ['jump'],
+    rights: ['jump', 'jumpToNodes'],
     args: { user: arg.text, marker, lines: arg.texts },
     ...keysSet,
     probe: repeatable,

@@ -23,10 +23,12 @@ export const run = arg.text;
  * in length and otherwise stays as it came: the renderers make it safe.
  */
 export const text = (max: number) => z.string().max(max);
-export const optionalText = (max: number) =>
-  text(max)
-    .nullish()
-    .transform((value) => value ?? undefined);
+/** Perl writes null for what is absent. */
+export function orAbsent<T extends z.ZodType>(field: T) {
+  const withoutNull = field.nullable().transform((value) => value ?? undefined);
+  return withoutNull.optional();
+}
+export const optionalText = (max: number) => orAbsent(text(max));
 export const textOrEmpty = (max: number) =>
   text(max)
     .nullish()

@@ -46,12 +46,18 @@ const fileFields = {
   mode: text(10),
   uid: count,
   gid: count,
-  /** It is negative for a time before 1970. */
+  /** Epoch seconds, negative for a time before 1970. */
   mtime: z.number(),
 };
 
 const bindMountFields = () => ({
+  /** It is there if the path lies in a bind mount. `path` is then the path on the node. */
   bind: z.object({ key: text(40), dataset: name, path: text(60_000) }).optional(),
+  /**
+   * The other mounts on that node, of this container or another, that contain the path or lie inside it. Each has the
+   * path at which it sees the data. `vmid` is missing for a container that the node does not allow, or that has only
+   * its replica there.
+   */
   sharers: list(z.object({ vmid: count.optional(), path: text(60_000) })).optional(),
 });
 
@@ -61,6 +67,7 @@ const statFields = () => ({
   path,
   from: name,
   links: count,
+  /** For a folder, these count everything inside it. `complete` is false if that was too much to count. */
   entries: count.optional(),
   bytes: count.optional(),
   complete: z.boolean().optional(),
@@ -96,6 +103,7 @@ export const FILE_VERBS = {
         path,
         dataset: name,
         volume: name,
+        /** Only a VM has it. */
         mount: z
           .object({
             path: z
@@ -108,23 +116,32 @@ export const FILE_VERBS = {
             bytes: count.optional(),
           })
           .optional(),
+        /** The number of snapshots that lack the file. */
         absent: count,
+        /** Snapshots that would have to be mounted first, newest first. Whether they hold the path is unknown. */
         unopened: list(
           z.object({ from: name, class: text(40), taken: countOrZero, hidden: booleanOrFalse }),
         ).optional(),
+        /** The container does not run, and its storage gives no other way to its current files. */
         stopped: z.boolean().optional(),
+        /** The node is still reading a vzdump file. Both are bytes. */
         opening: z.object({ read: count, total: count }).optional(),
         troubles: list(z.object({ from: name, why: text(4000), real: optionalText(20_000) })),
+        /** `live` comes first, and then the snapshots from the newest on. */
         versions: list(
           z.object({
             ...fileFields,
+            /** It is `live` for the current file, or else the name of a snapshot or the volid of a vzdump file. */
             from: name,
             class: text(40),
             guid: textOrEmpty(40),
+            /** When the snapshot was taken, in epoch seconds. */
             taken: countOrZero,
             hidden: booleanOrFalse,
+            /** The number of hard links. */
             links: count.optional(),
             sha256: optionalText(64),
+            /** If two versions have the same identity, the file was not touched in between. */
             identity: text(100),
           }),
         ),
@@ -155,6 +172,7 @@ export const FILE_VERBS = {
         binary: z.boolean().optional(),
         target: optionalText(20_000),
         names: list(z.object({ name: text(2000), type: text(40), size: count })).optional(),
+        /** It is false if there is more than what is shown. */
         whole: z.boolean().optional(),
       }),
   }),
@@ -168,13 +186,14 @@ export const FILE_VERBS = {
       z.object({
         bytes: count.int(),
         sha256: z.string().regex(/^[0-9a-f]{64}$/),
+        /** The number of sockets that were left out, since no archive can hold them. */
         sockets: countOrZero,
       }),
   }),
   'file.restore': defineChangingVerb({
     since: '1.0',
     subject: 'restore the file',
-    rights: ['vmids', 'binds'],
+    rights: ['vmids', 'binds', 'privileged'],
     args: { ...restore, guid: arg.optionalText },
     ...fileRestored,
     probe: probeRestore,
@@ -186,7 +205,7 @@ export const FILE_VERBS = {
   'file.unpack': defineChangingVerb({
     since: '1.0',
     subject: 'restore the file',
-    rights: ['vmids', 'vms', 'binds'],
+    rights: ['vmids', 'vms', 'binds', 'privileged'],
     args: { ...restore, bytes: arg.number, sha256: arg.text },
     ...fileRestored,
     probe: probeRestore,
@@ -200,7 +219,7 @@ export const FILE_VERBS = {
   'file.undo': defineChangingVerb({
     since: '1.0',
     subject: 'undo the restore',
-    rights: ['vmids', 'vms', 'binds'],
+    rights: ['vmids', 'vms', 'binds', 'privileged'],
     args: { vmid, run },
     answer: () => z.object({ changed, back: line.nullish(), aside: line.nullish() }),
     result: ({ changed, back, aside }) => {

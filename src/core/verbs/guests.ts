@@ -14,6 +14,7 @@ import {
   marker,
   name,
   optionalText,
+  orAbsent,
   tcpPort,
   text,
   textOrEmpty,
@@ -61,27 +62,39 @@ export const GUEST_VERBS = {
     answer: () =>
       z.object({
         vmid: count,
+        /** It is false if the guest belongs to another node, and only its replicas are here. */
         here: z.boolean(),
         volumes: list(
           z.object({
             dataset: name,
+            /** A program from before 1.5.0 does not report it. */
             storage: optionalText(400),
+            /** The last part of the data set's name. A volume on another storage may have the same. */
             volume: name,
             role: textOrEmpty(40),
+            /** The bytes that it uses, including its snapshots. */
             used: countOrZero,
-            usedBySnapshots: count.nullish().transform((value) => value ?? undefined),
+            /** The bytes that deleting all its snapshots would free. A program from before 1.5.0 does not report it. */
+            usedBySnapshots: orAbsent(count),
           }),
         ),
+        /** The oldest comes first. */
         snapshots: list(
           z.object({
             dataset: name,
             storage: optionalText(400),
             volume: name,
+            /** The volume's key in the configuration: `rootfs`, `mp0` … */
             role: textOrEmpty(40),
             name,
             class: z.enum(['autosnap', 'replication', 'vzdump', 'base', 'manual']),
+            /** Proxmox does not know of this snapshot. */
             hidden: z.boolean(),
+            /** Epoch seconds. */
             taken: countOrZero,
+            /**
+             * The bytes that only this snapshot holds. What several share counts for none of them, so a sum of these is too low.
+             */
             used: countOrZero,
             guid: textOrEmpty(40),
             holds: countOrZero,
@@ -195,7 +208,9 @@ export const GUEST_VERBS = {
     answer: () =>
       z.object({
         quorate: z.boolean(),
+        /** The guest's own node is a member of the cluster now. */
         member: z.boolean(),
+        /** Its disks, network, devices, sizes, lock and names, as they are written. Older programs report fewer keys. */
         config: z.record(text(100), text(2000)),
       }),
   }),

@@ -21,18 +21,22 @@ export const NODE_VERBS = {
   ...UPDATE_VERBS,
 };
 
+type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> } : T;
 type Verbs = typeof NODE_VERBS;
 export type VerbName = keyof Verbs;
 export type ChangingVerbName = { [V in VerbName]: Verbs[V] extends { result: unknown } ? V : never }[VerbName];
 export type ReadingVerbName = Exclude<VerbName, ChangingVerbName> | 'ct.ports';
 export type VerbArgs<V extends VerbName> = { [Name in VerbName]: ArgsOfFields<Verbs[Name]['args']> }[V];
-export type VerbAnswer<V extends VerbName> = z.output<Verbs[V]['schema']>;
+export type VerbAnswer<V extends VerbName> = DeepReadonly<z.output<Verbs[V]['schema']>>;
+/** The answer as the node sends it. */
+export type RawVerbAnswer<V extends VerbName> = DeepReadonly<z.input<Verbs[V]['schema']>>;
 export type UndoVerb<V extends ChangingVerbName> = Extract<Verbs[V]['undo'], { by: unknown }>['by'][number];
 
 export const VERB_NAMES: readonly VerbName[] = (Object.keys(NODE_VERBS) as VerbName[]).sort();
 
 export const isVerb = (name: string): name is VerbName => Object.hasOwn(NODE_VERBS, name);
 export const isChangingVerb = (name: string): name is ChangingVerbName => isVerb(name) && 'result' in NODE_VERBS[name];
+export const isReadingVerb = (name: VerbName): boolean => !isChangingVerb(name) || 'onlyReads' in NODE_VERBS[name];
 
 /** This is for code that treats all verbs alike. The compiler cannot see that a call fits the definition of its verb. */
 export const changingVerb = (name: ChangingVerbName) =>

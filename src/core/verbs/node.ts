@@ -8,6 +8,7 @@ import {
   list,
   name,
   optionalText,
+  orAbsent,
   shortLine,
   text,
   wholeNumber,
@@ -122,12 +123,27 @@ export const HOST_VERBS = {
         expected: count,
         total: count,
         needed: count,
+        /** Corosync says "Activity blocked", so this node does nothing that needs quorum. */
         blocked: booleanOrFalse,
         flags: list(name),
-        members: list(z.object({ nodeid: count, name, votes: count, local: z.boolean(), qdevice: optionalText(40) })),
-        links: list(z.object({ link: count, peers: list(z.object({ nodeid: count, connected: z.boolean() })) }))
-          .nullish()
-          .transform((value) => value ?? undefined),
+        /** The QDevice has the node id 0. */
+        members: list(
+          z.object({
+            nodeid: count,
+            name,
+            votes: count,
+            local: z.boolean(),
+            /** The node's QDevice flags, such as `A,V,NMW`: alive, voting, no master wins. An N before a flag negates it. */
+            qdevice: optionalText(40),
+          }),
+        ),
+        /**
+         * The peers that the node reaches over each corosync link, if it knows. An unreachable node is disconnected on all
+         * links.
+         */
+        links: orAbsent(
+          list(z.object({ link: count, peers: list(z.object({ nodeid: count, connected: z.boolean() })) })),
+        ),
       }),
   }),
   'node.logins': defineReadingVerb({
@@ -138,8 +154,11 @@ export const HOST_VERBS = {
     shows: 'who can log in to the node as root',
     answer: () =>
       z.object({
+        /** How root can log in from outside the cluster. */
         outside: rootLogin,
+        /** How root can log in from each other node. Proxmox migrates and replicates guests that way. */
         nodes: list(z.object({ node: name, address: text(45), login: rootLogin })),
+        /** The people who may use sudo and can log in with a password. */
         sudo: list(name),
       }),
   }),

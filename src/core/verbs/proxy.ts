@@ -32,20 +32,29 @@ export const PROXY_VERBS = {
     shows: 'the web sites of the proxy',
     answer: () =>
       z.object({
+        /** The sites that Bascule published. */
         sites: list(
           z.object({
             domain: name,
+            /** Its further names, which may be wildcards. */
             aliases: list(text(300)).optional(),
+            /** The vmid of the guest that serves the site. A site that leads to a plain address has none. */
             guest: count.optional(),
+            /** The MAC address of that guest. */
             owner: text(40).optional(),
+            /** nginx asks visitors for a password. */
             password: z.boolean().optional(),
+            /** The guest's address when the site was published. */
             address: text(40),
             port: count,
+            /** The marker of the run that published it. */
             marker: text(100),
             https: z.boolean(),
+            /** Somebody has changed its file by hand since. */
             edited: z.boolean(),
           }),
         ),
+        /** The server names of all other sites, in lower case and including wildcards, each with its file. */
         names: list(z.object({ name, file: text(1000) })),
       }),
   }),
@@ -55,12 +64,17 @@ export const PROXY_VERBS = {
     rights: ['vmids'],
     args: { vmid, domain: arg.text, ...upstream },
     shows: 'where a domain leads',
-    answer: () => z.object({ addresses: list(text(60)), open: z.boolean() }),
+    answer: () =>
+      z.object({
+        /** The addresses of the domain. The list is empty if DNS does not know it. */
+        addresses: list(text(60)),
+        open: z.boolean(),
+      }),
   }),
   'proxy.site': defineChangingVerb({
     since: '1.2',
     subject: 'publish the web site',
-    rights: ['vmids'],
+    rights: ['vmids', 'scripts', 'privileged'],
     args: {
       ...site,
       ...upstream,
@@ -97,7 +111,7 @@ export const PROXY_VERBS = {
   'proxy.certificate': defineChangingVerb({
     since: '1.2',
     subject: 'get a certificate',
-    rights: ['vmids'],
+    rights: ['vmids', 'privileged'],
     args: { ...site, aliases },
     answer: () => z.object({ domain: line, changed }),
     result: ({ domain, changed }) => {

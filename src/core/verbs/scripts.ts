@@ -54,7 +54,7 @@ export const SCRIPT_VERBS = {
   'ct.script': defineChangingVerb({
     since: '1.0',
     subject: 'run the setup script',
-    rights: ['vmids', 'scripts'],
+    rights: ['vmids', 'scripts', 'privileged'],
     args: { vmid, run, script: arg.text, minutes: arg.optionalNumber },
     answer: setupScriptEnd,
     result: describeScriptEnd,
@@ -68,7 +68,7 @@ export const SCRIPT_VERBS = {
   'script.run': defineChangingVerb({
     since: '1.7',
     subject: 'run the script',
-    rights: ['vmids', 'siteScripts'],
+    rights: ['vmids', 'siteScripts', 'privileged'],
     args: {
       vmid: arg.optionalNumber,
       mac,
@@ -90,7 +90,7 @@ export const SCRIPT_VERBS = {
   'unit.restart': defineChangingVerb({
     since: '1.7',
     subject: 'restart the service',
-    rights: ['vmids', 'units'],
+    rights: ['vmids', 'units', 'privileged'],
     args: { vmid, mac, run, unit: arg.text },
     // `why` is null if the unit is active. It holds nothing of the unit's log, which not everybody may read.
     answer: () => z.object({ unit: shortLine, active: z.boolean(), why: shortLine.nullable() }),

@@ -30,7 +30,17 @@ export interface VerbCall<Args> {
 export type ArgsOfFields<Fields extends z.ZodRawShape> = Readonly<z.output<z.ZodObject<Fields>>>;
 
 /** These are keys of /etc/bascule-node.json. */
-type NodeRight = 'vmids' | 'vms' | 'sudo' | 'jump' | 'binds' | 'scripts' | 'siteScripts' | 'units';
+type NodeRight =
+  | 'vmids'
+  | 'vms'
+  | 'sudo'
+  | 'jump'
+  | 'binds'
+  | 'scripts'
+  | 'siteScripts'
+  | 'units'
+  | 'privileged'
+  | 'jumpToNodes';
 
 interface Verb<Fields, Answer> {
   /** The first version of the node program that knows it. */
