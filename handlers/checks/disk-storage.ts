@@ -5,7 +5,7 @@ import type { GuestDetail, Storage, Volume } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haServiceFor } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import { diskContentType } from '../../src/core/pve/volumes.ts';
+import { diskContentType, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { bytesToCopy } from '../guest/disk-contents.ts';
@@ -69,7 +69,9 @@ async function inspectArrival(change: Arrival, context: CheckContext): Promise<C
   const isCopied = targets.length > 0 && judgeDiskReplication(disk, storage) === 'copied';
   const risks = [...(await replicationRisks(disk, targets, context)), ...(await haRisks(disk, isCopied, context))];
   const riskCodes = risks.map(({ code }) => code);
-  const actions = confirmedEffects(change, riskCodes).includes('ends-failover') ? [asHaRemoval(guest)] : [];
+  const hasFailover = targets.length > 0 || !usesLocalDisk(guest, storages);
+  const actions =
+    hasFailover && confirmedEffects(change, riskCodes).includes('ends-failover') ? [asHaRemoval(guest)] : [];
   if (change.kind === 'attach-disk') return { actions, risks: risks.map((risk) => ({ ...risk, vmid: guest.vmid })) };
   if (disk.bytes === undefined || storage.free === undefined)
     risks.push({ code: 'room-unknown', says: `Whether it fits on ${storage.id} is not known.` });
@@ -80,6 +82,11 @@ async function inspectArrival(change: Arrival, context: CheckContext): Promise<C
     observations: [{ label: `Free on ${storage.id}`, value: free }],
     notes: isCopied ? [`The next replication copies the whole disk to ${targets.join(' and ')}.`] : [],
   };
+}
+
+function usesLocalDisk({ volumes }: GuestDetail, storages: readonly Storage[]): boolean {
+  const disks = volumes.filter(({ key, volid }) => !key.startsWith('unused') && !isCdOrCloudInit(volid));
+  return disks.some((disk) => storages.some(({ id, shared }) => id === disk.storage && !shared));
 }
 
 /** An unused disk has its room already, also where the guest is replicated to. */

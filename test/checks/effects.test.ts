@@ -177,3 +177,15 @@ test('a restart of a service in the reverse proxy says what the guest is', async
   const { risks } = await planOf('service restart', options, world(), { ...around, defaults: { ...defaults!, proxy } });
   expect(risks.map(({ says }) => says).join()).toContain('is the REVERSE PROXY');
 });
+
+test.each([
+  ['on shared storage ends its failover', 'pool', true],
+  ['that cannot start elsewhere anyway stays routine', 'local-zfs', false],
+])('a local disk for a guest under HA %s', async (_says, storage, endsFailover) => {
+  const world = { ...caseOf('ha remove').world(), jobs: [] };
+  for (const [node, storages] of Object.entries(world.storages))
+    world.storages[node] = [...storages, { ...storages[0]!, id: 'pool', type: 'rbd', shared: true }];
+  changeGuest(world, 103, { volumes: parseGuestSetup({ rootfs: `${storage}:vm-103-disk-0,size=8G` }).volumes });
+  const { guests } = await planOf('disk add', { vmid: '103', size: '5', path: '/new', storage: 'local-zfs' }, world);
+  expect(guests?.[0]?.actions.some(({ action }) => action === 'ha.remove')).toBe(endsFailover);
+});

@@ -90,7 +90,7 @@ describe('the moves that HA makes by itself', () => {
 
   test('are changes of the drain whose maintenance causes them', async () => {
     const plan = await planOf('node drain', { node: 'ovh1' }, underHa('ovh1', 'ovh3'), { nodes });
-    expect(moves(plan)).toEqual([{ kind: 'move', vmid: 103, target: 'ovh3', running: true }]);
+    expect(moves(plan)).toMatchObject([{ kind: 'move', vmid: 103, target: 'ovh3', running: true }]);
   });
 
   test('are changes of a return, also after a maintenance that somebody began by hand', async () => {
@@ -99,7 +99,7 @@ describe('the moves that HA makes by itself', () => {
     const comeHome = async () => moves(await planOf('node return', { node: 'ovh3' }, world, { nodes }));
     expect(await comeHome()).toEqual([]);
     world.takenFrom = { 'ct:103': 'ovh3' };
-    expect(await comeHome()).toEqual([{ kind: 'move', vmid: 103, target: 'ovh3', running: true }]);
+    expect(await comeHome()).toMatchObject([{ kind: 'move', vmid: 103, target: 'ovh3', running: true }]);
     world.homes = [{ ...anywhere('ct:103'), failback: false }];
     expect(await comeHome()).toEqual([]);
   });

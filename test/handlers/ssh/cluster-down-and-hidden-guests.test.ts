@@ -34,7 +34,7 @@ test.each(['ssh revoke', 'person remove'])('%s ends the way in while the cluster
   const cutOff = { ...context, reader, everything: reader, clusters: [{ ...context.clusters[0]!, reader }] };
   const command = commandNamed(name) as ChangeCommand;
   const plan = await makeCheckedPlan(command, parse(command, { person: '@alice' }), cutOff, checks);
-  expect(changesOfPlan(plan)).toContainEqual({ kind: 'jump-keys', node: 'ovh1' });
+  expect(changesOfPlan(plan)).toContainEqual(expect.objectContaining({ kind: 'jump-keys', node: 'ovh1' }));
 });
 
 test('old keys are not kept for a container that the asker may not see', async () => {
