@@ -23,6 +23,8 @@ export class LostNodes {
   /** The plan relies on these, or they were seen online. A node that was off from the start is not among them. */
   readonly #expected: Set<string>;
   readonly #uptimes = new Map<string, number>();
+  /** Their uptime from before their planned reboot has been dropped. */
+  readonly #rebooted = new Set<string>();
   readonly #missingSince = new Map<string, number>();
   readonly #reasons = new Map<string, string>();
   readonly #steps = new Map<PlannedStep, AbortController>();
@@ -88,6 +90,11 @@ export class LostNodes {
     const offBefore = this.#plannedOff();
     const nodes = await this.#readNodes();
     const plannedOff = [...offBefore, ...this.#plannedOff()];
+    // A quick reboot fits between two polls.
+    for (const { probe } of this.#powerOrders()) {
+      if (!this.#rebooted.has(probe.node)) this.#uptimes.delete(probe.node);
+      this.#rebooted.add(probe.node);
+    }
     for (const node of nodes) {
       if (plannedOff.includes(node.name)) {
         this.#uptimes.set(node.name, 0);
