@@ -31,7 +31,7 @@ test('a closed container gets no access and no new key, and loses an old one', a
   await world.oscar.reads('gets no new keys', '--privileged 103');
   await world.nina.clicks('Approve', 'GitHub keys');
   await world.becomes('done', 'ssh sync');
-  expect(keysOf(103)).toBe('');
+  expect(keysOf(103, 'alice-hub')).toBe('');
 });
 
 test('a privileged container is not created for access that its node would refuse', async () => {
@@ -42,7 +42,8 @@ test('a privileged container is not created for access that its node would refus
 });
 
 test('a new node checks the services of a backup, and the plan says why not in a privileged copy', async () => {
-  world = await openAccess({}, 'ask');
+  // The default token may not restore a privileged container.
+  world = await openAccess({ token: 'root@pam!root' }, 'ask');
   restrictNodes();
   makePrivileged(103);
   const ctime = Math.floor(world.clock.now() / 1000) - 3600;
