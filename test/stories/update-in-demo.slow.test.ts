@@ -25,7 +25,9 @@ test('in the demo all four nodes are updated with one approval, the third fails 
     await press('alice', 'Go on with the rest');
     await press('oscar', 'Approve');
     await expect.poll(titles, { timeout: 90_000 }).toContainEqual(expect.stringMatching(/^Updated: 2 nodes/));
-    expect(titles().filter((title) => /UNREACHABLE|DOWN|Failover|in maintenance/.test(title))).toEqual([]);
+    // The failure has left ovh3 empty, which monitoring may have posted by now.
+    const others = titles().filter((title) => !(title.includes('ovh3') && title.includes('in maintenance')));
+    expect(others.filter((title) => /UNREACHABLE|DOWN|Failover|in maintenance/.test(title))).toEqual([]);
   } finally {
     page.close();
     await demo.stop();
