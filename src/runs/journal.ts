@@ -91,8 +91,8 @@ export class RunJournal {
         this.#parts.side.changed(this.#request.id, line).catch(this.#parts.onBroken);
       },
     }).catch((error: unknown) => {
-      if (!(error instanceof Interrupted) || signal.aborted) throw error;
-      return this.#abandon(this.row(n) ?? this.#pendingRow(n, name, says), String(lost?.reason));
+      if (!(error instanceof Interrupted) || signal.aborted || !lost?.aborted) throw error;
+      return this.#abandon(this.row(n) ?? this.#pendingRow(n, name, says), String(lost.reason));
     });
     if (row !== stored) await this.#parts.side.stepEnded(this.#request, row, log);
     return row;
