@@ -92,7 +92,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
       down: stuck.map(({ guest }) => guest.vmid),
       quiet: silence?.says ?? null,
     },
-    expectedSeconds: MINUTE * (1 + stuck.length) + estimateMovingSeconds([...moves, ...stoppedMoves]),
+    expectedSeconds: MINUTE * (1 + stuck.length) + Math.ceil(estimateMovingSeconds([...moves, ...stoppedMoves])),
     guards,
     observations: [
       ...factPerGuest([...interruptedFirst(moves), ...stoppedMoves], guests, describeDrainMove, 'move to other nodes'),

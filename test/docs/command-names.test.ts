@@ -27,6 +27,8 @@ const NO_CHAT = new Set([
   'src/cli/verbs.ts',
   'src/config/schema.ts',
   'src/config/schema-scripts.ts',
+  'src/config/wanted-allowances.ts',
+  'src/core/text/password-options.ts',
   'adapters/proxmox/setup-text.ts',
 ]);
 
