@@ -224,7 +224,7 @@ class Story {
       .slice(this.#firstMessage)
       .filter(
         ({ channel, deleted, ephemeralTo }) =>
-          channel === OPS && !deleted && [undefined, PEOPLE[who].slack].includes(ephemeralTo),
+          channel === OPS && !deleted && (!ephemeralTo || ephemeralTo === PEOPLE[who].slack),
       )
       .map((message) => ({ message, text: slack.visibleText(message) }));
   }
@@ -240,7 +240,7 @@ class Story {
     const [last, old] = [await newest(), new Set(this.#sees(asker).map(({ message }) => message.ts))];
     this.#pass(1000);
     const { views } = slack.user(PEOPLE[asker].slack, { name: asker }).says(`/pve ${text}`, { channel: OPS });
-    const answer = await slack.waitFor<string | { text: string } | undefined>(async () => {
+    const answer = await slack.waitFor(async () => {
       const id = await newest();
       if (id !== last && id !== undefined) return this.#card(id, asker) && id;
       if (views.length > 0) return { text: 'a form' };
