@@ -9,6 +9,7 @@ import { POWER_GUEST, startStep } from '../../src/core/operations/guest/power.ts
 import { guestsNotMovedBack } from '../../src/core/operations/node/power.ts';
 import { anyGuestPrivilegeOf } from '../../src/core/operations/privileges.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
+import { wasLeftAlone } from '../../src/core/own-work.ts';
 import type { Plan, PlannedStep } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { mapWithLimit } from '../../src/core/slices.ts';
@@ -57,7 +58,7 @@ function preview(plan: Plan<ReturnIntent>) {
 
 function result({ intent, steps }: Plan<ReturnIntent>, run: RunRecord) {
   const { byHa = [] } = intent;
-  const done = new Set(run.steps.filter(({ state }) => state === 'done').map(({ name }) => name));
+  const done = new Set(run.steps.filter((row) => row.state === 'done' && !wasLeftAlone(row)).map(({ name }) => name));
   const movedCount = steps.filter(({ name, probe }) => probe.kind === 'guest-moved' && done.has(name)).length;
   const stayedVmids = run.steps.flatMap((step) => guestsNotMovedBack(step.result));
   const namesOf = (guests: typeof byHa) => [...new Set(guests.map(({ guest }) => guest))].join(', ');

@@ -231,8 +231,8 @@ export interface PlannedStep<E extends Effect = Effect> {
    */
   readonly sparesRest?: string;
   /**
-   * The names of earlier steps that must have succeeded. Otherwise this step is skipped, so that the bot records
-   * nothing that did not happen.
+   * The names of earlier steps that must have succeeded, as must those that they need. Otherwise this step is skipped,
+   * so that the bot records nothing that did not happen.
    */
   readonly needs?: readonly string[];
   /**

@@ -16,17 +16,25 @@ export async function whyLeftAlone(
   const row = journal.row(n);
   if (row && wasLeftAlone(row)) return 'somebody else had stopped it before the reboot, so this run did not start it';
   const { probe, stage } = plan.steps[n] ?? {};
+  if (probe?.kind === 'guest-running') return whyOutOfReach(await sameGuest.locateGuestOfStep(n), probe.node);
   if (probe?.kind !== 'guest-moved') return undefined;
   const away = [...plan.steps.slice(0, n).entries()].findLast(
     ([, step]) => step.stage === stage && step.probe.kind === 'guest-moved' && step.probe.vmid === probe.vmid,
   );
   if (away) {
     const [awayNumber, awayStep] = away;
-    if (mayBeOwnWork(awayStep, journal.row(awayNumber))) return undefined;
-    return 'this run did not move it away, so it stays where it is';
+    if (!mayBeOwnWork(awayStep, journal.row(awayNumber)))
+      return 'this run did not move it away, so it stays where it is';
   }
-  const found = await sameGuest.readGuestOfStep(n);
-  return found?.node === probe.target ? 'it was there already, and this run did not move it' : undefined;
+  const place = await sameGuest.locateGuestOfStep(n);
+  if (place !== probe.target) return whyOutOfReach(place, probe.node);
+  return away ? undefined : 'it was there already, and this run did not move it';
+}
+
+function whyOutOfReach(place: string | null | undefined, expected: string): string | undefined {
+  if (place === null) return 'it does not exist any more';
+  if (place === undefined || place === expected) return undefined;
+  return `it was moved to ${place} meanwhile, and stays there`;
 }
 
 /** If step `n` is a reboot, this writes down which guests are off before it. Afterwards nothing would show that. */

@@ -135,7 +135,7 @@ export class PlanRun {
     // A step that has begun is followed to its end, even after a cancel and a restart.
     const isNew = !this.#journal.hasBegun(n);
     if (isNew && (await this.#isCancelled())) return () => this.#startUndo(STOPPED_ON_REQUEST);
-    if (this.#lacksEarlierStep(planned)) {
+    if (isNew && this.#lacksEarlierStep(planned)) {
       this.#failureLines.push(`${planned.says}: not tried, since an earlier step did not work`);
       return undefined;
     }
@@ -199,7 +199,11 @@ export class PlanRun {
   }
 
   #lacksEarlierStep({ needs = [] }: PlannedStep): boolean {
-    return needs.some((name) => !this.#journal.isDone(name) && !this.#unfinished.has(name));
+    const needed = new Set(needs);
+    for (const step of this.#request.plan.steps.toReversed()) {
+      if (needed.has(step.name)) for (const name of step.needs ?? []) needed.add(name);
+    }
+    return [...needed].some((name) => !this.#journal.isDone(name) && !this.#unfinished.has(name));
   }
 
   /** Ends the run if the bot was away for too long, or if the step would touch a guest that it must not. */

@@ -90,6 +90,17 @@ export class SameGuestCheck {
     return checked && this.#tryReadGuest(n, checked.guest);
   }
 
+  /** Resolves the node that has the guest of step `n`: null if the guest is gone, and undefined if that is unknown. */
+  async locateGuestOfStep(n: number): Promise<string | null | undefined> {
+    const [checked] = this.#checkedChanges(n);
+    try {
+      return checked && ((await this.#readGuest(n, checked.guest))?.node ?? null);
+    } catch (error) {
+      if (error instanceof Failed) return undefined;
+      throw error;
+    }
+  }
+
   /** Picks the changes of step `n` whose guest can and must be checked. */
   #checkedChanges(n: number): readonly CheckedChange[] {
     const { cluster, guests = [] } = this.#request.plan;

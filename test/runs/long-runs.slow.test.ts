@@ -24,6 +24,15 @@ async function updateHeldInApt(command: string): Promise<string> {
   return id;
 }
 
+async function heldInFirstMove(command: string): Promise<string> {
+  const isMoving = () => world.writes().some((call) => call.endsWith('/migrate'));
+  world.simulator.world.state.options.max_workers = 1;
+  world.tasks.hold(isMoving);
+  const id = await begins(command);
+  await comes('the first move', isMoving);
+  return id;
+}
+
 async function waitsBecause(id: string, reason: string): Promise<void> {
   const look = () => {
     world.clock.passes(2000);
@@ -122,6 +131,37 @@ test('a guest that somebody else has moved away is not moved back, and the resul
   expect(ended.card).toContain('this run did not move it away, so it stays where it is');
   expect(ended.card).not.toContain('All guests that moved are home');
   expect([ended.state, world.guest(103)!.node, world.guest(104)!.node]).toEqual(['done', 'ovh2', 'ovh1']);
+});
+
+test('a drain passes over guests that were deleted or moved to a third node, and does not claim to have moved them', async () => {
+  await open();
+  const drain = await heldInFirstMove('node drain ovh1');
+  const { plan } = (await world.store.request(drain))!;
+  const move = plan.steps.find(({ name }) => name === 'move-117')!;
+  expect(move.probe).toMatchObject({ target: 'ovh4' });
+  world.guest(117)!.node = 'ovh3';
+  const waiting = world.writes().some((call) => call.includes('/101/')) ? 102 : 101;
+  world.simulator.world.state.guests.delete(waiting);
+  world.tasks.release();
+  const ended = await ends(drain);
+  expect(ended.card).toContain('it was moved to ovh3 meanwhile');
+  expect(ended.card).toContain('it does not exist any more');
+  expect(ended.card).not.toContain('117 wiki: now on');
+  expect([ended.state, world.guest(117)!.node]).toEqual(['done', 'ovh3']);
+});
+
+test('the rest of an update that was stopped half emptied offers to bring home the guests of the first run', async () => {
+  await open();
+  const first = await heldInFirstMove('node update ovh4 reboot:yes');
+  await world.oscar.clicks('Stop here');
+  await world.oscar.reads('Stopping');
+  world.tasks.release();
+  await ends(first);
+  const rest = await ends(await begins('node update ovh4 reboot:yes'));
+  expect(rest.card).toMatch(/Updated: ovh4.*\[Return ovh4\]/s);
+  expect(rest.card).not.toContain('All guests that moved are home');
+  await works('node return ovh4');
+  expect([world.guest(120)!.node, world.guest(200)!.node]).toEqual(['ovh4', 'ovh4']);
 });
 
 test('a guest that somebody else has stopped is not started after the reboot, also by a restarted bot', async () => {

@@ -108,6 +108,20 @@ describe('what was accepted and did not come', () => {
   });
 });
 
+test('a step is not tried after the failure of one that it needs only through a step that ran beside it', async () => {
+  const stop = (vmid: number, needs: readonly string[]) =>
+    ({ ...stopStep({ node: 'ovh4', type: 'lxc', vmid, name: 'ct' }), name: `s${vmid}`, alone: true, needs }) as const;
+  const beside = { most: 2, heavy: false };
+  await approved('r1', { steps: [{ ...stop(1, []), beside }, { ...stop(2, ['s1']), beside }, stop(3, ['s2'])] });
+  const one = runner({
+    send: async () => ({}),
+    probe: async (probe) => seen('vmid' in probe && probe.vmid === 1 ? 'absent' : 'already'),
+  });
+  await one.wake();
+  await one.settled();
+  expect((await store.steps('r1')).map(({ state }) => state)).toEqual(['failed', 'done']);
+});
+
 test('sent back and approved again during its last check, a run does not begin while another has its guest', async () => {
   await approved('r1');
   await approved('r2');

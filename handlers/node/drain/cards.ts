@@ -1,11 +1,13 @@
 import type { Card, Fact } from '../../../src/core/card.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
+import { wasLeftAlone } from '../../../src/core/own-work.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { describeConcurrency } from '../../guest/migration/downtime.ts';
 import { nodeCommandOffer, nodeReturnOffer } from './last-drain.ts';
+import { moveStepName } from './steps.ts';
 
 export type DrainIntent = {
   readonly node: string;
@@ -52,7 +54,7 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOf
   const powerCommands = `{root}node reboot ${node}, or {root}node shutdown ${node}`;
   const returnLine = `Afterwards {root}node return ${node} brings its guests home.`;
   const factsAndOffers = {
-    facts: movedGuestFacts(plan),
+    facts: movedGuestFacts(plan, run),
     offers: [
       nodeCommandOffer('Reboot', 'node reboot', node),
       nodeCommandOffer('Shut down', 'node shutdown', node),
@@ -72,8 +74,8 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOf
 }
 
 /** HA chooses the target of a pinned guest, so none is named. Earlier plans name their guests only in their first facts. */
-const movedGuestFacts = ({ intent, observations }: Plan<DrainIntent>): readonly Fact[] =>
-  intent.moves.flatMap(({ guest, pinned, to }, index) => {
-    if (guest === null) return [];
+const movedGuestFacts = ({ intent, observations }: Plan<DrainIntent>, run: RunRecord): readonly Fact[] =>
+  intent.moves.flatMap(({ vmid, guest, pinned, to }, index) => {
+    if (guest === null || run.steps.some((row) => row.name === moveStepName({ vmid }) && wasLeftAlone(row))) return [];
     return [{ label: guest ?? observations[index]?.label ?? '', value: pinned ? 'moved by HA' : `now on ${to}` }];
   });

@@ -44,15 +44,16 @@ export async function readLastDrain(node: string, { reader, records }: PlanConte
       ({ command, state }) => EMPTYING_COMMANDS.includes(command) || (command === 'node return' && state === 'done'),
     );
   const drains: RequestRecord[] = [];
+  let later: RequestRecord | undefined;
+  let returnedAt = 0;
   for (const request of newestFirst) {
-    if (request.command === 'node update') {
-      const ending = await endOfStage(request, records);
-      if (ending === 'untouched') continue;
-      if (ending === 'returned') break;
-    }
-    const later = drains.at(-1);
+    const ending = request.command === 'node update' ? await endOfStage(request, records) : 'away';
+    if (ending === 'untouched') continue;
     if (request.command === 'node return' || (later && !isSameWork(request, later))) break;
-    drains.push(request);
+    later = request;
+    // An update ends the maintenance, but brings home only its own guests, and not those of a stopped run before it.
+    if (ending === 'returned') returnedAt ||= request.startedAt ?? 0;
+    else drains.push(request);
   }
   const effects = await Promise.all(
     drains.map(async (drain) => effectsOfDrain(drain, (await records.run(drain.id)).steps)),
@@ -64,7 +65,7 @@ export async function readLastDrain(node: string, { reader, records }: PlanConte
     run: drains[0]?.id,
     moved: [...lastMoves.values()],
     down: [...new Set(effects.flatMap(({ down }) => down))],
-    maintenance: effects.some(({ maintenance }) => maintenance),
+    maintenance: drains.some(({ startedAt = 0 }, index) => startedAt > returnedAt && effects[index]?.maintenance),
   };
 }
 

@@ -45,7 +45,13 @@ export async function planDrainSteps(
 const requiredStepNames = (steps: readonly PlannedStep[], stoppedMoves: readonly DrainMove[]): readonly string[] =>
   steps.map(({ name }) => name).filter((name) => !stoppedMoves.some(({ guest }) => name === moveStepName(guest)));
 
-const moveStepName = ({ vmid }: Pick<Guest, 'vmid'>): string => `move-${vmid}`;
+export const moveStepName = ({ vmid }: Pick<Guest, 'vmid'>): string => `move-${vmid}`;
+
+/**
+ * A step also needs what its needs need, so a plan does not have to grow with the square of its guests. One name would
+ * do, but with this many a drain of ordinary size keeps the fingerprint that an earlier version has stored.
+ */
+const MOST_NAMED_NEEDS = 25;
 
 async function leavingSteps(
   moves: readonly DrainMove[],
@@ -61,7 +67,10 @@ async function leavingSteps(
   const shutdownSteps = stuck.map(shutdownInsteadStep);
   // Where one fails, its target may be gone or full: no other guest is interrupted for a node that has to stay on.
   const interrupting = [...runningSteps, ...shutdownSteps].map(({ name }) => name);
-  const afterFirst = (amount: number, step: PlannedStep) => ({ ...step, needs: interrupting.slice(0, amount) });
+  const afterFirst = (amount: number, step: PlannedStep) => ({
+    ...step,
+    needs: interrupting.slice(0, amount).slice(-MOST_NAMED_NEEDS),
+  });
   return [
     ...runningSteps.map((step, index) => afterFirst(index, step)),
     ...stoppedSteps.map((step) => afterFirst(runningSteps.length, step)),

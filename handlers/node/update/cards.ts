@@ -35,6 +35,7 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
     lines.push(`HA did NOT move ${countOf(notHome, 'guest')} home. Its rules may be against it: {root}ha list`);
   else if (
     !run.steps.some(wasLeftAlone) &&
+    !states.some(({ turn }) => turn.leavesGuestsAway) &&
     states.some(({ turn, hasTouchedGuests }) => hasTouchedGuests && turn.moves.length > 0)
   )
     lines.push('All guests that moved are home again.');
@@ -44,7 +45,7 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
     lines.push(`Next: when it suits you, {root}node update ${due.join(',')}`);
     offers.push(nodeUpdateOffer('Reboot where it is due', due));
   }
-  for (const { turn } of states.filter((state) => state.turn.wasEmptied)) {
+  for (const { turn } of states.filter((state) => state.turn.wasEmptied || state.turn.leavesGuestsAway)) {
     lines.push(`Next: bring its guests home: {root}node return ${turn.node}`);
     offers.push(nodeReturnOffer(turn.node));
   }

@@ -39,6 +39,8 @@ export type NodeTurn = {
   readonly moves: readonly { readonly vmid: number; readonly to: string }[];
   /** Somebody has emptied it before, and it stays so. */
   readonly wasEmptied: boolean;
+  /** An earlier run has emptied it in part, and this one does not bring those guests home. */
+  readonly leavesGuestsAway?: true;
   /** Why it comes late: `runs Bascule`. */
   readonly lateBecause: string | null;
   /** The kernel to go back to. */

@@ -1,7 +1,7 @@
 import type { CommandOffer } from '../../../src/core/card.ts';
 import { changesOfStep } from '../../../src/core/changes/step-changes.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
-import type { Plan, PlannedStep } from '../../../src/core/plan.ts';
+import { isRecordWrite, type Plan, type PlannedStep } from '../../../src/core/plan.ts';
 import type { RunRecord, StepRecord } from '../../../src/core/request.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { type InstallOutcome, installOutcomeOf } from '../../operations/update-steps.ts';
@@ -188,7 +188,8 @@ function waysToGoOn(states: readonly TurnState[], options: Readonly<Record<strin
 function waitingLines({ steps }: Plan, run: RunRecord): readonly string[] {
   if (run.state !== 'running' || run.steps.some(({ state }) => state === 'intent' || state === 'failed')) return [];
   const next = steps.find(({ name }) => !run.steps.some((row) => row.name === name && row.state !== 'pending'));
-  return next?.gate ? [`Now: ${next.says}`] : [];
+  if (!next?.gate) return [];
+  return [`${isRecordWrite(next.call) ? 'Now' : 'Not yet begun'}: ${next.says}`];
 }
 
 function givenOptions({ reboot, down, move }: NodeUpdateIntent): Readonly<Record<string, string>> {

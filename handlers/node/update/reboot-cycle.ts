@@ -7,6 +7,7 @@ import { MINUTE } from '../../../src/core/time-units.ts';
 import { checkRebootRights } from '../../operations/token-rights.ts';
 import { drainRisks, type StayingGuest } from '../drain/consequences.ts';
 import { readEmptiedNodes } from '../drain/emptied-nodes.ts';
+import { readLastDrain } from '../drain/last-drain.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { planDrainSteps } from '../drain/steps.ts';
 import {
@@ -33,6 +34,7 @@ export interface RebootCycle {
   /** These go down with the node. */
   readonly stuck: readonly StayingGuest[];
   readonly wasEmptied: boolean;
+  readonly leavesGuestsAway: boolean;
 }
 
 /** HA and replication take a while to come to rest after the moves, and after an installation. */
@@ -94,7 +96,13 @@ export async function planRebootCycle(
     // A node with its old kernel is fit for its guests, so they come home before that ends the run.
     ...ifRebootIsDue(checks.kernel),
   ];
-  return { steps, risks: drainRisks(moves, [], guests), guests, moves, stuck, wasEmptied };
+  const leavesGuestsAway = !wasEmptied && (await hasGuestsAway(name, context));
+  return { steps, risks: drainRisks(moves, [], guests), guests, moves, stuck, wasEmptied, leavesGuestsAway };
+}
+
+async function hasGuestsAway(node: string, context: PlanContext): Promise<boolean> {
+  const [{ moved }, guests] = await Promise.all([readLastDrain(node, context), context.everything.guests()]);
+  return moved.some(({ vmid, to }) => guests.some((guest) => guest.vmid === vmid && guest.node === to));
 }
 
 async function planChecksAfterBoot(

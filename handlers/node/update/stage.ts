@@ -60,6 +60,7 @@ export async function planUpdateStage(
       rebootFor: updates.rebootFor,
       moves: (cycle?.moves ?? []).map(({ guest, place }) => ({ vmid: guest.vmid, to: place.node })),
       wasEmptied: cycle?.wasEmptied ?? false,
+      ...(cycle?.leavesGuestsAway && { leavesGuestsAway: true }),
       lateBecause,
       kernel: updates.kernel.running,
     },

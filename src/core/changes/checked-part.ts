@@ -66,10 +66,12 @@ export function describeNotDone({ kind, node = 'The node' }: PlanPart): string {
 const approvedGuest = ({ cluster, guests }: Plan, vmid: number | undefined) =>
   guests?.find((guest) => guest.vmid === vmid && guest.cluster === cluster);
 
-/** A boot starts guests by itself, and HA moves them. */
-function isSoAlready(change: PlanChange, { kind }: PlanPart, { guest }: CheckContext): boolean {
+/** A boot starts guests by itself, and HA or people move them. */
+function isSoAlready(change: PlanChange, { kind, node }: PlanPart, { guest }: CheckContext): boolean {
   if (change.kind === 'start') return kind === 'restart' && guest(change.vmid)?.status === 'running';
-  return change.kind === 'move' && change.target !== undefined && guest(change.vmid)?.node === change.target;
+  if (change.kind !== 'move') return false;
+  const place = guest(change.vmid)?.node;
+  return place !== undefined && (place === change.target || (kind === 'empty' && place !== node));
 }
 
 /** Checks pass over settings that they cannot read, since a command reads those of its guests first. Here none does. */

@@ -164,6 +164,15 @@ describe('a plan to empty a node', () => {
     expect(check?.needs).toEqual(['move-103']);
   });
 
+  test('of many guests names only the latest moves in each step', async () => {
+    const world = fourNodes();
+    world.jobs = [];
+    const small = { ...world.guests[0]!, node: 'ovh1', volumes: [] };
+    world.guests = Array.from({ length: 40 }, (_, index) => ({ ...small, vmid: 300 + index }));
+    const moves = (await planOf('node drain', { node: 'ovh1' }, world)).steps.slice(0, 40);
+    expect(moves.at(-1)?.needs).toEqual(moves.slice(14, 39).map(({ name }) => name));
+  });
+
   test('counts the disks that others copy to the same storage', async () => {
     const world = fourNodes();
     const disk = (vmid: number) =>
