@@ -227,7 +227,7 @@ test('what a first attempt moved comes home as well', async () => {
       },
     }) as unknown as RequestRecord;
   const attempts = [attempt('r-1', 1000, 'failed', 103, 'ovh3'), attempt('r-2', 2000, 'done', 117, 'ovh2')];
-  const steps = [103, 117].map((vmid) => ({ name: `move-${vmid}`, state: 'done' }));
+  const steps = [103, 117].map((vmid) => ({ name: `move-${vmid}`, state: 'done', sent: 1, ours: true }));
   const records = {
     ...noRecords,
     requests: async () => attempts,
