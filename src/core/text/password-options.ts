@@ -17,13 +17,15 @@ const OPTIONS_BY_PROGRAM: Readonly<Record<string, string>> = {
 
 /** The option must be in the same command, which may go on over several lines. */
 const SAME_COMMAND = String.raw`(?:[ \t](?:[^\n;&|]|(?<=\\)\n){0,300})?[ \t]`;
+/** In `find /var/lib/mysql -print` and `sudo -u mysql mkdir -pv`, the name is not that of the program. */
+const NO_OPERAND = String.raw`(?<![\w.-]|\b(?:find|rsync|cp|mkdir|tar)(?: -\w{1,20})? [\w./-]{0,100}| -u | --name )`;
 const WORD = String.raw`(?<secret>'[^'\n]*'|"[^"\n]*"|[^\s"'-][^\s"']*)`;
 
 /** In each pattern the group `secret` is the password, with its quotes. */
 export const PASSWORD_OPTION_PATTERNS: readonly RegExp[] = [
   ...Object.entries(OPTIONS_BY_PROGRAM).map(
     // The program is looked for backwards from the option, so that one command may have several.
-    ([program, option]) => String.raw`(?<head>(?=${option})(?<=(?<![\w.-])(?:${program})${SAME_COMMAND})${option})`,
+    ([program, option]) => `(?<head>(?=${option})(?<=${NO_OPERAND}(?:${program})${SAME_COMMAND})${option})`,
   ),
   // A later -p is the port of the ssh that it starts.
   String.raw`(?<head>\bsshpass +(?:-v +)?-p *)`,

@@ -34,14 +34,20 @@ function findLiteralSecrets(text: string): readonly LiteralSecret[] {
   const isShell = !text.startsWith('#!') || /^#!.*\b(?:ba|da|a|k|z)?sh\b/.test(text);
   const openingQuotes = isShell ? findOpeningQuotes(text) : new Set<number>();
   const variablesThatRun = findVariablesThatRun(text);
+  const bareArguments = findBareArguments(text);
   const found: LiteralSecret[] = [];
   for (const { pattern, when } of [...CREDENTIAL_RULES, ...SCRIPT_RULES, ...(isShell ? SHELL_RULES : [])]) {
     for (const { index, groups = {} } of text.matchAll(pattern)) {
       const { head = '', name = '', secret = '' } = groups;
       if (when?.(groups) === false) continue;
-      const literal = readLiteral(secret, index + head.length, openingQuotes);
-      if (!literal || !isSecretValue(text.slice(literal.start, literal.end))) continue;
-      found.push(variablesThatRun.has(name) ? { ...literal, canBeHidden: false } : literal);
+      const at = index + head.length;
+      const before = text.slice(Math.max(0, at - 300), at);
+      const literal = readLiteral(cutAtSeparator(secret, before), at, openingQuotes);
+      if (!literal) continue;
+      const value = text.slice(literal.start, literal.end);
+      if (!isSecretValue(value) || /\balias +\S+$/.test(before)) continue;
+      const mayRun = variablesThatRun.has(name) || (/\s/.test(value) && bareArguments.has(name));
+      found.push(mayRun ? { ...literal, canBeHidden: false } : literal);
     }
   }
   for (const { index, 0: body } of text.matchAll(PRIVATE_KEY_BODY))
@@ -49,9 +55,20 @@ function findLiteralSecrets(text: string): readonly LiteralSecret[] {
   return found.sort((a, b) => a.start - b.start || b.end - a.end);
 }
 
-/** A path, an address or an option says what a command acts on. A blank follows the quote that ends a prompt. */
+/** One word can hold more than the secret: `-o password=a,ro`, `sed s/token=a/debug=1/`. */
+function cutAtSeparator(word: string, before: string): string {
+  if (/^['"]/.test(word)) return word;
+  const [, delimiter] = /\b(?:sed|perl) .*[ '";](?:s|(?=\/))([/#,:@%!~])[^'"\n]*$/.exec(before) ?? [];
+  const isInList = /(?:,| -o +["']?)[\w.-]+=$/.test(before);
+  return word.split(delimiter ?? (isInList ? ',' : /,(?=[\w.-]+=)/))[0] ?? '';
+}
+
+/**
+ * A path, an address, an option, a pattern or a count says what a command acts on. A blank follows the quote that ends a
+ * prompt.
+ */
 const isSecretValue = (value: string): boolean =>
-  canBeSecretValue(value) && !/^(?:[.~]*\/|[-\s;]|\w+:\/\/)/.test(value);
+  canBeSecretValue(value) && !/^(?:[.~]*\/|[-\s;]|\w+:\/\/|(?:\.[*+]|\d\d?|all)$)/.test(value);
 
 /** However they are quoted, these characters neither end a word nor begin an expansion. */
 const INERT = /^[\p{L}\p{N}_.,:/@%+=~^!#*?-]*/u;
@@ -87,16 +104,30 @@ function findOpeningQuotes(text: string): ReadonlySet<number> {
   return new Set(quoted.map(({ index }) => index));
 }
 
-/** With `GET_TOKEN='vault read x'` and `$($GET_TOKEN)`, the value is a command. */
+/** With `GET_TOKEN='vault read x'` and `$($GET_TOKEN)`, the value is a command. With `rm $SECRET` it is what is lost. */
 function findVariablesThatRun(text: string): ReadonlySet<string> {
   const command = /(?:^|[;&|(`{!]|\b(?:eval|exec|sudo|if|then|else|do|\w*sh -\w*c|ssh \S+) )[ \t]*"?\$\{?(\w+)/gm;
   const piped = /\$\{?(\w+)\b[^\n|$]*\|(?:[^\n|]*\|)? *(?:sudo )?(?:ba|da)?sh\b/g;
-  return new Set([...text.matchAll(command), ...text.matchAll(piped)].flatMap(([, name]) => name ?? []));
+  const deleted = /\b(?:(?:rm|shred)(?: -[\w-]+){0,5}|(?:delete|destroy)(?: \w+)?) "?[\w./]*\$\{?(\w+)/g;
+  return findNames(text, command, piped, deleted);
+}
+
+/** Any program may run its argument, as `timeout 5 $RENEW_TOKEN` does, unless it is given as a password or as input. */
+function findBareArguments(text: string): ReadonlySet<string> {
+  return findNames(
+    text,
+    /(?<!\becho(?: -n)?|\bprintf \S{1,9}|<<<| -[apwzP]|\[ -n| --pass[\w-]{0,9}|[:=]) "?\$\{?(\w+)/g,
+  );
+}
+
+function findNames(text: string, ...patterns: readonly RegExp[]): ReadonlySet<string> {
+  return new Set(patterns.flatMap((pattern) => [...text.matchAll(pattern)]).flatMap(([, name]) => name ?? []));
 }
 
 /** `TOKEN_TABLE=sessions` names no secret, but what a command acts on. */
 function endsWithSecretWord({ name = '' }: Readonly<Record<string, string | undefined>>): boolean {
   const last = splitSettingName(name).findLast((word) => !/^\d+$/.test(word)) ?? '';
+  if (/^(?:db|pg|sql|mysql|ftp|smtp|ssh|root|admin)(?:pass|pwd?)$|^pw$/.test(last)) return true;
   return isSecretName(name) && (isSecretName(last) || ['key', 'id', 'base'].includes(last));
 }
 
@@ -113,6 +144,7 @@ const SCRIPT_RULES: readonly SecretRule[] = [
   // A blank after the sign alone is no assignment: `TOKEN= "reboot"` runs a command.
   assignmentRule(String.raw`${NAME}["']?\]?(?:=| +=>? *|: *)`, QUOTED),
   { pattern: /(?<head>\b(?:IDENTIFIED BY|PASSWORD) +)(?<secret>'[^'\n]*')/g },
+  { pattern: /(?<head>\bhtpasswd -[cimsB]*b[cimsB]* [^\s;&|-][^\s;&|]* [^\s;&|]+ )(?<secret>\S+)/g },
   { pattern: /(?<head>\becho +["']?[\w.-]+:)(?<secret>[^\s"'|]+)["']? *\| *chpasswd/g },
 ];
 
