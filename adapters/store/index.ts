@@ -5,6 +5,7 @@ import { readAuditHead } from './audit.ts';
 import type { StoreLocation } from './location.ts';
 import { migrate } from './migrations.ts';
 import { acquireLeaderSession, openPostgres } from './postgres.ts';
+import { examinePostgres } from './postgres-checks.ts';
 import { asStoreNotOpened, storeNotOpenedError } from './postgres-problems.ts';
 import type { Tables } from './schema.ts';
 import { type AcquireLead, SqlStore } from './sql-store.ts';
@@ -25,7 +26,6 @@ export async function openStore(location: StoreLocation, sealerOf?: AuditSealerF
 async function openPostgresStore(url: string, sealerOf?: AuditSealerFactory): Promise<SqlStore> {
   const { db } = openPostgres(url);
   try {
-    const { examinePostgres } = await import('./postgres-checks.ts');
     const [problem] = (await examinePostgres(url)).problems;
     if (problem) throw storeNotOpenedError(problem);
     await migrate(db, 'postgres');

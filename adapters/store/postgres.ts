@@ -28,7 +28,7 @@ const HEARTBEAT_TIMEOUT_MS = 20_000;
 const TRY_AFTER_IDLE_MS = 1000;
 
 /** The driver is loaded only when it is needed, because most bots use SQLite. */
-function loadPg(): typeof pg {
+export function loadPg(): typeof pg {
   const loaded: typeof pg = createRequire(import.meta.url)('pg');
   // bigint columns hold epoch milliseconds and counters, all well below 2^53.
   loaded.types.setTypeParser(20, Number);

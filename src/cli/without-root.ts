@@ -15,8 +15,12 @@ interface Account {
 
 const NO_GROUP = 65_534;
 
-export const asOwnerOfStore = <T>({ store, keys }: Pick<Config, 'keys' | 'store'>, work: () => Promise<T> | T) =>
-  asOwnerOf('file' in store ? store.file : keys, work);
+export async function asOwnerOfStore<T>({ store, keys }: Pick<Config, 'keys' | 'store'>, work: () => Promise<T> | T) {
+  if ('file' in store) return asOwnerOf(store.file, work);
+  // The package may lie in root's home, from where the bot's account could not load the driver.
+  (await import('../../adapters/store/postgres.ts')).loadPg();
+  return asOwnerOf(keys, work);
+}
 
 /**
  * The ids are those of the whole process, so nothing else may run meanwhile. Root's come back afterwards, for files that

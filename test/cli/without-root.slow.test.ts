@@ -49,6 +49,22 @@ describe.skipIf(process.getuid?.() !== 0)('under sudo', () => {
     expect([process.geteuid?.(), process.getegid?.()]).toEqual([0, 0]);
   });
 
+  test('PostgreSQL’s driver is loaded before root is given up, since the package may lie in root’s home', () => {
+    const { at } = installation();
+    writeFileSync(
+      at('bascule.yaml'),
+      `clusters: {}\nstore: { url: 'postgres://bot@${encodeURIComponent(at('var'))}/bascule' }`,
+    );
+    const hook = `require('node:module').registerHooks({ load(url, context, next) {
+      if (url.startsWith('file:') && process.geteuid() !== 0) process.exit(13);
+      return next(url, context);
+    } });`;
+    writeFileSync(at('closed-package.cjs'), hook);
+    const words = ['audit', 'rotate', '--config', at('bascule.yaml')];
+    const ran = spawnSync(process.execPath, ['--require', at('closed-package.cjs'), BUNDLED_MAIN, ...words]);
+    expect([ran.status, String(ran.stderr)]).toEqual([1, expect.stringContaining('The store was not opened')]);
+  });
+
   test('backups go to and come from root’s folder, and no verb opens a database of root’s as the store', () => {
     const { at, bascule } = installation();
     const succeeded = { status: 0, stderr: '' };
