@@ -16,6 +16,7 @@ import {
 } from '../failover/ha-forecast.ts';
 import { attributeRisksToGuest } from './changes/guests.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
+import { asHaRemoval } from './failover-ends.ts';
 
 /** When a node fails, HA takes its guests wherever their rules allow, and does not check whether they can start there. */
 export const haCanStartCheck = defineCheck({
@@ -42,17 +43,27 @@ export const haCanStartCheck = defineCheck({
         !isSamePreference(before.get(guest.vmid) ?? ANY_NODE, after.get(guest.vmid) ?? ANY_NODE)
       );
     });
+    const losingFailover = concerned.filter(
+      (guest) =>
+        services.some(({ sid }) => sid === haSid(guest) && !ignored.has(sid)) &&
+        allowsOneNode(after.get(guest.vmid)) &&
+        !allowsOneNode(before.get(guest.vmid)),
+    );
     const risks = await allInSlices(concerned, async (listed) => {
       const [guest, facts] = await readGuestWithFailoverFacts(listed, everything);
       if (haChanges.some(({ vmid, how }) => vmid === guest.vmid && how === 'add'))
         assertCanRunElsewhere(guest, facts, context);
-      const ofGuest = failoverRisks(guest, after.get(guest.vmid) ?? ANY_NODE, facts);
+      const ofGuest = [...failoverRisks(guest, after.get(guest.vmid) ?? ANY_NODE, facts)];
+      if (losingFailover.includes(listed))
+        ofGuest.push({ code: 'ha-one-node', says: 'Its failover ENDS: HA may run it on one node only.' });
       const isVisible = visible.some(({ vmid }) => vmid === guest.vmid);
       return attributeRisksToGuest(guest, ofGuest, isVisible, context);
     });
-    return { risks: risks.flat() };
+    return { risks: risks.flat(), actions: losingFailover.map(asHaRemoval) };
   },
 });
+
+const allowsOneNode = ({ nodes, strict }: NodePreference = ANY_NODE): boolean => strict && nodes.length === 1;
 
 /** Under HA a guest that can run on no other node only gains the dangers of fencing. */
 function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { root, what }: CheckContext): void {

@@ -66,6 +66,16 @@ test('a rule about effects holds for every command that has them, scripts too, a
   await oscar.reads('VM 200', 'Waiting for 1 approval');
 });
 
+test.each(['context.effects.contains("ends-failover")', 'action == Action::"ha.remove"'])(
+  'binding a guest to one node ends its failover, for the rule %s',
+  async (condition) => {
+    const { oscar } = await open(condition);
+    await expectForbidden('ha set 103 nodes:ovh2 strict:yes');
+    await oscar.says('ha set 103 failback:no');
+    await oscar.reads('change HA of CT 103', 'Waiting for 1 approval');
+  },
+);
+
 test('a cap is not passed with one disk after the other', async () => {
   const { oscar } = await open('context.diskGiB > 100');
   await oscar.says('disk add 120 size:60 path:/srv/a');

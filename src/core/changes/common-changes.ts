@@ -20,7 +20,10 @@ export const ON_ANOTHER_NODE: PossibleEffects = {
   'ends-backups': ['backups-end'],
   'gives-access': ['access-returns'],
 };
-export const UNDER_OTHER_HA_RULES: PossibleEffects = { ...ON_ANOTHER_NODE, 'ends-failover': ['ha-no-disks'] };
+export const UNDER_OTHER_HA_RULES: PossibleEffects = {
+  ...ON_ANOTHER_NODE,
+  'ends-failover': ['ha-no-disks', 'ha-one-node'],
+};
 export const WITH_ANOTHER_DISK: PossibleEffects = {
   'ends-failover': ['disk-not-replicated', 'ha-without-disk', 'old-disk-stops-replication'],
   'ends-backups': ['not-backed-up'],
