@@ -21,12 +21,12 @@ export async function whyLeftAlone(
   const away = [...plan.steps.slice(0, n).entries()].findLast(
     ([, step]) => step.stage === stage && step.probe.kind === 'guest-moved' && step.probe.vmid === probe.vmid,
   );
-  if (away) {
+  const place = await sameGuest.locateGuestOfStep(n);
+  if (away && place !== null) {
     const [awayNumber, awayStep] = away;
     if (!mayBeOwnWork(awayStep, journal.row(awayNumber)))
       return 'this run did not move it away, so it stays where it is';
   }
-  const place = await sameGuest.locateGuestOfStep(n);
   if (place !== probe.target) return whyOutOfReach(place, probe.node);
   return away ? undefined : 'it was there already, and this run did not move it';
 }
