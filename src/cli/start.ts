@@ -19,6 +19,7 @@ import { logSentence } from './log-sentences.ts';
 import { missingAlertChannelFindings } from './missing-alert-channels.ts';
 import { type OptionValues, readPortOption } from './option-values.ts';
 import { print } from './print.ts';
+import { asOwnerOfStore, becomeServiceAccount } from './without-root.ts';
 
 const PARENT_CHECK_MS = 500;
 
@@ -118,7 +119,8 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   let chats = await openChats(config, log);
   const greeted = Promise.withResolvers<void>();
   if (isTerminal) chats = chats.map((chat) => withFirstPostPrinted(chat, config, greeted.promise));
-  const store = await openStore(config.store, auditSealer(config.keys));
+  becomeServiceAccount(config);
+  const store = await asOwnerOfStore(config, () => openStore(config.store, auditSealer(config.keys)));
   const ssh = await connectSshIfConfigured(config, log);
   if (!config.policy.directory) disableWasmOptimiser();
   const bot = assembleBot({

@@ -44,6 +44,20 @@ export async function asOwnerOf<T>(path: string, work: () => Promise<T> | T): Pr
   }
 }
 
+/**
+ * The bot of the service, started by hand under sudo, becomes the service's account for good. Any other installation may
+ * need root for its own files, which the bot reads again while it runs.
+ */
+export function becomeServiceAccount({ store, keys }: Pick<Config, 'keys' | 'store'>): void {
+  const path = resolve('file' in store ? store.file : keys);
+  const account = process.geteuid?.() === 0 && isInside(path, servicePlaces().stateFolder) && findAccount(path);
+  if (!account) return;
+  const ids = process as Required<NodeJS.Process>;
+  ids.setgroups([]);
+  ids.setgid(account.gid);
+  ids.setuid(account.uid);
+}
+
 /** There is none where the files are root's, or where the account cannot reach them, as with systemd's `DynamicUser`. */
 function findAccount(path: string): Account | undefined {
   const owned = pathThatShowsOwner(path);

@@ -65,6 +65,26 @@ describe.skipIf(process.getuid?.() !== 0)('under sudo', () => {
     expect([ran.status, String(ran.stderr)]).toEqual([1, expect.stringContaining('The store was not opened')]);
   });
 
+  test.each([
+    ['the service’s store, and stays its account', 'var/lib/bascule', BOT],
+    ['any other store as its owner', 'var', 0],
+  ])('start opens %s', (_, folder, uidAtEnd) => {
+    const { at } = installation();
+    mkdirSync(at(folder), { recursive: true });
+    chownSync(at(folder), BOT, BOT);
+    const store = at(`${folder}/bascule.sqlite`);
+    writeFileSync(at('of-root/other.sqlite'), '');
+    symlinkSync(at('of-root/other.sqlite'), store);
+    lchownSync(store, BOT, BOT);
+    const slack = "{ botToken: xoxb-1, appToken: xapp-1, apiUrl: 'http://127.0.0.1:1/' }";
+    writeFileSync(at('bascule.yaml'), `\nslack: ${slack}\nstore: { file: ${store} }`, { flag: 'a' });
+    writeFileSync(at('uid.cjs'), "process.on('exit', () => console.error('uid', process.getuid()));");
+    const words = ['--require', at('uid.cjs'), BUNDLED_MAIN, 'start', '--config', at('bascule.yaml')];
+    const ran = spawnSync(process.execPath, words, { env: { ...process.env, BASCULE_ROOT: at('') }, timeout: 60_000 });
+    expect(String(ran.stderr)).toMatch(new RegExp(`The store was not opened.*uid ${uidAtEnd}`, 's'));
+    expect(statSync(at('of-root/other.sqlite')).size).toBe(0);
+  });
+
   test('backups go to and come from root’s folder, and no verb opens a database of root’s as the store', () => {
     const { at, bascule } = installation();
     const succeeded = { status: 0, stderr: '' };
