@@ -204,6 +204,8 @@ export class SimulatedHaManager {
     const { node, wanted } = service;
     if (this.#busy.has(resource.sid) || !this.#world.node(node).powered) return;
     if (!this.#shouldRun(resource)) this.#reconcile(resource, service, guest);
+    // HA does nothing with a service in `error` until it is disabled.
+    if (service.state === 'error') return;
     let target = wanted;
     if (this.#shouldRun(resource)) target ??= this.#chooseNode(resource, node);
     if (target === undefined || this.#busy.has(resource.sid)) return;
