@@ -205,7 +205,7 @@ function keyOf(
 const NULL_FIELDS = { guest: null, from: null, to: null, node: null, startedAt: null, endedAt: null, dataLoss: null };
 
 /** The facts stand at the top level of the line. Where names collide, the fields of the news itself win. */
-export function newsAsJsonLine({ facts, ...news }: News): string {
+export function newsAsJsonLine({ facts, title: _title, lines: _lines, advice: _advice, ...news }: News): string {
   const { instead: _instead, ...shown } = facts ?? {};
   const fields = { ...news, guests: news.guests ?? [] };
   return JSON.stringify({ ...fields, ...NULL_FIELDS, ...shown, ...fields });

@@ -34,11 +34,65 @@ export interface Card {
   readonly wholePlan?: WholePlan;
   /** Only the person who asked may see it, because it holds addresses, keys or a refusal. */
   readonly private?: boolean;
+  /** The unreachable nodes that its title or table is about. If one must stay off, the card says so. */
+  readonly nodes?: NeededNodes;
 }
 
-/** Plain words, or words with times and links between them. The template tag in core/text builds one. */
+/** Plain words, or words with typed parts between them. The template tag in core/text builds one. */
 export type CardText = string | readonly CardTextPart[];
-export type CardTextPart = string | CardTime | CardLink;
+export type CardTextPart = string | CardTime | CardLink | CardName;
+
+/** Words that stand for something. They are drawn as plain words, and rules read their other fields. */
+export type CardName = CardGuests | CardNodes | CardQuote | CardStepLabel;
+
+interface CardWords {
+  readonly says: string;
+  readonly url?: undefined;
+}
+
+/** Words that name or count guests, or name what belongs to them, such as a volume or a replication job. */
+export interface CardGuests extends CardWords {
+  readonly vmids: readonly number[] | 'unknown';
+}
+
+export interface CardNodes extends CardWords {
+  readonly nodes: readonly string[];
+}
+
+/** Text from outside, such as an error or a line of a log. It may name any guest. */
+export interface CardQuote extends CardWords {
+  readonly isQuoted: true;
+}
+
+/** The label before a piece of advice, whose words are the rest of the line. */
+export interface CardStepLabel extends CardWords {
+  readonly advice: Omit<Advice, 'says'>;
+}
+
+/** `any` stands for whichever nodes are down. */
+export type NeededNodes = readonly string[] | 'any';
+
+/** What people should do next. */
+export interface Advice {
+  /** It names the action: `free-space`. An open alert notifies again when it gets advice with another id. */
+  readonly id: string;
+  /** The sentence, without `Next:`. */
+  readonly says: CardText;
+  /** The nodes that one must start, reach or log in to. The advice is withdrawn while one of them must stay off. */
+  readonly needs: NeededNodes;
+  /** A sentence that is still right when the advice is withdrawn. */
+  readonly otherwise?: CardText;
+  /** It switches no node on, so it is right until HA has taken that node's guests. */
+  readonly startsNothing?: boolean;
+  /** Data are lost unless people act now. These few words go before the title of a notification. */
+  readonly urgent?: string;
+  /** The button that carries it out. */
+  readonly command?: CommandOffer;
+  /** The lines that continue it. */
+  readonly further?: readonly CardText[];
+  /** Lines to type in a shell. */
+  readonly shell?: readonly CardText[];
+}
 
 /** A time, which each platform shows in the reader's own zone where it can. */
 export interface CardTime {

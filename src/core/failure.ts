@@ -1,4 +1,4 @@
-import type { CommandOffer } from './card.ts';
+import type { CommandOffer, NeededNodes } from './card.ts';
 import type { Json } from './json.ts';
 
 /**
@@ -35,6 +35,10 @@ export interface Failure {
   readonly why: string;
   /** What to try, for example `choose another node: node:ovh1`. */
   readonly next: string;
+  /** The nodes that one must start or reach to follow `next`. */
+  readonly needs?: NeededNodes;
+  /** The unreachable nodes that are its reason. */
+  readonly nodes?: NeededNodes;
   /** Only the failure of a call to the outside has it. */
   readonly sent?: SentState;
   /** The HTTP-like status that the other side gave, for the log and for tests. */

@@ -1,4 +1,6 @@
+import type { CardText } from './card.ts';
 import type { Plan } from './plan.ts';
+import { cardTextParts } from './text/card-text.ts';
 
 /**
  * Which guests of one cluster a person may not see. It filters what the bot has stored: alerts, requests and the audit.
@@ -34,6 +36,15 @@ const SEVERAL_HIDDEN = /\(hidden\)(?:(?:, ?| and | or )\(hidden\))+/g;
 
 export const mentionsHiddenGuest = (text: string, { hidden }: GuestVisibility): boolean =>
   [...text.matchAll(GUEST_MENTION)].some(([, vmid]) => hidden.has(Number(vmid)));
+
+/** Whether a text names or counts a hidden guest, or may do so. */
+export function revealsHidden(text: CardText, sight: GuestVisibility): boolean {
+  return cardTextParts(text).some((part) => {
+    if (typeof part === 'string' || !sight.isLimited) return false;
+    if ('vmids' in part) return part.vmids === 'unknown' || part.vmids.some((vmid) => sight.hides(vmid));
+    return 'isQuoted' in part && mentionsHiddenGuest(part.says, sight);
+  });
+}
 
 export function redactHiddenGuests(text: string, { hidden }: GuestVisibility): string {
   let redacted = '';

@@ -1,3 +1,4 @@
+import type { Wording } from './advice.ts';
 import type { CommandOffer } from './card.ts';
 import type { ClusterSite } from './locations.ts';
 import type { NewsKind } from './news-kinds.ts';
@@ -63,7 +64,7 @@ export interface DataLoss {
 export type BackupCulprit = 'script' | 'node' | 'guest' | 'storage';
 
 /** One thing that happened or changed its state. It is also one line of `bascule replay --json`. */
-export interface News {
+export interface News extends Partial<Wording> {
   readonly kind: NewsKind;
   readonly severity: Severity;
   readonly cluster: string;

@@ -66,7 +66,7 @@ export async function withLinks(card: Card, reader: Reader, findLink: FindLink):
   const resolveText = async (text: CardText): Promise<CardText> => {
     if (typeof text === 'string') return text;
     const parts = text.map(async (part) => {
-      if (typeof part === 'string' || !('says' in part)) return part;
+      if (typeof part === 'string' || !('to' in part)) return part;
       return { says: part.says, to: part.to, url: await findLink(part.to, reader) };
     });
     return Promise.all(parts);
@@ -81,4 +81,4 @@ export async function withLinks(card: Card, reader: Reader, findLink: FindLink):
 }
 
 const hasLink = (text: CardText): boolean =>
-  typeof text !== 'string' && text.some((part) => typeof part !== 'string' && 'says' in part);
+  typeof text !== 'string' && text.some((part) => typeof part !== 'string' && 'to' in part);

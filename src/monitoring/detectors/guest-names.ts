@@ -1,11 +1,7 @@
 import type { GuestName } from '../../core/news.ts';
+import { vmidAndName } from '../../core/text/parts.ts';
 
-/** Writes `103 nutrition`, or only `103` where the name is not known. */
-export function vmidAndName({ vmid, name }: Pick<GuestName, 'vmid' | 'name'>): string {
-  // A backup calls a guest `VM 103` where its log does not say the name.
-  if (!name || name === `VM ${vmid}`) return String(vmid);
-  return `${vmid} ${name}`;
-}
+export { vmidAndName };
 
 /** Writes `103 nutrition, 110 metabase and 3 more`. */
 export function listVmidsAndNames(guests: readonly Pick<GuestName, 'vmid' | 'name'>[], limit = 8): string {

@@ -1,0 +1,33 @@
+import type { CardGuests, CardNodes, CardQuote, CardText, CardTextPart } from '../card.ts';
+import { cardText } from './card-text.ts';
+
+/** These build the parts of a text that say what its words stand for. */
+
+interface NamedGuest {
+  readonly vmid: number;
+  readonly name?: string;
+}
+
+/** Writes `103 nutrition`, or only `103` where the name is not known. */
+export function vmidAndName({ vmid, name }: NamedGuest): string {
+  // A backup calls a guest `VM 103` where its log does not say the name.
+  if (!name || name === `VM ${vmid}`) return String(vmid);
+  return `${vmid} ${name}`;
+}
+
+export const guestPart = (guest: NamedGuest, says = vmidAndName(guest)): CardGuests => ({ says, vmids: [guest.vmid] });
+
+export function guestsPart(guests: readonly NamedGuest[] | 'unknown', says: string): CardGuests {
+  return { says, vmids: guests === 'unknown' ? guests : guests.map(({ vmid }) => vmid) };
+}
+
+export function nodePart(names: string | readonly string[], says?: string): CardNodes {
+  const nodes = [names].flat();
+  return { says: says ?? nodes.join(', '), nodes };
+}
+
+export const quoted = (says: string): CardQuote => ({ says, isQuoted: true });
+
+export function joinText(texts: readonly (CardText | CardTextPart)[], separator: string): CardText {
+  return cardText(['', ...texts.slice(1).map(() => separator)], ...texts);
+}
