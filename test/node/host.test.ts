@@ -28,6 +28,10 @@ test('a pinned kernel is told', async () => {
   await expectFacts('kernelpin/pinned', 'kernelpin', {}, { pinned: '6.8.12-4-pve' });
 });
 
+test('the size of the cache of ZFS is read', async () => {
+  await expectFacts('arc/size', 'arc', {}, { bytes: expect.any(Number) });
+});
+
 test('the set-up is as `setup node` left it, and a file that others can write is told', async () => {
   const accounts = { account: 'bascule', jump: 'bascule-jump' };
   const facts = await told('setup/sound', 'setup.facts', accounts);

@@ -28,6 +28,8 @@ export const hostsQuestions: FactsQuestions = {
       facts: { state: 'synchronised', offset: hostStateOf(world, node).offset },
     }),
   },
+  // The memory of a simulated node holds no cache.
+  arc: { since: '1.9.0', answer: () => ({ state: 'ok', facts: { bytes: 0 } }) },
   kernelpin: {
     answer: ({ world, node }) => ({ state: 'ok', facts: { pinned: packagesOf(world, node).pinnedKernel ?? null } }),
   },

@@ -101,3 +101,14 @@ test('a pinned kernel is read from its file', async () => {
   node.write('machine/etc/kernel/proxmox-boot-pin', '6.8.12-9-pve\n');
   expect((await ask('kernelpin')).facts).toEqual({ pinned: '6.8.12-9-pve' });
 });
+
+test('the size of the cache of ZFS is read from the kernel, and is never guessed', async () => {
+  node = openNode();
+  expect((await ask('arc')).state).toBe('absent');
+  mkdirSync(join(node.folder, 'machine/proc/spl/kstat/zfs'), { recursive: true });
+  const head = 'name                            type data\nhdr_size                        4    512\n';
+  node.write('machine/proc/spl/kstat/zfs/arcstats', head);
+  expect((await ask('arc')).state).toBe('failed');
+  node.write('machine/proc/spl/kstat/zfs/arcstats', `${head}size                            4    34359738368\n`);
+  expect((await ask('arc')).facts).toEqual({ bytes: 34_359_738_368 });
+});

@@ -32,6 +32,14 @@ sub hosts_kernel_pin {
     return { pinned => length $pinned ? $pinned : undef };
 }
 
+# Proxmox VE 8 counts the cache of ZFS as used memory, and its API does not give the size.
+sub hosts_arc {
+    my $stats = file_text('/proc/spl/kstat/zfs/arcstats') // absent('ZFS is not loaded');
+    my ($bytes) = $stats =~ /^size[ ]+[0-9]+[ ]+([0-9]{1,15})$/mx or unreadable('arcstats has no size');
+    return { bytes => 0 + $bytes };
+}
+
+$QUESTION{arc}       = { run => \&hosts_arc };
 $QUESTION{units}     = { run => \&hosts_units };
 $QUESTION{clock}     = { run => \&hosts_clock };
 $QUESTION{kernelpin} = { run => \&hosts_kernel_pin };
