@@ -4,6 +4,7 @@ import { IANAZone } from 'luxon';
 import { z } from 'zod';
 import { Failed, fail } from '../core/failure.ts';
 import type { News, Observation } from '../core/news.ts';
+import { isKind, KINDS } from '../core/news-kinds.ts';
 import { describeFileError } from '../core/text/file-problem.ts';
 import { withRoot } from '../messages/command-prefix.ts';
 import {
@@ -181,9 +182,7 @@ export function finalNews(news: readonly News[]): News[] {
     // What opens after its end has happened again.
     if (item.phase === 'opens' && occurrence.over) occurrence.count += 1;
     if (item.phase === 'opens' || item.phase === 'ends') occurrence.over = item.phase === 'ends';
-    const instead = item.facts?.instead;
-    if (Array.isArray(instead))
-      for (const kind of instead) last.delete(keyOf({ ...item, kind: kind as News['kind'] }, occurrence.count));
+    for (const kind of item.facts?.instead ?? []) last.delete(keyOf({ ...item, kind }, occurrence.count));
     last.set(keyOf(item, occurrence.count), item);
   }
   return [...last.values()];
@@ -196,8 +195,8 @@ function keyOf(
   const about = [incident, occurrence, kind, guest?.vmid ?? node ?? '', jobId ?? ''];
   // Notes have no end: a guest moves there and back, a job runs every night. Jobs of one node turn to several others.
   if (phase === 'note' || kind === 'replication-direction-switched') about.push(from ?? '', to ?? '');
-  if (/^(planned-migration|ha-failback|ha-master-changed)$/.test(kind)) about.push(at ?? '');
-  if (/^(backup|datastore)-/.test(kind)) about.push(startedAt ?? '');
+  if (isKind(kind, 'planned-migration', 'ha-failback', 'ha-master-changed')) about.push(at ?? '');
+  if (KINDS[kind].topic === 'backup' || KINDS[kind].topic === 'datastore') about.push(startedAt ?? '');
   return JSON.stringify(about);
 }
 

@@ -1,9 +1,9 @@
 import type { Wording } from './advice.ts';
 import type { CommandOffer } from './card.ts';
 import type { ClusterSite } from './locations.ts';
+import type { NewsFacts } from './news-facts.ts';
 import type { NewsKind } from './news-kinds.ts';
 import type { CurvesPicture } from './picture.ts';
-import type { Json } from './plan.ts';
 import type { Severity } from './severity.ts';
 import type { SystemReport, SystemSettings } from './systems.ts';
 
@@ -119,8 +119,16 @@ export interface News extends Partial<Wording> {
    * Whatever else is known: `cause`, `failCount`, `fencedAt`, `reason`, `percent` … `replay --json` prints these at the
    * top level.
    */
-  readonly facts?: { readonly [name: string]: Json };
+  readonly facts?: NewsFacts;
 }
+
+/** News that end an alert say how, by one of these. */
+export const PROVEN_WELL = { phase: 'ends', unseen: undefined } as const;
+export const NO_LONGER_SEEN = { phase: 'ends', unseen: true } as const;
+export const endsAs = (isProvenWell: boolean) => (isProvenWell ? PROVEN_WELL : NO_LONGER_SEEN);
+
+/** What a detector must say of its news: a bare `phase: 'ends'` does not compile. */
+export type Course = { readonly phase: 'opens' | 'goes-on' | 'note' } | ReturnType<typeof endsAs>;
 
 /**
  * One part of monitoring. From its memory and an observation it makes its next memory and the news, without any clock
@@ -142,7 +150,7 @@ export interface Detector<M extends object = object> {
 
 export interface DetectorStep<M> {
   readonly memory: M;
-  readonly news: readonly News[];
+  readonly news: readonly (News & Course)[];
 }
 
 /** What the detectors share. Each part is filled by the detector that owns it, in the order in which they run. */

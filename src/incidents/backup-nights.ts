@@ -8,6 +8,7 @@ import {
   withNightResults,
 } from '../core/backup-nights.ts';
 import type { News } from '../core/news.ts';
+import { hasTrait } from '../core/news-kinds.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { toMs } from '../core/time-units.ts';
 import type { IncidentParts } from './parts.ts';
@@ -19,8 +20,6 @@ const MORNING_HOUR = 6;
 const NOON_HOUR = 12;
 /** Adding this many results takes about a millisecond. */
 const RESULTS_PER_SLICE = 20;
-
-const ENDED_BACKUP_KINDS = /^backup-(succeeded|partial|failed|aborted|node-died)/;
 
 /** Records how each guest's backups went, for the calendar: Proxmox forgets its tasks, and storages prune their archives. */
 export class BackupNightRecorder {
@@ -34,7 +33,7 @@ export class BackupNightRecorder {
 
   /** Records what the news of backup runs say about each guest. */
   async recordRuns(cluster: string, news: readonly News[], at: number): Promise<void> {
-    const runs = news.filter(({ kind }) => ENDED_BACKUP_KINDS.test(kind));
+    const runs = news.filter(({ kind }) => hasTrait(kind, 'goodRun') || hasTrait(kind, 'failedRun'));
     const results: NightResult[] = [];
     for await (const run of eachInSlices(runs)) {
       const runSeconds = run.startedAt ?? run.endedAt ?? run.at;

@@ -1,8 +1,8 @@
-import { z } from 'zod';
 import type { Card, CardText, CommandOffer, Table, Tone } from '../core/card.ts';
 import { ACKNOWLEDGE_LABEL, type Incident, withoutAge } from '../core/incident.ts';
 import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../core/keep-off.ts';
 import type { News, Severity } from '../core/news.ts';
+import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { cardEndTime, cardText, cardTextAsString, cardTimeNear } from '../core/text/card-text.ts';
 import { formatDayNear, isSameDay } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
@@ -15,7 +15,7 @@ import { failoverPicture } from './failover-picture.ts';
 import { moveHomeOffers, offersFromDetectors, offersToFix } from './fix-offers.ts';
 import { groupCard } from './group-card.ts';
 import { isFlapping, newestPerMember, openMembers } from './grouping.ts';
-import { guestsWithProblem, isFailedBackup } from './kinds.ts';
+import { guestsWithProblem, isFailedBackup, nodeOfAlertKey } from './kinds.ts';
 import { describeWorkLeft, type LostChangeSafeguards, offersAfterNodeReturn } from './lost-changes.ts';
 import { nodeSiteLines } from './node-sites.ts';
 import { recoveredGuestsCard } from './recovered-card.ts';
@@ -54,7 +54,7 @@ export function incidentCard(incident: Incident, scene: AlertCardContext): Card 
 function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
   const hasWorkLeft =
     incident.state === 'resolved' &&
-    incident.key.startsWith('node/') &&
+    nodeOfAlertKey(incident.key) !== undefined &&
     describeWorkLeft(incident, scene) !== undefined;
   const { lines = [], details = [], ...body } = cardBody(incident, scene);
   const nextStepIndex = lines.findIndex((line) => isNextStepLine(cardTextAsString(line)));
@@ -118,8 +118,7 @@ function cardBody(incident: Incident, scene: AlertCardContext): Body {
 }
 
 /** A replication that waits for a lost node is a side effect, and so is a failed backup that grows old. */
-const isSideEffect = ({ kind }: News): boolean =>
-  /^(replication-(followup|direction)-|backup-(too-old|recent)$)/.test(kind);
+const isSideEffect = ({ kind }: News): boolean => hasTrait(kind, 'sideEffect');
 
 /** Returns the members that a card is about. Side effects are among them only when nothing else is left. */
 function mainMembers({ news }: Incident): readonly News[] {
@@ -139,11 +138,9 @@ function previousProblem(incident: Incident, news: News): News | undefined {
 }
 
 /** These lines of a text are typed on a node, so they are shown as one block to copy. */
-const commandsFact = z.array(z.string());
-
 function openBody(incident: Incident, news: News, scene: AlertCardContext): Body {
   const [title = news.kind, ...textLines] = news.text.split('\n');
-  const commands = commandsFact.safeParse(news.facts?.['commands']).data ?? [];
+  const commands = news.facts?.commands ?? [];
   const guestErrors = guestsWithUnmentionedError(incident, news);
   const jobLines = news.jobId ? [`Job: ${news.jobId}`] : [];
   return {
@@ -174,7 +171,7 @@ const mentionsVmid = (text: string, vmid: number): boolean => new RegExp(`\\b${v
 
 function unmanagedGuestLines(incident: Incident, news: News): readonly string[] {
   // The news of a reboot or a shutdown says by itself which guests wait for the node.
-  if (/^node-(reboot|shutdown)$/.test(news.kind)) return [];
+  if (isKind(news.kind, 'node-reboot', 'node-shutdown')) return [];
   return unmanagedGuestNames(incident)
     .filter((names) => !news.text.includes(names))
     .map((names) => `Not managed by HA, not started elsewhere: ${names}`);

@@ -34,8 +34,8 @@ const affectedVmids = (news: News): number[] => guestsWithProblem(news).map(({ v
 
 /** An offline storage and the backups that fail because of it are one problem, whichever is reported first. */
 function concernSameStorage(one: News, other: News): boolean {
-  const storage = one.facts?.['storage'];
-  if (storage === undefined || storage !== other.facts?.['storage']) return false;
+  const storage = one.facts?.storage;
+  if (storage === undefined || storage !== other.facts?.storage) return false;
   const groups = [groupOfKind(one.kind), groupOfKind(other.kind)].sort().join();
   // A backup that failed for its hook script or its guest names its storage too.
   const blamesOther = ({ blames }: News) => blames !== undefined && !blames.includes('storage');
@@ -55,7 +55,7 @@ function failAlike(one: News, other: News): boolean {
 function reasonWithoutNumbers(news: News): string {
   const { facts = {}, text } = news;
   const guestError = guestsWithProblem(news).find(({ error }) => error !== undefined)?.error;
-  const candidates = [facts['rootCause'], guestError, facts['error'], facts['reason']];
+  const candidates = [facts.rootCause, guestError, facts.error, facts.reason];
   const reason = candidates.find((candidate) => typeof candidate === 'string') ?? titleLineOf(text);
   return reason.replace(/\d+/g, '');
 }

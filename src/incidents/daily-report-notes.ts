@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { News } from '../core/news.ts';
+import { hasTrait } from '../core/news-kinds.ts';
 import { canonicalJson } from '../core/plan.ts';
 import { listFirstNames } from '../monitoring/detectors/guest-names.ts';
 
@@ -37,9 +38,6 @@ const MAX_HASHES = 300;
 const MAX_WARNING_LENGTH = 240;
 const MAX_WARNINGS_KEPT = 50;
 const MAX_WARNINGS_SHOWN = 5;
-
-/** News of these kinds get no line of their own while their severity is only `info`. */
-const ROUTINE_KINDS = /^(backup-(succeeded$|verify|sync)|datastore-|site-)/;
 
 export function addToDailyNotes(before: DailyNotes, news: readonly News[]): DailyNotes {
   let notes = before;
@@ -78,19 +76,19 @@ function addNote(notes: DailyNotes, news: News): DailyNotes {
 function withUpdate(updates: DailyNotes['updates'], news: News): DailyNotes['updates'] {
   const key = news.node ?? news.incident;
   const { [key]: _, ...others } = updates;
-  if (news.facts?.['count'] === 0) return others;
+  if (news.facts?.count === 0) return others;
   return { ...others, [key]: reportLine(news) };
 }
 
 function backedUpVmids({ kind, guest, guests }: News): readonly number[] {
-  if (!/^backup-(succeeded|recent)/.test(kind)) return [];
+  if (!hasTrait(kind, 'goodRun') && kind !== 'backup-recent') return [];
   if (guests) return guests.map(({ vmid }) => vmid);
   return guest ? [guest.vmid] : [];
 }
 
 function withLine(before: DailyNotes['lines'], news: News): DailyNotes['lines'] {
   const lines = { ...before };
-  const isOnlyCounted = (ROUTINE_KINDS.test(news.kind) && news.severity === 'info') || remarksOf(news).length > 0;
+  const isOnlyCounted = (hasTrait(news.kind, 'counted') && news.severity === 'info') || remarksOf(news).length > 0;
   if (!isOnlyCounted) {
     const key = `${news.kind}/${news.incident}/${news.guest?.vmid ?? ''}/${news.startedAt ?? ''}`;
     lines[key] = reportLine(news);
@@ -100,8 +98,7 @@ function withLine(before: DailyNotes['lines'], news: News): DailyNotes['lines'] 
   return Object.fromEntries(entries.filter(([key], index) => isReportedOnce(key) || index >= firstKept));
 }
 
-const remarksFact = z.array(z.object({ words: z.string(), guests: z.array(z.string()) }));
-const remarksOf = ({ facts }: News) => remarksFact.safeParse(facts?.['remarks']).data ?? [];
+const remarksOf = ({ facts }: News) => facts?.remarks ?? [];
 
 type Warnings = NonNullable<DailyNotes['warnings']>;
 

@@ -1,5 +1,6 @@
 import type { Escalation, Incident } from '../core/incident.ts';
-import type { News, NewsKind, Severity } from '../core/news.ts';
+import type { News, Severity } from '../core/news.ts';
+import { hasTrait, KINDS } from '../core/news-kinds.ts';
 import { SEVERITIES, severityRank } from '../core/severity.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { followsFromFailedBackups, haveOneCause } from './causes.ts';
@@ -22,19 +23,6 @@ const ESCALATIONS_WITHOUT_PAUSE = 2;
 const JUST_OPENED_MS = toMs(15);
 const MAX_ESCALATIONS = 10;
 const MAX_POINTS = 200;
-
-/** These kinds are the expected course of a problem. They notify only where they make it worse or ask for something. */
-const FOLLOW_UP_KINDS: ReadonlySet<NewsKind> = new Set([
-  'ha-failover',
-  'ha-failback',
-  'node-fencing-started',
-  'node-fenced',
-  'replication-followup-of-failover',
-  'replication-direction-switched',
-]);
-
-/** The `parts` of these kinds are levels that one thing passes, such as 95 % and 98 %. */
-const KINDS_WITH_LEVELS = /^(disk|storage|drive)-/;
 
 /** This is what an alert had not reported before. */
 export type AlertChange = Pick<Escalation, 'why' | 'severity' | 'title' | 'members' | 'points'>;
@@ -74,7 +62,7 @@ const isKeepOff = ({ name }: Point): boolean => name.endsWith(KEEP_OFF);
 
 /** A drive or a disk that has got better asks for less, which is no reason to notify. */
 function isImprovement({ why, news }: Point, before: Incident): boolean {
-  if (why !== 'asks' || !KINDS_WITH_LEVELS.test(news.kind)) return false;
+  if (why !== 'asks' || !hasTrait(news.kind, 'levels')) return false;
   const previous = openMembers(before).find(({ incident }) => incident === news.incident);
   return previous !== undefined && severityRank(news.severity) < severityRank(previous.severity);
 }
@@ -120,7 +108,7 @@ export const isCriticalNow = ({ news }: Incident): boolean =>
 function pointsOf(news: News): Point[] {
   const point = (why: Point['why'], name: string): Point => ({ why, name: `${news.incident} ${why} ${name}`, news });
   const severities = SEVERITIES.filter((severity) => hasSeverityAtLeast(news.severity, severity));
-  const partReason = KINDS_WITH_LEVELS.test(news.kind) ? 'worse' : 'new';
+  const partReason = hasTrait(news.kind, 'levels') ? 'worse' : 'new';
   return [
     ...severities.map((severity) => point('worse', severity)),
     ...problemNames(news).map((name) => point('new', name)),
@@ -131,9 +119,9 @@ function pointsOf(news: News): Point[] {
 
 function problemNames(news: News): string[] {
   const { kind, guest } = news;
-  if (FOLLOW_UP_KINDS.has(kind)) return [];
+  if (hasTrait(kind, 'followUp')) return [];
   // Guests that merely suffer from a pool or a node are not problems of their own.
-  const isAboutGuests = guest !== undefined || /^(backup|guest)-/.test(kind);
+  const isAboutGuests = guest !== undefined || KINDS[kind].topic === 'backup' || KINDS[kind].topic === 'guest';
   if (!isAboutGuests) return [kind];
   return [kind, ...guestsWithProblem(news).map(({ vmid }) => `${kind} ${vmid}`)];
 }

@@ -52,7 +52,7 @@ export function failedBackupOffers(open: readonly News[]): readonly CommandOffer
 }
 
 function showSpaceOffer({ facts, node }: News): CommandOffer {
-  const storage = asText(facts?.['storage']);
+  const storage = asText(facts?.storage);
   const options: Record<string, string> = { storage };
   if (node) options['node'] = node;
   return { label: `Show what fills ${storage || 'it'}`, style: 'primary', command: 'storage space', options };

@@ -1,7 +1,7 @@
-import { z } from 'zod';
 import type { Card, CommandOffer, Table } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { GuestName, News } from '../core/news.ts';
+import { hasTrait, isKind, KINDS } from '../core/news-kinds.ts';
 import { formatBytes, formatClockTime, formatDuration, formatZoneName } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
 import { ZFS_COPY_PREFIX } from '../core/zfs-copies.ts';
@@ -38,8 +38,7 @@ const MAX_DISABLE_BUTTONS = 6;
 /** These news are about one guest that left a failed node. */
 export type FailoverNews = News & { readonly guest: NonNullable<News['guest']> };
 
-const isFailover = (news: News): news is FailoverNews =>
-  /^ha-failover(-failed)?$/.test(news.kind) && news.guest !== undefined;
+const isFailover = (news: News): news is FailoverNews => hasTrait(news.kind, 'failover') && news.guest !== undefined;
 
 const byVmid = (a: FailoverNews, b: FailoverNews): number => a.guest.vmid - b.guest.vmid;
 
@@ -51,9 +50,9 @@ export function failoversOf({ news }: Pick<Incident, 'news'>): readonly Failover
 
 /** Besides HA's failovers, this returns the guests that a person started elsewhere: they lose changes in the same way. */
 export function failoversAndRecoveries(incident: Pick<Incident, 'news'>): readonly FailoverNews[] {
-  const recovery = incident.news.findLast(({ facts }) => Array.isArray(facts?.['recovered']));
+  const recovery = incident.news.findLast(({ facts }) => Array.isArray(facts?.recovered));
   if (!recovery) return failoversOf(incident);
-  const fencedAt = recovery.facts?.['fencedAt'];
+  const fencedAt = recovery.facts?.fencedAt;
   const facts: News['facts'] = fencedAt ? { byHand: true, fencedAt } : { byHand: true };
   const byHand = recoveredGuestsOf(incident).map(
     ({ to, dataLoss, upAt, ...guest }): FailoverNews => ({
@@ -69,11 +68,11 @@ export function failoversAndRecoveries(incident: Pick<Incident, 'news'>): readon
   return [...failoversOf(incident), ...byHand].sort(byVmid);
 }
 
-export const isRecoveredByHand = ({ facts }: News): boolean => facts?.['byHand'] === true;
+export const isRecoveredByHand = ({ facts }: News): boolean => facts?.byHand === true;
 
 export const isFailedFailover = ({ kind }: News): boolean => kind === 'ha-failover-failed';
 
-const missingDisksOf = ({ facts }: FailoverNews) => missingDisksFact.safeParse(facts?.['missingDisks']).data;
+const missingDisksOf = ({ facts }: FailoverNews) => missingDisksFact.safeParse(facts?.missingDisks).data;
 
 /** Nothing will start such a guest by itself: HA gave up, it has no disks, or a person has only moved it. */
 const staysDown = (move: FailoverNews): boolean =>
@@ -85,7 +84,7 @@ const staysDown = (move: FailoverNews): boolean =>
 export function wasShutDownOnPurpose(moves: readonly FailoverNews[]): boolean {
   const byHa = moves.filter((move) => !isRecoveredByHand(move));
   return (
-    byHa.length > 0 && byHa.every((move) => !isFailedFailover(move) && move.facts?.['cause'] === ORDERLY_SHUTDOWN_CAUSE)
+    byHa.length > 0 && byHa.every((move) => !isFailedFailover(move) && move.facts?.cause === ORDERLY_SHUTDOWN_CAUSE)
   );
 }
 
@@ -247,7 +246,7 @@ function runsOnCell(move: FailoverNews): string {
 
 function nodeTimeLines(moves: readonly FailoverNews[], node: string, zone: string): readonly string[] {
   const lostAt = Math.min(...moves.map(({ startedAt, at }) => startedAt ?? at ?? Number.POSITIVE_INFINITY));
-  const fencedAt = moves.map(({ facts }) => facts?.['fencedAt']).find((time) => typeof time === 'number');
+  const fencedAt = moves.map(({ facts }) => facts?.fencedAt).find((time) => typeof time === 'number');
   if (!Number.isFinite(lostAt)) {
     return fencedAt === undefined ? [] : [`${node}: fenced ${clockWithZone(fencedAt, zone)}`];
   }
@@ -271,13 +270,9 @@ function replicaLines(moves: readonly FailoverNews[], zone: string): readonly st
   return [`Started from replica: ${replicas.join(', ')}`];
 }
 
-const stillDownFact = z.array(z.object({ vmid: z.number(), name: z.string().optional() }));
-
 /** Returns the guests of the failed node that HA does not start elsewhere. */
 export function unmanagedGuests({ news }: Pick<Incident, 'news'>): readonly GuestName[] {
-  const fact = news.findLast(({ facts }) => Array.isArray(facts?.['stillDown']))?.facts?.['stillDown'];
-  const guests = stillDownFact.safeParse(fact).data ?? [];
-  return guests.map(({ vmid, name }) => ({ vmid, name: name || undefined }));
+  return news.map(({ facts }) => facts?.stillDown).findLast((guests) => typeof guests === 'object') ?? [];
 }
 
 /** Returns one text that names all guests which HA does not start elsewhere, or an empty list if there are none. */
@@ -295,17 +290,18 @@ function nodeBackLines(incident: Incident, node: string): readonly string[] {
 /** Only a node that was fenced or shut down has certainly stopped its guests: an unreachable one may have run on. */
 export function unmanagedDowntimeLines(incident: Pick<Incident, 'news'>): readonly string[] {
   const wasCertainlyOff = incident.news.some(
-    ({ kind, facts }) => /^(node-(fenced|shutdown|reboot)|ha-failover)/.test(kind) || facts?.['fencedAt'] !== undefined,
+    ({ kind, facts }) =>
+      isKind(kind, 'node-fenced', 'node-shutdown', 'node-reboot') ||
+      hasTrait(kind, 'failover') ||
+      facts?.fencedAt !== undefined,
   );
   const state = wasCertainlyOff ? 'Was down' : 'Was unreachable, but may have run on';
   return unmanagedGuestNames(incident).map((names) => `${state}, not managed by HA: ${names}`);
 }
 
-const memoryFact = z.object({ node: z.string(), used: z.number(), total: z.number() });
-
 /** Shows whether the nodes that took the guests have enough memory for them. */
 function memoryLines(moves: readonly FailoverNews[]): readonly string[] {
-  const readings = moves.flatMap(({ facts }) => memoryFact.safeParse(facts?.['memory']).data ?? []);
+  const readings = moves.flatMap(({ facts }) => facts?.memory ?? []);
   const byNode = new Map(
     readings.map(({ node, used, total }) => [node, `${node} ${formatBytes(used)} of ${formatBytes(total)}`]),
   );
@@ -324,12 +320,15 @@ function failbackLines(
   return [`HA moves back to ${node} when it is up: ${guests}`];
 }
 
-const KINDS_SHOWN_ELSEWHERE = /^(ha-failover(-failed)?|node-(lost|shutdown|fenced|fencing-started)|replication-)/;
+const isShownElsewhere = (kind: News['kind']): boolean =>
+  hasTrait(kind, 'failover') ||
+  KINDS[kind].topic === 'replication' ||
+  isKind(kind, 'node-lost', 'node-shutdown', 'node-fenced', 'node-fencing-started');
 
 /** Says what else went wrong during the failover. */
 function otherNewsLines({ news, state }: Incident): readonly string[] {
   const others = news.filter(({ kind, phase }) => {
-    if (phase === 'note' || KINDS_SHOWN_ELSEWHERE.test(kind)) return false;
+    if (phase === 'note' || isShownElsewhere(kind)) return false;
     return phase !== 'ends' || state !== 'resolved';
   });
   const titles = others.slice(-4).map(({ text }) => titleLineOf(text));

@@ -11,6 +11,7 @@ import {
   unmanagedGuests,
   wasShutDownOnPurpose,
 } from './failover-card.ts';
+import { nodeOfAlertKey } from './kinds.ts';
 import { wasNodeRemoved } from './lost-changes.ts';
 
 /** The picture shows what a failover cost each guest. Its alt text says the same in words. */
@@ -27,9 +28,9 @@ export function failoverPicture(incident: Incident, zone: string): FailoverTimel
   const signsOfLife = moves.flatMap(({ dataLoss, startedAt }) => dataLoss?.lastAlive ?? startedAt ?? []);
   if (!isFinished || signsOfLife.length === 0 || wasShutDownOnPurpose(moves)) return undefined;
 
-  const node = moves[0]?.from ?? incident.key.replace(/^node\//, '');
+  const node = moves[0]?.from ?? nodeOfAlertKey(incident.key) ?? incident.key;
   const aliveAt = Math.min(...signsOfLife);
-  const fencedAt = moves.map(({ facts }) => facts?.['fencedAt']).find((time) => typeof time === 'number');
+  const fencedAt = moves.map(({ facts }) => facts?.fencedAt).find((time) => typeof time === 'number');
   const worstFirst = moves.toSorted((a, b) => costInSeconds(b) - costInSeconds(a));
   const rows = worstFirst.slice(0, MAX_ROWS).map((move) => timelineRow(move, aliveAt));
   const waiting = waitingRows(incident, node, aliveAt);

@@ -2,6 +2,7 @@ import type { CommandOffer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import type { News } from '../core/news.ts';
+import { isKind, KINDS } from '../core/news-kinds.ts';
 import { DAY, toMs } from '../core/time-units.ts';
 import { failedBackupOffers, withoutBackedUpGuests } from './failed-backups.ts';
 import { keepLostChangesOffers } from './failover-card.ts';
@@ -27,16 +28,16 @@ export function offersToFix(incident: Incident, safeguards: LostChangeSafeguards
 
   const open = withoutBackedUpGuests(openMembers(incident), incident.news);
   if (incident.kind === 'backup-not-covered') return addToBackupJobOffers(open);
-  if (/^replication-(failed|overdue|never-run)$/.test(incident.kind)) return replicationOffers(open);
+  if (isKind(incident.kind, 'replication-failed', 'replication-overdue', 'replication-never-run'))
+    return replicationOffers(open);
 
-  const offline = open.filter((news) => news.kind === 'storage-offline' && !news.incident.includes('/pbs:'));
+  const offline = open.filter((news) => news.kind === 'storage-offline' && news.facts?.server === undefined);
   if (offline.length > 0) return offline.slice(0, MAX_BUTTONS).map(silenceStorageOffer);
 
   const forBackups = failedBackupOffers(open);
   if (forBackups.length > 0) return forBackups;
 
-  const isAboutQuorum = /^(quorum|qdevice|votes|link)-/.test(incident.kind);
-  if (isAboutQuorum) return [{ label: 'Show quorum', command: 'quorum', options: {} }];
+  if (KINDS[incident.kind].topic === 'quorum') return [{ label: 'Show quorum', command: 'quorum', options: {} }];
   return [];
 }
 
@@ -57,7 +58,7 @@ export function moveHomeOffers(
 function addToBackupJobOffers(open: readonly News[]): readonly CommandOffer[] {
   const vmids = [...new Set(open.flatMap(guestsWithProblem).map(({ vmid }) => vmid))];
   if (vmids.length === 0) return [];
-  if (open.some(({ facts }) => facts?.['noJobToJoin'] === true))
+  if (open.some(({ facts }) => facts?.noJobToJoin === true))
     return [{ label: 'Create a backup job', style: 'primary', command: 'backup add', options: {} }];
   const vmid = vmids.join(',');
   const guests = vmids.length === 1 ? vmid : `all ${vmids.length}`;
@@ -67,7 +68,7 @@ function addToBackupJobOffers(open: readonly News[]): readonly CommandOffer[] {
 function replicationOffers(open: readonly News[]): readonly CommandOffer[] {
   const causesByJob = new Map<string, string>();
   for (const { facts, jobId } of open) {
-    if (jobId) causesByJob.set(jobId, asText(facts?.['rootCause']));
+    if (jobId) causesByJob.set(jobId, asText(facts?.rootCause));
   }
   return [...causesByJob].slice(0, MAX_BUTTONS).map(([job, cause]) => {
     // Without a common snapshot, another run would only fail again.

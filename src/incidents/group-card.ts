@@ -1,8 +1,8 @@
 import type { Card, Table } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
-import type { News, NewsKind } from '../core/news.ts';
-import { capitalize } from '../core/text/format.ts';
+import type { News } from '../core/news.ts';
+import { isKind, KINDS } from '../core/news-kinds.ts';
 import { listFirstNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
 import { isNextStepLine, titleLineOf } from './card-text.ts';
 import { ENDING_LABELS, incidentEnding } from './ending.ts';
@@ -77,49 +77,21 @@ function listSubjects(members: readonly News[]): string {
   return listFirstNames(names, 2);
 }
 
-const isRootCause = ({ kind }: News): boolean => kind.startsWith('storage-');
-
-const TITLES: Partial<Record<NewsKind, string>> = {
-  'backup-partial': 'Backup FAILED',
-  'backup-failed': 'Backup FAILED',
-  'backup-aborted': 'Backup ABORTED',
-  'backup-node-died': 'Backup ABORTED',
-  'backup-not-covered': 'No backup job',
-  'backup-too-old': 'Backup TOO OLD',
-  'backup-hangs': 'Backup HANGS',
-  'backup-verify-failed': 'Verification FAILED',
-  'backup-sync-failed': 'Sync FAILED',
-  'datastore-gc-failed': 'Garbage collection FAILED',
-  'datastore-prune-failed': 'Prune FAILED',
-  'replication-failed': 'Replication FAILED',
-  'replication-overdue': 'Replication LATE',
-  'replication-never-run': 'Replication has NEVER run',
-  'storage-full': 'Storage almost full',
-  'storage-offline': 'Storage NOT AVAILABLE',
-  'disk-full': 'Disk almost full',
-  'site-down': 'Site DOWN',
-  'guest-service-failed': 'Service FAILED',
-  'guest-out-of-memory': 'Out of memory',
-  'zfs-degraded': 'ZFS pool NOT OK',
-  'certificate-expiring': 'Certificate expires',
-  'node-lost': 'Node UNREACHABLE',
-  'guest-down': 'Guest DOWN',
-  'guest-locked': 'Guest LOCKED',
-};
+const isRootCause = ({ kind }: News): boolean => KINDS[kind].topic === 'storage';
 
 export function problemLabel({ kind, facts }: News): string {
-  if (kind === 'storage-full' && Number(facts?.['percent']) >= 99.5) return 'Storage FULL';
-  return TITLES[kind] ?? capitalize(kind.replaceAll('-', ' '));
+  if (kind === 'storage-full' && Number(facts?.percent) >= 99.5) return 'Storage FULL';
+  return KINDS[kind].label;
 }
 
 function subjectNames(news: News): readonly string[] {
   const { facts, incident, jobId, kind, node } = news;
-  if (isSystemNews(news)) return [asText(facts?.['subject'])];
-  if (kind.startsWith('link-')) return [incident.replace('link/', 'corosync link ')];
+  if (isSystemNews(news)) return [asText(facts?.subject)];
+  if (isKind(kind, 'link-down', 'link-up')) return [incident.replace('link/', 'corosync link ')];
   const guests = guestsWithProblem(news);
   if (!isRootCause(news) && guests.length > 0) return guests.map(vmidAndName);
-  const isAboutStorage = isRootCause(news) || kind.startsWith('zfs-');
-  const storage = facts?.['storage'] ?? facts?.['pool'];
+  const isAboutStorage = isRootCause(news) || isKind(kind, 'zfs-degraded', 'zfs-ok');
+  const storage = facts?.storage ?? facts?.pool;
   if (isAboutStorage && typeof storage === 'string') return [node ? `${storage} on ${node}` : storage];
   return [datastoreTask(news)?.target ?? jobId ?? incident.replace(/^[a-z-]+\//, '')];
 }
@@ -129,7 +101,7 @@ export const describeNewsSubject = (news: News): string => listFirstNames(subjec
 
 /** In `Sync FAILED: datastore backups to offsite` the task is `Sync`, and the target is what follows the colon. */
 function datastoreTask({ facts, text }: News): { readonly task: string; readonly target: string } | undefined {
-  const datastore = facts?.['datastore'];
+  const datastore = facts?.datastore;
   if (typeof datastore !== 'string') return undefined;
   const [, task, target] = /^([A-Z][a-z ]+?) (?:FAILED|OK|done with warnings): (.+)/.exec(text) ?? [];
   if (task && target) return { task, target };
@@ -161,8 +133,7 @@ function commonNextStep(open: readonly News[]): string | undefined {
 function shortReason(news: News): string {
   const guestError = guestsWithProblem(news).find((guest) => guest.error)?.error;
   if (guestError) return guestError;
-  const reason = news.facts?.['error'] ?? news.facts?.['reason'];
-  return typeof reason === 'string' ? reason : titleLineOf(news.text);
+  return news.facts?.error ?? news.facts?.reason ?? titleLineOf(news.text);
 }
 
 const nextStepLine = ({ text }: News): string | undefined => text.split('\n').find(isNextStepLine);

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
+import { hasTrait } from '../core/news-kinds.ts';
 import { canonicalJson } from '../core/plan.ts';
 import { severityRank } from '../core/severity.ts';
 import { eachInSlices } from '../core/slices.ts';
@@ -290,8 +291,7 @@ function appendNews(incident: Incident, news: News, at: number): Incident {
 
 /** News may name the kinds that they retract, as when an unreachable node turns out to be rebooting. */
 function isRetractedBy(earlier: News, { incident, guest, facts }: News): boolean {
-  const retractedKinds = facts?.['instead'];
-  if (!Array.isArray(retractedKinds) || !retractedKinds.includes(earlier.kind)) return false;
+  if (!facts?.instead?.includes(earlier.kind)) return false;
   return earlier.incident === incident && (guest === undefined || earlier.guest?.vmid === guest.vmid);
 }
 
@@ -328,7 +328,7 @@ function trimHistory(history: readonly News[]): readonly News[] {
   const members = new Set(newestPerMember(history).slice(-MAX_MEMBERS));
   return history.filter((news, index) => {
     const isOldestOrNewest = index < OLDEST_NEWS_KEPT || index >= history.length - NEWEST_NEWS_KEPT;
-    return isOldestOrNewest || members.has(news) || news.kind.startsWith('ha-failover');
+    return isOldestOrNewest || members.has(news) || hasTrait(news.kind, 'failover');
   });
 }
 

@@ -1,8 +1,10 @@
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { Incident } from '../core/incident.ts';
 import { type KeepOffOrder, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
+import { hasTrait } from '../core/news-kinds.ts';
 import { toMs } from '../core/time-units.ts';
 import { lostChangesProtectionFact } from '../monitoring/detectors/ha/cleanup-news.ts';
+import { nodeOfAlertKey } from './kinds.ts';
 import { type LostChangeSafeguards, mustStayOff, nodeUpSince, replicasAtRisk, vmidOfJobId } from './lost-changes.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 
@@ -53,7 +55,7 @@ export class KeepOffOrders {
     const keepOff: KeepOffOrder[] = [];
     const away: string[] = [];
     for (const incident of open.filter(isOfAbsentNode).toSorted((a, b) => a.key.localeCompare(b.key, 'en'))) {
-      const order = { node: incident.key.slice('node/'.length), alert: incident.id };
+      const order = { node: nodeOfAlertKey(incident.key) ?? incident.key, alert: incident.id };
       if (mustStayOff(incident, await this.safeguards(incident))) keepOff.push({ ...order, isSoon: false });
       // Without quorum HA takes no guest, and every node that comes back helps.
       else if (isAboutToLoseChanges(incident) && !hasNoQuorum) keepOff.push({ ...order, isSoon: true });
@@ -107,9 +109,9 @@ export class KeepOffOrders {
 
   /** Returns undefined where monitoring does not track the jobs: for a guest that ran twice, and for alerts of earlier releases. */
   async #observedSafeguards({ cluster, key, state, news, resolvedAt = 0 }: Incident) {
-    if (!key.startsWith('node/')) return undefined;
+    if (!nodeOfAlertKey(key)) return undefined;
     if (state === 'open') return newestSafeguards(news);
-    if (!news.some(({ facts }) => facts?.['followed'] === true)) return undefined;
+    if (!news.some(({ facts }) => facts?.followed === true)) return undefined;
     const { cleanups } = await this.#load(cluster);
     const isOfThisOutage = ({ news: [first] }: Incident) =>
       `node/${first?.from ?? ''}` === key && toMs(first?.startedAt ?? 0) <= resolvedAt;
@@ -120,15 +122,15 @@ export class KeepOffOrders {
 const NOTHING_DONE = { disabled: [], staying: [], overwritten: [], homeward: undefined };
 
 function newestSafeguards(news: Incident['news']) {
-  const fact = news.findLast(({ facts }) => facts?.['kept'])?.facts?.['kept'];
+  const fact = news.findLast(({ facts }) => facts?.kept)?.facts?.kept;
   return lostChangesProtectionFact.safeParse(fact).data ?? NOTHING_DONE;
 }
 
 /** A failover that was found afterwards has no news about the node itself, which is up by then. */
 const isOfAbsentNode = (incident: Incident): boolean =>
-  incident.key.startsWith('node/') &&
-  incident.news.some(({ kind }) => /^node-(lost|shutdown|reboot)$/.test(kind)) &&
+  nodeOfAlertKey(incident.key) !== undefined &&
+  incident.news.some(({ kind }) => hasTrait(kind, 'nodeAway')) &&
   nodeUpSince(incident) === undefined;
 
 const isAboutToLoseChanges = ({ news }: Incident): boolean =>
-  news.findLast(({ kind }) => /^node-(lost|shutdown|reboot)$/.test(kind))?.facts?.['soonOff'] === true;
+  news.findLast(({ kind }) => hasTrait(kind, 'nodeAway'))?.facts?.soonOff === true;

@@ -1,6 +1,7 @@
 import type { CommandOffer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
+import { isKind } from '../core/news-kinds.ts';
 import { listFirstNames } from '../monitoring/detectors/guest-names.ts';
 import {
   enableReplicationOffer,
@@ -50,11 +51,7 @@ const guestsOfJobs = (jobs: readonly string[]): number[] => [...new Set(jobs.map
 export function replicasAtRisk({ news }: WithNews): readonly ReplicaAtRisk[] {
   const nodesByJob = new Map<string, string>();
   for (const { facts } of news) {
-    const rescue = facts?.['rescue'];
-    if (!Array.isArray(rescue)) continue;
-    for (const { job, returns } of rescue as readonly { readonly job?: unknown; readonly returns?: unknown }[]) {
-      if (typeof job === 'string' && typeof returns === 'string') nodesByJob.set(job, returns);
-    }
+    for (const { job, returns } of facts?.rescue ?? []) nodesByJob.set(job, returns);
   }
   return [...nodesByJob].map(([job, returns]) => ({ job, returns })).sort((a, b) => (a.job < b.job ? -1 : 1));
 }
@@ -77,7 +74,7 @@ export function guestsFailingBack(news: readonly News[], safeguards: LostChangeS
   for (const { facts, guest } of news) {
     if (!guest) continue;
     const isTracked = safeguards.failingBack !== undefined && guestsAtRisk.includes(guest.vmid);
-    const hasFailback = isTracked ? safeguards.failingBack.has(guest.vmid) : facts?.['failback'] === true;
+    const hasFailback = isTracked ? safeguards.failingBack.has(guest.vmid) : facts?.failback === true;
     if (hasFailback) vmids.add(guest.vmid);
   }
   return [...vmids].filter((vmid) => !safeguards.failbackOff?.has(vmid) && !safeguards.movedBack?.has(vmid));
@@ -95,13 +92,12 @@ export const mustStayOff = (incident: WithNews, safeguards: LostChangeSafeguards
 
 /** Returns epoch seconds, or undefined while the node is away. */
 export function nodeUpSince({ news }: WithNews): number | undefined {
-  const upAt = news.findLast(({ kind }) => /^node-(lost|back)$/.test(kind))?.facts?.['up'];
-  return typeof upAt === 'number' ? upAt : undefined;
+  return news.findLast(({ kind }) => isKind(kind, 'node-lost', 'node-back'))?.facts?.up;
 }
 
 /** Whether the node was taken out of the cluster, so that no button can reach it. */
 export const wasNodeRemoved = ({ news }: WithNews): boolean =>
-  news.some(({ kind, facts }) => kind === 'node-back' && facts?.['removed'] === true);
+  news.some(({ kind, facts }) => kind === 'node-back' && facts?.removed === true);
 
 /** These buttons switch a failback off, so that the move does not delete what only the failed node has. */
 export const stopFailbackOffers = (incident: WithNews, safeguards: LostChangeSafeguards): readonly CommandOffer[] =>

@@ -3,6 +3,7 @@ import type { Card, CardButton } from '../core/card.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import { type AdviceLine, type Escalation, type Incident, withoutAge } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
+import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { canonicalJson } from '../core/plan.ts';
 import type { StoredOffer } from '../core/store.ts';
 import { cardText } from '../core/text/card-text.ts';
@@ -367,10 +368,10 @@ function threadLineTone({ phase, severity, unseen }: Omit<AdviceLine, 'print'>):
 function threadLineHash(news: News): string {
   const { kind, incident, guest, from, to, endedAt, startedAt } = news;
   const hash = (value: unknown) => createHash('sha256').update(canonicalJson(value)).digest('hex').slice(0, 12);
-  if (!/^(ha-failover|replication-followup-)/.test(kind)) return hash(news);
+  if (!hasTrait(kind, 'failover') && kind !== 'replication-followup-of-failover') return hash(news);
   return hash([kind, incident, guest?.vmid, from, to, endedAt === undefined, startedAt].map((part) => part ?? null));
 }
 
 /** Proxmox sends mails about a fencing, but monitoring reports that itself, with more detail. */
 const isRedundantFencingMail = ({ news }: Incident, { kind }: News): boolean =>
-  /^node-fenc/.test(kind) && news.some((item) => item.kind === 'node-lost');
+  isKind(kind, 'node-fencing-started', 'node-fenced') && news.some((item) => item.kind === 'node-lost');

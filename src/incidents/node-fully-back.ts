@@ -24,12 +24,12 @@ export async function postNodeFullyBack(
   const { cluster, node, startedAt, text, facts } = news;
   const now = clock.now();
   const [title = '', ...lines] = text.split('\n');
-  const tone = facts?.['allBack'] ? 'good' : 'plain';
+  const tone = facts?.allBack ? 'good' : 'plain';
   const card = await messages.fit<Card>(cluster, { title, lines, tone, footer: `Cluster ${cluster}` });
   const keyPrefix = `back/${cluster}/${node ?? ''}/${startedAt ?? 0}`;
   const post = (place: ChatPlace) => outbox.show(`${keyPrefix}/${placeKey(place)}`, place, card);
 
-  if (facts?.['overSsh']) {
+  if (facts?.overSsh) {
     const [asWarning] = groupNews([], [{ ...news, severity: 'warning', phase: 'opens' }], now).changed;
     if (!asWarning) throw new Error('a warning about a node became no incident');
     for (const route of messages.routes(asWarning)) {

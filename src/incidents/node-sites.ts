@@ -1,11 +1,12 @@
 import type { Incident } from '../core/incident.ts';
+import { KINDS } from '../core/news-kinds.ts';
 
 const MAX_LINES = 4;
 
 /** Names the web sites that are down with a node. Monitoring notes them for each guest, and again when they answer. */
 export function nodeSiteLines({ news, state }: Incident): readonly string[] {
   if (state !== 'open') return [];
-  const notes = news.filter(({ kind, phase }) => phase === 'note' && kind.startsWith('site-'));
+  const notes = news.filter(({ kind, phase }) => phase === 'note' && KINDS[kind].group === 'site');
   const newestByGuest = new Map(notes.map((note) => [note.guest?.vmid, note]));
   const lines = [...newestByGuest.values()].filter(({ kind }) => kind === 'site-down').map(({ text }) => text);
   const moreCount = lines.length - MAX_LINES;

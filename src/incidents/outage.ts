@@ -1,5 +1,6 @@
 import type { NodeOutage } from '../core/command.ts';
 import type { News } from '../core/news.ts';
+import { hasTrait, isKind } from '../core/news-kinds.ts';
 
 /**
  * Reads from the news about one node when it was last known to be up, and whether it was fenced since. The node may be
@@ -10,7 +11,7 @@ export function lastOutageOfNode(news: readonly News[]): NodeOutage | undefined 
   if (signs.length === 0) return undefined;
   const aliveAt = Math.max(...signs);
   const lastLoss = news.findLast(({ kind, facts }) => kind === 'node-lost' && facts !== undefined);
-  const fencedAt = lastLoss?.facts?.['fencedAt'];
+  const fencedAt = lastLoss?.facts?.fencedAt;
   // Once the node has been up again, an earlier fencing says nothing about what runs there now.
   if (typeof fencedAt === 'number' && fencedAt > aliveAt) return { aliveAt, fencedAt };
   return { aliveAt };
@@ -18,6 +19,6 @@ export function lastOutageOfNode(news: readonly News[]): NodeOutage | undefined 
 
 /** Returns the times at which the node was certainly up, in epoch seconds. */
 function signsOfLife({ kind, startedAt, endedAt, facts }: News): readonly number[] {
-  if (!/^node-(?:lost|shutdown|reboot|back|unreachable-brief)$/.test(kind)) return [];
-  return [startedAt, endedAt, facts?.['up']].filter((time) => typeof time === 'number');
+  if (!hasTrait(kind, 'nodeAway') && !isKind(kind, 'node-back', 'node-unreachable-brief')) return [];
+  return [startedAt, endedAt, facts?.up].filter((time) => typeof time === 'number');
 }

@@ -145,7 +145,7 @@ function isPlanned(news: News, downtime: PlannedDowntime, now: number): boolean 
   if (news.incident === NO_ANSWER_ALERT) return downtime.isSole && mayLookAway;
   if (kind === 'quorum-lost') return downtime.losesQuorum && mayLookAway;
   if (kind === 'ceph-health') return severity !== 'critical';
-  return FOLLOWS_REBOOT.includes(kind) && [news.node, news.from, news.to, facts['target']].includes(node);
+  return FOLLOWS_REBOOT.includes(kind) && [news.node, news.from, news.to, facts.target].includes(node);
 }
 
 /**

@@ -1,22 +1,24 @@
-import { z } from 'zod';
 import type { Card, CommandOffer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
+import type { GuestName } from '../core/news.ts';
+import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { vmidAndName } from '../monitoring/detectors/guest-names.ts';
 import { describeDataLoss } from '../monitoring/detectors/ha/data-loss.ts';
 import { clockWithZone } from './card-text.ts';
 import { ENDING_LABELS } from './ending.ts';
-import { unmanagedGuestNames } from './failover-card.ts';
+import { unmanagedGuestNames, unmanagedGuests } from './failover-card.ts';
+import { nodeOfAlertKey } from './kinds.ts';
 import { describeWorkLeft, type LostChangeSafeguards, lostChangesLines, wasNodeRemoved } from './lost-changes.ts';
 import { lastOutageOfNode } from './outage.ts';
-import { guestFact, type RecoveredGuest, recoveredGuestsOf } from './recovered-guests.ts';
+import { type RecoveredGuest, recoveredGuestsOf } from './recovered-guests.ts';
 
 /** HA leaves some guests of a failed node to people. Here are the buttons that start them elsewhere, and the card after that. */
 
 const MAX_GUEST_LINES = 4;
 const MAX_BUTTONS = 3;
 
-type Guest = z.output<typeof guestFact>;
+type Guest = GuestName;
 
 /**
  * The card after a person, not HA, has started guests elsewhere with `ct recover` or `vm recover`. It says which guest
@@ -28,7 +30,8 @@ export function recoveredGuestsCard(
   safeguards: LostChangeSafeguards,
 ): Pick<Card, 'title' | 'lines'> {
   const guests = recoveredGuestsOf(incident);
-  const node = incident.news.find((news) => news.node !== undefined)?.node ?? incident.key.replace(/^node\//, '');
+  const node =
+    incident.news.find((news) => news.node !== undefined)?.node ?? nodeOfAlertKey(incident.key) ?? incident.key;
   const isOpen = incident.state === 'open';
   const locations = guests.map((guest) => `${labelOf(guest)} on ${guest.to}`).join(', ');
 
@@ -67,12 +70,14 @@ function describeRecovery(guest: RecoveredGuest, zone: string): string {
 
 /** The buttons start guests elsewhere once their node has been unreachable for long, and in place when it is back. */
 export function recoverGuestOffers({ news, state }: Incident): readonly CommandOffer[] {
-  const nodeNews = news.findLast(({ kind }) => /^node-(lost|back|shutdown|reboot|maintenance)$/.test(kind));
+  const nodeNews = news.findLast(
+    ({ kind }) => hasTrait(kind, 'nodeAway') || isKind(kind, 'node-back', 'node-maintenance'),
+  );
   if (state === 'resolved' || nodeNews?.kind !== 'node-lost') return [];
-  const nodeState = asText(nodeNews.facts?.['state']);
+  const nodeState = asText(nodeNews.facts?.state);
   if (!/^(lost|fencing|fenced|up)$/.test(nodeState)) return [];
 
-  const stillDown = z.array(guestFact).safeParse(nodeNews.facts?.['stillDown']).data ?? [];
+  const stillDown = unmanagedGuests({ news: [nodeNews] });
   const guests = stillDown.slice(0, MAX_BUTTONS);
   if (nodeState === 'up') return guests.map(startInPlaceOffer);
   const isFenced = lastOutageOfNode(news)?.fencedAt !== undefined;

@@ -1,7 +1,7 @@
 import { describeSilence, type Incident, type Silence } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { openMembers } from './grouping.ts';
-import { guestsWithProblem, kindWithAliases } from './kinds.ts';
+import { guestsWithProblem, kindWithAliases, nodeOfAlertKey } from './kinds.ts';
 import { isSystemNews } from './system-groups.ts';
 
 /** Returns the reason not to post the incident, or undefined unless silences cover all of it. */
@@ -18,7 +18,7 @@ export function silencedReason(incident: Incident, silences: readonly Silence[])
 /** Everything that the silence names must match. A guest matches only when no other guest has the problem too. */
 export function silenceCovers({ node, vmid, storage, kind }: Silence, news: News): boolean {
   if (kind !== undefined && !kindWithAliases(news.kind).includes(kind)) return false;
-  if (node !== undefined && ![news.node, news.from, nodeOf(news.incident)].includes(node)) return false;
+  if (node !== undefined && ![news.node, news.from, nodeOfAlertKey(news.incident)].includes(node)) return false;
   if (storage !== undefined && storage !== storageOf(news)) return false;
   if (vmid === undefined) return true;
   const guests = guestsWithProblem(news);
@@ -26,9 +26,7 @@ export function silenceCovers({ node, vmid, storage, kind }: Silence, news: News
 }
 
 function storageOf(news: News): unknown {
-  if (isSystemNews(news)) return news.facts?.['storage'];
+  if (isSystemNews(news)) return news.facts?.storage;
   // The key is `storage/nas`, or `storage/ovh1/local` for a storage that each node has for itself.
   return /^storage\/(?:.*\/)?([^/]+)$/.exec(news.incident)?.[1];
 }
-
-const nodeOf = (incident: string): string | undefined => /^node\/(.+)$/.exec(incident)?.[1];

@@ -37,7 +37,7 @@ const withoutRepeats = (offers: readonly CommandOffer[]) => [
 
 function unitOffers({ facts, guest }: News, rules: readonly UnitRule[]): readonly CommandOffer[] {
   // The detector says whether a restart can help, and of which unit if it knows.
-  const suspect = facts?.['restart'];
+  const suspect = facts?.restart;
   if (!guest || suspect === undefined) return [];
   const vmid = String(guest.vmid);
   const ofGuest = rules.filter(({ guests }) => guests.includes(guest.vmid));

@@ -4,14 +4,14 @@ import { MINUTE } from '../core/time-units.ts';
 
 /** This file decides which problems of the systems under the guests, such as Ceph or a VPN, may share a card. */
 
-export const isSystemNews = ({ facts }: News): boolean => typeof facts?.['subject'] === 'string' && 'system' in facts;
+export const isSystemNews = ({ facts }: News): boolean => typeof facts?.subject === 'string' && 'system' in facts;
 
 /** Data that are stalled or lost must not be one line among full disks, so each such problem has a card of its own. */
 export const isDataAtRisk = ({ incident, facts }: News): boolean =>
-  facts?.['nature'] === 'data' || /^zfs\/.+\/data$/.test(incident);
+  facts?.nature === 'data' || /^zfs\/.+\/data$/.test(incident);
 
 /** Whether the detector says that the problem is one of the network. */
-export const isNetworkFault = ({ facts }: News): boolean => facts?.['nature'] === 'wire';
+export const isNetworkFault = ({ facts }: News): boolean => facts?.nature === 'wire';
 
 export const mayBeNetworkFault = (news: News): boolean =>
   isNetworkFault(news) || news.kind === 'link-down' || news.kind === 'storage-offline';
@@ -21,10 +21,10 @@ const SAME_FAULT_WITHIN = 5 * MINUTE;
 
 const startTimeOf = ({ startedAt, at = 0 }: News): number => startedAt ?? at;
 
-export const affectsAllNodes = ({ facts }: News): boolean => facts?.['everywhere'] === true;
+export const affectsAllNodes = ({ facts }: News): boolean => facts?.everywhere === true;
 
 /** A bond's leg that only one node has lost cannot take a share away from all the other nodes. */
-const cannotCause = (one: News, other: News): boolean => one.facts?.['local'] === true && affectsAllNodes(other);
+const cannotCause = (one: News, other: News): boolean => one.facts?.local === true && affectsAllNodes(other);
 
 /** A failed switch takes down legs, paths, links and tunnels of many nodes at once. */
 export const mayShareNetworkFault = (one: News, other: News): boolean =>

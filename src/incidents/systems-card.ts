@@ -1,4 +1,3 @@
-import { z } from 'zod';
 import type { Card, CommandOffer } from '../core/card.ts';
 import type { News } from '../core/news.ts';
 import { severityRank } from '../core/severity.ts';
@@ -83,20 +82,18 @@ function meaningLines(described: readonly News[], open: readonly News[]): string
   });
 }
 
-const textsFact = z.array(z.string()).catch([]);
-
 function splitText({ text, facts }: News) {
-  const commands = textsFact.parse(facts?.['commands']);
+  const commands = facts?.commands ?? [];
   const [title = '', ...lines] = text.split('\n').filter((line) => !commands.includes(line));
   const meaning = lines.filter((line) => !isNextStepLine(line));
   return { title, meaning, nextSteps: lines.filter(isNextStepLine), commands };
 }
 
-/** Other systems depend on these, so their problems come first. Each is the first word of a kind of news. */
-const NETWORK_LAYERS = ['network', 'vpn', 'link'];
+/** Other systems depend on these, so their problems come first. */
+const NETWORK_LAYERS: readonly News['kind'][] = ['network-trouble', 'vpn-trouble', 'link-down'];
 
 function layerRank({ kind }: News): number {
-  const index = NETWORK_LAYERS.findIndex((layer) => kind.startsWith(`${layer}-`));
+  const index = NETWORK_LAYERS.indexOf(kind);
   return index < 0 ? NETWORK_LAYERS.length : index;
 }
 
@@ -104,7 +101,7 @@ const sortCausesFirst = (problems: readonly News[]): News[] =>
   problems.toSorted((a, b) => layerRank(a) - layerRank(b) || severityRank(b.severity) - severityRank(a.severity));
 
 const affectedNodes = (problems: readonly News[]): string[] =>
-  [...new Set(problems.flatMap(({ node, facts }) => node ?? textsFact.parse(facts?.['nodes'])))].sort();
+  [...new Set(problems.flatMap(({ node, facts }) => node ?? facts?.nodes ?? []))].sort();
 
 const isSiteLink = ({ incident }: News): boolean => incident === SITE_LINK_CUT;
 
@@ -156,9 +153,7 @@ const LABELS: Partial<Record<SystemName, string>> = { ceph: 'Ceph', san: 'SAN', 
 
 /** Returns buttons that show the affected systems. They are two at most, and the likely cause comes first. */
 export function systemOffers(open: readonly News[]): readonly CommandOffer[] {
-  const systems = sortCausesFirst(open).flatMap(({ facts }) =>
-    SYSTEM_NAMES.filter((name) => name === facts?.['system']),
-  );
+  const systems = sortCausesFirst(open).flatMap(({ facts }) => SYSTEM_NAMES.filter((name) => name === facts?.system));
   return [...new Set(systems)]
     .slice(0, 2)
     .map((system) => ({ label: `Show ${LABELS[system] ?? system}`, command: 'system show', options: { system } }));

@@ -1,5 +1,6 @@
 import type { AdviceLine, Incident } from '../core/incident.ts';
 import { applyOrdersToNews, hasNextStep, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
+import { nodeOfAlertKey } from './kinds.ts';
 import { jobsToDisable, type LostChangeSafeguards, mustStayOff, nodeUpSince, replicasAtRisk } from './lost-changes.ts';
 
 /** A thread line reports what happened at the time. What it asks for or warns of must still be right now. */
@@ -26,7 +27,7 @@ export function currentThreadLines(
   scene: LostChangeSafeguards & { readonly orders?: NodeOrders },
 ): readonly string[] {
   const [, ...original] = line.text.split('\n');
-  const isAboutNode = incident.key.startsWith('node/');
+  const isAboutNode = nodeOfAlertKey(incident.key) !== undefined;
   if (isAboutNode && replicasAtRisk(incident).length > 0) {
     if (!original.some(isAdvice)) return original;
     return [...original.filter((text) => !isAdvice(text)), ...currentStep(incident, scene)];
@@ -39,7 +40,7 @@ export function currentThreadLines(
 
 function currentStep(incident: Incident, safeguards: LostChangeSafeguards): readonly string[] {
   if (incident.state === 'resolved') return [];
-  const node = incident.key.slice('node/'.length);
+  const node = nodeOfAlertKey(incident.key) ?? incident.key;
   const jobs = jobsToDisable(incident, safeguards).join(', ');
   if (nodeUpSince(incident) !== undefined) {
     if (!jobs) return [];

@@ -1,6 +1,7 @@
 import { type GuestVisibility, mentionsHiddenGuest, redactHiddenGuestsInJson } from '../core/guest-visibility.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
+import { KINDS } from '../core/news-kinds.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { describeNewsSubject, problemLabel } from './group-card.ts';
 import { openMembers, worstKindAndSeverity } from './grouping.ts';
@@ -41,12 +42,12 @@ export const concernsHiddenGuests = (incident: Incident, sight: GuestVisibility)
   );
 
 const isAboutGuests = ({ guest, guests = [], kind }: News): boolean =>
-  guest !== undefined || (guests.length > 0 && /^(backup|guest)-/.test(kind));
+  guest !== undefined || (guests.length > 0 && (KINDS[kind].topic === 'backup' || KINDS[kind].topic === 'guest'));
 
 function isWhollyHidden({ guest, incident, jobId, kind }: News, sight: GuestVisibility): boolean {
   if (guest) return sight.hides(guest.vmid);
   // The id of a replication job begins with the vmid of its guest.
-  if (jobId && kind.startsWith('replication-')) return sight.hides(Number.parseInt(jobId, 10));
+  if (jobId && KINDS[kind].topic === 'replication') return sight.hides(Number.parseInt(jobId, 10));
   return mentionsHiddenGuest(incident, sight);
 }
 

@@ -45,7 +45,7 @@ test('a node that is up again before its guests run elsewhere is not told to be 
 test('the button asks what somebody saw, unless HA has fenced the node since it was last there', () => {
   const button = (...all: Parameters<typeof of>) =>
     incidentOffers(of(...all), scene, () => true).find(({ command }) => command === 'ct recover');
-  const down = { stillDown: [{ vmid: 117, type: 'lxc', name: 'wiki' }] };
+  const down = { stillDown: [{ vmid: 117, type: 'lxc' as const, name: 'wiki' }] };
   const fenced = news({ startedAt: T, facts: { ...down, state: 'fenced', fencedAt: T + 120 } });
   expect(button(fenced)).toMatchObject({ label: 'Start 117 elsewhere', options: { vmid: '117' } });
   const back = news({ kind: 'node-back', startedAt: T, endedAt: T + 300, facts: { up: T + 300 } });
@@ -127,7 +127,7 @@ test('once nothing is kept any more, the card reminds of the failback that is st
 });
 
 test('while the node is back and guests on it do not run, the card names them and starts them', () => {
-  const facts = { stillDown: [{ vmid: 117, type: 'lxc', name: 'wiki' }], state: 'up', up: T + 300 };
+  const facts = { stillDown: [{ vmid: 117, type: 'lxc' as const, name: 'wiki' }], state: 'up', up: T + 300 };
   const up = of(unreachable, moved(103, 'robotoff', T - 216), news({ startedAt: T, facts }));
   expect(incidentCard(up, scene).lines).toContain('ovh2 is back, but does not run yet: 117 wiki.');
   const offers = incidentOffers(up, { ...scene, disabled: new Set(['103-0']) }, () => true);

@@ -45,10 +45,10 @@ export function downLinksInAlerts(openIncidents: readonly Incident[], askedNode:
     .filter(({ kind }) => kind === 'link-down' || kind === 'link-up');
   const newest = new Map(linkNews.map((news) => [news.incident, news]));
   return [...newest.values()].flatMap(({ phase, facts, text }) => {
-    const pairs = Array.isArray(facts?.['between']) ? facts['between'] : [];
-    const isSeenNow = pairs.some((pair) => askedNode !== undefined && String(pair).split('–').includes(askedNode));
+    const pairs = facts?.between ?? [];
+    const isSeenNow = pairs.some((pair) => askedNode !== undefined && pair.split('–').includes(askedNode));
     if (phase === 'ends' || isSeenNow) return [];
     const headline = text.split('\n')[0]!;
-    return { link: Number(facts?.['link']), says: `${headline}, as last seen.` };
+    return { link: Number(facts?.link), says: `${headline}, as last seen.` };
   });
 }

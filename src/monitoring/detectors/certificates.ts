@@ -1,10 +1,18 @@
 import { z } from 'zod';
-import type { Detector, DetectorWorld, Observation, Severity } from '../../core/news.ts';
+import {
+  type Detector,
+  type DetectorWorld,
+  NO_LONGER_SEEN,
+  type Observation,
+  PROVEN_WELL,
+  type Severity,
+} from '../../core/news.ts';
+import type { FactsToReport } from '../../core/news-kinds.ts';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { DAY, toMs } from '../../core/time-units.ts';
 import { isWebhookEndpoint, readNotification } from './notification-text.ts';
 import { pathWithoutQuery, readableRows, strictName, strictText } from './read-answers.ts';
-import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
+import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**
  * Detects certificates of nodes that expire soon, from `/nodes/N/certificates/info`, and renewals that failed. The
@@ -66,7 +74,7 @@ export const certificatesDetector: Detector<CertificateMemory> = {
 
 function endNews(key: string, node: string, at: number, message: string): DetectedNews {
   const incident = `certificate/${key}`;
-  return { kind: 'certificate-ok', severity: 'info', phase: 'ends', incident, node, at, text: message };
+  return { kind: 'certificate-ok', severity: 'info', ...PROVEN_WELL, incident, node, at, text: message };
 }
 
 function checkExpiry(
@@ -80,7 +88,11 @@ function checkExpiry(
   const key = `${node}/${filename}`;
   const reported = memory.told[key];
   const secondsLeft = notafter - at;
-  const facts: NewsFacts = { file: filename, notAfter: notafter, days: Math.floor(secondsLeft / DAY) };
+  const facts: FactsToReport<'certificate-expiring'> = {
+    file: filename,
+    notAfter: notafter,
+    days: Math.floor(secondsLeft / DAY),
+  };
   if (subject) facts.subject = subject;
 
   if (secondsLeft > warningPeriod(filename, limits.certificate)) {
@@ -136,7 +148,7 @@ function endUnlisted(memory: CertificateMemory, node: string, data: unknown, at:
     if (!key.startsWith(`${node}/`) || listed.has(key)) continue;
     delete memory.told[key];
     const filename = key.slice(node.length + 1);
-    news.push({ ...endNews(key, node, at, `${node} no longer lists ${filename}`), unseen: true });
+    news.push({ ...endNews(key, node, at, `${node} no longer lists ${filename}`), ...NO_LONGER_SEEN });
   }
   return news;
 }
@@ -147,7 +159,7 @@ function endOnFormerNodes(memory: CertificateMemory, at: number, world: Detector
     const [node = '', filename = ''] = key.split('/');
     if (world.nodes[node] || Object.keys(world.nodes).length === 0) continue;
     delete memory.told[key];
-    news.push({ ...endNews(key, node, at, `${filename} of ${node}, which has left the cluster`), unseen: true });
+    news.push({ ...endNews(key, node, at, `${filename} of ${node}, which has left the cluster`), ...NO_LONGER_SEEN });
   }
   return news;
 }
@@ -201,7 +213,7 @@ function endOldFailedRenewals({ failed = {} }: CertificateMemory, at: number): D
     if (at - failedAt < FORGET_FAILED_RENEWAL_AFTER) continue;
     delete failed[node];
     const message = `failed certificate renewals on ${node}, for 2 days`;
-    news.push({ ...endNews(`${node}/acme`, node, at, message), unseen: true });
+    news.push({ ...endNews(`${node}/acme`, node, at, message), ...NO_LONGER_SEEN });
   }
   return news;
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Detector, Observation } from '../../core/news.ts';
+import { type Detector, NO_LONGER_SEEN, type Observation, PROVEN_WELL } from '../../core/news.ts';
 import { flag, num } from '../../core/pve/answers/fields.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { clusterMemberRows } from './ha/answers.ts';
@@ -150,12 +150,13 @@ function linkUpNews(link: string, { startedAt, where, gone }: LinkAlert, at: num
     kind: 'link-up',
     severity: 'info',
     incident: `link/${link}`,
-    phase: 'ends',
+    ...PROVEN_WELL,
     at,
     startedAt,
     endedAt: at,
   } as const;
-  if (gone) return { ...end, unseen: true, text: `Corosync link ${link} ${where}: the link or a node was removed` };
+  if (gone)
+    return { ...end, ...NO_LONGER_SEEN, text: `Corosync link ${link} ${where}: the link or a node was removed` };
   return { ...end, text: `Corosync link ${link} works again, after ${formatDuration(at - startedAt)}` };
 }
 

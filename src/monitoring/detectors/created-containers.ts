@@ -1,4 +1,5 @@
 import type { Detector, DetectorStep, DetectorWorld } from '../../core/news.ts';
+import type { FactsToReport } from '../../core/news-kinds.ts';
 import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
 import { TaskStatus } from '../../core/pve/answers/tasks.ts';
 import type { GuestConfig } from '../../core/pve/guest-config.ts';
@@ -6,7 +7,7 @@ import { readUpid, taskSucceeded } from '../../core/pve/upid.ts';
 import { HOUR, MINUTE } from '../../core/time-units.ts';
 import { vmidAndName } from './guest-names.ts';
 import { decodePathPart, pathWithoutQuery } from './read-answers.ts';
-import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
+import { type DetectedNews, stepInPlace } from './step.ts';
 import { numberedLogLines } from './task-rows.ts';
 
 /** Reports a new container whose task was followed, with the warnings of that task. Warnings are no failure. */
@@ -93,7 +94,7 @@ function createdNews(
   const ip = /(?:^|,)ip=([^,]+)/.exec(net0 ?? '')?.[1];
   const name = hostname || world.guests[vmid]?.name;
   let title = `Created: ${vmidAndName({ vmid, name })} on ${node}`;
-  const facts: NewsFacts = { vmid };
+  const facts: FactsToReport<'ct-created'> = { vmid };
   if (ip) {
     title += `, ${ip}`;
     facts.ip = ip;

@@ -1,4 +1,4 @@
-import type { Detector, DetectorWorld } from '../../core/news.ts';
+import { type Detector, type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/news.ts';
 import { vmidAndName } from './guest-names.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 import { type GuestRow, guestRows } from './resources.ts';
@@ -119,17 +119,18 @@ function haltedNews(row: GuestRow, { title, meaning, next }: Explanation, at: nu
   };
 }
 
-const ALERT_ENDS = { kind: 'guest-up', severity: 'info', phase: 'ends' } as const;
+const ALERT_ENDS = { kind: 'guest-up', severity: 'info' } as const;
 
 function noLongerHaltedNews(row: GuestRow, at: number, since: number): DetectedNews {
   const end = { ...ALERT_ENDS, ...commonFields(row, at, since), endedAt: at };
-  if (row.status === 'running') return { ...end, text: `${vmidAndName(row)} runs again on ${row.node}` };
-  return { ...end, unseen: true, text: `halted VM ${vmidAndName(row)}, which is ${row.status} now` };
+  if (row.status === 'running')
+    return { ...end, ...PROVEN_WELL, text: `${vmidAndName(row)} runs again on ${row.node}` };
+  return { ...end, ...NO_LONGER_SEEN, text: `halted VM ${vmidAndName(row)}, which is ${row.status} now` };
 }
 
 const removedNews = (vmid: number, at: number): DetectedNews => ({
   ...ALERT_ENDS,
-  unseen: true,
+  ...NO_LONGER_SEEN,
   incident: `guest/${vmid}/halted`,
   guest: { vmid },
   at,

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import type { Detector, DetectorWorld, Observation } from '../../core/news.ts';
+import { type Detector, type DetectorWorld, type Observation, PROVEN_WELL } from '../../core/news.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { MINUTE } from '../../core/time-units.ts';
 import { QUORUM_FACTS_ENDPOINT } from './corosync-links.ts';
@@ -210,7 +210,7 @@ function endNews(incident: 'blind' | 'blind/ha', startedAt: number, at: number, 
   return {
     kind: 'cluster-seen',
     severity: 'info',
-    phase: 'ends',
+    ...PROVEN_WELL,
     incident,
     startedAt,
     endedAt: at,

@@ -1,11 +1,22 @@
 import { createHash } from 'node:crypto';
-import type { Detector, DetectorStep, DetectorWorld, GuestName, News, Observation, Severity } from '../../core/news.ts';
+import {
+  type Detector,
+  type DetectorStep,
+  type DetectorWorld,
+  type GuestName,
+  type News,
+  NO_LONGER_SEEN,
+  type Observation,
+  PROVEN_WELL,
+  type Severity,
+} from '../../core/news.ts';
+import type { FactsToReport } from '../../core/news-kinds.ts';
 import { DAY, MINUTE } from '../../core/time-units.ts';
 import { driveCause, readSmartdMail, type SmartdMail } from '../systems/smartd-mail.ts';
 import { readZedMail } from '../systems/zed-mail.ts';
 import { listVmidsAndNames } from './guest-names.ts';
 import { isWebhookEndpoint, type ProxmoxNotification, readNotification, valueAfterLabel } from './notification-text.ts';
-import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
+import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**
  * Reports the webhooks that no other detector reads: fencing, forwarded mail and tests. What cannot be read at all is
@@ -69,7 +80,7 @@ function endUnseenFencing(memory: NotificationsMemory, at: number, world: Detect
       kind: 'node-back',
       severity: 'info',
       incident: `node/${node}`,
-      phase: 'ends',
+      ...PROVEN_WELL,
       node,
       startedAt: since,
       endedAt: at,
@@ -90,8 +101,7 @@ function endQuietDisks({ disks = {} }: NotificationsMemory, at: number): Detecte
       kind: 'system-mail',
       severity: 'info',
       incident,
-      phase: 'ends',
-      unseen: true,
+      ...NO_LONGER_SEEN,
       node,
       text: `errors of disk ${disk} on ${node}\nSMART has not reported it for 2 days. That does not prove that it is well.`,
       facts: { disk },
@@ -175,7 +185,7 @@ function reportDisk(memory: NotificationsMemory, mail: SmartdMail, at: number): 
   memory.disks = { ...memory.disks, [incident]: { node, disk, at } };
 
   const { title, meaning, next } = explainDiskMail(mail);
-  const facts: NewsFacts = { disk, what: mail.what };
+  const facts: FactsToReport<'system-mail'> = { disk, what: mail.what };
   if (model) facts.model = model;
   return {
     at,
@@ -258,7 +268,7 @@ function reportFencing(
   const lines = [headline];
   if (guests.length > 0) lines.push(`HA starts on other nodes: ${listVmidsAndNames(guests)}`);
 
-  const facts: NewsFacts = { affected };
+  const facts: FactsToReport<'system-mail'> = { affected };
   const status = valueAfterLabel(notification, 'Status');
   if (status) facts.status = status;
   return {

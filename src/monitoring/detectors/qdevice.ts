@@ -1,11 +1,12 @@
 import { z } from 'zod';
-import type { Observation } from '../../core/news.ts';
+import { NO_LONGER_SEEN, type Observation, PROVEN_WELL } from '../../core/news.ts';
+import type { FactsToReport } from '../../core/news-kinds.ts';
 import { QdeviceStatus } from '../../core/pve/answers/cluster.ts';
 import { num } from '../../core/pve/answers/fields.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { DAY } from '../../core/time-units.ts';
 import { readableEntries } from './read-answers.ts';
-import type { DetectedNews, NewsFacts } from './step.ts';
+import type { DetectedNews } from './step.ts';
 
 /** Detects that the vote of a cluster's QDevice no longer counts. This is a part of the quorum detector. */
 
@@ -47,7 +48,7 @@ export function seeQdeviceStatus(memory: QdeviceMemory, { data, at }: Observatio
   if (!state && !isEmptyObject(data)) return [];
   const previous = memory.qdevice;
   const host = (status?.['QNetd host'] ?? previous?.host) || undefined;
-  const facts: NewsFacts = { state: state ?? 'gone' };
+  const facts: FactsToReport<'qdevice-lost'> = { state: state ?? 'gone' };
   if (host) facts.host = host;
 
   if (state?.trim().toLowerCase() === 'connected') {
@@ -64,7 +65,7 @@ export function seeQdeviceStatus(memory: QdeviceMemory, { data, at }: Observatio
     if (removal) {
       delete memory.qdevice;
       if (previous.state !== 'lost') return [];
-      return [{ ...alertEnd(previous, at), unseen: true, text: removal, facts }];
+      return [{ ...alertEnd(previous, at), ...NO_LONGER_SEEN, text: removal, facts }];
     }
   }
 
@@ -100,7 +101,7 @@ function describeRemoval({ state, since }: Qdevice, noQdeviceAt: number | undefi
 
 function alertEnd({ since }: Qdevice, at: number): Omit<DetectedNews, 'text'> {
   const incident = 'quorum/qdevice';
-  return { kind: 'qdevice-back', severity: 'info', incident, phase: 'ends', at, startedAt: since, endedAt: at };
+  return { kind: 'qdevice-back', severity: 'info', incident, ...PROVEN_WELL, at, startedAt: since, endedAt: at };
 }
 
 function lostLines(state: string | undefined, host: string | undefined): string[] {

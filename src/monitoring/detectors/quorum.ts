@@ -1,11 +1,12 @@
-import type { Detector, Observation } from '../../core/news.ts';
+import { type Detector, type Observation, PROVEN_WELL } from '../../core/news.ts';
+import type { FactsToReport } from '../../core/news-kinds.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { QUORUM_FACTS_ENDPOINT } from './corosync-links.ts';
 import { listFirstNames } from './guest-names.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readClusterStatus, readHaCurrent } from './ha/answers.ts';
 import { type QdeviceMemory, seeQdeviceAmongMembers, seeQdeviceStatus } from './qdevice.ts';
 import { pathWithoutQuery } from './read-answers.ts';
-import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
+import { type DetectedNews, stepInPlace } from './step.ts';
 import { seeConfiguredVotes, seeExpectedVotes, type VotesMemory } from './votes.ts';
 
 /** Detects that the cluster has lost its quorum. A single node that is cut off gets an alert about that node instead. */
@@ -102,7 +103,7 @@ function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster:
       kind: 'quorum-restored',
       severity: 'info',
       incident: 'quorum',
-      phase: 'ends',
+      ...PROVEN_WELL,
       at,
       startedAt: lost.startedAt,
       endedAt: at,
@@ -124,7 +125,7 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cl
   // Once a majority has answered, the others may just not have been asked yet.
   const presumedOffline = isMajority ? [] : members;
   const unreachable = (memory.offline ?? presumedOffline).filter((node) => !withoutQuorum.includes(node));
-  const facts: NewsFacts = { asked: withoutQuorum };
+  const facts: FactsToReport<'quorum-lost'> = { asked: withoutQuorum };
   if (members.length > 0) facts.members = members;
   const lines = [
     quorumLostTitle(withoutQuorum, isMajority, cluster),

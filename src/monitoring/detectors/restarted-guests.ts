@@ -1,4 +1,12 @@
-import type { Detector, DetectorWorld, GuestName, Observation } from '../../core/news.ts';
+import {
+  type Detector,
+  type DetectorWorld,
+  type GuestName,
+  NO_LONGER_SEEN,
+  type Observation,
+  PROVEN_WELL,
+} from '../../core/news.ts';
+import type { FactsToReport } from '../../core/news-kinds.ts';
 import { taskSucceeded } from '../../core/pve/upid.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { MINUTE } from '../../core/time-units.ts';
@@ -6,7 +14,7 @@ import { listVmidsAndNames, vmidAndName } from './guest-names.ts';
 import { isQuorateByAnswer, readStartedTasks } from './ha/answers.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 import { guestRows, nodeRows } from './resources.ts';
-import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
+import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**
  * Detects guests that were down while the cluster could not be asked, and run again where they were: the cluster lost
@@ -95,10 +103,10 @@ function endAlertsOfStartedGuests({ stillDown = {} }: RestartedGuestsMemory, at:
     const running = guests.filter(({ vmid }) => world.guests[vmid]?.status === 'running');
     if (removed.length + running.length < guests.length) continue;
     delete stillDown[incident];
-    const end = { kind: 'guest-up', severity: 'info', phase: 'ends', incident, guests, at } as const;
+    const end = { kind: 'guest-up', severity: 'info', incident, guests, at } as const;
     if (removed.length === 0)
-      news.push({ ...end, text: `Running again after the outage: ${listVmidsAndNames(running)}` });
-    else news.push({ ...end, unseen: true, text: `${listVmidsAndNames(removed)}, removed after the outage` });
+      news.push({ ...end, ...PROVEN_WELL, text: `Running again after the outage: ${listVmidsAndNames(running)}` });
+    else news.push({ ...end, ...NO_LONGER_SEEN, text: `${listVmidsAndNames(removed)}, removed after the outage` });
   }
   return news;
 }
@@ -174,7 +182,7 @@ function reportOutage(memory: RestartedGuestsMemory, outage: Outage, at: number)
     at,
     startedAt,
   } as const;
-  const facts: NewsFacts = { nodes: [...new Set(guests.map(({ node }) => node))].sort() };
+  const facts: FactsToReport<'guest-restarted'> = { nodes: [...new Set(guests.map(({ node }) => node))].sort() };
 
   const stillDown = guests.filter(({ vmid }) => up[vmid] === undefined);
   const [firstDown] = stillDown;

@@ -1,4 +1,12 @@
-import type { Detector, DetectorStep, DetectorWorld, GuestName, Observation } from '../../core/news.ts';
+import {
+  type Detector,
+  type DetectorStep,
+  type DetectorWorld,
+  type GuestName,
+  NO_LONGER_SEEN,
+  type Observation,
+  PROVEN_WELL,
+} from '../../core/news.ts';
 import { GuestCardRow } from '../../core/pve/answers/node.ts';
 import { stopSecondCopyCommand } from '../../core/pve/second-copy.ts';
 import { listFirstNames, listVmidsAndNames } from './guest-names.ts';
@@ -176,17 +184,17 @@ function endNews(
   enabledJobs: readonly EnabledJob[],
   at: number,
 ): DetectedNews {
-  const end = { ...commonFields(node, at), severity: 'info', phase: 'ends' } as const;
+  const end = { ...commonFields(node, at), severity: 'info' } as const;
   if (stillRunning.length > 0) {
     const text = `two copies of ${listVmidsAndNames(stillRunning)}\nOne still runs on ${node}, and Proxmox now lists it there or nowhere.`;
-    return { ...end, unseen: true, guests: stillRunning, endedAt: at, text };
+    return { ...end, ...NO_LONGER_SEEN, guests: stillRunning, endedAt: at, text };
   }
   const disabledJobs = alert.jobs.filter((id) => !enabledJobs.some((job) => job.id === id));
   const lines = [`The second copy on ${node} has stopped: ${listVmidsAndNames(alert.guests)}`];
   if (disabledJobs.length > 0) {
     lines.push(`Next: copy what only ${node} has, then enable replication ${listFirstNames(disabledJobs, MAX_NAMED)}.`);
   }
-  return { ...end, guests: alert.guests, endedAt: at, text: lines.join('\n') };
+  return { ...end, ...PROVEN_WELL, guests: alert.guests, endedAt: at, text: lines.join('\n') };
 }
 
 const listOwners = (guests: readonly ListedGuest[]): string => [...new Set(guests.map(({ node }) => node))].join(', ');

@@ -1,11 +1,7 @@
-import type { DetectorStep, DetectorWorld, News } from '../../core/news.ts';
-import type { Json } from '../../core/plan.ts';
+import type { Course, DetectorStep, DetectorWorld, News } from '../../core/news.ts';
 
 /** News as a detector writes them. The name of the cluster is added afterwards. */
-export type DetectedNews = Omit<News, 'cluster'>;
-
-/** The `facts` of news while they are put together. */
-export type NewsFacts = Record<string, Json>;
+export type DetectedNews = Omit<News, 'cluster'> & Course & { readonly facts?: Record<string, unknown> };
 
 /**
  * Runs one step of a detector that changes its memory in place, and adds the cluster to its news. The memory is not

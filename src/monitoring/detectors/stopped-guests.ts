@@ -1,4 +1,11 @@
-import type { Detector, DetectorStep, DetectorWorld, Observation } from '../../core/news.ts';
+import {
+  type Detector,
+  type DetectorStep,
+  type DetectorWorld,
+  NO_LONGER_SEEN,
+  type Observation,
+  PROVEN_WELL,
+} from '../../core/news.ts';
 import { GuestConfigAnswer, startsAtBoot } from '../../core/pve/answers/guest-config.ts';
 import { readUpid, type Upid } from '../../core/pve/upid.ts';
 import { DAY, MINUTE } from '../../core/time-units.ts';
@@ -149,7 +156,7 @@ function seeStartedGuest(memory: StoppedGuestsMemory, row: GuestRow, at: number)
       kind: 'guest-up',
       severity: 'info',
       incident: `guest/${vmid}`,
-      phase: 'ends',
+      ...PROVEN_WELL,
       guest: { vmid, type, name },
       node,
       startedAt: down.ranAt,
@@ -223,13 +230,13 @@ function forgetRemovedGuests(memory: StoppedGuestsMemory, listed: readonly Guest
       kind: 'guest-up',
       severity: 'info',
       incident: `guest/${vmid}`,
-      phase: 'ends',
+      ...PROVEN_WELL,
       guest: { vmid, type: down.type },
       node: down.node,
       startedAt: down.ranAt,
       endedAt: at,
       at,
-      unseen: true,
+      ...NO_LONGER_SEEN,
       text: row ? `${vmidAndName(row)}, which is a template now` : `${vmid}, which was removed from ${down.node}`,
       facts: { removed: true },
     });

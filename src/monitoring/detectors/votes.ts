@@ -1,10 +1,11 @@
 import { z } from 'zod';
-import type { Observation } from '../../core/news.ts';
+import { NO_LONGER_SEEN, type Observation, PROVEN_WELL } from '../../core/news.ts';
+import type { FactsToReport } from '../../core/news-kinds.ts';
 import { CorosyncNodeRow } from '../../core/pve/answers/cluster.ts';
 import { num } from '../../core/pve/answers/fields.ts';
 import { DAY } from '../../core/time-units.ts';
 import { readableEntries, readableRows } from './read-answers.ts';
-import type { DetectedNews, NewsFacts } from './step.ts';
+import type { DetectedNews } from './step.ts';
 
 /** Detects votes that were changed in the config of corosync, or lowered at run time with `pvecm expected`. */
 
@@ -71,7 +72,7 @@ function updateAlert(memory: VotesMemory, at: number, report: Report, isUndone: 
   const text = describeUnexpectedVotes(memory);
   if (text === (alert?.text ?? '')) return memory;
 
-  const facts: NewsFacts = { votes: memory.now, expected: memory.expected };
+  const facts: FactsToReport<'votes-unexpected'> = { votes: memory.now, expected: memory.expected };
   if (memory.lowered !== undefined) facts.lowered = memory.lowered;
   if (text === '') {
     report({ ...alertEnd(memory.now, at, isUndone), facts });
@@ -86,12 +87,12 @@ function updateAlert(memory: VotesMemory, at: number, report: Report, isUndone: 
 }
 
 function alertEnd(now: VotesByNode, at: number, isUndone: boolean): DetectedNews {
-  const end = { kind: 'votes-expected', severity: 'info', incident: 'quorum/votes', phase: 'ends', at } as const;
+  const end = { kind: 'votes-expected', severity: 'info', incident: 'quorum/votes', at } as const;
   const list = Object.entries(now)
     .map(([node, votes]) => `${node} ${votes}`)
     .join(', ');
-  if (isUndone) return { ...end, text: `Votes are as expected again: ${list}` };
-  return { ...end, unseen: true, text: `the earlier votes. These count as wanted now: ${list}` };
+  if (isUndone) return { ...end, ...PROVEN_WELL, text: `Votes are as expected again: ${list}` };
+  return { ...end, ...NO_LONGER_SEEN, text: `the earlier votes. These count as wanted now: ${list}` };
 }
 
 /** The text is empty while all votes are as expected. */

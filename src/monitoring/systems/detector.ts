@@ -1,10 +1,10 @@
-import type { Json } from '../../core/json.ts';
-import type { Detector, News } from '../../core/news.ts';
+import { type Detector, endsAs, type News } from '../../core/news.ts';
+import type { FactsToReport } from '../../core/news-kinds.ts';
 import { severityRank } from '../../core/severity.ts';
 import type { SystemReport, SystemTrouble } from '../../core/systems.ts';
 import { MINUTE } from '../../core/time-units.ts';
 import { listVmidsAndNames } from '../detectors/guest-names.ts';
-import { stepInPlace } from '../detectors/step.ts';
+import { type DetectedNews, stepInPlace } from '../detectors/step.ts';
 import { splitGuestMarks } from './guest-marks.ts';
 import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext } from './system.ts';
 
@@ -36,8 +36,6 @@ type PostedTrouble = Pick<DetectedTrouble, 'title' | 'severity' | 'over' | 'subj
   readonly next?: string;
   readonly node?: string;
 };
-
-type NewsWithoutCluster = Omit<News, 'cluster'>;
 
 /** A longer wait has a reason of its own, such as a night that must pass, so `systemSeconds` does not shorten it. */
 const LONGEST_SHORT_WAIT = 5 * MINUTE;
@@ -71,13 +69,13 @@ export function isIgnoredInConfig(key: string, { world }: SystemContext): boolea
   return world.limits.systems.ignore.some((ignored) => path.startsWith(`${ignored}/`.toLowerCase()));
 }
 
-function assessSystem(system: MonitoredSystem, memory: SystemMemory, context: SystemContext): NewsWithoutCluster[] {
+function assessSystem(system: MonitoredSystem, memory: SystemMemory, context: SystemContext): DetectedNews[] {
   const assessment = isIgnoredInConfig(system.system, context) ? undefined : system.assess(memory.own, context);
   const troubles = (assessment?.troubles ?? [])
     .filter(({ key }) => !isIgnoredInConfig(key, context))
     .sort((a, b) => severityRank(b.severity) - severityRank(a.severity));
 
-  const news: NewsWithoutCluster[] = [];
+  const news: DetectedNews[] = [];
   const reported: SystemTrouble[] = [];
   for (const trouble of troubles) {
     const open = trackTrouble(memory, trouble, context.at);
@@ -105,18 +103,17 @@ function endNews(
   since: number,
   assessment: SystemAssessment | undefined,
   context: SystemContext,
-): NewsWithoutCluster {
+): DetectedNews {
   const { subject, node, guest, over, kinds = system.kinds } = posted;
   const isOff = isIgnoredInConfig(system.system, context) || isIgnoredInConfig(key, context);
   const isResolved = !isOff && assessment?.isHealthy(key) === true;
   const text = assessment?.ended?.[key] ?? (isResolved ? over : subject);
-  const unseen = isResolved ? undefined : true;
   return {
     kind: kinds.ok,
     severity: 'info',
-    phase: 'ends',
+    ...endsAs(isResolved),
     incident: key,
-    ...withoutUndefined({ unseen, node, guest } as const),
+    ...withoutUndefined({ node, guest }),
     at: context.at,
     startedAt: since,
     endedAt: context.at,
@@ -169,20 +166,15 @@ function postedFormOf(trouble: DetectedTrouble): PostedTrouble {
   return { title, severity, over, subject, next, parts, guest, kinds, node: soleNodeOf(trouble) };
 }
 
-function troubleNews(
-  system: MonitoredSystem,
-  trouble: DetectedTrouble,
-  open: OpenTrouble,
-  at: number,
-): NewsWithoutCluster {
+function troubleNews(system: MonitoredSystem, trouble: DetectedTrouble, open: OpenTrouble, at: number): DetectedNews {
   const { key, severity, subject, nature, commands = [], kinds = system.kinds } = trouble;
   const { guest, parts, cause, explainedBy, offers, picture } = trouble;
   const node = soleNodeOf(trouble);
   const nodes = node === undefined && trouble.nodes?.length ? trouble.nodes : undefined;
   const guests = trouble.guests?.all.length ? trouble.guests.all.map(vmidAndName) : undefined;
-  const facts: Record<string, Json> = { ...trouble.facts, system: system.system, subject };
-  if (nature) facts['nature'] = nature;
-  if (commands.length > 0) facts['commands'] = [...commands];
+  const facts: FactsToReport<'host-trouble'> = { ...trouble.facts, system: system.system, subject };
+  if (nature) facts.nature = nature;
+  if (commands.length > 0) facts.commands = [...commands];
   return {
     kind: kinds.bad,
     severity,

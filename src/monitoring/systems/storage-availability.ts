@@ -1,5 +1,15 @@
 import { z } from 'zod';
-import type { Detector, DetectorStep, DetectorWorld, News, Observation, Severity } from '../../core/news.ts';
+import {
+  type Detector,
+  type DetectorStep,
+  type DetectorWorld,
+  endsAs,
+  type News,
+  NO_LONGER_SEEN,
+  type Observation,
+  PROVEN_WELL,
+  type Severity,
+} from '../../core/news.ts';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { capitalize, formatBytes } from '../../core/text/format.ts';
 import { MINUTE } from '../../core/time-units.ts';
@@ -11,7 +21,7 @@ import {
   type StorageRow,
   storageRows,
 } from '../detectors/resources.ts';
-import { stepInPlace } from '../detectors/step.ts';
+import { type DetectedNews, stepInPlace } from '../detectors/step.ts';
 import { isPostedAsShare } from './shares/troubles.ts';
 import { storageSpaceKey } from './space/memory.ts';
 import { describeGoneStorage } from './space/words.ts';
@@ -60,14 +70,9 @@ export const storageAvailabilityDetector: Detector<StorageAvailabilityMemory> = 
   },
 };
 
-function readResources(
-  memory: StorageAvailabilityMemory,
-  data: unknown,
-  isWhole: boolean,
-  poll: Poll,
-): NewsWithoutCluster[] {
+function readResources(memory: StorageAvailabilityMemory, data: unknown, isWhole: boolean, poll: Poll): DetectedNews[] {
   const listed = groupRowsByStorage(storageRows(data));
-  const news: NewsWithoutCluster[] = [];
+  const news: DetectedNews[] = [];
   for (const [key, group] of listed) {
     if (key in memory.full) news.push(...endAlertOfEarlierVersion(memory, key, group, poll));
     news.push(...checkAvailability(memory, key, group, poll));
@@ -81,7 +86,7 @@ function readBackupServer(
   memory: StorageAvailabilityMemory,
   observation: Observation,
   world: DetectorWorld,
-): NewsWithoutCluster[] {
+): DetectedNews[] {
   const { status, data, at, via, error } = observation;
   const poll = { at, world, online: {} };
   if (status !== 200 || !Array.isArray(data)) return checkBackupServer(memory, via, { status, error }, poll);
@@ -98,8 +103,6 @@ function readBackupServer(
 export const isPostedAsOffline = (memories: Readonly<Record<string, object>>, key: string): boolean =>
   (memories[storageAvailabilityDetector.name] as StorageAvailabilityMemory | undefined)?.offline[key] !== undefined;
 
-type NewsWithoutCluster = Omit<News, 'cluster'>;
-
 const isFull = (memory: StorageAvailabilityMemory, key: string, { world }: Poll): boolean =>
   key in memory.full || world.storageAlert(key).isFull;
 
@@ -109,11 +112,11 @@ function endAbsence(
   key: string,
   end: Pick<News, 'text' | 'facts' | 'node' | 'unseen'>,
   poll: Poll,
-): NewsWithoutCluster {
+): DetectedNews {
   delete memory.offline[key];
   const { unseen: _, ...openEnd } = end;
   const common = { kind: 'storage-ok', severity: 'info', incident: `storage/${key}`, at: poll.at } as const;
-  if (!isFull(memory, key, poll)) return { ...common, ...end, phase: 'ends' };
+  if (!isFull(memory, key, poll)) return { ...common, ...end, ...endsAs(!end.unseen) };
   const troubles = poll.world.systems.flatMap((report) => report.troubles);
   const full = troubles.find((trouble) => trouble.key === storageSpaceKey(key));
   if (!full) return { ...common, ...openEnd, phase: 'goes-on' };
@@ -127,12 +130,12 @@ function endUnlisted(
   isOfThisList: (key: string) => boolean,
   listed: ReadonlyMap<string, unknown>,
   { at, world }: Poll,
-): NewsWithoutCluster[] {
+): DetectedNews[] {
   const before = memory.missed ?? [];
   const open = Object.keys({ ...memory.full, ...memory.offline, ...memory.away });
   const missing = open.filter((key) => isOfThisList(key) && !listed.has(key));
   memory.missed = [...before.filter((key) => !isOfThisList(key)), ...missing.filter((key) => !before.includes(key))];
-  const news: NewsWithoutCluster[] = [];
+  const news: DetectedNews[] = [];
   for (const key of missing) {
     if (!before.includes(key)) continue;
     const wasPosted = key in memory.full || key in memory.offline;
@@ -141,8 +144,7 @@ function endUnlisted(
     news.push({
       kind: 'storage-ok',
       severity: 'info',
-      phase: 'ends',
-      unseen: true,
+      ...NO_LONGER_SEEN,
       incident: `storage/${key}`,
       at,
       text: describeGoneStorage(key),
@@ -180,7 +182,7 @@ function checkBackupServer(
   via: string,
   failure: ServerFailure | undefined,
   poll: Poll,
-): NewsWithoutCluster[] {
+): DetectedNews[] {
   const server = via.replace(/^pbs:/, '');
   const status = failure ? 'unknown' : 'available';
   const row = { type: 'storage', storage: via, node: via, shared: true, content: 'backup', status } as const;
@@ -208,15 +210,10 @@ const datastoreState = z.object({ store: strictName, total: maybe(num), error: m
 const MAINTENANCE_MODE = /maintenance mode/i;
 
 /** A datastore that the server cannot open has no sizes, but the reason (PBS 3.2). */
-function checkDatastores(
-  memory: StorageAvailabilityMemory,
-  data: unknown,
-  via: string,
-  poll: Poll,
-): NewsWithoutCluster[] {
+function checkDatastores(memory: StorageAvailabilityMemory, data: unknown, via: string, poll: Poll): DetectedNews[] {
   const { at } = poll;
   const server = via.replace(/^pbs:/, '');
-  return readableRows(datastoreState, data).flatMap(({ store, total, error }): NewsWithoutCluster[] => {
+  return readableRows(datastoreState, data).flatMap(({ store, total, error }): DetectedNews[] => {
     const key = `${via}/${store}`;
     const wasPosted = key in memory.offline;
     const common = { incident: `storage/${key}`, at };
@@ -262,7 +259,7 @@ function endAlertOfEarlierVersion(
   key: string,
   group: readonly StorageRow[],
   { at, world }: Poll,
-): NewsWithoutCluster[] {
+): DetectedNews[] {
   const row = group.find(
     ({ status, disk, maxdisk = 0 }) => status === 'available' && disk !== undefined && maxdisk > 0,
   );
@@ -275,7 +272,7 @@ function endAlertOfEarlierVersion(
     {
       kind: 'storage-ok',
       severity: 'info',
-      phase: 'ends',
+      ...PROVEN_WELL,
       incident: `storage/${key}`,
       ...nodeFieldOf(row),
       at,
@@ -295,7 +292,7 @@ function checkAvailability(
   key: string,
   group: readonly StorageRow[],
   poll: Poll,
-): NewsWithoutCluster[] {
+): DetectedNews[] {
   if (!memory.away[key] && !memory.offline[key] && group.every(({ status }) => status === 'available')) return [];
   const { at, world } = poll;
   const [row] = group;

@@ -1,5 +1,6 @@
 import type { DetectorWorld, News, NewsKind, Observation } from '../../core/news.ts';
 import type { NodeQuestions, SystemName, SystemReport, SystemTrouble } from '../../core/systems.ts';
+import type { DetectedNews } from '../detectors/step.ts';
 import type { MarkedReportParts } from './guest-marks.ts';
 
 /**
@@ -55,7 +56,7 @@ export interface SystemAssessment
   /** By key, other words for the end than `over` or "no longer seen": the thing was removed, or fixed in part. */
   readonly ended?: Readonly<Record<string, string>>;
   /** Events that have no lasting state. They are posted as they are. */
-  readonly news?: readonly Omit<News, 'cluster'>[];
+  readonly news?: readonly DetectedNews[];
 }
 
 export interface DetectedTrouble
@@ -88,5 +89,5 @@ export interface DetectedTrouble
    * card with those of its kind.
    */
   readonly nature?: 'wire' | 'data';
-  readonly facts?: News['facts'];
+  readonly facts?: DetectedNews['facts'];
 }

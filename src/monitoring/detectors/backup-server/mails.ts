@@ -1,6 +1,6 @@
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { type ProxmoxNotification, valueAfterLabel } from '../notification-text.ts';
-import type { NewsFacts } from '../step.ts';
 import type { PbsJobType, PbsRun } from './memory.ts';
 import { parsePbsSnapshotName } from './snapshots.ts';
 
@@ -37,11 +37,11 @@ export function readPbsRunFromMail(notification: ProxmoxNotification, server: st
   return { ...failedRun, damaged: failedBackups.filter((backup) => parsePbsSnapshotName(backup)) };
 }
 
-function mailFacts(notification: ProxmoxNotification, badChunks: number): NewsFacts {
+function mailFacts(notification: ProxmoxNotification, badChunks: number): FactsToReport<'backup-verify-failed'> {
   const remote = valueAfterLabel(notification, 'Remote');
   const remoteStore = valueAfterLabel(notification, 'Remote Store');
   const mediaPool = notification.fields['media-pool'];
-  const facts: NewsFacts = {};
+  const facts: FactsToReport<'backup-verify-failed'> = {};
   if (notification.hostname) facts.hostname = notification.hostname;
   if (remote) facts.remote = remote;
   if (remoteStore) facts.remoteStore = remoteStore;

@@ -1,4 +1,4 @@
-import type { Json } from '../../../core/plan.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { DAY } from '../../../core/time-units.ts';
 
 /** This is what monitoring stores about backup servers. It is plain JSON, and times are epoch seconds. */
@@ -39,7 +39,7 @@ export interface PbsRun extends PbsJob {
   readonly lacksNamespace?: boolean;
   /** This new backup passed the verification after its upload, which skips nothing. */
   readonly passed?: string;
-  readonly facts: { readonly [name: string]: Json };
+  readonly facts: FactsToReport<'backup-verify-failed'>;
 }
 
 export interface BackupDamage {

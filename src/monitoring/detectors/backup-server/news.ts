@@ -1,7 +1,8 @@
-import type { NewsKind } from '../../../core/news.ts';
+import { type NewsKind, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { capitalize, countOf } from '../../../core/text/format.ts';
 import { listFirstNames } from '../guest-names.ts';
-import type { DetectedNews, NewsFacts } from '../step.ts';
+import type { DetectedNews } from '../step.ts';
 import {
   type BackupDamage,
   type PbsAlert,
@@ -55,7 +56,11 @@ function timesAndJob(run: PbsRun) {
   return { at, startedAt, endedAt: at, jobId: jobName(run) };
 }
 
-const runFacts = ({ server, datastore, facts }: PbsRun): NewsFacts => ({ server, datastore, ...facts });
+const runFacts = ({ server, datastore, facts }: PbsRun): FactsToReport<'backup-verify-failed'> => ({
+  server,
+  datastore,
+  ...facts,
+});
 
 /** The news of a successful run are a note, or the end of the alert `endedIncident`. */
 export function pbsSuccessNews(run: PbsRun, endedIncident?: string): DetectedNews {
@@ -66,7 +71,7 @@ export function pbsSuccessNews(run: PbsRun, endedIncident?: string): DetectedNew
   return {
     kind: NEWS_KIND[work].ok,
     severity: doubtful ? 'warning' : 'info',
-    phase: endedIncident ? 'ends' : 'note',
+    ...(endedIncident ? PROVEN_WELL : { phase: 'note' }),
     // Under the key of the job, "Verification OK" would stand in the thread of backups that are still damaged.
     incident: endedIncident ?? `${pbsJobKey(run)}/ran`,
     ...timesAndJob(run),
@@ -152,22 +157,15 @@ function sharedCause(run: PbsRun): string | undefined {
   return undefined;
 }
 
-function alertEnd({ incident, run }: PbsAlert, at: number): Omit<DetectedNews, 'text'> {
-  return {
-    kind: NEWS_KIND[run.work].ok,
-    severity: 'info',
-    phase: 'ends',
-    incident,
-    at,
-    jobId: jobName(run),
-    facts: { server: run.server, datastore: run.datastore },
-  };
+function alertEnd({ incident, run }: PbsAlert, at: number) {
+  const facts = { server: run.server, datastore: run.datastore };
+  return { kind: NEWS_KIND[run.work].ok, severity: 'info', incident, at, jobId: jobName(run), facts } as const;
 }
 
 /** Ends an alert without proof. On the card, `text` follows "No longer seen:". */
 export const pbsNoLongerSeenNews = (alert: PbsAlert, at: number, text: string): DetectedNews => ({
   ...alertEnd(alert, at),
-  unseen: true,
+  ...NO_LONGER_SEEN,
   text,
 });
 
@@ -183,7 +181,8 @@ export function damageClearedNews(alert: PbsAlert, at: number): DetectedNews {
   const where = describeDatastore(alert.run);
   const passedLine = `Passed a new verification: ${listFirstNames(passed, MAX_BACKUPS_ON_CARD)}`;
   if (removed.length === 0) {
-    if (passed.length > 0) return { ...alertEnd(alert, at), text: `Verification OK: ${where}\n${passedLine}` };
+    if (passed.length > 0)
+      return { ...alertEnd(alert, at), ...PROVEN_WELL, text: `Verification OK: ${where}\n${passedLine}` };
     return pbsNoLongerSeenNews(alert, at, `${where} lists no backup as damaged any more`);
   }
   const lines = [

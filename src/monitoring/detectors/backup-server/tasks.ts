@@ -1,9 +1,9 @@
 import { z } from 'zod';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { readUpid, type Upid } from '../../../core/pve/upid.ts';
 import { HOUR } from '../../../core/time-units.ts';
 import { readableRows, strictName, strictText } from '../read-answers.ts';
-import type { NewsFacts } from '../step.ts';
 import { type FullPbsMemory, type PbsJob, type PbsJobType, type PbsRun, REMEMBER_PBS_RUNS_FOR } from './memory.ts';
 import { snapshotNameInTaskId } from './snapshots.ts';
 
@@ -117,8 +117,8 @@ function runFromTask(server: string, task: EndedTask): PbsRun {
   return run;
 }
 
-function taskFacts({ row, upid, work }: EndedTask): NewsFacts {
-  const facts: NewsFacts = { upid: row.upid };
+function taskFacts({ row, upid, work }: EndedTask): FactsToReport<'backup-verify-failed'> {
+  const facts: FactsToReport<'backup-verify-failed'> = { upid: row.upid };
   if (work === 'sync') {
     const [remote = '', ...others] = upid.id.split(':');
     // A sync between two datastores of one server has `-` for a remote.

@@ -1,4 +1,4 @@
-import type { DetectorWorld } from '../../../core/news.ts';
+import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import { backupJobIncludes, longestGapBetweenRuns } from '../../../core/pve/backup-jobs.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { HOUR } from '../../../core/time-units.ts';
@@ -134,10 +134,11 @@ function endNews(
   leftWithoutBackup: readonly number[],
   world: DetectorWorld,
 ): DetectedNews {
-  const end = { kind: 'backup-recent', severity: 'info', incident: INCIDENT, phase: 'ends' } as const;
-  if (leftWithoutBackup.length === 0) return { ...end, text: `Backed up again: ${listGuestsByVmid(reported, world)}` };
+  const end = { kind: 'backup-recent', severity: 'info', incident: INCIDENT } as const;
+  if (leftWithoutBackup.length === 0)
+    return { ...end, ...PROVEN_WELL, text: `Backed up again: ${listGuestsByVmid(reported, world)}` };
   const text = `old backups of ${listGuestsByVmid(leftWithoutBackup, world)}\nThere is no new backup. The guest is gone, or its job was changed.`;
-  return { ...end, unseen: true, text };
+  return { ...end, ...NO_LONGER_SEEN, text };
 }
 
 export function listGuestsByVmid(vmids: readonly number[], world: DetectorWorld): string {

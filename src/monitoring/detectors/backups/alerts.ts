@@ -1,4 +1,4 @@
-import type { DetectorWorld, News } from '../../../core/news.ts';
+import { type DetectorWorld, type News, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { listVmidsAndNames } from '../guest-names.ts';
 import type { DetectedNews } from '../step.ts';
@@ -52,7 +52,7 @@ export function assignBackupNewsToAlerts(
   const incident = incidentOfGoodRun(run, helpedAlerts);
   if (endedAlerts.get(incident)?.length === 0) {
     const otherEnds = ends.filter((end) => end.incident !== incident);
-    return [{ ...news, incident, phase: 'ends', text: backedUpAgainText(backedUpAgain, news) }, ...otherEnds];
+    return [{ ...news, incident, ...PROVEN_WELL, text: backedUpAgainText(backedUpAgain, news) }, ...otherEnds];
   }
   // In the thread of an alert that the run does nothing for, its guests would count as backed up again.
   const isUnrelated = wasOpen && !helpedAlerts.includes(incident);
@@ -60,7 +60,7 @@ export function assignBackupNewsToAlerts(
 }
 
 const hasRunFailed = ({ severity, kind, facts }: RunNews): boolean =>
-  severity === 'error' || kind === 'backup-aborted' || facts?.['unfinished'] === true;
+  severity === 'error' || kind === 'backup-aborted' || facts?.unfinished === true;
 
 /** The run of a single guest ends the alert that waited for it, or is a line in its thread while others still wait. */
 function incidentOfGoodRun({ key, good }: EndedBackupRun, helpedAlerts: readonly string[]): string {
@@ -73,7 +73,7 @@ function summarizeRun({ jobs }: AwaitedBackups, news: RunNews, { log, end, vmid 
   const jobId = news.jobId ?? undefined;
   // Guests that are backed up by hand each get their own alert: the next one that fails must not take its place.
   const onlyVmid = guests.length === 1 ? guests[0]!.vmid : vmid;
-  const namedStorage = typeof facts['storage'] === 'string' ? facts['storage'] : undefined;
+  const namedStorage = typeof facts.storage === 'string' ? facts.storage : undefined;
   return {
     key: `backup/${jobId ?? onlyVmid ?? news.node}`,
     node: news.node,
@@ -83,7 +83,7 @@ function summarizeRun({ jobs }: AwaitedBackups, news: RunNews, { log, end, vmid 
     storage: namedStorage ?? jobs.find(({ id }) => id === jobId)?.storage ?? storageInVzdumpLog(log),
     command: log.command,
     good: guests.filter(({ result }) => result === 'ok').map((guest) => guest.vmid),
-    isClean: !hasRunFailed(news) && facts['logIncomplete'] !== true,
+    isClean: !hasRunFailed(news) && facts.logIncomplete !== true,
   };
 }
 
@@ -97,7 +97,7 @@ function missedGuests(
   const { guests = [], facts = {}, kind } = news;
   const onItsStorage = (vmid: number) => ({ vmid, storage: run.storage });
   // What failed after the archives is tried again by the next run of the job, or without a job by one of these guests.
-  if (facts['unfinished'] === true) return run.jobId === undefined ? run.good.map(onItsStorage) : [];
+  if (facts.unfinished === true) return run.jobId === undefined ? run.good.map(onItsStorage) : [];
   if (guests.length === 0 && source.vmid !== undefined) return [onItsStorage(source.vmid)];
   const notOk = guests.filter(({ result }) => result !== 'ok').map(({ vmid }) => onItsStorage(vmid));
   if (guests.length > 0 && kind !== 'backup-aborted') return notOk;
@@ -125,7 +125,7 @@ function backedUpAgainText(guests: GuestResults, { node, text }: RunNews): strin
 function resolvedNews(incident: string, { end, node }: EndedBackupRun, guests: GuestResults): DetectedNews {
   const text =
     guests.length === 0 ? `Backups on ${node} work again` : `Backed up again: ${listVmidsAndNames(guests, 3)}`;
-  return { kind: 'backup-succeeded', severity: 'info', phase: 'ends', incident, at: end, node, text };
+  return { kind: 'backup-succeeded', severity: 'info', ...PROVEN_WELL, incident, at: end, node, text };
 }
 
 /** Ends an alert although these guests were not backed up to its storage. */
@@ -141,5 +141,5 @@ export function givenUpBackupNews(
   let reason = 'It was not made good, and no job tries it again.';
   if (areAllRemoved) reason = 'The cluster no longer has what was to be backed up.';
   const text = `failed backup ${subject}\n${reason}`;
-  return { kind: 'backup-recent', severity: 'info', phase: 'ends', incident, at, unseen: true, text };
+  return { kind: 'backup-recent', severity: 'info', ...NO_LONGER_SEEN, incident, at, text };
 }

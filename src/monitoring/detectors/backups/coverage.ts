@@ -1,5 +1,13 @@
 import { z } from 'zod';
-import type { Detector, DetectorStep, DetectorWorld, GuestName, Observation } from '../../../core/news.ts';
+import {
+  type Detector,
+  type DetectorStep,
+  type DetectorWorld,
+  type GuestName,
+  NO_LONGER_SEEN,
+  type Observation,
+  PROVEN_WELL,
+} from '../../../core/news.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { backupJobIncludes } from '../../../core/pve/backup-jobs.ts';
 import { countOf } from '../../../core/text/format.ts';
@@ -188,12 +196,13 @@ function alertText(guests: readonly GuestWithoutBackupJob[], hasJobToJoin: boole
 
 /** `reported` are the last guests that were without a job. */
 function endNews({ templates, none = [] }: BackupCoverageMemory, reported: readonly number[], world: DetectorWorld) {
-  const end = { kind: 'backup-covered', severity: 'info', phase: 'ends' } as const;
+  const end = { kind: 'backup-covered', severity: 'info' } as const;
   const isLeftOut = (vmid: number) => templates.includes(vmid) || none.some((guest) => guest.vmid === vmid);
   const removed = reported.filter((vmid) => !(vmid in world.guests) || isLeftOut(vmid));
-  if (removed.length === 0) return { ...end, text: `Now in a backup job: ${listGuestsByVmid(reported, world)}` };
+  if (removed.length === 0)
+    return { ...end, ...PROVEN_WELL, text: `Now in a backup job: ${listGuestsByVmid(reported, world)}` };
   const text = `${listGuestsByVmid(removed, world)} without a backup job\nRemoved, or made into a template.`;
-  return { ...end, unseen: true as const, text };
+  return { ...end, ...NO_LONGER_SEEN, text };
 }
 
 function areSameVmids(a: readonly number[], b: readonly number[]): boolean {

@@ -1,4 +1,4 @@
-import type { DetectorWorld } from '../../../core/news.ts';
+import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { GuestBackup } from '../../../core/pve/vzdump-log.ts';
 import { capitalize } from '../../../core/text/format.ts';
 import { vmidAndName } from '../guest-names.ts';
@@ -15,7 +15,7 @@ import type { DetectedNews } from '../step.ts';
  */
 export type FrozenGuests = Record<number, number | true>;
 
-const ALERT_ENDS = { kind: 'guest-up', severity: 'info', phase: 'ends' } as const;
+const ALERT_ENDS = { kind: 'guest-up', severity: 'info' } as const;
 
 export function checkFrozenGuests(
   frozen: FrozenGuests,
@@ -46,11 +46,16 @@ export function checkFrozenGuests(
     delete frozen[vmid];
     if (thawed) {
       return [
-        { ...ALERT_ENDS, text: `${vmidAndName(guest)} was frozen and thawed again in its last backup`, ...common },
+        {
+          ...ALERT_ENDS,
+          ...PROVEN_WELL,
+          text: `${vmidAndName(guest)} was frozen and thawed again in its last backup`,
+          ...common,
+        },
       ];
     }
     const text = `whether ${vmidAndName(guest)} hangs\nIts last backup went well, but did not freeze and thaw it.`;
-    return [{ ...ALERT_ENDS, unseen: true, text, ...common }];
+    return [{ ...ALERT_ENDS, ...NO_LONGER_SEEN, text, ...common }];
   });
 }
 
@@ -66,7 +71,7 @@ export function endAlertsOfStoppedFrozenGuests(
     if (guest && guest.status !== 'stopped') continue;
     delete frozen[vmid];
     const text = guest ? `${vmidAndName(guest)}, which was stopped` : `${vmid}, which was removed`;
-    news.push({ ...ALERT_ENDS, unseen: true, incident: `guest/${vmid}/frozen`, guest: { vmid }, at, text });
+    news.push({ ...ALERT_ENDS, ...NO_LONGER_SEEN, incident: `guest/${vmid}/frozen`, guest: { vmid }, at, text });
   }
   return news;
 }

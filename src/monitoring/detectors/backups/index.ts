@@ -1,10 +1,11 @@
 import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { isWebhookEndpoint, readBackupNotification, readNotification } from '../notification-text.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
-import { type DetectedNews, type NewsFacts, stepInPlace } from '../step.ts';
+import { type DetectedNews, stepInPlace } from '../step.ts';
 import { assignBackupNewsToAlerts, givenUpBackupNews } from './alerts.ts';
 import {
   type AwaitedBackups,
@@ -161,7 +162,7 @@ function reportTask(memory: BackupRunsMemory, task: BackupTask, exit: string, wo
   if (!rememberIfNew(memory, node, end, verdict.kind, log)) return [];
 
   const warnings = Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0);
-  const facts: NewsFacts = { upid: task.upid, user: task.user };
+  const facts: FactsToReport<'backup-failed'> = { upid: task.upid, user: task.user };
   if (task.token) facts.token = task.token;
   if (!task.whole || task.gap) facts.logIncomplete = true;
   const vmid = Number(readUpid(task.upid)?.id) || undefined;

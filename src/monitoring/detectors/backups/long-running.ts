@@ -1,10 +1,11 @@
-import type { DetectorWorld, GuestName } from '../../../core/news.ts';
+import { type DetectorWorld, type GuestName, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { taskSucceeded } from '../../../core/pve/upid.ts';
 import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { DAY, HOUR } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
-import type { DetectedNews, NewsFacts } from '../step.ts';
+import type { DetectedNews } from '../step.ts';
 import { vzdumpLockCause } from './diagnosis.ts';
 import { type BackupTask, type BackupTasksMemory, backupTaskLogLines } from './tasks.ts';
 
@@ -43,7 +44,7 @@ function hangsNews(task: BackupTask, at: number, world: DetectorWorld): Detected
   const storage = log.command?.storage;
   const where = guest ? `${vmidAndName(guest)} on ${task.node}` : task.node;
   const storageWords = storage ? `storage ${storage}` : 'its storage';
-  const facts: NewsFacts = { upid: task.upid };
+  const facts: FactsToReport<'backup-failed'> = { upid: task.upid };
   if (storage) facts.storage = storage;
   return {
     kind: 'backup-hangs',
@@ -74,12 +75,12 @@ function guestInProgress({ guests }: VzdumpLog, world: DetectorWorld): GuestName
 export function endHangingBackupAlert(task: BackupTask, at: number): DetectedNews[] {
   if (!task.long) return [];
   const endedAt = task.end ?? at;
-  const end = { kind: 'backup-recent', severity: 'info', phase: 'ends', ...commonFields(task), at: endedAt } as const;
+  const end = { kind: 'backup-recent', severity: 'info', ...commonFields(task), at: endedAt } as const;
   if (!taskSucceeded(task.exit ?? '')) {
-    return [{ ...end, unseen: true, text: `the backup that hung on ${task.node}\nIt did not end well.` }];
+    return [{ ...end, ...NO_LONGER_SEEN, text: `the backup that hung on ${task.node}\nIt did not end well.` }];
   }
   const took = formatDuration(Math.max(0, endedAt - task.start));
-  return [{ ...end, text: `The backup on ${task.node} that ran for ${took} has ended` }];
+  return [{ ...end, ...PROVEN_WELL, text: `The backup on ${task.node} that ran for ${took} has ended` }];
 }
 
 const commonFields = ({ node, start }: BackupTask) => ({ incident: `backup/${node}/running/${start}`, node });

@@ -1,5 +1,5 @@
 import type { DetectorWorld, News, NewsKind, Severity } from '../../../core/news.ts';
-import type { Json } from '../../../core/plan.ts';
+import { type FactsToReport, hasTrait } from '../../../core/news-kinds.ts';
 import { taskSucceeded, taskWasKilled } from '../../../core/pve/upid.ts';
 import {
   describeHookFailure,
@@ -9,7 +9,6 @@ import {
 import type { GuestBackup, VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { capitalize, countOf, formatDuration } from '../../../core/text/format.ts';
 import { listVmidsAndNames, vmidAndName } from '../guest-names.ts';
-import type { NewsFacts } from '../step.ts';
 import { type BackupDiagnosis, type BackupErrorContext, diagnoseBackupError, VZDUMP_LOCK_ERROR } from './diagnosis.ts';
 
 /** Decides how a backup run has ended, and writes its news. */
@@ -95,7 +94,7 @@ export interface BackupRunInfo {
   readonly seconds?: number;
   /** This is the number in the exit status. The log may show fewer. */
   readonly warnings?: number;
-  readonly facts?: { readonly [name: string]: Json };
+  readonly facts?: FactsToReport<'backup-failed'>;
 }
 
 type RunNews = Pick<News, 'kind' | 'severity' | 'guests' | 'text' | 'facts' | 'node' | 'jobId'> &
@@ -159,8 +158,8 @@ function runFacts(
   log: VzdumpLog,
   run: BackupRunInfo,
   { guests, remarks, storage }: RunDetails,
-): NewsFacts {
-  const facts: NewsFacts = {
+): FactsToReport<'backup-failed'> {
+  const facts: FactsToReport<'backup-failed'> = {
     okCount: withResult(guests, 'ok').length,
     failedCount: withResult(guests, 'failed').length,
     todoCount: withResult(guests, 'todo').length,
@@ -218,7 +217,7 @@ function detailLines(
   if (verdict.kind === 'backup-succeeded-with-warnings') {
     lines.push(...remarks.slice(0, MAX_REMARK_LINES).map(({ words }) => words));
   }
-  if (guests.length === 0 && run.facts?.['logIncomplete'] === true) lines.push('Its log could not be read.');
+  if (guests.length === 0 && run.facts?.logIncomplete === true) lines.push('Its log could not be read.');
   return lines;
 }
 
@@ -281,7 +280,7 @@ function nextStep(
     return 'delete old backups by hand before the storage is full.';
   }
   if (unfinished === 'hook') return `check the script on ${node}, and do what it did not do.`;
-  if (kind.startsWith('backup-succeeded')) return undefined;
+  if (hasTrait(kind, 'goodRun')) return undefined;
   // Without a failed guest, the card has no button to retry.
   let retry = 'start that backup again.';
   if (failed.length > 0) retry = 'retry.';
@@ -307,7 +306,7 @@ function titleLine(verdict: BackupRunResult, { node, seconds }: BackupRunInfo, g
     const subject = guests.length === 1 ? listVmidsAndNames(guests) : `${guests.length} of ${guests.length} guests`;
     return `Backup OK, ${UNFINISHED_WORDS[unfinished]}: ${subject} on ${node}`;
   }
-  if (!kind.startsWith('backup-succeeded')) return failureTitle(verdict, node, guests);
+  if (!hasTrait(kind, 'goodRun')) return failureTitle(verdict, node, guests);
   let title = kind === 'backup-succeeded' ? 'Backup OK' : 'Backup done with warnings';
   if (guests.length === 1) title += `: ${listVmidsAndNames(guests)}`;
   else if (guests.length > 1) title += `: ${guests.length} guests`;

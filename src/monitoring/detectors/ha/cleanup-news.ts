@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { CommandOffer } from '../../../core/card.ts';
-import type { GuestName } from '../../../core/news.ts';
+import { endsAs, type GuestName } from '../../../core/news.ts';
 import { listFirstNames, listVmidsAndNames } from '../guest-names.ts';
 import { willFailBack } from './failback.ts';
 import type { FailoverAftermath, HaContext } from './memory.ts';
@@ -181,8 +181,7 @@ export function endFailoverCleanup(context: HaContext, node: string, aftermath: 
     kind: 'failover-cleanup',
     severity: 'info',
     incident: `failover/${node}`,
-    phase: 'ends',
-    unseen: unproven ? true : undefined,
+    ...endsAs(!unproven),
     from: node,
     at: context.at,
     endedAt: context.at,

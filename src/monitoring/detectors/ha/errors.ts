@@ -1,7 +1,9 @@
+import { endsAs } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
-import type { DetectedNews, NewsFacts } from '../step.ts';
+import type { DetectedNews } from '../step.ts';
 import type { HaServiceRow } from './answers.ts';
 import { HA_ERROR_ADVICE, HA_ERROR_MANUAL_STEPS, reportFailover, takeMissingDisksToReport } from './failover.ts';
 import { guestOfSid, type HaContext, type HaServiceMemory, isConfirmedRunning } from './memory.ts';
@@ -45,7 +47,7 @@ export function reportHaError(
   const guest = guestOfSid(sid, world);
   const since = errorSince(sid, service);
   const lines = [`HA ERROR: ${vmidAndName(guest)} on ${service.node}, HA gave up`];
-  const facts: NewsFacts = { needsManual: HA_ERROR_MANUAL_STEPS };
+  const facts: FactsToReport<'ha-failover'> = { needsManual: HA_ERROR_MANUAL_STEPS };
   const missing = takeMissingDisksToReport(context, sid);
   if (missing) {
     lines.push(describeWhereDisksAre(guest, missing), ...stepsToReachDisks(guest, missing));
@@ -100,8 +102,7 @@ export function endHaError(
     kind: 'service-error',
     severity: 'critical',
     incident: `ha/${sid}`,
-    phase: 'ends',
-    unseen: isResolved ? undefined : true,
+    ...endsAs(isResolved),
     guest: guestOfSid(sid, context.world),
     node: service.node,
     at: startedAt,

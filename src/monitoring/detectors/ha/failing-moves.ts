@@ -1,3 +1,4 @@
+import { endsAs } from '../../../core/news.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
@@ -88,9 +89,8 @@ export function endFailedMoves(context: HaContext, sid: string, service: HaServi
     kind: 'ha-move-failing',
     severity: 'warning',
     incident: `ha/${sid}/move`,
-    phase: 'ends',
     // Only a move proves that the guest can be moved.
-    unseen: to ? undefined : true,
+    ...endsAs(to !== undefined),
     guest,
     node,
     from: node,

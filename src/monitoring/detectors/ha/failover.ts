@@ -1,8 +1,8 @@
 import type { DataLoss, GuestName } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { toBotClock } from '../nodes/evidence.ts';
-import type { NewsFacts } from '../step.ts';
 import { followEndangeredJobs } from './aftermath.ts';
 import { describeDataLoss, noReplicaBasis, refineLossByDisk } from './data-loss.ts';
 import {
@@ -176,7 +176,7 @@ export function reportFailover(context: HaContext, sid: string, move: HaMove): v
 
 function failoverFacts({ memory, world }: HaContext, sid: string, move: HaMove, missing: MissingDisks | undefined) {
   const state = failoverState(move);
-  const facts: NewsFacts = { cause: move.cause ?? 'node lost', state };
+  const facts: FactsToReport<'ha-failover'> = { cause: move.cause ?? 'node lost', state };
   if (move.fencedAt !== undefined) facts.fencedAt = move.fencedAt;
   if (move.tried.length > 1 || state === 'failed') facts.tried = move.tried;
   if (move.endedAt !== undefined) facts.downtime = Math.max(0, move.endedAt - move.startedAt);

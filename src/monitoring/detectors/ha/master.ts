@@ -1,6 +1,7 @@
+import { PROVEN_WELL } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { toBotClock } from '../nodes/evidence.ts';
-import type { NewsFacts } from '../step.ts';
 import type { HaCurrentAnswer } from './answers.ts';
 import type { HaContext } from './memory.ts';
 
@@ -68,7 +69,7 @@ function reportDisarmed(context: HaContext, state: 'disarming' | 'disarmed', mod
   const phase = disarm.said === undefined ? 'opens' : 'goes-on';
   disarm.said = summary;
 
-  const facts: NewsFacts = {};
+  const facts: FactsToReport<'ha-failover'> = {};
   if (disarm.disarmedAt !== undefined) facts.disarmedAt = disarm.disarmedAt;
   if (disarm.mode) facts.mode = disarm.mode;
   context.report({
@@ -92,7 +93,7 @@ function endDisarmed(context: HaContext): void {
     kind: 'ha-armed',
     severity: 'info',
     incident: 'ha/armed',
-    phase: 'ends',
+    ...PROVEN_WELL,
     at,
     startedAt,
     endedAt: at,

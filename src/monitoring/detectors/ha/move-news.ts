@@ -1,5 +1,5 @@
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { vmidAndName } from '../guest-names.ts';
-import type { NewsFacts } from '../step.ts';
 import { reportFailover, takeMissingDisksToReport } from './failover.ts';
 import { guestOfSid, type HaContext, type HaMove } from './memory.ts';
 import { describeWhereDisksAre } from './missing-disks.ts';
@@ -25,7 +25,7 @@ function reportOrderlyMove(context: HaContext, sid: string, move: HaMove): void 
   const isFailback = move.kind === 'failback';
   const verb = isFailback ? 'moved back' : 'moved';
   let text = `${vmidAndName(common.guest)} ${verb} from ${from} to ${to}`;
-  const facts: NewsFacts = {};
+  const facts: FactsToReport<'ha-failover'> = {};
   if (by) {
     text += ` by ${by}`;
     facts.by = by;
@@ -53,7 +53,7 @@ function reportMoveAfterFailedStart(context: HaContext, sid: string, move: HaMov
   const lines = [`Start FAILED: ${vmidAndName(common.guest)} on ${from}, ${progress} ${to}`];
   const missing = takeMissingDisksToReport(context, sid);
   if (missing) lines.push(describeWhereDisksAre(common.guest, missing));
-  const facts: NewsFacts = {};
+  const facts: FactsToReport<'ha-failover'> = {};
   if (by) facts.by = by;
   if (endedAt !== undefined) facts.runningAgain = endedAt;
   context.report({

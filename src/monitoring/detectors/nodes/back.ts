@@ -1,9 +1,9 @@
-import type { News } from '../../../core/news.ts';
+import { endsAs, PROVEN_WELL } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { listVmidsAndNames } from '../guest-names.ts';
 import { followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
-import type { NewsFacts } from '../step.ts';
 import { forgetCutOff, isCutOff } from './evidence.ts';
 import { guestsAsJson, reportNodeOutage } from './news.ts';
 
@@ -44,8 +44,8 @@ export function reportNodeBack(
   if (wasBrief) text = `${name} answers again, after at most ${awayFor}; nothing was moved`;
   else if (ranAllTheTime) text = `${name} has quorum again, after ${awayFor}; it ran all the time`;
 
-  const facts: NewsFacts = {};
-  if (wasBrief) facts.instead = ['node-lost'] satisfies News['kind'][];
+  const facts: FactsToReport<'node-lost'> = {};
+  if (wasBrief) facts.instead = ['node-lost'];
   if (outage.rescue.length > 0) facts.rescue = outage.rescue;
   if (context.memory.aftermath?.[name]) facts.followed = true;
   if (staysOpen || ranAllTheTime) facts.stillDown = [];
@@ -54,8 +54,7 @@ export function reportNodeBack(
     kind: wasBrief ? 'node-unreachable-brief' : 'node-back',
     severity: wasBrief ? 'warning' : 'info',
     incident: `node/${name}`,
-    phase: staysOpen ? 'goes-on' : 'ends',
-    unseen: !staysOpen && outage.givenUp?.length ? true : undefined,
+    ...(staysOpen ? { phase: 'goes-on' } : endsAs(!outage.givenUp?.length)),
     node: name,
     at,
     startedAt,
@@ -78,14 +77,14 @@ export function endNodeMaintenance(context: HaContext, name: string, node: NodeM
 export function endNodeReboot(context: HaContext, name: string, node: NodeMemory, reboot: NodeOutageMemory): void {
   const { at } = context;
   const { startedAt, guests, instead } = reboot;
-  const facts: NewsFacts = { movedGuests: [] };
+  const facts: FactsToReport<'node-lost'> = { movedGuests: [] };
   if (context.memory.aftermath?.[name]) facts.followed = true;
   if (instead) facts.instead = instead;
   context.report({
     kind: 'node-reboot',
     severity: 'notice',
     incident: `node/${name}`,
-    phase: 'ends',
+    ...PROVEN_WELL,
     node: name,
     at,
     startedAt,
@@ -106,7 +105,7 @@ export function reportBackFromMaintenance(context: HaContext, name: string, node
     kind: 'node-back-from-maintenance',
     severity: 'info',
     incident: `node/${name}`,
-    phase: 'ends',
+    ...PROVEN_WELL,
     node: name,
     at: node.backAt ?? context.at,
     text: lines.join('\n'),

@@ -1,3 +1,5 @@
+import { NO_LONGER_SEEN } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import {
   type HaContext,
@@ -8,7 +10,6 @@ import {
   type NodeOutageMemory,
   secondsSinceSignOfLife,
 } from '../ha/memory.ts';
-import type { NewsFacts } from '../step.ts';
 import { endNodeMaintenance, endNodeReboot, hasFailedFailover, reportNodeBack } from './back.ts';
 import { type AbsenceEvidence, ensureNodeMemory, isGivenUpByHa, weighAbsence } from './evidence.ts';
 import { collectGuestsOfOutage } from './guests.ts';
@@ -327,14 +328,13 @@ function forgetNode(context: HaContext, name: string, node: NodeMemory): void {
   const outage = node.open ?? node.unsolved;
   delete memory.nodes[name];
   if (!outage) return;
-  const facts: NewsFacts = { removed: true };
+  const facts: FactsToReport<'node-lost'> = { removed: true };
   if (memory.aftermath?.[name]) facts.followed = true;
   context.report({
     kind: 'node-back',
     severity: 'info',
     incident: `node/${name}`,
-    phase: 'ends',
-    unseen: true,
+    ...NO_LONGER_SEEN,
     node: name,
     at,
     startedAt: outage.startedAt,

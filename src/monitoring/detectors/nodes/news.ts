@@ -1,9 +1,10 @@
 import type { GuestName, Severity } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
-import type { DetectedNews, NewsFacts } from '../step.ts';
+import type { DetectedNews } from '../step.ts';
 import { nodeOutageText } from './alert-text.ts';
 import { isCutOff, isGraceOver } from './evidence.ts';
 import { guestsLeftDown, noteGuestsRecoveredByHand, willHaveToStayOff } from './guests.ts';
@@ -67,9 +68,9 @@ function outageFacts(
   outage: NodeOutageMemory,
   state: string,
   mustSoonStayOff: boolean,
-): NewsFacts {
+): FactsToReport<'node-lost'> {
   const { kind, cause, stillDown, movedStopped, rescue, recovered, fencedAt, up, instead } = outage;
-  const facts: NewsFacts = { state };
+  const facts: FactsToReport<'node-lost'> = { state };
   if (cause || kind === 'node-lost') facts.cause = cause ?? defaultCause(node);
   if (kind !== 'node-maintenance') facts.stillDown = guestsAsJson(stillDown);
   if (movedStopped.length > 0) facts.movedStopped = guestsAsJson(movedStopped);

@@ -1,4 +1,10 @@
-import type { Detector, DetectorStep, DetectorWorld, Observation } from '../../../core/news.ts';
+import {
+  type Detector,
+  type DetectorStep,
+  type DetectorWorld,
+  NO_LONGER_SEEN,
+  type Observation,
+} from '../../../core/news.ts';
 import { HOUR } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { isWebhookEndpoint } from '../notification-text.ts';
@@ -216,7 +222,7 @@ function removedNews({ row, open }: ReplicationJobMemory, at: number): DetectedN
   const subject = { kind: 'replication-job-removed', severity: 'info', incident: replicationIncident(id) } as const;
   const details = { jobId: id, guest: { vmid: vmidOfReplicationJob(row) }, from: source, to: target, at };
   if (!open) return { ...subject, phase: 'note', ...details, text: `Replication removed: ${id} to ${target}` };
-  return { ...subject, phase: 'ends', unseen: true, ...details, text: `Replication ${id} to ${target} was removed` };
+  return { ...subject, ...NO_LONGER_SEEN, ...details, text: `Replication ${id} to ${target} was removed` };
 }
 
 function seeJobLog(memory: ReplicationMemory, id: string, data: unknown, at: number, world: DetectorWorld) {

@@ -1,10 +1,11 @@
 import { DateTime } from 'luxon';
 import type { DetectorWorld, Observation } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { replicationRootCause } from '../../../core/pve/replication-cause.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { readNotification, valueAfterLabel } from '../notification-text.ts';
-import type { DetectedNews, NewsFacts } from '../step.ts';
+import type { DetectedNews } from '../step.ts';
 import { isTargetUnreachable, replicationNextLine } from './job.ts';
 import {
   describeFailCount,
@@ -131,8 +132,8 @@ function wasJustReversed(mail: FailureMail, job: ReplicationJobMemory | undefine
   return !job && mail.failCount === 1 && isTargetUnreachable(mail.rootCause);
 }
 
-function mailFacts(mail: FailureMail): NewsFacts {
-  const facts: NewsFacts = { failCount: mail.failCount };
+function mailFacts(mail: FailureMail): FactsToReport<'replication-failed'> {
+  const facts: FactsToReport<'replication-failed'> = { failCount: mail.failCount };
   if (mail.lastSync !== undefined) {
     facts.lastSync = mail.lastSync;
     facts.exposureSeconds = mail.at - mail.lastSync;

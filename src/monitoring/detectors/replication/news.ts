@@ -1,9 +1,10 @@
-import type { DetectorWorld, GuestName, News } from '../../../core/news.ts';
+import { type DetectorWorld, type GuestName, type News, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { longestGapBetweenRuns } from '../../../core/pve/backup-jobs.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
 import { HOUR, MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
-import type { DetectedNews, NewsFacts } from '../step.ts';
+import type { DetectedNews } from '../step.ts';
 import {
   diagnoseReplicationJob,
   isTargetUnreachable,
@@ -162,8 +163,8 @@ function failureFacts(
   state: ReplicationDiagnosis,
   lastSync: number,
   copyAge: number | undefined,
-): NewsFacts {
-  const facts: NewsFacts = { failCount: row.fail_count };
+): FactsToReport<'replication-failed'> {
+  const facts: FactsToReport<'replication-failed'> = { failCount: row.fail_count };
   if (lastSync > 0) facts.lastSync = lastSync;
   if (copyAge !== undefined) facts.exposureSeconds = copyAge;
   if (state.nextTry !== undefined) facts.nextTry = state.nextTry;
@@ -239,16 +240,16 @@ function endNews(
 ): DetectedNews {
   const common = replicationNewsFields(row, at, world);
   const subject = `Replication of ${vmidAndName(common.guest)} to ${row.target}`;
-  const end = { kind: 'replication-recovered', severity: 'info', phase: 'ends' } as const;
+  const end = { kind: 'replication-recovered', severity: 'info' } as const;
   const details = { ...common, startedAt: alert.at, endedAt: at };
-  const facts: NewsFacts = row.last_sync > 0 ? { lastSync: row.last_sync, state } : { state };
+  const facts: FactsToReport<'replication-failed'> = row.last_sync > 0 ? { lastSync: row.last_sync, state } : { state };
   if (state === 'ok') {
     const age = formatDuration(bySourceClock(row, at, world) - row.last_sync);
-    return { ...end, ...details, text: `${subject} works again, last run ${age} ago`, facts };
+    return { ...end, ...PROVEN_WELL, ...details, text: `${subject} works again, last run ${age} ago`, facts };
   }
   // A job that was disabled or is being removed has not run.
   const text = `${subject} is ${state.replace('-', ' ')}, and makes no more copies`;
-  return { ...end, unseen: true, ...details, text, facts };
+  return { ...end, ...NO_LONGER_SEEN, ...details, text, facts };
 }
 
 function reportIfLate(

@@ -1,4 +1,4 @@
-import type { Detector } from '../../../core/news.ts';
+import { type Detector, PROVEN_WELL } from '../../../core/news.ts';
 import { type SystemMemory, systemMemoryName } from '../detector.ts';
 import { cephSystem } from './index.ts';
 import { type CephMemory, isCephStatusEndpoint } from './memory.ts';
@@ -45,7 +45,7 @@ export const earlierCephIncidentDetector: Detector<{ told?: string; waits?: true
     return {
       memory: {},
       news: [
-        { kind: 'ceph-ok', severity: 'info', phase: 'ends', cluster, incident: 'ceph', at, text: 'Ceph is OK again' },
+        { kind: 'ceph-ok', severity: 'info', ...PROVEN_WELL, cluster, incident: 'ceph', at, text: 'Ceph is OK again' },
       ],
     };
   },

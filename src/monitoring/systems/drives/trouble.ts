@@ -1,5 +1,5 @@
-import type { Json } from '../../../core/json.ts';
 import type { Severity } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { driveCause } from '../smartd-mail.ts';
@@ -156,9 +156,9 @@ export function driveTrouble(node: string, drive: MonitoredDrive, context: Syste
   });
   let title = `Drive ${word} on ${node}: ${device}`;
   if (figure) title += `, ${figure}`;
-  const facts: Record<string, Json> = { disk: device };
-  if (serial) facts['serial'] = serial;
-  if (model) facts['model'] = model;
+  const facts: FactsToReport<'drive-trouble'> = { disk: device };
+  if (serial) facts.serial = serial;
+  if (model) facts.model = model;
   return {
     key: driveTroubleKey(node, drive),
     severity,

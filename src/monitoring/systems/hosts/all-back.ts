@@ -1,8 +1,8 @@
-import type { News } from '../../../core/news.ts';
 import type { SystemName, SystemTrouble } from '../../../core/systems.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
+import type { DetectedNews } from '../../detectors/step.ts';
 import type { DetectedTrouble } from '../system.ts';
 import {
   awaitedGuestKey,
@@ -148,7 +148,7 @@ function allBackTitle(reboot: NodeReboot, { node, hasAgent, inMaintenance }: Nod
 }
 
 /** This is no alert, since nothing is known to be wrong. But it says "back" only of what was seen. */
-export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number): Omit<News, 'cluster'> {
+export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number): DetectedNews {
   const { node, troubles, hasAgent, inMaintenance } = checked;
   const unknown = unknownLines(reboot, checked);
   const hasUnknown = unknown.length > 0;

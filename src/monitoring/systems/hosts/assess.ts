@@ -1,7 +1,7 @@
-import type { News } from '../../../core/news.ts';
 import { NODES_UNREACHABLE } from '../../../core/systems.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
+import type { DetectedNews } from '../../detectors/step.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import { describeUnreadNodes, type LastReading } from '../readings.ts';
 import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
@@ -83,7 +83,7 @@ function followNodes(memory: HostsMemory, nodes: readonly string[], context: Sys
   const before = context.world.systems.find(({ system }) => system === 'nodes')?.troubles;
   const began = new Map(before?.map(({ key, since }) => [key, since]));
   const troubles: DetectedTrouble[] = [];
-  const news: Omit<News, 'cluster'>[] = [];
+  const news: DetectedNews[] = [];
   const back = new Set<string>();
   const ended: Record<string, string> = {};
   for (const node of nodes) {
@@ -225,7 +225,7 @@ function followReboot(
   reboot: NodeReboot,
   checked: NodeCheck,
   context: SystemContext,
-): Omit<News, 'cluster'>[] {
+): DetectedNews[] {
   const { node, unknown } = checked;
   const isWanted = !isIgnoredInConfig(`nodes/${node}/reboot`, context);
   // A node that is away again has its own alert. An answer that is late gets a little more time.

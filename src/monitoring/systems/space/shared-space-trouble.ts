@@ -1,5 +1,5 @@
-import type { Json } from '../../../core/json.ts';
 import type { GuestName } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { formatBytes } from '../../../core/text/format.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { isCompletelyFull, requireAlarm } from './gauge.ts';
@@ -69,9 +69,9 @@ export function fullSharedSpaceTrouble(
   if (pool) means.push(...poolHolderLines(holders, pool.name, context.world));
   if (root) means.push(...rootHolderLines(holders, root.gauge.used));
 
-  const facts: Record<string, Json> = {};
+  const facts: FactsToReport<'storage-full'> = {};
   if (lead.is === 'storage') Object.assign(facts, { storage: lead.name, shared: !node });
-  if (pool) facts['pool'] = pool.name;
+  if (pool) facts.pool = pool.name;
   const fullGauges = full.map((member) => member.gauge);
   return {
     key: lead.key,

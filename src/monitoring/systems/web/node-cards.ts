@@ -1,12 +1,13 @@
-import type { GuestName, News } from '../../../core/news.ts';
+import type { GuestName } from '../../../core/news.ts';
 import { listFirstNames, vmidAndName } from '../../detectors/guest-names.ts';
+import type { DetectedNews } from '../../detectors/step.ts';
 import type { SystemContext } from '../system.ts';
 import { isProxySite, type WebMemory } from './memory.ts';
 import type { ProxyStatus, SiteStatus } from './status.ts';
 
 /** Sites on a node that is away open no alert. They are notes of that node's alert, whose card names them. */
 
-type Note = Omit<News, 'cluster'>;
+type Note = DetectedNews;
 
 export function siteNotesForNodeCards(
   sites: readonly SiteStatus[],

@@ -1,4 +1,4 @@
-import type { News } from '../../../core/news.ts';
+import type { DetectedNews } from '../../detectors/step.ts';
 import type { PoolDisk, PoolDiskRole } from '../pools/disks.ts';
 import type { DiskLabelsByNode } from '../pools/labels.ts';
 
@@ -50,7 +50,7 @@ export interface PostedPoolAlert {
 
 /** The memory with every field present. */
 export type FullZfsMemory = Required<ZfsMemory>;
-export type ZfsNews = Omit<News, 'cluster' | 'at'>;
+export type ZfsNews = DetectedNews;
 
 /** How earlier versions kept the pools whose alert is open. */
 interface EarlierMemory {

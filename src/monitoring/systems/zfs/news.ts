@@ -1,4 +1,5 @@
-import type { Json } from '../../../core/json.ts';
+import { NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
+import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { hasDiskFailed, poolDiskName } from '../pools/disks.ts';
 import {
   alertPartOfDisk,
@@ -60,9 +61,9 @@ export function updatePoolAlert(memory: FullZfsMemory, key: string, at: number, 
   pool.told = { gist, health, details: [...oldDetails, ...newDetails], isNameless, unnamed, meant, wasDegraded };
   const lines = poolDiskLines(state, memory.labels, at);
   if (resilver) lines.push(resilver);
-  const facts: Record<string, Json> = { pool: state.name, health };
+  const facts: FactsToReport<'zfs-degraded'> = { pool: state.name, health };
   const names = [...new Set(disks.map(poolDiskName))].filter(Boolean);
-  if (names.length > 0) facts['disks'] = names;
+  if (names.length > 0) facts.disks = names;
   return [
     {
       kind: finding.kind,
@@ -87,7 +88,7 @@ function resolvedNews(key: string, wasDegraded: boolean | undefined, hasShrunk: 
 
 function endNews(incident: string, key: string, text: string): ZfsNews {
   const { node, name } = splitPoolKey(key);
-  return { kind: 'zfs-ok', severity: 'info', phase: 'ends', incident, node, text, facts: { pool: name } };
+  return { kind: 'zfs-ok', severity: 'info', ...PROVEN_WELL, incident, node, text, facts: { pool: name } };
 }
 
 /** Ends the alerts of a pool without proof that it is healthy. */
@@ -97,7 +98,10 @@ export function endPoolAlertsUnseen(memory: FullZfsMemory, key: string, why: str
   if (memory.unwell[key]?.told) open.push(`zfs/${key}`);
   if (key in memory.damaged) open.push(damageIncidentKey(key));
   for (const byPool of [memory.unwell, memory.damaged, memory.roles]) delete byPool[key];
-  return open.map((incident) => ({ ...endNews(incident, key, `ZFS pool ${name} on ${node}, ${why}`), unseen: true }));
+  return open.map((incident) => ({
+    ...endNews(incident, key, `ZFS pool ${name} on ${node}, ${why}`),
+    ...NO_LONGER_SEEN,
+  }));
 }
 
 const damageIncidentKey = (key: string): string => `zfs/${key}/data`;
@@ -117,7 +121,7 @@ export function updateDamageAlert(
     if (before !== 0) return [];
     delete memory.damaged[key];
     const text = `data errors of ZFS pool ${name} on ${node}, which mean nothing while it is suspended`;
-    return [{ ...endNews(damageIncidentKey(key), key, text), unseen: true }];
+    return [{ ...endNews(damageIncidentKey(key), key, text), ...NO_LONGER_SEEN }];
   }
   if (errors === 0 && before !== undefined) {
     delete memory.damaged[key];

@@ -1,0 +1,79 @@
+import type { DataLoss, GuestName, NewsKind } from './news.ts';
+
+/** These are the facts that code decides by. They are stored with alerts. All times are epoch seconds. */
+
+type FailureFacts = { error?: string; reason?: string; storage?: string };
+
+type OutageFacts = {
+  state?: string;
+  cause?: string;
+  fencedAt?: number;
+  /** The kinds of earlier news that these retract, as when an unreachable node turns out to be rebooting. */
+  instead?: readonly NewsKind[];
+  /** The replication jobs that overwrite lost changes once that node returns. */
+  rescue?: readonly { job: string; returns: string }[];
+};
+
+type NodeFacts = OutageFacts & {
+  up?: number;
+  /** The guests that HA does not start elsewhere. It is `true` where the news' own guests are meant. */
+  stillDown?: readonly GuestName[] | true;
+  recovered?: readonly (GuestName & { to: string; dataLoss?: DataLoss; upAt?: number })[];
+  movedStopped?: readonly GuestName[];
+  soonOff?: boolean;
+  /** An alert about the cleanup takes over. */
+  followed?: boolean;
+  removed?: boolean;
+};
+
+type HaFacts = OutageFacts & {
+  by?: string;
+  byHand?: boolean;
+  failback?: boolean;
+  memory?: { node: string; used: number; total: number };
+  /** These two have schemas of their own, beside their detectors. */
+  kept?: unknown;
+  missingDisks?: unknown;
+};
+
+type BackupFacts = FailureFacts & {
+  datastore?: string;
+  unfinished?: boolean;
+  logIncomplete?: boolean;
+  noJobToJoin?: boolean;
+  remarks?: readonly { words: string; guests: readonly string[] }[];
+};
+
+type SystemFacts = FailureFacts & {
+  system?: string;
+  subject?: string;
+  nature?: string;
+  commands?: readonly string[];
+  nodes?: readonly string[];
+  pool?: string;
+  percent?: number;
+  everywhere?: boolean;
+  local?: boolean;
+  /** The unit whose restart may help, or `true` if it is not known which. */
+  restart?: string | boolean;
+  allBack?: boolean;
+  overSsh?: boolean;
+};
+
+export interface FactsByTopic {
+  ha: HaFacts;
+  node: NodeFacts;
+  quorum: { link?: number; between?: readonly string[] };
+  backup: BackupFacts;
+  datastore: BackupFacts;
+  replication: FailureFacts & { rootCause?: string; target?: string; lastSync?: number };
+  storage: SystemFacts & { server?: string };
+  system: SystemFacts;
+  guest: SystemFacts & NodeFacts;
+  other: FailureFacts & { count?: number; disk?: string };
+}
+
+type AllOf<U> = (U extends unknown ? (one: U) => void : never) extends (all: infer I) => void ? I : never;
+
+/** The facts that news of any kind may have. */
+export interface NewsFacts extends Readonly<AllOf<FactsByTopic[keyof FactsByTopic]>> {}
