@@ -29,6 +29,9 @@ export interface SmartdMail {
   readonly isGone: boolean;
 }
 
+/** NVMe, ATA and SAS drives also report heat as a failed check. */
+const ONLY_HEAT = /^Critical Warning \(0x02\)|^Failed SMART usage Attribute: \d+ \w*Temperature|temperature exceeded/i;
+
 export function readSmartdMail({ type, title, message, hostname }: ProxmoxNotification): SmartdMail | undefined {
   const [, problem, host = ''] = /\bSMART error \((\w+)\) detected on host: (\S+)/.exec(title) ?? [];
   const [, path, marks = '', complaint] = /^Device: (\/dev\/[^\s,]+)([^,\n]*), *(.+)$/m.exec(message) ?? [];
@@ -43,7 +46,7 @@ export function readSmartdMail({ type, title, message, hostname }: ProxmoxNotifi
     disk: raidSlot ? `${path} ${raidSlot}` : path,
     what: describeComplaint(complaint),
     serial,
-    isHot: problem === 'Temperature',
+    isHot: problem === 'Temperature' || ONLY_HEAT.test(complaint),
     isFailing: problem === 'FailedHealthCheck',
     isGone: problem === 'FailedOpenDevice',
     model,

@@ -102,12 +102,53 @@ test('a failing drive keeps its alert under another name and without answers, un
   ]);
 });
 
+const smart = (said: object) => ({ 'disks/list': [ssd()], 'disks/smart?disk=/dev/sda': said });
+
+describe('heat', () => {
+  const nvme = (bits: string) => ({ health: 'FAILED!', text: `Critical Warning: ${bits}\nTemperature: 84 Celsius\n` });
+  const failing = (name: string) => ({ id: '190', name, raw: '84 (Min/Max 20/84)', fail: 'NOW' });
+  const ata = (...names: string[]) => ({ health: 'FAILED!', attributes: names.map(failing) });
+  const sas = { health: 'Warning - specified temperature exceeded', text: 'Current Drive Temperature:  84 C\n' };
+  const HOT = 'opens warning: Drive too HOT on ovh1: /dev/sda';
+
+  test.each([nvme('0x02'), ata('Airflow_Temperature_Cel'), sas])('alone asks for cooling, until it ends: %#', (hot) => {
+    const node = new Node();
+    expect(node.answers(DAY, smart(hot))).toEqual([HOT]);
+    expect(node.watch.news[0]!.text).toMatch(/84 °C.*Next: check its cooling/s);
+    expect(node.answers(900, smart({ health: 'PASSED' }))).toEqual([
+      'ends info: Drive S1 on ovh1 no longer warns of its temperature',
+    ]);
+  });
+
+  test.each([nvme('0x06'), ata('Temperature_Celsius', 'Spin_Retry_Count')])('hides no other failure: %#', (worse) => {
+    expect(daily(smart(nvme('0x02')), smart(worse))).toEqual([
+      HOT,
+      'goes-on critical: Drive FAILING on ovh1: /dev/sda',
+    ]);
+  });
+
+  test('that smartd mails as a failed check is heat too', () => {
+    const node = new Node();
+    const title = 'SMART error (Health) detected on host: ovh1';
+    const message = 'Device: /dev/nvme0, Critical Warning (0x02): Temperature\n';
+    node.answers(0, { '/hooks/pve/off': { title, message, fields: { type: 'system-mail', hostname: 'ovh1' } } });
+    expect(node.watch.news.map(headOf)).toEqual([expect.stringMatching(/^opens warning: .*too HOT/)]);
+  });
+});
+
 describe('errors', () => {
-  const smart = (said: object) => ({ 'disks/list': [ssd()], 'disks/smart?disk=/dev/sda': said });
   const reallocated = (raw: number) =>
     smart({ attributes: [{ id: '  5', name: 'Reallocated_Sector_Ct', raw: `${raw}` }] });
 
-  test('that stand are no alert; those that grow are one, until a month has brought no more', () => {
+  test('that are many at the first reading are posted once, and notify again when they grow', () => {
+    expect(daily(...Array(40).fill(61).map(reallocated))).toEqual([
+      'opens warning: Drive DAMAGED on ovh1: /dev/sda, 61 reallocated sectors',
+      'ends info: Drive S1 on ovh1 has had no new errors for 30 days',
+    ]);
+    expect(notified([61, 61, 62].map(reallocated))).toEqual(['61 reallocated sectors', '62 reallocated sectors']);
+  });
+
+  test('that are few and stand are no alert; those that grow are one, until a month has brought no more', () => {
     expect(daily(...[8, 8, 9, 12, ...Array(30).fill(12)].map(reallocated))).toEqual([
       'opens warning: Drive errors GROW on ovh1: /dev/sda, 9 reallocated sectors',
       'goes-on error: Drive errors GROW on ovh1: /dev/sda, 12 reallocated sectors',

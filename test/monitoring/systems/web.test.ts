@@ -126,15 +126,27 @@ describe('a site of the proxy', () => {
     expect(JSON.stringify(web.news)).toContain('asks for its password, but nothing answers behind it');
   });
 
-  test('that misses one answer, redirects or has an error of its own is no alert', () => {
+  test('that misses one answer, redirects or refuses the visitor is no alert', () => {
     const web = new Web().fails('shop', 'open');
     web.minutes(1);
     web.proxy = 0;
     web.minutes(5);
     web.proxy = {};
-    Object.assign(web.sites, { shop: { status: 302 }, wiki: { status: 500 }, docs: { status: 404 } });
+    Object.assign(web.sites, { shop: { status: 302 }, wiki: { status: 403 }, docs: { status: 404 } });
     web.minutes(4);
     expect(web.news).toEqual([]);
+  });
+
+  test.each([500, 507, 526])('that goes on answering %i is down, but not for one such answer', (status) => {
+    const web = new Web().fails('shop', 'open', { status });
+    web.minutes(1);
+    web.sites['shop'] = {};
+    web.minutes(3);
+    expect(web.news).toEqual([]);
+    expect(web.fails('shop', 'open', { status }).minutes(9)).toEqual(['Site DOWN: shop']);
+    expect(web.card).toContain(`It answers with error ${status}.`);
+    web.sites['shop'] = {};
+    expect(web.minutes(1)).toEqual(['shop answers again']);
   });
 
   test('stays down while the node does not answer, it is not asked, or it answers 500', () => {

@@ -21,8 +21,12 @@ export interface MonitoredDrive {
   /** Why the last question about its values got no answer. */
   unread?: string;
   health?: string;
+  /** Its temperature is all that it complains of. */
+  heat?: { readonly celsius?: number };
   wear?: DriveWear;
   counters?: SmartCounters;
+  /** Its counters have been followed since then. */
+  countedSince?: number;
   growth?: ErrorGrowth;
 }
 
@@ -52,15 +56,17 @@ export function withDriveIds(listed: readonly ListedDrive[]): (ListedDrive & { r
 /** What a drive no longer says stays as it was: a missing value is no good one. */
 export function recordSmartValues(
   drive: MonitoredDrive,
-  { health, wear, counters = {} }: SmartValues,
+  { health, wear, counters = {}, isOnlyHot, celsius }: SmartValues,
   at: number,
 ): void {
   const hasCounters = Object.keys(counters).length > 0;
   if (health === undefined && wear === undefined && !hasCounters) return;
   drive.readAt = at;
   drive.health = health ?? drive.health;
+  if (isOnlyHot !== undefined) drive.heat = isOnlyHot ? { celsius } : undefined;
   if (wear) drive.wear = trackDriveWear(drive.wear, wear, at);
   if (!hasCounters) return;
+  drive.countedSince ??= drive.growth?.at ?? at;
   drive.growth = nextGrowth(drive, counters, at);
   drive.counters = { ...drive.counters, ...counters };
 }

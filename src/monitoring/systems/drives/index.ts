@@ -54,9 +54,10 @@ function driveQueries(
     every: unread || isTroubled ? pace.health : pace.slow,
   };
   if (at - listedAt > LIST_TRUSTED_FOR) return [list];
+  const paceOf = ({ heat }: MonitoredDrive) => (heat ? Math.min(pace.health, pace.slow) : pace.slow);
   const due = drives.filter(
     (drive) =>
-      at - (drive.askedAt ?? 0) >= 0.9 * pace.slow && !isIgnoredInConfig(driveTroubleKey(node, drive), context),
+      at - (drive.askedAt ?? 0) >= 0.9 * paceOf(drive) && !isIgnoredInConfig(driveTroubleKey(node, drive), context),
   );
   const maySleep = (drive: MonitoredDrive) =>
     hasAgent && drive.spins && at - (drive.askedAt ?? drive.listedAt) < WAKE_AFTER;
@@ -67,7 +68,7 @@ function driveQueries(
     all.push({ endpoint: nodeQuestionEndpoint(node, ASLEEP_QUESTION), every: Math.min(LIST_TRUSTED_FOR, pace.slow) });
   for (const drive of due) {
     if (maySleep(drive) && !isAwake(drive)) continue;
-    all.push({ endpoint: `/nodes/${node}/disks/smart?disk=${drive.device}`, every: pace.slow });
+    all.push({ endpoint: `/nodes/${node}/disks/smart?disk=${drive.device}`, every: paceOf(drive) });
   }
   return all;
 }
@@ -193,9 +194,11 @@ function rowOf(onNode: DriveOnNode): string[] {
   return [nameWithNode(onNode), healthWord(drive, trouble), drive.wear ? `${driveLifeLeft(drive.wear)} %` : '–'];
 }
 
-function healthWord({ health, counters = {} }: MonitoredDrive, trouble: DetectedTrouble | undefined): string {
+function healthWord({ health, heat, counters = {} }: MonitoredDrive, trouble: DetectedTrouble | undefined): string {
+  if (heat) return 'TEMPERATURE';
   if (health !== undefined && !isSmartPassed(health)) return 'FAILING';
-  if (trouble) return trouble.parts?.some((part) => part === 'pending' || part === 'errors') ? 'ERRORS' : 'WORN';
+  if (trouble)
+    return trouble.parts?.some((part) => ['pending', 'errors', 'old errors'].includes(part)) ? 'ERRORS' : 'WORN';
   if (health === undefined) return 'unknown';
   if (Object.values(counters).some((errors) => errors > 0)) return 'OK, old errors';
   return 'OK';

@@ -12,6 +12,9 @@ export interface SmartValues {
   readonly health?: string;
   readonly wear?: WearValue;
   readonly counters?: SmartCounters;
+  /** It is undefined where the answer does not say why a drive complains. */
+  readonly isOnlyHot?: boolean;
+  readonly celsius?: number;
 }
 
 export interface WearValue {
@@ -57,6 +60,7 @@ const attribute = z.object({
   id: num,
   name: strictName,
   value: maybe(num),
+  fail: maybe(strictText),
   raw: z.union([strictText, num.transform(String)]),
 });
 type Attribute = z.output<typeof attribute>;
@@ -76,7 +80,28 @@ export function readSmartValues(data: unknown): SmartValues | undefined {
     health: parsed.health,
     wear: wearOf(parsed.wearout, 'left') ?? wearInAttributes(attributes),
     counters: { ...countersInAttributes(attributes), ...countersInText(parsed.text ?? '') },
+    isOnlyHot: isOnlyHot(parsed, attributes),
+    celsius: celsiusOf(parsed.text ?? '', attributes),
   };
+}
+
+/** The bit for temperature in the `Critical Warning` of an NVMe drive. smartctl says FAILED for any bit. */
+const TEMPERATURE_BIT = 0x02;
+
+const isTemperature = ({ name }: Attribute): boolean => name.includes('Temperature');
+
+/** An NVMe drive gives the cause in its bits, an ATA drive in its attributes, and a SAS drive in its verdict. */
+function isOnlyHot({ health, text = '' }: z.output<typeof answer>, attributes: readonly Attribute[]) {
+  const bits = /^Critical Warning:\s*(0x[\da-f]+)/im.exec(text)?.[1];
+  if (bits !== undefined) return Number(bits) === TEMPERATURE_BIT;
+  const failing = attributes.filter(({ fail }) => fail?.endsWith('NOW'));
+  if (failing.length > 0) return failing.every(isTemperature);
+  return health === undefined ? undefined : /temperature/i.test(health);
+}
+
+function celsiusOf(text: string, attributes: readonly Attribute[]): number | undefined {
+  const inText = /^(?:Current Drive )?Temperature:\s*(-?\d+) C/m.exec(text)?.[1];
+  return inText === undefined ? attributes.filter(isTemperature).map(rawOf)[0] : Number(inText);
 }
 
 /** Vendors give the same number to other things, so the name must fit too. */

@@ -1,7 +1,7 @@
 import type { Severity } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { countOf } from '../../../core/text/format.ts';
-import { MINUTE } from '../../../core/time-units.ts';
+import { DAY, MINUTE } from '../../../core/time-units.ts';
 import { driveCause } from '../smartd-mail.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { DRIVE_STEADY_DAYS, type MonitoredDrive } from './drive.ts';
@@ -26,6 +26,7 @@ interface Fault {
 
 /** These are the words of the card that smartd's mail opens, so that one drive asks for one thing. */
 const REPLACE_STEP = 'check its backups, then replace it.';
+const testStep = (device: string) => `test it with smartctl -t long ${device}, and have a new one ready.`;
 
 const COUNTER_NOUNS: Readonly<Record<SmartCounter, string>> = {
   pending: 'unreadable sector',
@@ -38,10 +39,25 @@ const COUNTER_NOUNS: Readonly<Record<SmartCounter, string>> = {
 const marksOf = (counter: SmartCounter, errors: number): string[] =>
   [10, 100, 1000, 10_000, 100_000].filter((mark) => errors >= mark).map((mark) => `${counter} ${mark}`);
 
-function healthFault({ health }: MonitoredDrive): Fault | undefined {
+/** A drive gives the same warning below its lowest temperature, which is about 0 °C. */
+const COLD_BELOW = 15;
+
+function heatFault({ celsius }: NonNullable<MonitoredDrive['heat']>): Fault {
+  const isCold = celsius !== undefined && celsius < COLD_BELOW;
+  return {
+    part: 'heat',
+    severity: 'warning',
+    word: isCold ? 'too COLD' : 'too HOT',
+    says: `Its SMART check warns only of its temperature${celsius === undefined ? '' : `, ${celsius} °C`}. It may slow down, and wears faster.`,
+    next: isCold ? 'check the temperature of the room.' : 'check its cooling: fans, air flow and heat sink.',
+  };
+}
+
+function healthFault({ health, heat }: MonitoredDrive): Fault | undefined {
+  if (heat) return heatFault(heat);
   if (health === undefined || isSmartPassed(health)) return undefined;
   const common = { part: 'health', next: REPLACE_STEP };
-  // A SAS drive warns so of heat, or of a self-test that failed.
+  // A SAS drive warns so of a self-test that failed.
   if (/^WARNING/i.test(health))
     return { ...common, severity: 'error', word: 'WARNS', says: `Its SMART health is ${health}.` };
   const says = `Its SMART health is ${health}: it may stop at any time.`;
@@ -80,7 +96,30 @@ function growingErrorsFault({ device, counters = {}, growth }: MonitoredDrive): 
     word: 'errors GROW',
     figure: grown[0]?.figure,
     says: `It counts ${grown.map(({ figure, from }) => `${figure} (before: ${from})`).join(', ')}.`,
-    next: isDying ? REPLACE_STEP : `test it with smartctl -t long ${device}, and have a new one ready.`,
+    next: isDying ? REPLACE_STEP : testStep(device),
+  };
+}
+
+/** Many drives work for years with fewer errors than these. */
+const MANY_OLD_ERRORS = 10;
+
+/** Nobody knows when these errors came, so they count as recent until the drive has been steady for a while. */
+function oldErrorsFault(drive: MonitoredDrive): Fault | undefined {
+  const { device, counters = {}, growth, countedSince, readAt = 0 } = drive;
+  if (countedSince === undefined || readAt - countedSince >= DRIVE_STEADY_DAYS * DAY) return undefined;
+  const figures = (['uncorrectable', 'media', 'reallocated'] as const).flatMap((counter) => {
+    const errors = counters[counter] ?? 0;
+    if (errors < MANY_OLD_ERRORS || growth?.from[counter] !== undefined) return [];
+    return countOf(errors, COUNTER_NOUNS[counter]);
+  });
+  if (figures.length === 0) return undefined;
+  return {
+    part: 'old errors',
+    severity: 'warning',
+    word: 'DAMAGED',
+    figure: figures[0],
+    says: `It already counted ${figures.join(' and ')} when monitoring started. How old they are is unknown.`,
+    next: testStep(device),
   };
 }
 
@@ -142,7 +181,13 @@ export const driveSubject = (node: string, { serial, device }: MonitoredDrive): 
 const GRAVEST_FIRST: readonly Severity[] = ['critical', 'error', 'warning'];
 
 export function driveTrouble(node: string, drive: MonitoredDrive, context: SystemContext): DetectedTrouble | undefined {
-  const faults = [healthFault(drive), pendingSectorsFault(drive), growingErrorsFault(drive), wearFault(drive, context)]
+  const faults = [
+    healthFault(drive),
+    pendingSectorsFault(drive),
+    growingErrorsFault(drive),
+    wearFault(drive, context),
+    oldErrorsFault(drive),
+  ]
     .filter((fault) => fault !== undefined)
     .sort((a, b) => GRAVEST_FIRST.indexOf(a.severity) - GRAVEST_FIRST.indexOf(b.severity));
   const [gravest, ...others] = faults;
@@ -179,7 +224,8 @@ export function driveTrouble(node: string, drive: MonitoredDrive, context: Syste
 function describeRecovery({ part }: Fault): string {
   if (part === 'health') return 'passes its SMART check again';
   if (part === 'pending') return 'has no unreadable sectors any more';
-  if (part === 'errors') return `has had no new errors for ${DRIVE_STEADY_DAYS} days`;
+  if (part === 'heat') return 'no longer warns of its temperature';
+  if (part === 'errors' || part === 'old errors') return `has had no new errors for ${DRIVE_STEADY_DAYS} days`;
   if (part === 'pace') return 'wears slowly again';
   return 'has more life left than it seemed';
 }

@@ -54,6 +54,7 @@ export function diagnoseSite(standing: SiteStatus, { world }: SystemContext): Di
   const lines = [...means];
   if (guest && listed?.status === 'running')
     lines.unshift(`Behind it is ${vmidAndName(guest)}, which runs on ${listed.node}.`);
+  if (site.status === 500) lines.push('An application often answers so when its database is down or its disk is full.');
   return { means: lines, next, nodes: listed ? [listed.node] : [] };
 }
 

@@ -174,21 +174,19 @@ function recordOwners(site: MonitoredSite, guests: NonNullable<ProxyAnswer['gues
   if (site.guest && !found.includes(site.guest.vmid)) site.guest = undefined;
 }
 
-/** 520 to 524 are what Cloudflare says for 502 to 504. */
-const GATEWAY_ERRORS = /^5(0[2-4]|2[0-4])$/;
+const isServerError = ({ status = 0 }: WebVisit): boolean => status >= 500;
 
 export const hasVisitFailed = (visit: WebVisit & Pick<ProxySite, 'upstream'>): boolean =>
-  visit.failure !== undefined || GATEWAY_ERRORS.test(String(visit.status)) || isDownBehindPassword(visit);
+  visit.failure !== undefined || isServerError(visit) || isDownBehindPassword(visit);
 
 /** nginx asks for a password by itself, also while nothing is behind it. */
 export const isDownBehindPassword = ({ status, upstream }: Pick<ProxySite, 'status' | 'upstream'>): boolean =>
   status === 401 && (upstream?.reach ?? 'open') !== 'open';
 
-/** Another error of the server opens no alert. But it does not end one either, unless the site always answered so. */
+/** An error that an earlier version has taken for the usual answer of a site opens no alert after the upgrade. */
 function isDown(site: MonitoredSite, visit: WebVisit): boolean {
-  if (hasVisitFailed(visit)) return true;
-  const { status = 0 } = visit;
-  return site.failing !== undefined && status >= 500 && status !== site.usualStatus;
+  const isUsualError = isServerError(visit) && visit.status === site.usualStatus;
+  return hasVisitFailed(visit) && !isUsualError;
 }
 
 function recordVisit(site: MonitoredSite, visit: WebVisit, at: number): void {
