@@ -4,8 +4,10 @@ import { recording, recordingNames, subjectsOf } from './recordings.ts';
 
 /** By the program of Proxmox that it needs, what cannot run on a plain Debian. */
 const NEEDS_PROXMOX: Readonly<Record<string, readonly string[]>> = {
-  pct: ['ct.features', 'ct.unlock', 'ct.detach'],
+  pct: ['ct.features', 'ct.unlock', 'ct.detach', 'guest.unlock'],
   pvesh: [
+    'guest.rehome',
+    'task.stop',
     'ceph.noout',
     'backup.cover',
     'backup.retention',

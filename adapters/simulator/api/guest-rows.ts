@@ -121,7 +121,7 @@ export function guestStatusRow(call: RouteCall, guest: SimulatedGuest): ApiRow {
   if (call.world.pve === '9.2') {
     for (const key of PRESSURE_KEYS) row[key] = guest.kind === 'lxc' ? '0.00' : 0;
   }
-  if (guest.kind === 'qemu') row.qmpstatus = powerStatus(guest);
+  if (guest.kind === 'qemu') row.qmpstatus = guest.halted ?? powerStatus(guest);
   return row;
 }
 
@@ -162,7 +162,7 @@ export function guestResourceRow(call: RouteCall, guest: SimulatedGuest): ApiRow
     ...usage,
     maxcpu: cpuCount(reported, node.cores),
     name: configuredGuestName(reported),
-    status: powerStatus(reported),
+    status: reported.halted ?? powerStatus(reported),
     template: Number(guest.template),
     ...clusterFacts,
   };

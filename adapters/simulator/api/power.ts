@@ -29,7 +29,7 @@ import {
 
 /** Start, stop, shutdown and reboot of containers and VMs. */
 
-type Verb = 'start' | 'stop' | 'shutdown' | 'reboot' | 'reset';
+type Verb = 'start' | 'stop' | 'shutdown' | 'reboot' | 'reset' | 'resume';
 export type PowerContext = Pick<RouteCall, 'world' | 'tasks' | 'effects'> & { by: string };
 
 const taskPrefix = (kind: SimulatedGuest['kind']) => (kind === 'lxc' ? 'vz' : 'qm');
@@ -42,7 +42,7 @@ function checkLock({ kind, lock }: SimulatedGuest): void {
 
 function recordPowerChange(
   { by, effects, world }: PowerContext,
-  kind: Verb,
+  kind: Exclude<Verb, 'resume'>,
   guest: SimulatedGuest,
   run: TaskRun,
 ): void {
@@ -126,6 +126,15 @@ async function rebootGuest(context: PowerContext, guest: SimulatedGuest, run: Ta
   await run.pass(0.3, 'started');
 }
 
+/** On a storage that is still full the VM halts again, and the task ends OK all the same. */
+async function resumeVm({ world }: PowerContext, guest: SimulatedGuest, run: TaskRun): Promise<void> {
+  if (guest.lock !== 'backup') checkLock(guest);
+  await run.pass(0.1);
+  const full = world.storagesOf(guest.node).filter((storage) => world.used(guest.node, storage) >= storage.total);
+  const cannotWrite = Object.values(guest.config).some((line) => full.some(({ id }) => `${line}`.startsWith(`${id}:`)));
+  guest.halted = cannotWrite ? 'io-error' : undefined;
+}
+
 /** HA only records the requested state. This task ends at once, and the real one comes later, as root@pam. */
 function requestHaState(call: RouteCall, guest: SimulatedGuest, state: 'started' | 'stopped'): string {
   const verb = state === 'started' ? 'start' : 'stop';
@@ -148,6 +157,7 @@ function powerWork(call: RouteCall, guest: SimulatedGuest, verb: Verb): (run: Ta
   const context: PowerContext = { ...call, by: call.caller.full };
   if (verb === 'start') return (run) => startGuest(context, guest, run);
   if (verb === 'stop' || verb === 'shutdown') return (run) => stopGuest(context, guest, run, verb);
+  if (verb === 'resume') return (run) => resumeVm(context, guest, run);
   return (run) => rebootGuest(context, guest, run);
 }
 
@@ -171,7 +181,7 @@ function checkRunning(
     if (kind === 'lxc' && verb === 'start') throw serverError(`CT ${vmid} already running`);
     return;
   }
-  if (verb === 'reboot' || verb === 'reset') {
+  if (verb === 'reboot' || verb === 'reset' || verb === 'resume') {
     if (kind === 'qemu' && !guest) throw serverError(missingVmMessage(call));
     throw serverError(`VM ${vmid} not running`);
   }
@@ -228,6 +238,7 @@ const rules: Record<SimulatedGuest['kind'], Partial<Record<Verb, ParamRules>>> =
     },
     shutdown: { skiplock: flagParam, timeout, keepActive: flagParam, forceStop: flagParam },
     reboot: { timeout },
+    resume: { skiplock: flagParam },
     reset: { skiplock: flagParam },
   },
 };

@@ -42,6 +42,8 @@ export interface SimulatedGuest {
   systemd?: number;
   /** Every start fails inside the task with this text. */
   startFails?: string;
+  /** The process of this VM runs, and its processor stands still. */
+  halted?: 'io-error' | 'paused';
   /** Its node has not reported it since it came, which takes up to 10 s: the list of the cluster shows it as stopped. */
   unreported?: boolean;
   /** By the key of a disk, the bytes that are used inside it. */

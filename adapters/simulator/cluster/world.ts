@@ -217,6 +217,7 @@ const storageKey = (node: string, { id, shared }: SimulatedStorage): string => (
 
 export function haltGuest(guest: SimulatedGuest): void {
   guest.running = false;
+  delete guest.halted;
   guest.pid = undefined;
   guest.startedAt = undefined;
 }

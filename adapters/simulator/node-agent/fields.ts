@@ -36,7 +36,7 @@ export const aUser = aText(
   'a user name (a-z, 0-9, _ and -, at most 32, not a digit first)',
 );
 export const anUpid = aText(
-  /^(UPID:[A-Za-z0-9-]{1,63}:[0-9A-F]{8}:[0-9A-F]{8,9}:[0-9A-F]{8}:[a-z0-9]{1,32}:[0-9]{0,9}:[A-Za-z0-9@!._-]{1,120}:)$/,
+  /^(UPID:[A-Za-z0-9-]{1,63}:[0-9A-F]{8}:[0-9A-F]{8,9}:[0-9A-F]{8}:[a-z0-9_]{1,32}:[0-9]{0,9}:[A-Za-z0-9@!._-]{1,120}:)$/,
   'a task id (UPID:…)',
 );
 

@@ -169,7 +169,7 @@ function placeProbe(call: AgentCall, args: GuestArgs, wanted: string, before: st
 }
 
 const aNode = field.aText(/^([A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?)$/, 'the name of a node');
-const guestFields = { vmid: field.aVmid, type: field.aText(/^(lxc|qemu)$/, 'lxc or qemu') };
+export const guestFields = { vmid: field.aVmid, type: field.aText(/^(lxc|qemu)$/, 'lxc or qemu') };
 
 export const recoverVerbs = {
   'guest.lost': defineVerb({ needs: { ...guestFields, from: aNode }, may: {}, run: guestLost }),
@@ -183,6 +183,16 @@ export const recoverVerbs = {
     needs: { ...guestFields, to: aNode },
     may: {},
     run: guestReturn,
+    probe: (args, call) => placeProbe(call, args, args.to, call.agent.node),
+  }),
+  'guest.rehome': defineVerb({
+    needs: { ...guestFields, to: aNode },
+    may: {},
+    run(args, call) {
+      const changed = !guestOnNode(call, args.to, args);
+      if (changed) moveConfig(call, args, call.agent.node, args.to);
+      return { node: args.to, changed };
+    },
     probe: (args, call) => placeProbe(call, args, args.to, call.agent.node),
   }),
 } satisfies Partial<AgentVerbs>;

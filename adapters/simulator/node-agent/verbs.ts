@@ -22,6 +22,7 @@ import { setupVerbs } from './setup.ts';
 import { siteScriptVerbs } from './site-scripts.ts';
 import { siteVerbs } from './sites.ts';
 import { sshdVerbs } from './sshd.ts';
+import { stuckVerbs } from './stuck.ts';
 import { systemFactsVerbs } from './system-facts.ts';
 import { undoVerbs } from './undo.ts';
 import { unitVerbs } from './units.ts';
@@ -77,6 +78,7 @@ export const AGENT_VERBS: AgentVerbs = {
   ...updateListVerbs,
   ...updateInstallVerbs,
   ...recoverVerbs,
+  ...stuckVerbs,
   ...backupJobVerbs,
   ...backupScheduleVerbs,
   ...haVerbs,

@@ -120,6 +120,7 @@ type SettingsChange =
   | { readonly kind: 'move-disk'; readonly disk: string; readonly volid: string; readonly storage: string }
   | { readonly kind: 'remove-disk'; readonly disk: string; readonly volid: string }
   | { readonly kind: 'unlock' }
+  | { readonly kind: 'stop-task' }
   /** A setting is present only if it changes. `state` is the requested state, and an empty `group` means none. */
   | {
       readonly kind: 'ha';

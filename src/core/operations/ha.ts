@@ -16,7 +16,7 @@ import { nodeCall } from '../verbs/call.ts';
 import { ANY_NODE, vmidWord } from './by-hand.ts';
 import { hasMarkOfRun } from './evidence.ts';
 import { probeAnswer, unlessNotFound } from './lookups.ts';
-import type { Operation } from './operation.ts';
+import type { Condition, Operation } from './operation.ts';
 
 /**
  * These steps change HA's configuration. The API wants Sys.Console on / for that, which is a shell on every node. So no
@@ -33,6 +33,7 @@ declare module '../probe.ts' {
       readonly id: string;
       readonly want: { readonly [setting: string]: string } | null;
     };
+    'ha-stopped': { readonly sid: string };
   }
 }
 
@@ -269,6 +270,15 @@ export const CHANGE_HA = {
     return probeAnswer(hasMarkOfRun(comment, trace) ? 'done' : 'already', `HA has ${id} as wanted`);
   },
 } satisfies Operation<'ha-entry'>;
+
+/** HA takes up a requested state only in its next round. */
+export const HA_STOPPED = {
+  onlyWaits: true,
+  async probe(cluster, { sid }) {
+    const state = (await cluster.freshReader().haServices()).find((service) => service.sid === sid)?.crmState;
+    return probeAnswer(state === 'stopped' ? 'done' : 'absent', `the state of ${sid} in HA is ${state ?? 'unknown'}`);
+  },
+} satisfies Condition<'ha-stopped'>;
 
 /** Proxmox leaves these settings out when they have their default. */
 const DEFAULTS: Readonly<Record<string, string>> = { state: 'started', failback: '1' };

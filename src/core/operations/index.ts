@@ -21,8 +21,10 @@ import { DESTROY_GUEST } from './guest/destroy.ts';
 import { MIGRATE_GUEST } from './guest/migrate.ts';
 import { POWER_GUEST, REBOOT_GUEST } from './guest/power.ts';
 import { GUEST_UNUSED, REPLACE_GUEST, RESTORE_GUEST } from './guest/restore.ts';
+import { RESUME_VM } from './guest/resume.ts';
 import { CHANGE_SETTINGS } from './guest/settings.ts';
-import { CHANGE_HA } from './ha.ts';
+import { STOP_TASK } from './guest/stop-task.ts';
+import { CHANGE_HA, HA_STOPPED } from './ha.ts';
 import { NODE_EMPTY } from './node/empty.ts';
 import { POWER_NODE } from './node/power.ts';
 import { CLUSTER_SETTLED, NODE_BACK } from './node/settled.ts';
@@ -70,6 +72,7 @@ export const DEFINITIONS: { readonly [K in keyof Probes]: Definition<K> } = {
   'guest-task': REBOOT_GUEST,
   'guest-unused': GUEST_UNUSED,
   'ha-entry': CHANGE_HA,
+  'ha-stopped': HA_STOPPED,
   'image-fits': IMAGE_FITS,
   'image-verified': DOWNLOAD_IMAGE,
   'new-disk-size': GROW_NEW_DISK,
@@ -86,9 +89,11 @@ export const DEFINITIONS: { readonly [K in keyof Probes]: Definition<K> } = {
   'snapshot-exists': CREATE_SNAPSHOT,
   'snapshot-gone': DELETE_SNAPSHOT,
   'snapshot-rolled-back': ROLL_BACK,
+  'task-ended': STOP_TASK,
   'template-there': DOWNLOAD_TEMPLATE,
   'vm-answers': VM_ANSWERS,
   'vm-created': CREATE_VM,
+  'vm-resumed': RESUME_VM,
 };
 
 export const definitionOf = <K extends keyof Probes>({ kind }: { readonly kind: K }): Definition<K> =>

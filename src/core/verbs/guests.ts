@@ -145,15 +145,27 @@ export const GUEST_VERBS = {
     ...withEvidence,
     probe: repeatable,
     undo: { none: 'the task that held the lock has ended' },
-    changes: (call) => [
-      {
-        ...guestOf(call),
-        kind: 'unlock',
-        does: [],
-        countsAs: [disruptive('ct.unlock')],
-        skips: { lock: 'it removes the lock' },
-      },
-    ],
+    changes: unlockChanges,
+  }),
+  'guest.unlock': defineChangingVerb({
+    since: '1.9',
+    subject: 'remove the lock',
+    rights: ['vmids'],
+    args: { ...guest, lock: arg.text },
+    ...withEvidence,
+    probe: repeatable,
+    undo: { none: 'the task that held the lock has ended' },
+    changes: unlockChanges,
+  }),
+  'task.stop': defineChangingVerb({
+    since: '1.9',
+    subject: 'stop the task',
+    rights: ['vmids'],
+    args: { vmid, upid: arg.text },
+    ...withEvidence,
+    probe: repeatable,
+    undo: { none: 'a task cannot be taken up again' },
+    changes: { asOperation: 'task-ended' },
   }),
   'ct.detach': defineChangingVerb({
     since: '1.2',
@@ -234,7 +246,23 @@ export const GUEST_VERBS = {
     undo: { none: 'it is an undo itself' },
     changes: (call) => takeOverChanges(call, call.node, call.args.to),
   }),
+  'guest.rehome': defineChangingVerb({
+    since: '1.9',
+    subject: 'move the guest to its disks',
+    rights: ['vmids'],
+    args: { ...guest, to: arg.text },
+    ...guestMoved,
+    probe: repeatable,
+    undo: { none: 'where it was, it has no disks' },
+    seconds: 3 * MINUTE,
+    changes: (call) => takeOverChanges(call, call.node, call.args.to),
+  }),
 };
+
+function unlockChanges(call: VerbCall<{ vmid: number }>): readonly PlanChange[] {
+  const skips = { lock: 'it removes the lock' };
+  return [{ ...guestOf(call), kind: 'unlock', does: [], countsAs: [disruptive('{guest}.unlock')], skips }];
+}
 
 function takeOverChanges(call: VerbCall<{ vmid: number }>, from: string, target: string): readonly PlanChange[] {
   return [

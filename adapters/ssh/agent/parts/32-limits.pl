@@ -30,6 +30,7 @@ sub must_be_open_container {
 my %WORKS_IN_CLOSED_CONTAINER = map { $_ => 1 } (
     # These do not enter it.
     qw(ct.detach ct.features ct.quota ct.unlock guest.adopt guest.return ha.add ha.remove ha.set vm.discard),
+    qw(guest.rehome guest.unlock task.stop),
     # These only end access.
     qw(ct.user.remove proxy.remove),
     # These can give access or end it, and make the check themselves when they know which.
