@@ -182,7 +182,8 @@ export function finalNews(news: readonly News[]): News[] {
     // What opens after its end has happened again.
     if (item.phase === 'opens' && occurrence.over) occurrence.count += 1;
     if (item.phase === 'opens' || item.phase === 'ends') occurrence.over = item.phase === 'ends';
-    for (const kind of item.facts?.instead ?? []) last.delete(keyOf({ ...item, kind }, occurrence.count));
+    for (const kind of item.facts?.instead ?? [])
+      last.delete(keyOf({ ...item, kind: kind as News['kind'] }, occurrence.count));
     last.set(keyOf(item, occurrence.count), item);
   }
   return [...last.values()];

@@ -1,6 +1,29 @@
-import type { DataLoss, GuestName, NewsKind } from './news.ts';
-
 /** These are the facts that code decides by. They are stored with alerts. All times are epoch seconds. */
+
+export interface GuestName {
+  readonly vmid: number;
+  readonly type?: 'lxc' | 'qemu';
+  readonly name?: string;
+  readonly sid?: string;
+}
+
+/** How much of a guest's latest data was lost. */
+export interface DataLoss {
+  /** It says in words what the guest was started from, such as `shared storage ceph`. */
+  readonly basis: string;
+  readonly lastSync?: number;
+  /** Another sync was due before the guest went down, and it is unknown whether that one finished. */
+  readonly orNewer?: boolean;
+  readonly lastAlive?: number;
+  /** The least and the most seconds that were lost. `[0, 0]` means none, and null means unknown. */
+  readonly seconds: readonly [number, number] | null;
+  /** The loss of each disk, if they differ. */
+  readonly disks?: readonly {
+    readonly disk: string;
+    readonly basis: string;
+    readonly seconds: readonly [number, number] | null;
+  }[];
+}
 
 type FailureFacts = { error?: string; reason?: string; storage?: string };
 
@@ -9,7 +32,7 @@ type OutageFacts = {
   cause?: string;
   fencedAt?: number;
   /** The kinds of earlier news that these retract, as when an unreachable node turns out to be rebooting. */
-  instead?: readonly NewsKind[];
+  instead?: readonly string[];
   /** The replication jobs that overwrite lost changes once that node returns. */
   rescue?: readonly { job: string; returns: string }[];
 };

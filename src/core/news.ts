@@ -1,14 +1,14 @@
 import type { Wording } from './advice.ts';
 import type { CommandOffer } from './card.ts';
 import type { ClusterSite } from './locations.ts';
-import type { NewsFacts } from './news-facts.ts';
+import type { DataLoss, GuestName, NewsFacts } from './news-facts.ts';
 import type { NewsKind } from './news-kinds.ts';
 import type { CurvesPicture } from './picture.ts';
 import type { Severity } from './severity.ts';
 import type { SystemReport, SystemSettings } from './systems.ts';
 
 export { NEWS_KINDS, type NewsKind } from './news-kinds.ts';
-export type { Severity };
+export type { DataLoss, GuestName, Severity };
 
 /** Monitoring turns observations of a cluster into news, from which incidents are made. */
 
@@ -33,31 +33,6 @@ export interface Observation {
   readonly fromLogs?: 'all' | 'some';
   /** The IANA time zone in which mails write their times, if that is known. */
   readonly zone?: string;
-}
-
-export interface GuestName {
-  readonly vmid: number;
-  readonly type?: 'lxc' | 'qemu';
-  readonly name?: string;
-  readonly sid?: string;
-}
-
-/** How much of a guest's latest data was lost. */
-export interface DataLoss {
-  /** It says in words what the guest was started from, such as `shared storage ceph`. */
-  readonly basis: string;
-  readonly lastSync?: number;
-  /** Another sync was due before the guest went down, and it is unknown whether that one finished. */
-  readonly orNewer?: boolean;
-  readonly lastAlive?: number;
-  /** The least and the most seconds that were lost. `[0, 0]` means none, and null means unknown. */
-  readonly seconds: readonly [number, number] | null;
-  /** The loss of each disk, if they differ. */
-  readonly disks?: readonly {
-    readonly disk: string;
-    readonly basis: string;
-    readonly seconds: readonly [number, number] | null;
-  }[];
 }
 
 /** What a failed backup is to be blamed on. */
