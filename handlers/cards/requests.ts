@@ -7,8 +7,8 @@ import {
   type StepRecord,
 } from '../../src/core/request.ts';
 import { formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import { quoteIfNeeded } from '../guest/file-paths.ts';
 
 /** This file puts requests and runs into words. */
 
@@ -76,7 +76,7 @@ export function requestFacts(request: RequestRecord, zone: string, now: number):
 export const asOneLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, '; ');
 
 function commandLineOf({ command, options }: RequestRecord): string {
-  return [command, ...Object.entries(options).map(([name, value]) => `${name}:${quoteIfNeeded(value)}`)].join(' ');
+  return [command, ...Object.entries(options).map(([name, value]) => `${name}:${quoteWord(value)}`)].join(' ');
 }
 
 const STEP_STATES: Readonly<Record<StepRecord['state'], string>> = {

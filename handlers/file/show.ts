@@ -7,10 +7,11 @@ import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts'
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
+import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
-import { displayPath, isSecretPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
+import { displayPath, isSecretPath, typedPath } from '../guest/file-paths.ts';
 import { fileVersionOption, guestOption, optional, pathOption } from '../options/index.ts';
 import { diffTexts, firstLinesForCard } from './contents/diff.ts';
 import { type FileContents, readFileVersion } from './contents/read.ts';
@@ -78,7 +79,7 @@ async function answer(wanted: string, path: FilePath, from: string, context: Rea
   const obstacle = isWorthRestoring ? await findWriteObstacle(guest, path, context) : undefined;
   let footer = versionsCommand;
   if (picked.source !== 'live' && context.nodes.has(guest.node))
-    footer = `${context.root}file restore vmid:${guest.vmid} path:${typedPath(path)} from:${quoteIfNeeded(from)}`;
+    footer = `${context.root}file restore vmid:${guest.vmid} path:${typedPath(path)} from:${quoteWord(from)}`;
   return {
     title: `${displayPath(path)} in ${guestLabel(guest)}${version}`,
     tone: isSecret ? 'warning' : 'plain',

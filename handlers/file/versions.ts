@@ -4,8 +4,9 @@ import type { FilePath } from '../../src/core/nodes.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf, formatDayNear, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
-import { displayPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
+import { displayPath, typedPath } from '../guest/file-paths.ts';
 import { guestOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
 import { findWriteObstacle, obstacleLines, withoutRefusedRestores } from './restore/obstacles.ts';
@@ -101,7 +102,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
       rows: rows.map(([version, label]) => tableRow(version, label, context)),
     },
     details,
-    footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteIfNeeded(suggestedVersion(versions, labels))}`,
+    footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteWord(suggestedVersion(versions, labels))}`,
     offers: await withoutRefusedRestores(
       versionOffers(rows, { ...found, obstacle }, { path, mayReadContents }, context),
       guest,

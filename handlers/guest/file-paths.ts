@@ -1,6 +1,7 @@
 import type { Volume } from '../../src/core/cluster.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
 import { parseZfsVolid } from '../../src/core/pve/zfs-volumes.ts';
+import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
 
 /** This file handles paths inside containers. Names are bytes, so a path that is not UTF-8 travels as base64. */
@@ -28,14 +29,7 @@ export function pathForPlan(path: FilePath): FilePath {
 
 /** Writes a path as it is typed after `path:`. */
 export function typedPath(path: FilePath): string {
-  return quoteIfNeeded('path' in path ? path.path : `base64:${path.pathBase64}`);
-}
-
-/** Puts a word in quotes where it needs them, so that it can be pasted. */
-export function quoteIfNeeded(word: string): string {
-  const isPlain = /^[^\s"'“”„‘’«»\\]+$/.test(word);
-  if (isPlain) return word;
-  return `"${word.replace(/["”\\]/g, '\\$&')}"`;
+  return quoteWord('path' in path ? path.path : `base64:${path.pathBase64}`);
 }
 
 /** Writes a path for people: hidden characters become visible, and bytes that are not UTF-8 become `\xNN`. */

@@ -3,11 +3,11 @@ import type { Guest, GuestDetail, Snapshot, Snapshots } from '../../src/core/clu
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf, formatAge, formatBytes, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { bindMountWarning } from '../cards/bind-mounts.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { dataBindMountsOf } from '../guest/bind-mounts.ts';
-import { quoteIfNeeded } from '../guest/file-paths.ts';
 import { describeSnapshotAge, readSnapshotStorages, snapshotMadeBy, snapshotRemark } from '../guest/snapshots.ts';
 import { guestOption } from '../options/index.ts';
 import {
@@ -101,7 +101,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
 function nextStepWithoutSnapshots({ vmid }: Guest, detail: GuestDetail | undefined, root: string): string {
   const mount = detail && dataBindMountsOf(detail).find(({ key }) => key.startsWith('mp'));
   if (!mount) return `Next: ${root}snapshot create vmid:${vmid} snapshot:before-upgrade`;
-  return `Next, for the snapshots that its node may have of them: ${root}file versions vmid:${vmid} path:${quoteIfNeeded(mount.mountpoint)}`;
+  return `Next, for the snapshots that its node may have of them: ${root}file versions vmid:${vmid} path:${quoteWord(mount.mountpoint)}`;
 }
 
 function titleOf(label: string, { all }: Snapshots, hidden: readonly HiddenSnapshot[], unusable: number): string {

@@ -1,4 +1,4 @@
-import { quoteWord } from './tokens.ts';
+import { quoteWord } from '../core/text/quote-word.ts';
 
 /** Writes a command with its options as a line that a person can type. */
 export function formatCommandLine(name: string, options: Readonly<Record<string, string>>): string {

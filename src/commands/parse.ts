@@ -4,12 +4,13 @@ import { findPastedUpid } from '../core/pve/task-handle.ts';
 import { scriptCommandName } from '../core/site-scripts.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
 import { stripCommandSurroundings } from '../core/text/command-surroundings.ts';
+import { quoteWord } from '../core/text/quote-word.ts';
 import { formatCommandLine } from './format-command-line.ts';
 import { assertNoPastedTask } from './pasted-task.ts';
 import { readOptions } from './read-options.ts';
 import { type CommandRegistry, commandNamed, isOptionRequired } from './registry.ts';
 import { assertOptionExists, nearestName } from './suggest-names.ts';
-import { assertQuoteClosed, type CommandToken, quoteWord, tokenizeCommand } from './tokens.ts';
+import { assertQuoteClosed, type CommandToken, tokenizeCommand } from './tokens.ts';
 
 export { formatCommandLine, nearestName };
 

@@ -23,6 +23,8 @@ export interface Card {
   /** What only an expert checks (ids, who asked, step times, hashes). It comes last, folded or in small print. */
   readonly details?: readonly CardText[];
   readonly footer?: string;
+  /** Commands that may help. Those that the set-up allows join the footer when the card leaves the bot. */
+  readonly hints?: readonly CardText[];
   /**
    * Who is notified when the card is first posted. On Slack these are `U…`, `S…` or `here`. On Discord they are a user
    * id, or `role:` and a role id.
@@ -43,7 +45,7 @@ export type CardText = string | readonly CardTextPart[];
 export type CardTextPart = string | CardTime | CardLink | CardName;
 
 /** Words that stand for something. They are drawn as plain words, and rules read their other fields. */
-export type CardName = CardGuests | CardNodes | CardQuote | CardStepLabel;
+export type CardName = CardGuests | CardNodes | CardCommand | CardQuote | CardStepLabel;
 
 interface CardWords {
   readonly says: string;
@@ -57,6 +59,12 @@ export interface CardGuests extends CardWords {
 
 export interface CardNodes extends CardWords {
   readonly nodes: readonly string[];
+}
+
+/** A command of the bot. Its guests are those that its options name. */
+export interface CardCommand extends CardGuests, Pick<CommandOffer, 'command' | 'options'> {
+  /** Its words are a whole remark, without which the line is still right. */
+  readonly isAside?: true;
 }
 
 /** Text from outside, such as an error or a line of a log. It may name any guest. */

@@ -1,5 +1,6 @@
-import type { CommandOffer, NeededNodes } from './card.ts';
+import type { CardText, CommandOffer, NeededNodes } from './card.ts';
 import type { Json } from './json.ts';
+import { cardTextAsString } from './text/card-text.ts';
 
 /**
  * An expected failure is a value that says what failed, why, and what to try next. Code branches on its kind, and never
@@ -35,6 +36,8 @@ export interface Failure {
   readonly why: string;
   /** What to try, for example `choose another node: node:ovh1`. */
   readonly next: string;
+  /** The parts that `next` was made of, if it has any. Cards read them with {@link nextOf}. */
+  readonly nextParts?: CardText;
   /** The nodes that one must start or reach to follow `next`. */
   readonly needs?: NeededNodes;
   /** The unreachable nodes that are its reason. */
@@ -51,12 +54,16 @@ export interface Failure {
   readonly parameters?: Readonly<Record<string, string>>;
 }
 
-export type FailureText = Pick<Failure, 'what' | 'why' | 'next'> &
-  Partial<Pick<Failure, 'sent' | 'status' | 'needless' | 'passesWithin' | 'parameters'>>;
+export type FailureText = Omit<Failure, 'kind' | 'next'> & { readonly next: CardText };
 
-export function failure(kind: FailureKind, text: FailureText): Failure {
-  return { kind, ...text };
+export function failure(kind: FailureKind, { next, ...text }: FailureText): Failure {
+  if (typeof next === 'string') return { kind, ...text, next };
+  return { kind, ...text, next: cardTextAsString(next), nextParts: next };
 }
+
+/** A copy of a failure that was given another `next` still has the parts of the first, which no longer count. */
+export const nextOf = ({ next, nextParts = next }: Failure): CardText =>
+  cardTextAsString(nextParts) === next ? nextParts : next;
 
 /** Carries a {@link Failure} through code that cannot return one. It is caught once, where the answer is made. */
 export class Failed extends Error {

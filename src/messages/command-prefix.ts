@@ -1,7 +1,7 @@
 import type { Card, CardText } from '../core/card.ts';
 import type { Chat, ChatPlace, Reply } from '../core/chat.ts';
 import { PLATFORM_IDS, PLATFORMS } from '../core/platforms.ts';
-import { mapCardTextWords } from '../core/text/card-text.ts';
+import { cardTextAsString, mapCardTextWords } from '../core/text/card-text.ts';
 import { type FindLink, withLinks } from './links.ts';
 
 /**
@@ -51,7 +51,7 @@ function cardWithPrefix(card: Card, root: string, writePerson: WritePerson): Car
   const fill = (text: string) => withNames(withRoot(text, root));
   const fillText = (text: CardText) => mapCardTextWords(text, fill);
 
-  const { actions, details, facts, footer, lines, progress, table, title } = card;
+  const { actions, details, facts, footer, hints = [], lines, progress, table, title } = card;
   const filled = { ...card, title: fill(title) };
   if (table) filled.table = { ...table, rows: table.rows.map((row) => row.map(withNames)) };
   if (actions) filled.actions = actions.map((button) => ({ ...button, label: withNames(button.label) }));
@@ -59,7 +59,8 @@ function cardWithPrefix(card: Card, root: string, writePerson: WritePerson): Car
   if (facts) filled.facts = facts.map(({ label, value }) => ({ label: withNames(label), value: fillText(value) }));
   if (progress) filled.progress = { ...progress, says: fill(progress.says) };
   if (details) filled.details = details.map(fillText);
-  if (footer !== undefined) filled.footer = fill(footer);
+  const foot = [footer ?? '', ...hints.map(cardTextAsString)].filter((text) => text !== '');
+  if (foot.length > 0) filled.footer = fill(foot.join(' · '));
   return filled;
 }
 

@@ -13,8 +13,9 @@ import {
   parseStructuredCommand,
 } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
-import { quoteWord, splitCommandWords } from '../../src/commands/tokens.ts';
+import { splitCommandWords } from '../../src/commands/tokens.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { failureNow } from '../support/fakes/failures.ts';
 
 const ROOT = '/pve ';

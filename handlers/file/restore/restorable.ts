@@ -6,11 +6,12 @@ import type { FileFacts, FilePath, FileVersion, FileVersions, MountSharing } fro
 import type { NodeCall } from '../../../src/core/plan.ts';
 import { formatStamp, type Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { quoteWord } from '../../../src/core/text/quote-word.ts';
 import { DAY, toSeconds } from '../../../src/core/time-units.ts';
 import { verbLinesByHand } from '../../../src/core/verbs/call.ts';
 import { execInGuest } from '../../../src/core/verbs/verb.ts';
 import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
-import { displayPath, quoteIfNeeded, splitPath, typedPath } from '../../guest/file-paths.ts';
+import { displayPath, splitPath, typedPath } from '../../guest/file-paths.ts';
 import { needsOpening, openVersionOnNode, shownVersionName } from '../versions/open-on-node.ts';
 import { type PickedVersion, pickFileVersion } from '../versions/pick.ts';
 import type { SourcedVersion } from '../versions/version.ts';
@@ -157,7 +158,7 @@ async function refuseMissingVersion(
     .filter((name) => name !== 'live' && name !== from && name.toLowerCase().startsWith(from.toLowerCase().slice(0, 3)))
     .slice(0, 3);
   let next = `${root}file versions vmid:${guest.vmid} path:${typedPath(path)} lists what there is`;
-  if (similar.length > 0) next = `did you mean from:${similar.map(quoteIfNeeded).join(' or from:')}?`;
+  if (similar.length > 0) next = `did you mean from:${similar.map(quoteWord).join(' or from:')}?`;
   const found = await withRefusalTitle(what, () => nodes.stat(guest.node, guest.vmid, path, from), next);
   return fail('changed', { what, why: `${found.path} was created just now`, next: 'try again' });
 }

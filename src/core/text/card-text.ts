@@ -1,6 +1,7 @@
-import type { CardText, CardTextPart, CardTime } from '../card.ts';
+import type { CardCommand, CardText, CardTextPart, CardTime } from '../card.ts';
 import { DAY, HOUR, MINUTE, toSeconds } from '../time-units.ts';
 import { formatDayNear, formatTimeWithZone, formatZoneName, isSameDay } from './format.ts';
+import { quoteWord } from './quote-word.ts';
 
 /** The text of a card may hold times and links besides words. This file builds such texts, and flattens them. */
 
@@ -18,6 +19,26 @@ export function cardText(
   }
   if (merged.every((part) => typeof part === 'string')) return merged.join('');
   return merged;
+}
+
+/**
+ * Names a command: `{root}ct start vmid:103`, or `{root}ct start 103` if `bare`. Where the set-up would refuse it, the
+ * way by hand takes its place. If there is none, its line is left out.
+ */
+export function commandText(command: string, given: Record<string, string | number> = {}, form?: 'bare'): CardText {
+  const options = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, String(value)]));
+  const words = Object.entries(options).map(([name, value]) => `${form ? '' : `${name}:`}${quoteWord(value)}`);
+  const [, vmid] = /^(\d+)(?:-\d+)?$/.exec(options['vmid'] ?? options['job'] ?? '') ?? [];
+  return [{ says: [`{root}${command}`, ...words].join(' '), command, options, vmids: vmid ? [Number(vmid)] : [] }];
+}
+
+export const isCommandPart = (part: CardTextPart): part is CardCommand => typeof part !== 'string' && 'command' in part;
+
+/** This template tag ties words to the command among them. If that is refused, they go and the rest of the line stays. */
+export function aside(literals: readonly string[], ...values: readonly (CardText | number)[]): CardText {
+  const text = cardText(literals, ...values);
+  const command = cardTextParts(text).find(isCommandPart);
+  return command ? [{ ...command, says: cardTextAsString(text), isAside: true }] : text;
 }
 
 export function cardTextParts(text: CardText | CardTextPart | number): readonly CardTextPart[] {
