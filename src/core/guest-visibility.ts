@@ -1,6 +1,6 @@
-import type { CardText } from './card.ts';
+import type { Advice, CardText } from './card.ts';
 import type { Plan } from './plan.ts';
-import { cardTextParts } from './text/card-text.ts';
+import { cardText, cardTextParts } from './text/card-text.ts';
 
 /**
  * Which guests of one cluster a person may not see. It filters what the bot has stored: alerts, requests and the audit.
@@ -44,6 +44,24 @@ export function revealsHidden(text: CardText, sight: GuestVisibility): boolean {
     if ('vmids' in part) return part.vmids === 'unknown' || part.vmids.some((vmid) => sight.hides(vmid));
     return 'isQuoted' in part && mentionsHiddenGuest(part.says, sight);
   });
+}
+
+/** This is for a text that cannot be left out, such as a title. */
+export function redactText(text: CardText, sight: GuestVisibility): CardText {
+  const parts = cardTextParts(text).map((part) => (revealsHidden([part], sight) ? HIDDEN : part));
+  return cardText`${parts}`;
+}
+
+export function visibleAdvice(advice: Advice, sight: GuestVisibility): Advice {
+  const { id, needs, startsNothing, says, otherwise, further, shell } = advice;
+  const isShown = (line: CardText) => !revealsHidden(line, sight);
+  return {
+    ...(isShown(says) ? advice : { id, needs, startsNothing }),
+    says: redactText(says, sight),
+    otherwise: otherwise && redactText(otherwise, sight),
+    further: further?.filter(isShown),
+    shell: shell?.filter(isShown),
+  };
 }
 
 export function redactHiddenGuests(text: string, { hidden }: GuestVisibility): string {

@@ -50,10 +50,9 @@ export function applyOrdersToNews<N extends Pick<News, 'text' | 'node' | 'nodes'
 export function applyOrdersToReport(report: SystemReport, orders: NodeOrders): SystemReport {
   if (orders.keepOff.length === 0) return report;
   const troubles = report.troubles.map((trouble) => {
-    const next = rewriteStep(trouble.next, orders, trouble.nodes ?? []);
-    if (next === trouble.next) return trouble;
-    const commands = trouble.commands?.filter((line) => ordersNamedIn(line, orders).length === 0);
-    return { ...trouble, next, commands };
+    const before = cardTextAsString(trouble.next.says);
+    const says = rewriteStep(before, orders, trouble.nodes ?? []);
+    return says === before ? trouble : { ...trouble, next: { id: 'keep-off', says, needs: [] } };
   });
   return { ...report, troubles };
 }

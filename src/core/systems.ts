@@ -1,4 +1,4 @@
-import type { Table } from './card.ts';
+import type { Advice, CardText, Table } from './card.ts';
 import type { Json } from './json.ts';
 import type { Severity } from './severity.ts';
 import type { ServiceRule } from './systemd-units.ts';
@@ -26,22 +26,16 @@ export const SYSTEM_NAMES = [
 ] as const;
 export type SystemName = (typeof SYSTEM_NAMES)[number];
 
-/**
- * One thing that is wrong. Its texts name no guest except `guest`, because who may see which guest is decided only
- * where it is shown.
- */
+/** One thing that is wrong. */
 export interface SystemTrouble {
   /** The key of its incident, which stays the same for as long as it is the same problem: `network/ovh1/bond0`. */
   readonly key: string;
   readonly severity: Severity;
   /** It says what happened, and to what. */
-  readonly title: string;
+  readonly title: CardText;
   /** What that means for guests and data now. */
-  readonly means: readonly string[];
-  /** The next step, without `Next:` and with its full stop. */
-  readonly next: string;
-  /** Lines to type on a node. */
-  readonly commands?: readonly string[];
+  readonly means: readonly CardText[];
+  readonly next: Advice;
   readonly nodes?: readonly string[];
   /** The one guest that it is about. Only people who may see that guest learn of the trouble. */
   readonly guest?: { readonly vmid: number; readonly name?: string; readonly type?: 'lxc' | 'qemu' };

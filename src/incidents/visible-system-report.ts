@@ -1,4 +1,10 @@
-import { type GuestVisibility, mentionsHiddenGuest, redactHiddenGuests } from '../core/guest-visibility.ts';
+import {
+  type GuestVisibility,
+  mentionsHiddenGuest,
+  redactText,
+  revealsHidden,
+  visibleAdvice,
+} from '../core/guest-visibility.ts';
 import type { GuestOfEachEntry, SystemName, SystemReport, SystemTrouble } from '../core/systems.ts';
 import { countOf } from '../core/text/format.ts';
 
@@ -19,12 +25,11 @@ export function visibleSystemReport(report: SystemReport, sight: GuestVisibility
   const visibleTexts = (texts: readonly string[] | undefined, vmids: GuestOfEachEntry = []) =>
     texts?.filter((text, index) => mayShow(text, vmids[index]));
 
-  let troubles = report.troubles.filter(({ guest }) => !isHidden(guest?.vmid));
+  const troubles = report.troubles
+    .filter(({ guest }) => !isHidden(guest?.vmid))
+    .map((trouble) => withoutHiddenGuests(trouble, sight));
   let rows = table?.rows.filter((_, index) => !isHidden(marks.rows?.[index])) ?? [];
-  if (isAboutGuests) {
-    troubles = troubles.map((trouble) => withoutHiddenGuests(trouble, sight));
-    rows = rows.filter((row) => !isOverflowRow(row));
-  }
+  if (isAboutGuests) rows = rows.filter((row) => !isOverflowRow(row));
   const visibleCopies = Object.entries(copies?.guests ?? {}).filter(([vmid]) => !sight.hides(Number(vmid)));
   // The system's own summary counts everybody's guests.
   const needsOwnSummary = isAboutGuests || troubles.length < report.troubles.length;
@@ -50,14 +55,12 @@ const summarize = (troubles: readonly SystemTrouble[]): string =>
 
 /** Everybody may see the problem of a pool or node, but its lines may name guests. */
 function withoutHiddenGuests(trouble: SystemTrouble, sight: GuestVisibility): SystemTrouble {
-  const { title, means, next, commands, guests } = trouble;
-  const mayShow = (text: string) => !mentionsHiddenGuest(text, sight);
+  const { title, means, next, guests } = trouble;
   return {
     ...trouble,
-    title: redactHiddenGuests(title, sight),
-    means: means.filter(mayShow),
-    next: redactHiddenGuests(next, sight),
-    commands: commands?.filter(mayShow),
+    title: redactText(title, sight),
+    means: means.filter((line) => !revealsHidden(line, sight)),
+    next: visibleAdvice(next, sight),
     guests: guests && { ...guests, all: guests.all.filter(({ vmid }) => !sight.hides(vmid)) },
   };
 }

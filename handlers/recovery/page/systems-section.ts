@@ -1,4 +1,5 @@
 import type { SystemReport } from '../../../src/core/systems.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { formatDateAndTime } from '../../../src/core/text/format.ts';
 import { moreItemsNote } from '../../../src/core/text/untrusted.ts';
 import { toMs } from '../../../src/core/time-units.ts';
@@ -29,7 +30,7 @@ function problemTexts({ troubles, unknown = [] }: SystemReport, zone: string): r
   for (const { title, since, next } of troubles.slice(0, MAX_LINES))
     texts.push([
       strong('Not OK when this plan was made:'),
-      ` ${title}, since ${formatDateAndTime(toMs(since), zone)}. Next: ${next}`,
+      ` ${cardTextAsString(title)}, since ${formatDateAndTime(toMs(since), zone)}. Next: ${cardTextAsString(next.says)}`,
     ]);
   if (troubles.length > MAX_LINES) texts.push(moreItemsNote(troubles.length - MAX_LINES, 'line'));
   for (const why of unknown.slice(0, MAX_LINES)) texts.push([strong('Unknown when this plan was made:'), ` ${why}`]);

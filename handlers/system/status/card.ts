@@ -1,9 +1,11 @@
+import { adviceLines, nextStep } from '../../../src/core/advice.ts';
 import type { Card, CardText, Table } from '../../../src/core/card.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { severityRank } from '../../../src/core/severity.ts';
 import type { SystemTrouble } from '../../../src/core/systems.ts';
-import { cardText, cardTimeNear } from '../../../src/core/text/card-text.ts';
+import { cardText, cardTextAsString, cardTimeNear } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../../src/core/text/format.ts';
+import { joinText } from '../../../src/core/text/parts.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { GRADE_TONES, type SystemStatus } from './grades.ts';
 
@@ -44,22 +46,26 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
     if (report.table && report !== withTable) background.push(...firstOf(asLines(report.table), MAX.lines));
   }
   const advice = reports.flatMap((report) => report.advice ?? []);
-  const adviceLines = advice.map(({ says, next }) => `To improve: ${says.replace(/\.$/, '')}. To fix: ${next}`);
-  background.push(...firstOf(adviceLines, MAX.advice));
+  const improvements = advice.map(({ says, next }) => `To improve: ${says.replace(/\.$/, '')}. To fix: ${next}`);
+  background.push(...firstOf(improvements, MAX.advice));
 
   const details = others.map((trouble) =>
-    [`${trouble.title}.`, ...meaningLines(trouble, visible), `Next: ${trouble.next}`].join(' '),
+    joinText([cardText`${trouble.title}.`, ...meaningLines(trouble, visible), nextStep(trouble.next)], ' '),
   );
   if (gravest) details.push(...background);
   else lines.push(...background);
   const keys = [...named, ...advice.slice(0, MAX.advice)].map(({ key }) => key);
   if (keys.length > 0) details.push(`Wanted so? Keys for systems.ignore in the config: ${keys.join(', ')}`);
 
-  const commands = [gravest?.commands ?? [], ...reports.map((report) => report.commands ?? [])];
+  const commands = [
+    gravest?.next.shell?.map(cardTextAsString) ?? [],
+    ...reports.map((report) => report.commands ?? []),
+  ];
   const separator = worst.says.startsWith('OK') ? ' ' : ', ';
   return {
     title: `${worst.report.title}${separator}${worst.says}: cluster ${context.reader.name}`,
     tone: GRADE_TONES[worst.grade],
+    nodes: troubles.flatMap(({ nodes = [] }) => nodes),
     lines,
     table: withTable?.table && shortenTable(withTable.table),
     code: commands.filter((block) => block.length > 0).map((block) => firstOf(block, MAX.commands, '# ').join('\n')),
@@ -77,14 +83,14 @@ function troubleLines(
   if (!gravest) return [];
   const headline = ({ title, since }: SystemTrouble) =>
     cardText`${title}, since ${cardTimeNear(toMs(since), clock.now(), zone)}`;
-  const lines: CardText[] = [headline(gravest), ...meaningLines(gravest, visible), `Next: ${gravest.next}`];
+  const lines: CardText[] = [headline(gravest), ...meaningLines(gravest, visible), ...adviceLines(gravest.next)];
   for (const trouble of others) lines.push(cardText`Also: ${headline(trouble)}`);
   const unnamed = troubles.length - MAX.troubles;
   if (unnamed > 0) lines.push(`And ${countOf(unnamed, 'more problem')}: ${root}alert list`);
   return lines;
 }
 
-function meaningLines({ means, guests }: SystemTrouble, visible: Visible): readonly string[] {
+function meaningLines({ means, guests }: SystemTrouble, visible: Visible): readonly CardText[] {
   if (!guests?.all.length) return means;
   if (!visible) return [...means, `${guests.says}: not shown, the cluster does not list its guests now.`];
   const names = guests.all

@@ -1,7 +1,11 @@
+import { type Wording, worded } from '../../core/advice.ts';
+import type { Advice } from '../../core/card.ts';
 import { type Detector, endsAs, type News } from '../../core/news.ts';
 import type { FactsToReport } from '../../core/news-kinds.ts';
 import { severityRank } from '../../core/severity.ts';
 import type { SystemReport, SystemTrouble } from '../../core/systems.ts';
+import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
+import { guestsPart } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
 import { listVmidsAndNames } from '../detectors/guest-names.ts';
 import { type DetectedNews, stepInPlace } from '../detectors/step.ts';
@@ -34,6 +38,7 @@ interface OpenTrouble {
 /** Earlier versions kept neither the next step nor the parts. */
 type PostedTrouble = Pick<DetectedTrouble, 'title' | 'severity' | 'over' | 'subject' | 'parts' | 'guest' | 'kinds'> & {
   readonly next?: string;
+  readonly adviceId?: string;
   readonly node?: string;
 };
 
@@ -117,15 +122,22 @@ function endNews(
     at: context.at,
     startedAt: since,
     endedAt: context.at,
-    text: isOff ? `${subject} is ignored in the config` : text,
+    ...worded(isOff ? `${subject} is ignored in the config` : text),
     facts: { system: system.system, subject },
   };
 }
 
-const isUnchanged = (posted: PostedTrouble, { title, severity, next, parts = [] }: DetectedTrouble): boolean =>
-  posted.title === title &&
+const adviceFor = ({ next, commands, nodes = [] }: DetectedTrouble): Advice =>
+  typeof next === 'string'
+    ? { id: next.replace(/\d+/g, '').slice(0, 20), says: next, needs: nodes, shell: commands }
+    : next;
+
+/** Other words only edit the card. Whether people are notified again is decided later, and not by words. */
+const isUnchanged = (posted: PostedTrouble, { title, severity, next, adviceId, parts = [] }: PostedTrouble): boolean =>
+  cardTextAsString(posted.title) === cardTextAsString(title) &&
   posted.severity === severity &&
   (posted.next ?? next) === next &&
+  (posted.adviceId ?? adviceId) === adviceId &&
   (posted.parts ?? parts).join() === parts.join();
 
 function waitOf(after: number, { world }: SystemContext): number {
@@ -148,7 +160,7 @@ function trackTrouble(memory: SystemMemory, trouble: DetectedTrouble, at: number
 function isDue(trouble: DetectedTrouble, open: OpenTrouble, context: SystemContext): boolean {
   const { after, seenAt } = trouble;
   if (after === 'shown') return false;
-  if (open.told) return !isUnchanged(open.told, trouble);
+  if (open.told) return !isUnchanged(open.told, postedFormOf(trouble));
   const wait = waitOf(after, context);
   const isTooYoung = seenAt - open.since < wait;
   const isExcused = wait >= LONGEST_SHORT_WAIT && seenAt < (open.excusedUntil ?? 0);
@@ -162,19 +174,22 @@ function soleNodeOf({ nodes = [], isWider }: DetectedTrouble): string | undefine
 }
 
 function postedFormOf(trouble: DetectedTrouble): PostedTrouble {
-  const { title, severity, over, subject, next, parts, guest, kinds } = trouble;
-  return { title, severity, over, subject, next, parts, guest, kinds, node: soleNodeOf(trouble) };
+  const { title, severity, over, subject, parts, guest, kinds } = trouble;
+  const { id: adviceId, says } = adviceFor(trouble);
+  const next = cardTextAsString(says);
+  return { title, severity, over, subject, next, adviceId, parts, guest, kinds, node: soleNodeOf(trouble) };
 }
 
 function troubleNews(system: MonitoredSystem, trouble: DetectedTrouble, open: OpenTrouble, at: number): DetectedNews {
-  const { key, severity, subject, nature, commands = [], kinds = system.kinds } = trouble;
+  const { key, severity, subject, nature, kinds = system.kinds } = trouble;
+  const { shell = [] } = adviceFor(trouble);
   const { guest, parts, cause, explainedBy, offers, picture } = trouble;
   const node = soleNodeOf(trouble);
   const nodes = node === undefined && trouble.nodes?.length ? trouble.nodes : undefined;
   const guests = trouble.guests?.all.length ? trouble.guests.all.map(vmidAndName) : undefined;
   const facts: FactsToReport<'host-trouble'> = { ...trouble.facts, system: system.system, subject };
   if (nature) facts.nature = nature;
-  if (commands.length > 0) facts.commands = [...commands];
+  if (shell.length > 0) facts.commands = shell.map(cardTextAsString);
   return {
     kind: kinds.bad,
     severity,
@@ -183,17 +198,18 @@ function troubleNews(system: MonitoredSystem, trouble: DetectedTrouble, open: Op
     ...withoutUndefined({ node, guests, nodes, guest, parts, cause, explainedBy, offers, picture }),
     at,
     startedAt: open.since,
-    text: troubleText(trouble),
+    ...troubleWording(trouble),
+    ...withoutUndefined({ offers }),
     facts,
   };
 }
 
-function troubleText({ title, means, guests, next, commands = [] }: DetectedTrouble): string {
-  const lines = [title, ...means];
-  if (guests?.all.length) lines.push(`${guests.says}: ${listVmidsAndNames(guests.all, 8)}`);
-  lines.push(`Next: ${next}`, ...commands);
-  // A name with a line break must not become a line of ours.
-  return lines.map((line) => line.replace(/[\r\n]+/g, ' ')).join('\n');
+function troubleWording(trouble: DetectedTrouble): Wording {
+  const { title, means, guests } = trouble;
+  const lines = [...means];
+  if (guests?.all.length)
+    lines.push(cardText`${guests.says}: ${guestsPart(guests.all, listVmidsAndNames(guests.all))}`);
+  return worded(title, lines, adviceFor(trouble));
 }
 
 const withoutUndefined = <T extends object>(fields: T): Partial<T> =>
@@ -202,9 +218,9 @@ const withoutUndefined = <T extends object>(fields: T): Partial<T> =>
 const vmidAndName = ({ vmid, name }: NonNullable<News['guest']>) => (name ? { vmid, name } : { vmid });
 
 function reportedFormOf(trouble: DetectedTrouble, { since }: OpenTrouble): SystemTrouble {
-  const { key, severity, title, means, next, commands, nodes, guest } = trouble;
+  const { key, severity, title, means, nodes, guest } = trouble;
   const guests = trouble.guests && { ...trouble.guests, all: trouble.guests.all.map(vmidAndName) };
-  return { key, severity, title, means, next, commands, nodes, since, guest, guests };
+  return { key, severity, title, means, next: adviceFor(trouble), nodes, since, guest, guests };
 }
 
 function buildReport(

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { worded } from '../../core/advice.ts';
 import {
   type Detector,
   type DetectorStep,
@@ -120,8 +121,8 @@ function endAbsence(
   const troubles = poll.world.systems.flatMap((report) => report.troubles);
   const full = troubles.find((trouble) => trouble.key === storageSpaceKey(key));
   if (!full) return { ...common, ...openEnd, phase: 'goes-on' };
-  const text = [full.title, ...full.means, `Next: ${full.next}`].join('\n');
-  return { ...common, ...openEnd, kind: 'storage-full', severity: full.severity, phase: 'goes-on', text };
+  const wording = worded(full.title, full.means, full.next);
+  return { ...common, ...openEnd, kind: 'storage-full', severity: full.severity, phase: 'goes-on', ...wording };
 }
 
 /** Proxmox lists no storage that is disabled. One list without it is not enough: pvestatd may be restarting. */

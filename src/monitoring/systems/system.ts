@@ -1,3 +1,4 @@
+import type { Advice, CardText } from '../../core/card.ts';
 import type { DetectorWorld, News, NewsKind, Observation } from '../../core/news.ts';
 import type { NodeQuestions, SystemName, SystemReport, SystemTrouble } from '../../core/systems.ts';
 import type { DetectedNews } from '../detectors/step.ts';
@@ -54,14 +55,16 @@ export interface SystemAssessment
    */
   isHealthy(key: string): boolean;
   /** By key, other words for the end than `over` or "no longer seen": the thing was removed, or fixed in part. */
-  readonly ended?: Readonly<Record<string, string>>;
+  readonly ended?: Readonly<Record<string, CardText>>;
   /** Events that have no lasting state. They are posted as they are. */
   readonly news?: readonly DetectedNews[];
 }
 
 export interface DetectedTrouble
-  extends Omit<SystemTrouble, 'since'>,
+  extends Omit<SystemTrouble, 'since' | 'next'>,
     Pick<News, 'parts' | 'cause' | 'explainedBy' | 'offers' | 'picture'> {
+  readonly next: Advice | string;
+  readonly commands?: readonly string[];
   /** The kinds of its news, where they are not those of the system. */
   readonly kinds?: MonitoredSystem['kinds'];
   /** When it began, if the system knows that. By default it is when it was first seen. */
@@ -82,7 +85,7 @@ export interface DetectedTrouble
   /** What it is about in a few words, for a card that lists many: `bond0 on ovh1`. */
   readonly subject: string;
   /** The title of the card once it is resolved. */
-  readonly over: string;
+  readonly over: CardText;
   /**
    * `wire`: a failed switch or line can cause it, so it shares a card with what began at the same time. `data`: data
    * cannot be used or is lost, which gets a card of its own and so needs a key of its own. Any other trouble shares a

@@ -58,7 +58,14 @@ describe('system list', () => {
 
 describe('system show', () => {
   test('says what is wrong, since when, what that means and what to do, and how old that is', async () => {
-    const card = await show('ceph', seeing([report({ troubles: [trouble({ commands: ['ceph osd tree'] })] })]));
+    const card = await show(
+      'ceph',
+      seeing([
+        report({
+          troubles: [trouble({ next: { id: 'look', says: 'check the disk.', needs: [], shell: ['ceph osd tree'] } })],
+        }),
+      ]),
+    );
     expect(linesOf(card).join('\n')).toMatch(/^Ceph disk DOWN: osd.1, since \d\d:\d\d CET\nSome data.*\nNext: check/);
     expect(card).toMatchObject({ code: ['ceph osd tree'], footer: 'Ceph checked 20 s ago' });
     expect(card.details?.at(-1)).toMatch(/systems.ignore.*ceph\/osd.1$/);

@@ -94,7 +94,7 @@ class Cluster {
       severity: 'warning' as const,
       title,
       means: [],
-      next: `fix the ${name}.`,
+      next: { id: 'look', says: `fix the ${name}.`, needs: [] },
       nodes: name === 'network' ? undefined : ['a'],
       since: this.at,
     };

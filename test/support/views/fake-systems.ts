@@ -12,7 +12,7 @@ export const report = (more: Partial<SystemReport> = {}): SystemReport => ({
 
 export const trouble = (more: Partial<SystemTrouble> = {}): SystemTrouble => ({
   ...{ key: 'ceph/osd.1', severity: 'warning', title: 'Ceph disk DOWN: osd.1', since: NOW / 1000 - 600 },
-  ...{ means: ['Some data has one copy less.'], next: 'check the disk.' },
+  ...{ means: ['Some data has one copy less.'], next: { id: 'look', says: 'check the disk.', needs: [] } },
   ...more,
 });
 

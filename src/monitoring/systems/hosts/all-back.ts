@@ -1,4 +1,5 @@
 import type { SystemName, SystemTrouble } from '../../../core/systems.ts';
+import { cardTextAsString } from '../../../core/text/card-text.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
@@ -15,7 +16,10 @@ import {
 /** Words the one message after a reboot: all is back, or what is not. */
 
 /** A trouble of any system that concerns a node. */
-export type TroubleAtNode = Pick<SystemTrouble, 'key' | 'title' | 'next' | 'since' | 'commands' | 'nodes'> & {
+export type TroubleAtNode = Pick<
+  DetectedTrouble & Pick<SystemTrouble, 'since'>,
+  'key' | 'title' | 'next' | 'since' | 'commands' | 'nodes'
+> & {
   readonly system: SystemName;
 };
 
@@ -109,7 +113,8 @@ export function notBackTrouble(reboot: NodeReboot, checked: NodeCheck, missing: 
   const byPart = Map.groupBy(missing, ({ part }) => part);
   const parts = [...byPart].map(([part, items]) => describePart(part, items.length, reboot));
   let means = [first.title];
-  if (missing.length > 1) means = missing.slice(0, MAX_LINES).map(({ title }, index) => `${index + 1}. ${title}`);
+  if (missing.length > 1)
+    means = missing.slice(0, MAX_LINES).map(({ title }, index) => `${index + 1}. ${cardTextAsString(title)}`);
   if (missing.length > MAX_LINES) means.push(`and ${missing.length - MAX_LINES} more`);
   means.push(...unknownLines(reboot, checked));
   if (checked.inMaintenance) means.push('It is still in maintenance mode.');
@@ -152,7 +157,9 @@ export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number):
   const { node, troubles, hasAgent, inMaintenance } = checked;
   const unknown = unknownLines(reboot, checked);
   const hasUnknown = unknown.length > 0;
-  const oldTroubles = troubles.filter(({ system }) => isCheckedAfterReboot(system)).map(({ title }) => title);
+  const oldTroubles = troubles
+    .filter(({ system }) => isCheckedAfterReboot(system))
+    .map(({ title }) => cardTextAsString(title));
   const leftOff = reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest) === false).length;
 
   const lines = [allBackTitle(reboot, checked, hasUnknown)];

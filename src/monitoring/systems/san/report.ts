@@ -1,4 +1,5 @@
 import type { SystemAdvice } from '../../../core/systems.ts';
+import { cardTextAsString } from '../../../core/text/card-text.ts';
 import { countOf, formatBytes } from '../../../core/text/format.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble, SystemAssessment } from '../system.ts';
@@ -37,7 +38,7 @@ export function summarizeSanState(
   const worst = troubles.find(({ severity }) => severity !== 'warning');
   if (!worst && countLost(ways) > 0) return `${countLost(ways)} of ${sumSanWays(ways, 'of')} paths DOWN`;
   const title = (worst ?? troubles[0])?.title;
-  if (title) return title.replace(/^SAN |( on |:).*/g, '');
+  if (title) return cardTextAsString(title).replace(/^SAN |( on |:).*/g, '');
   if (!isKnown) return 'partly unknown';
   if (ways.length > 0) return `OK, ${countOf(sumSanWays(ways, 'of'), 'path')}`;
   if (pools.length > 0) return `OK, ${countOf(pools.length, 'thin pool')}`;

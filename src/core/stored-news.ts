@@ -1,0 +1,47 @@
+import type { Wording } from './advice.ts';
+import type { Advice, CardText } from './card.ts';
+import type { Incident } from './incident.ts';
+import type { News } from './news.ts';
+import { guestsPart, quoted } from './text/parts.ts';
+
+/**
+ * Releases up to 0.3.0 stored only the text of an alert. Nothing else reads their sentences, which no longer change.
+ * In doubt, a line may name any guest, and advice needs every node that it may mean.
+ */
+
+/** The id of advice whose action is unknown. */
+export const STORED_ADVICE = 'stored';
+
+const COUNTS_GUESTS = /\b\d+ (?:(?:other )?(?:guests?|containers?|VMs?)|more|of \d+|OK)\b/;
+
+const readLine = (line: string): CardText => [COUNTS_GUESTS.test(line) ? guestsPart('unknown', line) : quoted(line)];
+
+/** `nodes` are those that the alert is about. */
+export function readStoredAdvice(says: string, nodes: readonly string[] = [], shell: readonly string[] = []): Advice {
+  const advice = { id: STORED_ADVICE, says: readLine(says), shell: shell.map(readLine) };
+  const [urgent] = /^keep \S+ OFF/.exec(says) ?? [];
+  if (urgent) return { ...advice, id: 'keep-off', needs: [], urgent };
+  // Each word may be the name of a node.
+  return { ...advice, needs: /\b(nodes?|back)\b/.test(says) ? 'any' : [...nodes, ...says.split(/[^\w-]+/)] };
+}
+
+type StoredNews = Partial<Wording> & Pick<News, 'text' | 'node' | 'nodes' | 'facts'>;
+
+export function readStoredNews<N extends StoredNews>(news: N): N & Wording {
+  if (news.title !== undefined) return news as N & Wording;
+  const shell = news.facts?.commands ?? [];
+  const [before = '', ...after] = news.text.split('\nNext: ');
+  const [title = '', ...lines] = before.split('\n').map(readLine);
+  const [says, ...further] = after
+    .join('\nNext: ')
+    .split('\n')
+    .filter((line) => !shell.includes(line));
+  if (!says) return { ...news, title, lines };
+  const advice = readStoredAdvice(says, [news.node ?? [], news.nodes ?? []].flat(), shell);
+  return { ...news, title, lines, advice: { ...advice, further: further.map(readLine) } };
+}
+
+export function readStoredAlert(incident: Incident): Incident {
+  const { news, advising } = incident;
+  return { ...incident, news: news.map(readStoredNews), ...(advising && { advising: advising.map(readStoredNews) }) };
+}
