@@ -10,6 +10,7 @@ export const RrdRow = z.object({
   maxmem: maybe(num),
   memused: maybe(num),
   memtotal: maybe(num),
+  arcsize: maybe(num),
   disk: maybe(num),
   maxdisk: maybe(num),
   rootused: maybe(num),

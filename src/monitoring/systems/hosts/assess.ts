@@ -16,6 +16,7 @@ import {
   unavailableStorageTroubles,
 } from './all-back.ts';
 import { clockTroubles, describeClock, isClockRight } from './clocks.ts';
+import { isLoadProvenLow, loadTroubles, unjudgedMemoryLines } from './load.ts';
 import type { HostsMemory } from './memory.ts';
 import { type NodeReboot, REBOOT_CHECK_LEAD, REBOOT_GRACE } from './reboots.ts';
 import { failedUnitsOf, isNodeUnitFixed, isReadingRefused, knowsAllUnits, nodeServiceTroubles } from './services.ts';
@@ -31,6 +32,9 @@ export function assess(memory: HostsMemory, context: SystemContext): SystemAsses
   if (nodes.length === 0) return undefined;
   const gone = forgetGone(memory, context);
   const { troubles, news, back, ended } = followNodes(memory, nodes, context);
+  const { loads = {} } = memory;
+  const overloads = Object.entries(loads).flatMap(([node, load]) => loadTroubles(node, load));
+  troubles.push(...overloads.filter(({ key }) => !isIgnoredInConfig(key, context)));
   const troubled = new Set(troubles.flatMap((trouble) => trouble.nodes ?? []));
   const isOnline = (node: string) => members[node]?.online === true;
   const away = nodes.filter((node) => !isOnline(node));
@@ -41,7 +45,7 @@ export function assess(memory: HostsMemory, context: SystemContext): SystemAsses
     unknown.unshift(`${listFirstNames(away, 3)}: unreachable`);
   }
   const versions = assessNodeVersions(memory, context);
-  const lines = [...(versions.lines ?? [])];
+  const lines = [...unjudgedMemoryLines(loads), ...(versions.lines ?? [])];
   if (nodesWithoutSshAccess(memory, nodes, context).length === nodes.length) lines.push(WITHOUT_SSH);
   return {
     ...versions,
@@ -50,7 +54,7 @@ export function assess(memory: HostsMemory, context: SystemContext): SystemAsses
     seenAt: Math.min(context.at, ...nodes.filter(isOnline).flatMap((node) => memory.up[node]?.at || [])),
     troubles,
     ended: { ...gone, ...ended },
-    isHealthy: (key) => back.has(key) || isServiceOrClockHealthy(memory, key),
+    isHealthy: (key) => back.has(key) || isLoadProvenLow(loads, key) || isServiceOrClockHealthy(memory, key),
     news,
     unknown,
     table: {
@@ -172,8 +176,8 @@ function otherTroublesByNode({ world }: SystemContext): Map<string, TroubleAtNod
 
 /** Forgets nodes that left the cluster, or lost their SSH access or their chrony. It returns why their troubles end. */
 function forgetGone(memory: HostsMemory, { world: { nodes, systems, limits } }: SystemContext): Record<string, string> {
-  const { up, reboots, units, apiUnits, apiMended = {}, clocks, versions, pins } = memory;
-  for (const byNode of [up, reboots, units, apiUnits, apiMended, clocks, versions, pins])
+  const { up, reboots, units, apiUnits, apiMended = {}, clocks, versions, pins, loads = {} } = memory;
+  for (const byNode of [up, reboots, units, apiUnits, apiMended, clocks, versions, pins, loads])
     for (const node in byNode) if (!nodes[node]) delete byNode[node];
   const asked = new Set(limits.withAgent);
   for (const byNode of [units, clocks, pins])

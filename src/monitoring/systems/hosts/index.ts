@@ -5,14 +5,16 @@ import { queryEachNode, recordNodeReading } from '../readings.ts';
 import type { MonitoredSystem, SystemContext, SystemQuery } from '../system.ts';
 import { assess } from './assess.ts';
 import { nodeClockAnswer } from './clocks.ts';
+import { recordHeavyTasks, recordLoads, recordZfsCache, ZFS_CACHE_SIGNS, zfsCacheQueries } from './load-memory.ts';
 import { type HostsMemory, initialMemory } from './memory.ts';
 import { guestConfigQueries, isRebootCheckNear, REBOOT_GRACE, recordReboots, recordStartAtBoot } from './reboots.ts';
 import { failedUnitsAnswer, knowsAllUnits, recordApiReading, recordApiUnits } from './services.ts';
 import { aptVersionsAnswer, kernelPinAnswer } from './versions.ts';
 
-/** Monitors the nodes themselves: whether all is back after a reboot, and their services, clocks and versions. */
+/** Monitors the nodes themselves: whether all is back after a reboot, and their load, services, clocks and versions. */
 
 const RESOURCES = '/cluster/resources';
+const TASKS = '/cluster/tasks';
 const NODE_QUESTIONS = /^ssh:[A-Za-z0-9][\w.-]*\/(units|clock|kernelpin)$/;
 const API_PATHS = /^\/nodes\/[A-Za-z0-9][\w.-]*\/(services|apt\/versions)$/;
 
@@ -27,6 +29,7 @@ function queries(memory: HostsMemory, context: SystemContext): SystemQuery[] {
   ];
   for (const [node, { online }] of Object.entries(nodes)) {
     if (!online) continue;
+    due.push(...zfsCacheQueries(node, memory.loads?.[node], withAgent.has(node)));
     const reboot = memory.reboots[node];
     const isDue = reboot !== undefined && isRebootCheckNear(reboot, context.at);
     const isAwaited = isDue && !reboot.missed;
@@ -49,13 +52,19 @@ function record(memory: HostsMemory, observation: Observation, context: SystemCo
   const path = observation.endpoint.split('/');
   const [, , node = ''] = path;
   const topic = path.at(-1);
+  memory.loads ??= {};
   if (topic === 'units') recordNodeReading(memory.units, failedUnitsAnswer, observation);
   else if (topic === 'clock') recordNodeReading(memory.clocks, nodeClockAnswer, observation);
   else if (topic === 'kernelpin') recordNodeReading(memory.pins, kernelPinAnswer, observation);
   else if (topic === 'services') recordApiUnits(memory, node, observation);
   else if (topic === 'versions') recordApiReading(memory.versions, aptVersionsAnswer, node, observation);
   else if (topic === 'config') recordStartAtBoot(memory, node, observation);
-  else if (observation.status === 200) recordReboots(memory, observation, context);
+  else if (topic === 'tasks') recordHeavyTasks(memory.loads, observation);
+  else if (ZFS_CACHE_SIGNS.test(observation.endpoint)) recordZfsCache(memory.loads, observation);
+  else if (observation.status === 200) {
+    recordReboots(memory, observation, context);
+    recordLoads(memory.loads, observation);
+  }
 }
 
 export const hostsSystem: MonitoredSystem<HostsMemory> = {
@@ -64,7 +73,8 @@ export const hostsSystem: MonitoredSystem<HostsMemory> = {
   kinds: { bad: 'host-trouble', ok: 'host-ok' },
   initialMemory,
   readsEndpoint: (endpoint) =>
-    endpoint === RESOURCES || [NODE_QUESTIONS, API_PATHS, GUEST_CONFIG_PATH].some((pattern) => pattern.test(endpoint)),
+    [RESOURCES, TASKS].includes(endpoint) ||
+    [NODE_QUESTIONS, API_PATHS, GUEST_CONFIG_PATH, ZFS_CACHE_SIGNS].some((pattern) => pattern.test(endpoint)),
   queries,
   record,
   assess,
