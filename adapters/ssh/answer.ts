@@ -1,7 +1,8 @@
 /** Turns the output of the node program into its result, or into a failure that says whether anything was done. */
 
+import { reasonOfReleasedFailure } from './released-reasons.ts';
 import { z } from 'zod';
-import { Failed, type Failure, failure } from '../../src/core/failure.ts';
+import { Failed, type Failure, failure, NODE_REASONS } from '../../src/core/failure.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { noAnswerFailure, type RequestSummary, refusedByNodeFailure, safeNodeText } from './errors.ts';
 import { NODE_PROGRAM_PATH } from './node-paths.ts';
@@ -70,7 +71,7 @@ const envelope = z.discriminatedUnion('ok', [
     ok: z.literal(false),
     /** It is absent when the node could not read the request as far as its id. */
     id: z.string().optional(),
-    error: z.object({ kind: z.enum(FAILURE_KINDS), what: text, why: text, next: text }),
+    error: z.object({ kind: z.enum(FAILURE_KINDS), what: text, why: text, next: text, reason: z.enum(NODE_REASONS).optional(), about: text.optional() }),
   }),
 ]);
 type Envelope = z.infer<typeof envelope>;
@@ -93,10 +94,11 @@ export function readNodeResult(output: ChannelOutput, request: RequestSummary): 
 
 /** The node program itself reported a failure. It calls one `internal` when it died halfway through. */
 function reportedFailure({ error }: Extract<Envelope, { ok: false }>, request: RequestSummary): Failure {
-  const { kind, what, why, next } = error;
+  const { kind, what, why, next, ...given } = error;
   const isResultUnknown = kind === 'in-doubt' || (kind === 'internal' && request.changes);
   if (isResultUnknown) return { ...noAnswerFailure(request, `${request.node}: ${what}: ${why}`), next };
-  return failure(kind, { what: `${request.node}: ${what}`, why, next, sent: 'refused' });
+  const code = given.reason ? given : reasonOfReleasedFailure(request.verb, error);
+  return failure(kind, { what: `${request.node}: ${what}`, why, next, sent: 'refused', ...code });
 }
 
 /** `instead` describes what came in the place of a readable answer. */

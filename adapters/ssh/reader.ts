@@ -1,3 +1,4 @@
+import { withReasonOfReleasedUser } from './released-reasons.ts';
 import { randomBytes } from 'node:crypto';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
@@ -54,8 +55,8 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
       return (await read(node, 'system.facts', { ask })).answers;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      const unknown = /there is no question (\w+)/.exec(error.failure.why)?.[1];
-      if (unknown === undefined || !Object.hasOwn(ask, unknown)) throw error;
+      const { reason, about: unknown = '' } = error.failure;
+      if (reason !== 'unknown-question' || !Object.hasOwn(ask, unknown)) throw error;
       const { [unknown]: _, ...others } = ask;
       const answers = Object.keys(others).length > 0 ? await askQuestions(node, others) : {};
       return { ...answers, [unknown]: { state: 'refused', why: TOO_OLD } };
@@ -66,11 +67,12 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     hello,
     ...nodeUpdateReader(read, versions),
     zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }),
-    users: async (node, vmid, seconds) => (await read(node, 'ct.users', { vmid }, { seconds })).users,
+    users: async (node, vmid, seconds) => (await read(node, 'ct.users', { vmid }, { seconds })).users.map(withReasonOfReleasedUser),
     async accounts(node, vmid, login, seconds) {
       requireAccess(node, 'the accounts and keys inside containers');
       const more = (await versions.isAtLeast(node, '1.9')) && { homes: true, ...(login !== undefined && { login }) };
-      return read(node, 'ct.users', { vmid, ...more }, { seconds });
+      const found = await read(node, 'ct.users', { vmid, ...more }, { seconds });
+ return { ...found, users: found.users.map(withReasonOfReleasedUser) };
     },
     async accessSupport(node) {
       if (!(await versions.isAtLeast(node, '1.9'))) return 'old';

@@ -48,7 +48,7 @@ function withCephObstacle(updates: NodeUpdates): NodeUpdates {
 }
 
 function explainOldProgram(node: string, error: unknown): never {
-  if (!(error instanceof Failed) || !error.failure.why.startsWith('there is no verb update.')) throw error;
+  if (!(error instanceof Failed) || error.failure.reason !== 'unknown-verb') throw error;
   throw new Failed(
     {
       ...error.failure,

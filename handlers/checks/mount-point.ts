@@ -56,9 +56,6 @@ async function lookAtPath(
     return { value: await nodes.stat(node, vmid, { path }, 'live') };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const { kind, why } = error.failure;
-    // A container or a volume that is not found says nothing about the path.
-    const isMissing = kind === 'not-found' && why.startsWith('there is no /');
-    return isMissing ? { value: undefined } : { failed: why };
+    return error.failure.reason === 'no-such-path' ? { value: undefined } : { failed: error.failure.why };
   }
 }

@@ -28,7 +28,15 @@ export type FailureKind =
  */
 export type SentState = 'no' | 'refused' | 'unknown';
 
-export interface Failure {
+export const NODE_REASONS = ['unknown-verb', 'verb-not-allowed', 'unknown-question', 'no-such-path'] as const;
+
+/** It tells failures of one kind apart. `about` names the unknown question. */
+export interface ReasonCode {
+  readonly reason?: (typeof NODE_REASONS)[number];
+  readonly about?: string;
+}
+
+export interface Failure extends ReasonCode {
   readonly kind: FailureKind;
   /** What did not happen, for example `robotoff was not created`. */
   readonly what: string;

@@ -1,15 +1,8 @@
+import { type FailureKind, type ReasonCode } from '../../../src/core/failure.ts';
+
 /** The simulated bascule-node answers with the words and exit codes of the real one (adapters/ssh/agent/README.md). */
 
-export type FaultKind =
-  | 'bad-input'
-  | 'not-found'
-  | 'forbidden'
-  | 'conflict'
-  | 'unavailable'
-  | 'refused'
-  | 'changed'
-  | 'in-doubt'
-  | 'internal';
+export type FaultKind = Exclude<FailureKind, 'no-quorum' | 'no-privilege'>;
 
 export const FAULT_EXIT_CODES: Readonly<Record<FaultKind, number>> = {
   'bad-input': 2,
@@ -30,8 +23,10 @@ export class AgentFault extends Error {
   readonly what: string;
   readonly why: string;
   readonly next: string;
-  constructor(kind: FaultKind, what: string, why: string, next: string) {
+  readonly code: ReasonCode;
+  constructor(kind: FaultKind, what: string, why: string, next: string, code: ReasonCode = {}) {
     super(why);
+    this.code = code;
     this.kind = kind;
     this.what = what;
     this.why = why;
@@ -39,16 +34,17 @@ export class AgentFault extends Error {
   }
 }
 
-export function fault(kind: FaultKind, what: string, why: string, next: string): never {
-  throw new AgentFault(kind, what, why, next);
+export function fault(kind: FaultKind, what: string, why: string, next: string, code?: ReasonCode): never {
+  throw new AgentFault(kind, what, why, next, code);
 }
 
-export function badInput(why: string): never {
+export function badInput(why: string, code?: ReasonCode): never {
   return fault(
     'bad-input',
     'nothing was done',
     why,
     'update bascule-node on this node; if that does not help, report this',
+    code,
   );
 }
 

@@ -9,7 +9,6 @@ import {
   badInput,
   encodeAnswer,
   FAULT_EXIT_CODES,
-  type FaultKind,
   fault,
   oneLine,
   utf8Bytes,
@@ -141,9 +140,9 @@ export class NodeAgent implements AgentState {
       this.log.push({ ...logged, outcome: 'ok' });
       return { stdout: encodeAnswer({ v: 1, id: logged.id, ok: true, result }), code: 0, ...after };
     } catch (error) {
-      const { kind, what, why, next } = error instanceof AgentFault ? error : internalFailure(error);
+      const { kind, what, why, next, code } = error instanceof AgentFault ? error : internalFailure(error);
       this.log.push({ ...logged, outcome: kind });
-      const answer: Record<string, unknown> = { v: 1, ok: false, error: { kind, what, why, next } };
+      const answer: Record<string, unknown> = { v: 1, ok: false, error: { kind, what, why, next, ...code } };
       if (logged.id !== undefined) answer['id'] = logged.id;
       return { stdout: encodeAnswer(answer), code: FAULT_EXIT_CODES[kind] };
     }
@@ -158,7 +157,7 @@ export class NodeAgent implements AgentState {
     if (request.v !== 1) badInput('v is not 1');
     logged.id = field.anId('id', request.id);
     const name = aVerb('verb', request.verb);
-    if (!isVerb(name) || !Object.hasOwn(this.#verbs, name)) return badInput(`there is no verb ${name}`);
+    if (!isVerb(name) || !Object.hasOwn(this.#verbs, name)) return badInput(`there is no verb ${name}`, { reason: 'unknown-verb' });
     const verb: AgentVerb = this.#verbs[name];
     logged.verb = name;
     const mode = Object.hasOwn(request, 'mode') ? aMode('mode', request.mode) : 'run';
@@ -187,7 +186,7 @@ export class NodeAgent implements AgentState {
         'run what bascule setup node --script prints',
       );
     if (!config.verbs.includes(name))
-      fault('forbidden', 'nothing was done', `this node does not allow ${name}`, `add it to verbs in ${CONFIG_PATH}`);
+      fault('forbidden', 'nothing was done', `this node does not allow ${name}`, `add it to verbs in ${CONFIG_PATH}`, { reason: 'verb-not-allowed' });
     if (typeof args.vmid === 'number' && !mayTouch(config, args.vmid))
       fault(
         'forbidden',
@@ -210,14 +209,9 @@ export class NodeAgent implements AgentState {
   }
 }
 
-function internalFailure(error: unknown): { kind: FaultKind; what: string; why: string; next: string } {
+function internalFailure(error: unknown): AgentFault {
   console.error('the simulated bascule-node itself failed:', error);
-  return {
-    kind: 'internal',
-    what: 'the call failed',
-    why: oneLine(utf8Bytes(String(error))),
-    next: 'report this with the line in syslog',
-  };
+  return new AgentFault('internal', 'the call failed', oneLine(utf8Bytes(String(error))), 'report this with the line in syslog');
 }
 
 /** A request that an archive follows begins with its own length: `+412` and a line break. */

@@ -122,7 +122,7 @@ function checkGrant(grant: Grant, user: CtUser | undefined, now: number): readon
   if (!user) return [accessFinding('lost', vmid, `${label}: the account of ${person} is missing`, { grant })];
   const troubles = user.troubles.map((why) => accessFinding('unseen', vmid, `${label}: ${why}`, { grant }));
   // A file that sshd would refuse was read all the same. After any other trouble, lines may have gone unread.
-  if (user.troubles.some((why) => !why.endsWith('so sshd takes no key'))) return troubles;
+  if (troubles.length > 0 && user.reason !== 'strict-modes') return troubles;
   const lost = grant.fingerprints
     .filter((fingerprint) => !ours.some((key) => key.fingerprint === fingerprint))
     .map((fingerprint) => accessFinding('lost', vmid, `${label}: ${fingerprint} of ${person} is missing`, { grant }));

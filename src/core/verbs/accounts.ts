@@ -68,6 +68,8 @@ const user = () =>
     note: text(1000),
     /** The reasons why its keys may not work or could not be read. */
     troubles: list(text(4000)),
+    /** All its troubles are owners or modes that sshd refuses, so every key was read. */
+    reason: z.literal('strict-modes').optional(),
     keys: list(authorizedKey().extend({ file: path })),
   });
 

@@ -14,15 +14,17 @@ our %EXIT = (
     'internal'     => 10,
 );
 
-# Ends the call with an expected failure.
+# Ends the call with an expected failure. Where the bot must tell failures of one kind apart, $code has a `reason`,
+# and perhaps what it is `about`. The sentences are for people only.
 sub fault {
-    my ($kind, $what, $why, $next) = @_;
-    die { kind => $kind, what => $what, why => $why, next => $next };
+    my ($kind, $what, $why, $next, $code) = @_;
+    die { kind => $kind, what => $what, why => $why, next => $next, %{ $code // {} } };
 }
 
 sub bad_input {
-    my ($why) = @_;
-    return fault('bad-input', 'nothing was done', $why, 'update bascule-node on this node; if that does not help, report this');
+    my ($why, $code) = @_;
+    return fault('bad-input', 'nothing was done', $why,
+        'update bascule-node on this node; if that does not help, report this', $code);
 }
 
 sub is_fault {

@@ -117,7 +117,9 @@ sub some_questions {
     bad_input("$name is not an object") if ref $value ne 'HASH';
     my %clean;
     for my $question (sort keys %{$value}) {
-        bad_input('there is no question ' . one_line(bytes_of($question))) if !exists $QUESTION{$question};
+        my $shown = one_line(bytes_of($question));
+        bad_input("there is no question $shown", { reason => 'unknown-question', about => $shown })
+          if !exists $QUESTION{$question};
         bad_input("$question is not an object") if ref $value->{$question} ne 'HASH';
         $clean{$question} = checked_args($question, $QUESTION{$question}{args} || {}, $value->{$question});
     }

@@ -92,13 +92,15 @@ sub user_facts {
     for my $file (@files) {
         my $read = key_file($vmid, $user, $file);
         if (defined $read->{text}) { push @keys, map { +{ %{$_}, file => visible($file, 300) } } expiry_in_utc($vmid, key_facts($read->{text})) }
-        else                       { push @troubles, visible("$file: $read->{why}", 500) }
+        else                       { push @troubles, { why => visible("$file: $read->{why}", 500) } }
     }
     my $sudo = $user->{uid} == 0 || $there->{ sudo_file($user->{name}) } || grep { $ADMIN{$_} } @{ $user->{groups} };
     return {
         name => $user->{name}, uid => $user->{uid}, shell => visible($user->{shell}, 200), home => visible($user->{home}, 300),
         locked => flag($user->{locked}), expired => flag($user->{expired}), sudo => flag($sudo), groups => [map { visible($_, 100) } @{ $user->{groups} }],
-        ours => flag($user->{gecos} =~ /\Abascule=/x), note => visible($user->{gecos}, 200), keys => \@keys, troubles => \@troubles,
+        ours => flag($user->{gecos} =~ /\Abascule=/x), note => visible($user->{gecos}, 200), keys => \@keys,
+        troubles => [map { $_->{why} } @troubles],
+        @troubles && !grep({ !$_->{was_read} } @troubles) ? (reason => 'strict-modes') : (),
     };
 }
 
@@ -109,12 +111,14 @@ sub strict_troubles {
     my @troubles;
     for my $path ($user->{home}, "$user->{home}/.ssh", @files) {
         my ($name, $seen) = (visible($path, 300), $there->{$path});
-        push @troubles, "its home folder $name is missing" if !$seen && $path eq $user->{home};
+        push @troubles, { why => "its home folder $name is missing" } if !$seen && $path eq $user->{home};
         next if !$seen;
         my $fits = (grep { $path eq $_ } @files) ? $seen->{kind} =~ /\Aregular\s/x : $seen->{kind} eq 'directory';
-        if (!$fits) { push @troubles, "$name is a $seen->{kind}"; next }
-        push @troubles, "$name belongs to uid $seen->{uid}, so sshd takes no key" if $seen->{uid} != 0 && $seen->{uid} != $user->{uid};
-        push @troubles, sprintf '%s can be written by others (mode %04o), so sshd takes no key', $name, $seen->{mode} if $seen->{mode} & oct 22;
+        if (!$fits) { push @troubles, { why => "$name is a $seen->{kind}" }; next }
+        my @faults;
+        push @faults, "belongs to uid $seen->{uid}" if $seen->{uid} != 0 && $seen->{uid} != $user->{uid};
+        push @faults, sprintf 'can be written by others (mode %04o)', $seen->{mode} if $seen->{mode} & oct 22;
+        push @troubles, map { +{ why => "$name $_, so sshd takes no key", was_read => 1 } } @faults;
     }
     return @troubles;
 }

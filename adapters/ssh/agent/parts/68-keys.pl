@@ -66,7 +66,8 @@ sub ct_keys_set {
     my $text = $args->{foreign} ? change_markers($now->{text}, $args->{marker}, $args->{foreign}, @lines) : replace_marked_lines($now->{text}, $args->{marker}, @lines);
     must_have_adopted_all($args, $text, @lines) if ($args->{foreign} // '') eq 'adopt';
     my $removed = scalar marked_lines($now->{text}, $args->{marker});
-    my @troubles = strict_troubles($now->{user}, $now->{there}, grep { $text eq $now->{text} && $now->{there}{$_} } $now->{file});
+    my @troubles = map { $_->{why} }
+      strict_troubles($now->{user}, $now->{there}, grep { $text eq $now->{text} && $now->{there}{$_} } $now->{file});
     return { vmid => $vmid, user => $name, changed => false(), lines => scalar @lines, troubles => \@troubles } if $text eq $now->{text};
     bad_input('the key file would grow beyond 262144 bytes') if length $text > 262_144;
     ($text) = $text =~ /\A(.*)\z/xs;

@@ -181,7 +181,8 @@ sub must_open_entry {
     my $seen = open_entry($place, $from, $relative);
     return $seen if $seen->{stat};
     my $name = visible("$place->{point}/$relative", 500) . ($from eq 'live' ? '' : " in $from");
-    fault('not-found', $what, "there is no $name", 'file.versions lists what there is') if $seen->{missing};
+    fault('not-found', $what, "there is no $name", 'file.versions lists what there is', { reason => 'no-such-path' })
+      if $seen->{missing};
     return fault('refused', $what, "$name: $seen->{trouble}", defined $seen->{real} ? "use the real path: $seen->{real}" : 'check it inside the container');
 }
 

@@ -159,7 +159,8 @@ sub read_vm_entry {
     my $place = current_vm_place($args);
     my $seen  = must_look_in_vm($place, $more, $place->{name});
     my $entry = $seen->{entries}{ $place->{name} }
-      // fault('not-found', 'nothing was read', "there is no $place->{shown}", 'file.versions lists what there is');
+      // fault('not-found', 'nothing was read', "there is no $place->{shown}", 'file.versions lists what there is',
+        { reason => 'no-such-path' });
     return ({ vmid => $args->{vmid}, path => $place->{shown}, vm_entry_facts($entry) }, $seen->{told});
 }
 

@@ -52,7 +52,7 @@ sub handle {
     bad_input('v is not 1') if !defined $request->{v} || ref $request->{v} || !is_number($request->{v}) || $request->{v} != 1;
     $CALL{id} = an_id('id', $request->{id});
     my $verb = a_text('verb', $request->{verb}, qr/\A([a-z]{2,12}(?:[.][a-z]{2,12}){0,2})\z/x, 'the name of a verb');
-    bad_input("there is no verb $verb") if !exists $VERB{$verb};
+    bad_input("there is no verb $verb", { reason => 'unknown-verb' }) if !exists $VERB{$verb};
     $CALL{verb} = $verb;
     my $mode = exists $request->{mode} ? a_text('mode', $request->{mode}, qr/\A(run|probe|dry-run)\z/x, 'run, probe or dry-run') : 'run';
     $CALL{mode} = $mode;
@@ -67,7 +67,8 @@ sub handle {
 sub authorize_and_run {
     my ($verb, $mode, $args) = @_;
     my $config = node_config();
-    fault('forbidden', 'nothing was done', "this node does not allow $verb", "add it to verbs in $CONFIG") if !$config->{verbs}{$verb};
+    fault('forbidden', 'nothing was done', "this node does not allow $verb", "add it to verbs in $CONFIG",
+        { reason => 'verb-not-allowed' }) if !$config->{verbs}{$verb};
     fault('forbidden', 'nothing was done', "this node does not allow guest $args->{vmid}", "add it to vmids in $CONFIG")
       if defined $args->{vmid} && !may_touch($config, $args->{vmid});
     my $entry = $VERB{$verb};

@@ -1,0 +1,17 @@
+import type { Failure, ReasonCode } from '../../src/core/failure.ts';
+import type { CtUser } from '../../src/core/nodes.ts';
+
+/** Programs up to 1.8.0 give no reason codes. Their sentences cannot change any more, and are read only here. */
+
+export function reasonOfReleasedFailure(verb: string, { kind, why }: Pick<Failure, 'kind' | 'why'>): ReasonCode {
+  if (why === `there is no verb ${verb}`) return { reason: 'unknown-verb' };
+  if (why === `this node does not allow ${verb}`) return { reason: 'verb-not-allowed' };
+  if (verb === 'file.stat' && kind === 'not-found' && why.startsWith('there is no /')) return { reason: 'no-such-path' };
+  const about = /^there is no question (\w+)$/.exec(why)?.[1];
+  return about === undefined ? {} : { reason: 'unknown-question', about };
+}
+
+export function withReasonOfReleasedUser(user: CtUser): CtUser {
+  const isOnlyRefused = user.troubles.length > 0 && user.troubles.every((why) => why.endsWith('so sshd takes no key'));
+  return isOnlyRefused ? { ...user, reason: 'strict-modes' } : user;
+}
