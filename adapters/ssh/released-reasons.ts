@@ -6,7 +6,9 @@ import type { CtUser } from '../../src/core/nodes.ts';
 export function reasonOfReleasedFailure(verb: string, { kind, why }: Pick<Failure, 'kind' | 'why'>): ReasonCode {
   if (why === `there is no verb ${verb}`) return { reason: 'unknown-verb' };
   if (why === `this node does not allow ${verb}`) return { reason: 'verb-not-allowed' };
-  if (verb === 'file.stat' && kind === 'not-found' && why.startsWith('there is no /')) return { reason: 'no-such-path' };
+  if (why.startsWith('mode is not ')) return { reason: 'unknown-mode' };
+  if (verb === 'file.stat' && kind === 'not-found' && why.startsWith('there is no /'))
+    return { reason: 'no-such-path' };
   const about = /^there is no question (\w+)$/.exec(why)?.[1];
   return about === undefined ? {} : { reason: 'unknown-question', about };
 }

@@ -48,6 +48,21 @@ export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Cl
         progress.abort();
       }
     },
+    async stopScript(call, run) {
+      assertCanSend(call);
+      const { node, verb, args } = call;
+      try {
+        await ssh.ask(node, { verb, mode: 'stop', id: run, args });
+      } catch (error) {
+        if (!(error instanceof Failed) || error.failure.reason !== 'unknown-mode') throw error;
+        const why = `the program on ${node} is older than 1.9.0, so the script runs until it ends or its time is up`;
+        throw new Failed({
+          ...error.failure,
+          why,
+          next: `for later scripts, an admin runs: bascule node update ${node}`,
+        });
+      }
+    },
     async probe(call, run) {
       assertCanSend(call);
       const { node, verb, args } = call;

@@ -2,6 +2,7 @@ import type { Card } from '../../src/core/card.ts';
 import { type ControlContext, defineCommand } from '../../src/core/command.ts';
 import { hasUndoSteps, type Plan } from '../../src/core/plan.ts';
 import { titleInSentence } from '../../src/core/plan-title.ts';
+import { SCRIPT_IS_BEING_STOPPED, STOP_NEEDS_SECOND_PERSON } from '../../src/core/script-stop.ts';
 import { requestStateText } from '../cards/requests.ts';
 import { requestIdOption } from '../options/index.ts';
 
@@ -37,6 +38,16 @@ const OUTCOME_CARDS: Readonly<Record<Outcome, (plan: Plan, state: string, contex
       line = 'The step that runs now ends first, then everything is undone. Its card shows how it ends.';
     return { title: `Stopping: ${titleInSentence(plan)}`, tone: 'busy', lines: [line] };
   },
+  'stopping-script': (plan) => ({
+    title: `Stopping: ${titleInSentence(plan)}`,
+    tone: 'busy',
+    lines: [SCRIPT_IS_BEING_STOPPED, 'Its card shows whether that worked.'],
+  }),
+  'needs-second-person': (plan) => ({
+    title: `Approval needed to stop: ${titleInSentence(plan)}`,
+    tone: 'warning',
+    lines: [STOP_NEEDS_SECOND_PERSON],
+  }),
   closed: (plan) => ({
     title: `Closed: ${titleInSentence(plan)}`,
     tone: 'warning',

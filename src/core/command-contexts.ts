@@ -156,7 +156,9 @@ export interface ControlContext extends CommandContext {
    * Cancels a request that has not started. A running one is stopped after its current step, and undone. One whose
    * result is unknown is closed, once a person has checked it, and other runs may then use its guest again.
    */
-  cancel(id: string): Promise<'withdrawn' | 'stopping' | 'closed' | 'already-over'>;
+  cancel(
+    id: string,
+  ): Promise<'withdrawn' | 'stopping' | 'stopping-script' | 'needs-second-person' | 'closed' | 'already-over'>;
   /** Denies a waiting request in the asker's name. It throws Failed if somebody else has decided first. */
   deny(id: string, reason?: string): Promise<void>;
   /**

@@ -28,7 +28,13 @@ export type FailureKind =
  */
 export type SentState = 'no' | 'refused' | 'unknown';
 
-export const NODE_REASONS = ['unknown-verb', 'verb-not-allowed', 'unknown-question', 'no-such-path'] as const;
+export const NODE_REASONS = [
+  'unknown-verb',
+  'verb-not-allowed',
+  'unknown-mode',
+  'unknown-question',
+  'no-such-path',
+] as const;
 
 /** It tells failures of one kind apart. `about` names the unknown question. */
 export interface ReasonCode {

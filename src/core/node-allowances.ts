@@ -134,7 +134,7 @@ export function unitsAllowedIn(
 export type SiteScriptResult = {
   readonly sha256: string;
   /** `late`: it was ended at its time limit. `flood`: it was ended for printing too much. */
-  readonly end: 'exit' | 'late' | 'flood';
+  readonly end: 'exit' | 'late' | 'flood' | 'stopped';
   readonly exit: number | null;
   readonly seconds: number;
   /** All that the node has kept of its output, with secrets masked. */

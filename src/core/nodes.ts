@@ -21,7 +21,7 @@ export * from './node-files.ts';
 export type { FilePath };
 
 /** `dry-run` answers what a verb would do, and `probe` says what became of a change (adapters/ssh/agent/README.md). */
-export type NodeRequestMode = 'run' | 'probe' | 'dry-run';
+export type NodeRequestMode = 'run' | 'probe' | 'dry-run' | 'stop';
 
 /** One request to the node program. It travels as one JSON object on standard input, with `v: 1` added. */
 export interface NodeRequest {
@@ -133,6 +133,8 @@ export interface NodeWriter {
   ): Promise<CallResult>;
   /** Finds out what became of exactly that call. It throws Failed if the node cannot say now. */
   probe(call: NodeCall, run: string): Promise<ProbeAnswer>;
+  /** Ends the script of that call if it runs. The call itself then says how it ended. Throws Failed. */
+  stopScript(call: NodeCall, run: string): Promise<void>;
 }
 
 /**

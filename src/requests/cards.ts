@@ -5,6 +5,12 @@ import type { CardWithOffers } from '../core/command.ts';
 import { hasUndoSteps } from '../core/plan.ts';
 import { titleInSentence } from '../core/plan-title.ts';
 import type { RequestRecord, RunRecord } from '../core/request.ts';
+import {
+  isScriptCall,
+  isScriptUnderWay,
+  SCRIPT_IS_BEING_STOPPED,
+  STOP_NEEDS_SECOND_PERSON,
+} from '../core/script-stop.ts';
 import { cardText } from '../core/text/card-text.ts';
 import { quotedReasonLines } from './denial.ts';
 import { failedRunCard, unknownResultCard } from './failed-cards.ts';
@@ -78,9 +84,14 @@ function runningCard(request: RequestRecord, scene: RequestCardContext): Card {
 
   const lines: string[] = [];
   if (isUndoing) lines.push(...request.note.split('\n').map(capitalizeUnlessName));
-  if (scene.stopping) lines.push(describeStopping(request, underWay.length));
+  const runsScript = isScriptUnderWay(request, scene.steps);
+  if (scene.stopNeedsSecondPerson) lines.push(STOP_NEEDS_SECOND_PERSON);
+  // A script's output comes only at its end, so a line before that says why the node has not stopped it.
+  else if (scene.stopping && runsScript) lines.push(scene.log ?? SCRIPT_IS_BEING_STOPPED);
+  else if (scene.stopping) lines.push(describeStopping(request, underWay.length));
+  else if (runsScript) lines.push('If the script is stopped, its work may be half done.');
   const details = [...begunStepLines(scene.steps)];
-  if (scene.log) details.push(scene.log);
+  if (scene.log && !lines.includes(scene.log)) details.push(scene.log);
   let betweenSteps = 'Getting ready';
   if (done === total) betweenSteps = 'Checking the result';
   if (isUndoing) betweenSteps = hasStages(request.plan) ? 'Checking what is left' : 'Undoing what was done';
@@ -97,6 +108,7 @@ function runningCard(request: RequestRecord, scene: RequestCardContext): Card {
 
 function runningState({ plan, state }: RequestRecord, scene: RequestCardContext, stepsDone: number): string {
   if (state === 'undoing') return hasStages(plan) ? 'Ending' : 'Undoing';
+  if (scene.stopNeedsSecondPerson) return 'Approval needed to stop';
   if (scene.stopping) return 'Stopping';
   const total = plan.steps.length;
   if (total > 1) return `Running, step ${Math.min(stepsDone + 1, total)} of ${total}`;
@@ -113,10 +125,13 @@ function stopButton(
   { fingerprint, id, plan, state }: RequestRecord,
   scene: RequestCardContext,
 ): CardButton[] | undefined {
-  if (state === 'undoing' || scene.stopping) return undefined;
-  // A step that is under way is never cut off, so a run of one step without an undo cannot be stopped.
-  if (plan.steps.length <= 1 && !hasUndoSteps(plan)) return undefined;
-  const label = hasUndoSteps(plan) ? 'Stop and undo' : 'Stop here';
+  if (state === 'undoing' || (scene.stopping && !scene.stopNeedsSecondPerson)) return undefined;
+  let label = hasUndoSteps(plan) ? 'Stop and undo' : 'Stop here';
+  if (plan.steps.length <= 1 && !hasUndoSteps(plan)) {
+    // No other step is cut off while it is under way.
+    if (!plan.steps.some(({ call }) => isScriptCall(call))) return undefined;
+    label = 'Stop';
+  }
   return [{ ref: buttonRef(id, 'stop', fingerprint), label, style: 'danger' }];
 }
 

@@ -9,6 +9,7 @@ import { redactHiddenGuestsInJson, visibilityOfRequester } from '../core/guest-v
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { Log } from '../core/log.ts';
 import type { RequestRecord, RequestState, StepRecord } from '../core/request.ts';
+import { stopLacksSecondPerson } from '../core/script-stop.ts';
 import type { Store, StoredOffer, StoredStep } from '../core/store.ts';
 import { DAY, toMs } from '../core/time-units.ts';
 import type { ClusterSetups } from '../messages/cluster-setups.ts';
@@ -223,6 +224,7 @@ export class RequestMessages {
       hasResultEnded: await hasResultEnded(request, this.#parts),
       lapse: await lapseOfResult(request, this.#parts),
       stopping,
+      stopNeedsSecondPerson: stopping && (await stopLacksSecondPerson(request, store)),
       rivals: await this.#rivalLines(request),
       log,
     };

@@ -34,6 +34,8 @@ export interface RequestCardContext {
   readonly lapse?: ResultLapse | undefined;
   /** Somebody has asked the run to stop, and its current step goes on to its end. */
   readonly stopping?: boolean;
+  /** Only the requester has asked to stop a risky script, which goes on. */
+  readonly stopNeedsSecondPerson?: boolean;
   /** The newest log line of the step under way. */
   readonly log?: string;
 }

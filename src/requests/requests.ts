@@ -3,12 +3,13 @@ import type { VerifiedCode } from '../access/second-factor.ts';
 import type { Config } from '../config/schema.ts';
 import type { Actor, ChatPlace, Reply } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
-import type { ChangeCommand } from '../core/command.ts';
+import type { ChangeCommand, ControlContext } from '../core/command.ts';
 import { Failed, type Failure, fail, failure } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
 import type { Plan } from '../core/plan.ts';
 import type { PolicyVerdict } from '../core/policy.ts';
 import { describeRequestState, type RequestRecord, type Vote } from '../core/request.ts';
+import { isScriptUnderWay, stopLacksSecondPerson } from '../core/script-stop.ts';
 import type { NewAuditEntry, Store } from '../core/store.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { expiredWhileWaitingNote } from '../runs/queue.ts';
@@ -203,11 +204,7 @@ export class Requests {
   }
 
   /** Cancels a request that has not begun, closes one whose result is unknown, or stops its run. See ControlContext.cancel. */
-  async cancel(
-    id: string,
-    by: string,
-    policies: readonly string[] = [],
-  ): Promise<'withdrawn' | 'stopping' | 'closed' | 'already-over'> {
+  async cancel(id: string, by: string, policies: readonly string[] = []): ReturnType<ControlContext['cancel']> {
     const { store, clock, people } = this.#parts;
     const at = clock.now();
     const entry = (kind: string, state: string): NewAuditEntry => ({
@@ -236,7 +233,9 @@ export class Requests {
     }
     if (await store.askToStop(id, [entry('stop', 'running')])) {
       await this.#parts.messages.changed(id);
-      return 'stopping';
+      const request = await store.request(id);
+      if (!request || !isScriptUnderWay(request, await store.steps(id))) return 'stopping';
+      return (await stopLacksSecondPerson(request, store)) ? 'needs-second-person' : 'stopping-script';
     }
     return (await store.request(id))?.state === 'undoing' ? 'stopping' : 'already-over';
   }

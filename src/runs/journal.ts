@@ -9,6 +9,7 @@ import { Interrupted } from './interrupted.ts';
 import type { StepWork } from './journaled-step.ts';
 import type { RunnerParts } from './runner-hooks.ts';
 import type { SameGuestCheck } from './same-guest.ts';
+import { withScriptStop } from './script-stop.ts';
 import { performStep } from './step.ts';
 
 /** The rows of undo calls are numbered from here on, or behind the steps of a plan that has more. */
@@ -78,7 +79,7 @@ export class RunJournal {
     const log: string[] = [];
     const { signal } = this.#context;
     const { lost } = work;
-    const row = await performStep(allowedWork, stored ?? this.#pendingRow(n, name, says), {
+    const step = performStep(allowedWork, stored ?? this.#pendingRow(n, name, says), {
       writer: this.#context.writer,
       clock: this.#parts.clock,
       run: this.#request.id,
@@ -94,6 +95,7 @@ export class RunJournal {
       if (!(error instanceof Interrupted) || signal.aborted || !lost?.aborted) throw error;
       return this.#abandon(this.row(n) ?? this.#pendingRow(n, name, says), String(lost.reason));
     });
+    const row = await withScriptStop(step, work.call, this.#context);
     if (row !== stored) await this.#parts.side.stepEnded(this.#request, row, log);
     return row;
   }

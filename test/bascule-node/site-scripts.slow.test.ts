@@ -143,6 +143,17 @@ describe('in a VM', () => {
     expect((await ask(args, 'probe')).state).toBe('done');
   });
 
+  test('it is stopped through the agent, by the id of its own run only', async () => {
+    const args = inVm('sleep 300 & echo $!; wait');
+    const running = awaitedLater(ask(args));
+    await expect.poll(async () => (await ask(args, 'probe')).state).toBe('running');
+    expect(await ask({ ...args, run: 'other' }, 'stop')).toEqual({ running: false });
+    await expect.poll(() => ask(args, 'stop'), { interval: 2000, timeout: 30_000 }).toEqual({ running: false });
+    const ran = await running;
+    expect(ran).toMatchObject({ end: 'stopped', exit: null });
+    expect(isAlive(ran.output.text.trim())).toBe(false);
+  });
+
   test('another VM is refused, and a silent agent with what helps', async () => {
     const args = inVm('true');
     expect((await ask({ ...args, mac: 'BC:24:11:00:09:99' })).kind).toBe('changed');

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
 import { nodeRemovalScript, nodeUpdateScript } from '../../adapters/ssh/setup-upkeep.ts';
+import { listedScript } from '../bascule-node/listed-scripts.ts';
 import { ALL_VERBS } from '../bascule-node/world.ts';
 import { useRealTime } from '../setup/time.ts';
 import {
@@ -382,6 +383,24 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
       expect(done.result.stdout.text).toMatch(/^I am root\n\s+0\s+100000\s+65536\n/);
       expect(done.result.stdout.text).not.toMatch(/SUDO|SSH/);
       expect((await stage.ask('ct.script', { vmid: VMID, run: 'post-1', script })).error.kind).toBe('conflict');
+    });
+
+    test('stop either kind of script, with a child that ignores TERM', async () => {
+      const { entry, args } = listedScript('hang', `(trap '' TERM; exec sleep 4711) & wait`, {
+        guests: [String(VMID)],
+      });
+      allowInThisTest({ scripts: [entry.sha256], siteScripts: [entry], verbs: ALL_VERBS });
+      const sleeps = async () => (await ran('pgrep', ['-fx', 'sleep 4711'])).code === 0;
+      for (const [verb, asked, ended] of [
+        ['ct.script', { vmid: VMID, run: 'hang-1', script: args.script }, { stopped: true }],
+        ['script.run', { ...args, vmid: VMID }, { end: 'stopped' }],
+      ] as const) {
+        const running = stage.ask(verb, asked);
+        await expect.poll(sleeps, { interval: 500, timeout: 30_000 }).toBe(true);
+        expect((await stage.ask(verb, asked, 'stop')).result).toEqual({ running: true });
+        expect(await running).toMatchObject({ result: ended });
+        expect(await sleeps()).toBe(false);
+      }
     });
 
     describe('jump through the node', () => {

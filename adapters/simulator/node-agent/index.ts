@@ -1,18 +1,11 @@
+import { SCRIPT_RUNNING_VERBS } from '../../../src/core/script-stop.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { isReadingVerb, isVerb, type VerbName } from '../../../src/core/verbs/index.ts';
 import type { EffectLog } from '../cluster/faults.ts';
 import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
 import type { SimulatedDisks } from '../disks/index.ts';
-import {
-  AgentFault,
-  badInput,
-  encodeAnswer,
-  FAULT_EXIT_CODES,
-  fault,
-  oneLine,
-  utf8Bytes,
-} from './answer.ts';
+import { AgentFault, badInput, encodeAnswer, FAULT_EXIT_CODES, fault, oneLine, utf8Bytes } from './answer.ts';
 import type {
   AgentCall,
   AgentConfig,
@@ -42,7 +35,7 @@ const REQUEST_DEPTH = 8;
 const REQUEST_KEYS = ['v', 'id', 'verb', 'mode', 'args'];
 
 const aVerb = field.aText(/^([a-z]{2,12}(?:[.][a-z]{2,12}){0,2})$/, 'the name of a verb');
-const aMode = field.aText(/^(run|probe|dry-run)$/, 'run, probe or dry-run');
+const aMode = field.aText(/^(run|probe|dry-run|stop)$/, 'run, probe, dry-run or stop');
 
 /** The log line says what a call was about. Each field is set as soon as it has passed its check. */
 interface LoggedFields {
@@ -157,7 +150,8 @@ export class NodeAgent implements AgentState {
     if (request.v !== 1) badInput('v is not 1');
     logged.id = field.anId('id', request.id);
     const name = aVerb('verb', request.verb);
-    if (!isVerb(name) || !Object.hasOwn(this.#verbs, name)) return badInput(`there is no verb ${name}`, { reason: 'unknown-verb' });
+    if (!isVerb(name) || !Object.hasOwn(this.#verbs, name))
+      return badInput(`there is no verb ${name}`, { reason: 'unknown-verb' });
     const verb: AgentVerb = this.#verbs[name];
     logged.verb = name;
     const mode = Object.hasOwn(request, 'mode') ? aMode('mode', request.mode) : 'run';
@@ -186,7 +180,9 @@ export class NodeAgent implements AgentState {
         'run what bascule setup node --script prints',
       );
     if (!config.verbs.includes(name))
-      fault('forbidden', 'nothing was done', `this node does not allow ${name}`, `add it to verbs in ${CONFIG_PATH}`, { reason: 'verb-not-allowed' });
+      fault('forbidden', 'nothing was done', `this node does not allow ${name}`, `add it to verbs in ${CONFIG_PATH}`, {
+        reason: 'verb-not-allowed',
+      });
     if (typeof args.vmid === 'number' && !mayTouch(config, args.vmid))
       fault(
         'forbidden',
@@ -203,6 +199,9 @@ export class NodeAgent implements AgentState {
       if (!verb.probe) return badInput(`${name} changes nothing, so there is nothing to probe`);
       return verb.probe(args as never, call);
     }
+    // Simulated scripts end at once.
+    if (mode === 'stop')
+      return SCRIPT_RUNNING_VERBS.includes(name) ? { running: false } : badInput(`${name} cannot be stopped`);
     if (isReadingVerb(name) || mode !== 'dry-run') return verb.run(args as never, call);
     const would: { command: string[]; stdin: number }[] = [];
     return Promise.resolve(verb.run(args as never, { ...call, would })).then(() => ({ would }));
@@ -211,7 +210,12 @@ export class NodeAgent implements AgentState {
 
 function internalFailure(error: unknown): AgentFault {
   console.error('the simulated bascule-node itself failed:', error);
-  return new AgentFault('internal', 'the call failed', oneLine(utf8Bytes(String(error))), 'report this with the line in syslog');
+  return new AgentFault(
+    'internal',
+    'the call failed',
+    oneLine(utf8Bytes(String(error))),
+    'report this with the line in syslog',
+  );
 }
 
 /** A request that an archive follows begins with its own length: `+412` and a line break. */

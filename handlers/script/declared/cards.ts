@@ -54,7 +54,11 @@ export function failedScriptCard({ intent }: Plan<ScriptIntent>, run: RunRecord)
   if (!result) return undefined;
   const lines = [describeScriptEnd(result), 'Its work may be half done. Nothing was undone.'];
   return withOutput(
-    { title: `Script FAILED: ${intent.name} ${intent.place}`, tone: 'bad', lines },
+    {
+      title: `Script ${result.end === 'stopped' ? 'STOPPED' : 'FAILED'}: ${intent.name} ${intent.place}`,
+      tone: 'bad',
+      lines,
+    },
     intent,
     result,
     run,
@@ -64,6 +68,7 @@ export function failedScriptCard({ intent }: Plan<ScriptIntent>, run: RunRecord)
 export function describeScriptEnd({ end, exit, seconds }: SiteScriptResult): string {
   const took = seconds < 1 ? 'less than 1 s' : formatDuration(seconds);
   if (end === 'late') return `It was ended at its time limit, after ${took}.`;
+  if (end === 'stopped') return `It was stopped on request after ${took}, with all that it had started.`;
   if (end === 'flood') return `It was ended after ${took}, because it printed too much.`;
   return `Exit code ${exit ?? 'unknown'}, after ${took}.`;
 }

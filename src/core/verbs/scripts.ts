@@ -33,6 +33,7 @@ const setupScriptEnd = () =>
     exit: z.number().int(),
     /** What the container still lacked when the script began. */
     unready: line.nullish(),
+    stopped: z.boolean().optional(),
     stdout: output,
     stderr: output,
   });
@@ -42,7 +43,7 @@ const siteScriptEnd = () =>
   z.object({
     sha256: shortLine,
     /** `late`: it was ended at its time limit. `flood`: it was ended for printing too much. */
-    end: z.enum(['exit', 'late', 'flood']),
+    end: z.enum(['exit', 'late', 'flood', 'stopped']),
     exit: z.number().int().nullable(),
     seconds: wholeNumber,
     output,
@@ -151,6 +152,7 @@ export class EndedBadly extends FailedWithResult {
 function whyScriptFailed({ end, exit }: SiteScriptEnd, { args }: SiteScriptCall): string {
   const halfDone = 'and was ended with all that it had started. Its work may be half done';
   if (end === 'late') return `it still ran after ${args.seconds} s, ${halfDone}`;
+  if (end === 'stopped') return `it was stopped on request, ${halfDone}`;
   if (end === 'flood') return `it printed more than 4 MiB, ${halfDone}`;
   return `it ended with exit code ${exit ?? 'unknown'}`;
 }
@@ -175,7 +177,7 @@ function describeSiteScriptEnd(ended: SiteScriptEnd, call: SiteScriptCall): Call
 }
 
 function describeScriptEnd(
-  { sha256, exit, unready, stdout, stderr }: SetupScriptEnd,
+  { sha256, exit, unready, stopped, stdout, stderr }: SetupScriptEnd,
   call: VerbCall<{ vmid: number }>,
 ): CallResult {
   const masker = new SecretMasker();
@@ -190,7 +192,9 @@ function describeScriptEnd(
   const lastLines = log.slice(-3).join('\n');
   throw new EndedBadly(
     `Setup script FAILED in CT ${args.vmid} on ${node}`,
-    `it ended with exit code ${exit}${note}${lastLines && `:\n${lastLines}`}`,
+    stopped
+      ? 'it was stopped on request, and its work may be half done'
+      : `it ended with exit code ${exit}${note}${lastLines && `:\n${lastLines}`}`,
     original ? howToInspectBackup(original.vmid) : 'read its output in the thread, then check inside the container',
     log,
   );

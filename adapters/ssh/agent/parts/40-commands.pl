@@ -4,7 +4,7 @@
 # Runs a program by its argument list, in its own process group, with nothing but a fixed environment.
 # opt: stdin (bytes), wait (seconds), limit (bytes of output kept; more ends the command), and two callbacks. `more` returns
 # further bytes of standard input: '' if there are none yet, undef at the end. `take` receives standard output instead of
-# `out`, and ends the command by returning false.
+# `out`, and ends the command by returning false. Once the file `permit` is gone, the command's time is up.
 # Returns {code (exit code, undef when killed), out, err, late (it timed out), cut (it printed too much)}.
 sub command {
     my ($name, $arguments, $opt) = @_;
@@ -82,7 +82,7 @@ sub exchange_with_child {
             }
         }
         if ($result{cut} || length($result{out}) + length($result{err}) > $limit) { $result{cut} = 1; last }
-        if (Time::HiRes::time() > $end) { $result{late} = 1; last }
+        if (Time::HiRes::time() > $end || $opt->{permit} && !-e $opt->{permit}) { $result{late} = 1; last }
         if (!@{ $readable || [] } && !defined $status && waitpid($child, POSIX::WNOHANG()) == $child) {
             $status = $?;
             $end = Time::HiRes::time() + 0.5 if $end > Time::HiRes::time() + 0.5;

@@ -54,12 +54,42 @@ sub ct_script {
     # The folder exists before this wait, so a probe meanwhile sees that the script is under way.
     my ($unready, $patience) = (undef, time + $READY_WAIT);
     sleep 1 while !$DRY_RUN && defined($unready = why_not_ready($vmid, $guest)) && time < $patience;
-    my $wait = ($args->{minutes} // 10) * 60;
-    my $result = $DRY_RUN ? record_dry_run("CT $vmid:", ["$folder/script"]) : inside($vmid, ["$folder/script"], { wait => $wait, limit => 1_048_576 });
+    my $result = $DRY_RUN ? record_dry_run("CT $vmid:", ["$folder/script"]) : run_setup_script($args, $what);
     my $code = $result->{code};
     fault('in-doubt', "the result of the script in CT $vmid is UNKNOWN", failure_reason($result), "check $folder inside the container") if $result->{late} || $result->{cut} || !defined $code;
     must_inside($vmid, ['dd', "of=$folder/exit", 'conv=fsync', 'status=none'], { stdin => "$code\n", changes => 1 }, "the script ran in CT $vmid (exit $code), but its result was not recorded");
-    return { vmid => $vmid, sha256 => $sum, exit => $code, unready => $unready, stdout => tail_of($result->{out}), stderr => tail_of($result->{err}) };
+    return {
+        vmid => $vmid, sha256 => $sum, exit => $code, unready => $unready, $result->{stopped} ? (stopped => true()) : (),
+        stdout => tail_of($result->{out}), stderr => tail_of($result->{err}),
+    };
+}
+
+# The timeout of coreutils leads a process group of its own, which a signal to that of lxc-attach does not reach.
+my $END_SCRIPT = <<'END';
+for path in $(grep -lsF "$1/script" /proc/[0-9]*/cmdline); do
+  read -r pid name _ 2>/dev/null < "${path%cmdline}stat" && [ "$name" = '(timeout)' ] || continue
+  kill -TERM "-$pid" && sleep 3 && kill -KILL "-$pid"
+done
+exit 0
+END
+
+# Returns what inside does. A script that was stopped gets the exit code that a shell gives for TERM.
+sub run_setup_script {
+    my ($args, $what) = @_;
+    my $permit = "$LOCKS/" . permit_name($args);
+    sysopen my $made, $permit, O_WRONLY | O_CREAT | O_NOFOLLOW, oct 600
+      or fault('unavailable', $what, "$permit cannot be made: $!", 'check the node');
+    my $opt = { wait => ($args->{minutes} // 10) * 60, limit => 1_048_576, permit => $permit };
+    my $result = inside($args->{vmid}, [script_folder($args) . '/script'], $opt);
+    return $result if unlink($permit) || !$result->{late};
+    my $ended = inside($args->{vmid}, [script_argv('stop', $END_SCRIPT, script_folder($args))], {});
+    fault('in-doubt', 'the script may still run', failure_reason($ended), 'check it inside the container') if !ok($ended);
+    return { %{$result}, late => 0, code => 143, stopped => 1 };
+}
+
+sub ct_script_stop {
+    my ($args) = @_;
+    return { running => flag(unlink "$LOCKS/" . permit_name($args)) };
 }
 
 # Keeps the last 16 KiB, since the end of an output matters most.
@@ -77,5 +107,5 @@ sub some_minutes {
 
 $VERB{'ct.script'} = {
     args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], script => [\&a_script, 1], minutes => [\&some_minutes, 0] },
-    changes => 'vmid', run => \&ct_script, probe => \&ct_script_probe,
+    changes => 'vmid', run => \&ct_script, probe => \&ct_script_probe, stop => \&ct_script_stop,
 };

@@ -103,21 +103,31 @@ sub through_agent {
     return { lost => 'its guest agent told none in time, and it may still run', out => '' };
 }
 
-# Returns {end (exit, late or flood), exit, seconds, bytes, tail}. Root in a guest can write all of the answer, so only
-# these few words, numbers and 16 KiB are taken from it, and no file of a guest is opened.
+sub shell_in_target {
+    my ($target, $words, $opt) = @_;
+    return inside($target->{vmid}, ['sh', @{$words}], $opt) if $target->{kind} eq 'ct';
+    return through_agent($target->{vmid}, ['/bin/sh', @{$words}], $opt) if $target->{kind} eq 'vm';
+    return command('sh', $words, $opt);
+}
+
+# A script runs as long as a file of this name exists. So a stop names no process, and needs no room on a disk.
+sub permit_name {
+    my ($args) = @_;
+    return join '+', 'permit', $args->{run}, $args->{vmid} // 'node';
+}
+
+# Returns {end (exit, late, flood or stopped), exit, seconds, bytes, tail}. Root in a guest can write all of the answer,
+# so only these few words, numbers and 16 KiB are taken from it, and no file of a guest is opened.
 sub watched_script {
     my ($target, $script, $values, $seconds, $what) = @_;
     my ($interpreter, $option) = $script =~ /\A\#!([^ \t\n]+)[ \t]*([^\n]*?)[ \t]*(?:\n|\z)/x;
     my $input = join '', scalar(@{$values}) . "\n", map { MIME::Base64::encode_base64($_, '') . "\n" } $interpreter, $option, $script, @{$values};
-    my @words = ('-c', $WATCH, 'bascule', $seconds);
+    my @words = ('-c', $WATCH, 'bascule', $seconds, $target->{permit} // 'permit');
     my $opt   = { stdin => $input, wait => $seconds + $WATCH_MARGIN, limit => $WATCH_OUTPUT };
     my $began = time;
-    my $said =
-        $target->{kind} eq 'ct' ? inside($target->{vmid}, ['sh', @words], $opt)
-      : $target->{kind} eq 'vm' ? through_agent($target->{vmid}, ['/bin/sh', @words], $opt)
-      :                           command('sh', \@words, $opt);
+    my $said  = shell_in_target($target, \@words, $opt);
     fault('unavailable', $what, "$target->{name}: " . one_line($1), "check it in $target->{name}") if $said->{out} =~ /\Abascule[ ]unstarted[ ](.*)/xs;
-    my ($end, $exit, $bytes, $encoded) = ok($said) ? $said->{out} =~ m{\Abascule[ ](exit|late|flood)[ ]([0-9]{1,3})[ ]+([0-9]{1,9})\n([A-Za-z0-9+/=\n]*)\z}x : ();
+    my ($end, $exit, $bytes, $encoded) = ok($said) ? $said->{out} =~ m{\Abascule[ ](exit|late|flood|stopped)[ ]([0-9]{1,3})[ ]+([0-9]{1,9})\n([A-Za-z0-9+/=\n]*)\z}x : ();
     fault('in-doubt', "the result in $target->{name} is UNKNOWN", 'no result came back: ' . ($said->{lost} // failure_reason({ %{$said}, out => '' })), "check it in $target->{name}")
       if !defined $end;
     my $tail = MIME::Base64::decode_base64($encoded);

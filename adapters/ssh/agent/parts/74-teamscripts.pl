@@ -38,7 +38,7 @@ sub script_run {
     my ($wanted, $given) = (scalar @{ $entry->{args} }, scalar @{ $args->{values} });
     not_listed($what, "this node lists $name with $wanted values, not $given") if $wanted != $given;
     my @values = map { allowed_value($entry->{args}[$_], $args->{values}[$_], $what) } 0 .. $wanted - 1;
-    my $target = reachable_target($args, $what);
+    my $target = { %{ reachable_target($args, $what) }, permit => permit_name($args) };
     return record_dry_run("$target->{name}:", [$name, @values], { stdin => $args->{script} }) if $DRY_RUN;
     return once_for_run(run_file($args, "script+$name+run"), $what, sub {
         my $ran = watched_script($target, $args->{script}, \@values, $seconds, $what);
@@ -51,6 +51,18 @@ sub script_run_probe {
     return probe_of_run(run_file($args, "script+$args->{name}+run"), sub { ($_[0]{exit} // 1) == 0 });
 }
 
+# Only a script that this node has begun and still watches is stopped. The call that runs it answers how it ended.
+sub script_run_stop {
+    my ($args) = @_;
+    return { running => false() } if script_run_probe($args)->{state} ne 'running';
+    my $what   = "the script $args->{name} was not stopped";
+    my $target = reachable_target($args, $what);
+    my @words  = ('-c', 'rm -f /run/bascule.*/"$1" /dev/shm/bascule.*/"$1"', 'bascule-stop', permit_name($args));
+    my $said   = shell_in_target($target, \@words, { stdin => "\n", wait => 20, limit => 65_536 });
+    fault('unavailable', $what, $said->{lost} // failure_reason($said), "check it in $target->{name}") if !ok($said);
+    return { running => true() };
+}
+
 # The lock is not the guest's own, so that a long script does not hold up the end of somebody's access.
 $VERB{'script.run'} = {
     args => {
@@ -58,4 +70,5 @@ $VERB{'script.run'} = {
         values => [\&some_values, 1], seconds => [a_count_up_to($MOST_SECONDS), 1],
     },
     changes => sub { 'script-' . ($_[0]{vmid} // 'node') }, run => \&script_run, probe => \&script_run_probe,
+    stop => \&script_run_stop,
 };

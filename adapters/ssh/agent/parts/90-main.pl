@@ -54,7 +54,8 @@ sub handle {
     my $verb = a_text('verb', $request->{verb}, qr/\A([a-z]{2,12}(?:[.][a-z]{2,12}){0,2})\z/x, 'the name of a verb');
     bad_input("there is no verb $verb", { reason => 'unknown-verb' }) if !exists $VERB{$verb};
     $CALL{verb} = $verb;
-    my $mode = exists $request->{mode} ? a_text('mode', $request->{mode}, qr/\A(run|probe|dry-run)\z/x, 'run, probe or dry-run') : 'run';
+    my $mode = !exists $request->{mode} ? 'run'
+      : a_text('mode', $request->{mode}, qr/\A(run|probe|dry-run|stop)\z/x, 'run, probe, dry-run or stop');
     $CALL{mode} = $mode;
     bad_input('args is not an object') if ref $request->{args} ne 'HASH';
     my $args = checked_args($verb, $VERB{$verb}{args}, $request->{args});
@@ -80,6 +81,8 @@ sub authorize_and_run {
         bad_input("$verb changes nothing, so there is nothing to probe") if !$entry->{probe};
         return $entry->{probe}->($args, $config);
     }
+    # A stop takes no lock, since what it stops holds that.
+    return $entry->{stop} ? $entry->{stop}->($args) : bad_input("$verb cannot be stopped") if $mode eq 'stop';
     return $entry->{run}->($args, $config) if !$entry->{changes};
     local $DRY_RUN = $mode eq 'dry-run';
     local @WOULD = ();

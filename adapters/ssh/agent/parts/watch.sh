@@ -1,10 +1,12 @@
-# Runs one script under a time limit, in a guest or on the node. It gets the seconds as $1. Its input is the number of
-# values, then the interpreter, its option, the script and each value, one to a line and in base64.
+# Runs one script under a time limit, in a guest or on the node. It gets the seconds as $1, and as $2 the name of
+# a file in its folder whose removal stops the script. Its input is the number of values, then the interpreter, its
+# option, the script and each value, one to a line and in base64.
 # It prints "bascule END EXIT BYTES", and in base64 the last 16 KiB of what the script printed.
 # Its files are in memory, so that it also works where the disk is full.
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root
 seconds=$1
-shift
+permit=$2
+shift 2
 refuse() { echo "bascule unstarted $1"; exit 0; }
 for tool in base64 mktemp mkfifo setsid tail wc grep; do
   command -v "$tool" >/dev/null || refuse "it has no $tool"
@@ -18,7 +20,8 @@ while read -r value; do set -- "$@" "$(decode "$value")"; done
 interpreter=$(decode "$interpreter")
 option=$(decode "$option")
 [ -x "$interpreter" ] || refuse "it has no $interpreter"
-decode "$text" > "$work/script" && : > "$work/out" && mkfifo "$work/pipe" || refuse 'its /run is full'
+decode "$text" > "$work/script" && : > "$work/out" && : > "$work/$permit" && mkfifo "$work/pipe" ||
+  refuse 'its /run is full'
 
 # Adds to $family what the script has started: its session, what carries its mark, and the children of these. A marked
 # process in another cgroup is spared, since that is a guest or a service which the script has only started.
@@ -75,6 +78,7 @@ end=exit
 while kill -0 "$child" 2>/dev/null; do
   tick
   if [ "$((now - began))" -gt "$seconds" ]; then end=late; break; fi
+  if [ ! -e "$work/$permit" ]; then end=stopped; break; fi
   if floods; then break; fi
   if [ "$((now - began))" -lt 2 ]; then sleep 0.1 2>/dev/null || sleep 1; else sleep 1; fi
 done
