@@ -1,10 +1,10 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail } from '../../src/core/cluster.ts';
-import { Failed, fail } from '../../src/core/failure.ts';
+import { fail } from '../../src/core/failure.ts';
 import type { FileFacts } from '../../src/core/nodes.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import type { Attempt } from '../cluster/reading/attempt.ts';
+import { type Attempt, attempt } from '../cluster/reading/attempt.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
 /** Proxmox mounts a new disk over whatever is at its path, at once and without a word (pve-container 6.1, source). */
@@ -52,10 +52,6 @@ async function lookAtPath(
   { nodes }: CheckContext,
 ): Promise<Attempt<FileFacts | undefined>> {
   if (!nodes.has(node)) return { failed: `the bot has no SSH access to ${node}` };
-  try {
-    return { value: await nodes.stat(node, vmid, { path }, 'live') };
-  } catch (error) {
-    if (!(error instanceof Failed)) throw error;
-    return error.failure.reason === 'no-such-path' ? { value: undefined } : { failed: error.failure.why };
-  }
+  const seen = await attempt(() => nodes.stat(node, vmid, { path }, 'live'));
+  return 'failed' in seen && seen.reason === 'no-such-path' ? { value: undefined } : seen;
 }

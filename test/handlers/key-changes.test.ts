@@ -309,7 +309,7 @@ describe('what stands in a container', () => {
 
   test('a folder sshd would not trust is told, and hides no missing key', () => {
     const open = '/home/alice-hub can be written by others (mode 0777), so sshd takes no key';
-    const told = says([user([], { troubles: [open] })]);
+    const told = says([user([], { troubles: [open], reason: 'strict-modes' })]);
     expect(told).toEqual([`unseen: 103 alice-hub: ${open}`, expect.stringContaining('is missing')]);
   });
 });

@@ -125,7 +125,7 @@ function ctKeysSet(args: ContainerKeysArgs, call: AgentCall) {
     vmid,
     user: name,
     lines: lines.length,
-    troubles: strictTroubles(inside, current.user, filesToCheck),
+    troubles: strictTroubles(inside, current.user, filesToCheck).map(({ why }) => why),
   };
   if (text === current.text) return { ...answer, changed: false };
   if (text.length > KEY_FILE_LIMIT) badInput(`the key file would grow beyond ${KEY_FILE_LIMIT} bytes`);

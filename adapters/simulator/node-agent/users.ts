@@ -53,7 +53,7 @@ function userFacts(inside: RunningContainer, user: ContainerAccount, files: read
     const read = readKeyFileAsUser(inside, user, file);
     if ('text' in read)
       keys.push(...keyFactsInUtc(inside, read.text).map((fact) => ({ ...fact, file: visibleBytes(file, 300) })));
-    else troubles.push(visibleBytes(`${file}: ${read.why}`, 500));
+    else troubles.push({ why: visibleBytes(`${file}: ${read.why}`, 500) });
   }
   const hasSudoLine = user.uid >= 1000 && inside.stat(sudoFile(user.name)) !== undefined;
   return {
@@ -68,7 +68,8 @@ function userFacts(inside: RunningContainer, user: ContainerAccount, files: read
     ours: isOurs(user),
     note: visibleBytes(user.gecos, 200),
     keys,
-    troubles,
+    troubles: troubles.map(({ why }) => why),
+    ...(troubles.length > 0 && troubles.every(({ wasRead }) => wasRead) && { reason: 'strict-modes' as const }),
   };
 }
 

@@ -1,9 +1,9 @@
-import { Failed } from '../../../src/core/failure.ts';
+import { Failed, type Failure } from '../../../src/core/failure.ts';
 
 /** These functions handle the expected failures of a question to the cluster. Any other error is thrown on. */
 
 /** The answer, or the reason why there is none. */
-export type Attempt<T> = { readonly value: T } | { readonly failed: string };
+export type Attempt<T> = { readonly value: T } | { readonly failed: string; readonly reason?: Failure['reason'] };
 
 /** One part of an answer may be missing without taking the rest with it; the card then says why. */
 export async function attempt<T>(read: () => Promise<T>): Promise<Attempt<T>> {
@@ -11,7 +11,7 @@ export async function attempt<T>(read: () => Promise<T>): Promise<Attempt<T>> {
     return { value: await read() };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { failed: error.failure.why };
+    return { failed: error.failure.why, reason: error.failure.reason };
   }
 }
 

@@ -1,5 +1,6 @@
 import type { VisibleCluster } from '../../../src/core/cluster.ts';
 import type { Defaults, NodeRule } from '../../../src/core/defaults.ts';
+import type { ReasonCode } from '../../../src/core/failure.ts';
 import type { NodeLogins, NodeReader } from '../../../src/core/nodes.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
@@ -50,7 +51,7 @@ export async function checkNodeRules({
   const checked: CheckedNode[] = [];
   const failures: { readonly node: string; readonly why: string }[] = [];
   for (const { node, answer } of answers) {
-    if ('failed' in answer) failures.push({ node, why: explainFailure(answer.failed) });
+    if ('failed' in answer) failures.push({ node, why: explainFailure(answer) });
     else
       checked.push({
         node,
@@ -66,9 +67,8 @@ export async function checkNodeRules({
 
 const NO_ACCESS = { failed: 'the bot has no SSH access' } as const;
 
-/** An outdated node program and one that may not do it both name the verb in their refusal. */
-function explainFailure(failed: string): string {
-  if (failed.includes('node.logins'))
+function explainFailure({ failed, reason }: { readonly failed: string } & ReasonCode): string {
+  if (reason === 'unknown-verb' || reason === 'verb-not-allowed')
     return 'this needs the new bascule-node (bascule node update), and node.logins in its verbs';
   return failed.replace(/\.$/, '');
 }

@@ -200,7 +200,8 @@ test('logins to nodes: what to type, what an older program lacks, and only for w
   const nodes = fakeNodes(Object.keys(answers), {
     logins: async (node) => {
       const answer = answers[node]!;
-      if (typeof answer === 'string') return fail('bad-input', { what: 'Not read', why: answer, next: '' });
+      if (typeof answer === 'string')
+        return fail('bad-input', { what: 'Not read', why: answer, next: '', reason: 'unknown-verb' });
       const other = node === 'ovh1' ? ['ovh2', '192.0.2.12'] : ['ovh1', '192.0.2.11'];
       return { outside: 'no', nodes: [{ node: other[0]!, address: other[1]!, login: 'key' }], sudo: [], ...answer };
     },
