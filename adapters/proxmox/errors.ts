@@ -1,6 +1,7 @@
 import { type Failure, type FailureKind, failure, type SentState } from '../../src/core/failure.ts';
 import { ProxyError } from '../../src/core/network/proxy-error.ts';
 import { capitalize } from '../../src/core/text/format.ts';
+import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import {
   type FailedPermissionCheck,
   grantPrivilegeLine,
@@ -73,12 +74,14 @@ function asOneLine(message: unknown): string {
     .slice(0, 300);
 }
 
-/** This takes the token's secret, and values of parameters that are secrets, out of a text. */
-function maskSecrets(text: string, attempt: ApiAttempt): string {
+/** Takes the token's secret, secret parameters, and whatever else looks like a secret out of a text. */
+function maskAnswer(text: string, attempt: ApiAttempt): string {
   const secrets = [attempt.token.slice(tokenIdOf(attempt.token).length + 1)];
   for (const [name, value] of Object.entries(attempt.params ?? {}))
     if (/password|secret|token/i.test(name)) secrets.push(String(value));
-  return secrets.filter((secret) => secret.length > 2).reduce((rest, secret) => rest.replaceAll(secret, '***'), text);
+  return maskSecrets(
+    secrets.filter((secret) => secret.length > 2).reduce((rest, secret) => rest.replaceAll(secret, '***'), text),
+  );
 }
 
 /**
@@ -134,10 +137,10 @@ export function failureFromRefusal(attempt: ApiAttempt, answer: ProxmoxRefusal):
 }
 
 function classifyRefusal(attempt: ApiAttempt, answer: ProxmoxRefusal): Failure {
-  const message = maskSecrets(refusalMessage(answer), attempt) || `HTTP ${answer.status}`;
+  const message = maskAnswer(refusalMessage(answer), attempt) || `HTTP ${answer.status}`;
   const given = readParameterErrors(answer.body);
   const parameters =
-    given && Object.fromEntries(Object.entries(given).map(([name, text]) => [name, maskSecrets(text, attempt)]));
+    given && Object.fromEntries(Object.entries(given).map(([name, text]) => [name, maskAnswer(text, attempt)]));
   const base = { what: describeAttempt(attempt), why: message, status: answer.status, sent: 'refused' as const };
   if (/list not finished in time/.test(message)) return failure('unavailable', { ...base, next: WAIT_FOR_BACKUP });
   if (isPmxcfsDown({ ...answer, reason: message }))
@@ -221,7 +224,7 @@ export function hiddenListFailure(attempt: ApiAttempt, path: string, privilege: 
 export function unreadableAnswerFailure(attempt: ApiAttempt, why: string): Failure {
   const details = {
     what: describeAttempt(attempt, 'unknown'),
-    why: `unexpected answer: ${maskSecrets(why, attempt)}`,
+    why: `unexpected answer: ${maskAnswer(why, attempt)}`,
     next: 'check that this address is Proxmox VE itself, and not a proxy in front of it',
     status: 200,
   };
@@ -238,7 +241,7 @@ export function unansweredCallFailure(attempt: ApiAttempt, url: string, error: u
   if (cause instanceof ProxyError)
     return failure('unavailable', { what: describeAttempt(attempt), why: cause.message, next: cause.next, sent: 'no' });
   const trouble = sent === 'no' ? 'cannot be reached' : 'gave no answer';
-  const why = maskSecrets(`${url} ${trouble}: ${describeNetworkError(code, message)}`, attempt);
+  const why = maskAnswer(`${url} ${trouble}: ${describeNetworkError(code, message)}`, attempt);
   return failure(kindWithoutAnswer(attempt, sent), {
     what: describeAttempt(attempt, sent),
     why,

@@ -1,9 +1,12 @@
 import { Failed, fail } from '../../src/core/failure.ts';
+import { runGivingWay } from '../../src/core/give-way.ts';
 import { num } from '../../src/core/pve/answers/fields.ts';
 import { TaskLogAnswer, TasksAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { type NodeTasks, type TaskFilter, type TaskWithLog, UNREAD_LINES, vmidsOfTask } from '../../src/core/tasks.ts';
+import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
+import { maskLogLines } from '../../src/core/text/outside-text.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { fetchAnswer, parseProxmoxAnswer } from './fetch-answer.ts';
@@ -38,7 +41,7 @@ async function fetchTaskPage(client: ReadOnlyClient, node: string, filter: TaskF
     const task = readUpid(upid);
     if (upid === undefined || !task) return [];
     const isRunning = endtime === undefined && (status === undefined || status === 'RUNNING');
-    return [{ ...task, upid, end: endtime, exit: isRunning ? undefined : (status ?? 'unexpected status') }];
+    return [{ ...task, upid, end: endtime, exit: isRunning ? undefined : maskSecrets(status ?? 'unexpected status') }];
   });
   return { tasks, cutAt: rows.length < MAX_TASKS ? undefined : tasks.at(-1)?.start };
 }
@@ -51,7 +54,8 @@ export async function fetchTaskWithLog(client: ReadOnlyClient, upid: string): Pr
   const state = await fetchTaskState(client, upid, task.node);
   const known = { ...task, upid, exit: state.running ? undefined : state.exit };
   try {
-    return { ...known, ...(await fetchLog(client, task.node, upid)) };
+    const log = await fetchLog(client, task.node, upid);
+    return { ...known, ...log, lines: await runGivingWay(maskLogLines(log.lines)) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return { ...known, lines: [], gap: `Its log could not be read: ${error.failure.why}.` };

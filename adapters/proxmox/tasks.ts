@@ -8,7 +8,7 @@ import { maskRawLxcLineInLog } from '../../src/core/pve/raw-lxc-lines.ts';
 import { TaskFindings } from '../../src/core/pve/task-findings.ts';
 import { readUpid, taskSucceeded, taskWasKilled, type Upid } from '../../src/core/pve/upid.ts';
 import { GrowingLogMasker } from '../../src/core/text/mask-growing-log.ts';
-import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
+import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import type { ReadOnlyClient } from './client.ts';
@@ -43,7 +43,7 @@ export async function fetchTaskState(client: ReadOnlyClient, upid: string, node:
   const { status, exitstatus } = await fetchAnswer(client, read, TaskStatus);
   if (status === 'running') return { running: true, exit: exitstatus ?? '' };
   // The status of a failed task quotes the command that failed, with its arguments.
-  return { running: false, exit: new SecretMasker().mask(exitstatus ?? 'unknown') };
+  return { running: false, exit: maskSecrets(exitstatus ?? 'unknown') };
 }
 
 /** A task is followed at the node in its UPID, which may not be the node that was asked. */

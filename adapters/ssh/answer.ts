@@ -1,11 +1,14 @@
 /** Turns the output of the node program into its result, or into a failure that says whether anything was done. */
 
-import { reasonOfReleasedFailure } from './released-reasons.ts';
 import { z } from 'zod';
 import { Failed, type Failure, failure, NODE_REASONS } from '../../src/core/failure.ts';
+import { runInOneGo } from '../../src/core/give-way.ts';
 import type { Json } from '../../src/core/plan.ts';
+import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
+import { maskFields } from '../../src/core/text/outside-text.ts';
 import { noAnswerFailure, type RequestSummary, refusedByNodeFailure, safeNodeText } from './errors.ts';
 import { NODE_PROGRAM_PATH } from './node-paths.ts';
+import { reasonOfReleasedFailure } from './released-reasons.ts';
 
 /** What came back over one channel. */
 export interface ChannelOutput {
@@ -23,6 +26,9 @@ export interface ChannelOutput {
 
 /** How deeply lists and objects may nest in an answer. */
 export const MAX_ANSWER_DEPTH = 32;
+
+/** In these fields the program quotes other programs. Paths, keys and the contents of files must stay as they are. */
+const QUOTING_FIELDS = new Set(['why', 'evidence', 'troubles']);
 
 const RUN_SETUP = 'run what `bascule setup node` prints on that node';
 
@@ -71,7 +77,14 @@ const envelope = z.discriminatedUnion('ok', [
     ok: z.literal(false),
     /** It is absent when the node could not read the request as far as its id. */
     id: z.string().optional(),
-    error: z.object({ kind: z.enum(FAILURE_KINDS), what: text, why: text, next: text, reason: z.enum(NODE_REASONS).optional(), about: text.optional() }),
+    error: z.object({
+      kind: z.enum(FAILURE_KINDS),
+      what: text,
+      why: text,
+      next: text,
+      reason: z.enum(NODE_REASONS).optional(),
+      about: text.optional(),
+    }),
   }),
 ]);
 type Envelope = z.infer<typeof envelope>;
@@ -108,7 +121,7 @@ function explainMissingAnswer(output: ChannelOutput, request: RequestSummary, in
     return noAnswerFailure(request, `${node} stopped the command with ${safeNodeText(output.signal)}`);
   if (output.code === undefined) return noAnswerFailure(request, `the connection to ${node} broke during the command`);
 
-  const stderr = output.stderr.trim() === '' ? '' : `: ${safeNodeText(output.stderr)}`;
+  const stderr = output.stderr.trim() === '' ? '' : `: ${safeNodeText(maskSecrets(output.stderr))}`;
   const cause = whyNeverStarted(output);
   if (cause === 'missing')
     return refusedByNodeFailure(
@@ -146,7 +159,7 @@ function parseEnvelope(stdout: Buffer): Envelope | string {
     return 'something that is not JSON';
   }
   if (isDeeperThan(value, MAX_ANSWER_DEPTH)) return `JSON of more than ${MAX_ANSWER_DEPTH} levels`;
-  const answer = envelope.safeParse(value);
+  const answer = envelope.safeParse(runInOneGo(maskFields(value, (_, field) => QUOTING_FIELDS.has(field))));
   return answer.success ? answer.data : 'JSON that is not an answer';
 }
 

@@ -1,4 +1,3 @@
-import { withReasonOfReleasedUser } from './released-reasons.ts';
 import { randomBytes } from 'node:crypto';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
@@ -8,6 +7,7 @@ import type { NodeAnswer, NodeQuestions } from '../../src/core/systems.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { NODE_VERBS } from '../../src/core/verbs/index.ts';
 import { ProgramVersions } from './program-versions.ts';
+import { withReasonOfReleasedUser } from './released-reasons.ts';
 import { withoutUntrustedHashes } from './untrusted-hashes.ts';
 import { nodeUpdateReader, type ReadVerb } from './update-answers.ts';
 
@@ -67,12 +67,13 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     hello,
     ...nodeUpdateReader(read, versions),
     zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }),
-    users: async (node, vmid, seconds) => (await read(node, 'ct.users', { vmid }, { seconds })).users.map(withReasonOfReleasedUser),
+    users: async (node, vmid, seconds) =>
+      (await read(node, 'ct.users', { vmid }, { seconds })).users.map(withReasonOfReleasedUser),
     async accounts(node, vmid, login, seconds) {
       requireAccess(node, 'the accounts and keys inside containers');
       const more = (await versions.isAtLeast(node, '1.9')) && { homes: true, ...(login !== undefined && { login }) };
       const found = await read(node, 'ct.users', { vmid, ...more }, { seconds });
- return { ...found, users: found.users.map(withReasonOfReleasedUser) };
+      return { ...found, users: found.users.map(withReasonOfReleasedUser) };
     },
     async accessSupport(node) {
       if (!(await versions.isAtLeast(node, '1.9'))) return 'old';

@@ -16,7 +16,6 @@ import {
   yesNoOption,
 } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
-import { maskTaskText } from './reading/causes.ts';
 import { findTaskStarters, findTaskSubjects, findTasks, nodesWithTasks } from './reading/find-tasks.ts';
 import { describeTaskType, outcomeOfTask, taskWentWrong } from './reading/words.ts';
 
@@ -141,7 +140,7 @@ const nameTask = (task: ProxmoxTask, subject: string): string =>
 
 function describeResult(task: ProxmoxTask): string {
   const outcome = outcomeOfTask(task);
-  return outcome === 'FAILED' ? `FAILED: ${truncate(maskTaskText(task.exit ?? ''), 60)}` : outcome;
+  return outcome === 'FAILED' ? `FAILED: ${truncate(task.exit ?? '', 60)}` : outcome;
 }
 
 function showOffers(tasks: readonly ProxmoxTask[], when: (at: number) => string): readonly CommandOffer[] {

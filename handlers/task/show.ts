@@ -8,7 +8,7 @@ import { countOf, formatDayNear, formatDuration } from '../../src/core/text/form
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { answerOf, attempt, withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { defineOption, quoteTyped } from '../options/index.ts';
-import { explainTask, maskedLogTail } from './reading/causes.ts';
+import { explainTask, logTail } from './reading/causes.ts';
 import { findTaskStarters, findTaskSubjects, findTasks, nodesWithTasks } from './reading/find-tasks.ts';
 import { describeTaskType, outcomeOfTask, type TaskOutcome } from './reading/words.ts';
 
@@ -58,7 +58,7 @@ export const taskShow = defineCommand({
     if (task.gap) lines.push(task.gap);
     const guest = guests.find(({ vmid }) => vmid === vmidOfTask(task));
     const mayReadLog = context.may('file.contents', guest);
-    const tail = mayReadLog && task.lines.length > 0 ? maskedLogTail(task) : [];
+    const tail = mayReadLog && task.lines.length > 0 ? logTail(task) : [];
     const details = [upid];
     if (!mayReadLog) details.unshift('Its log is shown only to those who may read files.');
     else if (tail.length < task.lines.length)

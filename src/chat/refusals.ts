@@ -2,7 +2,7 @@ import type { Card } from '../core/card.ts';
 import type { ButtonClick, IncomingCommand } from '../core/chat.ts';
 import type { Person } from '../core/person.ts';
 import type { NewAuditEntry } from '../core/store.ts';
-import { SecretMasker } from '../core/text/mask-secrets.ts';
+import { maskSecrets } from '../core/text/mask-secrets.ts';
 import { truncate } from '../core/text/untrusted.ts';
 import { failureCard } from '../requests/failures.ts';
 import type { ClickFacts } from './click-facts.ts';
@@ -28,7 +28,7 @@ export function refusalRecord(entry: NewAuditEntry): NewAuditEntry {
 
 function maskAndShorten(value: unknown): unknown {
   if (typeof value === 'string') {
-    const masked = new SecretMasker().mask(truncate(value, 4 * MAX_TEXT_LENGTH));
+    const masked = maskSecrets(truncate(value, 4 * MAX_TEXT_LENGTH));
     return truncate(masked, MAX_TEXT_LENGTH);
   }
   if (Array.isArray(value)) return value.slice(0, MAX_ENTRIES).map(maskAndShorten);
@@ -43,7 +43,7 @@ function maskAndShorten(value: unknown): unknown {
 function maskAndShortenField(name: string, value: unknown): unknown {
   if (typeof value !== 'string') return maskAndShorten(value);
   const label = `${name}: `;
-  const masked = new SecretMasker().mask(label + value);
+  const masked = maskSecrets(label + value);
   if (masked === label + value) return maskAndShorten(value);
   return maskAndShorten(masked.slice(label.length));
 }

@@ -2,7 +2,7 @@ import { SECRET_REFERENCE } from '../config/file-permissions.ts';
 import { configOutline, type Setting, settingsBelow } from '../config/outline.ts';
 import { type ConfigWithRemarks, readConfigWithRemarks } from '../config/read.ts';
 import { formatDuration } from '../core/text/format.ts';
-import { SecretMasker } from '../core/text/mask-secrets.ts';
+import { maskSecrets } from '../core/text/mask-secrets.ts';
 import { visibleLine } from '../core/text/untrusted.ts';
 import type { OptionValues } from './option-values.ts';
 import { print } from './print.ts';
@@ -78,7 +78,7 @@ function describeValue(value: unknown, written: unknown, definition: Setting | u
   const sources = typeof written === 'string' ? (written.match(SECRET_REFERENCE) ?? []) : [];
   if (sources.length > 0) return `${sources.join(' ')} (hidden)`;
   if (definition?.writeOnly) return '(hidden; it stands in the file itself)';
-  if (typeof value !== 'number') return visibleLine(new SecretMasker().mask(String(value)));
+  if (typeof value !== 'number') return visibleLine(maskSecrets(String(value)));
   const unit = definition?.['x-unit'];
   if (unit === 's') return Number.isFinite(value) ? formatDuration(value) : 'never';
   return unit ? `${value} ${unit}` : String(value);

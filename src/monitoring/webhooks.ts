@@ -3,14 +3,16 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import type { Config } from '../config/schema.ts';
 import { type Clock, createThrottle } from '../core/clock.ts';
+import { runGivingWay } from '../core/give-way.ts';
 import type { Log } from '../core/log.ts';
 import type { MonitoringStore, Observation } from '../core/news.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
+import { maskObservation } from './detectors/mask-observation.ts';
 import { readNotification } from './detectors/notification-text.ts';
 
 /**
  * Receives the notifications of PVE and PBS: `POST /hooks/pve/<cluster>` and `/hooks/pbs/<name>`. Neither signs anything
- * or tries again (PVE 9.2, PBS 3.2), so webhooks only speed monitoring up: the detectors get the body as it came, and the
+ * or tries again (PVE 9.2, PBS 3.2), so webhooks only speed monitoring up: the detectors get the body, and the
  * cluster is polled. A process on standby stores the body for the leader.
  */
 
@@ -198,7 +200,8 @@ class WebhookReceiver {
     const key = createHash('sha256').update(path).update('\0').update(body).digest('base64');
     const data = body.toString('utf8');
     const observation = { cluster, at: toSeconds(clock.now()), via: 'webhook', endpoint: path, status: 200, data };
-    if (!this.#parts.leading()) return store.queueWebhook({ key, observation }, MAX_WAITING);
+    if (!this.#parts.leading())
+      return store.queueWebhook({ key, observation: await runGivingWay(maskObservation(observation)) }, MAX_WAITING);
     if (this.#isRepeat(key)) return 'known';
     void this.#process(observation, body.length);
     return 'kept';

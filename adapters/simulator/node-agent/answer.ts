@@ -1,4 +1,4 @@
-import { type FailureKind, type ReasonCode } from '../../../src/core/failure.ts';
+import type { FailureKind, ReasonCode } from '../../../src/core/failure.ts';
 
 /** The simulated bascule-node answers with the words and exit codes of the real one (adapters/ssh/agent/README.md). */
 

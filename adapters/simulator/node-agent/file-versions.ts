@@ -126,7 +126,10 @@ export function mustOpenEntry(
   if ('stat' in found) return { root, relative, stat: found.stat };
   let name = visibleBytes(`${place.point}/${relative}`, 500);
   if (from !== 'live') name += ` in ${from}`;
-  if ('missing' in found) return fault('not-found', what, `there is no ${name}`, 'file.versions lists what there is', { reason: 'no-such-path' });
+  if ('missing' in found)
+    return fault('not-found', what, `there is no ${name}`, 'file.versions lists what there is', {
+      reason: 'no-such-path',
+    });
   return fault(
     'refused',
     what,

@@ -45,7 +45,10 @@ function someQuestions(field: string, value: unknown) {
     .map((name) => {
       const question = questions[name];
       if (!question || !Object.hasOwn(questions, name))
-        return badInput(`there is no question ${oneLine(utf8Bytes(name))}`, { reason: 'unknown-question', about: oneLine(utf8Bytes(name)) });
+        return badInput(`there is no question ${oneLine(utf8Bytes(name))}`, {
+          reason: 'unknown-question',
+          about: oneLine(utf8Bytes(name)),
+        });
       const { needs = {}, may = {} } = question;
       return { name, question, fields: checkedArgs(name, needs, may, anObject(name, asked[name])) };
     });

@@ -1,9 +1,7 @@
-import { maskRawLxcLineInLog } from '../../../src/core/pve/raw-lxc-lines.ts';
 import { TaskFindings } from '../../../src/core/pve/task-findings.ts';
 import { type GuestBackup, readVzdumpLog } from '../../../src/core/pve/vzdump-log.ts';
 import type { TaskWithLog } from '../../../src/core/tasks.ts';
 import { countOf } from '../../../src/core/text/format.ts';
-import { SecretMasker } from '../../../src/core/text/mask-secrets.ts';
 import { truncate } from '../../../src/core/text/untrusted.ts';
 import { outcomeOfTask } from './words.ts';
 
@@ -13,19 +11,11 @@ const TAIL_LINES = 25;
 const MAX_TAIL_LENGTH = 1_600;
 const ONLY_SAYS_IT_FAILED = /(?:failed|exit code \d+|exited with code \d+|aborted|problems|errors)$/;
 
-/** Hook scripts print what they like into a log. A text is cut only after masking, since half a secret is not recognised. */
-export const maskTaskText = (text: string): string => truncate(new SecretMasker().mask(text), MAX_LINE_LENGTH);
-
-/** A line of a private key is recognised only by the key's first line, so no line is picked before this. */
-const withoutSecretBlocks = ({ lines }: TaskWithLog): readonly string[] =>
-  new SecretMasker().maskBlocks(lines.map(maskRawLxcLineInLog).join('\n')).split('\n');
-
 /** Says why a task failed or what it warned of, the cause first. */
 export function explainTask(task: TaskWithLog): readonly string[] {
-  const lines = withoutSecretBlocks(task);
+  const { lines, exit = '' } = task;
   const findings = new TaskFindings();
   for (const line of lines) findings.readLine(line);
-  const { exit = '' } = task;
   const outcome = outcomeOfTask(task);
   const backups = task.type === 'vzdump' ? readVzdumpLog(lines).guests : [];
   const said = explainFailedBackups(backups);
@@ -34,7 +24,7 @@ export function explainTask(task: TaskWithLog): readonly string[] {
   if (outcome === 'FAILED' && said.length === 0) said.push(...explainFailure(exit, findings));
   else if (outcome === 'FAILED') said.push(`Proxmox says: ${exit}`);
   said.push(...countBackupsMade(backups, task), ...findings.warnings.map((warning) => `Warning: ${warning}`));
-  const shown = said.slice(0, MAX_CAUSES).map(maskTaskText);
+  const shown = said.slice(0, MAX_CAUSES).map((line) => truncate(line, MAX_LINE_LENGTH));
   if (said.length > MAX_CAUSES) shown.push(`And ${said.length - MAX_CAUSES} more, in its log.`);
   return shown;
 }
@@ -67,9 +57,8 @@ function countBackupsMade(guests: readonly GuestBackup[], { gap }: TaskWithLog):
 }
 
 /** Platforms cut a block at its end, where the error stands, so it is cut here at its beginning. */
-export function maskedLogTail(task: TaskWithLog): readonly string[] {
-  const masked = new SecretMasker().mask(withoutSecretBlocks(task).slice(-TAIL_LINES).join('\n'));
-  const tail = masked.split('\n').map((line) => truncate(line, MAX_LINE_LENGTH));
+export function logTail(task: TaskWithLog): readonly string[] {
+  const tail = task.lines.slice(-TAIL_LINES).map((line) => truncate(line, MAX_LINE_LENGTH));
   while (tail.join('\n').length > MAX_TAIL_LENGTH) tail.shift();
   return tail;
 }

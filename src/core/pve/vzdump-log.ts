@@ -1,4 +1,3 @@
-import { SecretMasker } from '../text/mask-secrets.ts';
 import { HOUR, MINUTE, toSeconds } from '../time-units.ts';
 import {
   failedStepAfterArchive,
@@ -117,7 +116,7 @@ export function readVzdumpLog(lines: readonly string[]): VzdumpLog {
   closeGuest(state);
 
   const { command, pruned, warnings, firstTime, lastTime, exit, errors } = state;
-  const printed = maskLines(state.printed).at(-1);
+  const printed = state.printed.at(-1);
   const guests: GuestBackup[] = state.guests.map(({ startedAt: _, diskBytes: __, ...guest }) => guest);
   const accountedFor = new Set([...guests.map(({ vmid }) => vmid), ...state.vmidsOnOtherNodes]);
   for (const vmid of command?.vmids ?? []) {
@@ -186,14 +185,6 @@ function keepIfPrintedByHook(state: ParserState, line: string): void {
   if (output !== undefined) state.printed = [...state.printed.slice(1 - MAX_LINES_ABOVE), output];
 }
 
-/** Hook scripts print what they like, and alerts quote it. Only what may be quoted is masked, since logs are many and long. */
-const maskLine = (line: string): string => new SecretMasker().mask(line.trim());
-
-function maskLines(lines: readonly string[]): readonly string[] {
-  if (lines.length === 0) return lines;
-  return new SecretMasker().maskLastLines(lines.join('\n')).split('\n');
-}
-
 function keepAsPossibleCause(state: ParserState, line: string): void {
   state.linesAbove = [...state.linesAbove.slice(1 - MAX_LINES_ABOVE), line];
 }
@@ -222,7 +213,7 @@ function onProtected(state: ParserState): void {
 }
 
 function onExit(state: ParserState, [, exit]: Captures): void {
-  state.exit = maskLine(exit);
+  state.exit = exit.trim();
 }
 
 function onGuestStarted(state: ParserState, [, vmid, type]: Captures, at: number | undefined): void {
@@ -249,7 +240,7 @@ function onUploaded({ current }: ParserState, [, amount, unit]: Captures): void 
 }
 
 function onWarning({ current, warnings }: ParserState, [, text]: Captures): void {
-  const warning = maskLine(text);
+  const warning = text.trim();
   warnings.push(warning);
   if (current) current.warnings = [...(current.warnings ?? []), warning];
 }
@@ -264,8 +255,8 @@ function onGuestFinished(state: ParserState, [, vmid, hours, minutes, seconds]: 
 
 function onGuestFailed(state: ParserState, [, vmid, text]: Captures, at: number | undefined): void {
   const guest = switchToGuest(state, Number(vmid));
-  const error = maskLine(text) || 'no reason given';
-  const cause = findCauseInLinesAbove(maskLines(state.linesAbove), error);
+  const error = text.trim() || 'no reason given';
+  const cause = findCauseInLinesAbove(state.linesAbove, error);
   const step = failedStepAfterArchive(error);
   if (step) {
     guest.bytes ??= guest.diskBytes ?? null;
@@ -292,7 +283,7 @@ function onFailedAt(state: ParserState, [, time]: Captures): void {
 /** An error that belongs to a guest is reported with it, also when its backup succeeds in the end. */
 function onError(state: ParserState, [line, text]: Captures): void {
   const { current } = state;
-  const error = maskLine(text);
+  const error = text.trim();
   if (!current || /^Backup job failed - /.test(error)) {
     state.errors.push(error.replace(/^Backup job failed - /, ''));
     return;

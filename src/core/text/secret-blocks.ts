@@ -81,7 +81,7 @@ function hasKeyText(line: string): boolean {
 }
 
 /** A key may never end, as when its program is killed. So sentences pass, which may say why a task failed. */
-const OPEN_KEY: OpenSecretBlock = {
+export const OPEN_KEY: OpenSecretBlock = {
   holds: (line) => (ONE_WORD.test(line.trim()) || hasKeyText(line)) && !secretBlockOpenedBy(line),
   endsAt: (line) => line.includes('Private-MAC: ') || blockMarksIn(line).some(isEndMark),
 };

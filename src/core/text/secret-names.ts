@@ -55,9 +55,9 @@ export function isSecretName(name: string): boolean {
   });
 }
 
-/** `cannot` begins a complaint about a file with such a name: `tar: ./etc/passwd: Cannot write`. */
+/** A word such as `cannot` begins a complaint about a file with such a name: `tar: ./etc/passwd: Cannot write`. */
 const TRIVIAL_VALUE =
-  /^(?:|yes|no|true|false|on|off|none|null|nil|undefined|~|-|\*+|x|!+\*?|prompt|ask|default|cannot|0|1)$/i;
+  /^(?:|yes|no|true|false|on|off|none|null|nil|undefined|~|-|\*+|x|!+\*?|prompt|ask|default|cannot|permission|operation|read-only|input\/output|0|1)$/i;
 /** These refer to a value, and do not hold it: `${DB_PASSWORD}`, `$DB_PASSWORD`, `{{ vault_pw }}`, `os.environ["X"]`, `<password>`. */
 const REFERENCE =
   /^(?:\$\{[^}]*\}|\$\([^)]*\)|\{\{.*\}\}|%\([^)]*\)s|<[^<>]*>|process\.env\.\w+;?|[\w.]{0,60}(?:env|environ|getpass|lookup|prompt|vault|secrets?|config|settings)[\w.]{0,60}[([].*[)\]];?|!(?:vault|secret|env|reference)\b.*|ENC\[.*\])$/is;
@@ -69,11 +69,15 @@ const FILE_PATH = new RegExp(`^(?:~|\\.{1,2})?/(?:(?:${TOP_FOLDERS})(?:/[\\w.@+-
 const PAM_OR_NSS_KEYWORDS =
   /^(?:\[\w+=[^\]]*\].*|(?:required|requisite|sufficient|optional|include|substack)(?:\s.*)?|(?:(?:files|compat|systemd|ldap|sss|nis|nisplus|winbind|db|extrausers)(?:\s+|$))+)$/;
 
+/** A list of updates has lines such as `passwd: 1:4.13-1 -> 1:4.13-2`. */
+const VERSION_CHANGE = /^\d\S* -> \d\S*$/;
+
 /** Says whether a value, without its quotes, can be a secret at all. */
 export function canBeSecretValue(value: string): boolean {
   const bare = value.trim();
   return (
     !TRIVIAL_VALUE.test(bare) &&
+    !VERSION_CHANGE.test(bare) &&
     !VARIABLE.test(bare) &&
     !REFERENCE.test(bare) &&
     !FILE_PATH.test(bare) &&

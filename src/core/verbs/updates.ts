@@ -3,7 +3,7 @@ import type { ProbeAnswer } from '../call-result.ts';
 import type { Json } from '../json.ts';
 import { UPDATE_OBSTACLES } from '../node-updates.ts';
 import { countOf } from '../text/format.ts';
-import { SecretMasker } from '../text/mask-secrets.ts';
+import { maskSecrets } from '../text/mask-secrets.ts';
 import { truncate, visibleLine } from '../text/untrusted.ts';
 import { MINUTE } from '../time-units.ts';
 import { arg, count, line, name, run, wholeNumber } from './fields.ts';
@@ -15,7 +15,7 @@ import { defineChangingVerb, defineReadingVerb } from './verb.ts';
 const said = z
   .string()
   .max(4000)
-  .transform((text) => new SecretMasker().mask(text));
+  .transform((text) => maskSecrets(text));
 const list = <T extends z.ZodType>(item: T) => z.array(item).max(20_000);
 
 const needrestartSchema = z
@@ -136,7 +136,7 @@ export const UPDATE_VERBS = {
   }),
 };
 
-const maskedLine = z.string().transform((text) => truncate(visibleLine(new SecretMasker().mask(text)), 900));
+const maskedLine = z.string().transform((text) => truncate(visibleLine(maskSecrets(text)), 900));
 
 const installProbeSchema = z.lazy(() =>
   z.object({

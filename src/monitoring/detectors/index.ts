@@ -9,6 +9,7 @@ import { otherDetectors } from './detector-list.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
 import { haDetector, nodeSummaries, outageStartByNode } from './ha/index.ts';
 import type { HaMemory } from './ha/memory.ts';
+import { maskObservation } from './mask-observation.ts';
 import { quorumDetector } from './quorum.ts';
 import { type StoppedGuestsMemory, stoppedGuestsDetector } from './stopped-guests.ts';
 import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './world.ts';
@@ -93,7 +94,7 @@ export function* detectNewsInSteps(
   onDefect = rethrow,
 ): Stepwise<DetectionResult> {
   // Proxmox counts whole seconds.
-  const observation = Number.isInteger(received.at) ? received : { ...received, at: Math.floor(received.at) };
+  const observation = yield* maskObservation({ ...received, at: Math.floor(received.at) });
   const { endpoint, data, via } = observation;
   yield;
   // Detectors cannot give way, so long lists are read for them in advance.

@@ -76,7 +76,7 @@ function fieldsAsText(fields: Readonly<Record<string, unknown>>): Record<string,
   return Object.fromEntries(readable);
 }
 
-function parseJson(text: string): unknown {
+export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -1,11 +1,18 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { explainTask, maskedLogTail } from '../../../handlers/task/reading/causes.ts';
+import { explainTask, logTail } from '../../../handlers/task/reading/causes.ts';
+import { runInOneGo } from '../../../src/core/give-way.ts';
 import { findPastedUpid } from '../../../src/core/pve/task-handle.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
+import { maskLogLines } from '../../../src/core/text/outside-text.ts';
 
 const UPID = 'UPID:ovh1:000A1B2C:0123ABCD:67890ABC:vzstart:100:root@pam:';
-const taskWith = (exit: string, lines: readonly string[]) => ({ ...readUpid(UPID)!, upid: UPID, exit, lines });
+const taskWith = (exit: string, lines: readonly string[]) => ({
+  ...readUpid(UPID)!,
+  upid: UPID,
+  exit,
+  lines: runInOneGo(maskLogLines(lines)),
+});
 
 test.each([UPID, UPID.slice(0, -1), `\`${UPID}\``, `(${UPID}).`, UPID.replace(':100:', '💯')])(
   '%s is that task',
@@ -59,7 +66,7 @@ test('a task that was killed has no result', () => {
 
 test('no part of a long private key or of a raw line is in the end of a log', () => {
   const key = ['-----BEGIN PRIVATE KEY-----', ...Array(50).fill('QUJD'.repeat(16)), '-----END PRIVATE KEY-----'];
-  const tail = maskedLogTail(taskWith('OK', [...key, 'lxc.environment: A=hunter2', 'TASK OK'])).join('\n');
+  const tail = logTail(taskWith('OK', [...key, 'lxc.environment: A=hunter2', 'TASK OK'])).join('\n');
   expect(tail).not.toMatch(/QUJD|hunter2/);
   expect(tail).toContain('TASK OK');
 });
@@ -68,6 +75,6 @@ test('no line of a key that a hook has printed becomes the cause or stands in th
   const key = ['-----BEGIN PGP PRIVATE KEY BLOCK-----', ...Array(200).fill('INFO: HUNTER2x'), 'INFO: =HUNTER2x'];
   const exit = "command '/usr/local/bin/hook' failed: exit code 1";
   const task = taskWith(exit, [...key, '-----END PGP PRIVATE KEY BLOCK-----', `TASK ERROR: ${exit}`]);
-  expect([...explainTask(task), ...maskedLogTail(task)].join('\n')).not.toContain('HUNTER2');
-  expect(maskedLogTail(task).at(-1)).toContain(exit);
+  expect([...explainTask(task), ...logTail(task)].join('\n')).not.toContain('HUNTER2');
+  expect(logTail(task).at(-1)).toContain(exit);
 });

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { maskSecrets } from '../../text/mask-secrets.ts';
 import { flag, maybe, name, num, orElse, text } from './fields.ts';
 
 const jobFields = {
@@ -29,6 +30,6 @@ export const ReplicationStateRow = z.object({
   duration: maybe(num),
   /** It is set while the job runs. */
   pid: maybe(num),
-  error: maybe(text),
+  error: maybe(text.transform(maskSecrets)),
 });
 export type ReplicationStateRow = z.output<typeof ReplicationStateRow>;
