@@ -137,7 +137,7 @@ export function durationReader(min: number, max: number, bareUnit?: 's'): (text:
 /** Only checks that it is a time: which one depends on the cluster's zone and on when it is asked. */
 export function checkTimeText(text: string, side: 'past' | 'future'): OptionReading<string> {
   const reading = readTime(text, { zone: 'utc', now: Date.now(), side });
-  if ('problem' in reading && !reading.problem.startsWith('names another')) {
+  if ('problem' in reading && reading.reason !== 'other-zone') {
     return { problem: `${quoteTyped(text)} ${reading.problem}` };
   }
   return { value: text };

@@ -11,8 +11,7 @@ function readTypedAddress(text: string, family: IpFamily): OptionReading<TypedAd
   if (parseIpAddress(text)?.family === family) return { value: { kind: 'bare', text: canonicalIp(text) ?? text } };
   const rule = readAddressRule(text, family);
   if (!('problem' in rule)) return { value: rule };
-  if (rule.problem.startsWith('must look like'))
-    return { problem: `${quoteTyped(text)} is not an IPv${family} address` };
+  if (rule.isNoAddress) return { problem: `${quoteTyped(text)} is not an IPv${family} address` };
   return { problem: `${quoteTyped(text)} ${rule.problem}` };
 }
 

@@ -22,7 +22,7 @@ export function splitOffTimeLimit(text: string, context: Omit<TimeContext, 'side
   }
   const time = readTime(wanted, { ...context, side: 'future' });
   if ('value' in time) return { text: before, end: time.value };
-  const looksLikeTime = !time.problem.startsWith('is not a time') || /^\d+[:.-]\d/.test(wanted);
+  const looksLikeTime = time.reason !== 'no-time' || /^\d+[:.-]\d/.test(wanted);
   if (looksLikeTime) return { wanted, problem: time.problem };
   return { text };
 }

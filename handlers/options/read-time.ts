@@ -4,7 +4,7 @@ import { toMs } from '../../src/core/time-units.ts';
 
 /** Reads points in time as people and cards write them, in the zone of a cluster. */
 
-export type ParsedTime = { readonly value: number } | { readonly problem: string };
+export type ParsedTime = { readonly value: number } | Problem;
 
 export interface TimeContext {
   readonly zone: string;
@@ -27,6 +27,7 @@ type DayAndTime =
 
 interface Problem {
   readonly problem: string;
+  readonly reason?: 'no-time' | 'other-zone';
 }
 
 const DAYS_FROM_TODAY = { yesterday: -1, today: 0, tomorrow: 1 };
@@ -47,7 +48,7 @@ export function readTime(text: string, context: TimeContext): ParsedTime {
   const zoned = splitOffZone(typed, context.zone);
   const inZone = { ...context, zone: zoned.zone };
   const parsed = parseDayAndTime(zoned.text, inZone);
-  if (parsed === undefined) return { problem: `is not a time: ${EXAMPLES[context.side]}` };
+  if (parsed === undefined) return { problem: `is not a time: ${EXAMPLES[context.side]}`, reason: 'no-time' };
   if ('problem' in parsed) return parsed;
   if (parsed.day && !parsed.time && context.side === 'future')
     return { problem: `names no time of day: write ${parsed.day.toFormat('yyyy-MM-dd')} 18:00` };
@@ -55,8 +56,8 @@ export function readTime(text: string, context: TimeContext): ParsedTime {
   const moment = resolveMoment(parsed, inZone);
   // `14:00 CET` in summer, or in a zone that has no CET, is another moment than its writer thinks.
   if (zoned.name !== undefined && moment.toFormat('ZZZZ', { locale: 'en-GB' }).toLowerCase() !== zoned.name)
-    return { problem: `names another time zone: times here are in ${context.zone}` };
-  if (!Number.isFinite(moment.toMillis())) return { problem: 'is not a time' };
+    return { problem: `names another time zone: times here are in ${context.zone}`, reason: 'other-zone' };
+  if (!Number.isFinite(moment.toMillis())) return { problem: 'is not a time', reason: 'no-time' };
   return { value: moment.toMillis() };
 }
 

@@ -105,14 +105,14 @@ async function postHaNotices(
 }
 
 function haNotice(
-  { guest, canAdd, isByChoice, says }: GuestWithoutCopy,
+  { guest, canAdd, hasSentCopy, isByChoice, says }: GuestWithoutCopy,
   context: ScheduleContext,
 ): Omit<Notice, 'key'> {
   const { root } = context;
   const lines = [
     `If ${guest.node} fails, HA moves it to another node, where it cannot start: its disks are not there.`,
   ];
-  const titleSaysIt = canAdd && says.startsWith('NO ');
+  const titleSaysIt = canAdd && !hasSentCopy;
   if (!titleSaysIt) lines.push(says);
   const leaveHa = `take it out of HA: ${root}ha remove vmid:${guest.vmid}`;
   if (canAdd) lines.push('Next: replicate it to another node.');

@@ -21,7 +21,7 @@ import { sshLoginLine, sshTarget } from './grants/key-lines.ts';
 import { planGrant } from './grants/plan-grant.ts';
 import { planQueuedGrant } from './grants/plan-queued-grant.ts';
 import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
-import { LOGIN_IN_DOUBT, NOT_CHECKED } from './grants/readiness.ts';
+import { LOGIN_IN_DOUBT } from './grants/readiness.ts';
 import { describeEndOfAccess } from './grants/time-limit.ts';
 
 const stopped = choiceOption(['refuse', 'wait'], {
@@ -120,8 +120,8 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
   if (intent.links) lines.push(`${name} is linked to ${intent.login} on GitHub now.`);
   if (intent.jump === undefined) lines.push(describeRoute(plan));
   if (intent.address === undefined) lines.push(...portLines(intent));
-  for (const { label, value } of plan.observations)
-    if (label === NOT_CHECKED) lines.push(cardText`${label}: ${value}.`);
+  for (const { label, value, isInResult } of plan.observations)
+    if (isInResult) lines.push(cardText`${label}: ${value}.`);
   const doubts = plan.risks.filter(({ code }) => code === LOGIN_IN_DOUBT).map(({ says }) => says);
   const outcome = doubts.length > 0 ? 'SSH keys written, login NOT CERTAIN' : 'SSH access granted';
   const card = resultCard(`${outcome}: ${name} to ${guest}`, run, [...doubts, ...lines]);

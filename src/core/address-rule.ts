@@ -21,7 +21,7 @@ export type AddressRule = { readonly text: string } & (
 /** An address or `none`, for all nodes or by the name of the node. */
 export type GatewayRule = string | Readonly<Record<string, string>>;
 
-type RuleOrProblem = AddressRule | { readonly problem: string };
+type RuleOrProblem = AddressRule | { readonly problem: string; readonly isNoAddress?: true };
 
 const RULE_FORMS = {
   4: 'must look like 10.1.0.{vmid}/24 or 192.168.1.100-192.168.1.150/24, or be dhcp or none',
@@ -46,7 +46,7 @@ export function readAddressRule(typed: string, family: IpFamily): RuleOrProblem 
     return family === 6 ? { kind: 'auto', text: 'auto' } : { problem: 'auto is for IPv6: for IPv4 write dhcp' };
   }
   const sample = parseIpAddress(text.replaceAll('{vmid}', '100').replace(/[-/].*/, ''));
-  if (!sample) return { problem: RULE_FORMS[family] };
+  if (!sample) return { problem: RULE_FORMS[family], isNoAddress: true };
   if (sample.family !== family) {
     return { problem: `is IPv${sample.family}, which belongs in ${family === 4 ? 'address6' : 'address'}` };
   }
@@ -70,7 +70,7 @@ function readRange(text: string, start: IpAddress): RuleOrProblem {
   const first = parseIpInNetwork(`${from}${[...prefixes].join('')}`);
   if (!first || first.prefix < SHORTEST_GUEST_PREFIX) return prefixProblem(family);
   const last = parseIpAddress(completeRangeEnd(from, to, family));
-  if (last?.family !== family || more.length > 0) return { problem: RULE_FORMS[family] };
+  if (last?.family !== family || more.length > 0) return { problem: RULE_FORMS[family], isNoAddress: true };
   if (last.value < first.value) return { problem: 'must begin with the smaller address' };
   if (!networkHolds(first, last)) return { problem: `begins and ends in different networks of /${first.prefix}` };
   return { kind: 'range', text: `${formatIpAddress(first)}-${formatIpAddress(last)}/${first.prefix}`, first, last };

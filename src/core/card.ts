@@ -170,6 +170,8 @@ export interface Fact {
    * - `among-guests`: as by default, but it is one of a list of guests, and the card counts those that find no room.
    */
   readonly stands?: 'in-summary' | 'in-details' | 'among-guests';
+  /** The card of the result repeats it. */
+  readonly isInResult?: true;
 }
 
 /** A labelled value on a card, which may hold times and links. */

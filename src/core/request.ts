@@ -36,10 +36,8 @@ const STATE_LABELS: Readonly<Record<RequestState, string>> = {
   superseded: 'outdated, a newer plan replaces it',
 };
 
-/** The note of a run that somebody has stopped begins with this. It is stored, and the run's card depends on it. */
-export const STOPPED_ON_REQUEST = 'stopped on request';
-/** The same for a run or a step that the checks or policies have refused after the run had begun. */
-export const STOPPED_BY_CHECK = 'stopped by a new check';
+/** The audit records of a run have this as `stoppedBy`, where it or one of its steps did not go on. */
+export type StoppedBy = 'person' | 'check';
 
 /** Describes a state in words that can follow "the request is". */
 export const describeRequestState = (state: RequestState): string => STATE_LABELS[state];

@@ -13,6 +13,7 @@ import {
 } from '../core/script-stop.ts';
 import { cardText } from '../core/text/card-text.ts';
 import { quotedReasonLines } from './denial.ts';
+import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { failedRunCard, unknownResultCard } from './failed-cards.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
@@ -152,7 +153,7 @@ function doneCard(request: RequestRecord, scene: RequestCardContext): CardWithOf
   const { id, state, left, approvedAt, startedAt, endedAt, plan } = request;
   const over = scene.hasResultEnded ? true : undefined;
   const run: RunRecord = { id, state, steps: scene.steps, left, approvedAt, startedAt, endedAt, over };
-  let card: CardWithOffers = scene.command?.result(plan, run) ?? {
+  let card: CardWithOffers = scene.command?.result(withEarlierFactsPlaced(plan), run) ?? {
     title: `Done: ${titleInSentence(plan)}`,
     tone: 'good',
   };
@@ -175,16 +176,17 @@ function neverRanCard(request: RequestRecord, scene: RequestCardContext): Card {
   const { facts = [], lines: planLines = [], details = [] } = planCard(request, scene);
   const { note, plan, state } = request;
   const denial = request.votes.find(({ kind }) => kind === 'deny');
-  const endedBy = / by (.+)$/.exec(note)?.[1];
+  const endedBy = scene.audit?.findLast(({ kind, who }) => kind === 'outcome' && who !== 'bot')?.who;
 
   let result: string = state;
   if (state === 'denied') result = denial ? `DENIED by ${scene.nameOf(denial.person)}` : 'DENIED by policy';
-  if (state === 'withdrawn') result = endedBy ? `Cancelled by ${endedBy}` : 'Cancelled';
+  if (state === 'withdrawn') result = endedBy ? `Cancelled by ${scene.nameOf(endedBy)}` : 'Cancelled';
   if (state === 'expired') result = 'Expired';
   if (state === 'superseded') result = 'Outdated, see the newer card';
 
   const lines = [...quotedReasonLines(denial?.reason)];
-  if (note && !denial && endedBy === undefined) lines.push(...note.split('\n').map(capitalizeUnlessName));
+  if (note && !denial && endedBy === undefined && state !== 'superseded')
+    lines.push(...note.split('\n').map(capitalizeUnlessName));
   lines.push('Nothing was changed.');
   const command = `${scene.root}${formatCommandLine(request.command, request.options)}`;
   if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH)

@@ -12,6 +12,7 @@ export function withEarlierFactsPlaced(plan: Plan): Plan {
   if (plan.observations.some(({ stands }) => stands !== undefined)) return plan;
   const labels = EARLIER_LABELS.filter(([, , command = plan.command]) => command === plan.command);
   const observations = plan.observations.map((fact) => {
+    if (/^(Backup Server|Not checked)$/.test(fact.label)) return { ...fact, isInResult: true as const };
     const [, stands] = labels.find(([pattern]) => pattern.test(fact.label)) ?? [];
     return stands === undefined ? fact : { ...fact, stands };
   });

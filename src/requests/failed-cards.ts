@@ -3,7 +3,7 @@ import type { Card } from '../core/card.ts';
 import { hasStages } from '../core/changes/stages.ts';
 import type { CardWithOffers } from '../core/command.ts';
 import { titleInSentence } from '../core/plan-title.ts';
-import { type RequestRecord, STOPPED_BY_CHECK, STOPPED_ON_REQUEST, type StepRecord } from '../core/request.ts';
+import type { RequestRecord, StepRecord } from '../core/request.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
@@ -26,7 +26,8 @@ interface Aftermath {
 export function failedRunCard(request: RequestRecord, scene: RequestCardContext): CardWithOffers {
   const { commands, stillThere } = splitLeftovers(request);
   const aftermath = aftermathOf(request, scene.steps, stillThere);
-  const isStopped = [STOPPED_ON_REQUEST, STOPPED_BY_CHECK].some((mark) => request.note.startsWith(mark));
+  const stops = scene.audit?.filter(({ body }) => body['stoppedBy']) ?? [];
+  const isStopped = stops.some(({ kind }) => kind === 'undo');
 
   const noteLines = request.note.split('\n').filter((line) => !stillThere.some((left) => left.endsWith(`: ${line}`)));
   const lines = [
@@ -44,8 +45,7 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   }
   // The same command plans only what is still to do. One that reports its own progress also makes its own offer.
   const { command, options } = request;
-  const offersRest =
-    !scene.command?.progress && [request, ...scene.steps].some(({ note }) => note.startsWith(STOPPED_BY_CHECK));
+  const offersRest = !scene.command?.progress && stops.some(({ body }) => body['stoppedBy'] === 'check');
   if (offersRest) lines.push(`To go on with the rest: ${scene.root}${formatCommandLine(command, options)}`);
   if (commands.length > 0) {
     const onlyReads = commands.every((line) => / (?:journalctl|grep|ls|cat) /.test(line));

@@ -224,6 +224,7 @@ export class RequestMessages {
       hasResultEnded: await hasResultEnded(request, this.#parts),
       lapse: await lapseOfResult(request, this.#parts),
       stopping,
+      audit: request.state === 'failed' || request.state === 'withdrawn' ? await store.auditOf(request.id) : [],
       stopNeedsSecondPerson: stopping && (await stopLacksSecondPerson(request, store)),
       rivals: await this.#rivalLines(request),
       log,

@@ -1,7 +1,7 @@
 import type { Card, CardText } from '../core/card.ts';
 import type { ChangeCommand, ResultLapse } from '../core/command.ts';
 import type { PolicyVerdict } from '../core/policy.ts';
-import { type RequestRecord, requesterReason, type StepRecord } from '../core/request.ts';
+import { type AuditEntry, type RequestRecord, requesterReason, type StepRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
 import { mapCardTextWords } from '../core/text/card-text.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
@@ -34,6 +34,8 @@ export interface RequestCardContext {
   readonly lapse?: ResultLapse | undefined;
   /** Somebody has asked the run to stop, and its current step goes on to its end. */
   readonly stopping?: boolean;
+  /** The records of a request that has failed or was cancelled, which say who or what ended it. */
+  readonly audit?: readonly Pick<AuditEntry, 'kind' | 'who' | 'body'>[];
   /** Only the requester has asked to stop a risky script, which goes on. */
   readonly stopNeedsSecondPerson?: boolean;
   /** The newest log line of the step under way. */

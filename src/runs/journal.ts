@@ -3,7 +3,7 @@ import { Failed } from '../core/failure.ts';
 import type { Json } from '../core/json.ts';
 import { LEFT_ALONE } from '../core/own-work.ts';
 import type { PlannedStep } from '../core/plan.ts';
-import { noteWithWarnings, type RequestRecord } from '../core/request.ts';
+import { noteWithWarnings, type RequestRecord, type StoppedBy } from '../core/request.ts';
 import type { NewAuditEntry, StoredStep } from '../core/store.ts';
 import { Interrupted } from './interrupted.ts';
 import type { StepWork } from './journaled-step.ts';
@@ -121,9 +121,9 @@ export class RunJournal {
   }
 
   /** Ends the step as failed without sending its call. */
-  async refuse(n: number, { name, says }: PlannedStep, note: string): Promise<void> {
+  async refuse(n: number, { name, says }: PlannedStep, note: string, stoppedBy?: StoppedBy): Promise<void> {
     const endedAt = this.#parts.clock.now();
-    await this.write({ ...this.#pendingRow(n, name, says), state: 'failed', note, endedAt }, 'result');
+    await this.write({ ...this.#pendingRow(n, name, says), state: 'failed', note, endedAt }, 'result', stoppedBy);
   }
 
   /** Ends a step that turned out not to be needed. Its row says that no call was sent. */
@@ -136,9 +136,10 @@ export class RunJournal {
     return { request: this.#request.id, n, name, says, state: 'pending', note: '', sent: 0, ours: false };
   }
 
-  async write(step: StoredStep, auditKind: string): Promise<void> {
+  async write(step: StoredStep, auditKind: string, stoppedBy?: StoppedBy): Promise<void> {
     const { name, state, upid, note, result, sent, ours } = step;
     const body: Record<string, unknown> = { step: name, state, upid: upid ?? null, note, sent, ours };
+    if (stoppedBy) body['stoppedBy'] = stoppedBy;
     if (result !== undefined) body['result'] = withoutOutput(result);
     const entry = this.auditEntry(auditKind, body);
     await this.#parts.store.writeStep(step, [entry]);

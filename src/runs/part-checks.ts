@@ -5,7 +5,6 @@ import { changesOfPlan, changesOfStep } from '../core/changes/step-changes.ts';
 import { type Failure, failure } from '../core/failure.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import { endsTemporaryStep, type PlannedStep } from '../core/plan.ts';
-import { STOPPED_BY_CHECK } from '../core/request.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
 import { throwIfInterrupted } from './interrupted.ts';
 import type { RunContext, RunJournal } from './journal.ts';
@@ -13,7 +12,7 @@ import type { RunContext, RunJournal } from './journal.ts';
 /** With `again`, time has passed and nothing is decided. With `refused`, only this step is left out. */
 export type PartVerdict =
   | { readonly kind: 'go' | 'again' }
-  | { readonly kind: 'refused' | 'stop'; readonly note: string };
+  | { readonly kind: 'refused' | 'stop'; readonly note: string; readonly by?: 'check' };
 
 const PAUSE_MS = 5000;
 /** The lists of Proxmox are up to ten seconds old, and may still show what the run's last step has ended. */
@@ -74,9 +73,9 @@ export class PartChecks {
       await parts.side.changed(request.id, `waiting: ${why}`);
       return { kind: 'again' };
     }
-    const note = [`${STOPPED_BY_CHECK}. ${why}`, refusal.next && `Next: ${refusal.next}`].filter(Boolean).join('\n');
-    if (isIndependent && refusal.kind !== 'forbidden') return { kind: 'refused', note };
-    this.#stop = { kind: 'stop', note };
+    const note = [`stopped by a new check. ${why}`, refusal.next && `Next: ${refusal.next}`].filter(Boolean).join('\n');
+    if (isIndependent && refusal.kind !== 'forbidden') return { kind: 'refused', note, by: 'check' };
+    this.#stop = { kind: 'stop', note, by: 'check' };
     return this.#stop;
   }
 

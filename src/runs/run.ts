@@ -1,6 +1,6 @@
 import type { GuestLookup } from '../core/guest-lookup.ts';
 import { canUndoAfterLastStep, endsTemporaryStep, type PlannedStep } from '../core/plan.ts';
-import { type RequestRecord, STOPPED_ON_REQUEST } from '../core/request.ts';
+import type { RequestRecord, StoppedBy } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
 import { restrictToApprovedPlan } from './approved-writer.ts';
 import { isStepNeedless, waitAtGate } from './gate.ts';
@@ -19,6 +19,8 @@ import { leaveSharedStateToOthers } from './shared-state.ts';
 import { runSignature } from './signature.ts';
 import { StepTurns, type TurnVerdict } from './step-turns.ts';
 import { RunUndo } from './undo.ts';
+
+const STOPPED_ON_REQUEST = 'stopped on request';
 
 /** Ends the run. It is called only once the steps that run beside each other have ended. */
 type EndRun = () => Promise<void>;
@@ -95,7 +97,7 @@ export class PlanRun {
     }
     await this.#waitUntilListed();
     // Somebody may have cancelled while the last step ran. A run that cannot be undone counts as done all the same.
-    if (canUndoAfterLastStep(plan) && (await this.#isCancelled())) return this.#startUndo(STOPPED_ON_REQUEST);
+    if (canUndoAfterLastStep(plan) && (await this.#isCancelled())) return this.#startUndo(STOPPED_ON_REQUEST, 'person');
     if (this.#stepsInDoubt.length > 0) return this.#endWithStepsInDoubt();
     if (this.#failureLines.length === 0) return this.#end('done', '', []);
     const summary = `${this.#failureLines.length} of ${plan.steps.length} steps did not work`;
@@ -134,7 +136,7 @@ export class PlanRun {
   async #performStep({ n, planned }: NumberedStep): Promise<EndRun | undefined> {
     // A step that has begun is followed to its end, even after a cancel and a restart.
     const isNew = !this.#journal.hasBegun(n);
-    if (isNew && (await this.#isCancelled())) return () => this.#startUndo(STOPPED_ON_REQUEST);
+    if (isNew && (await this.#isCancelled())) return () => this.#startUndo(STOPPED_ON_REQUEST, 'person');
     if (isNew && this.#lacksEarlierStep(planned)) {
       this.#failureLines.push(`${planned.says}: not tried, since an earlier step did not work`);
       return undefined;
@@ -154,7 +156,7 @@ export class PlanRun {
       await noteStoppedGuests(n, this.#request.plan, this.#journal, this.#sameGuest);
       throwIfInterrupted(this.#signal);
       // That check may have waited for a node, and somebody may have cancelled meanwhile.
-      if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST);
+      if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST, 'person');
       // The row is then failed already, so `perform` below sends nothing.
       if (objection !== undefined) await this.#journal.refuse(n, planned, objection);
       else await leaveSharedStateToOthers(this.#request.plan, n, planned, this.#journal);
@@ -175,12 +177,12 @@ export class PlanRun {
     for (;;) {
       const endRun = await this.#passGate(n, planned);
       if (endRun) return endRun;
-      if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST);
+      if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST, 'person');
       let verdict: TurnVerdict = await this.#turns.before(n, planned);
       if (verdict.kind === 'go') verdict = await this.#partChecks.before(n, planned);
       if (verdict.kind === 'left-alone') await this.#journal.leaveAlone(n, planned, verdict.note);
-      if (verdict.kind === 'stop') return () => this.#startUndo(verdict.note);
-      if (verdict.kind === 'refused') await this.#journal.refuse(n, planned, verdict.note);
+      if (verdict.kind === 'stop') return () => this.#startUndo(verdict.note, verdict.by);
+      if (verdict.kind === 'refused') await this.#journal.refuse(n, planned, verdict.note, verdict.by);
       if (verdict.kind !== 'again') return undefined;
     }
   }
@@ -278,9 +280,9 @@ export class PlanRun {
     return this.#request.note || STOPPED_ON_REQUEST;
   }
 
-  async #startUndo(note: string): Promise<void> {
+  async #startUndo(note: string, stoppedBy?: StoppedBy): Promise<void> {
     await this.#parts.store.changeRequestState(this.#request.id, ['running'], 'undoing', { note }, [
-      this.#journal.auditEntry('undo', { why: note }),
+      this.#journal.auditEntry('undo', { why: note, ...(stoppedBy && { stoppedBy }) }),
     ]);
     await this.#parts.side.changed(this.#request.id);
     return this.#undo(note);

@@ -223,7 +223,9 @@ test('denied, cancelled, expired or outdated: nothing was changed', () => {
       "Nothing was changed.",
     ]
   `);
-  expect(reads({ state: 'withdrawn', note: 'cancelled by Alice' })).toMatchInlineSnapshot(`
+  expect(
+    reads({ state: 'withdrawn', note: 'any words' }, { audit: [{ kind: 'outcome', who: 'alice', body: {} }] }),
+  ).toMatchInlineSnapshot(`
     [
       "Cancelled by Alice: create CT 100 newbie on ovh1",
       "Nothing was changed.",

@@ -9,7 +9,7 @@ import { type Attempt, attempt } from '../../cluster/reading/attempt.ts';
 
 export type ServerPruning = Attempt<readonly ServerPruneJob[]>;
 
-export const SERVER_PRUNING_LABEL = 'Backup Server';
+const SERVER_FACT = { label: 'Backup Server', isInResult: true } as const;
 
 /** The result is undefined for a storage that is not on a Backup Server. */
 export async function readServerPruning(reader: ClusterReader, storage: string): Promise<ServerPruning | undefined> {
@@ -38,7 +38,7 @@ export async function readServerPruningFacts(reader: ClusterReader, storages: re
   const facts = [...new Set(storages)].map(async (storage) => {
     const pruning = await readServerPruning(reader, storage);
     if (!pruning) return [];
-    return [{ label: SERVER_PRUNING_LABEL, value: describeServerPruning(storage, pruning) }];
+    return [{ ...SERVER_FACT, value: describeServerPruning(storage, pruning) }];
   });
   return (await Promise.all(facts)).flat();
 }
@@ -48,11 +48,11 @@ export async function readPruneRightFacts(reader: ClusterReader, storages: reado
   if (storages.length === 0) return [];
   const onServers = (await reader.backupStorages()).filter(({ id, type }) => type === 'pbs' && storages.includes(id));
   return onServers.map(({ id }) => ({
-    label: SERVER_PRUNING_LABEL,
+    ...SERVER_FACT,
     value: `The user or token of storage ${id} needs Datastore.Prune on the Backup Server, which was NOT checked. Without it nothing is deleted, and every backup ends with an error: then use keep:all, and a prune job of the server.`,
   }));
 }
 
 /** Gives a result card what its plan found out about the Backup Server. */
 export const serverPruningLines = (observations: readonly Fact[]): readonly string[] =>
-  observations.filter(({ label }) => label === SERVER_PRUNING_LABEL).map(({ value }) => value);
+  observations.filter(({ isInResult }) => isInResult).map(({ value }) => value);

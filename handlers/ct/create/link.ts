@@ -36,8 +36,9 @@ export async function requireLinkOn(
     if (code.startsWith('vlan:') && next) fail('conflict', { what, why, next: `choose vlan:none, or ${next}` });
     const choices =
       bridges.length > 0 ? `one of ${bridges.map((name) => `bridge:${name}`).join(', ')}` : 'another node';
-    const correct = request.bridge === defaults.ct.bridge ? ', or an admin corrects house.ct.bridge in the config' : '';
-    fail('not-found', { what, why, next: `choose ${choices}${correct}` });
+    const reason = request.bridge === defaults.ct.bridge ? 'unfit-default' : undefined;
+    const correct = reason ? ', or an admin corrects house.ct.bridge in the config' : '';
+    fail('not-found', { what, why, next: `choose ${choices}${correct}`, reason });
   }
   for (const { family, gateway } of [request.ipv4, request.ipv6]) {
     if (gatewayOnNode(gateway, node) !== undefined) continue;

@@ -21,7 +21,7 @@ export function assertDefaultStorageExists(
   if (!largest) return;
   const choices = suitable.map(({ id }) => `storage:${id}`).join(', ');
   const next = `choose one of ${choices}. ${describeLineToWrite(`storage: ${largest.id}`)}`;
-  fail('not-found', { what, why: `${node} has no storage ${ct.storage}`, next });
+  fail('not-found', { what, why: `${node} has no storage ${ct.storage}`, next, reason: 'unfit-default' });
 }
 
 /** Adds the templates that the node has to a refusal of the config's template. */
@@ -38,6 +38,6 @@ export async function withTemplateAdvice<T>(choosing: Promise<T>, node: string, 
     if (unnamed.length > 0) next += `; ${node} has ${unnamed.join(', ')}`;
     // Without its version, the line stays right when a newer one is downloaded.
     next += `. ${describeLineToWrite(`template: ${newest.replace(/_.*/, '')}`)}`;
-    throw new Failed({ ...error.failure, next }, { cause: error });
+    throw new Failed({ ...error.failure, next, reason: 'unfit-default' }, { cause: error });
   }
 }

@@ -61,7 +61,7 @@ export async function chooseContainerPlacement(
     .filter((node) => node.online && !emptied.has(node.name))
     .sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
   let refusals: NodeRefusal[] = [];
-  const advice = new Set<string>();
+  let aboutConfig: string | undefined;
   // A node that has the template is ready sooner than one that has to download it.
   for (const mayDownload of [false, true]) {
     refusals = [...emptiedRefusals];
@@ -71,14 +71,13 @@ export async function chooseContainerPlacement(
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
         refusals.push({ node: candidate.name, why: error.failure.why });
-        if (mayDownload) advice.add(error.failure.next);
+        if (mayDownload && error.failure.reason === 'unfit-default') aboutConfig ??= error.failure.next;
       }
     }
   }
   let why = 'No node is online';
   if (refusals.length > 0) why = `No node can take it:\n${nodeRefusalLines(refusals).join('\n')}`;
   // Where the config does not fit the cluster, no other node helps.
-  const aboutConfig = [...advice].find((next) => next.includes('house.ct'));
   const next = aboutConfig ?? 'change what does not fit, for example template:, storage:, disk: or replicate:no';
   return fail('conflict', { what, why, next });
 }

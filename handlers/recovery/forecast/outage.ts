@@ -44,6 +44,8 @@ export interface StuckAfterOutage {
   readonly kind: 'stuck';
   readonly member: RecoveryGuest;
   readonly why: string;
+  /** Other nodes are up, and only its disks are missing there. */
+  readonly lacksCopy?: boolean;
   /** HA moves it nevertheless, to where it cannot start. */
   readonly astray?: true;
   /** Where its backup can be restored, and how. */
@@ -131,17 +133,18 @@ function fateOf(
   // Of a guest that cannot be read only its replication is known.
   const fit = all.filter(({ node, lacks }) => (unread ? replicas.includes(node) : !lacks)).map(({ node }) => node);
   const best = emptiestFirst(fit, freeMemory)[0];
-  const why = unread ? `its settings cannot be read: ${unread}` : whyNoNodeFits(all);
+  const cause = unread ? { why: `its settings cannot be read: ${unread}` } : whyNoNodeFits(all);
   if (home && !disarmed) {
     const { to, wouldNotStart, risks } = forecastFailover(detail, home, holdings);
     const [first] = to;
     if (first === undefined) return { kind: 'stuck', member, why: 'HA may run it on no other node that is up' };
     if (unread) return { kind: 'ha', member, to, astray: [], better: first, doubts: risks };
-    if (best === undefined) return { kind: 'stuck', member, why, astray: true };
+    if (best === undefined) return { kind: 'stuck', member, ...cause, astray: true };
     return { kind: 'ha', member, to, astray: wouldNotStart.map(({ node }) => node), better: best, doubts: risks };
   }
   const { vmid, type, node: from } = detail;
-  if (best === undefined) return { kind: 'stuck', member, why, ...restoreFromBackup(member, freeMemory, holdings) };
+  if (best === undefined)
+    return { kind: 'stuck', member, ...cause, ...restoreFromBackup(member, freeMemory, holdings) };
   const copy = copies.get(best);
   const lines = linesToStart({ vmid, type, from, to: best, jobs });
   const doubts = all.find(({ node }) => node === best)?.risks ?? [];
@@ -156,21 +159,20 @@ function fateWithZfsCopy(
   down: readonly string[],
   state: RecoveryState,
 ): Fate {
-  const { member, why } = stuck;
+  const { member, lacksCopy } = stuck;
   const targets = emptiestFirst(holdings.nodes.filter(haStartsGuestsOn).map(nameOf), freeMemory);
   const found = startFromZfsCopy(member, { holdings, targets, down }, state);
   if (found && 'lines' in found) return { kind: 'hand', member, isSent: true, ...found };
   if (found) return { ...stuck, why: found.why };
-  if (why !== NO_COPY || wereCopiesSearched(member.detail, state.sent)) return stuck;
+  if (!lacksCopy || wereCopiesSearched(member.detail, state.sent)) return stuck;
   return { ...stuck, why: 'no other node has a replica of its disks, and copies by zfs send are unknown' };
 }
 
-const NO_COPY = 'no other node has a copy of its disks';
-
-function whyNoNodeFits(others: readonly FailoverCandidate[]): string {
-  if (others.length === 0) return 'no other node is up';
-  if (others.every(({ lacks }) => lacks?.kind === 'disk')) return NO_COPY;
-  return [...new Set(others.flatMap(({ lacks }) => lacks?.why ?? []))].slice(0, 3).join('; ');
+function whyNoNodeFits(others: readonly FailoverCandidate[]): Pick<StuckAfterOutage, 'why' | 'lacksCopy'> {
+  if (others.length === 0) return { why: 'no other node is up' };
+  if (others.every(({ lacks }) => lacks?.kind === 'disk'))
+    return { why: 'no other node has a copy of its disks', lacksCopy: true };
+  return { why: [...new Set(others.flatMap(({ lacks }) => lacks?.why ?? []))].slice(0, 3).join('; ') };
 }
 
 /** It picks the emptiest node that sees the backup and has the guest's storage; if possible one where the guest can start. */

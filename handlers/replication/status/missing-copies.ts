@@ -29,6 +29,8 @@ export interface GuestWithoutCopy {
   readonly canAdd: boolean;
   /** Its disks are on a storage that cannot be replicated, which somebody has chosen. */
   readonly isByChoice?: true;
+  /** Where a job can be added: syncoid or zfs send already copy some of its disks. */
+  readonly hasSentCopy?: boolean;
   /** It may have a copy by syncoid that the bot cannot see. */
   readonly isUnsure?: true;
 }
@@ -36,7 +38,7 @@ export interface GuestWithoutCopy {
 type CopyContext = Pick<ReadContext, 'reader' | 'clock' | 'defaults'>;
 
 /** What one guest lacks. `findGuestsWithoutCopy` fills in the rest of its entry. */
-type Lack = Pick<GuestWithoutCopy, 'state' | 'says' | 'isByChoice'> & { readonly canAdd?: true };
+type Lack = Pick<GuestWithoutCopy, 'state' | 'says' | 'isByChoice' | 'hasSentCopy'> & { readonly canAdd?: true };
 
 /** What is known of a guest's copies by syncoid or zfs send. */
 interface ZfsCopies {
@@ -172,7 +174,8 @@ async function lackWithoutJob(
     return { state: standing.state === 'partly' ? 'none' : standing.state, says: standing.says };
   const obstacle = await whyCannotReplicate(detail.value, defaultReplicationTarget(defaults, guest.node), reader);
   // The button that such a token cannot serve becomes a line to type on the node.
-  if (obstacle === undefined || obstacle === ONLY_BY_HAND) return { state: 'none', says: lacking, canAdd: true };
+  if (obstacle === undefined || obstacle === ONLY_BY_HAND)
+    return { state: 'none', says: lacking, canAdd: true, hasSentCopy: standing !== undefined };
   return { state: 'none', says: `${lacking}: ${obstacle}` };
 }
 

@@ -16,9 +16,6 @@ import { howToAllowInstalls, nameSshNeeds, prepareSshStep } from './prepare-step
 /** The code of the danger that a login may fail although all steps work. */
 export const LOGIN_IN_DOUBT = 'keys-may-not-work';
 
-/** The label of what a plan could not look at. */
-export const NOT_CHECKED = 'Not checked';
-
 export interface LoginReadiness {
   readonly port: number;
   /** These come before the steps of the grant. */
@@ -148,5 +145,5 @@ async function planForOldProgram(
   if ('value' in ports && !ports.value.includes(SSH_PORT))
     risks.push({ code: LOGIN_IN_DOUBT, says: 'The login may not work: no SSH server was seen to listen on port 22.' });
   const value = `sshd, and homes of former accounts: the program on ${access.node} is too old (bascule node update)`;
-  return { port: SSH_PORT, ...uidSteps, risks, observations: [{ label: NOT_CHECKED, value }] };
+  return { port: SSH_PORT, ...uidSteps, risks, observations: [{ label: 'Not checked', value, isInResult: true }] };
 }
