@@ -122,7 +122,7 @@ export class SecretMasker {
 /** Masks one text. Mask before cutting, since half a secret is not recognised. */
 export const maskSecrets = (text: string): string => new SecretMasker().mask(text);
 
-export const lengthOfHeadlessBlock = (text: string, margin: number): number =>
+const lengthOfHeadlessBlock = (text: string, margin: number): number =>
   lengthBeforeEndMark(text) || lengthOfUnmarkedKey(text, margin);
 
 /** This matches a value that is already masked. It holds nothing that ends a value, so later rules see it whole. */

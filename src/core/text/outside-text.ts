@@ -1,7 +1,7 @@
 import type { Stepwise } from '../give-way.ts';
 import { maskRawLxcLineInLog } from '../pve/raw-lxc-lines.ts';
-import { lengthOfHeadlessBlock, SecretMasker } from './mask-secrets.ts';
-import { OPEN_KEY, secretBlockOpenedBy } from './secret-blocks.ts';
+import { SecretMasker } from './mask-secrets.ts';
+import { isFullKeyLine, lengthBeforeEndMark, OPEN_KEY, secretBlockOpenedBy } from './secret-blocks.ts';
 
 /** Proxmox puts a guest, a time and a level before what a program has printed. */
 const LOG_PREFIX = /^(?:\d+: \d{4}-\d\d-\d\d [\d:]{8} )?(?:(?:INFO|WARN|ERROR|TASK ERROR): )*/;
@@ -20,7 +20,7 @@ export function* maskLogLines(lines: readonly string[]): Stepwise<string[]> {
     const together = masker.mask(part.join('\n')).split('\n');
     masked.push(...(together.length === part.length ? together : part.map((text) => masker.mask(text))));
   };
-  let block = lengthOfHeadlessBlock(texts.join('\n'), 0) > 0 ? OPEN_KEY : undefined;
+  let block = isFullKeyLine(texts[0] ?? '') || lengthBeforeEndMark(texts.join('\n')) > 0 ? OPEN_KEY : undefined;
   for (const [n, text] of texts.entries()) {
     if (block?.endsAt(text)) block = undefined;
     if (text !== '' && block?.holds(text)) {

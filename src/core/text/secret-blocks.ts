@@ -23,7 +23,7 @@ const MAX_LINES_BETWEEN = 3;
 const lastWordOf = (line: string): string => line.slice(line.lastIndexOf(' ') + 1);
 
 /** A checksum is not such a line: in hex its letters have one case, and in base64 all but SHA-384 end with `=`. */
-function isFullKeyLine(line: string): boolean {
+export function isFullKeyLine(line: string): boolean {
   const word = lastWordOf(line);
   return KEY_LINE_WIDTHS.includes(word.length) && /^[A-Za-z0-9+/]+$/.test(word) && hasBothCases(word);
 }

@@ -21,8 +21,8 @@ function* maskData({ endpoint, data }: Observation): Stepwise<unknown> {
   if (ONLY_STATES.test(endpoint)) return data;
   if (isWebhookEndpoint(endpoint) && typeof data === 'string') {
     const body = parseJson(data);
-    // In a body that was cut off, the line breaks are still escaped.
-    if (body === undefined) return yield* maskFields(data.replaceAll('\\n', '\n'), () => true);
+    // In a body that was cut off, line breaks and quotes are still escaped.
+    if (body === undefined) return yield* maskFields(data.replaceAll('\\n', '\n').replaceAll('\\"', '"'), () => true);
     const masked = yield* maskFields(body, isProse);
     return masked === body ? data : JSON.stringify(masked);
   }
