@@ -178,6 +178,7 @@ function guardedReader(nodes: NodeReader, guard: OldProgramGuard): NodeReader {
 
 function guardedWriter(writer: NodeWriter, guard: OldProgramGuard): NodeWriter {
   return {
+    ...writer,
     async send(call, ...rest) {
       await guard.assertSafeToChange(call);
       return writer.send(call, ...rest);

@@ -18,6 +18,7 @@ function oldNode(datasets: readonly string[]) {
   });
   const sent: string[] = [];
   const writer: NodeWriter = {
+    stopScript: async () => undefined,
     send: async ({ verb }) => {
       sent.push(verb);
       return {};
