@@ -1,12 +1,19 @@
 import { Failed } from '../core/failure.ts';
 import { type Effect, fillPlaceholders, type Json, type NodeCall } from '../core/plan.ts';
+import type { RequestRecord } from '../core/request.ts';
 import { isScriptCall, stopLacksSecondPerson } from '../core/script-stop.ts';
-import type { RunContext } from './journal.ts';
+import type { RunnerParts } from './runner-hooks.ts';
+
+interface Run {
+  readonly parts: RunnerParts;
+  readonly request: RequestRecord;
+  readonly signal: AbortSignal;
+}
 
 const PAUSE_MS = 2000;
 
 /** Resolves as `step` does. If that runs a script and the run is stopped meanwhile, the node is asked to end it. */
-export function withScriptStop<T>(step: Promise<T>, call: Effect, context: RunContext): Promise<T> {
+export function withScriptStop<T>(step: Promise<T>, call: Effect, context: Run): Promise<T> {
   if (!isScriptCall(call)) return step;
   const ended = new AbortController();
   const signal = AbortSignal.any([context.signal, ended.signal]);
@@ -15,7 +22,7 @@ export function withScriptStop<T>(step: Promise<T>, call: Effect, context: RunCo
 }
 
 /** The node is asked until the step ends, since a stop that arrives before the script has begun does nothing. */
-async function stopWhenAsked(planned: NodeCall, { parts, request, signal }: RunContext): Promise<void> {
+async function stopWhenAsked(planned: NodeCall, { parts, request, signal }: Run): Promise<void> {
   const { clock, side, ssh, store } = parts;
   const { id, approvedAt } = request;
   const call = fillPlaceholders(planned as unknown as Json, { run: id, approvedAt }) as unknown as NodeCall;
