@@ -198,7 +198,7 @@ const GUEST_HINTS: Readonly<Record<string, string | undefined>> = Object.assign(
   'move-disk': MOVE_DISK,
   move_disk: MOVE_DISK,
   suspend: 'guests cannot be suspended here; use shutdown and start',
-  resume: 'guests cannot be resumed here',
+  resume: '{root}vm start resumes a VM that is paused or halted',
 });
 
 /** A key is a tool, or a tool and its verb. */
@@ -206,7 +206,6 @@ const HINTS: Readonly<Record<string, string | undefined>> = Object.assign(Object
   pct: '{root}help ct lists what can be done with containers',
   qm: '{root}help vm lists what can be done with VMs',
   'pct create': '{root}ct create hostname:robotoff node:ovh1; number, address and the rest follow the defaults',
-  'pct unlock': '{root}ct unlock removes only the lock of an interrupted create; others: root, on the node',
   'qm create': '{root}vm create hostname:builder; image, number, address and the rest follow the config',
   pvecm: '{root}quorum shows votes and nodes; change them on a node',
   'pvecm expected': 'this can split a cluster in two, so it cannot be done here; {root}quorum shows the votes',

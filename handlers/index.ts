@@ -121,6 +121,7 @@ import { systemList } from './system/list.ts';
 import { systemShow } from './system/show.ts';
 import { taskList } from './task/list.ts';
 import { taskShow } from './task/show.ts';
+import { taskStop } from './task/stop.ts';
 import { updateCheck } from './update/check.ts';
 import { updateList } from './update/list.ts';
 import { vmCreate } from './vm/create.ts';
@@ -137,6 +138,7 @@ import { vmShow } from './vm/show.ts';
 import { vmShutdown } from './vm/shutdown.ts';
 import { vmStart } from './vm/start.ts';
 import { vmStop } from './vm/stop.ts';
+import { vmUnlock } from './vm/unlock.ts';
 import { vmUnprotect } from './vm/unprotect.ts';
 import { whoami } from './whoami.ts';
 
@@ -254,6 +256,7 @@ export const commands: readonly Command[] = [
   systemShow,
   taskList,
   taskShow,
+  taskStop,
   updateCheck,
   updateList,
   vmCreate,
@@ -270,6 +273,7 @@ export const commands: readonly Command[] = [
   vmShutdown,
   vmStart,
   vmStop,
+  vmUnlock,
   vmUnprotect,
   whoami,
 ];

@@ -154,7 +154,10 @@ export class Bot {
         (spread ?? leader).hostKey(connection.cluster, changed).catch(onBroken);
       });
     const seen = spread?.summaries.seen ?? monitoringFactsFrom(this.poller);
-    side.setups.seenGuest = seen.marks;
+    side.setups.seenGuest = (cluster, vmid) => {
+      const guest = seen.marks(cluster, vmid);
+      return guest && { ...guest, isNodeUp: seen.nodesUp(cluster)?.includes(guest.node ?? '') };
+    };
     side.setups.seenBackupJobs = (cluster) => monitoredBackupJobs(this.poller.memory(cluster));
     const incidents = this.#makeIncidents(side, seen);
     this.incidents = incidents;

@@ -131,6 +131,13 @@ export class StorageReader extends CachingReader {
     return backupPlacesFrom(await this.get(apiReads.storageConfig(), schema.StorageConfigAnswer));
   }
 
+  async poolFill(node: string): Promise<ReadonlyMap<string, number>> {
+    const rows = await this.get(apiReads.zfsPools(node), schema.ZfsPoolsAnswer);
+    return new Map(
+      rows.flatMap(({ name, size, alloc }) => (size && alloc !== undefined ? [[name, alloc / size]] : [])),
+    );
+  }
+
   async zfsPools(): Promise<ReadonlyMap<string, string>> {
     const rows = await this.get(apiReads.storageConfig(), schema.StorageConfigAnswer);
     const pools = new Map<string, string>();

@@ -27,7 +27,10 @@ export const haStateCheck = defineCheck({
           next: 'try again when it has arrived',
           passesWithin: secondsToWaitFor(guest),
         });
-      if ((change.kind === 'start' || change.kind === 'stop') && haGaveUp(service))
+      const clearsError = context.changes.some(
+        (other) => other.kind === 'ha' && other.vmid === guest.vmid && other.state === 'disabled',
+      );
+      if ((change.kind === 'start' || change.kind === 'stop') && haGaveUp(service) && !clearsError)
         fail('conflict', {
           what,
           why: `It is ${guest.status}, but HA gave up on it (state "error") and ignores every command`,

@@ -10,56 +10,61 @@ import type { RequestRecord } from '../../src/core/request.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import {
+  findLockedGuest,
+  notUnlocked,
+  planUnlock,
+  type UnlockIntent,
+  unlockPreview,
+  unlockResult,
+} from '../guest/unlock.ts';
 import { unlockByHand } from '../operations/by-hand/guests.ts';
-import { requireGuestReachable } from '../operations/preconditions.ts';
 import { tokenHasPrivilege } from '../operations/token-rights.ts';
 import { ctOption } from '../options/index.ts';
 
-/** `run` and `upid` are those of the create that left the lock. */
-type UnlockIntent = {
-  readonly node: string;
-  readonly vmid: number;
-  readonly lock: 'create';
-  readonly run: string;
-  readonly upid: string | null;
-};
+/** `run` and `upid` are those of the bot's own create, if that left the lock. */
+type Intent = UnlockIntent & { readonly run?: string; readonly upid?: string | null };
 
 export const ctUnlock = defineCommand({
   name: 'ct unlock',
-  summary: 'Remove the lock of an interrupted ct create, so that the container can be destroyed',
+  summary: 'Remove a lock of a container that no running task explains',
   examples: ['ct unlock 112'],
   options: { vmid: ctOption },
   positional: ['vmid'],
+  aliases: ['pct unlock {vmid}'],
   action: 'ct.unlock',
-  byHand: unlockByHand,
+  byHand: unlockByHand('lxc'),
   risk: 'disruptive',
   needsSsh: true,
   version: 1,
-  plan: ({ vmid }, context: PlanContext<UnlockIntent>) => plan(vmid, context),
+  plan: ({ vmid }, context: PlanContext<Intent>) => plan(vmid, context),
   preview: (plan) =>
-    previewCard(plan, [
-      'Its create was interrupted, so it is incomplete: destroy it afterwards.',
-      'Its node first checks again that no task uses it.',
-    ]),
+    plan.intent.run === undefined
+      ? unlockPreview(plan)
+      : previewCard(plan, [
+          'Its create was interrupted, so it is incomplete: destroy it afterwards.',
+          'Its node first checks again that no task uses it.',
+        ]),
   result: (plan, run) =>
-    resultCard(`CT ${plan.target.id} is unlocked`, run, [
-      'It is incomplete, since its create was interrupted.',
-      `Next: {root}ct destroy ${plan.target.id}`,
-    ]),
+    plan.intent.run === undefined
+      ? unlockResult('lxc', plan, run)
+      : resultCard(`CT ${plan.target.id} is unlocked`, run, [
+          'It is incomplete, since its create was interrupted.',
+          `Next: {root}ct destroy ${plan.target.id}`,
+        ]),
 });
 
-async function plan(wanted: string, context: PlanContext): Promise<PlanBody<UnlockIntent>> {
+/** What the bot's own create has left is known to be worthless, and node programs of every release unlock it. */
+async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Intent>> {
   const { reader, nodes } = context;
-  const guest = await reader.findGuest(wanted, 'lxc');
+  const guest = await findLockedGuest(wanted, 'lxc', context);
   const label = guestLabel(guest);
-  const what = `${label} was not unlocked`;
-  await requireGuestReachable(guest, context, what);
-  assertLockedByCreate(guest, what);
-  assertSshAccess(guest, context, what);
-  const creation = await findInterruptedCreate(guest, context, what);
+  const what = notUnlocked(guest);
+  const creation = guest.lock === 'create' && (await findInterruptedCreate(guest, context, what));
+  if (!creation || !nodes.has(guest.node)) return planUnlock(guest, context);
   const marker = RUN_MARKER.replace('{run}', creation.request.id);
   const isMarked = hasMarker((await reader.guestDetail(guest)).description, marker);
-  if (!isMarked) await requireNoLaterCreate(guest, creation, context, what);
+  if (!isMarked && !(await isLastCreate(guest, creation, context))) return planUnlock(guest, context);
   const args = { vmid: guest.vmid, marker, upid: creation.upid };
   const call = nodeCall({ cluster: reader.name, node: guest.node }, 'ct.unlock', args);
   // The node checks for running tasks and for proof that this run made the container, and throws what it would refuse.
@@ -101,25 +106,6 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Unlo
   };
 }
 
-function assertLockedByCreate({ lock, node, vmid }: Guest, what: string): void {
-  if (lock === 'create') return;
-  if (!lock) fail('conflict', { what, why: 'It is not locked', next: 'nothing to do' });
-  fail('conflict', {
-    what,
-    why: `Its lock is "${lock}", not that of a create`,
-    next: `if no task still uses it, on ${node}: pct unlock ${vmid}`,
-  });
-}
-
-function assertSshAccess({ node, vmid }: Guest, { nodes }: PlanContext, what: string): void {
-  if (nodes.has(node)) return;
-  fail('unavailable', {
-    what,
-    why: `No API token can remove a lock, and the bot has no SSH access to ${node}`,
-    next: `if no task still uses it, on ${node}: pct unlock ${vmid}; to allow it in chat: bascule init --ssh`,
-  });
-}
-
 interface InterruptedCreate {
   readonly request: RequestRecord;
   readonly upid?: string;
@@ -130,20 +116,14 @@ async function findInterruptedCreate(
   guest: Guest,
   { records, reader, root }: PlanContext,
   what: string,
-): Promise<InterruptedCreate> {
+): Promise<InterruptedCreate | undefined> {
   const requests = await records.requests({ states: ['failed', 'in-doubt', 'running', 'undoing'], limit: 500 });
   const creates = requests.filter(
     ({ cluster, command, plan, startedAt }) =>
       cluster === reader.name && command === 'ct create' && plan.target.vmid === guest.vmid && startedAt !== undefined,
   );
   const request = creates.toSorted((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0))[0];
-  if (!request) {
-    return fail('forbidden', {
-      what,
-      why: 'No creation that you may see was interrupted on it',
-      next: `ask who created it, and check on ${guest.node}: pct config ${guest.vmid}`,
-    });
-  }
+  if (!request) return undefined;
   if (request.state === 'running' || request.state === 'undoing')
     fail('conflict', { what, why: `Run ${request.id} still works on it`, next: `${root}run show id:${request.id}` });
   if (request.state === 'in-doubt')
@@ -162,35 +142,16 @@ async function findInterruptedCreate(
  * Until it is unpacked, a container is only its lock, and the node takes any ended create of that number as proof of whose
  * it is. But that create may be months old, and somebody else may have taken the number since.
  */
-async function requireNoLaterCreate(
+async function isLastCreate(
   { node, vmid }: Guest,
-  { request, upid }: InterruptedCreate,
+  { upid }: InterruptedCreate,
   context: PlanContext,
-  what: string,
-): Promise<void> {
+): Promise<boolean> {
   const ours = readUpid(upid);
-  // Without a task the node refuses by itself.
-  if (upid === undefined || !ours) return;
-  const next = `ask who created it. If no task still uses it, on ${node}: pct unlock ${vmid}`;
-  const failAsUnknown = (cause: string) =>
-    fail('forbidden', { what, why: `Whose lock it is cannot be seen: ${cause}`, next });
-  if (!(await tokenHasPrivilege(context, 'Sys.Audit', `/nodes/${node}`)))
-    failAsUnknown(`without Sys.Audit on ${node} the bot's token sees only its own tasks`);
+  if (upid === undefined || !ours || !(await tokenHasPrivilege(context, 'Sys.Audit', `/nodes/${node}`))) return false;
   const { tasks, cutAt } = await context.everything.tasks(node, { vmid, since: ours.start });
-  const later = tasks.find(
-    (task) =>
-      task.id === String(vmid) &&
-      CREATING_TASK_TYPES.includes(task.type) &&
-      task.upid !== upid &&
-      !taskBeganBefore(task.upid, upid),
-  );
-  if (later)
-    fail('forbidden', {
-      what,
-      why: `Its lock is not that of run ${request.id}: ${later.who} has used the number since (${later.type})`,
-      next,
-    });
   // Proxmox forgets its oldest tasks, and with ours it may have forgotten a later one.
-  if (cutAt !== undefined || !tasks.some((task) => task.upid === upid))
-    failAsUnknown(`the list of tasks on ${node} does not reach back to run ${request.id}`);
+  if (cutAt !== undefined || !tasks.some((task) => task.upid === upid)) return false;
+  const creates = tasks.filter((task) => task.id === String(vmid) && CREATING_TASK_TYPES.includes(task.type));
+  return creates.every((task) => task.upid === upid || taskBeganBefore(task.upid, upid));
 }

@@ -1,14 +1,16 @@
-import type { Card } from '../../src/core/card.ts';
+import type { Card, CardText } from '../../src/core/card.ts';
 import type { GuestType } from '../../src/core/cluster.ts';
 import { type ChangeCommand, type CommandOption, defineCommand } from '../../src/core/command.ts';
 import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
 import { PRIVILEGES_IF_REPLICATED } from '../../src/core/operations/privileges.ts';
 import type { Plan } from '../../src/core/plan.ts';
-import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../src/core/pve/type-words.ts';
+import { GUEST_NOUN, GUEST_WORD } from '../../src/core/pve/type-words.ts';
 import type { RunRecord } from '../../src/core/request.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { recoverByHand } from '../operations/by-hand/guests.ts';
 import { ctOption, optional, seenOption, targetOption, vmOption } from '../options/index.ts';
+import { planBackToDisks } from './back-to-disks.ts';
 import { planRecovery, type RecoverIntent } from './plan.ts';
 
 /** `ct recover` and `vm recover` start a guest elsewhere while its node is off. They differ in names only. */
@@ -24,7 +26,7 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
   const [vmid, example] = type === 'lxc' ? [ctOption, '104'] : [vmOption, '200'];
   return defineCommand<RecoverOptions, RecoverIntent>({
     name: `${noun} recover`,
-    summary: `Start a ${GUEST_WORD[type]} on another node, from its replica, while its own node is off`,
+    summary: `Start a ${GUEST_WORD[type]} on another node, when its own is off or lacks its disks`,
     examples: [`${noun} recover ${example} ${seenOption.example ?? ''}`, `${noun} recover ${example}`],
     options: {
       vmid,
@@ -38,7 +40,10 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     risk: 'disruptive',
     needsSsh: true,
     version: 1,
-    plan: (wanted, context) => planRecovery(type, wanted, context),
+    async plan(wanted, context) {
+      const guest = await context.reader.findGuest(wanted.vmid, type);
+      return (await planBackToDisks(guest, wanted, context)) ?? planRecovery(guest, wanted, context);
+    },
     preview,
     result: (plan, run) => result(type, plan, run),
   });
@@ -50,10 +55,14 @@ function staysDisabled(jobs: readonly string[]): string {
 }
 
 function preview(plan: Plan<RecoverIntent>): Card {
-  const { from, to, lock, replication: jobs } = plan.intent;
-  const lines = [`${from} must be OFF: if it still runs, the guest runs twice and its data is damaged.`];
+  const { from, to, lock, noDisksOn, replication: jobs } = plan.intent;
+  const lines = [
+    noDisksOn
+      ? `HA has put it on ${noDisksOn} without its disks. Only its configuration is moved.`
+      : `${from} must be OFF: if it still runs, the guest runs twice and its data is damaged.`,
+  ];
   if (lock !== null) {
-    lines.push(`It is not started: a backup held it when ${from} failed, and only somebody on ${to} can unlock it.`);
+    lines.push(`It is not started: a backup held it when ${from} failed, and it has to be unlocked on ${to} first.`);
   }
   if (jobs.length > 0) {
     const them = jobs.length === 1 ? 'it' : 'them';
@@ -66,11 +75,12 @@ function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Car
   const { from, to, lock, replication: jobs } = plan.intent;
   const { id, name } = plan.target;
   const label = `${GUEST_NOUN[type].toUpperCase()} ${id} ${name}`.trim();
-  const lines = plan.risks.filter(({ code }) => code === 'older-copy').map(({ says }) => says);
+  const lines: CardText[] = plan.risks.filter(({ code }) => code === 'older-copy').map(({ says }) => says);
   const [firstJob] = jobs;
   if (firstJob !== undefined) lines.push(`${staysDisabled(jobs)}, so that ${from} keeps it.`);
   if (lock !== null) {
-    lines.push(`Next: on ${to}: ${GUEST_TOOL[type]} unlock ${id}, then {root}${GUEST_NOUN[type]} start vmid:${id}`);
+    const typed = (verb: string) => commandText(`${GUEST_NOUN[type]} ${verb}`, { vmid: id });
+    lines.push(cardText`Next: ${typed('unlock')}, then ${typed('start')}`);
     return resultCard(`NOT started yet: ${label} belongs to ${to} now`, run, lines);
   }
   if (firstJob !== undefined) {

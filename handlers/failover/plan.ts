@@ -4,7 +4,7 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node-verb.ts';
 import { switchReplicationStep } from '../../src/core/operations/replication.ts';
-import type { GuestType, NodeCall, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
+import type { NodeCall, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatAge, formatClockTime } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
@@ -34,6 +34,8 @@ export interface RecoveryRequest {
 
 export type RecoverIntent = NodeSeenOff & {
   readonly to: string;
+  /** HA has put the guest on this node without its disks. `from` then names the nodes that may have newer data. */
+  readonly noDisksOn?: string;
   /** The line of the card that says why the old node is surely off. */
   readonly proof: string;
   /** When its disks were replicated there, in epoch seconds. It is null when they are on shared storage. */
@@ -45,12 +47,11 @@ export type RecoverIntent = NodeSeenOff & {
 };
 
 export async function planRecovery(
-  type: GuestType,
+  guest: Guest,
   wanted: RecoveryRequest,
   context: PlanContext<RecoverIntent>,
 ): Promise<PlanBody<RecoverIntent>> {
   const { reader, everything, zone } = context;
-  const guest = await reader.findGuest(wanted.vmid, type);
   const { node: from, vmid } = guest;
   const label = guestLabel(guest);
   const what = `${label} was not started on another node`;
@@ -94,7 +95,7 @@ export async function planRecovery(
  * Such a job turns round with the guest as well, runs even if disabled, and deletes the disks of its target: those with the
  * newest data, as soon as their node is back (pve-guest-common 6.0, source).
  */
-function assertNoJobBeingRemoved(jobs: readonly ReplicationJob[], from: string, what: string): void {
+export function assertNoJobBeingRemoved(jobs: readonly ReplicationJob[], from: string, what: string): void {
   const job = jobs.find(({ removing }) => removing);
   if (!job) return;
   fail('conflict', {
@@ -218,7 +219,7 @@ function requireHarmlessLock({ guest }: GuestReplica, { node: from }: Guest, wha
  * This step comes first: the job turns round, and would overwrite the newer disks about a minute after their node
  * returns (PVE 9.2).
  */
-function pauseStep({ id }: ReplicationJob, from: string): PlannedStep {
+export function pauseStep({ id }: ReplicationJob, from: string): PlannedStep {
   return {
     ...switchReplicationStep(id, true),
     name: `pause-${id}`,
@@ -239,12 +240,16 @@ function takeOverStep({ vmid, type, name, node: from }: Guest, to: string, { rea
   });
 }
 
-function describeCopyAge({ taken }: GuestReplica, { clock: { now }, zone }: PlanContext): string {
+export function describeCopyAge({ taken }: Pick<GuestReplica, 'taken'>, { clock: { now }, zone }: PlanContext): string {
   if (taken === undefined) return 'on shared storage, nothing is missing';
   return `replicated at ${formatClockTime(taken, zone, now())}, ${formatAge(Math.max(0, toSeconds(now()) - taken))} ago`;
 }
 
-function lostChangesRisks({ taken, node, uneven }: GuestReplica, from: string, zone: string): readonly PlanRisk[] {
+export function lostChangesRisks(
+  { taken, node, uneven }: Pick<GuestReplica, 'taken' | 'node' | 'uneven'>,
+  from: string,
+  zone: string,
+): readonly PlanRisk[] {
   if (taken === undefined) return [];
   const says = `What it wrote after ${formatClockTime(taken, zone)} is MISSING on ${node}. Only ${from} may still have it.`;
   const risks: PlanRisk[] = [{ code: 'older-copy', says }];

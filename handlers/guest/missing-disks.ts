@@ -1,8 +1,11 @@
+import type { CardText } from '../../src/core/card.ts';
 import type { GuestDetail, Volume } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { diskContentType } from '../../src/core/pve/volumes.ts';
+import { commandText } from '../../src/core/text/card-text.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { tokenHasPrivilege } from '../operations/token-rights.ts';
 import { readHaService } from './ha-and-tags.ts';
@@ -11,10 +14,12 @@ import { readHaService } from './ha-and-tags.ts';
 
 type Context = Pick<PlanContext, 'everything'>;
 
-interface MissingDisks {
+export interface MissingDisks {
   readonly missing: readonly Volume[];
   /** These nodes have at least one of the disks. */
   readonly copies: readonly string[];
+  /** These nodes have every disk of it that is not on shared storage. */
+  readonly complete: readonly string[];
   /** These nodes cannot be asked now. */
   readonly unreachable: readonly string[];
 }
@@ -91,51 +96,58 @@ export async function describeMissingDisks(detail: GuestDetail, context: Context
   return found && `${found.missing.map(({ volid }) => volid).join(', ')} not on ${detail.node}`;
 }
 
-async function howToReturnToDisks(detail: GuestDetail, to: string, context: PlanContext): Promise<string> {
+async function howToReturnToDisks(detail: GuestDetail, to: string, context: PlanContext): Promise<CardText> {
   const { node, type, vmid } = detail;
   const folder = type === 'lxc' ? 'lxc' : 'qemu-server';
   const file = (onNode: string) => `/etc/pve/nodes/${onNode}/${folder}/${vmid}.conf`;
   const move = `run on a node: mv ${file(node)} ${file(to)}`;
   const managed = await attempt(() => readHaService(context, detail));
   if ('value' in managed && managed.value === undefined) return `${move}, then start ${vmid}`;
-  return `set ${vmid} to disabled under Datacenter → HA, ${move}, then set ${vmid} to started`;
+  return commandText(`${GUEST_NOUN[type]} recover`, { vmid, target: to });
 }
 
 /** Returns undefined when the guest's own node has all its disks, when the guest runs, and when nobody can tell. */
-async function locateMissingDisks(detail: GuestDetail, context: Context): Promise<MissingDisks | undefined> {
+export async function locateMissingDisks(detail: GuestDetail, context: Context): Promise<MissingDisks | undefined> {
   if (detail.status !== 'stopped') return undefined;
   const here = await attempt(() => missingOnOwnNode(detail, context));
-  if ('failed' in here || here.value.length === 0) return undefined;
-  const missing = here.value;
+  if ('failed' in here || here.value.missing.length === 0) return undefined;
+  const { missing, local } = here.value;
   const others = (await context.everything.nodes()).filter(({ name }) => name !== detail.node);
   const answers = await Promise.all(
     others.map(async ({ name, online }) => {
       if (!online) return { name, hasCopy: undefined };
       const disks = await attempt(() => context.everything.disksOf({ ...detail, node: name }));
       if ('failed' in disks) return { name, hasCopy: undefined };
-      return { name, hasCopy: missing.some((disk) => isAmong(disk, disks.value)) };
+      return {
+        name,
+        hasCopy: missing.some((disk) => isAmong(disk, disks.value)),
+        hasAll: local.every((disk) => isAmong(disk, disks.value)),
+      };
     }),
   );
   const copies = answers.filter(({ hasCopy }) => hasCopy).map(({ name }) => name);
   // Without the right to see disks every list is empty; a copy that is seen proves that we have the right.
   if (copies.length === 0 && !(await maySeeDisks(detail, missing, context))) return undefined;
   const unreachable = answers.filter(({ hasCopy }) => hasCopy === undefined).map(({ name }) => name);
-  return { missing, copies, unreachable };
+  const complete = answers.filter(({ hasAll }) => hasAll).map(({ name }) => name);
+  return { missing, copies, complete, unreachable };
 }
 
-/** Returns the attached disks that the local storages of the guest's own node should have, and do not. */
-async function missingOnOwnNode(detail: GuestDetail, { everything }: Context): Promise<readonly Volume[]> {
+/** Returns the attached disks that the local storages of the guest's own node should have, and which they lack. */
+async function missingOnOwnNode(detail: GuestDetail, { everything }: Context) {
   const kind = diskContentType(detail.type);
   const storages = await everything.storages(detail.node);
-  const localStorages = storages.filter(({ active, shared, content }) => active && !shared && content.includes(kind));
+  const localStorages = storages.filter(
+    ({ active, disabled, shared, content }) => (active || disabled) && !shared && content.includes(kind),
+  );
   const localIds = new Set(localStorages.map(({ id }) => id));
   const localDisks = detail.volumes.filter(
     ({ key, storage, volid }) =>
       storage !== undefined && localIds.has(storage) && !/^unused|:iso\//.test(`${key} ${volid}`),
   );
-  if (localDisks.length === 0) return [];
+  if (localDisks.length === 0) return { local: [], missing: [] };
   const listed = await everything.disksOf(detail);
-  return localDisks.filter((disk) => !isAmong(disk, listed));
+  return { local: localDisks, missing: localDisks.filter((disk) => !isAmong(disk, listed)) };
 }
 
 /** A linked clone is listed with or without the disk that it is based on. */

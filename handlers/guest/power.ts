@@ -10,6 +10,7 @@ import {
 import { fail } from '../../src/core/failure.ts';
 import { haIsMoving, haIsStarting } from '../../src/core/ha.ts';
 import { POWER_GUEST, rebootStep, shutdownStep, startStep, stopStep } from '../../src/core/operations/guest/power.ts';
+import { resumeStep, STAYS_RUNNING_SECONDS } from '../../src/core/operations/guest/resume.ts';
 import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../src/core/pve/type-words.ts';
@@ -33,7 +34,7 @@ interface VerbRow {
   readonly done: string;
   readonly summary: string | Readonly<Record<GuestType, string>>;
   /** The state that the guest must be in. */
-  readonly needs: 'running' | 'stopped';
+  readonly needs: Guest['status'];
   /** What will happen, for the preview. */
   readonly effect: (seconds: number, type: GuestType, managed: boolean) => string;
   readonly result: string;
@@ -47,7 +48,7 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
     risk: 'routine',
     order: 'Start',
     done: 'started',
-    summary: 'and wait until it runs',
+    summary: { lxc: 'and wait until it runs', qemu: 'or resume a halted one, and wait until it runs' },
     needs: 'stopped',
     effect: () => 'Starts it and waits until it runs.',
     result: 'runs',
@@ -98,6 +99,14 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
   },
 };
 
+const RESUME: VerbRow = {
+  ...VERBS.start,
+  order: 'Resume',
+  needs: 'paused',
+  effect: () => `Lets it go on where it halted, and checks that it still runs ${STAYS_RUNNING_SECONDS} s later.`,
+  step: resumeStep,
+};
+
 /** The other verbs act at once, and so take no `timeout:`. */
 const waitsForShutdown = (verb: PowerVerb): boolean => verb === 'shutdown' || verb === 'reboot';
 
@@ -109,6 +118,7 @@ type PowerIntent = {
    * HA carries out this start. For the other verbs HA is listed as a risk, which may go away without a new approval.
    */
   readonly managed?: true;
+  readonly resumes?: true;
 };
 
 type PowerOptions = { readonly vmid: CommandOption<string>; readonly timeout: CommandOption<number | undefined> };
@@ -154,19 +164,21 @@ async function planPower(
   context: PlanContext,
 ): Promise<PlanBody<PowerIntent>> {
   const { reader } = context;
-  const row = VERBS[verb];
   const found = await reader.findGuest(wanted, type);
-  const what = `${guestLabel(found)} was not ${row.done}`;
+  const what = `${guestLabel(found)} was not ${VERBS[verb].done}`;
   const [guest, service] = await Promise.all([
     withCurrentStatus(found, context),
     readHaService(context, found),
     requireGuestReachable(found, context, what),
   ]);
+  const resumes = verb === 'start' && type === 'qemu' && guest.status === 'paused';
+  const row = resumes ? RESUME : VERBS[verb];
   // A container that HA moves is stopped only in passing, and the check of HA's state says so.
-  if (!haIsMoving(service)) refuseWrongState(guest, verb, service, what);
+  if (!resumes && !haIsMoving(service)) refuseWrongState(guest, verb, service, what);
   let intent: PowerIntent = { node: guest.node, seconds: waitsForShutdown(verb) ? seconds : null };
-  if (service && verb === 'start') intent = { ...intent, managed: true };
-  const state = guest.uptime ? `${guest.status} for ${formatAge(guest.uptime)}` : guest.status;
+  if (resumes) intent = { ...intent, resumes };
+  else if (service && verb === 'start') intent = { ...intent, managed: true };
+  const state = guest.uptime && !resumes ? `${guest.status} for ${formatAge(guest.uptime)}` : guest.status;
   const haState = service ? (service.state ?? service.crmState ?? 'queued') : 'no';
   return {
     refusal: what,
@@ -198,12 +210,11 @@ function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | un
     fail('unavailable', { what, why: `${guest.node} does not report whether it runs`, next: 'try again in a minute' });
   }
   const running = guest.status !== 'stopped';
-  const paused = guest.status === 'paused';
   if (VERBS[verb].needs === 'stopped' && running) {
     fail('conflict', {
       what,
       why: `It is already ${guest.status}`,
-      next: paused ? 'resume it in Proxmox' : 'nothing to do',
+      next: 'nothing to do',
     });
   }
   if (waitsForShutdown(verb)) assertNotPaused(guest, what);
@@ -224,7 +235,8 @@ function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | un
 function preview(plan: Plan<PowerIntent>, type: GuestType, verb: PowerVerb): Card {
   // Plans of earlier versions say it only by their risk.
   const managed = plan.intent.managed ?? plan.risks.some(({ code }) => code === 'ha-managed');
-  const lines = [VERBS[verb].effect(plan.intent.seconds ?? 0, type, managed)];
+  const row = plan.intent.resumes ? RESUME : VERBS[verb];
+  const lines = [row.effect(plan.intent.seconds ?? 0, type, managed)];
   if (verb === 'start' && managed) lines.push('HA starts it: its wanted state becomes "started".');
   return previewCard(plan, lines);
 }

@@ -18,7 +18,7 @@ import {
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, snapshotOption } from '../options/index.ts';
 import { assertNotReplicationBase } from './on-node/replication-base.ts';
-import { readSnapshotsOnNode } from './on-node/zfs-snapshots.ts';
+import { assertNotHidden, readSnapshotsOnNode } from './on-node/zfs-snapshots.ts';
 
 type DeleteIntent = { readonly guest: string; readonly node: string; readonly snapshot: string; readonly at: number };
 
@@ -51,8 +51,10 @@ async function plan(wanted: string, name: string, context: PlanContext): Promise
     reader.snapshots(found),
     readJobsWithState(found, context),
   ]);
+  const onNode = await readSnapshotsOnNode(context.nodes, found);
+  assertNotHidden(onNode, name, 'destroy', found, what);
   const chosen = findSnapshot(list, name, found, what, context);
-  assertNotReplicationBase(copies, await readSnapshotsOnNode(context.nodes, found), what, context);
+  assertNotReplicationBase(copies, onNode, what, context);
   const busy = describeRunningJobs(copies);
   const note = snapshotRemark(chosen.snapshot);
   const observations = [

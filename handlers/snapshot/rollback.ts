@@ -29,6 +29,7 @@ import { checkRollbackRight } from '../operations/token-rights.ts';
 import { guestOption, optional, snapshotOption, yesNoOption } from '../options/index.ts';
 import { assertNotReplicationBase } from './on-node/replication-base.ts';
 import {
+  assertNotHidden,
   nameZfsSnapshots,
   OMITS_BLANKS_NOTE,
   readSnapshotsOnNode,
@@ -94,6 +95,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Roll
     attempt(() => reader.backups(found)),
     readSnapshotsOnNode(context.nodes, found),
   ]);
+  assertNotHidden(node, wanted.snapshot, 'rollback', found, what);
   const chosen = findSnapshot(list, wanted.snapshot, found, what, context);
   const ground = await readSnapshotStorages(detail, context);
   const newer = checkNewerSnapshots(list, chosen.snapshot, ground, found, what, context);

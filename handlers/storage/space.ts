@@ -13,6 +13,7 @@ import { takesBackups } from '../guest/backups.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { nodeOption, optional, storageOption } from '../options/index.ts';
 import { readUsageRows } from './usage/all-rows.ts';
+import { describeOtherDataSets, readFullerPool } from './usage/pool.ts';
 import type { NodeStorage, UsageRow } from './usage/row.ts';
 
 export const storageSpace = defineCommand({
@@ -30,13 +31,25 @@ export const storageSpace = defineCommand({
   risk: 'read',
   async answer(wanted, context) {
     const place = await findFullestStorage(wanted, context);
-    const [holders, outside, unlisted] = await Promise.all([
+    const [holders, outside, unlisted, pool] = await Promise.all([
       readUsageRows(place, context),
       bindMountLines(place, context),
       unlistedBackupLines(place, context),
+      readFullerPool(place, fullness(place.storage), context),
     ]);
     const card = cardOf(place, holders, context);
-    return { ...card, lines: [...unlisted, ...(card.lines ?? []), ...outside] };
+    const lines = [...unlisted, ...(card.lines ?? []), ...outside];
+    if (!pool) return { ...card, lines };
+    return {
+      ...card,
+      title: `ZFS pool ${formatPercent(pool.fullness)} full: ${pool.name} on ${place.node}`,
+      tone: pool.fullness >= TIGHT ? 'warning' : card.tone,
+      lines: [
+        await describeOtherDataSets(place.node, pool.name, context),
+        `${card.title}. That counts only its own data.`,
+        ...lines,
+      ],
+    };
   },
 });
 
@@ -94,6 +107,7 @@ async function unlistedBackupLines({ storage: found }: NodeStorage, { reader, ro
   return [`Backups are NOT counted: the bot's token may not see their sizes. Their names: ${root}backup list`];
 }
 
+const TIGHT = 0.85;
 const MAX_ROWS = 12;
 const MAX_BUTTONS = 3;
 const MAX_COMMANDS = 8;
@@ -107,7 +121,7 @@ function cardOf(
   const where = found.shared ? found.id : `${found.id} on ${name}`;
   const deletable = holders.filter(({ go }) => go);
   const commands = deletable.flatMap(({ go }) => go?.type ?? []);
-  const isTight = full >= 0.85;
+  const isTight = full >= TIGHT;
   const lines = [...doubtLines(holders), ...advice(holders, commands, name)];
   if (isTight && deletable.length === 0) lines.push(MAKE_ROOM);
   let footer: string | undefined;

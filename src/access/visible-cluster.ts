@@ -152,6 +152,7 @@ function nodeReads(reader: ClusterReader, scope: Scope) {
     stillAnswers: async (node) => reader.stillAnswers(await scope.nodeName(node)),
     nodeHistory: async (node, period) => reader.nodeHistory(await scope.nodeName(node), period),
     canMigrateConntrack: async (node) => reader.canMigrateConntrack(await scope.nodeName(node)),
+    poolFill: async (node) => reader.poolFill(await scope.nodeName(node)),
     storages: async (node) => reader.storages(await scope.nodeName(node)),
     templates: async (node) => reader.templates(await scope.nodeName(node)),
     offeredTemplates: async (node) => reader.offeredTemplates(await scope.nodeName(node)),

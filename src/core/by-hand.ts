@@ -27,6 +27,7 @@ export interface ByHandGuest {
   readonly vmid: number;
   readonly type?: GuestType;
   readonly node?: string;
+  readonly isNodeUp?: boolean;
   readonly pool?: string;
 }
 

@@ -155,6 +155,8 @@ export interface ClusterReader {
   backupStorages(): Promise<readonly BackupStorage[]>;
   /** For each ZFS storage that the bot's token may see, the data set that holds its volumes: `rpool/data`. */
   zfsPools(): Promise<ReadonlyMap<string, string>>;
+  /** The used fraction of each ZFS pool of a node, by its name. */
+  poolFill(node: string): Promise<ReadonlyMap<string, number>>;
   /** The configured backup jobs. Without Sys.Audit it throws `no-privilege`. */
   backupJobs(): Promise<readonly BackupJob[]>;
   /** The backups that run on the node now: the bot's own and, with Sys.Audit, those of others. */

@@ -189,6 +189,8 @@ export class SimulatedHaManager {
       service = { node: guest.node, state: this.#shouldRun(resource) ? 'request_start' : 'request_stop', uid: uid() };
       state.ha.manager.services[resource.sid] = service;
     }
+    // HA follows a config that was moved by hand only while the service is stopped.
+    if (service.state === 'stopped') service.node = guest.node;
     const nodeStatus = state.ha.manager.nodeStatus[service.node];
     const mode = this.#world.node(service.node).lrmMode;
     // A node that reboots keeps its guests. One that shuts down stops them, and HA recovers them elsewhere.

@@ -1,18 +1,28 @@
 import type { ByHand, ByHandFacts } from '../../../src/core/by-hand.ts';
 import type { GuestType } from '../../../src/core/guests.ts';
 import { onItsNode, vmidWord } from '../../../src/core/operations/by-hand.ts';
-import { linesToStart } from '../../failover/by-hand.ts';
+import { GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
+import { linesToMoveInHa, linesToStart } from '../../failover/by-hand.ts';
 
 /** How people change a guest without the bot. `pct`, `qm` and `vzdump` work only on the node that has the guest. */
 
-export function unlockByHand(_options: unknown, facts: ByHandFacts): ByHand {
-  const vmid = vmidWord(facts);
-  return onItsNode(`unlock ${vmid}`, facts, `pct unlock ${vmid}`, 'Only if no task still uses it.');
-}
+export const unlockByHand =
+  (type: GuestType) =>
+  (_options: unknown, facts: ByHandFacts): ByHand => {
+    const vmid = vmidWord(facts);
+    return onItsNode(`unlock ${vmid}`, facts, `${GUEST_TOOL[type]} unlock ${vmid}`, 'Only if no task still uses it.');
+  };
 
 export const recoverByHand =
   (type: GuestType) =>
   ({ target }: { readonly target?: string }, { guest, replicationJobs }: ByHandFacts): ByHand | undefined => {
+    if (guest?.node && guest.isNodeUp && target !== undefined)
+      return {
+        does: `move ${guest.vmid} to its disks on ${target}`,
+        on: guest.node,
+        caution: `Only if HA has put it on ${guest.node} without its disks.`,
+        lines: [linesToMoveInHa({ vmid: guest.vmid, type }, target).join(' &&\n')],
+      };
     // Without its jobs the lines would let replication overwrite the newer disks.
     if (!guest?.node || !replicationJobs) return undefined;
     const { vmid, node: from } = guest;

@@ -1,6 +1,8 @@
 import type { Guest, GuestType } from '../../../src/core/cluster.ts';
+import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader, ZfsSnapshot, ZfsSnapshots } from '../../../src/core/nodes.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
+import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 
 /** This file reads what only a node knows of a guest's snapshots: those made with zfs or by replication, and their space. */
@@ -116,4 +118,22 @@ export function nameZfsSnapshots(snapshots: readonly ZfsSnapshot[]): string {
   const shown = groups.slice(-4).map(([name, group]) => `${name} on ${group.map(({ role }) => role).join(', ')}`);
   if (groups.length > 4) return `${shown.join('; ')} and ${groups.length - 4} more`;
   return shown.join('; ');
+}
+
+/** `snapshot list` shows hidden snapshots too, so people name them. Only zfs can act on those. */
+export function assertNotHidden(
+  seen: SnapshotsOnNode,
+  name: string,
+  verb: 'destroy' | 'rollback',
+  { node }: Guest,
+  what: string,
+): void {
+  const found = seen.kind === 'seen' ? seen.zfs.snapshots.filter((one) => one.hidden && one.name === name) : [];
+  if (found.length === 0) return;
+  const why = `Snapshot ${name} is hidden: ZFS has it, and Proxmox does not list it`;
+  if (found.some((one) => one.class !== 'manual' && one.class !== 'autosnap'))
+    fail('conflict', { what, why, next: 'leave it: Proxmox made it for a replication, a backup or a template' });
+  const lines = found.map(({ dataset }) => `zfs ${verb} ${quoteForShell(`${dataset}@${name}`)}`);
+  const when = verb === 'destroy' ? 'if no zfs send needs it' : 'while the guest is stopped';
+  fail('conflict', { what, why, next: `this cannot be undone; ${when}, on ${node}: ${lines.join(' && ')}` });
 }

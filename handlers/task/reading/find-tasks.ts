@@ -7,6 +7,8 @@ import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import { describeTaskSubject } from './words.ts';
 
+export type TaskContext = Pick<ReadContext, 'reader' | 'clock' | 'zone' | 'root'>;
+
 export interface FoundTasks {
   /** The newest comes first. */
   readonly tasks: readonly ProxmoxTask[];
@@ -17,7 +19,7 @@ export interface FoundTasks {
 const newestFirst = (a: ProxmoxTask, b: ProxmoxTask) => b.start - a.start || b.upid.localeCompare(a.upid, 'en');
 
 /** Each node keeps its own tasks. Somebody who sees only a guest also sees its tasks on the node where it is. */
-export async function nodesWithTasks({ reader }: ReadContext): Promise<readonly string[]> {
+export async function nodesWithTasks({ reader }: TaskContext): Promise<readonly string[]> {
   const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);
   return [...new Set([...nodes.map(({ name }) => name), ...guests.map(({ node }) => node)])];
 }
@@ -25,7 +27,7 @@ export async function nodesWithTasks({ reader }: ReadContext): Promise<readonly 
 export async function findTasks(
   nodes: readonly string[],
   filter: TaskFilter,
-  { reader, clock, zone }: ReadContext,
+  { reader, clock, zone }: TaskContext,
 ): Promise<FoundTasks> {
   const offline = new Set((await reader.nodes()).filter(({ online }) => !online).map(({ name }) => name));
   const nodesByGap = new Map<string, string[]>();

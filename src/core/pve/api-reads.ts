@@ -79,6 +79,7 @@ export const apiReads = {
   }),
   interfaces: (node: string) => read(`the interfaces of ${node}`, ['nodes', node, 'network']),
   storages: (node: string) => read(`the storages of ${node}`, ['nodes', node, 'storage']),
+  zfsPools: (node: string) => read(`the ZFS pools of ${node}`, ['nodes', node, 'disks', 'zfs']),
   storageConfig: () => read('how the storages are configured', ['storage']),
   content: (node: string, storage: string, content: 'vztmpl') =>
     read(`the content of ${storage} on ${node}`, ['nodes', node, 'storage', storage, 'content'], { content }),

@@ -23,7 +23,9 @@ import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
 import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import { rebootStep, shutdownStep, startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
 import { replaceStep, restoreStep } from '../../../src/core/operations/guest/restore.ts';
+import { resumeStep } from '../../../src/core/operations/guest/resume.ts';
 import { configureCloneStep, sizesStep } from '../../../src/core/operations/guest/settings.ts';
+import { stopTaskStep } from '../../../src/core/operations/guest/stop-task.ts';
 import { addToHaCall, haStep, removeFromHaCall } from '../../../src/core/operations/ha.ts';
 import { DEFINITIONS } from '../../../src/core/operations/index.ts';
 import { nodePowerStep } from '../../../src/core/operations/node/power.ts';
@@ -50,6 +52,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   permissions: [[]],
   clusterStatus: [[]],
   clusterNodes: [[]],
+  zfsPools: [['ovh1']],
   qdevice: [[]],
   options: [[]],
   cephPools: [['ovh1']],
@@ -199,6 +202,8 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
   startStep: [startStep(ct, { undo: true }), startStep(vm)],
   stopStep: [stopStep(ct), stopStep(vm)],
   shutdownStep: [shutdownStep(ct, 60), shutdownStep(vm, 60)],
+  resumeStep: [resumeStep(vm)],
+  stopTaskStep: [stopTaskStep('ovh1', 'UPID:ovh1:000A1B2C:0123ABCD:67890ABC:vzdump:103:root@pam:', 103)],
   rebootStep: [rebootStep(ct, 60), rebootStep(vm, 60)],
   createCtStep: [createCtStep('ovh1', 103, 'robotoff', create)],
   verifyImageStep: [64, 128].map((length) =>

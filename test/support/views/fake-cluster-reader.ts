@@ -482,6 +482,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         .filter((backup) => backup.storage === storage && sees(backup.vmid) && (backup.node ?? name) === name)
         .map((backup) => ({ protected: false, ...backup }));
     },
+    poolFill: async () => new Map(),
     zfsPools: async () =>
       new Map([
         ['local-zfs', 'rpool/data'],

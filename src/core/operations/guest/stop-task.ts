@@ -10,8 +10,8 @@ import type { Operation } from '../operation.ts';
 
 declare module '../../probe.ts' {
   interface Probes {
-    /** `vmids` are the guests that the task works on. */
-    'task-ended': { readonly node: string; readonly upid: string; readonly vmids: readonly number[] };
+    /** `guest` is the vmid that it works on. After a migration that guest is no longer on the task's node. */
+    'task-ended': { readonly node: string; readonly upid: string; readonly guest: number };
   }
 }
 
@@ -19,8 +19,8 @@ declare module '../../probe.ts' {
 export const taskRewritesDisks = (type: string): boolean => /^(qm|vz)(restore|rollback|destroy)$/.test(type);
 
 /** A token may stop its own tasks. Proxmox sends SIGTERM, and SIGKILL 5 s later (pve-common 9, source). */
-export function stopTaskStep(node: string, upid: string, vmids: readonly number[]): PlannedStep {
-  const probe: Probe = { kind: 'task-ended', node, upid, vmids };
+export function stopTaskStep(node: string, upid: string, guest: number): PlannedStep {
+  const probe: Probe = { kind: 'task-ended', node, upid, guest };
   return {
     name: 'stop',
     says: `Stopping the task on ${node}`,
@@ -37,15 +37,17 @@ export const STOP_TASK = {
   undo: { none: 'a task cannot be taken up again' },
   privileges: [],
   byHand: inProxmox('stop the task', 'with Stop in its log'),
-  changes({ upid, vmids }) {
+  changes({ upid, guest: vmid }) {
     const losesData = taskRewritesDisks(readUpid(upid)?.type ?? '');
-    return vmids.map((vmid) => ({
-      kind: 'stop-task',
-      vmid,
-      does: losesData ? ['interrupts', 'deletes'] : ['interrupts'],
-      countsAs: [losesData ? destructive('{guest}.destroy') : disruptive('task.stop')],
-      skips: { lock: 'the task itself holds the lock', quorum: WRITES_NO_CONFIG },
-    }));
+    return [
+      {
+        kind: 'stop-task',
+        vmid,
+        does: losesData ? ['interrupts', 'deletes'] : ['interrupts'],
+        countsAs: [losesData ? destructive('{guest}.destroy') : disruptive('task.stop')],
+        skips: { lock: 'the task itself holds the lock', quorum: WRITES_NO_CONFIG },
+      },
+    ];
   },
   guard: null,
   proof: 'state',

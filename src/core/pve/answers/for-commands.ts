@@ -37,6 +37,7 @@ export const RrdAnswer = z.array(RrdRow);
 export const InterfacesAnswer = z.array(NetworkInterfaceRow);
 export const ReplicationJobsAnswer = z.array(ReplicationJobRow);
 export const ReplicationStatesAnswer = z.array(ReplicationStateRow);
+export const ZfsPoolsAnswer = z.array(z.object({ name: text, size: maybe(num), alloc: maybe(num) }));
 export const StorageConfigAnswer = z.array(StorageConfigRow);
 export const TaskLogAnswer = z.array(TaskLogRow);
 export const TasksAnswer = z.array(TaskRow);

@@ -1,6 +1,10 @@
 import { z } from 'zod';
+import { adviceLines } from '../../../core/advice.ts';
+import type { Advice, CardText } from '../../../core/card.ts';
 import type { GuestName } from '../../../core/news.ts';
-import { vmidAndName } from '../guest-names.ts';
+import { GUEST_NOUN } from '../../../core/pve/type-words.ts';
+import { cardText, commandText } from '../../../core/text/card-text.ts';
+import { guestPart, nodePart } from '../../../core/text/parts.ts';
 import type { HaMemory, HaServiceMemory } from './memory.ts';
 
 /**
@@ -73,51 +77,48 @@ function wasTakenFromItsDisks({ replicas }: HaMemory, jobs: readonly JobEntry[],
 }
 
 /** Writes the line that says where the data of the guest is. */
-export function describeWhereDisksAre(guest: GuestName, { on, from, copies }: MissingDisks): string {
-  const noDisks = `${vmidAndName(guest)} has NO disks on ${on}.`;
-  if (copies.length === 0) return `${noDisks} Only ${from ?? 'its old node'} has them.`;
+export function describeWhereDisksAre(guest: GuestName, { on, from, copies }: MissingDisks): CardText {
+  const noDisks = cardText`${guestPart(guest)} has NO disks on ${on}.`;
+  if (copies.length === 0) return cardText`${noDisks} Only ${from ? nodePart(from) : 'its old node'} has them.`;
   const places = copies.map(({ job, node, isUnsure }) => {
     const verb = isUnsure ? 'should have' : 'has';
     return `${node} ${verb} a copy (${job})`;
   });
-  if (from) places.push(`and ${from} has the disks themselves`);
-  return `${noDisks} ${places.join(', ')}.`;
+  const original = from ? cardText`, and ${nodePart(from)} has the disks themselves` : '';
+  return cardText`${noDisks} ${places.join(', ')}${original}.`;
 }
 
-/** Writes the steps that bring the guest to its data. With `mustStayOff`, its old node holds lost changes of other guests. */
-export function stepsToReachDisks(guest: GuestName, missing: MissingDisks, mustStayOff = false): readonly string[] {
-  const { on, from, fromIsUp, copies } = missing;
-  const [bestCopy] = copies;
-  const lines: string[] = [];
-  if (bestCopy) {
-    const jobs = copies.map(({ job }) => job).join(', ');
-    lines.push(`Do not remove or renew replication ${jobs}: that deletes the copy.`);
+/** Says how the guest gets to its data. With `mustStayOff`, its old node holds lost changes of other guests. */
+export function adviceToReachDisks(guest: GuestName, missing: MissingDisks, mustStayOff = false): Advice {
+  const { from = 'its old node', fromIsUp, copies } = missing;
+  const target = fromIsUp ? from : copies[0]?.node;
+  const command = `${GUEST_NOUN[guest.type ?? 'lxc']} recover`;
+  const options = { vmid: String(guest.vmid), target: target ?? from };
+  const recover = commandText(command, options);
+  if (target === undefined) {
+    const vmid = guestPart(guest, options.vmid);
+    const waits = cardText`${vmid} must wait for ${from}, until the lost changes there are safe.`;
+    if (mustStayOff) return { id: 'wait-for-disks', says: waits, needs: [] };
+    return {
+      id: 'start-node-with-disks',
+      says: `start ${from}, and delete nothing there.`,
+      needs: [from],
+      otherwise: waits,
+    };
   }
-  if (from && fromIsUp) {
-    return [...lines, `Next: give it back to ${from}, which is up.`, ...moveConfigSteps(guest, on, from)];
-  }
-  if (bestCopy) {
-    let next = `Next: start it from the copy on ${bestCopy.node}.`;
-    if (from) next += ` What changed after the last replication is only on ${from}.`;
-    return [...lines, next, ...moveConfigSteps(guest, on, bestCopy.node)];
-  }
-  const oldNode = from ?? 'its old node';
-  if (mustStayOff)
-    lines.push(`${guest.vmid} must wait for ${oldNode}. Once the lost changes there are safe and it is up:`);
-  else lines.push(`Next: start ${oldNode}, and delete nothing there.`);
-  // `findMissingDisks` gives no result that lacks both a copy and `from`.
-  return [...lines, ...moveConfigSteps(guest, on, from!)];
+  const jobs = guestPart(guest, copies.map(({ job }) => job).join(', '));
+  const further =
+    copies.length > 0 ? [cardText`Do not remove or renew replication ${jobs}: that deletes the copy.`] : [];
+  if (!fromIsUp) further.push(`What changed after the last replication is only on ${from}.`);
+  const aim = fromIsUp ? `give it back to ${from}, which is up` : `start it from the copy on ${target}`;
+  return {
+    id: fromIsUp ? 'give-back-to-disks' : 'start-from-copy',
+    says: cardText`${aim}: ${recover}`,
+    needs: [target],
+    further,
+    command: { label: `Start ${guest.vmid} on ${target}`, style: 'primary', command, options },
+  };
 }
 
-/**
- * HA takes a guest as it finds it once that is stopped, and only `disabled` ends the state error (pve-ha-manager 5.2).
- * A node owns the configs in its folder: only there nothing else can hold the guest (pve-guest-common 6.0).
- */
-function moveConfigSteps({ vmid, type }: GuestName, on: string, to: string): readonly string[] {
-  const folder = type === 'qemu' ? 'qemu-server' : 'lxc';
-  return [
-    `1. Datacenter → HA: set ${vmid} to disabled, and wait until its state is stopped.`,
-    `2. Run on ${on}: mv /etc/pve/nodes/${on}/${folder}/${vmid}.conf /etc/pve/nodes/${to}/${folder}/`,
-    `3. Datacenter → HA: set ${vmid} to started.`,
-  ];
-}
+export const stepsToReachDisks = (...given: Parameters<typeof adviceToReachDisks>) =>
+  adviceLines(adviceToReachDisks(...given));

@@ -1,0 +1,170 @@
+import type { Guest, GuestDetail, ReplicationJob } from '../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import { haSid } from '../../src/core/ha.ts';
+import { startStep } from '../../src/core/operations/guest/power.ts';
+import { haStep, setHaResourceCall } from '../../src/core/operations/ha.ts';
+import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
+import type { PlannedStep, PlanRisk } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
+import { nodeCall } from '../../src/core/verbs/call.ts';
+import { guestTarget } from '../cards/change-cards.ts';
+import { readHaService } from '../guest/ha-and-tags.ts';
+import { locateMissingDisks, type MissingDisks } from '../guest/missing-disks.ts';
+import { chooseHaChannel, dryRunFirstHaStep } from '../ha/settings/preconditions.ts';
+import { rehearseOnNode } from '../operations/new-verbs.ts';
+import { requireNode, requireUnlocked } from '../operations/preconditions.ts';
+import { linesToMoveInHa } from './by-hand.ts';
+import {
+  assertNoJobBeingRemoved,
+  describeCopyAge,
+  lostChangesRisks,
+  pauseStep,
+  type RecoverIntent,
+  type RecoveryRequest,
+} from './plan.ts';
+import { type GuestReplica, readReplicaOn } from './replicas.ts';
+
+/** HA has put a guest on a node without its disks. This file plans to start it on a node that has them. */
+
+type DiskHolder = Pick<GuestReplica, 'node' | 'taken' | 'uneven'> & {
+  /** Replication writes to these disks, or has left them behind. Otherwise the guest itself ran on them. */
+  readonly isReplica: boolean;
+};
+
+/** Resolves undefined for a guest in any other state. HA has fenced its old node, so nobody need prove that it is off. */
+export async function planBackToDisks(
+  listed: Guest,
+  { target }: RecoveryRequest,
+  context: PlanContext,
+): Promise<PlanBody<RecoverIntent> | undefined> {
+  const { everything, reader, zone } = context;
+  const { node: on, type, vmid } = listed;
+  const nodes = await everything.nodes();
+  if (!nodes.some(({ name, online }) => name === on && online) || !(await readHaService(context, listed)))
+    return undefined;
+  const guest = await reader.guestDetail(listed);
+  const found = await locateMissingDisks(guest, context);
+  if (!found) return undefined;
+
+  const label = guestLabel(guest);
+  const what = `${label} was not started on another node`;
+  const jobs = (await everything.replicationJobs()).filter((job) => job.guest === vmid);
+  const holders = await rankHolders(guest, found, jobs, context);
+  const named = target === undefined ? undefined : requireNode(nodes, target, what, 'target').name;
+  const chosen = chooseHolder(guest, holders, named, found, what);
+  const to = chosen.node;
+  const newer = holders.slice(0, holders.indexOf(chosen)).map(({ node }) => node);
+  const mayBeNewer = [...newer, ...found.unreachable];
+  const from = mayBeNewer.join(' or ') || 'its old node';
+  assertNoJobBeingRemoved(jobs, from, what);
+  const guards = [requireUnlocked(guest, what), { code: `copy:${to}`, says: `${to} has all its disks` }];
+
+  const byHand = linesToMoveInHa(guest, to).join(' && ');
+  const move = nodeCall({ cluster: reader.name, node: on }, 'guest.rehome', { vmid, type, to });
+  await rehearseOnNode(move, what, `on ${on}: ${byHand}`, context);
+  const paused = chosen.isReplica || mayBeNewer.length > 0 ? jobs : [];
+  const copy = chosen.isReplica ? chosen.taken : undefined;
+  return {
+    refusal: what,
+    target: guestTarget(guest, { identity: guest.mac }),
+    title: `Start ${label} on ${to}, which has its disks`,
+    intent: {
+      from,
+      to,
+      noDisksOn: on,
+      proof: 'HA has moved it',
+      copy: copy ?? null,
+      replication: paused.map(({ id }) => id).sort(),
+      lock: null,
+    },
+    guards,
+    observations: [{ label: `Disks on ${to}`, value: describeAge(chosen, mayBeNewer, context), stands: 'in-summary' }],
+    risks: [...lostChangesRisks({ ...chosen, taken: copy }, from, zone), ...newerDataRisks(mayBeNewer)],
+    steps: [
+      await disableStep(guest, what, byHand, context),
+      ...paused.filter(({ disabled }) => !disabled).map((job) => pauseStep(job, from)),
+      nodeProgramStep(move, { name: 'move', says: `Moving the configuration of ${label} from ${on} to ${to}` }),
+      startStep({ ...guest, node: to }),
+    ],
+    reserves: [],
+    locks: [`guest/${reader.name}/${vmid}`],
+  };
+}
+
+/** Lists the nodes with all its disks, the newest data first. */
+async function rankHolders(
+  { vmid, type, node: from }: Guest,
+  { complete }: MissingDisks,
+  jobs: readonly ReplicationJob[],
+  context: PlanContext,
+): Promise<readonly DiskHolder[]> {
+  const copies = await Promise.all(
+    complete.map(async (node) => {
+      if (jobs.length === 0) return { node, taken: undefined, uneven: false };
+      return readReplicaOn(node, { vmid, type, from }, context);
+    }),
+  );
+  // A replication leaves its snapshot on both sides, so the guest's own disks have the newest one too.
+  const newest = Math.max(...copies.map(({ taken = 0 }) => taken));
+  return copies
+    .map((copy) => ({
+      ...copy,
+      isReplica: (copy.taken ?? 0) < newest || jobs.some(({ target }) => target === copy.node),
+    }))
+    .sort((a, b) => Number(a.isReplica) - Number(b.isReplica) || (b.taken ?? 0) - (a.taken ?? 0));
+}
+
+function chooseHolder(
+  { node: on, vmid }: Guest,
+  holders: readonly DiskHolder[],
+  named: string | undefined,
+  { unreachable }: MissingDisks,
+  what: string,
+): DiskHolder {
+  const [best, second] = holders;
+  if (!best) {
+    let next = `restore its last backup: {root}backup list vmid:${vmid}`;
+    if (unreachable.length > 0) next = `bring ${unreachable.join(' and ')} back; if that is impossible, ${next}`;
+    const why = `Neither ${on} nor another node that is up has all its disks`;
+    return fail('conflict', { what, why, next, needs: unreachable });
+  }
+  const next = `choose ${holders.map(({ node }) => `target:${node}`).join(' or ')}`;
+  if (named !== undefined) {
+    const why = `${named} does not have all its disks, or cannot be asked`;
+    return holders.find(({ node }) => node === named) ?? fail('conflict', { what, why, next });
+  }
+  if (second && !second.isReplica)
+    fail('conflict', { what, why: 'Several nodes have disks of it, and nothing shows which are newer', next });
+  return best;
+}
+
+function describeAge(holder: DiskHolder, mayBeNewer: readonly string[], context: PlanContext): string {
+  if (!holder.isReplica && mayBeNewer.length === 0) return 'the disks themselves, not a replica';
+  if (holder.taken === undefined) return 'their age is UNKNOWN';
+  return describeCopyAge(holder, context);
+}
+
+function newerDataRisks(nodes: readonly string[]): readonly PlanRisk[] {
+  if (nodes.length === 0) return [];
+  const says = `${nodes.join(' or ')} may have NEWER data. If HA moves the guest there later, that is overwritten.`;
+  return [{ code: 'newer-copy', says }];
+}
+
+/** Only `disabled` ends the state error, and only a stopped guest is followed to another node (pve-ha-manager 5.2). */
+async function disableStep(
+  guest: GuestDetail,
+  what: string,
+  byHand: string,
+  context: PlanContext,
+): Promise<PlannedStep> {
+  const work = setHaResourceCall(guest, { state: 'disabled' }, await chooseHaChannel(context, guest, what, byHand));
+  const step = haStep('disable', `Disabling ${guestLabel(guest)} in HA`, work);
+  await dryRunFirstHaStep([step], context, what, byHand);
+  return {
+    ...step,
+    settle: { probe: { kind: 'ha-stopped', sid: haSid(guest) }, seconds: 2 * MINUTE },
+    stays: `${guestLabel(guest)} may still be disabled in HA.`,
+  };
+}

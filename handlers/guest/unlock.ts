@@ -1,0 +1,108 @@
+import type { Card } from '../../src/core/card.ts';
+import type { Guest } from '../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
+import type { GuestType, Plan } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { taskExplainsLock } from '../../src/core/pve/locks.ts';
+import { handleOfTask } from '../../src/core/pve/task-handle.ts';
+import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
+import type { RunRecord } from '../../src/core/request.ts';
+import { allInSlices } from '../../src/core/slices.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { nodeCall } from '../../src/core/verbs/call.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { rehearseOnNode } from '../operations/new-verbs.ts';
+import { howToUnlock, requireGuestReachable } from '../operations/preconditions.ts';
+import { tokenHasPrivilege } from '../operations/token-rights.ts';
+
+/** `ct unlock` and `vm unlock` remove a lock that no running task explains. */
+
+export type UnlockIntent = { readonly node: string; readonly vmid: number; readonly lock: string };
+
+/** What the work behind each lock leaves when it is cut short (pve-container 6.1, qemu-server 9.2, source). */
+export const HALF_DONE: Readonly<Record<string, string>> = {
+  backup: 'That backup is incomplete. A snapshot named vzdump may be left, and the guest may still be frozen.',
+  clone: 'The clone is incomplete: disks may be missing or half copied. Do not start it.',
+  create: 'Its create or restore is incomplete: disks may be missing or half written. Do not start it.',
+  destroyed: 'It was being destroyed: some of its disks may be gone.',
+  disk: 'A disk was being moved or copied: half a copy may be left on the other storage.',
+  fstrim: 'pct fstrim has no task, so it may still run. Its disks may still be mounted on the node.',
+  migrate: 'Disks may be left on the other node of the migration. Check that it does not run there too.',
+  rollback: 'Some disks may be rolled back and others not. Roll back again before you start it.',
+  snapshot: 'The new snapshot may be on only some disks, and the guest may still be frozen. Do not roll back to it.',
+  'snapshot-delete': 'The snapshot may be gone from some disks and still be listed. Do not roll back to it.',
+  suspending: 'Its memory was not saved whole. It may be paused, and a state file may be left.',
+};
+
+/** The task of a migration or a clone runs on the node that the guest or its original comes from. */
+const HELD_FROM_OTHER_NODES = ['migrate', 'clone', 'create'];
+
+export type LockedGuest = Guest & { readonly lock: string };
+
+export const notUnlocked = (guest: Guest): string => `${guestLabel(guest)} was not unlocked`;
+
+export async function findLockedGuest(wanted: string, type: GuestType, context: PlanContext): Promise<LockedGuest> {
+  const guest = await context.reader.findGuest(wanted, type);
+  const what = notUnlocked(guest);
+  await requireGuestReachable(guest, context, what);
+  const { lock } = await context.reader.guestDetail(guest);
+  return lock ? { ...guest, lock } : fail('conflict', { what, why: 'It is not locked', next: 'nothing to do' });
+}
+
+export async function planUnlock(guest: LockedGuest, context: PlanContext): Promise<PlanBody<UnlockIntent>> {
+  const { node, type, vmid, lock } = guest;
+  const cluster = context.reader.name;
+  const what = notUnlocked(guest);
+  const halfDone = HALF_DONE[lock];
+  if (halfDone === undefined)
+    return fail('conflict', { what, why: `Its lock (${lock}) is not that of a task`, next: howToUnlock(guest, lock) });
+  const byHand = `if no task still uses it, on ${node}: ${GUEST_TOOL[type]} unlock ${vmid}`;
+  await assertNoTaskHoldsLock(guest, byHand, context);
+  const call = nodeCall({ cluster, node }, 'guest.unlock', { vmid, type, lock });
+  await rehearseOnNode(call, what, byHand, context);
+  return {
+    refusal: what,
+    target: guestTarget(guest),
+    title: `Unlock ${guestLabel(guest)} on ${node}`,
+    intent: { node, vmid, lock },
+    guards: [{ code: `locked:${lock}`, says: `no running task explains its lock (${lock})` }],
+    observations: [{ label: 'Lock', value: lock }],
+    risks: [{ code: 'half-done', says: halfDone }],
+    steps: [nodeProgramStep(call, { name: 'unlock', says: `Unlocking ${guestLabel(guest)}` })],
+    reserves: [],
+    locks: [`guest/${cluster}/${vmid}`],
+  };
+}
+
+async function assertNoTaskHoldsLock(guest: LockedGuest, byHand: string, context: PlanContext): Promise<void> {
+  const { everything } = context;
+  const what = notUnlocked(guest);
+  const online = (await everything.nodes()).filter(({ online }) => online).map(({ name }) => name);
+  await allInSlices(HELD_FROM_OTHER_NODES.includes(guest.lock) ? online : [guest.node], async (node) => {
+    if (!(await tokenHasPrivilege(context, 'Sys.Audit', `/nodes/${node}`))) {
+      const why = `Without Sys.Audit on ${node} the bot's token cannot see whether a task holds the lock`;
+      fail('no-privilege', { what, why, next: byHand });
+    }
+    // Proxmox lists the running tasks first, so none is cut off.
+    const { tasks } = await everything.tasks(node, { since: 0 });
+    const holder = tasks.find((task) => task.exit === undefined && taskExplainsLock(task, guest));
+    if (holder)
+      fail('conflict', {
+        what,
+        why: `A task (${holder.type}) still runs on ${node}, and may hold its lock (${guest.lock})`,
+        next: cardText`wait for it, or if it hangs: ${commandText('task stop', { id: handleOfTask(holder) })}`,
+      });
+  });
+}
+
+export const unlockPreview = (plan: Plan): Card =>
+  previewCard(plan, ['Only the lock is removed. Its node first checks again that no task uses it.']);
+
+export function unlockResult(type: GuestType, { intent, target, risks }: Plan<UnlockIntent>, run: RunRecord): Card {
+  const { vmid } = intent;
+  const halfDone = risks.filter(({ code }) => code === 'half-done').map(({ says }) => says);
+  const next = `Next: see which task failed: {root}task list vmid:${vmid}`;
+  return resultCard(`${guestLabel({ type, vmid, name: target.name })} is unlocked`, run, [...halfDone, next]);
+}

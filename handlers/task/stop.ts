@@ -1,0 +1,95 @@
+import type { Guest } from '../../src/core/cluster.ts';
+import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import { STOP_TASK, stopTaskStep, taskRewritesDisks } from '../../src/core/operations/guest/stop-task.ts';
+import { doneByNode } from '../../src/core/operations/node-verb.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { taskExplainsLock } from '../../src/core/pve/locks.ts';
+import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
+import { type ProxmoxTask, vmidOfTask } from '../../src/core/tasks.ts';
+import { aside, commandText } from '../../src/core/text/card-text.ts';
+import { formatDuration } from '../../src/core/text/format.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
+import { nodeCall } from '../../src/core/verbs/call.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { HALF_DONE } from '../guest/unlock.ts';
+import { rehearseOnNode } from '../operations/new-verbs.ts';
+import { findTaskById, taskIdOption } from './reading/by-id.ts';
+import { describeTaskType } from './reading/words.ts';
+
+type StopIntent = { readonly upid: string; readonly task: string; readonly noun: string };
+
+const what = 'The task was not stopped';
+
+export const taskStop = defineCommand({
+  name: 'task stop',
+  summary: 'Stop a hanging task of a guest, whoever started it',
+  examples: ['task stop tr0k2a4f1'],
+  options: { id: taskIdOption },
+  positional: ['id'],
+  action: 'task.stop',
+  byHand: STOP_TASK.byHand,
+  risk: 'disruptive',
+  version: 1,
+  plan: ({ id }, context: PlanContext<StopIntent>) => plan(id, context),
+  preview: (plan) => previewCard(plan, ['The task gets 5 s to clean up, and is then killed.']),
+  result: ({ intent, target }, run) =>
+    resultCard(`Task ended: ${intent.task}`, run, [
+      'Its work may be half done.',
+      aside`If the guest stays locked: ${commandText(`${intent.noun} unlock`, { vmid: target.id })}`,
+    ]),
+});
+
+async function plan(id: string, context: PlanContext): Promise<PlanBody<StopIntent>> {
+  const { reader, clock } = context;
+  const task = await findTaskById(id, what, context);
+  const { node, upid } = task;
+  if (task.exit !== undefined)
+    fail('conflict', { what, why: 'It has ended already', next: `{root}task show id:${id}` });
+  const byHand = `stop it in Proxmox, ${node} → Task History`;
+  const guest = (await reader.guests()).find((candidate) => worksOn(task, candidate));
+  // A task that hands a disk over names two guests, and the node program takes only that of one.
+  if (!guest || ![`${guest.vmid}`, ''].includes(task.id))
+    return fail('conflict', { what, why: 'It is not at work on a single guest that you see', next: byHand });
+
+  let step = stopTaskStep(node, upid, guest.vmid);
+  // For the tasks of others the API wants Sys.Modify on the node, which allows far more.
+  if (task.who !== reader.tokenId) {
+    const call = nodeCall({ cluster: reader.name, node }, 'task.stop', { vmid: guest.vmid, upid });
+    await rehearseOnNode(call, what, byHand, context);
+    step = doneByNode(step, call);
+  }
+  const label = `${describeTaskType(task.type)} of ${guestLabel(guest)} on ${node}`;
+  return {
+    refusal: what,
+    target: guestTarget(guest),
+    title: `Stop task: ${label}`,
+    intent: { upid, task: label, noun: GUEST_NOUN[guest.type] },
+    guards: [{ code: 'task-runs', says: 'the task still runs' }],
+    observations: [
+      { label: 'Started by', value: task.who },
+      { label: 'Running for', value: formatDuration(Math.max(0, toSeconds(clock.now()) - task.start)) },
+    ],
+    risks: risksOf(task, guest),
+    steps: [step],
+    reserves: [],
+    // The lock of the guest may be held by the very run that waits for this task.
+    locks: [`task/${reader.name}/${upid}`],
+  };
+}
+
+/** A backup of several guests names none, and is at the one that it has locked. */
+const worksOn = (task: ProxmoxTask, guest: Guest): boolean =>
+  task.id === '' ? taskExplainsLock(task, guest) : vmidOfTask(task) === guest.vmid;
+
+function risksOf({ type, id }: ProxmoxTask, { lock = '' }: Guest): readonly PlanRisk[] {
+  const risks: PlanRisk[] = [];
+  if (taskRewritesDisks(type))
+    risks.push({ code: 'half-written', says: 'Its disks may be UNUSABLE afterwards, or be deleted.' });
+  if (id === '')
+    risks.push({ code: 'ends-whole-backup', says: 'The guests that come later in this run get NO backup either.' });
+  const halfDone = HALF_DONE[lock];
+  if (halfDone) risks.push({ code: 'half-done', says: halfDone });
+  return risks;
+}
