@@ -205,7 +205,7 @@ const replicationMemory = z.object({ jobs: z.record(z.string(), z.unknown()) });
 const coverageMemory = z.object({ good: z.record(z.string(), z.number()) });
 const haMemory = z.object({ nodes: z.record(z.string(), z.object({ online: z.boolean().optional() })) });
 const quorumMemory = z.object({
-  qdevice: z.object({ state: z.string() }).optional(),
+  qdevice: z.object({ qdevice: z.object({}).optional(), open: z.record(z.string(), z.unknown()) }).optional(),
   votes: z.object({ expected: z.record(z.string(), z.number()) }),
 });
 
@@ -224,7 +224,7 @@ function replicationAgeSamples({ cluster, memory }: ClusterMemory, now: number):
 }
 
 function lastBackupSamples({ cluster, memory }: ClusterMemory): readonly MetricSample[] {
-  const lastBackups = coverageMemory.safeParse(memory.parts['coverage']).data?.good ?? {};
+  const lastBackups = coverageMemory.safeParse(memory.parts['backup coverage']).data?.good ?? {};
   return Object.entries(lastBackups)
     .filter(([vmid]) => Number(vmid) in memory.world.guests)
     .map(([vmid, value]) => ({ labels: { cluster, vmid }, value }));
@@ -233,7 +233,7 @@ function lastBackupSamples({ cluster, memory }: ClusterMemory): readonly MetricS
 /** There is no sample while the votes are unknown. */
 function quorumMarginSamples({ cluster, memory }: ClusterMemory): readonly MetricSample[] {
   const nodes = haMemory.safeParse(memory.parts['ha']).data?.nodes;
-  const quorum = quorumMemory.safeParse(memory.parts['quorum']).data;
+  const quorum = quorumMemory.safeParse(memory.parts).data;
   if (!nodes || !quorum) return [];
 
   let expected = 0;
@@ -242,9 +242,10 @@ function quorumMarginSamples({ cluster, memory }: ClusterMemory): readonly Metri
     expected += votes;
     if (nodes[node]?.online === true) present += votes;
   }
+  if (expected === 0) return [];
   // A QDevice counts as one vote, which it has with an even number of nodes (ffsplit).
-  if (quorum.qdevice) expected += 1;
-  if (quorum.qdevice?.state === 'connected') present += 1;
+  if (quorum.qdevice?.qdevice) expected += 1;
+  if (quorum.qdevice?.qdevice && Object.keys(quorum.qdevice.open).length === 0) present += 1;
   const needed = Math.floor(expected / 2) + 1;
   return [{ labels: { cluster }, value: present - needed }];
 }

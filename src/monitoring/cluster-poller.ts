@@ -5,7 +5,7 @@ import type { Observation } from '../core/news.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { askInOrder } from './ask-in-order.ts';
 import { ClusterMemory } from './cluster-memory.ts';
-import { corosyncPollInterval } from './detectors/corosync-links.ts';
+import { corosyncPollInterval } from './conditions/corosync-links.ts';
 import { backupServerListsToAsk, backupServerLogsToAsk, followUpEndpoints } from './detectors/detector-list.ts';
 import { HA_STATUS_ENDPOINT } from './detectors/ha/answers.ts';
 import type { DetectorMemory } from './detectors/index.ts';

@@ -4,7 +4,7 @@ import type { Log } from '../core/log.ts';
 import type { Observation } from '../core/news.ts';
 import type { NodeReader, QuorumFacts } from '../core/nodes.ts';
 import { toMs, toSeconds } from '../core/time-units.ts';
-import { QUORUM_FACTS_ENDPOINT } from './detectors/corosync-links.ts';
+import { QUORUM_FACTS_ENDPOINT } from './conditions/corosync-links.ts';
 
 export type CorosyncLinkReader = Pick<NodeReader, 'has' | 'quorumFacts'>;
 

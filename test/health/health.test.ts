@@ -127,9 +127,10 @@ describe('metrics', () => {
       },
       parts: {
         replication: { jobs: { '103-0': {}, '105-0': {} } },
-        coverage: { good: { 103: 500, 999: 1 } },
+        'backup coverage': { good: { 103: 500, 999: 1 } },
         ha: { nodes: { ovh1: { online: true }, ovh2: { online: true }, ovh3: { online: false }, ovh4: {} } },
-        quorum: { votes: { expected: { ovh1: 1, ovh2: 1, ovh3: 1, ovh4: 1 } }, qdevice: { state: 'connected' } },
+        votes: { expected: { ovh1: 1, ovh2: 1, ovh3: 1, ovh4: 1 } },
+        qdevice: { qdevice: {}, open: {} },
       },
     });
     expect(text).toContain('bascule_replication_age_seconds{cluster="off",job="103-0",vmid="103",target="ovh3"} 120\n');

@@ -5,7 +5,7 @@ import { readRecording } from '../../src/cli/replay.ts';
 import type { Incident } from '../../src/core/incident.ts';
 import { incidentCard } from '../../src/incidents/card.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
-import { backupCoverageDetector } from '../../src/monitoring/detectors/backups/coverage.ts';
+import { backupCoverageDetector } from '../../src/monitoring/conditions/backup-coverage.ts';
 import { oldestBackup } from '../../src/monitoring/detectors/backups/last-backups.ts';
 import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
 
@@ -56,7 +56,7 @@ describe('recorded', () => {
     expect(titles.length).toBeGreaterThan(1);
     expect(oldestBackup(memory)).toEqual({});
     const coverage = { ...backupCoverageDetector.initialMemory, good: { 110: 50, 103: 100, 999: 1 } };
-    expect(oldestBackup({ ...memory, parts: { ...memory.parts, coverage } })).toEqual({
+    expect(oldestBackup({ ...memory, parts: { ...memory.parts, [backupCoverageDetector.name]: coverage } })).toEqual({
       backup: { vmid: 110, at: 50, name: 'metabase' },
     });
   });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { corosyncPollInterval, QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/detectors/corosync-links.ts';
+import { corosyncPollInterval, QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/conditions/corosync-links.ts';
 import { gistOf, Living } from './detector-driver.ts';
 
 /** Corosync links that are cut while another still holds: only the nodes themselves tell. */

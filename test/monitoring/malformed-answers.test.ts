@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readUpid } from '../../src/core/pve/upid.ts';
-import { QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/detectors/corosync-links.ts';
+import { QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/conditions/corosync-links.ts';
 import { followUpEndpoints, otherDetectors } from '../../src/monitoring/detectors/detector-list.ts';
 import { isWebhookEndpoint } from '../../src/monitoring/detectors/notification-text.ts';
 import { Living } from './detector-driver.ts';
@@ -137,7 +137,7 @@ test('every watcher has a name of its own, and hooks are for those that read the
       .filter((watcher) => watcher.readsEndpoint('/hooks/pve/off'))
       .map(({ name }) => name)
       .sort(),
-  ).toEqual(['backups', 'certificates', 'notifications', 'pbs', 'replication', 'updates', 'zfs']);
+  ).toEqual(['backups', 'node certificates', 'notifications', 'pbs', 'replication', 'updates', 'zfs']);
   expect(isWebhookEndpoint('/nodes/ovh1/hooks')).toBe(false);
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/detectors/corosync-links.ts';
+import { QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/conditions/corosync-links.ts';
 import { gistOf, Living } from './detector-driver.ts';
 
 /** What the votes rest on: the QDevice, and how many each node has. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { guestsWithoutBackupJob } from '../../src/monitoring/detectors/backups/coverage.ts';
+import { guestsWithoutBackupJob } from '../../src/monitoring/conditions/backup-coverage.ts';
 import { readMonitoredBackupJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { answers, gistOf, Living, recordings } from './detector-driver.ts';

@@ -1,9 +1,11 @@
+import { worded } from '../../core/advice.ts';
 import type { Detector, DetectorStep, DetectorWorld } from '../../core/news.ts';
 import type { FactsToReport } from '../../core/news-kinds.ts';
 import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
 import { TaskStatus } from '../../core/pve/answers/tasks.ts';
 import type { GuestConfig } from '../../core/pve/guest-config.ts';
 import { readUpid, taskSucceeded } from '../../core/pve/upid.ts';
+import { quoted } from '../../core/text/parts.ts';
 import { HOUR, MINUTE } from '../../core/time-units.ts';
 import { vmidAndName } from './guest-names.ts';
 import { decodePathPart, pathWithoutQuery } from './read-answers.ts';
@@ -99,6 +101,7 @@ function createdNews(
     title += `, ${ip}`;
     facts.ip = ip;
   }
+  const lines = warnings.map((warning) => [quoted(warning)]);
   return [
     {
       kind: 'ct-created',
@@ -109,7 +112,7 @@ function createdNews(
       node,
       startedAt: start,
       at: Math.max(at, start),
-      text: [title, ...warnings].join('\n'),
+      ...worded(title, lines),
       facts: { ...facts, warnings },
     },
   ];

@@ -1,26 +1,28 @@
 import type { Detector } from '../../core/news.ts';
+import { backupCoverageDetector } from '../conditions/backup-coverage.ts';
+import { certificatesDetector } from '../conditions/certificates.ts';
+import { corosyncLinksDetector } from '../conditions/corosync-links.ts';
+import { haltedVmsDetector } from '../conditions/halted-vms.ts';
+import { qdeviceDetector } from '../conditions/qdevice.ts';
+import { runningTwiceDetector, secondCopiesToAsk } from '../conditions/running-twice.ts';
+import { stoppedGuestsDetector, stoppedGuestsToAsk } from '../conditions/stopped-guests.ts';
+import { votesDetector } from '../conditions/votes.ts';
 import { earlierCephIncidentDetector, withImmediateCephAssessment } from '../systems/ceph/earlier-releases.ts';
 import { systemDetectors } from '../systems/index.ts';
 import { withCompatibleStorageNews } from '../systems/space/earlier-releases.ts';
 import { storageAvailabilityDetector } from '../systems/storage-availability.ts';
 import { zfsDetector, zfsPoolEndpointsDue } from '../systems/zfs/index.ts';
 import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from './backup-server/index.ts';
-import { backupCoverageDetector } from './backups/coverage.ts';
 import { backupRunsDetector } from './backups/index.ts';
 import { backupTasksToAsk } from './backups/tasks.ts';
-import { certificatesDetector } from './certificates.ts';
-import { corosyncLinksDetector } from './corosync-links.ts';
 import { createdContainersDetector } from './created-containers.ts';
 import { failoverConfigsToAsk } from './ha/disk-checks.ts';
 import { haGroupsToAsk } from './ha/failback.ts';
 import { haDetector } from './ha/index.ts';
-import { haltedVmsDetector } from './halted-vms.ts';
 import { noAnswerDetector } from './no-answer.ts';
 import { notificationsDetector } from './notifications.ts';
 import { replicationDetector, replicationLogsToAsk } from './replication/index.ts';
 import { restartedGuestsDetector } from './restarted-guests.ts';
-import { runningTwiceDetector, secondCopiesToAsk } from './running-twice.ts';
-import { stoppedGuestsDetector, stoppedGuestsToAsk } from './stopped-guests.ts';
 import { packageVersionsToAsk, updatesDetector } from './updates.ts';
 
 /** These are all detectors but those of nodes, HA and quorum, in the order in which they run. */
@@ -29,6 +31,8 @@ export const otherDetectors: readonly Detector[] = [
   backupRunsDetector,
   backupCoverageDetector,
   replicationDetector,
+  votesDetector,
+  qdeviceDetector,
   corosyncLinksDetector,
   storageAvailabilityDetector,
   zfsDetector,

@@ -1,6 +1,8 @@
 import { runInOneGo, type Stepwise } from '../../core/give-way.ts';
 import type { Detector, DetectorWorld, MonitoringLimits, News, Observation } from '../../core/news.ts';
 import { DAY, HOUR, MINUTE } from '../../core/time-units.ts';
+import { carryOverConditions } from '../conditions/earlier-releases.ts';
+import { type StoppedGuestsMemory, stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
 import { systemQueries, systemReports } from '../systems/index.ts';
 import { isPostedAsFull } from '../systems/space/earlier-releases.ts';
 import { isPostedAsOffline } from '../systems/storage-availability.ts';
@@ -11,7 +13,6 @@ import { haDetector, nodeSummaries, outageStartByNode } from './ha/index.ts';
 import type { HaMemory } from './ha/memory.ts';
 import { maskObservation } from './mask-observation.ts';
 import { quorumDetector } from './quorum.ts';
-import { type StoppedGuestsMemory, stoppedGuestsDetector } from './stopped-guests.ts';
 import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './world.ts';
 
 /**
@@ -65,7 +66,8 @@ export function readDetectorMemory(stored: unknown, cluster: string): DetectorMe
   const memory = stored as Partial<DetectorMemory> | null | undefined;
   if (typeof memory !== 'object' || memory === null || memory.version !== MEMORY_VERSION)
     return blankDetectorMemory(cluster);
-  return { ...memory, world: { ...blankWorldMemory(), ...memory.world } } as DetectorMemory;
+  const world = { ...blankWorldMemory(), ...memory.world };
+  return { ...memory, world, parts: carryOverConditions(memory.parts ?? {}, world.guests) } as DetectorMemory;
 }
 
 export interface DetectionResult {

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { type Detector, type DetectorWorld, type Observation, PROVEN_WELL } from '../../core/news.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { MINUTE } from '../../core/time-units.ts';
-import { QUORUM_FACTS_ENDPOINT } from './corosync-links.ts';
+import { QUORUM_FACTS_ENDPOINT } from '../conditions/corosync-links.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
 import { isWebhookEndpoint } from './notification-text.ts';
 import { type DetectedNews, stepInPlace } from './step.ts';

@@ -1,13 +1,14 @@
+import { worded } from '../../core/advice.ts';
+import type { Advice } from '../../core/card.ts';
 import { type Detector, type Observation, PROVEN_WELL } from '../../core/news.ts';
 import type { FactsToReport } from '../../core/news-kinds.ts';
+import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
-import { QUORUM_FACTS_ENDPOINT } from './corosync-links.ts';
+import { nodePart } from '../../core/text/parts.ts';
 import { listFirstNames } from './guest-names.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readClusterStatus, readHaCurrent } from './ha/answers.ts';
-import { type QdeviceMemory, seeQdeviceAmongMembers, seeQdeviceStatus } from './qdevice.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 import { type DetectedNews, stepInPlace } from './step.ts';
-import { seeConfiguredVotes, seeExpectedVotes, type VotesMemory } from './votes.ts';
 
 /** Detects that the cluster has lost its quorum. A single node that is cut off gets an alert about that node instead. */
 
@@ -16,7 +17,7 @@ const BELIEVE_MINORITY_AFTER = 25;
 /** The answers of one poll come within these seconds. */
 const POLL_TAKES = 5;
 
-export interface QuorumMemory extends QdeviceMemory {
+export interface QuorumMemory {
   /** These are the names of all members, online or not. */
   members: string[];
   /** This is when any node last said that it has quorum. */
@@ -29,16 +30,13 @@ export interface QuorumMemory extends QdeviceMemory {
   offline?: string[];
   /** It is set while the alert is open. */
   lost?: { startedAt: number };
-  votes?: VotesMemory;
 }
 
 export const quorumDetector: Detector<QuorumMemory> = {
   name: 'quorum',
   initialMemory: { members: [], said: [] },
   seesWithoutQuorum: true,
-  readsEndpoint: (endpoint) =>
-    endpoint === QUORUM_FACTS_ENDPOINT ||
-    /^\/cluster\/(status|ha\/status\/.*|config\/(nodes|qdevice))$/.test(pathWithoutQuery(endpoint)),
+  readsEndpoint: (endpoint) => /^\/cluster\/(status|ha\/status\/.*)$/.test(pathWithoutQuery(endpoint)),
   readAnswer(before, observation, world) {
     if (observation.status !== 200) return { memory: before, news: [] };
     return stepInPlace(before, world, (memory) => seeAnswer(memory, observation, world.cluster));
@@ -52,26 +50,9 @@ function seeAnswer(memory: QuorumMemory, observation: Observation, cluster: stri
   if (path === HA_STATUS_ENDPOINT && memory.members.length === 0) {
     memory.members = readHaCurrent(observation.data).lrms.map(({ node }) => node);
   }
-  if (path === QUORUM_FACTS_ENDPOINT) seeQdeviceAmongMembers(memory, observation);
-
-  const isFrozen = memory.said.includes(observation.via);
-  switch (path) {
-    case '/cluster/config/qdevice':
-      return isFrozen ? [] : seeQdeviceStatus(memory, observation);
-    case '/cluster/config/nodes':
-      return isFrozen ? [] : updateVotes(memory, observation, seeConfiguredVotes);
-    case QUORUM_FACTS_ENDPOINT:
-      return isFrozen ? [] : updateVotes(memory, observation, seeExpectedVotes);
-    default:
-      return seeQuorum(memory, observation, cluster);
-  }
-}
-
-function updateVotes(memory: QuorumMemory, observation: Observation, see: typeof seeConfiguredVotes): DetectedNews[] {
-  const allNews: DetectedNews[] = [];
-  const votes = see(memory.votes, observation, (news) => allNews.push(news));
-  if (votes) memory.votes = votes;
-  return allNews;
+  const quorate = isQuorateByAnswer(observation);
+  if (quorate === undefined) return [];
+  return quorate ? seeQuorateNode(memory, observation, cluster) : seeNodeWithoutQuorum(memory, observation, cluster);
 }
 
 function seeMembers(memory: QuorumMemory, { data }: Observation): void {
@@ -81,13 +62,6 @@ function seeMembers(memory: QuorumMemory, { data }: Observation): void {
   if (quorate !== false) return;
   const offline = nodes.filter((node) => !node.online);
   memory.offline = offline.map((node) => node.name).sort();
-}
-
-function seeQuorum(memory: QuorumMemory, observation: Observation, cluster: string): DetectedNews[] {
-  const quorate = isQuorateByAnswer(observation);
-  if (quorate === undefined) return [];
-  if (quorate) return seeQuorateNode(memory, observation, cluster);
-  return seeNodeWithoutQuorum(memory, observation, cluster);
 }
 
 function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
@@ -107,7 +81,7 @@ function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster:
       at,
       startedAt: lost.startedAt,
       endedAt: at,
-      text: `Cluster ${cluster} has quorum again, after ${formatDuration(at - lost.startedAt)}`,
+      ...worded(`Cluster ${cluster} has quorum again, after ${formatDuration(at - lost.startedAt)}`),
       facts: { asked: [via] },
     },
   ];
@@ -127,11 +101,7 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cl
   const unreachable = (memory.offline ?? presumedOffline).filter((node) => !withoutQuorum.includes(node));
   const facts: FactsToReport<'quorum-lost'> = { asked: withoutQuorum };
   if (members.length > 0) facts.members = members;
-  const lines = [
-    quorumLostTitle(withoutQuorum, isMajority, cluster),
-    'Guests keep running, but nodes with active HA guests reset within 60 s.',
-    nextLine(unreachable),
-  ];
+  const means = 'Guests keep running, but nodes with active HA guests reset within 60 s.';
   return [
     {
       kind: 'quorum-lost',
@@ -141,7 +111,7 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cl
       at,
       startedAt: since,
       nodes: unreachable.length > 0 ? unreachable : undefined,
-      text: lines.join('\n'),
+      ...worded(quorumLostTitle(withoutQuorum, isMajority, cluster), [means], howToRegainQuorum(unreachable)),
       facts,
     },
   ];
@@ -153,9 +123,11 @@ function quorumLostTitle(withoutQuorum: readonly string[], isMajority: boolean, 
   return `${withoutQuorum.join(', ')} ${verb} NO quorum, no other node answers`;
 }
 
-function nextLine(unreachable: readonly string[]): string {
-  const checkNetwork = 'Next: check the network between the nodes.';
+function howToRegainQuorum(unreachable: readonly string[]): Advice {
+  const checkNetwork = { id: 'regain-quorum', says: 'check the network between the nodes.', needs: unreachable };
   if (unreachable.length === 0) return checkNetwork;
   const verb = unreachable.length === 1 ? 'is' : 'are';
-  return `${checkNetwork} Bring back ${listFirstNames(unreachable, 8)}, which ${verb} unreachable.`;
+  const nodes = nodePart(unreachable, `${listFirstNames(unreachable, 8)}, which ${verb} unreachable`);
+  const says = cardText`${checkNetwork.says} Bring back ${nodes}.`;
+  return { ...checkNetwork, says, otherwise: 'Check the network between the other nodes.' };
 }

@@ -1,16 +1,13 @@
-import {
-  type Detector,
-  type DetectorWorld,
-  type GuestName,
-  NO_LONGER_SEEN,
-  type Observation,
-  PROVEN_WELL,
-} from '../../core/news.ts';
+import { worded } from '../../core/advice.ts';
+import type { CardText } from '../../core/card.ts';
+import { type Detector, type DetectorWorld, endsAs, type GuestName, type Observation } from '../../core/news.ts';
 import type { FactsToReport } from '../../core/news-kinds.ts';
 import { taskSucceeded } from '../../core/pve/upid.ts';
+import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
+import { guestPart, guestsPart } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
-import { listVmidsAndNames, vmidAndName } from './guest-names.ts';
+import { guestList } from './guest-names.ts';
 import { isQuorateByAnswer, readStartedTasks } from './ha/answers.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 import { guestRows, nodeRows } from './resources.ts';
@@ -103,10 +100,11 @@ function endAlertsOfStartedGuests({ stillDown = {} }: RestartedGuestsMemory, at:
     const running = guests.filter(({ vmid }) => world.guests[vmid]?.status === 'running');
     if (removed.length + running.length < guests.length) continue;
     delete stillDown[incident];
-    const end = { kind: 'guest-up', severity: 'info', incident, guests, at } as const;
-    if (removed.length === 0)
-      news.push({ ...end, ...PROVEN_WELL, text: `Running again after the outage: ${listVmidsAndNames(running)}` });
-    else news.push({ ...end, ...NO_LONGER_SEEN, text: `${listVmidsAndNames(removed)}, removed after the outage` });
+    const allRun = removed.length === 0;
+    const title = allRun
+      ? cardText`Running again after the outage: ${guestList(running)}`
+      : cardText`${guestList(removed)}, removed after the outage`;
+    news.push({ kind: 'guest-up', severity: 'info', ...endsAs(allRun), incident, guests, at, ...worded(title) });
   }
   return news;
 }
@@ -188,22 +186,27 @@ function reportOutage(memory: RestartedGuestsMemory, outage: Outage, at: number)
   const [firstDown] = stillDown;
   if (!firstDown) {
     const endedAt = Math.max(startedAt, ...guests.flatMap(({ vmid }) => up[vmid] ?? []));
-    return [{ ...common, endedAt, text: allRunAgainText(outage, guests, endedAt - startedAt), facts }];
+    return [{ ...common, endedAt, ...describeRestart(outage, guests, endedAt - startedAt), facts }];
   }
 
   memory.stillDown = { ...memory.stillDown, [incident]: stillDown.map(withoutNode) };
   const running = guests.filter(({ vmid }) => up[vmid] !== undefined);
-  const lines = [`Still DOWN after the outage: ${listVmidsAndNames(stillDown)}`, describeOutage(outage)];
-  if (running.length > 0) lines.push(`Running again: ${listVmidsAndNames(running)}`);
-  lines.push(`Next: start ${vmidAndName(firstDown)}, or see in its log why it did not start.`);
-  return [{ ...common, text: lines.join('\n'), facts: { ...facts, stillDown: true } }];
+  const lines: CardText[] = [describeOutage(outage)];
+  if (running.length > 0) lines.push(cardText`Running again: ${guestList(running)}`);
+  const says = cardText`start ${guestPart(firstDown)}, or see in its log why it did not start.`;
+  const advice = { id: 'start-guest', says, needs: [firstDown.node] };
+  const words = worded(cardText`Still DOWN after the outage: ${guestList(stillDown)}`, lines, advice);
+  return [{ ...common, ...words, facts: { ...facts, stillDown: true } }];
 }
 
-function allRunAgainText(outage: Outage, guests: readonly GuestName[], downtime: number): string {
-  const subject = guests.length > 3 ? `${guests.length} guests` : listVmidsAndNames(guests);
-  const wasDown = `DOWN for about ${formatDuration(downtime)}\n${describeOutage(outage)}`;
-  if (guests.length === 1) return `${subject} was ${wasDown}\nIt runs again on the same node.`;
-  return `${subject} were ${wasDown}\nThey run again on the same nodes.`;
+function describeRestart(outage: Outage, guests: readonly GuestName[], downtime: number) {
+  const subject = guests.length > 3 ? guestsPart(guests, `${guests.length} guests`) : guestList(guests);
+  const [verb, result] =
+    guests.length === 1 ? ['was', 'It runs again on the same node.'] : ['were', 'They run again on the same nodes.'];
+  return worded(cardText`${subject} ${verb} DOWN for about ${formatDuration(downtime)}`, [
+    describeOutage(outage),
+    result,
+  ]);
 }
 
 function describeOutage({ noQuorum, reset }: Outage): string {

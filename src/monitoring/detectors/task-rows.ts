@@ -4,6 +4,10 @@ import { oncePerAnswer, readableRows } from './read-answers.ts';
 /** These are the readable rows of `/cluster/tasks` or of `/nodes/N/tasks`. */
 export const taskRows = oncePerAnswer((data): readonly TaskRow[] => readableRows(TaskRow, data));
 
+export const TASK_LIST_PATH = /^(\/cluster\/tasks|\/nodes\/[^/]+\/tasks)$/;
+
+export const hasTaskEnded = ({ endtime, status = 'RUNNING' }: TaskRow) => endtime !== undefined || status !== 'RUNNING';
+
 export function tasksWithUpid(data: unknown) {
   return taskRows(data).filter((row): row is TaskRow & { upid: string } => row.upid !== undefined);
 }

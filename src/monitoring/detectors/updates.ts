@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { worded } from '../../core/advice.ts';
 import type { Detector, Observation } from '../../core/news.ts';
 import { countOf } from '../../core/text/format.ts';
 import { HOUR, WEEK } from '../../core/time-units.ts';
@@ -93,8 +94,8 @@ function reportUpdates(memory: UpdatesMemory, node: string, packages: readonly s
   memory.told = { ...memory.told, [node]: { at, count: packages.length } };
 
   const important = packages.filter((packageName) => IMPORTANT_PACKAGE.test(packageName));
-  let text = `${countOf(packages.length, 'update')} for ${node}`;
-  if (important.length > 0) text += `: ${listFirstNames(important, 5)}`;
+  let title = `${countOf(packages.length, 'update')} for ${node}`;
+  if (important.length > 0) title += `: ${listFirstNames(important, 5)}`;
   return [
     {
       kind: 'updates-available',
@@ -103,7 +104,7 @@ function reportUpdates(memory: UpdatesMemory, node: string, packages: readonly s
       incident: `updates/${node}`,
       node,
       at,
-      text,
+      ...worded(title),
       facts: { count: packages.length, packages: packages.slice(0, 100) },
     },
   ];

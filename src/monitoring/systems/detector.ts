@@ -11,31 +11,20 @@ import { listVmidsAndNames } from '../detectors/guest-names.ts';
 import { type DetectedNews, stepInPlace } from '../detectors/step.ts';
 import { splitGuestMarks } from './guest-marks.ts';
 import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext } from './system.ts';
+import { type Assessment, type OpenTroubles, type Trouble, type TroubleEnd, trackTroubles } from './tracking.ts';
 
-/**
- * Turns what a system finds wrong into news: once the trouble has lasted long enough, when it changes, and when it is
- * resolved.
- */
+/** Runs a system as a detector: its troubles are tracked, and make its report. */
 
 export interface SystemMemory {
   /** What the system itself remembers. */
   readonly own: object;
   /** The troubles of the last assessment, by key. */
-  readonly open: Record<string, OpenTrouble>;
+  readonly open: OpenTroubles<PostedTrouble>;
   /** When it was last assessed. It is unset when an answer has come since. */
   judgedAt?: number;
   report?: SystemReport;
 }
 
-interface OpenTrouble {
-  readonly since: number;
-  /** A node that is away or starting explains the trouble until then. */
-  excusedUntil?: number;
-  /** What was last posted about it. */
-  told?: PostedTrouble;
-}
-
-/** Earlier versions kept neither the next step nor the parts. */
 type PostedTrouble = Pick<DetectedTrouble, 'title' | 'severity' | 'over' | 'subject' | 'parts' | 'guest' | 'kinds'> & {
   readonly next?: string;
   readonly adviceId?: string;
@@ -45,8 +34,8 @@ type PostedTrouble = Pick<DetectedTrouble, 'title' | 'severity' | 'over' | 'subj
 /** A longer wait has a reason of its own, such as a night that must pass, so `systemSeconds` does not shorten it. */
 const LONGEST_SHORT_WAIT = 5 * MINUTE;
 
-/** How long a node that is back may take to start what runs on it. */
-const NODE_START_TIME = 5 * MINUTE;
+/** Other words only edit the card. Whether people are notified again is decided later, and not by words. */
+const POSTS_AGAIN_ON = ['title', 'severity', 'next', 'adviceId', 'parts'] as const;
 
 export const systemMemoryName = ({ title }: MonitoredSystem): string => `system ${title}`;
 
@@ -80,51 +69,29 @@ function assessSystem(system: MonitoredSystem, memory: SystemMemory, context: Sy
     .filter(({ key }) => !isIgnoredInConfig(key, context))
     .sort((a, b) => severityRank(b.severity) - severityRank(a.severity));
 
-  const news: DetectedNews[] = [];
-  const reported: SystemTrouble[] = [];
-  for (const trouble of troubles) {
-    const open = trackTrouble(memory, trouble, context.at);
-    reported.push(reportedFormOf(trouble, open));
-    if (!isDue(trouble, open, context)) continue;
-    news.push(troubleNews(system, trouble, open, context.at));
-    open.told = postedFormOf(trouble);
-  }
-
-  const currentKeys = new Set(troubles.map(({ key }) => key));
-  for (const [key, open] of Object.entries(memory.open)) {
-    if (currentKeys.has(key)) continue;
-    delete memory.open[key];
-    if (open.told) news.push(endNews(system, key, open.told, open.since, assessment, context));
-  }
+  const tracked: Assessment<PostedTrouble> = {
+    troubles: troubles.map((trouble) => trackedFormOf(system, trouble, context)),
+    endOf: (told, { key }) => endOfTrouble(system, key, told, assessment, context),
+  };
+  const news = trackTroubles({ kinds: system.kinds, postsAgainOn: POSTS_AGAIN_ON }, memory.open, tracked, context.at);
+  const reported = troubles.map((trouble) => reportedFormOf(trouble, memory.open[trouble.key]?.since ?? context.at));
   memory.report = assessment && buildReport(system, assessment, reported, context);
   return [...news, ...(assessment?.news ?? [])];
 }
 
 /** An end without proof of health says so, and is never shown as resolved. */
-function endNews(
+function endOfTrouble(
   system: MonitoredSystem,
   key: string,
-  posted: PostedTrouble,
-  since: number,
+  { subject, node, guest, over, kinds = system.kinds }: PostedTrouble,
   assessment: SystemAssessment | undefined,
   context: SystemContext,
-): DetectedNews {
-  const { subject, node, guest, over, kinds = system.kinds } = posted;
+): TroubleEnd {
   const isOff = isIgnoredInConfig(system.system, context) || isIgnoredInConfig(key, context);
   const isResolved = !isOff && assessment?.isHealthy(key) === true;
   const text = assessment?.ended?.[key] ?? (isResolved ? over : subject);
-  return {
-    kind: kinds.ok,
-    severity: 'info',
-    ...endsAs(isResolved),
-    incident: key,
-    ...withoutUndefined({ node, guest }),
-    at: context.at,
-    startedAt: since,
-    endedAt: context.at,
-    ...worded(isOff ? `${subject} is ignored in the config` : text),
-    facts: { system: system.system, subject },
-  };
+  const words = worded(isOff ? `${subject} is ignored in the config` : text);
+  return { kind: kinds.ok, ...endsAs(isResolved), node, guest, ...words, facts: { system: system.system, subject } };
 }
 
 const adviceFor = ({ next, commands, nodes = [] }: DetectedTrouble): Advice =>
@@ -132,74 +99,38 @@ const adviceFor = ({ next, commands, nodes = [] }: DetectedTrouble): Advice =>
     ? { id: next.replace(/\d+/g, '').slice(0, 20), says: next, needs: nodes, shell: commands }
     : next;
 
-/** Other words only edit the card. Whether people are notified again is decided later, and not by words. */
-const isUnchanged = (posted: PostedTrouble, { title, severity, next, adviceId, parts = [] }: PostedTrouble): boolean =>
-  cardTextAsString(posted.title) === cardTextAsString(title) &&
-  posted.severity === severity &&
-  (posted.next ?? next) === next &&
-  (posted.adviceId ?? adviceId) === adviceId &&
-  (posted.parts ?? parts).join() === parts.join();
-
-function waitOf(after: number, { world }: SystemContext): number {
-  if (after > LONGEST_SHORT_WAIT) return after;
+function waitOf(after: number | 'shown', { world }: SystemContext) {
+  if (after === 'shown' || after > LONGEST_SHORT_WAIT) return after;
   const { systemSeconds = LONGEST_SHORT_WAIT } = world.limits;
   return Math.min(after, systemSeconds);
 }
 
-function trackTrouble(memory: SystemMemory, trouble: DetectedTrouble, at: number): OpenTrouble {
-  const { key, seenAt, excusedFor } = trouble;
-  let open = memory.open[key] ?? { since: Math.min(trouble.since ?? seenAt, seenAt) };
-  // After the clock was set back, the trouble would wait for hours.
-  if (open.since > at) open = { ...open, since: at };
-  if (excusedFor) open.excusedUntil = Math.min(at + NODE_START_TIME, open.since + excusedFor);
-  memory.open[key] = open;
-  return open;
-}
-
-/** Whether the trouble is to be posted now: it has lasted long enough, or has changed since it was posted. */
-function isDue(trouble: DetectedTrouble, open: OpenTrouble, context: SystemContext): boolean {
-  const { after, seenAt } = trouble;
-  if (after === 'shown') return false;
-  if (open.told) return !isUnchanged(open.told, postedFormOf(trouble));
-  const wait = waitOf(after, context);
-  const isTooYoung = seenAt - open.since < wait;
-  const isExcused = wait >= LONGEST_SHORT_WAIT && seenAt < (open.excusedUntil ?? 0);
-  return !isTooYoung && !isExcused;
-}
-
-/** The one node that the trouble is about, if it is about nothing else. */
-function soleNodeOf({ nodes = [], isWider }: DetectedTrouble): string | undefined {
-  if (nodes.length === 1 && !isWider) return nodes[0];
-  return undefined;
-}
-
-function postedFormOf(trouble: DetectedTrouble): PostedTrouble {
-  const { title, severity, over, subject, parts, guest, kinds } = trouble;
-  const { id: adviceId, says } = adviceFor(trouble);
-  const next = cardTextAsString(says);
-  return { title, severity, over, subject, next, adviceId, parts, guest, kinds, node: soleNodeOf(trouble) };
-}
-
-function troubleNews(system: MonitoredSystem, trouble: DetectedTrouble, open: OpenTrouble, at: number): DetectedNews {
-  const { key, severity, subject, nature, kinds = system.kinds } = trouble;
-  const { shell = [] } = adviceFor(trouble);
-  const { guest, parts, cause, explainedBy, offers, picture } = trouble;
-  const node = soleNodeOf(trouble);
-  const nodes = node === undefined && trouble.nodes?.length ? trouble.nodes : undefined;
-  const guests = trouble.guests?.all.length ? trouble.guests.all.map(vmidAndName) : undefined;
+function trackedFormOf(
+  system: MonitoredSystem,
+  trouble: DetectedTrouble,
+  context: SystemContext,
+): Trouble<PostedTrouble> {
+  const { key, severity, subject, over, nature, kinds, guest, parts, nodes = [] } = trouble;
+  const { id: adviceId, says, shell = [] } = adviceFor(trouble);
+  const node = nodes.length === 1 && !trouble.isWider ? nodes[0] : undefined;
   const facts: FactsToReport<'host-trouble'> = { ...trouble.facts, system: system.system, subject };
   if (nature) facts.nature = nature;
   if (shell.length > 0) facts.commands = shell.map(cardTextAsString);
+  const { since, seenAt, excusedFor, cause, explainedBy, offers, picture } = trouble;
+  const timing = { since, seenAt, excusedFor, after: waitOf(trouble.after, context) };
+  const about = { node, guest, parts, cause, explainedBy, picture };
+  const title = cardTextAsString(trouble.title);
   return {
-    kind: kinds.bad,
+    key,
+    told: { title, severity, over, subject, next: cardTextAsString(says), adviceId, parts, guest, kinds, node },
+    kind: (kinds ?? system.kinds).bad,
     severity,
-    phase: open.told ? 'goes-on' : 'opens',
-    incident: key,
-    ...withoutUndefined({ node, guests, nodes, guest, parts, cause, explainedBy, offers, picture }),
-    at,
-    startedAt: open.since,
+    ...timing,
+    ...about,
+    nodes: node === undefined && nodes.length > 0 ? nodes : undefined,
+    guests: trouble.guests?.all.length ? trouble.guests.all.map(vmidAndName) : undefined,
     ...troubleWording(trouble),
-    ...withoutUndefined({ offers }),
+    ...(offers && { offers }),
     facts,
   };
 }
@@ -212,12 +143,9 @@ function troubleWording(trouble: DetectedTrouble): Wording {
   return worded(title, lines, adviceFor(trouble));
 }
 
-const withoutUndefined = <T extends object>(fields: T): Partial<T> =>
-  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Partial<T>;
-
 const vmidAndName = ({ vmid, name }: NonNullable<News['guest']>) => (name ? { vmid, name } : { vmid });
 
-function reportedFormOf(trouble: DetectedTrouble, { since }: OpenTrouble): SystemTrouble {
+function reportedFormOf(trouble: DetectedTrouble, since: number): SystemTrouble {
   const { key, severity, title, means, nodes, guest } = trouble;
   const guests = trouble.guests && { ...trouble.guests, all: trouble.guests.all.map(vmidAndName) };
   return { key, severity, title, means, next: adviceFor(trouble), nodes, since, guest, guests };

@@ -3,6 +3,7 @@ import type { DetectorWorld, News, NewsKind, Observation } from '../../core/news
 import type { NodeQuestions, SystemName, SystemReport, SystemTrouble } from '../../core/systems.ts';
 import type { DetectedNews } from '../detectors/step.ts';
 import type { MarkedReportParts } from './guest-marks.ts';
+import type { TroubleTiming } from './tracking.ts';
 
 /**
  * One of the systems that guests stand on: what to ask, what to keep of the answers, and what they mean. It reads no
@@ -62,24 +63,12 @@ export interface SystemAssessment
 
 export interface DetectedTrouble
   extends Omit<SystemTrouble, 'since' | 'next'>,
+    TroubleTiming,
     Pick<News, 'parts' | 'cause' | 'explainedBy' | 'offers' | 'picture'> {
   readonly next: Advice | string;
   readonly commands?: readonly string[];
   /** The kinds of its news, where they are not those of the system. */
   readonly kinds?: MonitoredSystem['kinds'];
-  /** When it began, if the system knows that. By default it is when it was first seen. */
-  readonly since?: number;
-  /**
-   * The time of the answer that shows it. The wait is counted up to this, so an old answer alone never raises an alert.
-   */
-  readonly seenAt: number;
-  /**
-   * How long it must last before it is posted. With `shown` it only appears in the report, since another alert covers
-   * it or its cause.
-   */
-  readonly after: number | 'shown';
-  /** A node that is away explains it, so it waits up to this long in all for that node to come back and start. */
-  readonly excusedFor?: number;
   /** It is about more than its `nodes`, so a silence of one of them must not hide it. */
   readonly isWider?: boolean;
   /** What it is about in a few words, for a card that lists many: `bond0 on ovh1`. */

@@ -1,6 +1,6 @@
 import type { GuestName } from '../../../core/news.ts';
+import { type BackupCoverageMemory, backupCoverageDetector } from '../../conditions/backup-coverage.ts';
 import type { DetectorMemory } from '../index.ts';
-import { type BackupCoverageMemory, backupCoverageDetector } from './coverage.ts';
 
 /** Reads from monitoring's memory when guests were last backed up successfully, as the lists of the storages showed. */
 

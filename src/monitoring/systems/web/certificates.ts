@@ -1,4 +1,4 @@
-import { certificateSeverity, expiryDate } from '../../detectors/certificates.ts';
+import { certificateSeverity, expiryDate } from '../../conditions/certificates.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { CERTIFICATE_KEY_PREFIX, type WebFinding } from './down.ts';

@@ -1,6 +1,6 @@
 import type { SystemAdvice } from '../../../core/systems.ts';
 import { countOf } from '../../../core/text/format.ts';
-import { expiryDate } from '../../detectors/certificates.ts';
+import { expiryDate } from '../../conditions/certificates.ts';
 import { listFirstNames, vmidAndName } from '../../detectors/guest-names.ts';
 import { type GuestMarked, markForGuest } from '../guest-marks.ts';
 import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';

@@ -1,11 +1,16 @@
-import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
-import { backupJobIncludes, longestGapBetweenRuns } from '../../../core/pve/backup-jobs.ts';
-import { formatDuration } from '../../../core/text/format.ts';
-import { HOUR } from '../../../core/time-units.ts';
-import { listVmidsAndNames, vmidAndName } from '../guest-names.ts';
-import type { DetectedNews } from '../step.ts';
-import { type ArchiveMemory, newestBackupsOnStorage } from './archives.ts';
-import type { MonitoredBackupJob } from './jobs.ts';
+import { type Wording, worded } from '../../core/advice.ts';
+import type { CardText } from '../../core/card.ts';
+import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/news.ts';
+import { backupJobIncludes, longestGapBetweenRuns } from '../../core/pve/backup-jobs.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { formatDuration } from '../../core/text/format.ts';
+import { guestPart, guestsPart } from '../../core/text/parts.ts';
+import { HOUR } from '../../core/time-units.ts';
+import { type ArchiveMemory, newestBackupsOnStorage } from '../detectors/backups/archives.ts';
+import type { MonitoredBackupJob } from '../detectors/backups/jobs.ts';
+import { guestList } from '../detectors/guest-names.ts';
+import type { SystemContext } from '../systems/system.ts';
+import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
 
 /**
  * Detects guests whose last successful backup is too old. Each storage that a job of theirs writes to is checked by
@@ -16,12 +21,8 @@ export interface BackupAgeMemory extends ArchiveMemory {
   jobs?: MonitoredBackupJob[];
   /** This is when the first list of guests was read. */
   begun?: number;
-  /** These are the guests in the open alert. */
-  toldOld: number[];
-  /** These are the same guests with each storage on which their backup is too old: `103 backups`. */
-  toldOn?: string[];
-  /** This says for each key of `toldOn` when the last backup was made, or is 0 for none. */
-  toldLast?: Record<string, number>;
+  /** This says for each old backup, as `103 backups`, when it was made, or is 0 for none. */
+  old?: Record<string, number>;
   /** These guests left the open alert without a new backup. */
   leftOld?: number[];
   /** This says when each job was first seen with its storage and schedule. 0: it existed when monitoring started. */
@@ -29,6 +30,9 @@ export interface BackupAgeMemory extends ArchiveMemory {
   /** This says for each key of `jobSince` when the last runs were due. */
   due?: Record<string, number[]>;
 }
+
+/** `places` are the keys of the old backups. */
+export type ToldGuests = { readonly vmids: readonly number[]; readonly places?: readonly string[] };
 
 type ListedGuest = DetectorWorld['guests'][number];
 
@@ -41,7 +45,6 @@ interface OldBackup {
   readonly isFromLogs: boolean;
 }
 
-const INCIDENT = 'backup-age';
 /** An older list of a storage proves nothing about now. */
 const LIST_VALID_FOR = 6 * HOUR;
 /** A backup may take this long beyond its schedule. */
@@ -87,90 +90,63 @@ function isFromLastDueRun(
   });
 }
 
-export function checkBackupAges(
+export function assessBackupAges(
   memory: BackupAgeMemory,
   guests: readonly ListedGuest[],
-  at: number,
-  world: DetectorWorld,
-): DetectedNews[] {
-  const { jobs, begun, toldOld: reportedVmids } = memory;
-  if (!jobs || begun === undefined) return [];
-  const reportedKeys = new Set(memory.toldOn);
-  const enabledJobs = jobs.filter(({ enabled }) => enabled);
+  context: SystemContext,
+): Assessment<ToldGuests> {
+  const { at, world } = context;
+  const enabledJobs = memory.jobs?.filter(({ enabled }) => enabled) ?? [];
   const jobsByStorage = Map.groupBy(enabledJobs, ({ storage }) => storage);
-  const check = { at, begun, minimumAge: world.limits.backupTooOld, reportedKeys, trouble: world.trouble };
   const oldBackups = [...jobsByStorage]
-    .flatMap(([storage, storageJobs]) => findOldBackups(memory, storage, storageJobs, guests, check))
+    .flatMap(([storage, storageJobs]) => findOldBackups(memory, storage, storageJobs, guests, context))
     .sort((a, b) => a.guest.vmid - b.guest.vmid);
-  const keys = oldBackups.map(({ guest, storage }) => backupKey(guest.vmid, storage));
-  const oldGuests = [...new Map(oldBackups.map(({ guest }) => [guest.vmid, guest])).values()];
-  const leftWithoutBackup = guestsLeftWithoutBackup(memory, new Set(keys), world);
+  const old = new Map(oldBackups.map(({ guest, storage, lastAt = 0 }) => [backupKey(guest.vmid, storage), lastAt]));
+  const left = guestsLeftWithoutBackup(memory, old, world);
+  memory.leftOld = old.size > 0 ? left : [];
+  memory.old = Object.fromEntries(old);
 
-  memory.leftOld = oldGuests.length > 0 ? leftWithoutBackup : [];
-  memory.toldOld = oldGuests.map(({ vmid }) => vmid);
-  memory.toldOn = keys;
-  memory.toldLast = Object.fromEntries(oldBackups.map(({ lastAt }, index) => [keys[index], lastAt ?? 0]));
-
-  if (keys.length === reportedKeys.size && keys.every((key) => reportedKeys.has(key))) return [];
-  if (oldGuests.length === 0) return [endNews(reportedVmids, leftWithoutBackup, world)];
-  return [
-    {
-      kind: 'backup-too-old',
-      severity: 'warning',
-      incident: INCIDENT,
-      phase: reportedVmids.length > 0 ? 'goes-on' : 'opens',
-      guests: oldGuests.map(({ vmid, type, name }) => ({ vmid, type, name })),
-      text: alertText(oldGuests, oldBackups, jobsByStorage.size > 1, at),
-      facts: {
-        count: oldGuests.length,
-        lastGood: Object.fromEntries(oldGuests.map(({ vmid }) => [vmid, memory.good[vmid] ?? null])),
-      },
-    },
-  ];
+  const oldGuests = [...new Set(oldBackups.map(({ guest }) => guest))];
+  const vmids = oldGuests.map(({ vmid }) => vmid);
+  const lastGood = Object.fromEntries(vmids.map((vmid) => [vmid, memory.good[vmid] ?? null]));
+  const trouble: Trouble<ToldGuests> = {
+    key: 'backup-age',
+    told: { vmids, places: [...old.keys()].sort() },
+    kind: 'backup-too-old',
+    severity: 'warning',
+    guests: oldGuests.map(({ vmid, type, name }) => ({ vmid, type, name })),
+    ...describeOldBackups(oldGuests, oldBackups, jobsByStorage.size > 1, at),
+    facts: { count: vmids.length, lastGood },
+  };
+  return { troubles: old.size > 0 ? [trouble] : [], endOf: (told) => endOfOldBackups(told, left, world) };
 }
 
-function endNews(
-  reported: readonly number[],
-  leftWithoutBackup: readonly number[],
-  world: DetectorWorld,
-): DetectedNews {
-  const end = { kind: 'backup-recent', severity: 'info', incident: INCIDENT } as const;
+function endOfOldBackups({ vmids }: ToldGuests, leftWithoutBackup: number[], world: DetectorWorld): TroubleEnd {
+  const kind = 'backup-recent';
   if (leftWithoutBackup.length === 0)
-    return { ...end, ...PROVEN_WELL, text: `Backed up again: ${listGuestsByVmid(reported, world)}` };
-  const text = `old backups of ${listGuestsByVmid(leftWithoutBackup, world)}\nThere is no new backup. The guest is gone, or its job was changed.`;
-  return { ...end, ...NO_LONGER_SEEN, text };
+    return { kind, ...PROVEN_WELL, ...worded(cardText`Backed up again: ${listGuestsByVmid(vmids, world)}`) };
+  const title = cardText`old backups of ${listGuestsByVmid(leftWithoutBackup, world)}`;
+  const means = 'There is no new backup. The guest is gone, or its job was changed.';
+  return { kind, ...NO_LONGER_SEEN, ...worded(title, [means]) };
 }
 
-export function listGuestsByVmid(vmids: readonly number[], world: DetectorWorld): string {
+export function listGuestsByVmid(vmids: readonly number[], world: DetectorWorld) {
   const guests = vmids.map((vmid) => world.guests[vmid] ?? { vmid });
-  return listVmidsAndNames(guests, 3);
+  return guestList(guests, 3);
 }
 
 /** Returns the guests that were reported and no longer count as too old, although they got no new backup there. */
-function guestsLeftWithoutBackup(
-  memory: BackupAgeMemory,
-  stillOld: ReadonlySet<string>,
-  world: DetectorWorld,
-): number[] {
+function guestsLeftWithoutBackup(memory: BackupAgeMemory, stillOld: Map<string, number>, world: DetectorWorld) {
   const vmids = new Set(memory.leftOld);
-  for (const key of memory.toldOn ?? []) {
+  for (const [key, oldAt] of Object.entries(memory.old ?? {})) {
     if (stillOld.has(key)) continue;
     const [vmidText, storage = ''] = key.split(' ');
     const vmid = Number(vmidText);
     const lastAt = newestBackupsOnStorage(memory, storage)[vmid];
-    const hasNewBackup = lastAt !== undefined && lastAt > (memory.toldLast?.[key] ?? 0) && vmid in world.guests;
+    const hasNewBackup = lastAt !== undefined && lastAt > oldAt && vmid in world.guests;
     if (!hasNewBackup) vmids.add(vmid);
   }
   return [...vmids];
-}
-
-interface AgeCheck {
-  readonly at: number;
-  readonly begun: number;
-  /** A backup of at most this age is never too old. */
-  readonly minimumAge: number;
-  readonly reportedKeys: ReadonlySet<string>;
-  readonly trouble: DetectorWorld['trouble'];
 }
 
 function findOldBackups(
@@ -178,8 +154,9 @@ function findOldBackups(
   storage: string,
   storageJobs: readonly MonitoredBackupJob[],
   guests: readonly ListedGuest[],
-  { at, begun, minimumAge, reportedKeys, trouble }: AgeCheck,
+  { at, world: { limits, trouble } }: SystemContext,
 ): OldBackup[] {
+  const { begun = at, old = {} } = memory;
   const emptyList = memory.empty?.[storage];
   const isStorageEmpty = emptyList !== undefined && memory.listed[storage] === undefined;
   const listedAt = memory.listed[storage] ?? emptyList?.at;
@@ -189,15 +166,15 @@ function findOldBackups(
 
   const isTooOld = (guest: ListedGuest): boolean => {
     const lastAt = lastBackups[guest.vmid];
-    if (!isUnknown && lastAt !== undefined && at - lastAt <= minimumAge) return false;
+    if (!isUnknown && lastAt !== undefined && at - lastAt <= limits.backupTooOld) return false;
     const covering = schedules.filter(({ job }) => backupJobIncludes(job, guest));
     if (covering.length === 0) return false;
     // What cannot be seen now stays as it was reported.
-    if (isUnknown || guest.node in trouble) return reportedKeys.has(backupKey(guest.vmid, storage));
+    if (isUnknown || guest.node in trouble) return backupKey(guest.vmid, storage) in old;
 
     const jobs = covering.map(({ job }) => job);
     const shortestGap = Math.min(...covering.map(({ gap }) => gap));
-    const allowedAge = Math.max(minimumAge, shortestGap + RUNNING_TIME);
+    const allowedAge = Math.max(limits.backupTooOld, shortestGap + RUNNING_TIME);
     const oldestJobSince = Math.min(...jobs.map((job) => memory.jobSince?.[jobKey(job)] ?? 0));
     const monitoredSince = Math.max(memory.since[guest.vmid] ?? at, begun);
     const age = at - Math.max(lastAt ?? monitoredSince, oldestJobSince);
@@ -209,20 +186,20 @@ function findOldBackups(
     .map((guest) => ({ guest, storage, lastAt: lastBackups[guest.vmid], isStorageEmpty, isFromLogs }));
 }
 
-function alertText(
+function describeOldBackups(
   guests: readonly ListedGuest[],
   backups: readonly OldBackup[],
   hasSeveralStorages: boolean,
   at: number,
-): string {
+): Wording {
   const title = backups.every(({ lastAt }) => lastAt === undefined) ? 'No backup FOUND' : 'Backup TOO OLD';
-  const lines = [`${title}: ${listVmidsAndNames(guests, 2)}`];
+  const lines: CardText[] = [];
   for (const { guest, storage, lastAt } of backups.slice(0, MAX_LINES)) {
     const where = hasSeveralStorages ? ` on ${storage}` : '';
     const when = lastAt === undefined ? 'not found' : `${formatDuration(at - lastAt)} ago`;
-    lines.push(`${vmidAndName(guest)}: last successful backup${where} ${when}`);
+    lines.push(cardText`${guestPart(guest)}: last successful backup${where} ${when}`);
   }
-  if (backups.length > MAX_LINES) lines.push(`and ${backups.length - MAX_LINES} more`);
+  if (backups.length > MAX_LINES) lines.push([guestsPart(guests, `and ${backups.length - MAX_LINES} more`)]);
   const emptyStorages = new Set(backups.filter(({ isStorageEmpty }) => isStorageEmpty).map(({ storage }) => storage));
   if (emptyStorages.size > 0) {
     const names = [...emptyStorages].join(', ');
@@ -230,6 +207,6 @@ function alertText(
   }
   if (backups.some(({ isFromLogs }) => isFromLogs))
     lines.push('This is by the task logs. The bot cannot see which backups exist.');
-  lines.push('Next: check the backup job in Proxmox, Datacenter → Backup.');
-  return lines.join('\n');
+  const advice = { id: 'check-backup-job', says: 'check the backup job in Proxmox, Datacenter → Backup.', needs: [] };
+  return worded(cardText`${title}: ${guestList(guests, 2)}`, lines, advice);
 }

@@ -1,19 +1,15 @@
-import {
-  type Detector,
-  type DetectorStep,
-  type DetectorWorld,
-  NO_LONGER_SEEN,
-  type Observation,
-  PROVEN_WELL,
-} from '../../core/news.ts';
+import { worded } from '../../core/advice.ts';
+import { NO_LONGER_SEEN, type Observation, PROVEN_WELL } from '../../core/news.ts';
 import { GuestConfigAnswer, startsAtBoot } from '../../core/pve/answers/guest-config.ts';
 import { readUpid, type Upid } from '../../core/pve/upid.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { guestPart } from '../../core/text/parts.ts';
 import { DAY, MINUTE } from '../../core/time-units.ts';
-import { vmidAndName } from './guest-names.ts';
-import { pathWithoutQuery } from './read-answers.ts';
-import { GUEST_CONFIG_PATH, type GuestRow, guestRows } from './resources.ts';
-import { type DetectedNews, stepInPlace } from './step.ts';
-import { tasksWithUpid } from './task-rows.ts';
+import { pathWithoutQuery } from '../detectors/read-answers.ts';
+import { GUEST_CONFIG_PATH, type GuestRow, guestRows } from '../detectors/resources.ts';
+import { hasTaskEnded, TASK_LIST_PATH, tasksWithUpid } from '../detectors/task-rows.ts';
+import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
+import { type ConditionContext, defineCondition } from './condition.ts';
 
 /**
  * Detects a guest that should run and does not: it starts with its node (`onboot`), its node is OK, and no backup, move
@@ -21,8 +17,6 @@ import { tasksWithUpid } from './task-rows.ts';
  */
 
 interface DownGuest {
-  /** This is when it was last seen running. */
-  ranAt: number;
   /** This is when it was first seen stopped. */
   since: number;
   /** This counts the polls that showed it stopped. */
@@ -31,13 +25,14 @@ interface DownGuest {
   type: 'lxc' | 'qemu';
   /** It is absent until its config was read. */
   onboot?: boolean;
-  /** Its alert is open. */
-  told?: true;
   /** This is when its own tasks were last read. */
   askedAt?: number;
   /** This counts the polls in a row that lacked it. */
   missed?: number;
 }
+
+type Told = Pick<GuestRow, 'vmid' | 'type' | 'node'>;
+type Context = ConditionContext<Told>;
 
 export interface StoppedGuestsMemory {
   /** This says for each vmid when it was last seen running. */
@@ -62,32 +57,28 @@ const QUIET_AFTER_BACKUP = 10 * MINUTE;
 const STOP_TAKES = 15 * MINUTE;
 const LONGEST_BACKUP = 2 * DAY;
 
-const TASKS_PATH = /^(\/cluster\/tasks|\/nodes\/[^/]+\/tasks)$/;
 const STOPPING_TASK =
   /^(vz|qm)(stop|shutdown|destroy|migrate|suspend|reboot|restore|rollback|template)$|^(qmigrate|hastop|hamigrate|stopall|suspendall|migrateall|pbs-restore)$/;
 
-export const stoppedGuestsDetector: Detector<StoppedGuestsMemory> = {
+export const stoppedGuestsDetector = defineCondition<StoppedGuestsMemory, Told>({
   name: 'guests',
+  kinds: { bad: 'guest-down', ok: 'guest-up' },
+  postsAgainOn: [],
   initialMemory: { ran: {}, down: {}, stops: {}, backups: {}, backedUp: {} },
   readsEndpoint(endpoint) {
     const path = pathWithoutQuery(endpoint);
-    return path === '/cluster/resources' || TASKS_PATH.test(path) || GUEST_CONFIG_PATH.test(path);
+    return path === '/cluster/resources' || TASK_LIST_PATH.test(path) || GUEST_CONFIG_PATH.test(path);
   },
-  readAnswer(before, observation, world): DetectorStep<StoppedGuestsMemory> {
+  readAnswer(memory, observation, context) {
     const path = pathWithoutQuery(observation.endpoint);
-    return stepInPlace(before, world, (memory) => {
-      const [, , vmidOfConfig] = GUEST_CONFIG_PATH.exec(path) ?? [];
-      if (vmidOfConfig) {
-        seeConfig(memory.down[Number(vmidOfConfig)], observation);
-        return [];
-      }
-      if (observation.status !== 200) return [];
-      if (!TASKS_PATH.test(path)) return seeGuestList(memory, observation, world);
-      seeTaskList(memory, observation);
-      return [];
-    });
+    const [, , vmidOfConfig] = GUEST_CONFIG_PATH.exec(path) ?? [];
+    if (vmidOfConfig) seeConfig(memory.down[Number(vmidOfConfig)], observation);
+    if (vmidOfConfig || observation.status !== 200) return undefined;
+    if (!TASK_LIST_PATH.test(path)) return assessGuests(memory, guestRows(observation.data), context);
+    seeTaskList(memory, observation);
+    return undefined;
   },
-};
+});
 
 function seeConfig(down: DownGuest | undefined, { status, data }: Observation): void {
   const isRefused = status >= 400 && status < 595;
@@ -109,8 +100,7 @@ function seeTaskList(memory: StoppedGuestsMemory, { endpoint, data, at }: Observ
         memory.stops[vmid] = Math.max(memory.stops[vmid] ?? 0, task.start);
     }
     if (task.type !== 'vzdump') continue;
-    const hasEnded = row.endtime !== undefined || (row.status !== undefined && row.status !== 'RUNNING');
-    if (hasEnded) {
+    if (hasTaskEnded(row)) {
       delete memory.backups[row.upid];
       memory.backedUp[task.node] = Math.max(memory.backedUp[task.node] ?? 0, row.endtime ?? at);
     } else {
@@ -126,49 +116,44 @@ function vmidsStoppedBy(task: Upid, { down }: StoppedGuestsMemory): number[] {
   return onItsNode.map(([vmid]) => Number(vmid));
 }
 
-function seeGuestList(memory: StoppedGuestsMemory, { data, at }: Observation, world: DetectorWorld): DetectedNews[] {
-  const listed = guestRows(data);
-  if (listed.length === 0) return [];
-  const news = listed.flatMap((row) => {
-    if (row.template || row.status === 'unknown') return [];
-    if (row.status === 'stopped') return seeStoppedGuest(memory, row, at, world);
-    return seeStartedGuest(memory, row, at);
-  });
-  return [...news, ...forgetRemovedGuests(memory, listed, at)];
+function assessGuests(
+  memory: StoppedGuestsMemory,
+  listed: readonly GuestRow[],
+  context: Context,
+): Assessment<Told> | undefined {
+  if (listed.length === 0) return undefined;
+  const troubles: Trouble<Told>[] = [];
+  for (const down of Object.values(memory.down)) down.missed = (down.missed ?? 0) + 1;
+  for (const row of listed) {
+    if (row.template) continue;
+    delete memory.down[row.vmid]?.missed;
+    if (row.status === 'stopped') troubles.push(...seeStoppedGuest(memory, row, context));
+    else if (row.status !== 'unknown') seeStartedGuest(memory, row, context);
+  }
+  // A guest that was down, and then was removed or made into a template, is no longer waited for.
+  for (const [vmid, { missed = 0 }] of Object.entries(memory.down)) {
+    if (missed < POLLS_TO_CONFIRM) continue;
+    delete memory.down[Number(vmid)];
+    delete memory.ran[Number(vmid)];
+  }
+  return { troubles, endOf: (told) => (told.vmid in memory.down ? undefined : endOfDowntime(told, listed)) };
 }
 
-function seeStartedGuest(memory: StoppedGuestsMemory, row: GuestRow, at: number): DetectedNews[] {
-  const { vmid, type, name, node } = row;
-  const down = memory.down[vmid];
+function seeStartedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, open }: Context): void {
+  const { vmid, node } = row;
   // Proxmox starts a VM that is off only to back it up, and stops it again.
   const wasOff = memory.ran[vmid] === undefined;
-  if (row.lock === 'backup' && (down || wasOff)) return [];
-  if (wasOff && isInBackupWindow(memory, node, at)) return [];
+  if (row.lock === 'backup' && (memory.down[vmid] || wasOff)) return;
+  if (wasOff && isInBackupWindow(memory, node, at)) return;
   // A guest that is paused or halted does not count as running again.
-  if (down?.told && row.status !== 'running') return [];
-
+  if (row.status !== 'running' && open[`guest/${vmid}`]) return;
   memory.ran[vmid] = at;
-  if (!down) return [];
   delete memory.down[vmid];
-  if (!down.told) return [];
-  return [
-    {
-      kind: 'guest-up',
-      severity: 'info',
-      incident: `guest/${vmid}`,
-      ...PROVEN_WELL,
-      guest: { vmid, type, name },
-      node,
-      startedAt: down.ranAt,
-      endedAt: at,
-      at,
-      text: `${vmidAndName(row)} runs again on ${node}`,
-    },
-  ];
 }
 
-function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, at: number, world: DetectorWorld): DetectedNews[] {
+function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world, open }: Context): Trouble<Told>[] {
   const { vmid, type, name, node } = row;
+  const key = `guest/${vmid}`;
   const ranAt = memory.ran[vmid];
   // Of a guest that was never seen running, nothing says that it should run.
   if (ranAt === undefined) return [];
@@ -183,65 +168,31 @@ function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, at: number,
     isInBackupWindow(memory, node, at) ||
     wasStoppedByTask;
   if (isExplained) {
-    if (previous?.told) return [];
+    if (open[key]) return [];
     delete memory.down[vmid];
     if (wasStoppedByTask) delete memory.ran[vmid];
     return [];
   }
 
-  const down = previous ?? { ranAt, since: at, looks: 0, node, type };
+  const down = previous ?? { since: at, looks: 0, node, type };
   down.looks += 1;
   memory.down[vmid] = down;
-  if (down.told || down.onboot !== true || at - down.since < REPORT_AFTER || down.looks < POLLS_TO_CONFIRM) return [];
-  down.told = true;
-  return [
-    {
-      kind: 'guest-down',
-      severity: 'warning',
-      incident: `guest/${vmid}`,
-      phase: 'opens',
-      guest: { vmid, type, name },
-      node,
-      startedAt: ranAt,
-      at,
-      text: [
-        `Guest DOWN: ${vmidAndName(row)} on ${node}`,
-        'It has “Start at boot”, and no task in Proxmox stopped it.',
-        'Next: check its log in Proxmox, then start it.',
-      ].join('\n'),
-    },
-  ];
+  if (down.onboot !== true || at - down.since < REPORT_AFTER || down.looks < POLLS_TO_CONFIRM) return [];
+  const guest = { vmid, type, name };
+  const means = ['It has “Start at boot”, and no task in Proxmox stopped it.'];
+  const advice = { id: 'start-guest', says: 'check its log in Proxmox, then start it.', needs: [node] };
+  const words = worded(cardText`Guest DOWN: ${guestPart(row)} on ${node}`, means, advice);
+  return [{ key, told: { vmid, type, node }, severity: 'warning', since: ranAt, guest, node, ...words }];
 }
 
-/** A guest that was down, and then was removed or made into a template, is no longer waited for. */
-function forgetRemovedGuests(memory: StoppedGuestsMemory, listed: readonly GuestRow[], at: number): DetectedNews[] {
-  const news: DetectedNews[] = [];
-  const rowsOfDownGuests = new Map(listed.filter(({ vmid }) => vmid in memory.down).map((row) => [row.vmid, row]));
-  for (const [key, down] of Object.entries(memory.down)) {
-    const vmid = Number(key);
-    const row = rowsOfDownGuests.get(vmid);
-    if (row && !row.template) down.missed = 0;
-    else down.missed = (down.missed ?? 0) + 1;
-    if (down.missed < POLLS_TO_CONFIRM) continue;
-    delete memory.down[vmid];
-    delete memory.ran[vmid];
-    if (!down.told) continue;
-    news.push({
-      kind: 'guest-up',
-      severity: 'info',
-      incident: `guest/${vmid}`,
-      ...PROVEN_WELL,
-      guest: { vmid, type: down.type },
-      node: down.node,
-      startedAt: down.ranAt,
-      endedAt: at,
-      at,
-      ...NO_LONGER_SEEN,
-      text: row ? `${vmidAndName(row)}, which is a template now` : `${vmid}, which was removed from ${down.node}`,
-      facts: { removed: true },
-    });
+function endOfDowntime({ vmid, type, node }: Told, listed: readonly GuestRow[]): TroubleEnd {
+  const row = listed.find((guest) => guest.vmid === vmid);
+  if (row?.status === 'running' && !row.template) {
+    const words = worded(cardText`${guestPart(row)} runs again on ${row.node}`);
+    return { ...PROVEN_WELL, guest: { vmid, type: row.type, name: row.name }, node: row.node, ...words };
   }
-  return news;
+  const title = row ? cardText`${guestPart(row)}, which is a template now` : `${vmid}, which was removed from ${node}`;
+  return { ...NO_LONGER_SEEN, guest: { vmid, type }, node, ...worded(title), facts: { removed: true } };
 }
 
 /** A backup in stop or suspend mode takes guests down, and starts them again. */

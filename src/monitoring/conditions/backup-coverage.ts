@@ -1,0 +1,196 @@
+import { z } from 'zod';
+import { type Wording, worded } from '../../core/advice.ts';
+import { type DetectorWorld, type GuestName, NO_LONGER_SEEN, type Observation, PROVEN_WELL } from '../../core/news.ts';
+import { maybe, num } from '../../core/pve/answers/fields.ts';
+import { backupJobIncludes } from '../../core/pve/backup-jobs.ts';
+import { cardText, commandText } from '../../core/text/card-text.ts';
+import { countOf } from '../../core/text/format.ts';
+import { guestPart, guestsPart } from '../../core/text/parts.ts';
+import { DAY, MINUTE } from '../../core/time-units.ts';
+import { forgetArchives, rememberArchives, rememberLoggedBackups } from '../detectors/backups/archives.ts';
+import { type MonitoredBackupJob, readMonitoredBackupJobs } from '../detectors/backups/jobs.ts';
+import { guestList } from '../detectors/guest-names.ts';
+import { pathWithoutQuery, readableRows, strictName } from '../detectors/read-answers.ts';
+import { guestRows } from '../detectors/resources.ts';
+import type { Trouble } from '../systems/tracking.ts';
+import {
+  assessBackupAges,
+  type BackupAgeMemory,
+  listGuestsByVmid,
+  rememberBackupJobTimes,
+  type ToldGuests,
+} from './backup-age.ts';
+import { type ConditionContext, defineCondition } from './condition.ts';
+
+/** Detects guests that have no backup job, and guests whose last successful backup is too old. */
+
+export interface BackupCoverageMemory extends BackupAgeMemory {
+  /** These guests are in no job at all, as Proxmox lists them. */
+  none?: { vmid: number; name?: string }[];
+  /** This is when that list was read. */
+  noneAt?: number;
+  /** This is when the list of all guests was read. */
+  guestsAt?: number;
+  templates: number[];
+  /** This is when both checks last ran. */
+  judgedAt?: number;
+}
+
+const CONTENT_PATH = /^\/nodes\/([^/]+)\/storage\/([^/]+)\/content$/;
+const NOT_BACKED_UP_PATH = '/cluster/backup-info/not-backed-up';
+const KEY = 'backup-coverage';
+/** A new guest may be without a job for this long. */
+const NEW_GUEST_GRACE = DAY;
+const MAX_GUESTS_IN_TITLE = 4;
+
+const NotBackedUpRow = z.object({ vmid: num, name: maybe(strictName) });
+
+export const backupCoverageDetector = defineCondition<BackupCoverageMemory, ToldGuests>({
+  name: 'backup coverage',
+  kinds: { bad: 'backup-not-covered', ok: 'backup-covered' },
+  postsAgainOn: ['vmids', 'places'],
+  hasNoDuration: true,
+  initialMemory: { templates: [], since: {}, listed: {}, good: {} },
+  readsEndpoint(endpoint) {
+    const path = pathWithoutQuery(endpoint);
+    if (CONTENT_PATH.test(path)) return /[?&]content=backup(&|$)/.test(endpoint);
+    return [NOT_BACKED_UP_PATH, '/cluster/backup', '/cluster/resources'].includes(path);
+  },
+  readAnswer(memory, observation, { world }) {
+    if (observation.status === 200 && Array.isArray(observation.data)) rememberAnswer(memory, observation, world);
+    return undefined;
+  },
+  /** No single answer says enough, so the checks run once a minute on all that is known. */
+  passTime(memory, context) {
+    const { at, world } = context;
+    if (memory.judgedAt !== undefined && at >= memory.judgedAt && at - memory.judgedAt < MINUTE) return undefined;
+    memory.judgedAt = at;
+    if (!memory.jobs || memory.begun === undefined) return undefined;
+    const guests = Object.values(world.guests).filter(({ vmid }) => !memory.templates.includes(vmid));
+    const ages = assessBackupAges(memory, guests, context);
+    return {
+      troubles: [...missingJobs(memory, guests, context), ...ages.troubles],
+      endOf: (told, open) => (open.key === KEY ? endOfMissingJobs(memory, told, world) : ages.endOf(told, open)),
+    };
+  },
+});
+
+function rememberAnswer(memory: BackupCoverageMemory, observation: Observation, world: DetectorWorld): void {
+  const { endpoint, data, at, fromLogs } = observation;
+  const path = pathWithoutQuery(endpoint);
+  const [, node, storage] = CONTENT_PATH.exec(path) ?? [];
+  if (node && storage) {
+    const [, askedVmid] = /[?&]vmid=(\d+)/.exec(endpoint) ?? [];
+    const vmid = askedVmid === undefined ? undefined : Number(askedVmid);
+    const listing = { node, storage: decodeURIComponent(storage), data, at, vmid };
+    if (fromLogs) rememberLoggedBackups(memory, listing, fromLogs === 'all');
+    else rememberArchives(memory, listing, world.guests);
+  } else if (path === '/cluster/backup') {
+    const jobs = readMonitoredBackupJobs(data);
+    rememberBackupJobTimes(memory, jobs, at);
+    memory.jobs = jobs;
+  } else if (path === NOT_BACKED_UP_PATH) {
+    memory.noneAt = at;
+    memory.none = readableRows(NotBackedUpRow, data);
+  } else {
+    rememberGuests(memory, data, at, world);
+  }
+}
+
+/** A vmid may be given out again: what was backed up before a guest existed belongs to another guest. */
+function rememberGuests(memory: BackupCoverageMemory, data: unknown, at: number, world: DetectorWorld): void {
+  const listed = guestRows(data);
+  if (listed.length === 0) return;
+  memory.guestsAt = at;
+  memory.templates = listed.filter(({ template }) => template).map(({ vmid }) => vmid);
+  for (const vmid of Object.keys(memory.since).map(Number)) {
+    if (!world.guests[vmid]) delete memory.since[vmid];
+  }
+  const isFirstList = memory.begun === undefined;
+  for (const { vmid } of listed) {
+    if (memory.since[vmid] !== undefined) continue;
+    memory.since[vmid] = isFirstList ? 0 : at;
+    if (!isFirstList) forgetArchives(memory, vmid);
+  }
+  memory.begun ??= at;
+}
+
+export interface GuestWithoutBackupJob extends GuestName {
+  /** The guest is in no enabled job, but in this disabled one. Proxmox counts that as covered (PVE 9.2). */
+  readonly disabledJob?: string;
+}
+
+type PlacedGuest = GuestName & { node?: string; pool?: string };
+
+/** Returns those of the guests that no enabled job backs up. */
+export function guestsWithoutBackupJob(
+  jobs: readonly MonitoredBackupJob[],
+  inNoJob: readonly number[],
+  guests: readonly PlacedGuest[],
+): GuestWithoutBackupJob[] {
+  const vmidsInNoJob = new Set(inNoJob);
+  const hasDisabledJob = jobs.some(({ enabled }) => !enabled);
+  const uncovered: GuestWithoutBackupJob[] = [];
+  for (const guest of guests) {
+    const { vmid, type, node, pool } = guest;
+    if (vmidsInNoJob.has(vmid)) {
+      uncovered.push({ vmid, type, name: guest.name });
+    } else if (hasDisabledJob) {
+      const itsJobs = jobs.filter((job) => backupJobIncludes(job, { vmid, node, pool }));
+      const [firstJob] = itsJobs;
+      if (!firstJob || itsJobs.some(({ enabled }) => enabled)) continue;
+      uncovered.push({ vmid, type, name: guest.name, disabledJob: firstJob.id });
+    }
+  }
+  return uncovered;
+}
+
+function missingJobs(
+  { none, jobs, since }: BackupCoverageMemory,
+  all: readonly PlacedGuest[],
+  { at, open }: ConditionContext<ToldGuests>,
+): Trouble<ToldGuests>[] {
+  if (!none || !jobs) return [];
+  const inNoJob = none.map(({ vmid }) => vmid);
+  const uncovered = guestsWithoutBackupJob(jobs, inNoJob, all).filter(
+    ({ vmid }) => at - (since[vmid] ?? at) >= NEW_GUEST_GRACE || open[KEY]?.told?.vmids.includes(vmid),
+  );
+  if (uncovered.length === 0) return [];
+  const hasJobToJoin = jobs.some(({ enabled }) => enabled);
+  const guests = uncovered.map(({ disabledJob: _, ...guest }) => guest);
+  const facts = hasJobToJoin ? { count: guests.length } : { count: guests.length, noJobToJoin: true };
+  const told = { vmids: guests.map(({ vmid }) => vmid) };
+  return [{ key: KEY, told, severity: 'warning', guests, ...describeMissingJobs(uncovered, hasJobToJoin), facts }];
+}
+
+function describeMissingJobs(guests: readonly GuestWithoutBackupJob[], hasJobToJoin: boolean): Wording {
+  const verb = guests.length === 1 ? 'has' : 'have';
+  const title = cardText`${guestsPart(guests, countOf(guests.length, 'guest'))} ${verb} no backup job`;
+  const lines = guests
+    .flatMap((guest) =>
+      guest.disabledJob ? [cardText`${guestPart(guest)}: its job ${guest.disabledJob} is disabled`] : [],
+    )
+    .slice(0, 10);
+  const advice = hasJobToJoin
+    ? { id: 'join-backup-job', says: commandText('backup cover'), needs: [] }
+    : { id: 'add-backup-job', says: commandText('backup add'), needs: [] };
+  if (guests.length > MAX_GUESTS_IN_TITLE) return worded(title, [guestList(guests, 20), ...lines], advice);
+  return worded(cardText`${title}: ${guestList(guests)}`, lines, advice);
+}
+
+function endOfMissingJobs(memory: BackupCoverageMemory, { vmids }: ToldGuests, world: DetectorWorld) {
+  const { templates, none = [], jobs = [], guestsAt = 0, noneAt = 0 } = memory;
+  // A destroyed guest leaves Proxmox's list of guests without a job before it is missed in the list of all guests.
+  const mayBeDestroyed = (vmid: number) => {
+    const guest = world.guests[vmid];
+    if (!guest || templates.includes(vmid)) return false;
+    return !jobs.some((job) => job.enabled && backupJobIncludes(job, guest));
+  };
+  if (guestsAt < noneAt && vmids.some(mayBeDestroyed)) return undefined;
+  const isLeftOut = (vmid: number) => templates.includes(vmid) || none.some((guest) => guest.vmid === vmid);
+  const removed = vmids.filter((vmid) => !(vmid in world.guests) || isLeftOut(vmid));
+  if (removed.length === 0)
+    return { ...PROVEN_WELL, ...worded(cardText`Now in a backup job: ${listGuestsByVmid(vmids, world)}`) };
+  const title = cardText`${listGuestsByVmid(removed, world)} without a backup job`;
+  return { ...NO_LONGER_SEEN, ...worded(title, ['Removed, or made into a template.']) };
+}

@@ -1,0 +1,37 @@
+import type { Detector, Observation } from '../../core/news.ts';
+import { stepInPlace } from '../detectors/step.ts';
+import type { SystemContext } from '../systems/system.ts';
+import { type Assessment, type OpenTroubles, type TrackingRules, trackTroubles } from '../systems/tracking.ts';
+
+export interface ConditionContext<T> extends SystemContext {
+  readonly open: Readonly<OpenTroubles<T>>;
+}
+
+/**
+ * Something that stays wrong until it is fixed. It is a system without a report or questions of its own. It changes
+ * its memory in place, and returns an assessment where an answer, or the time, allows one.
+ */
+interface Condition<M, T> extends TrackingRules<T>, Pick<Detector, 'name' | 'readsEndpoint'> {
+  readonly initialMemory: M;
+  readAnswer(memory: M, observation: Observation, context: ConditionContext<T>): Assessment<T> | undefined;
+  passTime?(memory: M, context: ConditionContext<T>): Assessment<T> | undefined;
+}
+
+export function defineCondition<M extends object, T extends object>(
+  condition: Condition<M, T>,
+): Detector<M & { readonly open: OpenTroubles<T> }> {
+  const track = (memory: M & { open: OpenTroubles<T> }, { at, world }: SystemContext, observation?: Observation) =>
+    stepInPlace(memory, world, ({ open }) => {
+      const assessment = observation
+        ? condition.readAnswer(memory, observation, { at, world, open })
+        : condition.passTime?.(memory, { at, world, open });
+      return assessment ? trackTroubles(condition, open, assessment, at) : [];
+    });
+  return {
+    name: condition.name,
+    initialMemory: { ...condition.initialMemory, open: {} },
+    readsEndpoint: (endpoint) => condition.readsEndpoint(endpoint),
+    readAnswer: (memory, observation, world) => track(memory, { at: observation.at, world }, observation),
+    passTime: condition.passTime && ((memory, at, world) => track(memory, { at, world })),
+  };
+}

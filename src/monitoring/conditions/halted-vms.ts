@@ -1,0 +1,86 @@
+import { worded } from '../../core/advice.ts';
+import type { Advice } from '../../core/card.ts';
+import { type DetectorWorld, endsAs, NO_LONGER_SEEN } from '../../core/news.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { guestPart } from '../../core/text/parts.ts';
+import { pathWithoutQuery } from '../detectors/read-answers.ts';
+import { type GuestRow, guestRows } from '../detectors/resources.ts';
+import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
+import { defineCondition } from './condition.ts';
+
+/**
+ * Detects VMs whose processor QEMU has stopped. Proxmox shows them with QEMU's own state instead of `running` and does
+ * nothing about it, and HA takes them for running, since the process is there (PVE 9.2).
+ */
+
+type Told = { readonly vmid: number; readonly state?: string };
+
+/** A VM may be resumed by itself within these seconds. */
+const REPORT_AFTER = 45;
+
+const HALTED_STATES: Readonly<Record<string, Record<'title' | 'meaning' | 'next', string>>> = {
+  'io-error': {
+    title: 'a disk could not be written',
+    meaning: 'It stands still until it is resumed. Mostly its storage is full.',
+    next: 'free space on the storage of its disks, then resume it in Proxmox.',
+  },
+  'internal-error': {
+    title: 'QEMU error',
+    meaning: 'It stands still and cannot be resumed.',
+    next: 'read the journal of its node, then stop it and start it again.',
+  },
+  'guest-panicked': {
+    title: 'its system crashed',
+    meaning: 'It stands still until it is reset.',
+    next: 'look at its console in Proxmox, then reset it.',
+  },
+};
+
+export const haltedVmsDetector = defineCondition<object, Told>({
+  name: 'halted',
+  kinds: { bad: 'guest-down', ok: 'guest-up' },
+  postsAgainOn: ['state'],
+  initialMemory: {},
+  readsEndpoint: (endpoint) => pathWithoutQuery(endpoint) === '/cluster/resources',
+  readAnswer(_memory, { status, data }, { world }) {
+    if (status !== 200) return undefined;
+    // A node whose statistics hang says nothing of its guests, and one list may lack a guest.
+    const isUnknown = (key: string) => {
+      const state = world.guests[Number(key.split('/')[1])]?.status ?? '';
+      return state === 'unknown' || state in HALTED_STATES;
+    };
+    return { troubles: guestRows(data).flatMap(haltedVm), isUnknown, endOf: (told) => endOfHalt(told, world) };
+  },
+});
+
+function haltedVm({ vmid, type, name, node, status: state }: GuestRow): Trouble<Told> | [] {
+  const explanation = HALTED_STATES[state];
+  if (!explanation) return [];
+  const { title, meaning, next } = explanation;
+  const advice: Advice = { id: `fix-${state}`, says: next, needs: [node] };
+  return {
+    key: `guest/${vmid}/halted`,
+    told: { vmid, state },
+    after: REPORT_AFTER,
+    severity: 'error',
+    guest: { vmid, type, name },
+    node,
+    // A full storage halts all VMs of its node that write to it, whereas a VM crashes by itself.
+    cause: state === 'io-error' ? `disks/${node}/full` : `guest/${vmid}`,
+    ...worded(cardText`VM HALTED: ${guestPart({ vmid, name })} on ${node}, ${title}`, [meaning], advice),
+    facts: { state },
+  };
+}
+
+function endOfHalt({ vmid }: Told, { guests }: DetectorWorld): TroubleEnd | undefined {
+  const vm = guests[vmid];
+  const noTimes = { startedAt: undefined, endedAt: undefined };
+  if (!vm) return { ...NO_LONGER_SEEN, ...noTimes, guest: { vmid }, ...worded(`${vmid}, which was removed`) };
+  const { type, name, node, status } = vm;
+  if (status === 'paused') return undefined;
+  const runs = status === 'running';
+  const title = runs
+    ? cardText`${guestPart(vm)} runs again on ${node}`
+    : cardText`halted VM ${guestPart(vm)}, which is ${status} now`;
+  return { ...endsAs(runs), guest: { vmid, type, name }, node, ...worded(title) };
+}

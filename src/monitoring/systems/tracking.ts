@@ -1,0 +1,96 @@
+import type { endsAs, News, NewsKind } from '../../core/news.ts';
+import { MINUTE } from '../../core/time-units.ts';
+import type { DetectedNews } from '../detectors/step.ts';
+
+/**
+ * Turns what a system or a condition finds wrong into news: once the trouble has lasted long enough, when it changes,
+ * and when it ends. `T` is what is remembered of a posted trouble.
+ */
+
+type NewsBody = Omit<DetectedNews, 'incident' | 'phase' | 'unseen' | 'kind' | 'severity'> & {
+  readonly kind?: NewsKind;
+};
+
+export interface TroubleTiming {
+  /** When it began, if that is known. By default it is when it was first seen. */
+  readonly since?: number;
+  /**
+   * The time of the answer that shows it. The wait is counted up to this, so an old answer alone never raises an alert.
+   */
+  readonly seenAt: number;
+  /**
+   * How long it must last before it is posted. With `shown` it only appears in the report, since another alert covers
+   * it or its cause.
+   */
+  readonly after: number | 'shown';
+  /** A node that is away explains it, so it waits up to this long in all for that node to come back and start. */
+  readonly excusedFor?: number;
+}
+
+export interface Trouble<T> extends NewsBody, Partial<TroubleTiming>, Pick<News, 'severity'> {
+  readonly key: string;
+  readonly told: T;
+}
+
+export type TroubleEnd = NewsBody & ReturnType<typeof endsAs>;
+
+export interface Assessment<T> {
+  readonly troubles: readonly Trouble<T>[];
+  /** Says how a posted trouble that is not among `troubles` has ended. While that is unknown, its alert stays open. */
+  endOf(told: T, open: { readonly key: string; readonly since: number }): TroubleEnd | undefined;
+  /** The answer says nothing of this key, so a wait that has begun goes on. */
+  isUnknown?(key: string): boolean;
+}
+
+export interface TrackingRules<T> {
+  /** The kinds of news that open and end its alerts. */
+  readonly kinds: { readonly bad: NewsKind; readonly ok: NewsKind };
+  /** A trouble is posted again when one of these changes. One that an earlier release did not store has not. */
+  readonly postsAgainOn: readonly (keyof T)[];
+  /** Its news have no `startedAt` and `endedAt`, since the time of a poll says little about them. */
+  readonly hasNoDuration?: true;
+}
+
+/** By key. A node that is away or starting explains a trouble until `excusedUntil`. */
+export type OpenTroubles<T> = Record<string, { since: number; excusedUntil?: number; told?: T }>;
+
+/** How long a node that is back may take to start what runs on it. A trouble with a shorter wait is too urgent for that. */
+const NODE_START_TIME = 5 * MINUTE;
+
+export function trackTroubles<T extends object>(
+  { kinds, postsAgainOn, hasNoDuration }: TrackingRules<T>,
+  allOpen: OpenTroubles<T>,
+  assessment: Assessment<T>,
+  at: number,
+): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  for (const { key, told, seenAt = at, since = seenAt, after = 0, excusedFor, ...body } of assessment.troubles) {
+    allOpen[key] ??= { since: Math.min(since, seenAt) };
+    const open = allOpen[key];
+    // After the clock was set back, the trouble would wait for hours.
+    open.since = Math.min(open.since, at);
+    if (excusedFor) open.excusedUntil = Math.min(at + NODE_START_TIME, open.since + excusedFor);
+    if (after === 'shown') continue;
+    const isExcused = after >= NODE_START_TIME && seenAt < (open.excusedUntil ?? 0);
+    if (!open.told && (seenAt - open.since < after || isExcused)) continue;
+
+    const before = open.told && { ...told, ...open.told };
+    const isUnchanged = before && postsAgainOn.every((field) => isSame(before[field] ?? told[field], told[field]));
+    open.told = isUnchanged ? before : told;
+    if (isUnchanged) continue;
+    const startedAt = hasNoDuration ? undefined : open.since;
+    news.push({ kind: kinds.bad, phase: before ? 'goes-on' : 'opens', incident: key, at, startedAt, ...body });
+  }
+
+  const currentKeys = new Set(assessment.troubles.map(({ key }) => key));
+  for (const [key, { since, told }] of Object.entries(allOpen)) {
+    if (currentKeys.has(key) || assessment.isUnknown?.(key)) continue;
+    const end = told && assessment.endOf(told, { key, since });
+    const times = hasNoDuration ? {} : { startedAt: since, endedAt: at };
+    if (end) news.push({ kind: kinds.ok, severity: 'info', incident: key, at, ...times, ...end });
+    if (end || !told) delete allOpen[key];
+  }
+  return news;
+}
+
+const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
