@@ -369,7 +369,9 @@ class Story {
     this.#hasNodeFailed = true;
     this.#tell(`  after ${step}: ${node} crashes${returns ? ', and returns' : ''}`);
     await simulator.unplug(node);
-    this.#promises.noteCrash();
+    // The story brings a node back between two polls, so only its uptime tells, and not if that was short anyway.
+    const wasUpForLong = this.#world.tasks.now() - simulator.world.node(node).bootedAt > DAY * 1000;
+    if (!returns || wasUpForLong) this.#promises.noteCrash();
     if (!returns) return;
     await this.#calmsDown();
     for (const guest of hosted.filter((one) => one.node !== node)) {
