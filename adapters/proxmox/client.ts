@@ -21,7 +21,14 @@ import {
   statusLineOf,
 } from './http.ts';
 import { type PrivilegesByPath, parsePermissionError, privilegesByPathFrom, tokenIdOf } from './missing-privileges.ts';
-import { isEntryNodeBroken, isPmxcfsDown, sentStateOf, wasConnectionCut } from './retry.ts';
+import {
+  isEntryNodeBroken,
+  isPmxcfsDown,
+  isTimeoutAnswer,
+  isTimeoutError,
+  sentStateOf,
+  wasConnectionCut,
+} from './retry.ts';
 import { createTlsConnector, NotConnected, PinMismatch, type TlsTrust } from './tls.ts';
 
 /** All timeouts are in milliseconds. */
@@ -199,26 +206,35 @@ export class ProxmoxClient {
   /**
    * This returns the answer, as it came, of the first base URL that gives one of its own. URLs in `skip` are not asked.
    * Without such an answer it returns what went wrong at the first URL, and it never throws. An answer must begin within
-   * `timeoutMs`.
+   * `timeoutMs`. With `isSlow`, a question that ran out of time is not sent again: it is as slow behind every address.
    */
-  async raw(read: ApiRead, skip: ReadonlySet<string>, timeoutMs: number, mayPreferUrl = true): Promise<AnswerOrError> {
+  async raw(
+    read: ApiRead,
+    skip: ReadonlySet<string>,
+    timeoutMs: number,
+    { mayPreferUrl = true, isSlow = false } = {},
+  ): Promise<AnswerOrError> {
     if (!isCleanApiPath(read.path))
       return { url: this.#preferredUrl, error: `the path is not clean: ${read.path.slice(0, 200)}` };
     const attempt = this.attempt(read);
     let firstFailure: AnswerOrError | undefined;
-    for (const base of this.urls) {
+    const { urls } = this;
+    for (const base of urls) {
       if (skip.has(base)) continue;
       try {
         const answer = await this.#readWithRetry(base, attempt, read.query, timeoutMs);
+        if (isSlow && isTimeoutAnswer(answer)) return { url: base, answer };
         if (!isEntryNodeBroken(answer, read.path)) {
-          if (mayPreferUrl) this.prefer(base);
+          // A late answer must not lead back to an address that was left meanwhile.
+          if (mayPreferUrl && base !== urls[0]) this.prefer(base);
           return { url: base, answer };
         }
         this.#reportUnreachable(base, new Error(`${answer.status} ${answer.reason}`));
         firstFailure ??= { url: base, answer };
       } catch (error) {
-        this.#reportUnreachable(base, error);
         const { why } = unansweredCallFailure(attempt, base, error, sentStateOf(error));
+        if (isSlow && isTimeoutError(error)) return { url: base, error: why };
+        this.#reportUnreachable(base, error);
         firstFailure ??= { url: base, error: why };
       }
       if (this.#closing.signal.aborted) break;

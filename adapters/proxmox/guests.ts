@@ -17,6 +17,7 @@ export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
       name: row.node,
       // `unknown` says that its statistics are missing (pvestatd hangs), `offline` that the cluster does not see it (PVE 9.2, source).
       online: row.status !== 'offline',
+      isUnreported: row.status === 'unknown' || undefined,
       cpu: row.cpu,
       cores: row.maxcpu,
       memoryUsed: row.mem,

@@ -4,6 +4,7 @@ import { type HttpAnswer, HttpClient } from '../../src/core/http.ts';
 import type { Observation } from '../../src/core/news.ts';
 import type { PbsConnection } from '../../src/core/pbs.ts';
 import { DAY, toSeconds } from '../../src/core/time-units.ts';
+import { BACKUP_LIST_TIMEOUT_MS } from './raw-reader.ts';
 import { createTlsConnector, PinMismatch, type TlsTrust } from './tls.ts';
 
 export interface PbsOptions {
@@ -44,14 +45,15 @@ export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions
       next: 'copy it from proxmox-backup-manager user generate-token: tokenid, a colon, value',
     });
   const base = new URL(url).origin;
-  const http = new HttpClient({
-    connect: createTlsConnector(tls, connect),
-    silenceTimeoutMs: read,
-    maxBodyBytes: MAX_BODY_BYTES,
-  });
+  const connector = createTlsConnector(tls, connect);
+  const clientWith = (silenceTimeoutMs: number) =>
+    new HttpClient({ connect: connector, silenceTimeoutMs, maxBodyBytes: MAX_BODY_BYTES });
+  const quickHttp = clientWith(read);
+  const slowHttp = clientWith(BACKUP_LIST_TIMEOUT_MS);
   const secret = token.slice(token.indexOf(':') + 1);
 
-  const get = async (endpoint: string): Promise<PbsObservation> => {
+  const get = async (endpoint: string, { isSlow } = { isSlow: false }): Promise<PbsObservation> => {
+    const http = isSlow ? slowHttp : quickHttp;
     const toObservation = (answer: Pick<PbsObservation, 'status' | 'data' | 'error'>): PbsObservation => ({
       at: toSeconds(clock.now()),
       via: `pbs:${name}`,
@@ -78,7 +80,9 @@ export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions
       return Promise.all([byType.then((answers) => mergeTaskLists(tasks, answers)), get('/status/datastore-usage')]);
     },
     read: get,
-    close: () => http.close(),
+    async close() {
+      await Promise.all([quickHttp.close(), slowHttp.close()]);
+    },
   };
 }
 

@@ -9,6 +9,14 @@ import type { ApiResponse } from './http.ts';
 
 /** If monitoring waits longer than this for one node, it misses what happens to the others. */
 const TIMEOUT_MS = 8_000;
+/** The entry node answers these from its memory. If it does not, the next address is asked. */
+const QUICK_ENDPOINTS = /^\/cluster\/(status|tasks|ha\/)/;
+/** Proxmox itself waits 30 s for another node. */
+const SLOW_TIMEOUT_MS = 35_000;
+/** Proxmox gives a backup server 120 s to list its snapshots. */
+export const BACKUP_LIST_TIMEOUT_MS = 125_000;
+/** Nodes that hang must not take all 32 connections, or the question about the cluster's status would queue. */
+const MAX_NODE_QUESTIONS = 20;
 
 /** Monitoring gets answers from here as they come, with the name of the node that gave them. */
 export class RawReader {
@@ -16,6 +24,8 @@ export class RawReader {
   readonly #clock: Clock;
   /** This names the node behind each base URL. */
   readonly #nodeNames = new Map<string, string>();
+  #freeTurns = MAX_NODE_QUESTIONS;
+  readonly #waiting: (() => void)[] = [];
 
   constructor(client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls'>, clock: Clock) {
     this.#client = client;
@@ -24,7 +34,21 @@ export class RawReader {
 
   async look(endpoint: string, { not = [] }: { readonly not?: readonly string[] } = {}): Promise<Observation> {
     const skip = new Set(this.#client.urls.filter((url) => not.includes(this.#nodeNames.get(url) ?? hostOf(url))));
-    return this.#toObservation(endpoint, await this.#client.raw(parseEndpoint(endpoint), skip, TIMEOUT_MS));
+    const timeoutMs = timeoutOf(endpoint);
+    const ask = () => this.#client.raw(parseEndpoint(endpoint), skip, timeoutMs, { isSlow: timeoutMs > TIMEOUT_MS });
+    return this.#toObservation(endpoint, await (endpoint.startsWith('/nodes/') ? this.#inTurn(ask) : ask()));
+  }
+
+  async #inTurn(ask: () => Promise<AnswerOrError>): Promise<AnswerOrError> {
+    if (this.#freeTurns > 0) this.#freeTurns -= 1;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    try {
+      return await ask();
+    } finally {
+      const next = this.#waiting.shift();
+      if (next) next();
+      else this.#freeTurns += 1;
+    }
   }
 
   observeAllNodes(endpoint: string): Promise<readonly Observation[]> {
@@ -34,7 +58,7 @@ export class RawReader {
         const others = new Set(urls.filter((other) => other !== url));
         return this.#toObservation(
           endpoint,
-          await this.#client.raw(parseEndpoint(endpoint), others, TIMEOUT_MS, false),
+          await this.#client.raw(parseEndpoint(endpoint), others, TIMEOUT_MS, { mayPreferUrl: false }),
         );
       }),
     );
@@ -66,6 +90,11 @@ export class RawReader {
     if (node !== undefined) this.#nodeNames.set(url, node);
     return node ?? hostOf(url);
   }
+}
+
+function timeoutOf(endpoint: string): number {
+  if (QUICK_ENDPOINTS.test(endpoint)) return TIMEOUT_MS;
+  return /\/(content|prunebackups)\?/.test(endpoint) ? BACKUP_LIST_TIMEOUT_MS : SLOW_TIMEOUT_MS;
 }
 
 /** This splits `/nodes/ovh1/tasks?limit=50` into path and query. */

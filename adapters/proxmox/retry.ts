@@ -22,6 +22,12 @@ export function isEntryNodeBroken(answer: ApiResponse, path: string): boolean {
   return [502, 503, 504].includes(answer.status);
 }
 
+/** Proxmox, or a proxy in front of it, gave up waiting. */
+export const isTimeoutAnswer = ({ status }: ApiResponse): boolean => status === 596 || status === 504;
+
+export const isTimeoutError = (error: unknown): boolean =>
+  ['UND_ERR_HEADERS_TIMEOUT', 'UND_ERR_BODY_TIMEOUT'].includes((error as NodeJS.ErrnoException).code ?? '');
+
 export const wasConnectionCut = (error: unknown) =>
   !(error instanceof NotConnected) &&
   ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'].includes((error as NodeJS.ErrnoException).code ?? '');

@@ -50,6 +50,12 @@ export const clusterStatus = defineCommand({
     );
     const waiting = jobsOfNewGuests.map(({ id }) => `${id} is new, and waits for its first run`);
     const troubles = [...haTroubleLines(answerOf(services) ?? []), ...failureLines([...states.byJob.values()])];
+    const unreported = nodes.filter(({ isUnreported }) => isUnreported).map(({ name }) => name);
+    const unknown = unreported.length > 0 ? `, ${unreported.length} NOT REPORTING` : '';
+    if (unknown)
+      troubles.unshift(
+        `Proxmox gets no report from pvestatd on ${unreported.join(', ')}. Guests there may run as before.`,
+      );
 
     let tone: Tone = 'good';
     if (!membership.quorate) tone = 'bad';
@@ -65,7 +71,7 @@ export const clusterStatus = defineCommand({
       facts.push(versionFact);
       const footer = `${root}node show ${membership.asked} shows its load and storages`;
       return {
-        title: `Node ${membership.asked} is up: cluster ${reader.name}`,
+        title: `Node ${membership.asked} is up${unknown && ', but NOT REPORTING'}: cluster ${reader.name}`,
         tone,
         lines: troubles,
         facts,
@@ -88,7 +94,7 @@ export const clusterStatus = defineCommand({
       versionFact,
     );
     return {
-      title: `${quorum}, ${nodes.length - down.length} of ${countOf(nodes.length, 'node')} up: cluster ${reader.name}`,
+      title: `${quorum}, ${nodes.length - down.length} of ${countOf(nodes.length, 'node')} up${unknown}: cluster ${reader.name}`,
       tone,
       lines: troubles,
       facts,
@@ -100,6 +106,7 @@ export const clusterStatus = defineCommand({
 
 function nodeFact(node: Node): Fact {
   if (!node.online) return { label: node.name, value: 'UNREACHABLE' };
+  if (node.isUnreported) return { label: node.name, value: 'up, but NOT REPORTING' };
   return { label: node.name, value: `up, memory ${formatUsedOfTotal(node.memoryUsed, node.memoryTotal)}` };
 }
 
@@ -107,7 +114,9 @@ function guestsText(guests: readonly Guest[], down: ReadonlySet<string>): string
   const unknown = guests.filter((guest) => down.has(guest.node) || guest.status === 'unknown');
   const known = guests.filter((guest) => !unknown.includes(guest));
   const running = known.filter((guest) => guest.status === 'running').length;
-  return withUnknown(`${running} running, ${known.length - running} stopped`, unknown.length);
+  const unreported = unknown.filter((guest) => !down.has(guest.node)).length;
+  const text = withUnknown(`${running} running, ${known.length - running} stopped`, unknown.length - unreported);
+  return unreported > 0 ? `${text}, ${unreported} unknown (not reported)` : text;
 }
 
 function withUnknown(text: string, unknown: number): string {

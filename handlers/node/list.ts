@@ -22,6 +22,9 @@ export const nodeList = defineCommand({
       rows: nodes.map((node) => nodeRow(node, guestsByNode.get(node.name) ?? [])),
     };
     const footer = `${root}node show ${firstNode.name} for more`;
+    const unreported = nodes.filter(({ isUnreported }) => isUnreported).map(({ name }) => name);
+    if (unreachable.length === 0 && unreported.length > 0)
+      return { title: `${total} up, NOT REPORTING: ${unreported.join(', ')}`, tone: 'warning', table, footer };
     if (unreachable.length === 0)
       return { title: `${total}, all up: cluster ${reader.name}`, tone: 'good', table, footer };
     return {
@@ -35,6 +38,7 @@ export const nodeList = defineCommand({
 
 function nodeRow(node: Node, guests: readonly Guest[]): readonly string[] {
   if (!node.online) return [node.name, 'UNREACHABLE', '', '', '', `${guests.length} unknown`];
+  if (node.isUnreported) return [node.name, 'NOT REPORTING', '', '', '', `${guests.length} unknown`];
   const running = guests.filter((guest) => guest.status === 'running').length;
   return [
     node.name,

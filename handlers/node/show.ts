@@ -31,9 +31,10 @@ export const nodeShow = defineCommand({
     ]);
     let title = `Node ${found.name} is up`;
     if (found.uptime !== undefined) title += ` for ${formatAge(found.uptime)}`;
+    if (found.isUnreported) title += ', but its pvestatd is NOT REPORTING';
     return {
       title,
-      tone: 'good',
+      tone: found.isUnreported ? 'warning' : 'good',
       facts: [
         { label: 'CPU', value: cpuText(found) },
         { label: 'Memory', value: formatUsedOfTotal(found.memoryUsed, found.memoryTotal) },

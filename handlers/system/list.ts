@@ -1,4 +1,5 @@
 import { defineCommand } from '../../src/core/command.ts';
+import { isMonitoringGap, withoutAge } from '../../src/core/incident.ts';
 import { keepOffLine } from '../../src/core/keep-off.ts';
 import { SYSTEM_NAMES } from '../../src/core/systems.ts';
 import { countOf } from '../../src/core/text/format.ts';
@@ -28,12 +29,16 @@ export const systemList = defineCommand({
     );
     const { keepOff } = await alerts.orders(reader.name);
     const lines = [...all.map(({ report, says }) => `${report.title}: ${says}`), ...keepOff.map(keepOffLine)];
+    const gaps = (await alerts.list({ cluster: reader.name, states: ['open'] })).filter(isMonitoringGap);
+    for (const gap of gaps) lines.push(withoutAge((await alerts.card(gap)).title));
+    const isOnlyGap = gaps.length > 0 && notOk.every(({ grade }) => grade === 'risky');
     const [worstSystem] = toShow[0] ?? [];
-    if (worstSystem) lines.push(`Next: ${root}system show system:${worstSystem}`);
-    if (all.length === 0) lines.push(`Next: ${root}system show system:nodes says what it takes`);
+    if (isOnlyGap) lines.push(`Next: ${root}alert list`);
+    else if (worstSystem) lines.push(`Next: ${root}system show system:${worstSystem}`);
+    else if (all.length === 0) lines.push(`Next: ${root}system show system:nodes says what it takes`);
     return {
-      title: `${titleOf(all, notOk)}: cluster ${reader.name}`,
-      tone: GRADE_TONES[all[0]?.grade ?? 'unknown'],
+      title: `${isOnlyGap ? 'Partly NOT MONITORED' : titleOf(all, notOk)}: cluster ${reader.name}`,
+      tone: isOnlyGap ? 'warning' : GRADE_TONES[all[0]?.grade ?? 'unknown'],
       lines,
       details: [...missingByReason].map(
         ([says, names]) => `${says}: ${names.map((name) => SYSTEM_DESCRIPTIONS[name].title).join(', ')}`,

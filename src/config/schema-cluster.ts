@@ -266,6 +266,9 @@ const monitoringRules = z
       5 * MINUTE,
     ).prefault('5min'),
     blind: durationSetting('The bot posts when the cluster has not answered for this long.').prefault('2min'),
+    blindCritical: durationSetting(
+      'After this long without an answer the alert is critical. Without it: 5min, or watch.blind if that is longer.',
+    ).optional(),
     hookSecret: secretSetting(
       'Password for webhooks of this cluster, at least 16 characters. Without it, they are refused.',
     )

@@ -205,3 +205,7 @@ export interface IncidentStore {
 
 /** Removes an age such as `, for 1 min 3 s`, which was true only when the title was written. */
 export const withoutAge = (title: string): string => title.replace(/,? for \d+ (d|h|min|s)\b( \d+ (h|min|s)\b)?/, '');
+
+/** Whether the alert says that something is not monitored. No report is green while it is open. */
+export const isMonitoringGap = ({ kind }: Pick<Incident, 'kind'>): boolean =>
+  kind === 'cluster-blind' || kind === 'not-monitored';

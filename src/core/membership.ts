@@ -61,6 +61,8 @@ export interface ClusterMember {
 export interface Node {
   readonly name: string;
   readonly online: boolean;
+  /** It is a member, but its pvestatd reports nothing about it, its guests and its storages. */
+  readonly isUnreported?: true;
   /** The load, as a fraction from 0 to 1. */
   readonly cpu?: number;
   readonly cores?: number;

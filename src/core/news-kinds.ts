@@ -144,6 +144,8 @@ export const KINDS = {
   'guest-out-of-memory': row('guest', 'guest', 'Out of memory'),
   'cluster-blind': row('other', ALONE, 'Cluster blind'),
   'cluster-seen': row('other', ALONE, 'Cluster seen'),
+  'not-monitored': row('other', ALONE, 'NOT MONITORED'),
+  'monitored-again': row('other', ALONE, 'Monitored again'),
   'unparseable-notification': row('other', ALONE, 'Unparseable notification', 'oneOff'),
 } as const;
 

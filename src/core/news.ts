@@ -184,6 +184,8 @@ export interface DetectorWorld {
   readonly power: Readonly<Record<'ran' | 'stops', Readonly<Record<number, number>>>>;
   /** The latest report of each system. */
   readonly systems: readonly SystemReport[];
+  /** The open alerts that can explain a missing answer: those of the systems, of offline storages and of HA's state. */
+  readonly posted: readonly { readonly key: string; readonly nodes?: readonly string[] }[];
   /** A storage has one alert for being full and for being offline, which ends only when it is neither. */
   storageAlert(id: string): { readonly isFull: boolean; readonly isOffline: boolean };
 }
@@ -204,6 +206,8 @@ export interface MonitoringLimits {
   readonly certificate: number;
   /** After how many seconds without an answer the cluster is reported as unreachable. */
   readonly blind: number;
+  /** After how many that is critical. */
+  readonly blindCritical: number;
   /** A failing replication becomes an incident after this many failures, or after this many seconds. */
   readonly replicationMisses: number;
   readonly replicationSeconds: number;

@@ -7,7 +7,10 @@ export interface PbsConnection {
    * The raw answers about its newest tasks and how full its datastores are, with `via: 'pbs:<name>'`. It never throws.
    */
   observe(): Promise<readonly Omit<Observation, 'cluster'>[]>;
-  /** The raw answer of one more endpoint, such as `/nodes/localhost/tasks/UPID/log?limit=500`. It never throws. */
-  read(endpoint: string): Promise<Omit<Observation, 'cluster'>>;
+  /**
+   * The raw answer of one more endpoint, such as `/nodes/localhost/tasks/UPID/log?limit=500`. It never throws. With
+   * `isSlow` the answer may take two minutes.
+   */
+  read(endpoint: string, options?: { readonly isSlow: boolean }): Promise<Omit<Observation, 'cluster'>>;
   close(): Promise<void>;
 }

@@ -180,6 +180,7 @@ function unmanagedGuestLines(incident: Incident, news: News): readonly string[] 
 const GAP_LABELS: Partial<Record<News['kind'], string>> = {
   'guest-restarted': 'Down',
   'cluster-seen': 'Not monitored',
+  'monitored-again': 'Not monitored',
 };
 
 /** Says from when to when a guest was down, or a cluster was not monitored. */

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Card } from '../core/card.ts';
-import type { Incident } from '../core/incident.ts';
+import { type Incident, isMonitoringGap } from '../core/incident.ts';
 import { applyOrdersToCard } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
 import { countOf } from '../core/text/format.ts';
@@ -93,6 +93,8 @@ function startCard(cluster: string, incidents: readonly Incident[], size: Cluste
   const intro = [ONLY_CHANGES];
   if (size) intro.unshift(`The bot sees ${countOf(size.nodes, 'node')} and ${countOf(size.guests, 'guest')}.`);
   const [first] = problems;
+  if (!first && incidents.some(isMonitoringGap))
+    return { title: `Monitoring started: state of cluster ${cluster} UNKNOWN`, tone: 'warning', lines: intro };
   if (!first) {
     const title = `Monitoring started: no problems on cluster ${cluster}`;
     return { title, tone: 'good', lines: [...intro, commandsToTry(size)] };

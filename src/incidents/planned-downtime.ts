@@ -163,7 +163,9 @@ export function overdueRebootNews(
     const { node, isSole, isUpdate, rebootedAt = now } = downtime;
     const key = isSole ? NO_ANSWER_ALERT : `node/${node}`;
     const alert = open.find((incident) => incident.key === key);
-    if (!alert || isCriticalNow(alert)) continue;
+    if (!alert) continue;
+    // Silence becomes critical by itself, but only this news names the node and its reboot.
+    if (isSole ? alert.news.some((news) => news.node === node) : isCriticalNow(alert)) continue;
     // Monitoring alarms by itself about a reboot that it has recognised.
     if (alert.news.findLast(({ kind }) => NODE_AWAY.includes(kind))?.kind === 'node-reboot') continue;
     const lines = [

@@ -3,6 +3,7 @@ import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { MonitoringLimits, News, Observation } from '../core/news.ts';
 import { LostLead } from '../core/store.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
+import { forgetSilenceBeforeStart } from './detectors/detector-list.ts';
 import {
   blankDetectorMemory,
   type DetectionResult,
@@ -169,6 +170,7 @@ export class ClusterMemory {
     const saved = await this.#parts.store.loadMonitoring(this.#cluster);
     if (this.#memory) return;
     this.#memory = saved ? readDetectorMemory(saved.memory, this.#cluster) : blankDetectorMemory(this.#cluster);
+    forgetSilenceBeforeStart(this.#memory.parts);
     this.#storedNews = saved?.untaken ?? [];
     this.#pendingNews = [...this.#storedNews, ...this.#pendingNews];
   }

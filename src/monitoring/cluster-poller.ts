@@ -2,7 +2,8 @@ import type { MonitoringRules } from '../config/schema.ts';
 import type { ClusterConnection } from '../core/cluster.ts';
 import { createPacer } from '../core/give-way.ts';
 import type { Observation } from '../core/news.ts';
-import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
+import type { PbsConnection } from '../core/pbs.ts';
+import { toSeconds } from '../core/time-units.ts';
 import { askInOrder } from './ask-in-order.ts';
 import { ClusterMemory } from './cluster-memory.ts';
 import { corosyncPollInterval } from './conditions/corosync-links.ts';
@@ -11,6 +12,7 @@ import { HA_STATUS_ENDPOINT } from './detectors/ha/answers.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import { isHaStatusStale } from './detectors/no-answer.ts';
 import { widenHeapIfManyGuests } from './heap-room.ts';
+import { LateAnswers } from './late-answers.ts';
 import { clusterConfigOf } from './limits.ts';
 import { CorosyncLinkPoller } from './link-poller.ts';
 import { MissingNodes } from './missing-nodes.ts';
@@ -36,8 +38,6 @@ const MAX_FOLLOW_UP_DEPTH = 3;
 const MAX_FOLLOW_UPS = 20;
 /** One backup server is asked for this many lists at a time, since each makes it read many files. */
 const MAX_PBS_LISTS = 5;
-/** A question that got no answer is asked again after this time. */
-const RETRY_MS = toMs(MINUTE);
 
 /** Monitors one cluster: it asks the questions that are due, and hands the answers to the detectors. */
 export class ClusterPoller {
@@ -53,6 +53,9 @@ export class ClusterPoller {
   readonly #pbsSchedule = new PollSchedule();
   readonly #linkPoller: CorosyncLinkPoller | undefined;
   readonly #missingNodes: MissingNodes;
+  readonly #late = new LateAnswers((work) => void this.#publishAfter(work));
+  /** HA's status as it was when its manager was last asked. */
+  #haAtManagerPoll: KnownCluster['ha'];
   #ended = false;
   #known: KnownCluster = UNKNOWN_CLUSTER;
   /** The questions are worked out again only when what is known of the cluster changes. */
@@ -87,14 +90,15 @@ export class ClusterPoller {
     await this.#memory.publishNews();
   }
 
-  /** Polls run one after the other, no matter who starts them. */
-  poll(): Promise<void> {
-    const poll = this.#lastPoll.then(() => this.#poll());
+  /** Polls run one after the other, no matter who starts them. Without `patienceMs`, one waits for every answer. */
+  poll(patienceMs?: number): Promise<void> {
+    const poll = this.#lastPoll.then(() => this.#poll(patienceMs));
     this.#lastPoll = poll.catch(() => undefined);
     return poll;
   }
 
-  async #poll(): Promise<void> {
+  async #poll(patienceMs: number | undefined): Promise<void> {
+    this.#late.patienceMs = patienceMs;
     await this.#memory.load();
     const { clock } = this.#parts;
     const giveWay = createPacer();
@@ -113,7 +117,7 @@ export class ClusterPoller {
     await giveWay();
     await this.#memory.passTime();
     await giveWay();
-    this.systems.begin();
+    this.systems.begin(this.missedPollsInARow === 0);
     await giveWay();
     await this.#memory.publishNews();
     await this.#memory.saveIfDue();
@@ -137,17 +141,15 @@ export class ClusterPoller {
 
   async #pollDueQuestions(): Promise<void> {
     const due = this.#takeDueQuestions();
-    const before = this.#known;
     await this.#askAll(due.filter(({ node }) => node === undefined));
     widenHeapIfManyGuests(this.#memory.loaded.world.guests);
-    const hasHaChanged = before.ha !== this.#known.ha;
+    const hasHaChanged = this.#haAtManagerPoll !== this.#known.ha;
+    this.#haAtManagerPoll = this.#known.ha;
     if (hasHaChanged && !due.some(({ endpoint }) => endpoint === HA_MANAGER_PATH))
-      await this.#processAnswer(await this.#connection.observe(HA_MANAGER_PATH));
+      await this.#askAll([{ endpoint: HA_MANAGER_PATH }]);
     // The most important news goes out before the nodes are asked, since one of them may be slow to answer.
     await this.#memory.publishNews();
 
-    const hasBackupEnded = before.ended !== '' && before.ended !== this.#known.ended;
-    if (hasBackupEnded) this.#schedule.makeDue((endpoint) => endpoint.includes('/content?'));
     // The first answers may have made more questions due, such as those about backup storages in the very first poll.
     const nodeQuestions = [...due.filter(({ node }) => node !== undefined), ...this.#takeDueQuestions()];
     await this.#askAll(this.#resting.withoutResting(nodeQuestions, this.#nowInSeconds()));
@@ -166,7 +168,9 @@ export class ClusterPoller {
   #takeDueQuestions(): PollQuestion[] {
     if (this.#questionCache?.known !== this.#known)
       this.#questionCache = { known: this.#known, all: pollQuestionsFor(this.#known, this.#rules()) };
-    return this.#schedule.takeDue(this.#questionCache.all, this.#parts.clock.now());
+    return this.#schedule.takeDue(this.#questionCache.all, this.#parts.clock.now(), (endpoint) =>
+      this.#late.isUnderWay(endpoint),
+    );
   }
 
   #rules(): MonitoringRules {
@@ -177,17 +181,29 @@ export class ClusterPoller {
     return toSeconds(this.#parts.clock.now());
   }
 
-  /** The answers are processed in the order of the questions. */
-  async #askAll(toAsk: readonly Pick<PollQuestion, 'endpoint'>[]): Promise<void> {
-    const answers = askInOrder(toAsk, ({ endpoint }) => this.#connection.observe(endpoint));
+  /** The answers are processed in the order of the questions, unless one is slow. No question is under way twice. */
+  async #askAll(questions: readonly Pick<PollQuestion, 'endpoint'>[]): Promise<void> {
+    const endpoints = questions.map(({ endpoint }) => endpoint).filter((endpoint) => !this.#late.isUnderWay(endpoint));
+    const answers = askInOrder(endpoints, (endpoint) => this.#connection.observe(endpoint));
     // HA's answer may make the bot try other nodes, and the remaining questions would follow it to one without quorum.
-    if (toAsk.some(({ endpoint }) => endpoint === HA_STATUS_ENDPOINT)) await Promise.all(answers);
+    if (endpoints.includes(HA_STATUS_ENDPOINT)) await this.#late.inOrder([['all', () => Promise.all(answers)]]);
     const giveWay = createPacer();
-    for (const pending of answers) {
+    const takeIn = async (pending: Promise<Observation>) => {
       const answer = await pending;
       await giveWay();
-      const trusted = await this.#processAnswer(answer);
-      this.#resting.see(trusted, this.#known);
+      if (!this.#ended) this.#resting.see(await this.#processAnswer(answer), this.#known);
+    };
+    // There is one answer for each endpoint.
+    await this.#late.inOrder(endpoints.map((endpoint, index) => [endpoint, () => takeIn(answers[index]!)]));
+  }
+
+  async #publishAfter(work: Promise<unknown>): Promise<void> {
+    try {
+      await work;
+      if (!this.#ended) await this.#memory.publishNews();
+    } catch (error) {
+      // The next poll meets the same error, and ends the bot if it must.
+      this.#parts.log.error({ cluster: this.cluster, error: String(error) }, 'a late answer could not be processed');
     }
   }
 
@@ -197,12 +213,14 @@ export class ClusterPoller {
    */
   async #processAnswer(answer: Observation): Promise<Observation> {
     await this.#memory.see(answer);
-    const { endpoint, status } = answer;
-    if (status === 0 || status >= 595) this.#schedule.retryAt(endpoint, this.#parts.clock.now() + RETRY_MS);
+    this.#schedule.noteOutcome(answer, this.#parts.clock.now());
     let trusted = answer;
     // If no node knows better, the frozen answer is all there is.
     if (!this.#isCurrent(answer)) trusted = (await this.#askOtherNodes(answer)) ?? answer;
+    const { ended } = this.#known;
     this.#known = learnFromAnswer(this.#known, trusted);
+    const hasBackupEnded = ended !== '' && ended !== this.#known.ended;
+    if (hasBackupEnded) this.#schedule.makeDue((endpoint) => endpoint.includes('/content?'));
     return trusted;
   }
 
@@ -230,23 +248,23 @@ export class ClusterPoller {
     const serverQuestions = Object.entries(config.pbs)
       .filter(([, { cluster }]) => cluster === this.cluster)
       .map(([name, { every }]) => ({ endpoint: name, every }));
-    const due = this.#pbsSchedule.takeDue(serverQuestions, clock.now());
+    const due = this.#pbsSchedule.takeDue(serverQuestions, clock.now(), (name) => this.#late.isUnderWay(`pbs:${name}`));
     const servers = due.flatMap(({ endpoint }) => pbs.get(endpoint) ?? []);
-    const see = (answer: Omit<Observation, 'cluster'>) => this.#memory.see({ ...answer, cluster: this.cluster });
+    await this.#late.inOrder(servers.map((server) => [`pbs:${server.name}`, () => this.#pollBackupServer(server)]));
+  }
 
-    const overviews = await Promise.all(servers.map((server) => server.observe()));
-    for (const answer of overviews.flat()) await see(answer);
-    const logs = servers.flatMap((server) =>
-      backupServerLogsToAsk(this.#memory.loaded.parts, server.name).map((log) => server.read(log)),
-    );
-    for (const answer of await Promise.all(logs)) await see(answer);
+  async #pollBackupServer(server: PbsConnection): Promise<void> {
+    const see = async (answers: readonly Omit<Observation, 'cluster'>[]) => {
+      for (const answer of answers) if (!this.#ended) await this.#memory.see({ ...answer, cluster: this.cluster });
+    };
+    const read = (endpoints: readonly string[]) =>
+      Promise.all(endpoints.map((endpoint) => server.read(endpoint, { isSlow: true })));
+    await see(await server.observe());
+    await see(await read(backupServerLogsToAsk(this.#memory.loaded.parts, server.name)));
     // This takes two passes, because only the list of namespaces shows which lists of backups there are.
     for (let pass = 0; pass < 2; pass += 1) {
-      const lists = servers.flatMap((server) => {
-        const endpoints = backupServerListsToAsk(this.#memory.loaded.parts, server.name, this.#nowInSeconds());
-        return endpoints.slice(0, MAX_PBS_LISTS).map((endpoint) => server.read(endpoint));
-      });
-      for (const answer of await Promise.all(lists)) await see(answer);
+      const lists = backupServerListsToAsk(this.#memory.loaded.parts, server.name, this.#nowInSeconds());
+      await see(await read(lists.slice(0, MAX_PBS_LISTS)));
     }
   }
 

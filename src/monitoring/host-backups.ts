@@ -71,7 +71,9 @@ async function readDatastore(server: PbsConnection, store: string): Promise<Host
 }
 
 async function readList<T>(server: PbsConnection, endpoint: string, schema: z.ZodType<T>): Promise<T> {
-  const { data, error = 'its answer has a form that Bascule does not know' } = await server.read(endpoint);
+  const { data, error = 'its answer has a form that Bascule does not know' } = await server.read(endpoint, {
+    isSlow: true,
+  });
   const answer = schema.safeParse(data);
   if (!answer.success) throw new UnreadableError(error);
   return answer.data;

@@ -27,6 +27,7 @@ export function monitoringLimitsOf(config: Config, cluster: string): MonitoringL
     backupTooOld: watch.backupTooOld,
     certificate: watch.certificate,
     blind: watch.blind,
+    blindCritical: watch.blindCritical ?? Math.max(watch.blind, DEFAULT_MONITORING_LIMITS.blindCritical),
     replicationSeconds: watch.replicationFailing,
     systemSeconds: watch.systemsFailing,
   };

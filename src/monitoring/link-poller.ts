@@ -2,9 +2,11 @@ import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { Observation } from '../core/news.ts';
-import type { NodeReader, QuorumFacts } from '../core/nodes.ts';
+import type { NodeReader } from '../core/nodes.ts';
 import { toMs, toSeconds } from '../core/time-units.ts';
 import { QUORUM_FACTS_ENDPOINT } from './conditions/corosync-links.ts';
+import { nodeFailureAsAnswer } from './system-poller.ts';
+import { nodeQuestionEndpoint } from './systems/readings.ts';
 
 export type CorosyncLinkReader = Pick<NodeReader, 'has' | 'quorumFacts'>;
 
@@ -16,8 +18,8 @@ interface NodeLinksParts {
 }
 
 /**
- * Reads the Corosync links of the nodes over SSH, since no API shows them. It asks sparingly, and never twice at once. A
- * node that cannot be asked is left out: other detectors report that it is unreachable.
+ * Reads the Corosync links of the nodes over SSH, since no API shows them. It asks sparingly, and never twice at once. The
+ * detectors see the answers of all nodes together, and then the outcome for each.
  */
 export class CorosyncLinkPoller {
   readonly #parts: NodeLinksParts;
@@ -48,19 +50,20 @@ export class CorosyncLinkPoller {
   async #askAll(nodes: readonly string[], see: (observation: Observation) => Promise<void>): Promise<void> {
     const { cluster, clock } = this.#parts;
     const answers = await Promise.all(nodes.map(async (node) => [node, await this.#readQuorumFacts(node)] as const));
-    const data = Object.fromEntries(answers.filter(([, facts]) => facts !== undefined));
-    if (Object.keys(data).length === 0) return;
-    await see({ cluster, at: toSeconds(clock.now()), via: 'ssh', endpoint: QUORUM_FACTS_ENDPOINT, status: 200, data });
+    const origin = { cluster, at: toSeconds(clock.now()), via: 'ssh' };
+    const facts = answers.flatMap(([node, { data }]) => (data ? [[node, data] as const] : []));
+    if (facts.length > 0)
+      await see({ ...origin, endpoint: QUORUM_FACTS_ENDPOINT, status: 200, data: Object.fromEntries(facts) });
+    for (const [node, answer] of answers)
+      await see({ ...origin, endpoint: nodeQuestionEndpoint(node, 'quorum'), ...answer });
   }
 
-  async #readQuorumFacts(node: string): Promise<QuorumFacts | undefined> {
-    const { cluster, nodes, log } = this.#parts;
+  async #readQuorumFacts(node: string): Promise<Pick<Observation, 'status' | 'data' | 'error'>> {
     try {
-      return await nodes.quorumFacts(node);
+      return { status: 200, data: await this.#parts.nodes.quorumFacts(node) };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      log.debug({ cluster, node, why: error.failure.why }, 'the Corosync links of a node could not be read');
-      return undefined;
+      return nodeFailureAsAnswer(error);
     }
   }
 }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { MonitoringRules } from '../config/schema.ts';
 import type { Observation } from '../core/news.ts';
-import { toMs } from '../core/time-units.ts';
+import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import {
   HA_STATUS_ENDPOINT,
   type HaCurrentAnswer,
@@ -13,6 +13,8 @@ import {
 } from './detectors/ha/answers.ts';
 import { storageRows } from './detectors/resources.ts';
 import { tasksWithUpid } from './detectors/task-rows.ts';
+import { outcomeOfQuestion } from './detectors/unanswered/questions.ts';
+import { ARCHIVE_LIST_PATH } from './systems/backups/memory.ts';
 
 /**
  * Decides what to ask of one cluster, and when. Everything is due in the first poll. From then on each endpoint is due a
@@ -79,9 +81,16 @@ export function pollQuestionsFor(known: KnownCluster, rules: MonitoringRules): P
   return all;
 }
 
+/** The pause before a failed question is asked again doubles from the first to the longest, in seconds. */
+const RETRY_PAUSES = { first: MINUTE, longest: 15 * MINUTE };
+/** Listing backups loads a server that may be slow already. */
+const LIST_RETRY_PAUSES = { first: 5 * MINUTE, longest: HOUR };
+
 /** Keeps when each endpoint is due, in epoch milliseconds. */
 export class PollSchedule {
   readonly #dueAt = new Map<string, number>();
+  /** For each endpoint that failed last time, how often in a row, and before when nothing makes it due. */
+  readonly #failures = new Map<string, { readonly count: number; readonly notBefore: number }>();
   readonly #random: () => number;
   #lastQuestions: readonly PollQuestion[] = [];
   #lastTakenAt = Number.NEGATIVE_INFINITY;
@@ -90,11 +99,19 @@ export class PollSchedule {
     this.#random = random;
   }
 
-  /** Returns the questions that are due, and schedules their next time. A clock that was set back makes all of them due. */
-  takeDue(all: readonly PollQuestion[], now: number): PollQuestion[] {
-    if (now < this.#lastTakenAt) this.#dueAt.clear();
+  /**
+   * Returns the questions that are due, and schedules their next time. One that is still under way stays due. A clock
+   * that was set back makes all of them due.
+   */
+  takeDue(all: readonly PollQuestion[], now: number, isUnderWay = (_endpoint: string) => false): PollQuestion[] {
+    if (now < this.#lastTakenAt) {
+      this.#dueAt.clear();
+      this.#failures.clear();
+    }
     this.#lastTakenAt = now;
-    const due = all.filter(({ endpoint }) => (this.#dueAt.get(endpoint) ?? 0) <= now);
+    const due = all
+      .filter(({ endpoint }) => (this.#dueAt.get(endpoint) ?? 0) <= now)
+      .filter(({ endpoint }) => (this.#failures.get(endpoint)?.notBefore ?? 0) <= now && !isUnderWay(endpoint));
     for (const { endpoint, every } of due) {
       const jitter = 1 - 0.1 * this.#random();
       this.#dueAt.set(endpoint, now + toMs(every) * jitter);
@@ -102,13 +119,29 @@ export class PollSchedule {
     if (all === this.#lastQuestions) return due;
     this.#lastQuestions = all;
     const wanted = new Set(all.map(({ endpoint }) => endpoint));
-    for (const endpoint of this.#dueAt.keys()) if (!wanted.has(endpoint)) this.#dueAt.delete(endpoint);
+    for (const byEndpoint of [this.#dueAt, this.#failures])
+      for (const endpoint of byEndpoint.keys()) if (!wanted.has(endpoint)) byEndpoint.delete(endpoint);
     return due;
   }
 
   /** Makes these endpoints due in the next poll. */
   makeDue(matches: (endpoint: string) => boolean): void {
     for (const endpoint of this.#dueAt.keys()) if (matches(endpoint)) this.#dueAt.delete(endpoint);
+  }
+
+  /** Schedules the next try of a question that got no answer. */
+  noteOutcome(answer: Observation, now: number): void {
+    const { endpoint } = answer;
+    const isList = ARCHIVE_LIST_PATH.test(endpoint);
+    if (outcomeOfQuestion(answer) !== 'unanswered' || !(isList || this.#dueAt.has(endpoint))) {
+      this.#failures.delete(endpoint);
+      return;
+    }
+    const { count = 0 } = this.#failures.get(endpoint) ?? {};
+    const { first, longest } = isList ? LIST_RETRY_PAUSES : RETRY_PAUSES;
+    const retryAt = now + toMs(Math.min(longest, first * 2 ** count));
+    this.#failures.set(endpoint, { count: count + 1, notBefore: isList ? retryAt : 0 });
+    this.retryAt(endpoint, retryAt);
   }
 
   /** Makes an endpoint that got no answer due at `at`, unless it is due earlier anyway. */

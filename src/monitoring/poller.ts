@@ -4,6 +4,7 @@ import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { ClusterPoller } from './cluster-poller.ts';
 import { nodesOnlineSince } from './detectors/ha/index.ts';
 import type { DetectorMemory } from './detectors/index.ts';
+import { POLL_PATIENCE_MS } from './late-answers.ts';
 import type { PollCounts, PollerParts } from './poller-types.ts';
 import { systemReports } from './systems/index.ts';
 
@@ -124,7 +125,7 @@ export class Poller {
         const wakeUp = new AbortController();
         this.#wakeUps.set(poller.cluster, wakeUp);
         const begunAt = clock.now();
-        await poller.poll();
+        await poller.poll(POLL_PATIENCE_MS);
 
         const pauseMs =
           poller.missedPollsInARow === 0

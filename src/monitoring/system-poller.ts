@@ -1,9 +1,10 @@
 import type { ClusterConnection } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import type { Observation } from '../core/news.ts';
-import { toMs, toSeconds } from '../core/time-units.ts';
+import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { askInOrder } from './ask-in-order.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
+import { outcomeOfQuestion } from './detectors/unanswered/questions.ts';
 import { askOutsideSystem } from './outside-systems.ts';
 import type { PollerParts } from './poller-types.ts';
 import { NODE_ANSWER_STATUS, parseNodeQuestion } from './systems/readings.ts';
@@ -14,6 +15,8 @@ const NEARLY_DUE = 0.95;
 /** Among this many questions, working out what is due costs more than asking it. So it is not done in every poll. */
 const MANY_QUESTIONS = 500;
 const PAUSE_AMONG_MANY_MS = toMs(28);
+/** A question that got no answer is asked again within this many seconds, however seldom it is due. */
+const RETRY_WITHIN = 30 * MINUTE;
 
 /**
  * Asks the questions about systems such as Ceph or a SAN. They run beside the polls of the cluster, because a storage that
@@ -25,7 +28,7 @@ export class SystemPoller {
   readonly #parts: PollerParts;
   readonly #memory: ClusterMemory;
   /** For each endpoint, when it was last asked in epoch milliseconds, and the last round that wanted it. */
-  readonly #asked = new Map<string, { at: number; wantedIn: number }>();
+  readonly #asked = new Map<string, { at: number; wantedIn: number; hasFailed?: boolean }>();
   #round = 0;
   #roundAt = 0;
   /** Nodes and endpoints that have not answered yet. */
@@ -41,8 +44,8 @@ export class SystemPoller {
   }
 
   /** Starts to ask what is due, with one call for all questions to a node. It returns at once. */
-  begin(): void {
-    const calls = [...Map.groupBy(this.#takeDueQuestions(), targetOf)];
+  begin(doesApiAnswer: boolean): void {
+    const calls = [...Map.groupBy(this.#takeDueQuestions(doesApiAnswer), targetOf)];
     if (calls.length === 0) return;
     for (const [target] of calls) this.#busy.add(target);
     const poll = this.#askAll(calls)
@@ -62,7 +65,7 @@ export class SystemPoller {
     this.#ended = true;
   }
 
-  #takeDueQuestions(): SystemQuery[] {
+  #takeDueQuestions(doesApiAnswer: boolean): SystemQuery[] {
     const now = this.#parts.clock.now();
     if (this.#asked.size > MANY_QUESTIONS && Math.abs(now - this.#roundAt) < PAUSE_AMONG_MANY_MS) return [];
     this.#roundAt = now;
@@ -75,7 +78,9 @@ export class SystemPoller {
         this.#asked.set(ask.endpoint, last);
       }
       last.wantedIn = round;
-      const isDue = now < last.at || now - last.at >= toMs(ask.every) * NEARLY_DUE;
+      if (!doesApiAnswer && ask.endpoint.startsWith('/')) continue;
+      const every = last.hasFailed ? Math.min(ask.every, RETRY_WITHIN) : ask.every;
+      const isDue = now < last.at || now - last.at >= toMs(every) * NEARLY_DUE;
       if (isDue && !this.#busy.has(targetOf(ask))) due.set(ask.endpoint, ask);
     }
     for (const [endpoint, last] of this.#asked) {
@@ -97,7 +102,12 @@ export class SystemPoller {
   async #askAndProcess(target: string, asks: readonly SystemQuery[]): Promise<void> {
     if (this.#ended) return;
     const answers = await this.#askTarget(target, asks);
-    for (const answer of answers) if (!this.#ended) await this.#memory.see(answer);
+    for (const answer of answers) {
+      if (this.#ended) return;
+      await this.#memory.see(answer);
+      const asked = this.#asked.get(answer.endpoint);
+      if (asked) asked.hasFailed = outcomeOfQuestion(answer) === 'unanswered';
+    }
   }
 
   async #askTarget(target: string, asks: readonly SystemQuery[]): Promise<Observation[]> {
@@ -127,7 +137,7 @@ export class SystemPoller {
       });
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      const answer = failureAsAnswer(error);
+      const answer = nodeFailureAsAnswer(error);
       return asks.map((ask) => ({ ...originOf(ask), ...answer }));
     }
   }
@@ -142,8 +152,11 @@ function questionNameOf({ endpoint }: SystemQuery): string {
   return parsed.question;
 }
 
-function failureAsAnswer({ failure: { kind, why, next } }: Failed): Pick<Observation, 'status' | 'error'> {
-  if (kind === 'forbidden' || kind === 'bad-input')
+export function nodeFailureAsAnswer({
+  failure: { kind, why, next, sent },
+}: Failed): Pick<Observation, 'status' | 'error'> {
+  // What was never sent, as with a key that cannot be read, was not refused by the node.
+  if (kind === 'forbidden' || (kind === 'bad-input' && sent !== 'no'))
     return { status: NODE_ANSWER_STATUS.refused, error: `${why}: ${next}` };
   return { status: NODE_ANSWER_STATUS.unreachable, error: why };
 }

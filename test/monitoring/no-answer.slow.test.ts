@@ -27,14 +27,15 @@ function spoilt(from: number, to: number, spoil: (one: Observation) => Partial<O
 }
 
 describe('a bot that nobody answers', () => {
-  test('says so once, and when it sees again', () => {
+  test('says so, calls it critical after five minutes, and says when it sees again', () => {
     const watch = new Living();
     watch.sees(STATUS, [{ type: 'node', name: 'ovh1', online: 1 }], NOW);
     for (let at = NOW + 10; at <= NOW + 400; at += 10) {
       watch.sees(STATUS, undefined, at, { status: 0, error: 'connect ETIMEDOUT' });
       watch.waits(at);
     }
-    expect(gistOf(watch.news)).toEqual(['cluster-blind error opens']);
+    expect(gistOf(watch.news)).toEqual(['cluster-blind error opens', 'cluster-blind critical goes-on']);
+    expect(watch.news[1]!.at).toBe(NOW + 300);
     expect(watch.news[0]).toMatchObject({ startedAt: NOW, text: expect.stringContaining('ETIMEDOUT') });
     expect(gistOf(watch.sees('/version', { version: '9.2' }, NOW + 410))).toContain('cluster-seen info ends');
   });
@@ -51,7 +52,11 @@ describe('a bot that nobody answers', () => {
 describe('a bot that is answered', () => {
   test('with empty lists sees nothing', () => {
     const told = played(spoilt(300, 1500, () => ({ data: [] })));
-    expect(gistOf(told)).toEqual(['cluster-blind error opens', 'cluster-seen info ends']);
+    expect(gistOf(told)).toEqual([
+      'cluster-blind error opens',
+      'cluster-blind critical goes-on',
+      'cluster-seen info ends',
+    ]);
     expect(told[0]!.text).toContain('ovh1: an empty answer');
   });
 

@@ -116,6 +116,39 @@ describe('the poller', () => {
     ).toEqual(news.filter(({ kind }) => kind === 'cluster-blind').map(({ kind }) => kind));
   });
 
+  test('a cluster that stays silent is critical after five minutes, names its guests, and is reminded of', async () => {
+    const { world } = await watched({ automations: [] });
+    await world.polls();
+    for (const node of world.simulator.nodes) await world.simulator.silence(node);
+    await goesOn(world, 300);
+    await world.alice.reads('NO ANSWER from cluster off', 'Last seen there', '103 nutrition');
+    await world.alice.reads('Monitoring started').then((card) => expect(card).not.toContain('no problems'));
+    const alert = async () => (await world.store.incidents({ cluster: 'off' })).find(({ key }) => key === 'blind');
+    expect(await alert()).toMatchObject({ severity: 'critical', reminders: 0 });
+    await goesOn(world, 16 * 60);
+    await expect.poll(alert).toMatchObject({ reminders: 1 });
+  });
+
+  test('a node whose pvestatd hangs is posted once, and no list is green over it', async () => {
+    const { world, news } = await watched({ automations: [] });
+    await goesOn(world, 20);
+    world.simulator.world.node('ovh2').hasNoReports = true;
+    await goesOn(world, 420);
+    await world.alice.reads('NOT MONITORED: guests and storages on ovh2', '103 nutrition', 'restart pvestatd');
+    await world.alice.says('cluster status');
+    const status = await world.alice.reads('4 of 4 nodes up, 1 NOT REPORTING', 'unknown (not reported)');
+    expect(status).not.toContain('unreachable');
+    await world.alice.says('node list');
+    await world.alice.reads('4 nodes up, NOT REPORTING: ovh2');
+    await world.alice.says('system list');
+    await world.alice.reads('Nodes:', 'NOT MONITORED');
+    world.simulator.world.node('ovh2').hasNoReports = false;
+    await goesOn(world, 70);
+    await world.alice.reads('Resolved: Monitored again: guests and storages on ovh2');
+    const kinds = news.map(({ kind }) => kind).filter((kind) => /monitored|^(guest|storage|node|host)-/.test(kind));
+    expect(kinds).toEqual(['not-monitored', 'monitored-again']);
+  });
+
   test('a token that may no longer look at the cluster makes the bot blind, and the card names the right', async () => {
     const { world, news } = await watched();
     await world.polls();

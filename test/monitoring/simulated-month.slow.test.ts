@@ -44,6 +44,7 @@ describe('in a month', () => {
       ['WORSE: Node UNREACHABLE: pve2', 'WORSE: Node UNREACHABLE: pve2'],
       [KEEP_OFF, 'Resolved: pve2 is back after its failover'],
       ['NO ANSWER from cluster off', 'Resolved: Cluster off answers again, through pve1'],
+      ['WORSE: NO ANSWER from cluster off', 'Resolved: Cluster off answers again, through pve1'],
       [
         'Disk full in about 12 hours: 104 mail, 22 GiB of 40 GiB',
         'Resolved: Disk of 104 mail has space again: 40 % full, 16 GiB of 40 GiB',
@@ -64,12 +65,12 @@ describe('in a month', () => {
     expect(told.at).toBeLessThanOrEqual(Date.parse('2026-10-19T13:00+02:00'));
   });
 
-  test('people on call are woken by the node that died, and by the order to keep it off', () => {
+  test('people on call are woken by the node that died, by the order to keep it off, and by the silent cluster', () => {
     expect(
       posted(month, ONCALL)
         .filter(woke)
         .map((one) => titleOf(one, 0)),
-    ).toEqual(['Node UNREACHABLE: pve2', KEEP_OFF]);
+    ).toEqual(['Node UNREACHABLE: pve2', KEEP_OFF, 'NO ANSWER from cluster off']);
   });
 
   test('every morning has its report, which tells of reboots, moves and updates that were no alarm', () => {

@@ -42,7 +42,7 @@ function clusterStatus(call: RouteCall): unknown[] {
 function storageRow(call: RouteCall, node: string, storage: SimulatedStorage): Record<string, unknown> {
   const { clock } = call.world;
   const isStale = storage.offlineSince !== undefined && clock.now() - storage.offlineSince > STATS_STALE_AFTER_MS;
-  const reachable = call.world.reaches(call.entry, node) && !isStale;
+  const reachable = call.world.reaches(call.entry, node) && !isStale && !call.world.node(node).hasNoReports;
   const row = {
     id: `storage/${node}/${storage.id}`,
     type: 'storage',

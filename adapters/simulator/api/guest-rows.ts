@@ -127,6 +127,7 @@ export function guestStatusRow(call: RouteCall, guest: SimulatedGuest): ApiRow {
 
 /** The guest as its node last reported it to the node that was asked, or undefined without a recent report. */
 function lastReported({ entry, world }: RouteCall, guest: SimulatedGuest, now: number): SimulatedGuest | undefined {
+  if (world.node(guest.node).hasNoReports) return undefined;
   if (world.reaches(entry, guest.node))
     return guest.unreported ? { ...guest, running: false } : world.reports.of(guest);
   const { lost } = world.node(guest.node);

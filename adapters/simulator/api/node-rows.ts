@@ -40,6 +40,7 @@ export function nodeRow(call: RouteCall, node: NodeState, list: 'nodes' | 'resou
   };
   if (list === 'resources') row['cgroup-mode'] = 2;
   else row.ssl_fingerprint = fingerprint;
+  if (online && node.hasNoReports) return { ...row, status: 'unknown' };
   if (!hasPrivilege(call, `/nodes/${node.name}`, 'Sys.Audit')) return row;
   const root = rootDisk(call, node);
   row.maxcpu = node.cores;

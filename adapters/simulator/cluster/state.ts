@@ -296,6 +296,8 @@ export interface NodeState {
   lrmMode?: LrmMode | undefined;
   /** It has begun to shut down or reboot, and still has power. */
   isGoingDown?: boolean;
+  /** Its pvestatd has hung for over five minutes, so nothing is known of it, its guests and its storages. */
+  hasNoReports?: boolean;
   /** Health of ZFS pools that are not ONLINE. */
   pools?: Map<string, string>;
   /** ZFS storages whose pools are not imported. */

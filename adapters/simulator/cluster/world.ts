@@ -122,6 +122,7 @@ export class World {
     node.isGoingDown = false;
     node.lost = undefined;
     node.bootedAt = this.clock.now();
+    node.hasNoReports = false;
     this.recount();
     for (const listener of this.onPowerUp) listener(node);
   }

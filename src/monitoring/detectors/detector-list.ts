@@ -1,4 +1,4 @@
-import type { Detector } from '../../core/news.ts';
+import type { Detector, DetectorWorld } from '../../core/news.ts';
 import { backupCoverageDetector } from '../conditions/backup-coverage.ts';
 import { certificatesDetector } from '../conditions/certificates.ts';
 import { corosyncLinksDetector } from '../conditions/corosync-links.ts';
@@ -23,6 +23,8 @@ import { noAnswerDetector } from './no-answer.ts';
 import { notificationsDetector } from './notifications.ts';
 import { replicationDetector, replicationLogsToAsk } from './replication/index.ts';
 import { restartedGuestsDetector } from './restarted-guests.ts';
+import { unansweredDetector } from './unanswered/index.ts';
+import { restartWaits } from './unanswered/memory.ts';
 import { packageVersionsToAsk, updatesDetector } from './updates.ts';
 
 /** These are all detectors but those of nodes, HA and quorum, in the order in which they run. */
@@ -47,6 +49,7 @@ export const otherDetectors: readonly Detector[] = [
   ...systemDetectors.map(withImmediateCephAssessment).map(withCompatibleStorageNews),
   earlierCephIncidentDetector,
   noAnswerDetector,
+  unansweredDetector,
 ].map((detector) => detector as unknown as Detector);
 
 /** This holds the memory of each detector under its name. */
@@ -57,6 +60,22 @@ function memoryOf<M extends object>(
   { name, initialMemory }: Pick<Detector<M>, 'name' | 'initialMemory'>,
 ): M {
   return (memories[name] as M | undefined) ?? initialMemory;
+}
+
+/** The time in which the bot did not run is no time without an answer. */
+export function forgetSilenceBeforeStart(memories: Memories): void {
+  restartWaits(memoryOf(memories, unansweredDetector));
+  delete memoryOf(memories, noAnswerDetector).misses;
+}
+
+export function postedAlerts(memories: Memories): DetectorWorld['posted'] {
+  const ofSystems = systemDetectors.flatMap((detector) => {
+    const { open, report } = memoryOf(memories, detector);
+    return report?.troubles.filter(({ key }) => open[key]?.told) ?? [];
+  });
+  const keys = Object.keys(memoryOf(memories, storageAvailabilityDetector).offline).map((id) => `storage/${id}`);
+  if (memoryOf(memories, noAnswerDetector).ha?.since !== undefined) keys.push('blind/ha');
+  return [...ofSystems, ...keys.map((key) => ({ key }))];
 }
 
 /** Returns the endpoints of the task logs that are worth one GET from that backup server. */

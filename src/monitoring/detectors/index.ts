@@ -7,7 +7,7 @@ import { systemQueries, systemReports } from '../systems/index.ts';
 import { isPostedAsFull } from '../systems/space/earlier-releases.ts';
 import { isPostedAsOffline } from '../systems/storage-availability.ts';
 import { archiveRows } from './backups/archives.ts';
-import { otherDetectors } from './detector-list.ts';
+import { otherDetectors, postedAlerts } from './detector-list.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
 import { haDetector, nodeSummaries, outageStartByNode } from './ha/index.ts';
 import type { HaMemory } from './ha/memory.ts';
@@ -49,6 +49,7 @@ export const DEFAULT_MONITORING_LIMITS: MonitoringLimits = {
   backupTooOld: 26 * HOUR,
   certificate: 14 * DAY,
   blind: 2 * MINUTE,
+  blindCritical: 5 * MINUTE,
   replicationMisses: 3,
   replicationSeconds: 15 * MINUTE,
   pace: { systems: MINUTE, health: 15 * MINUTE, slow: DAY },
@@ -223,6 +224,10 @@ class World implements DetectorWorld {
 
   get systems() {
     return systemReports(this.#parts);
+  }
+
+  get posted() {
+    return postedAlerts(this.#parts);
   }
 
   storageAlert(id: string) {

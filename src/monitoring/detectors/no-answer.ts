@@ -1,11 +1,15 @@
 import { hash } from 'node:crypto';
+import { worded } from '../../core/advice.ts';
 import { type Detector, type DetectorWorld, type Observation, PROVEN_WELL } from '../../core/news.ts';
+import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
+import { quoted } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../conditions/corosync-links.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
 import { isWebhookEndpoint } from './notification-text.ts';
 import { type DetectedNews, stepInPlace } from './step.ts';
+import { guestsLastSeen } from './unanswered/news.ts';
 
 /**
  * Detects that the bot has had no usable answer from the cluster, or about its HA, for a while. That says nothing of how
@@ -19,6 +23,9 @@ export interface NoAnswerMemory {
   passedAt?: number;
   /** It is set while the alert is open, and says since when there is no answer. */
   since?: number;
+  isCritical?: true;
+  /** This counts the polls in a row without an answer, since the bot started. */
+  misses?: number;
   /** This describes the last failure. */
   why?: string;
   ha?: HaProgress;
@@ -35,6 +42,8 @@ interface HaProgress {
 
 /** `pass` runs every 10 s, so a longer gap than this means that the bot was not running. */
 const LONGEST_PASS_GAP = MINUTE;
+/** After this many failed polls it was running all the same: trying many dead addresses takes minutes. */
+const CERTAIN_AFTER_MISSES = 3;
 /** Some part of HA writes every 10 s. Proxmox, too, takes what is older than these seconds for dead (pve-ha-manager 5.2). */
 const HA_STALE_AFTER = 30;
 const DIGESTS_KEPT = 8;
@@ -60,9 +69,13 @@ export const noAnswerDetector: Detector<NoAnswerMemory> = {
     const silentSince = startOfSilence(before, at);
     return stepInPlace({ ...before, seenAt: silentSince, passedAt: at }, world, (memory) => {
       const news: DetectedNews[] = [];
-      if (memory.since === undefined && at - silentSince >= world.limits.blind) {
+      const { blind, blindCritical } = world.limits;
+      const isCritical = at - silentSince >= blindCritical && isCertainlySilent(memory);
+      const isDue = isCritical ? !memory.isCritical : memory.since === undefined && at - silentSince >= blind;
+      if (isDue) {
+        if (isCritical) memory.isCritical = true;
+        news.push(noAnswerNews(memory, silentSince, at, world));
         memory.since = silentSince;
-        news.push(noAnswerNews(world.cluster, silentSince, at, memory.why));
       }
       return [...news, ...checkHaProgress(memory, before.passedAt, at, world)];
     });
@@ -71,28 +84,34 @@ export const noAnswerDetector: Detector<NoAnswerMemory> = {
 
 const hasRunSince = (then: number, at: number): boolean => at >= then && at - then <= LONGEST_PASS_GAP;
 
-function startOfSilence({ seenAt, passedAt, since }: NoAnswerMemory, at: number): number {
+const isCertainlySilent = ({ misses = 0 }: NoAnswerMemory): boolean => misses >= CERTAIN_AFTER_MISSES;
+
+function startOfSilence(memory: NoAnswerMemory, at: number): number {
+  const { seenAt, passedAt, since } = memory;
   if (seenAt === undefined) return at;
   const lastActive = Math.max(passedAt ?? 0, seenAt);
   const isAlertOpen = since !== undefined;
-  if (!isAlertOpen && !hasRunSince(lastActive, at)) return at;
+  if (!isAlertOpen && !isCertainlySilent(memory) && !hasRunSince(lastActive, at)) return at;
   return Math.min(seenAt, at);
 }
 
 function seeAnyAnswer(
   memory: NoAnswerMemory,
-  { at, via }: Observation,
+  { at, via, endpoint }: Observation,
   failure: string | undefined,
   cluster: string,
 ): DetectedNews[] {
   if (failure !== undefined) {
     memory.seenAt ??= at;
     memory.why = failure;
+    if (endpoint === '/cluster/status') memory.misses = (memory.misses ?? 0) + 1;
     return [];
   }
   const { since } = memory;
   delete memory.since;
   delete memory.why;
+  delete memory.misses;
+  delete memory.isCritical;
   memory.seenAt = at;
   if (since === undefined) return [];
   return [endNews('blind', since, at, `Cluster ${cluster} answers again, through ${via}`)];
@@ -183,26 +202,36 @@ function detectStandstill(ha: HaProgress, { via, data }: Observation): string | 
   return `${via}: HA has written nothing new`;
 }
 
-const ALERT_OPENS = { kind: 'cluster-blind', severity: 'error', phase: 'opens' } as const;
-
-function noAnswerNews(cluster: string, startedAt: number, at: number, reason: string | undefined): DetectedNews {
-  const lines = [
-    `NO ANSWER from cluster ${cluster} for ${formatDuration(at - startedAt)}`,
-    'Its guests may run as before, but no alert about them is posted.',
-  ];
-  if (reason) lines.push(reason);
-  lines.push('Next: check the network between Bascule and the nodes, and its API token.');
-  return { ...ALERT_OPENS, incident: 'blind', startedAt, at, text: lines.join('\n'), facts: reason ? { reason } : {} };
+function noAnswerNews(memory: NoAnswerMemory, startedAt: number, at: number, world: DetectorWorld): DetectedNews {
+  const { why: reason, isCritical, since } = memory;
+  const guests = guestsLastSeen(world);
+  const lines = ['Its guests may be down, or run as before. No alert about them is posted.', ...guests.lines];
+  if (reason) lines.push(cardText`${quoted(reason)}`);
+  return {
+    kind: 'cluster-blind',
+    severity: isCritical ? 'critical' : 'error',
+    phase: since === undefined ? 'opens' : 'goes-on',
+    incident: 'blind',
+    startedAt,
+    at,
+    ...worded(`NO ANSWER from cluster ${world.cluster} for ${formatDuration(at - startedAt)}`, lines, {
+      id: 'reach-cluster',
+      says: 'check whether the site has power, then the network between Bascule and the nodes, and its API token.',
+      needs: [],
+    }),
+    guests: guests.all,
+    facts: reason ? { reason } : {},
+  };
 }
 
 function haUnknownNews(cluster: string, startedAt: number, at: number, reason: string): DetectedNews {
-  const lines = [
+  const wording = worded(
     `HA state UNKNOWN on cluster ${cluster} for ${formatDuration(at - startedAt)}`,
-    'A failover would not be posted here.',
-    reason,
-    'Next: check the services pve-cluster, pve-ha-crm and pve-ha-lrm.',
-  ];
-  return { ...ALERT_OPENS, incident: 'blind/ha', startedAt, at, text: lines.join('\n'), facts: { reason } };
+    ['A failover would not be posted here.', cardText`${quoted(reason)}`],
+    { id: 'check-ha-services', says: 'check the services pve-cluster, pve-ha-crm and pve-ha-lrm.', needs: [] },
+  );
+  const opens = { kind: 'cluster-blind', severity: 'error', phase: 'opens', incident: 'blind/ha' } as const;
+  return { ...opens, ...wording, startedAt, at, facts: { reason } };
 }
 
 function endNews(incident: 'blind' | 'blind/ha', startedAt: number, at: number, title: string): DetectedNews {
@@ -215,6 +244,6 @@ function endNews(incident: 'blind' | 'blind/ha', startedAt: number, at: number, 
     startedAt,
     endedAt: at,
     at,
-    text: `${title}\n${missed} in those ${formatDuration(Math.max(0, at - startedAt))} may never be posted.`,
+    ...worded(title, [`${missed} in those ${formatDuration(Math.max(0, at - startedAt))} may never be posted.`]),
   };
 }

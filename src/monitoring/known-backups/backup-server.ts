@@ -28,12 +28,14 @@ const Snapshot = z.object({
 export async function listOnBackupServer(
   servers: readonly ConfiguredBackupServer[],
   storage: BackupStorage,
+  isSlow = false,
 ): Promise<readonly StorageContentRow[] | undefined> {
   const { datastore, namespace } = storage.settings;
   const server = servers.find((candidate) => isServerOf(storage, candidate));
   if (!server || !datastore) return undefined;
   const query = namespace ? `?${new URLSearchParams({ ns: namespace }).toString()}` : '';
-  const { data } = await server.connection.read(`/admin/datastore/${encodeURIComponent(datastore)}/snapshots${query}`);
+  const endpoint = `/admin/datastore/${encodeURIComponent(datastore)}/snapshots${query}`;
+  const { data } = await server.connection.read(endpoint, { isSlow });
   if (!Array.isArray(data)) return undefined;
   const snapshots = await inSlices(data, (slice) => z.array(Snapshot).safeParse(slice).data ?? [], 1000);
   if (snapshots.length < data.length) return undefined;

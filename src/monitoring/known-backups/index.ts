@@ -19,9 +19,14 @@ export function withKnownBackups(connection: ClusterConnection, sources: BackupS
   const recentReader = readerKeptForAMinute(connection, sources);
 
   /** Returns undefined where the empty list of Proxmox is true. */
-  async function findHiddenRows(reader: ClusterReader, node: string, storage: string): Promise<FoundRows | undefined> {
+  async function findHiddenRows(
+    reader: ClusterReader,
+    node: string,
+    storage: string,
+    isSlow = false,
+  ): Promise<FoundRows | undefined> {
     if (mayListBackups(await reader.permissions(), storage)) return undefined;
-    return listFromBestSource({ ...sources, connection, logs, reader, node }, storage);
+    return listFromBestSource({ ...sources, connection, logs, reader, node, isSlow }, storage);
   }
 
   async function knownBackups(reader: ClusterReader, node: string, storage: string): Promise<KnownBackups> {
@@ -36,7 +41,7 @@ export function withKnownBackups(connection: ClusterConnection, sources: BackupS
     if (!node || !storage || answer.status !== 200 || !Array.isArray(answer.data) || answer.data.length > 0)
       return answer;
     try {
-      const found = await findHiddenRows(recentReader(), node, storage);
+      const found = await findHiddenRows(recentReader(), node, storage, true);
       if (!found) return answer;
       if (found.source !== 'logs') return { ...answer, data: found.rows };
       // Monitoring remembers what the logs of a node said while that node was online.
@@ -44,7 +49,8 @@ export function withKnownBackups(connection: ClusterConnection, sources: BackupS
       return { ...answer, data: found.rows, fromLogs: isWhole ? 'all' : 'some' };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return { ...answer, status: 403, data: undefined, error: error.failure.why };
+      const { kind, why } = error.failure;
+      return { ...answer, status: kind === 'no-privilege' ? 403 : 502, data: undefined, error: why };
     }
   }
 

@@ -25,6 +25,8 @@ interface Asking extends BackupSources {
   readonly logs: BackupTaskLogs;
   readonly reader: ClusterReader;
   readonly node: string;
+  /** No person waits for the list, so a backup server may take its time. */
+  readonly isSlow: boolean;
 }
 
 export interface FoundRows {
@@ -46,7 +48,7 @@ export async function listFromBestSource(asking: Asking, storageId: string): Pro
     });
 
   if (storage.type === 'pbs') {
-    const rows = await listOnBackupServer(servers, storage);
+    const rows = await listOnBackupServer(servers, storage, asking.isSlow);
     if (rows) return { source: 'backup-server', rows };
   } else {
     const rows = await listByPrunePreview(asking, storage);

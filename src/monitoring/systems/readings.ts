@@ -42,14 +42,21 @@ export interface LastReading<T> {
 /** By node. */
 export type ReadingsByNode<T> = Record<string, LastReading<T>>;
 
+const unreadableAnswers = new WeakSet<Observation>();
+
+/** Whether a system could not read this answer, which then counts as none. */
+export const wasUnreadable = (observation: Observation): boolean => unreadableAnswers.has(observation);
+
 /** An answer counts only if `schema` holds for all of it. */
 export function nextReading<T>(
   before: LastReading<T> | undefined,
   schema: z.ZodType<T>,
-  { status, data, error, at }: Observation,
+  observation: Observation,
 ): LastReading<T> {
+  const { status, data, error, at } = observation;
   const facts = status === 200 ? schema.safeParse(data).data : undefined;
   if (facts !== undefined) return { good: { at, facts } };
+  unreadableAnswers.add(observation);
   const why = error?.slice(0, 200) ?? UNKNOWN_FORM;
   return { ...before, failed: { since: before?.failed?.since ?? at, at, status, why } };
 }

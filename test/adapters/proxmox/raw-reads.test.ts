@@ -49,6 +49,24 @@ describe('looking at a cluster', () => {
     expect(none.data).toBeUndefined();
   });
 
+  test('a slow question that ran out of time is not repeated through the other addresses', async () => {
+    setting = await setUp('9.2');
+    const { sim, connect } = setting;
+    const connection = connect({ nodes: ['ovh1', 'ovh2'] });
+    const path = '/nodes/ovh1/storage/backups/content';
+    sim.onRequest({ path }, { kind: 'answer', status: 504, reason: 'Gateway Timeout' });
+    expect(await connection.observe(`${path}?content=backup`)).toMatchObject({ via: 'ovh1', status: 504 });
+  });
+
+  test('nodes that hang leave a connection for the status of the cluster', async () => {
+    setting = await setUp('9.2');
+    const { sim, connect } = setting;
+    const connection = connect({ nodes: ['ovh1'] });
+    sim.onRequest({ path: '/nodes/ovh2/replication', times: 40 }, { kind: 'hang' });
+    const hanging = Array.from({ length: 40 }, () => connection.observe('/nodes/ovh2/replication'));
+    expect(await Promise.race([...hanging, connection.observe('/cluster/status')])).toMatchObject({ status: 200 });
+  });
+
   test('an answer that is no JSON, or none of Proxmox, has an error and no data; a refusal has its words', async () => {
     setting = await setUp('9.2');
     const { sim, connect } = setting;

@@ -53,6 +53,7 @@ class Cluster {
       cluster: 'off',
       trouble: {},
       power: { ran: {}, stops: {} },
+      posted: [],
       storageAlert: () => ({ isFull: false, isOffline: false }),
       nodes,
       systems,

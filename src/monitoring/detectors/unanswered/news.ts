@@ -1,0 +1,115 @@
+import { worded } from '../../../core/advice.ts';
+import type { Advice, CardText } from '../../../core/card.ts';
+import { type DetectorWorld, endsAs } from '../../../core/news.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { formatDuration } from '../../../core/text/format.ts';
+import { guestPart, guestsPart, nodePart, quoted } from '../../../core/text/parts.ts';
+import { listFirstNames, listVmidsAndNames } from '../guest-names.ts';
+import type { DetectedNews } from '../step.ts';
+import type { AnswerWait, UnansweredAlert } from './memory.ts';
+
+/** Writes the alert about questions without an answer. */
+
+type Questions = UnansweredAlert['questions'];
+
+const MAX_TOPICS_IN_TITLE = 2;
+const MAX_REASONS = 3;
+
+const distinct = (names: readonly (string | undefined)[]): string[] => [
+  ...new Set(names.flatMap((name) => name ?? [])),
+];
+const topicsOf = (questions: Questions) => distinct(questions.map(({ what }) => what));
+
+/** The node through which a storage or a guest was asked is not at fault. */
+const nodesOf = (questions: Questions) =>
+  distinct(questions.filter(({ name }) => !name).map(({ node }) => node)).sort();
+
+function subjectOf(questions: Questions, { guests }: DetectorWorld) {
+  const topics = listFirstNames(topicsOf(questions), MAX_TOPICS_IN_TITLE);
+  const vmid = Number(questions.find(({ source }) => source === 'guest')?.name);
+  if (vmid) {
+    const guest = { vmid, name: guests[vmid]?.name };
+    return { subject: cardText`${topics} of ${guestPart(guest)}`, guest };
+  }
+  const nodes = nodesOf(questions);
+  if (nodes.length === 0 || questions.some(({ node }) => !node)) return { subject: topics };
+  const subject = cardText`${topics} on ${nodePart(nodes, listFirstNames(nodes, 3))}`;
+  return nodes.length === 1 ? { subject, node: nodes[0] } : { subject, nodes };
+}
+
+export function unansweredNews(waits: readonly AnswerWait[], at: number, world: DetectorWorld) {
+  const [first] = waits;
+  if (!first) throw new Error('an alert about no question');
+  const questions = waits.map(({ question }) => question);
+  const { subject, ...about } = subjectOf(questions, world);
+  const title = cardText`NOT MONITORED: ${subject}, for ${formatDuration(at - first.since)}`;
+  const isGrey = first.question.source === 'pvestatd';
+  const nodes = nodesOf(questions);
+  const guests = isGrey ? guestsLastSeen(world, nodes) : undefined;
+
+  const lines: CardText[] = [];
+  if (isGrey) lines.push('Proxmox gets no report from pvestatd there. Guests may run as before.');
+  lines.push('A failure of these would not be posted.');
+  const topics = topicsOf(questions);
+  if (topics.length > MAX_TOPICS_IN_TITLE + 1) lines.push(`No answer about: ${topics.join(', ')}`);
+  const reasons = distinct(waits.map(({ why }) => why)).slice(0, MAX_REASONS);
+  lines.push(...(guests?.lines ?? reasons.map((why) => cardText`Reason: ${quoted(why)}`)));
+
+  const advice = adviceFor(first.question, nodes);
+  const further = waits.length === 1 && !isGrey ? [howToIgnore(first.question.id)] : undefined;
+  return {
+    kind: 'not-monitored',
+    severity: questions.some(({ isVital }) => isVital) ? 'error' : 'warning',
+    ...about,
+    ...worded(title, lines, { id: 'restore-monitoring', needs: nodes, further, ...advice }),
+    guests: guests?.all,
+    parts: distinct(waits.map(({ cause }) => cause)),
+  } as const;
+}
+
+const howToIgnore = (id: string) => `If that is meant to be so, add unanswered/${id} to systems.ignore in the config.`;
+
+function adviceFor(question: Questions[number], nodes: readonly string[]): Pick<Advice, 'says' | 'shell'> {
+  const where = nodes.length > 0 ? nodePart(nodes, listFirstNames(nodes, 3)) : 'the nodes';
+  switch (question.source) {
+    case 'pvestatd':
+      return {
+        says: cardText`check on ${where} whether a storage hangs, then restart pvestatd.`,
+        shell: ['pvesm status', 'systemctl restart pvestatd'],
+      };
+    case 'storage':
+      return { says: 'check the load of that storage, and whether Proxmox can list its backups.' };
+    case 'guest':
+      return { says: 'check that the QEMU guest agent runs in it.' };
+    case 'nodes':
+      if (question.isOverSsh)
+        return { says: cardText`run bascule doctor, which tests SSH and the node program on ${where}.` };
+      return { says: cardText`check the journal of pveproxy and pvedaemon on ${where}, and run bascule doctor.` };
+    default:
+      return { says: 'check the load of that server, and run bascule doctor.' };
+  }
+}
+
+/** Names the guests of these nodes, or of all. Those that were stopped anyway come last. */
+export function guestsLastSeen({ guests }: DetectorWorld, nodes?: readonly string[]) {
+  const all = Object.values(guests)
+    .filter(({ node }) => nodes?.includes(node) ?? true)
+    .sort((a, b) => Number(a.status === 'stopped') - Number(b.status === 'stopped'))
+    .map(({ vmid, name }) => ({ vmid, name }));
+  return { all, lines: all.length > 0 ? [cardText`Last seen there: ${guestsPart(all, listVmidsAndNames(all))}`] : [] };
+}
+
+export function answeredAgainNews(key: string, alert: UnansweredAlert, at: number, world: DetectorWorld): DetectedNews {
+  const { subject, ...about } = subjectOf(alert.questions, world);
+  return {
+    kind: 'monitored-again',
+    severity: 'info',
+    ...endsAs(!alert.isUnproven),
+    ...about,
+    ...worded(alert.isUnproven ? cardText`${subject}, no longer asked for` : cardText`Monitored again: ${subject}`),
+    incident: key,
+    at,
+    startedAt: alert.since,
+    endedAt: at,
+  };
+}
