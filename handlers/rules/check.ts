@@ -1,3 +1,4 @@
+import type { CardText } from '../../src/core/card.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { SystemReport } from '../../src/core/systems.ts';
 import { countOf } from '../../src/core/text/format.ts';
@@ -53,7 +54,7 @@ function cardOf(
   const fixable = broken.find(({ breaches }) => breaches.some(canFixBreach));
 
   const logins = describeLoginFix(nodes.checked);
-  const lines = [...gaps, ...nodes.gaps];
+  const lines: CardText[] = [...gaps, ...nodes.gaps];
   const code: string[] = [];
   if (fixable) lines.push(`Next: ${root}rules fix vmid:${fixable.guest.vmid}, or a button for all guests`);
   if (addresses.length > 0) {

@@ -2,6 +2,8 @@ import type { Wording } from './advice.ts';
 import type { Advice, CardText } from './card.ts';
 import type { Incident } from './incident.ts';
 import type { News } from './news.ts';
+import type { SystemReport, SystemTrouble } from './systems.ts';
+import { cardTextAsString } from './text/card-text.ts';
 import { guestsPart, quoted } from './text/parts.ts';
 
 /**
@@ -44,4 +46,23 @@ export function readStoredNews<N extends StoredNews>(news: N): N & Wording {
 export function readStoredAlert(incident: Incident): Incident {
   const { news, advising } = incident;
   return { ...incident, news: news.map(readStoredNews), ...(advising && { advising: advising.map(readStoredNews) }) };
+}
+
+type StoredTrouble = Pick<SystemTrouble, 'means' | 'nodes'> & { next: unknown; commands?: readonly string[] };
+
+export function readStoredTrouble<T extends StoredTrouble>(trouble: T): T {
+  const { means, next, nodes, commands } = trouble;
+  if (typeof next !== 'string') return trouble;
+  return {
+    ...trouble,
+    means: means.map(cardTextAsString).map(readLine),
+    next: readStoredAdvice(next, nodes, commands),
+  };
+}
+
+/** `marks` had the guests of lines and rows. Such a report does without those until it is made anew, within a minute. */
+export function readStoredReport(report: SystemReport): SystemReport {
+  const read = { ...report, troubles: report.troubles.map(readStoredTrouble) };
+  if (!('marks' in report)) return read;
+  return { ...read, lines: [], table: undefined, unknown: ['Details: not read since the upgrade'] };
 }

@@ -1,7 +1,9 @@
+import { nextStep } from './advice.ts';
 import type { Advice, CardText, Table } from './card.ts';
 import type { Json } from './json.ts';
 import type { Severity } from './severity.ts';
 import type { ServiceRule } from './systemd-units.ts';
+import { cardText } from './text/card-text.ts';
 import type { ZfsCopyReport } from './zfs-copies.ts';
 
 /**
@@ -55,16 +57,21 @@ export const NODES_UNREACHABLE = 'nodes/unreachable';
 export interface SystemAdvice {
   readonly key: string;
   readonly says: string;
-  readonly next: string;
+  readonly next: CardText;
+  readonly needs?: Advice['needs'];
   /** The one guest that it is about. */
   readonly vmid?: number;
 }
 
-/** For each entry of a list, the vmid of the guest that it is about, or null if everybody may see it. */
-export type GuestOfEachEntry = readonly (number | null)[];
+export const improvementText = ({ key, says, next, needs = [] }: SystemAdvice): CardText =>
+  cardText`${says.replace(/\.$/, '')}. ${nextStep({ id: key, says: next, needs }, 'To fix: ')}`;
+
+export type ReportTable = Pick<Table, 'columns'> & { readonly rows: readonly (readonly CardText[])[] };
 
 export interface SystemReport {
   readonly system: SystemName;
+  /** It tells a report from the others of its system, where a rule has to. */
+  readonly part?: 'shares' | 'external';
   /** A title such as `Ceph`. One system may have several reports: `storage` has `Shares` and `ZFS`. */
   readonly title: string;
   /** It has at most 30 characters, to fit a phone: `1 of 6 disks DOWN`. */
@@ -74,11 +81,11 @@ export interface SystemReport {
   /** The most severe comes first. */
   readonly troubles: readonly SystemTrouble[];
   /** What could not be read, and why. It counts as neither OK nor broken. */
-  readonly unknown?: readonly string[];
+  readonly unknown?: readonly CardText[];
   /** What a person would look for first. */
-  readonly lines?: readonly string[];
+  readonly lines?: readonly CardText[];
   /** Rows with a problem come first, because a long table is cut. */
-  readonly table?: Table;
+  readonly table?: ReportTable;
   /** Commands for a person to run. The bot never runs them. */
   readonly commands?: readonly string[];
   readonly advice?: readonly SystemAdvice[];
@@ -89,8 +96,6 @@ export interface SystemReport {
   readonly recovery?: readonly string[];
   /** It serves the commands that say whether a guest has a copy. */
   readonly copies?: ZfsCopyReport;
-  /** An entry that is marked with a guest is shown only to people who may see that guest. */
-  readonly marks?: { readonly [list in 'lines' | 'unknown' | 'recovery' | 'rows']?: GuestOfEachEntry };
 }
 
 /**

@@ -1,54 +1,38 @@
-import {
-  type GuestVisibility,
-  mentionsHiddenGuest,
-  redactText,
-  revealsHidden,
-  visibleAdvice,
-} from '../core/guest-visibility.ts';
-import type { GuestOfEachEntry, SystemName, SystemReport, SystemTrouble } from '../core/systems.ts';
+import type { CardText } from '../core/card.ts';
+import { type GuestVisibility, redactText, revealsHidden, visibleAdvice } from '../core/guest-visibility.ts';
+import type { SystemName, SystemReport, SystemTrouble } from '../core/systems.ts';
+import { cardTextParts } from '../core/text/card-text.ts';
 import { countOf } from '../core/text/format.ts';
 
-/** The reports of these systems speak of guests throughout. In others, a number such as 104 is more likely a disk or a count. */
+/** The summaries of these systems count everybody's guests. */
 const SYSTEMS_ABOUT_GUESTS: readonly SystemName[] = ['space', 'web', 'services', 'copies'];
 
 /** Trims the report of a system for a person who may see only some guests. */
 export function visibleSystemReport(report: SystemReport, sight: GuestVisibility): SystemReport {
   if (!sight.isLimited) return report;
-  const { marks = {}, table, copies, ...rest } = report;
-  const isAboutGuests = SYSTEMS_ABOUT_GUESTS.includes(report.system);
-  const isHidden = (vmid: number | null | undefined) => typeof vmid === 'number' && sight.hides(vmid);
-  /** A text that is marked with a guest is judged by that guest, and any other by its words. */
-  const mayShow = (text: string, vmid: number | null | undefined): boolean => {
-    if (vmid) return !isHidden(vmid);
-    return !isAboutGuests || !mentionsHiddenGuest(text, sight);
-  };
-  const visibleTexts = (texts: readonly string[] | undefined, vmids: GuestOfEachEntry = []) =>
-    texts?.filter((text, index) => mayShow(text, vmids[index]));
-
+  const { table, copies } = report;
+  const isHidden = (vmid: number | undefined) => vmid !== undefined && sight.hides(vmid);
+  const mayShow = (text: CardText) => !revealsHidden(text, sight);
   const troubles = report.troubles
     .filter(({ guest }) => !isHidden(guest?.vmid))
     .map((trouble) => withoutHiddenGuests(trouble, sight));
-  let rows = table?.rows.filter((_, index) => !isHidden(marks.rows?.[index])) ?? [];
-  if (isAboutGuests) rows = rows.filter((row) => !isOverflowRow(row));
   const visibleCopies = Object.entries(copies?.guests ?? {}).filter(([vmid]) => !sight.hides(Number(vmid)));
-  // The system's own summary counts everybody's guests.
-  const needsOwnSummary = isAboutGuests || troubles.length < report.troubles.length;
+  const needsOwnSummary = SYSTEMS_ABOUT_GUESTS.includes(report.system) || troubles.length < report.troubles.length;
   return {
-    ...rest,
+    ...report,
     state: needsOwnSummary ? summarize(troubles) : report.state,
     troubles,
     copies: copies && { ...copies, guests: Object.fromEntries(visibleCopies) },
-    lines: visibleTexts(report.lines, marks.lines),
-    unknown: visibleTexts(report.unknown, marks.unknown),
-    recovery: visibleTexts(report.recovery, marks.recovery),
-    commands: visibleTexts(report.commands),
-    advice: report.advice?.filter(({ vmid, says }) => mayShow(says, vmid)),
-    table: table && { ...table, rows },
+    lines: report.lines?.filter(mayShow),
+    // What is unknown stays so, even if its error names a hidden guest.
+    unknown: report.unknown?.filter((line) => mayShow(withoutQuotes(line))).map((line) => redactText(line, sight)),
+    advice: report.advice?.filter(({ vmid }) => !isHidden(vmid)),
+    table: table && { ...table, rows: table.rows.filter((row) => row.every(mayShow)) },
   };
 }
 
-/** The last row of a table that was cut says how many more there are. */
-const isOverflowRow = ([first = '']: readonly string[]): boolean => first.startsWith('… ');
+const withoutQuotes = (text: CardText): CardText =>
+  cardTextParts(text).filter((part) => typeof part === 'string' || !('isQuoted' in part));
 
 const summarize = (troubles: readonly SystemTrouble[]): string =>
   troubles.length > 0 ? countOf(troubles.length, 'problem') : 'OK';

@@ -1,6 +1,7 @@
 import type { Clock } from '../core/clock.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { BotMembership } from '../core/spread.ts';
+import { readStoredReport } from '../core/stored-news.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
 import { type MonitoringFacts, monitoringFactsFrom } from '../incidents/monitoring-facts.ts';
 import type { GuestRoutingFacts } from '../incidents/routes.ts';
@@ -72,7 +73,7 @@ export class ClusterSummaries {
     size: (cluster) => this.#byCluster.get(cluster)?.pulse.size,
     nodesUp: (cluster) => this.#byCluster.get(cluster)?.pulse.nodesUp,
     guests: (cluster) => [...(this.#byCluster.get(cluster)?.guests.values() ?? [])].filter(({ template }) => !template),
-    systems: (cluster) => this.#byCluster.get(cluster)?.pulse.systems,
+    systems: (cluster) => this.#byCluster.get(cluster)?.pulse.systems?.map(readStoredReport),
     vitals: (cluster) => this.#byCluster.get(cluster)?.pulse.vitals,
   };
 

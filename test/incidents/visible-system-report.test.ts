@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
+import { worded } from '../../src/core/advice.ts';
 import { type GuestVisibility, SEES_ALL } from '../../src/core/guest-visibility.ts';
+import { readStoredReport } from '../../src/core/stored-news.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
+import { guestPart, quoted } from '../../src/core/text/parts.ts';
 import { visibleSystemReport } from '../../src/incidents/visible-system-report.ts';
-import { markForGuest, splitGuestMarks } from '../../src/monitoring/systems/guest-marks.ts';
-import { report, trouble } from '../support/views/fake-systems.ts';
+import { asRead, report, trouble } from '../support/views/fake-systems.ts';
 
 const withoutPayroll: GuestVisibility = {
   isLimited: true,
@@ -10,7 +13,7 @@ const withoutPayroll: GuestVisibility = {
   hidden: new Map([[104, 'payroll']]),
 };
 
-const others = Array.from({ length: 50 }, () => markForGuest(104, ['payroll', '50 %']));
+const about = (vmid: number, says: string) => [guestPart({ vmid }, says)];
 const space = report({
   system: 'space',
   state: '2 of 52 disks FULL',
@@ -18,37 +21,50 @@ const space = report({
     trouble({ title: 'Disk FULL: payroll', guest: { vmid: 104 } }),
     trouble({
       title: 'Pool FULL: rpool',
-      means: ['Guests cannot write.', 'Largest: 104 payroll 80 GiB'],
+      means: ['Guests cannot write.', about(104, 'Largest: 104 payroll 80 GiB')],
       guests: { says: 'On it', all: [{ vmid: 103 }, { vmid: 104, name: 'payroll' }] },
     }),
   ],
   advice: [{ key: 'space/x', says: 'payroll has no agent', next: 'install it.', vmid: 104 }],
-  ...splitGuestMarks({
-    lines: ['For everybody', markForGuest(104, 'payroll grows'), markForGuest(103, 'wiki grows')],
-    unknown: [markForGuest(104, 'the agent of payroll does not answer')],
-    recovery: [markForGuest(104, 'payroll has a copy')],
-    table: { columns: ['Disk', 'Full'], rows: [['rpool', '99 %'], markForGuest(103, ['wiki', '20 %']), ...others] },
-  }),
+  lines: ['For everybody', about(104, 'payroll grows'), about(103, 'wiki grows')],
+  unknown: [about(104, 'the agent of payroll does not answer'), cardText`Mounts: ${quoted('subvol-104-disk-0 hangs')}`],
+  table: {
+    columns: ['Disk', 'Full'],
+    rows: [
+      ['rpool', '99 %'],
+      [about(103, 'wiki'), '20 %'],
+      [about(104, 'payroll'), '50 %'],
+    ],
+  },
 });
 
 test('who may see only some guests learns neither the names nor the number of the others from a report', () => {
-  const seen = visibleSystemReport(space, withoutPayroll);
-  expect(JSON.stringify(seen)).not.toMatch(/payroll|104|52|more/);
+  const seen = asRead(visibleSystemReport(space, withoutPayroll));
+  expect(JSON.stringify(seen)).not.toMatch(/payroll|104|52/);
   expect(seen).toMatchObject({
     state: '1 problem',
     troubles: [{ title: 'Pool FULL: rpool', means: ['Guests cannot write.'], guests: { all: [{ vmid: 103 }] } }],
     lines: ['For everybody', 'wiki grows'],
+    unknown: ['Mounts: (hidden)'],
   });
   expect(seen.table?.rows.map(([name]) => name)).toEqual(['rpool', 'wiki']);
 });
 
 test('who may see all guests gets the whole report', () => {
-  const seen = visibleSystemReport(space, SEES_ALL);
+  const seen = asRead(visibleSystemReport(space, SEES_ALL));
   expect(seen.lines).toEqual(['For everybody', 'payroll grows', 'wiki grows']);
-  expect(seen.table?.rows.at(-1)).toEqual(['… 12 more', '']);
+  expect(seen.table?.rows.at(-1)).toEqual(['payroll', '50 %']);
 });
 
 test('a number in the report of Ceph is not taken for a hidden guest', () => {
   const ceph = report({ lines: ['104 placement groups'] });
   expect(visibleSystemReport(ceph, withoutPayroll)).toMatchObject({ state: 'OK, 6 disks', lines: ceph.lines });
+});
+
+test('a report that an earlier release stored keeps its advice, and shows no hidden guest', () => {
+  const full = { ...trouble(), means: ['Largest guests: 104 payroll'], next: 'free space.', commands: ['df'] };
+  const stored = JSON.stringify({ ...report(), troubles: [full], lines: ['payroll grows'], marks: { lines: [104] } });
+  const seen = visibleSystemReport(readStoredReport(JSON.parse(stored)), withoutPayroll);
+  expect(JSON.stringify(seen)).not.toContain('payroll');
+  expect(worded('Full', [], seen.troubles[0]?.next).text).toBe('Full\nNext: free space.\ndf');
 });

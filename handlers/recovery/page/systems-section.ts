@@ -33,7 +33,8 @@ function problemTexts({ troubles, unknown = [] }: SystemReport, zone: string): r
       ` ${cardTextAsString(title)}, since ${formatDateAndTime(toMs(since), zone)}. Next: ${cardTextAsString(next.says)}`,
     ]);
   if (troubles.length > MAX_LINES) texts.push(moreItemsNote(troubles.length - MAX_LINES, 'line'));
-  for (const why of unknown.slice(0, MAX_LINES)) texts.push([strong('Unknown when this plan was made:'), ` ${why}`]);
+  for (const why of unknown.slice(0, MAX_LINES))
+    texts.push([strong('Unknown when this plan was made:'), ` ${cardTextAsString(why)}`]);
   return texts;
 }
 

@@ -1,4 +1,6 @@
 import type { SystemReport } from '../../../src/core/systems.ts';
+import { improvementText } from '../../../src/core/systems.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 
 /** This file shows advice on the systems under the guests: what works today and will cause trouble. No plan fixes it. */
@@ -17,7 +19,7 @@ export function describeSystemAdvice(reports: readonly SystemReport[], root: str
   const shown = all.filter((item) => chosen.has(item));
   const left = all.filter((item) => !chosen.has(item));
   const keys = shown.map(({ key }) => key).join(', ');
-  const lines = shown.map(({ title, says, next }) => `${title}: ${says.replace(/\.$/, '')}. To fix: ${next}`);
+  const lines = shown.map((item) => cardText`${item.title}: ${improvementText(item)}`);
   if (left[0]) lines.push(`And ${left.length} more: ${root}system show system:${left[0].system}`);
   const details: string[] = [];
   if (keys) details.push(`Wanted so? Keys for systems.ignore in the config: ${keys}`);

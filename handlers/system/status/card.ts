@@ -2,7 +2,8 @@ import { adviceLines, nextStep } from '../../../src/core/advice.ts';
 import type { Card, CardText, Table } from '../../../src/core/card.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { severityRank } from '../../../src/core/severity.ts';
-import type { SystemTrouble } from '../../../src/core/systems.ts';
+import type { ReportTable, SystemTrouble } from '../../../src/core/systems.ts';
+import { improvementText } from '../../../src/core/systems.ts';
 import { cardText, cardTextAsString, cardTimeNear } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../../src/core/text/format.ts';
 import { joinText } from '../../../src/core/text/parts.ts';
@@ -32,7 +33,7 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
     if (isOld) lines.push(`Answers about ${report.title} are up to ${formatAge(age)} OLD: it may be different now.`);
   }
   lines.push(...troubleLines(troubles, visible, context));
-  const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => `UNKNOWN: ${why}`);
+  const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => cardText`UNKNOWN: ${why}`);
   lines.push(...firstOf(unknown, MAX.unknown));
   for (const { report, says } of statuses) {
     if (report !== worst.report) lines.push(`${report.title}: ${says}`);
@@ -41,12 +42,12 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
 
   // A card has room for one table, so the others become lines.
   const withTable = reports.find(({ table }) => table?.rows.length);
-  const background: string[] = [];
+  const background: CardText[] = [];
   for (const report of reports) {
     if (report.table && report !== withTable) background.push(...firstOf(asLines(report.table), MAX.lines));
   }
   const advice = reports.flatMap((report) => report.advice ?? []);
-  const improvements = advice.map(({ says, next }) => `To improve: ${says.replace(/\.$/, '')}. To fix: ${next}`);
+  const improvements = advice.map((item) => cardText`To improve: ${improvementText(item)}`);
   background.push(...firstOf(improvements, MAX.advice));
 
   const details = others.map((trouble) =>
@@ -101,25 +102,25 @@ function meaningLines({ means, guests }: SystemTrouble, visible: Visible): reado
 }
 
 /** Cuts a list to its limit, and says in one more item how many are left out. */
-function firstOf(items: readonly string[], limit: number, prefix = ''): readonly string[] {
+function firstOf<T>(items: readonly T[], limit: number, prefix = ''): readonly (T | string)[] {
   if (items.length <= limit) return items;
   return [...items.slice(0, limit), `${prefix}… ${items.length - limit} more`];
 }
 
-function asLines({ columns, rows }: Table): readonly string[] {
+function asLines({ columns, rows }: ReportTable): readonly string[] {
   const labels = columns.map((column, index) => (index === 0 ? column : column.toLowerCase()));
   return rows.map((row) => {
     const cells: string[] = [];
     for (const [index, cell] of row.entries()) {
-      if (cell) cells.push(`${labels[index] ?? ''} ${cell}`);
+      if (cell) cells.push(`${labels[index] ?? ''} ${cardTextAsString(cell)}`);
     }
     return cells.join(', ');
   });
 }
 
 /** The last row does not say how many are left out, since monitoring may have cut the table before. */
-function shortenTable({ columns, rows }: Table): Table {
-  const shownRows = rows.slice(0, MAX.rows);
+function shortenTable({ columns, rows }: ReportTable): Table {
+  const shownRows = rows.slice(0, MAX.rows).map((row) => row.map(cardTextAsString));
   if (rows.length > MAX.rows) shownRows.push(columns.map((_, index) => (index === 0 ? '… more' : '')));
   return { columns, rows: shownRows };
 }

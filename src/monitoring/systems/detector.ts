@@ -3,13 +3,12 @@ import type { Advice } from '../../core/card.ts';
 import { type Detector, endsAs, type News } from '../../core/news.ts';
 import type { FactsToReport } from '../../core/news-kinds.ts';
 import { severityRank } from '../../core/severity.ts';
-import type { SystemReport, SystemTrouble } from '../../core/systems.ts';
+import type { ReportTable, SystemReport, SystemTrouble } from '../../core/systems.ts';
 import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { guestsPart } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
 import { listVmidsAndNames } from '../detectors/guest-names.ts';
 import { type DetectedNews, stepInPlace } from '../detectors/step.ts';
-import { splitGuestMarks } from './guest-marks.ts';
 import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext } from './system.ts';
 import { type Assessment, type OpenTroubles, type Trouble, type TroubleEnd, trackTroubles } from './tracking.ts';
 
@@ -94,10 +93,11 @@ function endOfTrouble(
   return { kind: kinds.ok, ...endsAs(isResolved), node, guest, ...words, facts: { system: system.system, subject } };
 }
 
-const adviceFor = ({ next, commands, nodes = [] }: DetectedTrouble): Advice =>
-  typeof next === 'string'
-    ? { id: next.replace(/\d+/g, '').slice(0, 20), says: next, needs: nodes, shell: commands }
-    : next;
+const adviceFor = ({ next, commands, nodes = [] }: DetectedTrouble): Advice => ({
+  needs: nodes,
+  shell: commands,
+  ...next,
+});
 
 function waitOf(after: number | 'shown', { world }: SystemContext) {
   if (after === 'shown' || after > LONGEST_SHORT_WAIT) return after;
@@ -152,21 +152,33 @@ function reportedFormOf(trouble: DetectedTrouble, since: number): SystemTrouble 
 }
 
 function buildReport(
-  { system, title }: MonitoredSystem,
+  { system, part, title }: MonitoredSystem,
   assessment: SystemAssessment,
   troubles: SystemTrouble[],
   context: SystemContext,
 ): SystemReport {
-  const { state, seenAt, commands, copies, advice = [] } = assessment;
+  const { state, seenAt, lines, unknown, recovery, table, commands, copies, advice = [] } = assessment;
   return {
-    ...splitGuestMarks(assessment),
+    lines,
+    unknown,
+    recovery,
+    table: table && shortenTable(table),
     commands,
     copies,
     state,
     seenAt,
     system,
+    part,
     title,
     troubles,
     advice: advice.filter(({ key }) => !isIgnoredInConfig(key, context)),
   };
+}
+
+const MAX_TABLE_ROWS = 40;
+
+function shortenTable({ columns, rows }: ReportTable): ReportTable {
+  if (rows.length <= MAX_TABLE_ROWS) return { columns, rows };
+  const more = [guestsPart('unknown', `… ${rows.length - MAX_TABLE_ROWS} more`)];
+  return { columns, rows: [...rows.slice(0, MAX_TABLE_ROWS), columns.map((_, column) => (column === 0 ? more : ''))] };
 }

@@ -1,3 +1,4 @@
+import { readStoredReport } from '../../core/stored-news.ts';
 import type { SystemReport } from '../../core/systems.ts';
 import { backupsSystem } from './backups/index.ts';
 import { externalCephSystem } from './ceph/external/index.ts';
@@ -46,7 +47,7 @@ export const systemDetectors = systems.map(detectorForSystem);
 
 /** The reports of the systems that were found in this cluster. */
 export const systemReports = (memories: DetectorMemories): SystemReport[] =>
-  systems.flatMap((system) => memoryOf(memories, system)?.report ?? []);
+  systems.flatMap((system) => memoryOf(memories, system)?.report ?? []).map(readStoredReport);
 
 export const systemQueries = (memories: DetectorMemories, context: SystemContext): SystemQuery[] =>
   systems

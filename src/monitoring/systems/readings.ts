@@ -1,5 +1,8 @@
 import type { z } from 'zod';
+import type { CardText } from '../../core/card.ts';
 import type { Observation } from '../../core/news.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { nodePart, quoted } from '../../core/text/parts.ts';
 import { listFirstNames } from '../detectors/guest-names.ts';
 import type { SystemContext, SystemQuery } from './system.ts';
 
@@ -123,15 +126,16 @@ export function describeUnreadNodes(
   label: string,
   readings: ReadingsByNode<unknown>,
   context: SystemContext,
-): string[] {
+): CardText[] {
   const byReason = Map.groupBy(readingsOfMembers(readings, context), ([node, { good, failed }]) => {
     if (good && context.world.nodes[node]?.online === false) return 'the node is unreachable';
     return failed?.why;
   });
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   for (const [reason, group] of byReason) {
     const nodes = group.map(([node]) => node);
-    if (reason !== undefined) lines.push(`${label} of ${listFirstNames(nodes, 3)}: ${reason}`);
+    if (reason !== undefined)
+      lines.push(cardText`${label} of ${nodePart(nodes, listFirstNames(nodes, 3))}: ${quoted(reason)}`);
   }
   return lines;
 }

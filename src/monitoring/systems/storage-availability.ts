@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { worded } from '../../core/advice.ts';
+import { type Wording, worded } from '../../core/advice.ts';
 import {
   type Detector,
   type DetectorStep,
@@ -13,6 +13,7 @@ import {
 } from '../../core/news.ts';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { capitalize, formatBytes } from '../../core/text/format.ts';
+import { quoted } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
 import { pathWithoutQuery, readableRows, strictName, strictText } from '../detectors/read-answers.ts';
 import {
@@ -111,7 +112,7 @@ const isFull = (memory: StorageAvailabilityMemory, key: string, { world }: Poll)
 function endAbsence(
   memory: StorageAvailabilityMemory,
   key: string,
-  end: Pick<News, 'text' | 'facts' | 'node' | 'unseen'>,
+  end: Wording & Pick<News, 'facts' | 'node' | 'unseen'>,
   poll: Poll,
 ): DetectedNews {
   delete memory.offline[key];
@@ -148,7 +149,7 @@ function endUnlisted(
       ...NO_LONGER_SEEN,
       incident: `storage/${key}`,
       at,
-      text: describeGoneStorage(key),
+      ...worded(describeGoneStorage(key)),
       facts: { storage: key.slice(key.lastIndexOf('/') + 1) },
     });
   }
@@ -189,21 +190,21 @@ function checkBackupServer(
   const row = { type: 'storage', storage: via, node: via, shared: true, content: 'backup', status } as const;
   return checkAvailability(memory, via, [row], poll).map((news) => ({
     ...news,
-    text: describeServer(server, failure),
+    ...describeServer(server, failure),
     facts: { server },
   }));
 }
 
-function describeServer(server: string, failure: ServerFailure | undefined): string {
-  if (!failure) return `Backup server ${server} answers again`;
+function describeServer(server: string, failure: ServerFailure | undefined): Wording {
+  if (!failure) return worded(`Backup server ${server} answers again`);
   const isRefused = failure.status === 401 || failure.status === 403;
   const problem = isRefused ? 'REFUSES the token of Bascule' : 'does NOT ANSWER';
-  const lines = [`Backup server ${problem}: ${server}`];
-  if (failure.error) lines.push(capitalize(failure.error.slice(0, 200)));
+  const lines = failure.error ? [capitalize(failure.error.slice(0, 200))] : [];
   lines.push('Until it answers, no alert about its jobs and datastores is posted.');
-  if (isRefused) lines.push(`Next: check pbs.${server}.token in the config, and its role Audit on /.`);
-  else lines.push(`Next: check power and network of ${server}.`);
-  return lines.join('\n');
+  const advice = isRefused
+    ? { id: 'renew-token', says: `check pbs.${server}.token in the config, and its role Audit on /.`, needs: [] }
+    : { id: 'check-power', says: `check power and network of ${server}.`, needs: [server] };
+  return worded(`Backup server ${problem}: ${server}`, lines, advice);
 }
 
 const datastoreState = z.object({ store: strictName, total: maybe(num), error: maybe(strictText) });
@@ -223,25 +224,24 @@ function checkDatastores(memory: StorageAvailabilityMemory, data: unknown, via: 
       if (wasPosted) return [];
       memory.offline[key] = [via];
       const lines = [
-        `Datastore NOT AVAILABLE: ${store} on ${server}`,
-        capitalize(error.slice(0, 300)),
+        [quoted(capitalize(error.slice(0, 300)))],
         'Backups to it fail, and nothing can be restored from it.',
-        `Next: check on ${server} that its disk or share is mounted.`,
       ];
+      const says = `check on ${server} that its disk or share is mounted.`;
       const phase = isFull(memory, key, poll) ? 'goes-on' : 'opens';
       return [
         {
           kind: 'storage-offline',
           severity: 'error',
           phase,
-          text: lines.join('\n'),
+          ...worded(`Datastore NOT AVAILABLE: ${store} on ${server}`, lines, { id: 'check-mount', says, needs: [] }),
           ...common,
           facts: { ...facts, error },
         },
       ];
     }
     if (!wasPosted || error || !total) return [];
-    return [endAbsence(memory, key, { text: `Datastore ${store} on ${server} is available again`, facts }, poll)];
+    return [endAbsence(memory, key, { ...worded(`Datastore ${store} on ${server} is available again`), facts }, poll)];
   });
 }
 
@@ -277,7 +277,7 @@ function endAlertOfEarlierVersion(
       incident: `storage/${key}`,
       ...nodeFieldOf(row),
       at,
-      text: `Storage ${storageName(row)} has space again: ${formatBytes(disk)} of ${formatBytes(maxdisk)} used`,
+      ...worded(`Storage ${storageName(row)} has space again: ${formatBytes(disk)} of ${formatBytes(maxdisk)} used`),
       facts: { storage: row.storage, shared: row.shared },
     },
   ];
@@ -326,7 +326,7 @@ function checkAvailability(
         phase: postedNodes || isFull(memory, key, poll) ? 'goes-on' : 'opens',
         parts: nodes,
         startedAt: Math.min(...offline.map(([, { since }]) => since)),
-        text: describeOffline(row, nodes, everywhere),
+        ...describeOffline(row, nodes, everywhere),
         facts: { storage: row.storage, shared: row.shared, nodes, everywhere },
         incident: `storage/${key}`,
         ...nodeFieldOf(row),
@@ -357,15 +357,17 @@ function trackAbsence(memory: StorageAvailabilityMemory, key: string, witnesses:
   return away;
 }
 
-function describeOffline(row: StorageRow, nodes: readonly string[], everywhere: boolean): string {
+function describeOffline(row: StorageRow, nodes: readonly string[], everywhere: boolean): Wording {
   let title = `Storage NOT AVAILABLE: ${storageName(row)}`;
   if (row.shared) title += everywhere ? ' on every node' : ` on ${nodes.join(', ')}`;
-  const next = row.shared ? 'check its server and the network to it.' : `check its disks on ${row.node}.`;
-  return [title, 'Guests and backups on it cannot be used there.', `Next: ${next}`].join('\n');
+  const next = row.shared
+    ? { id: 'check-server', says: 'check its server and the network to it.', needs: [] }
+    : { id: 'check-disks', says: `check its disks on ${row.node}.`, needs: [row.node] };
+  return worded(title, ['Guests and backups on it cannot be used there.'], next);
 }
 
 /** `dropped` are the nodes that missed the storage and no longer list it, which is no proof that it works. */
-function describeReturn(row: StorageRow, dropped: readonly string[]): Pick<News, 'text' | 'unseen'> {
-  if (dropped.length === 0) return { text: `Storage ${storageName(row)} is available again` };
-  return { text: `storage ${row.storage} on ${dropped.join(', ')}, where it is no longer enabled`, unseen: true };
+function describeReturn(row: StorageRow, dropped: readonly string[]): Wording & Pick<News, 'unseen'> {
+  if (dropped.length === 0) return worded(`Storage ${storageName(row)} is available again`);
+  return { ...worded(`storage ${row.storage} on ${dropped.join(', ')}, where it is no longer enabled`), unseen: true };
 }

@@ -2,7 +2,6 @@ import type { Advice, CardText } from '../../core/card.ts';
 import type { DetectorWorld, News, NewsKind, Observation } from '../../core/news.ts';
 import type { NodeQuestions, SystemName, SystemReport, SystemTrouble } from '../../core/systems.ts';
 import type { DetectedNews } from '../detectors/step.ts';
-import type { MarkedReportParts } from './guest-marks.ts';
 import type { TroubleTiming } from './tracking.ts';
 
 /**
@@ -11,6 +10,7 @@ import type { TroubleTiming } from './tracking.ts';
  */
 export interface MonitoredSystem<M extends object = object> {
   readonly system: SystemName;
+  readonly part?: SystemReport['part'];
   /** The title of its report. Its memory is stored under this name too. */
   readonly title: string;
   /** The kinds of news that open and end its alerts. */
@@ -43,9 +43,7 @@ export interface SystemQuery {
   readonly fields?: NodeQuestions[string];
 }
 
-export interface SystemAssessment
-  extends Omit<SystemReport, 'system' | 'title' | 'troubles' | 'marks' | keyof MarkedReportParts>,
-    MarkedReportParts {
+export interface SystemAssessment extends Omit<SystemReport, 'system' | 'part' | 'title' | 'troubles'> {
   /**
    * A trouble ends when it is no longer listed. It is posted again when its title, severity, next step or parts change.
    */
@@ -61,11 +59,15 @@ export interface SystemAssessment
   readonly news?: readonly DetectedNews[];
 }
 
+/** Unless it says otherwise, it needs the nodes of its trouble. */
+export type TroubleAdvice = Omit<Advice, 'needs'> & Partial<Pick<Advice, 'needs'>>;
+
 export interface DetectedTrouble
   extends Omit<SystemTrouble, 'since' | 'next'>,
     TroubleTiming,
     Pick<News, 'parts' | 'cause' | 'explainedBy' | 'offers' | 'picture'> {
-  readonly next: Advice | string;
+  readonly next: TroubleAdvice;
+  /** Lines to type on a node. They go with the advice. */
   readonly commands?: readonly string[];
   /** The kinds of its news, where they are not those of the system. */
   readonly kinds?: MonitoredSystem['kinds'];

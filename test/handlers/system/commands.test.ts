@@ -38,7 +38,9 @@ describe('system list', () => {
       title: 'Nothing broken, 1 system to improve: cluster off',
       tone: 'plain',
     });
-    expect((await show('ceph', around)).lines).toEqual(['To improve: No backup found. To fix: make one.']);
+    expect((await show('ceph', around)).lines?.map(cardTextAsString)).toEqual([
+      'To improve: No backup found. To fix: make one.',
+    ]);
   });
 
   test.each([
@@ -130,7 +132,7 @@ describe('elsewhere', () => {
   test('rules check gives each system its line, however much another has to say', async () => {
     const card = await answerOf('rules check', {}, noGuests(), seeing(systems));
     expect(card).toMatchObject({ title: 'House rules followed, 2 systems to improve: cluster off', tone: 'warning' });
-    expect(card.lines).toContain('VPN: 10.8.0.2 has no keepalive. To fix: set one.');
+    expect(card.lines?.map(cardTextAsString)).toContain('VPN: 10.8.0.2 has no keepalive. To fix: set one.');
     expect(card.lines).toContain('And 23 more: /pve system show system:ceph');
   });
 

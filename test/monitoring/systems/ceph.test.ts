@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { finalNews, newsAsJsonLine, readRecording, replay } from '../../../src/cli/replay.ts';
 import { systemQuestionsToAsk } from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 import { gistOf, Living } from '../detector-driver.ts';
 
 /** Inputs that are not recorded follow Ceph's manual ("Health checks", "Placement group states") and the API viewer of Proxmox. */
@@ -50,7 +51,9 @@ class Watch extends Living {
   }
 
   get report() {
-    return systemReports(this.memory.parts).find(({ system }) => system === 'ceph');
+    return systemReports(this.memory.parts)
+      .map(asRead)
+      .find(({ system }) => system === 'ceph');
   }
 }
 

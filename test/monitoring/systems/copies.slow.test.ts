@@ -11,6 +11,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 import { T0, Timeline } from '../timeline.ts';
 
 /** Made from the names and schedules of sanoid and syncoid, in the form that copies-question.slow.test.ts shows. */
@@ -62,7 +63,9 @@ class Site {
   stalls = (many: number) => this.hours(many, () => this.runs([]));
 
   get report() {
-    return systemReports(this.memory.parts).find(({ system }) => system === 'copies')!;
+    return systemReports(this.memory.parts)
+      .map(asRead)
+      .find(({ system }) => system === 'copies')!;
   }
 
   get standing() {

@@ -3,10 +3,12 @@ import { describe, expect, test } from 'vitest';
 import { finalNews, newsAsJsonLine, readRecording, replay } from '../../../src/cli/replay.ts';
 import type { DetectorWorld, News } from '../../../src/core/news.ts';
 import type { SystemName, SystemReport } from '../../../src/core/systems.ts';
+import { nodePart } from '../../../src/core/text/parts.ts';
 import { blankDetectorMemory, DEFAULT_MONITORING_LIMITS, detectNews } from '../../../src/monitoring/detectors/index.ts';
 import { detectorForSystem } from '../../../src/monitoring/systems/detector.ts';
 import { hostsSystem } from '../../../src/monitoring/systems/hosts/index.ts';
 import type { MonitoredSystem } from '../../../src/monitoring/systems/system.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 
 /** Answers are made after pve-manager's API2/Cluster.pm, Services.pm and APT.pm, and after the program on the nodes. */
 
@@ -46,7 +48,8 @@ class Cluster {
   };
 
   get world(): DetectorWorld {
-    const { nodes, withAgent, others, report } = this;
+    const { nodes, withAgent, others } = this;
+    const { report } = this.memory;
     const systems = report ? [...others, report] : others;
     return {
       ...blankDetectorMemory('off').world,
@@ -62,7 +65,7 @@ class Cluster {
   }
 
   get report(): SystemReport {
-    return this.memory.report!;
+    return asRead(this.memory.report!);
   }
 
   lives(minutes: number): string[] {
@@ -105,7 +108,7 @@ class Cluster {
       state: '',
       seenAt: this.at,
       troubles: title ? [trouble] : [],
-      unknown,
+      unknown: unknown.map((line) => [nodePart(line.split(/\W/), line)]),
     });
   }
 

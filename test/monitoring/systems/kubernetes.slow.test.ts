@@ -33,6 +33,7 @@ import {
   startKubernetes,
 } from '../../support/fakes/kubernetes.ts';
 import { startPostgres } from '../../support/fakes/postgres.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 
 const DAY = 86_400;
 let api: FakeKubernetes;
@@ -66,7 +67,10 @@ function watched(start = Math.floor(Date.now() / 1000)) {
     sees: (endpoint: string, data: unknown) =>
       detectNews(memory, { cluster: 'off', via: 'ovh1', endpoint, at, status: 200, data }, limits),
     titles: () => news.map(({ text }) => text.split('\n')[0]),
-    report: () => systemReports(memory.parts).find(({ system }) => system === 'kubernetes')!,
+    report: () =>
+      systemReports(memory.parts)
+        .map(asRead)
+        .find(({ system }) => system === 'kubernetes')!,
     async minutes(many: number) {
       for (const end = at + many * 60; at < end; at += 60) {
         for (const { endpoint } of systemQuestionsToAsk(memory, at, limits).filter((ask) =>

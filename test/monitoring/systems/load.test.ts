@@ -7,6 +7,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 import { T0 } from '../timeline.ts';
 
 /** Answers are made after pve-manager's API2Tools.pm and pvestatd.pm. The node has 100 GiB, so a GiB is a percent. */
@@ -43,7 +44,13 @@ function openNode(answers: Record<string, unknown> = {}, pools = [{ name: 'rpool
     })
       .flat()
       .map(({ text, unseen }) => (unseen ? `unseen: ${text}` : text));
-  return { runs, report: () => systemReports(memory.parts).find(({ system }) => system === 'nodes') };
+  return {
+    runs,
+    report: () =>
+      systemReports(memory.parts)
+        .map(asRead)
+        .find(({ system }) => system === 'nodes'),
+  };
 }
 
 test('a node that stays at both limits is one alert that names the busiest guests, until it is seen calm', () => {

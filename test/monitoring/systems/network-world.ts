@@ -13,6 +13,7 @@ import {
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
 import { parseNodeQuestion } from '../../../src/monitoring/systems/readings.ts';
 import { openNode } from '../../bascule-node/world.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 
 /** Facts, a status, or undefined where the node has no such thing. */
 // biome-ignore lint/suspicious/noExplicitAny: each question has fields of its own
@@ -67,7 +68,9 @@ export class Wired {
   }
 
   report(name: string) {
-    return systemReports(this.#memory.parts).find(({ system }) => system === name);
+    return systemReports(this.#memory.parts)
+      .map(asRead)
+      .find(({ system }) => system === name);
   }
 
   /** The rows of `bascule replay` for all that was answered. */

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { NodeAnswer } from '../../../src/core/systems.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
 import { NODE_ANSWER_STATUS } from '../../../src/monitoring/systems/readings.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 import { Living } from '../detector-driver.ts';
 import { T0, Timeline } from '../timeline.ts';
 
@@ -31,7 +32,9 @@ function story(device: string, states: string): string {
       watch.waits(at);
     }
     const news = watch.news.slice(before).filter(({ facts }) => facts?.['system']);
-    const report = systemReports(watch.memory.parts).find(({ system }) => system !== 'nodes' && system !== 'backups');
+    const report = systemReports(watch.memory.parts)
+      .map(asRead)
+      .find(({ system }) => system !== 'nodes' && system !== 'backups');
     return [
       `# ${state}: ${report?.state}`,
       ...news.map(({ phase, unseen, severity, text }) => {

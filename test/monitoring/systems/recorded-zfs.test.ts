@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { News } from '../../../src/core/news.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 import { Living } from '../detector-driver.ts';
 
 /**
@@ -38,7 +39,9 @@ class Node {
   }
 
   get report() {
-    return systemReports(this.watch.memory.parts).find(({ title }) => title === 'ZFS')!;
+    return systemReports(this.watch.memory.parts)
+      .map(asRead)
+      .find(({ title }) => title === 'ZFS')!;
   }
 }
 

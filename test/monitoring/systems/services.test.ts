@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
 import { systemsSchema } from '../../../src/config/schema-systems.ts';
 import type { News } from '../../../src/core/news.ts';
+import { visibleSystemReport } from '../../../src/incidents/visible-system-report.ts';
 import {
   blankDetectorMemory,
   DEFAULT_MONITORING_LIMITS,
@@ -11,6 +12,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 
 /** Answers are made after the manuals of systemctl and of cgroup v2. */
 
@@ -49,7 +51,9 @@ class Cluster {
   }
 
   get report() {
-    return systemReports(this.memory.parts).find(({ system }) => system === 'services')!;
+    return systemReports(this.memory.parts)
+      .map(asRead)
+      .find(({ system }) => system === 'services')!;
   }
 
   /** The titles of what is new. */
@@ -165,8 +169,10 @@ describe('a service that the config names', () => {
     }
     expect(cluster.report).toMatchObject({
       unknown: ['Services of 104 db: it has no systemd'],
-      marks: { unknown: [104] },
     });
+    const sight = { isLimited: true, hides: () => true, hidden: new Map() };
+    const seen = systemReports(cluster.memory.parts).map((report) => visibleSystemReport(report, sight));
+    expect(JSON.stringify(seen)).not.toContain('104 db');
   });
 
   test.each<[string, (cluster: Cluster) => unknown]>([

@@ -7,6 +7,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 
 export const GIB = 1024 ** 3;
 
@@ -76,6 +77,8 @@ export class Filling {
   }
 
   get report() {
-    return systemReports(this.memory.parts).find(({ system }) => system === 'space');
+    return systemReports(this.memory.parts)
+      .map(asRead)
+      .find(({ system }) => system === 'space');
   }
 }

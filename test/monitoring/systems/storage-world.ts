@@ -1,6 +1,7 @@
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
 import { DEFAULT_MONITORING_LIMITS, systemQuestionsToAsk } from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 import { Living } from '../detector-driver.ts';
 import { T0, Timeline } from '../timeline.ts';
 
@@ -52,7 +53,9 @@ export class Night {
   }
 
   get report() {
-    return systemReports(this.#watch.memory.parts).find(({ title }) => title === this.#title);
+    return systemReports(this.#watch.memory.parts)
+      .map(asRead)
+      .find(({ title }) => title === this.#title);
   }
 
   /** By endpoint, every how many seconds. */

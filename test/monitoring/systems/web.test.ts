@@ -10,6 +10,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 
 const START = Date.parse('2026-11-02T08:00:00Z') / 1000;
 const day = (days: number) => new Date((START + days * 86_400) * 1000).toISOString();
@@ -65,7 +66,9 @@ class Web {
   }
 
   get report() {
-    return systemReports(this.#memory.parts).find(({ system }) => system === 'web')!;
+    return systemReports(this.#memory.parts)
+      .map(asRead)
+      .find(({ system }) => system === 'web')!;
   }
 
   get #limits(): MonitoringLimits {

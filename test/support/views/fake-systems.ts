@@ -1,5 +1,6 @@
 import type { MonitoringSetup } from '../../../src/core/command.ts';
 import { SYSTEM_NAMES, type SystemReport, type SystemTrouble } from '../../../src/core/systems.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { type Around, noAlerts } from './call-command.ts';
 import { NOW } from './fake-cluster-reader.ts';
 
@@ -22,4 +23,13 @@ export const seeing = (reports: readonly SystemReport[] | undefined, ignored: re
     ignored,
     every: Object.fromEntries(SYSTEM_NAMES.map((name) => [name, 60])) as MonitoringSetup['every'],
   },
+});
+
+/** The lines, rows and advice of a report as people read them. */
+export const asRead = ({ lines, unknown, table, advice, ...rest }: SystemReport) => ({
+  ...rest,
+  lines: lines?.map(cardTextAsString),
+  unknown: unknown?.map(cardTextAsString),
+  table: table && { ...table, rows: table.rows.map((row) => row.map(cardTextAsString)) },
+  advice: advice?.map((item) => ({ ...item, next: cardTextAsString(item.next) })),
 });

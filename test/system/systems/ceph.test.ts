@@ -3,6 +3,7 @@ import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
 import { CephStatusAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
 import { Living } from '../../monitoring/detector-driver.ts';
+import { asRead } from '../../support/views/fake-systems.ts';
 import { CephDaemons, hasCeph } from './ceph-daemons.ts';
 
 if (!hasCeph) console.log('skipped: Ceph is not installed (ceph-mon, ceph-mgr, ceph-osd)');
@@ -18,7 +19,10 @@ test.skipIf(!hasCeph)(
     await daemons.open();
     const watch = new Living();
     let at = 1_800_000_000;
-    const report = () => systemReports(watch.memory.parts).find(({ system }) => system === 'ceph');
+    const report = () =>
+      systemReports(watch.memory.parts)
+        .map(asRead)
+        .find(({ system }) => system === 'ceph');
     const json = async (words: string) => JSON.parse(await daemons.ceph(`${words} --format json`));
     const shows = (...parts: string[]) =>
       vi.waitFor(

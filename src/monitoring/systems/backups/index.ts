@@ -1,3 +1,4 @@
+import { worded } from '../../../core/advice.ts';
 import { BACKUPS_PACE_SECONDS } from '../../../core/system-paces.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
 import { formatAge } from '../../../core/text/format.ts';
@@ -30,7 +31,8 @@ const GRACE = DAY;
 const STATES = ['missing', 'unknown', 'stated', 'found'] as const;
 type RatedNeed = BackupNeed & { readonly state: (typeof STATES)[number]; readonly where?: string };
 
-const hasCeph = ({ world }: SystemContext): boolean => world.systems.some(({ title }) => title === 'Ceph');
+const hasCeph = ({ world }: SystemContext): boolean =>
+  world.systems.some(({ system, part }) => system === 'ceph' && !part);
 
 export const backupsSystem: MonitoredSystem<OtherBackupsMemory> = {
   system: 'backups',
@@ -172,7 +174,7 @@ function noteMissingBackups(
       incident: 'backups',
       at,
       startedAt: at,
-      text: `No recent backup found: ${listFirstNames(names, 6)}. Next: {root}system show backups`,
+      ...worded(`No recent backup found: ${listFirstNames(names, 6)}. Next: {root}system show backups`),
       facts: { system: 'backups', missing: unreported.map(({ need }) => need.name) },
     },
   ];

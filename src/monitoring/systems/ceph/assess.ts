@@ -15,18 +15,12 @@ export interface UnansweredCeph {
   readonly silent: readonly CephTrouble[];
 }
 
-/** None of its lines is about one guest. */
-export interface CephAssessment extends SystemAssessment {
-  readonly lines?: readonly string[];
-  readonly unknown?: readonly string[];
-}
-
 export function assessCeph(
   snapshot: CephSnapshot,
   unanswered: UnansweredCeph | undefined,
   history: CephAlertHistory,
   context: SystemContext,
-): CephAssessment {
+): SystemAssessment {
   const { place, good, tree } = snapshot;
   const { status } = good;
   const before = { ...history };

@@ -1,3 +1,4 @@
+import { worded } from '../../../core/advice.ts';
 import { type Detector, PROVEN_WELL } from '../../../core/news.ts';
 import { type SystemMemory, systemMemoryName } from '../detector.ts';
 import { cephSystem } from './index.ts';
@@ -34,8 +35,8 @@ export const earlierCephIncidentDetector: Detector<{ told?: string; waits?: true
   readsEndpoint: isCephStatusEndpoint,
   readAnswer(memory, { at }, world) {
     if (memory.told === undefined) return { memory, news: [] };
-    const report = world.systems.find(({ title }) => title === cephSystem.title);
-    if (!report || report.state === 'unknown') return { memory, news: [] };
+    const report = world.systems.find(({ system, part }) => system === 'ceph' && !part);
+    if (!report || (report.troubles.length === 0 && report.unknown?.length)) return { memory, news: [] };
     const [gravest] = report.troubles;
     if (gravest) {
       const isTakenOver = gravest.key === 'ceph' && !memory.waits;
@@ -45,7 +46,15 @@ export const earlierCephIncidentDetector: Detector<{ told?: string; waits?: true
     return {
       memory: {},
       news: [
-        { kind: 'ceph-ok', severity: 'info', ...PROVEN_WELL, cluster, incident: 'ceph', at, text: 'Ceph is OK again' },
+        {
+          kind: 'ceph-ok',
+          severity: 'info',
+          ...PROVEN_WELL,
+          cluster,
+          incident: 'ceph',
+          at,
+          ...worded('Ceph is OK again'),
+        },
       ],
     };
   },

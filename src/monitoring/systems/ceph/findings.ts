@@ -1,6 +1,7 @@
 import { countOf } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
+import type { TroubleAdvice } from '../system.ts';
 import { type CephStatusSummary, type CephTreeDisk, countPlacementGroups, findCephCheck } from './answers.ts';
 import type { DownCephDisk } from './down-disks.ts';
 import { type CephIdentity, cephHostNoun } from './identity.ts';
@@ -14,7 +15,7 @@ export interface CephFinding {
   /** It goes into a title and `system list`, so it holds no figure that changes by the minute. */
   readonly state: string;
   readonly means: string;
-  readonly next: string;
+  readonly next: TroubleAdvice;
   readonly command?: string;
   /** How long it must last before it is posted. The waits are those of Ceph's own alert rules. */
   readonly after: number;
@@ -36,6 +37,7 @@ export interface CephFinding {
 
 type Check = CephStatusSummary['checks'][number];
 
+const KEEP_DISKS = 'Do not destroy a disk: it may hold the last copy.';
 const DISK_USAGE_COMMAND = 'ceph osd df';
 /** How long a disk may take to restart. */
 export const CEPH_DISK_RESTART_TIME = 5 * MINUTE;
@@ -66,7 +68,10 @@ export function blockedIoFindings(
     findings.push({
       state: 'CephFS is DOWN',
       means: 'No metadata server is active: files on CephFS cannot be read or written.',
-      next: `start a metadata server${pointToPage(place, 'Node → Ceph → CephFS')}.`,
+      next: {
+        id: 'start-metadata-server',
+        says: `start a metadata server${pointToPage(place, 'Node → Ceph → CephFS')}.`,
+      },
       parts: ['CephFS'],
       codes: ['MDS_ALL_DOWN'],
       after: 0,
@@ -76,7 +81,7 @@ export function blockedIoFindings(
     findings.push({
       state: 'PAUSED, no reads or writes',
       means: 'Somebody set the flag pause. Guests with disks on Ceph hang.',
-      next: 'if the work is done, unset it.',
+      next: { id: 'unset-pause', says: 'if the work is done, unset it.' },
       command: 'ceph osd unset pause',
       parts: ['pause'],
       codes: [],
@@ -94,10 +99,13 @@ function fullFinding(check: Check, tree: readonly CephTreeDisk[]): CephFinding {
     after: 0,
   };
   if (check.code === 'OSD_FULL') {
-    const next = 'add a disk, or delete what is not needed. Do not reboot guests that hang.';
+    const next = {
+      id: 'free-space',
+      says: 'add a disk, or delete what is not needed. Do not reboot guests that hang.',
+    };
     return { ...common, state: 'disk FULL, writes stop', next, command: DISK_USAGE_COMMAND };
   }
-  const next = 'raise the quota of the pool, or delete what is not needed.';
+  const next = { id: 'raise-quota', says: 'raise the quota of the pool, or delete what is not needed.' };
   return { ...common, state: 'pool FULL, writes stop', next, command: 'ceph df detail' };
 }
 
@@ -108,7 +116,11 @@ function unusableDataFinding(status: CephStatusSummary, place: CephIdentity): Ce
   return {
     state: 'some data CANNOT be used',
     means: 'Guests hang when they read or write that data.',
-    next: `bring back the disks or ${cephHostNoun(place)}s that are down. Do not destroy a disk: it may hold the last copy.`,
+    next: {
+      id: 'bring-back-disks',
+      says: `bring back the disks or ${cephHostNoun(place)}s that are down. ${KEEP_DISKS}`,
+      otherwise: KEEP_DISKS,
+    },
     parts: ['unusable data'],
     codes: ['PG_AVAILABILITY'],
     needsNodes: true,
@@ -123,7 +135,7 @@ export function lostDataFinding(status: CephStatusSummary): CephFinding | undefi
   return {
     state: 'some data may be LOST',
     means: 'No running disk has the newest copy of some objects. Guests that need them hang.',
-    next: 'bring back every disk that is down, before you mark anything as lost.',
+    next: { id: 'bring-back-disks', says: 'bring back every disk that is down, before you mark anything as lost.' },
     parts: [],
     codes: ['OBJECT_UNFOUND'],
     needsNodes: true,
@@ -156,7 +168,10 @@ export function downDisksFinding(
   return {
     state,
     means: means.join(' '),
-    next: `start or replace the disk${pointToPage(place, 'Node → Ceph → OSD')}. Stop no other ${cephHostNoun(place)} now.`,
+    next: {
+      id: 'start-disk',
+      says: `start or replace the disk${pointToPage(place, 'Node → Ceph → OSD')}. Stop no other ${cephHostNoun(place)} now.`,
+    },
     command: 'ceph osd tree down',
     after: CEPH_DISK_RESTART_TIME,
     parts: disks.map(({ part }) => part),
@@ -187,7 +202,7 @@ function monitorsDownFinding(_: Check, { status, place }: CephFacts): CheckFindi
   return {
     state: `${total - quorum.length} of ${countOf(total, 'monitor')} DOWN`,
     means: means.join(' '),
-    next: `start the monitor${pointToPage(place, 'Node → Ceph → Monitor')}.`,
+    next: { id: 'start-monitor', says: `start the monitor${pointToPage(place, 'Node → Ceph → Monitor')}.` },
     after: 5 * MINUTE,
     // They are counted, since Ceph's own status does not name those that are down.
     parts: Array.from({ length: Math.max(1, total - quorum.length) }, (_, number) => `monitor ${number + 1}`),
@@ -204,7 +219,7 @@ const KNOWN_CHECKS: readonly (readonly [RegExp, (check: Check, facts: CephFacts)
     () => ({
       state: 'copies are DAMAGED',
       means: 'Some copies of the same data differ. A disk may be failing.',
-      next: 'find the disk and check its SMART values, then repair the placement group.',
+      next: { id: 'repair-copies', says: 'find the disk and check its SMART values, then repair the placement group.' },
       after: 0,
     }),
   ],
@@ -213,7 +228,7 @@ const KNOWN_CHECKS: readonly (readonly [RegExp, (check: Check, facts: CephFacts)
     (check, { tree }) => ({
       state: 'nearly full',
       means: `Nearly full: ${nameDisksOfCheck(check, tree)}. Writes stop as soon as one disk is full.`,
-      next: 'add a disk, or delete what is not needed.',
+      next: { id: 'free-space', says: 'add a disk, or delete what is not needed.' },
       command: DISK_USAGE_COMMAND,
       after: 0,
     }),
@@ -225,7 +240,7 @@ const KNOWN_CHECKS: readonly (readonly [RegExp, (check: Check, facts: CephFacts)
       return {
         state: 'slow requests',
         means: `Guests may be slow or hang. Ceph says: ${says}`,
-        next: `check the disks that Ceph names, and ${network}`,
+        next: { id: 'check-slow-disks', says: `check the disks that Ceph names, and ${network}` },
         after: 100,
         wire: true,
       };
@@ -236,7 +251,7 @@ const KNOWN_CHECKS: readonly (readonly [RegExp, (check: Check, facts: CephFacts)
     (_, { place }) => ({
       state: 'no manager',
       means: 'Guests do not need a manager, but without one the figures of Ceph are out of date.',
-      next: `start a manager${pointToPage(place, 'Node → Ceph → Monitor')}.`,
+      next: { id: 'start-manager', says: `start a manager${pointToPage(place, 'Node → Ceph → Monitor')}.` },
       after: 5 * MINUTE,
     }),
   ],
@@ -245,7 +260,10 @@ const KNOWN_CHECKS: readonly (readonly [RegExp, (check: Check, facts: CephFacts)
     (_, { place }) => ({
       state: 'copies are missing',
       means: 'Another failure could stop guests.',
-      next: `stop no ${cephHostNoun(place)} until all copies are back. Progress: {root}system show ceph`,
+      next: {
+        id: 'stop-no-node',
+        says: `stop no ${cephHostNoun(place)} until all copies are back. Progress: {root}system show ceph`,
+      },
       after: 15 * MINUTE,
     }),
   ],
@@ -275,12 +293,13 @@ export function cephWarningFindings(
   let others: Omit<Check, 'disks'>[] = checks.filter(({ code }) => !KNOWN_CHECKS.some(([codes]) => codes.test(code)));
   const isUnexplained = status.health !== 'HEALTH_OK' && status.checks.length + status.muted.length === 0;
   if (isUnexplained) others = [{ code: status.health, says: status.health, isError: status.health === 'HEALTH_ERR' }];
+  const readCheck = place.isExternal ? 'read the details of this check.' : 'check it in Proxmox, Datacenter → Ceph.';
   return [
     ...known,
     ...others.map(({ code, says, isError }) => ({
       state: code.slice(0, 30),
       means: `Ceph says: ${says}`,
-      next: place.isExternal ? 'read the details of this check.' : 'check it in Proxmox, Datacenter → Ceph.',
+      next: { id: 'read-check', says: readCheck },
       parts: [code],
       codes: [code],
       after: isError ? 0 : 15 * MINUTE,

@@ -1,3 +1,5 @@
+import { cardText, commandText } from '../../../core/text/card-text.ts';
+import { nodePart } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { TroubleWithAffected } from '../affected.ts';
@@ -139,12 +141,14 @@ function withAbsentNodes(
     return {
       ...finding,
       isStarting: true,
-      next: `wait a few minutes: Ceph is starting on ${listFirstNames(there, 3)}.`,
+      next: { id: 'wait', says: `wait a few minutes: Ceph is starting on ${listFirstNames(there, 3)}.`, needs: [] },
     };
   if (!away) return finding;
   const verb = away.length > 1 ? 'are' : 'is';
-  const then = there ? `On ${listFirstNames(there, 3)}, ${next}` : 'Stop no other node now.';
-  return { ...finding, next: `bring back ${listFirstNames(away, 3)}, which ${verb} unreachable. ${then}` };
+  const then = there ? cardText`On ${listFirstNames(there, 3)}, ${next.says}` : 'Stop no other node now.';
+  const names = nodePart(away, `${listFirstNames(away, 3)}, which ${verb} unreachable`);
+  const says = cardText`bring back ${names}. ${then}`;
+  return { ...finding, next: { id: 'bring-back-nodes', says, needs: away, otherwise: then } };
 }
 
 /** A warning that has turned into something graver stays open beside it. */
@@ -157,7 +161,7 @@ function keepOutgrownOpen(key: string, [worse]: readonly CephTrouble[], { world 
 function commonFields(findings: readonly CephFinding[], { place, good: { at, status, isFirst } }: CephSnapshot) {
   const [gravest] = findings;
   if (!gravest) throw new Error('an alert about Ceph needs a finding');
-  const { state, next, command = 'ceph health detail' } = gravest;
+  const { state, next, nodes = [], command = 'ceph health detail' } = gravest;
   const states = findings.slice(0, 2).map(({ state }) => state);
   let title = `${place.name}: ${states.join(', ')}`;
   if (findings.length > 2) title += ` and ${findings.length - 2} more`;
@@ -165,7 +169,7 @@ function commonFields(findings: readonly CephFinding[], { place, good: { at, sta
     state,
     subject: place.name,
     title,
-    next,
+    next: { needs: nodes, ...next },
     commands: [command],
     parts: findings.flatMap(({ parts }) => parts),
     about: findings.flatMap(({ codes }) => codes),
@@ -198,7 +202,9 @@ function dataTrouble(
   };
   if (!findings[0]?.needsNodes) return trouble;
   // Its next step is to bring back these nodes, which another alert may forbid.
-  return { ...trouble, nodes: nodesOf(causes), isWider: true };
+  const nodes = nodesOf(causes);
+  const needs = nodes.length > 0 || snapshot.place.isExternal ? nodes : 'any';
+  return { ...trouble, next: { ...trouble.next, needs }, nodes, isWider: true };
 }
 
 function warningTrouble(
@@ -254,7 +260,11 @@ export function cephSilenceTroubles(
       nature: 'data',
       title: `${name} does NOT ANSWER`,
       means: [`${cause} Then guests with disks on Ceph hang, or soon will.`, `Last error: ${why}`],
-      next: 'check the storage network, and start the monitors: more than half must run.',
+      next: {
+        id: 'start-monitors',
+        says: 'check the storage network, and start the monitors: more than half must run.',
+        needs: isExternal ? [] : 'any',
+      },
       commands,
       over: `${name} answers again`,
       since,
@@ -276,7 +286,7 @@ function forgottenFlagTroubles({ place, good: { status, at, idleFlagsSince: sinc
     severity: 'warning',
     title: `${place.name}: ${flags.join(', ') || 'flags of single disks'} set for more than a day`,
     means: ['They can keep Ceph from checking data or making new copies.'],
-    next: 'if the maintenance is done, remove the flags.',
+    next: { id: 'unset-flags', says: 'if the maintenance is done, remove the flags.' },
     commands: ['ceph health detail'],
     parts: flags,
     about: ['OSDMAP_FLAGS', 'OSD_FLAGS'],
@@ -290,5 +300,6 @@ function forgottenFlagTroubles({ place, good: { status, at, idleFlagsSince: sinc
   const means = ['If a disk fails, Ceph makes no new copies of its data.'];
   const noout = { ...trouble, state: 'noout still set', means };
   if (place.isExternal) return [noout];
-  return [{ ...noout, next: 'if the maintenance is done: {root}ceph unset', commands: [] }];
+  const says = cardText`if the maintenance is done: ${commandText('ceph unset')}`;
+  return [{ ...noout, next: { ...noout.next, says }, commands: [] }];
 }

@@ -1,7 +1,9 @@
+import type { CardText } from '../../../core/card.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { countOf } from '../../../core/text/format.ts';
+import { guestPart, guestsPart, nodePart, quoted } from '../../../core/text/parts.ts';
 import { type CopiedDisk, diskCopyStatusOf, type ZfsCopyReport } from '../../../core/zfs-copies.ts';
-import { listFirstNames, vmidAndName } from '../../detectors/guest-names.ts';
-import { markForGuest } from '../guest-marks.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { SystemAssessment, SystemContext } from '../system.ts';
 import { type DiskWithCopies, type GuestWithCopies, whyPoolSuspended } from './guests.ts';
 import type { CopiesMemory } from './memory.ts';
@@ -30,7 +32,7 @@ export function copiesReport(
   const withSnapshots = guests.filter(({ disks }) => disks.some(({ snapshots }) => snapshots?.isExpected)).length;
   const answers = Object.values(memory.hosts).flatMap(({ good, failed }) => (failed ?? good)?.at ?? []);
   const isRead = Object.values(memory.hosts).some(({ good }) => good);
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   const recovery: string[] = [];
   if (hosts.length > 0) {
     lines.push(`Copies that Proxmox does not make are on ${listFirstNames(hosts, 6)}.`);
@@ -41,7 +43,8 @@ export function copiesReport(
   } else {
     lines.push('No copy by syncoid or zfs send was found. Those of Proxmox: {root}replication list');
   }
-  if (withSnapshots > 0) lines.push(`Regular snapshots are watched for ${countOf(withSnapshots, 'guest')}.`);
+  const count = guestsPart('unknown', countOf(withSnapshots, 'guest'));
+  if (withSnapshots > 0) lines.push(cardText`Regular snapshots are watched for ${count}.`);
   return {
     state: summarizeState(rows, troubles, isRead),
     seenAt: Math.min(...answers),
@@ -49,9 +52,7 @@ export function copiesReport(
     lines,
     table: {
       columns: ['Guest', 'State', 'Copy'],
-      rows: rows.map(({ guest, state, says }) =>
-        markForGuest(guest.vmid, [vmidAndName(guest), STATE_WORDS[state], says]),
-      ),
+      rows: rows.map(({ guest, state, says }) => [[guestPart(guest)], STATE_WORDS[state], says]),
     },
     recovery,
     copies,
@@ -76,7 +77,7 @@ const nodesWithoutSsh = ({ world: { nodes, limits } }: SystemContext): string[] 
   return Object.keys(nodes).filter((node) => !asked.has(node));
 };
 
-function unknownLines({ hosts }: CopiesMemory, context: SystemContext): string[] {
+function unknownLines({ hosts }: CopiesMemory, context: SystemContext): CardText[] {
   const reasons = [
     ...nodesWithoutSsh(context).map((host) => ({ host, why: 'the bot has no SSH access' })),
     ...Object.entries(hosts).flatMap(([host, { good, failed }]) => {
@@ -87,7 +88,7 @@ function unknownLines({ hosts }: CopiesMemory, context: SystemContext): string[]
   ];
   return [...Map.groupBy(reasons, ({ why }) => why)].map(([why, group]) => {
     const names = group.map(({ host }) => host).sort();
-    return `Snapshots on ${listFirstNames(names, 3)}: ${why}`;
+    return cardText`Snapshots on ${nodePart(names, listFirstNames(names, 3))}: ${quoted(why)}`;
   });
 }
 

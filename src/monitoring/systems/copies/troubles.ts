@@ -1,4 +1,7 @@
+import type { CardText } from '../../../core/card.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { countOf, formatAge } from '../../../core/text/format.ts';
+import { guestsPart, quoted } from '../../../core/text/parts.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
@@ -95,7 +98,7 @@ function roughAge(seconds: number): string {
   return formatAge(seconds - (seconds % step));
 }
 
-function usualIntervalLines(renewals: readonly Renewal[]): string[] {
+function usualIntervalLines(renewals: readonly Renewal[]): CardText[] {
   const [fastest] = renewals.flatMap(({ every }) => every ?? []).sort((a, b) => a - b);
   if (fastest === undefined) return [];
   const step = fastest > 0.9 * HOUR ? HOUR : 5 * MINUTE;
@@ -111,7 +114,8 @@ function stalledTrouble(
   const guests = guestsOf(behind);
   const oldest = behind.reduce((renewal, other) => (other.at < renewal.at ? other : renewal));
   const { kind, host } = oldest;
-  const extent = `${countOf(guests.length, 'guest')}, for over ${roughAge(oldest.seenAt - oldest.at)}`;
+  const count = guestsPart(guests, countOf(guests.length, 'guest'));
+  const extent = cardText`${count}, for over ${roughAge(oldest.seenAt - oldest.at)}`;
   const common = {
     key,
     cause: key,
@@ -127,10 +131,10 @@ function stalledTrouble(
     else means.push('What was written since is in none of them.');
     return {
       ...common,
-      title: `Snapshots STALLED on ${host}: ${extent}`,
+      title: cardText`Snapshots STALLED on ${host}: ${extent}`,
       means,
       guests: { says: 'No new snapshots', all: guests },
-      next: `check the job that makes them, such as sanoid, and the free space on ${host}.`,
+      next: { id: 'check-job', says: `check the job that makes them, such as sanoid, and the free space on ${host}.` },
       nodes: [host],
       subject: `snapshots on ${host}`,
       over: `Snapshots on ${host} are made again`,
@@ -139,15 +143,16 @@ function stalledTrouble(
   const sources = [...new Set(behind.map(({ owner }) => owner.node))].sort();
   const arriving = guestsOf(
     all.filter((renewal) => canAlert(renewal) && renewal.every && !guests.includes(renewal.owner.guest)),
-  ).length;
+  );
+  const others = guestsPart(arriving, countOf(arriving.length, 'other guest'));
   means.push(`What was written on ${listFirstNames(sources, 3)} since is not on ${host}.`);
-  if (arriving > 0) means.push(`Copies of ${countOf(arriving, 'other guest')} to ${host} are not late.`);
+  if (arriving.length > 0) means.push(cardText`Copies of ${others} to ${host} are not late.`);
   return {
     ...common,
-    title: `Copies STALLED to ${host}: ${extent}`,
+    title: cardText`Copies STALLED to ${host}: ${extent}`,
     means,
     guests: { says: 'Old copies', all: guests },
-    next: `check the job that sends them, such as syncoid, and the free space on ${host}.`,
+    next: { id: 'check-job', says: `check the job that sends them, such as syncoid, and the free space on ${host}.` },
     nodes: isHostOutsideCluster(host, context) ? sources : [host, ...sources],
     isWider: true,
     subject: `copies to ${host}`,
@@ -166,8 +171,8 @@ function unreadTrouble(renewals: readonly Renewal[], memory: CopiesMemory, conte
   const { failed, good } = memory.hosts[host] ?? {};
   const lastAnswer = failed ?? good;
   if (!lastAnswer) throw new Error(`${host} holds copies and was never asked`);
-  const means = ['New copies were due there. Whether they came is not known.'];
-  if (failed) means.unshift(`Reason: ${failed.why}`);
+  const means: CardText[] = ['New copies were due there. Whether they came is not known.'];
+  if (failed) means.unshift(cardText`Reason: ${quoted(failed.why)}`);
   return [
     {
       key: unreadKey(host),
@@ -175,7 +180,7 @@ function unreadTrouble(renewals: readonly Renewal[], memory: CopiesMemory, conte
       title: `Copies UNKNOWN: ${why}`,
       means,
       guests: { says: 'Copied there', all: guestsOf(overdue) },
-      next: `check that ${host} runs, its pools, and the bot’s SSH access to it.`,
+      next: { id: 'check-host', says: `check that ${host} runs, its pools, and the bot’s SSH access to it.` },
       seenAt: lastAnswer.at,
       // It may only be restarting.
       after: 5 * MINUTE,

@@ -1,5 +1,7 @@
+import type { CardText } from '../../../core/card.ts';
 import { slowPaceSeconds } from '../../../core/system-paces.ts';
 import { countOf, formatAge } from '../../../core/text/format.ts';
+import { nodePart } from '../../../core/text/parts.ts';
 import { MINUTE, WEEK } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { isIgnoredInConfig } from '../detector.ts';
@@ -154,20 +156,21 @@ function unknownLines(
   lists: readonly [string, NodeDrives][],
   all: readonly DriveOnNode[],
   { at, world }: SystemContext,
-): string[] {
+): CardText[] {
   const longest = WAKE_AFTER + 3 * world.limits.pace.slow;
   const whyOf = ({ drive: { unread, readAt } }: DriveOnNode) => {
     if (unread !== undefined) return unread;
     if (readAt !== undefined && at - readAt > longest) return `none for more than ${formatAge(longest)}`;
     return undefined;
   };
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   for (const [why, group] of Map.groupBy(lists, ([, { unread }]) => unread)) {
     const nodes = group.map(([node]) => node);
-    if (why) lines.push(`Drives of ${listFirstNames(nodes, 3)}: ${why}`);
+    if (why) lines.push([nodePart(nodes, `Drives of ${listFirstNames(nodes, 3)}: ${why}`)]);
   }
   for (const [why, group] of Map.groupBy(all, whyOf)) {
-    if (why) lines.push(`SMART values of ${listFirstNames(group.map(nameWithNode), 3)}: ${why}`);
+    const nodes = group.map(({ node }) => node);
+    if (why) lines.push([nodePart(nodes, `SMART values of ${listFirstNames(group.map(nameWithNode), 3)}: ${why}`)]);
   }
   return lines;
 }

@@ -71,7 +71,7 @@ function pressureSign(node: string, { pressure }: DiskActivity, context: SystemC
 /** A share or a SAN that hangs makes a node wait as well, and has its own alert. */
 function waitsForOthers(node: string, { world }: SystemContext): boolean {
   return world.systems
-    .filter(({ system, title }) => system === 'san' || title === 'Shares')
+    .filter(({ system, part }) => system === 'san' || part === 'shares')
     .some(({ troubles }) => troubles.some(({ nodes, severity }) => nodes?.includes(node) && severity !== 'warning'));
 }
 
@@ -96,7 +96,7 @@ export function diskStallTrouble(
   return {
     ...words,
     key: diskStallKey(node),
-    next: `find the slow drive on ${node}: read dmesg, and run ${command}.`,
+    next: { id: 'find-slow-drive', says: `find the slow drive on ${node}: read dmesg, and run ${command}.` },
     nodes: [node],
     since: lasting.since,
     seenAt: lasting.at,

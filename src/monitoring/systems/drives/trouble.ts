@@ -3,7 +3,7 @@ import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { DAY, MINUTE } from '../../../core/time-units.ts';
 import { driveCause } from '../smartd-mail.ts';
-import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { DetectedTrouble, SystemContext, TroubleAdvice } from '../system.ts';
 import { DRIVE_STEADY_DAYS, type MonitoredDrive } from './drive.ts';
 import { isSmartPassed, type SmartCounter } from './smart.ts';
 import { driveDaysLeft, driveLifeLeft } from './wear.ts';
@@ -19,14 +19,17 @@ interface Fault {
   readonly word: string;
   readonly figure?: string;
   readonly says: string;
-  readonly next: string;
+  readonly next: TroubleAdvice;
   /** How long it must last before it is posted. */
   readonly after?: number;
 }
 
-/** These are the words of the card that smartd's mail opens, so that one drive asks for one thing. */
-const REPLACE_STEP = 'check its backups, then replace it.';
-const testStep = (device: string) => `test it with smartctl -t long ${device}, and have a new one ready.`;
+/** This is the advice of the card that smartd's mail opens, so that one drive asks for one thing. */
+const REPLACE_STEP = { id: 'replace-drive', says: 'check its backups, then replace it.' };
+const testStep = (device: string) => ({
+  id: 'test-drive',
+  says: `test it with smartctl -t long ${device}, and have a new one ready.`,
+});
 
 const COUNTER_NOUNS: Readonly<Record<SmartCounter, string>> = {
   pending: 'unreadable sector',
@@ -49,7 +52,7 @@ function heatFault({ celsius }: NonNullable<MonitoredDrive['heat']>): Fault {
     severity: 'warning',
     word: isCold ? 'too COLD' : 'too HOT',
     says: `Its SMART check warns only of its temperature${celsius === undefined ? '' : `, ${celsius} °C`}. It may slow down, and wears faster.`,
-    next: isCold ? 'check the temperature of the room.' : 'check its cooling: fans, air flow and heat sink.',
+    next: { id: 'check-fans', says: isCold ? 'warm the room.' : 'check its cooling: fans, air flow and heat sink.' },
   };
 }
 
@@ -144,16 +147,16 @@ function wearFault({ device, wear, readAt = 0 }: MonitoredDrive, { world }: Syst
       severity: 'warning',
       word: 'WORN',
       says: 'A worn SSD may fail or stop taking writes. This value was not yet seen to fall, and some models count it the other way.',
-      next: `confirm it with smartctl -A ${device}, and order a new drive.`,
+      next: { id: 'confirm-wear', says: `confirm it with smartctl -A ${device}, and order a new drive.` },
       after: life <= LOOKS_NEW ? SECOND_READING : 0,
     };
   const days = driveDaysLeft(wear, readAt);
   let says = 'A worn SSD may fail or stop taking writes.';
   if (days !== undefined && life !== 0) says += ` At this pace it is used up in ${roughTimeLeft(days)}.`;
   const isUrgent = life <= NEARLY_NONE;
-  let next = 'order a new drive.';
+  let next = { id: 'order-drive', says: 'order a new drive.' };
   if (isUrgent) next = REPLACE_STEP;
-  else if (!isLow) next = 'order a new drive, and find out what writes so much.';
+  else if (!isLow) next = { id: 'order-drive', says: 'order a new drive, and find out what writes so much.' };
   return {
     ...common,
     marks: [IN_WEEKS_BELOW, IN_DAYS_BELOW]

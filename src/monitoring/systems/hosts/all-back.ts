@@ -1,6 +1,9 @@
-import type { SystemName, SystemTrouble } from '../../../core/systems.ts';
-import { cardTextAsString } from '../../../core/text/card-text.ts';
+import { nextStep, worded } from '../../../core/advice.ts';
+import type { Advice, CardText } from '../../../core/card.ts';
+import type { SystemName } from '../../../core/systems.ts';
+import { cardText, cardTextAsString, commandText } from '../../../core/text/card-text.ts';
 import { countOf } from '../../../core/text/format.ts';
+import { guestsPart, joinText } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedNews } from '../../detectors/step.ts';
@@ -16,10 +19,8 @@ import {
 /** Words the one message after a reboot: all is back, or what is not. */
 
 /** A trouble of any system that concerns a node. */
-export type TroubleAtNode = Pick<
-  DetectedTrouble & Pick<SystemTrouble, 'since'>,
-  'key' | 'title' | 'next' | 'since' | 'commands' | 'nodes'
-> & {
+export type TroubleAtNode = Pick<DetectedTrouble, 'key' | 'title' | 'next' | 'commands' | 'nodes'> & {
+  readonly since: number;
   readonly system: SystemName;
 };
 
@@ -28,7 +29,7 @@ export interface NodeCheck {
   readonly node: string;
   readonly troubles: readonly TroubleAtNode[];
   /** What should have been read and was not. */
-  readonly unknown: readonly string[];
+  readonly unknown: readonly CardText[];
   /** Whether the node itself can be asked. */
   readonly hasAgent: boolean;
   readonly inMaintenance: boolean;
@@ -61,7 +62,7 @@ export const unavailableStorageTroubles = (node: string, away: UnavailableStorag
     system: 'storage',
     key: awaitedStorageKey(node, storage),
     title: `Storage ${storage} is NOT AVAILABLE`,
-    next: `check the disks or the server of ${storage}, and the way there from ${node}.`,
+    next: { id: 'check-storage', says: `check the disks or the server of ${storage}, and the way there from ${node}.` },
     since,
   }));
 
@@ -78,7 +79,10 @@ export function missingAfterReboot(reboot: NodeReboot, { node, troubles }: NodeC
       system: 'guests',
       key: 'guests',
       title: 'Guests that should run are DOWN',
-      next: `read why with {root}task list node:${node} failed:yes, then start ${pronoun}.`,
+      next: {
+        id: 'start-guests',
+        says: `read why with {root}task list node:${node} failed:yes, then start ${pronoun}.`,
+      },
     });
   }
   // What breaks later has an alert of its own.
@@ -90,6 +94,7 @@ export function missingAfterReboot(reboot: NodeReboot, { node, troubles }: NodeC
   );
 }
 
+const countGuests = (guests: NodeReboot['waiting'], noun: string) => [guestsPart(guests, countOf(guests.length, noun))];
 const guestsDown = (reboot: NodeReboot) => reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest));
 
 /** Lists the keys of what is missing and whose end no alert of another system will report. */
@@ -100,8 +105,8 @@ export function keysToProve(reboot: NodeReboot, node: string, missing: readonly 
   return [...own, ...guestsDown(reboot).map(({ vmid }) => awaitedGuestKey(vmid))];
 }
 
-function describePart(part: string, howMany: number, reboot: NodeReboot): string {
-  if (part === 'guests') return countOf(guestsDown(reboot).length, 'guest');
+function describePart(part: string, howMany: number, reboot: NodeReboot): CardText {
+  if (part === 'guests') return countGuests(guestsDown(reboot), 'guest');
   if (part === 'services') return countOf(howMany, 'service');
   return howMany > 1 ? `${part} (${howMany})` : part;
 }
@@ -114,14 +119,14 @@ export function notBackTrouble(reboot: NodeReboot, checked: NodeCheck, missing: 
   const parts = [...byPart].map(([part, items]) => describePart(part, items.length, reboot));
   let means = [first.title];
   if (missing.length > 1)
-    means = missing.slice(0, MAX_LINES).map(({ title }, index) => `${index + 1}. ${cardTextAsString(title)}`);
+    means = missing.slice(0, MAX_LINES).map(({ title }, index) => cardText`${index + 1}. ${title}`);
   if (missing.length > MAX_LINES) means.push(`and ${missing.length - MAX_LINES} more`);
   means.push(...unknownLines(reboot, checked));
   if (checked.inMaintenance) means.push('It is still in maintenance mode.');
   return {
     key: `nodes/${node}/reboot`,
     severity: 'warning',
-    title: `NOT back after the ${eventWord(reboot)} of ${node}: ${parts.join(', ')}`,
+    title: cardText`NOT back after the ${eventWord(reboot)} of ${node}: ${joinText(parts, ', ')}`,
     means,
     next: first.next,
     commands: first.commands,
@@ -133,15 +138,15 @@ export function notBackTrouble(reboot: NodeReboot, checked: NodeCheck, missing: 
     parts: missing.map(({ key }) => key),
     subject: `${eventWord(reboot)} of ${node}`,
     over: `What was missing after the ${eventWord(reboot)} of ${node} is back`,
-    facts: { missing: parts },
+    facts: { missing: parts.map(cardTextAsString) },
   };
 }
 
-function unknownLines(reboot: NodeReboot, { unknown }: NodeCheck): string[] {
+function unknownLines(reboot: NodeReboot, { unknown }: NodeCheck): CardText[] {
   const items = [...unknown];
-  const undecided = reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest) === undefined).length;
-  if (undecided > 0) items.push(`whether ${countOf(undecided, 'stopped guest')} should run`);
-  return items.map((item) => `UNKNOWN: ${item}`);
+  const undecided = reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest) === undefined);
+  if (undecided.length > 0) items.push(cardText`whether ${countGuests(undecided, 'stopped guest')} should run`);
+  return items.map((item) => cardText`UNKNOWN: ${item}`);
 }
 
 function allBackTitle(reboot: NodeReboot, { node, hasAgent, inMaintenance }: NodeCheck, hasUnknown: boolean): string {
@@ -160,17 +165,19 @@ export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number):
   const oldTroubles = troubles
     .filter(({ system }) => isCheckedAfterReboot(system))
     .map(({ title }) => cardTextAsString(title));
-  const leftOff = reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest) === false).length;
+  const leftOff = reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest) === false);
 
-  const lines = [allBackTitle(reboot, checked, hasUnknown)];
+  const lines: CardText[] = [];
   if (hasUnknown) lines.push(...unknown);
   else if (hasAgent) lines.push('Checked: network, storages, guests, services.');
   else lines.push('Checked: storages, guests, services of Proxmox.');
   if (!hasAgent) lines.push('Its network, clock and other services need SSH access to be checked.');
-  if (leftOff > 0) lines.push(`Stopped, and not set to start: ${countOf(leftOff, 'guest')}.`);
+  if (leftOff.length > 0) lines.push(cardText`Stopped, and not set to start: ${countGuests(leftOff, 'guest')}.`);
   if (oldTroubles.length > 0) lines.push(`As before the ${eventWord(reboot)}: ${listFirstNames(oldTroubles, 2)}`);
-  if (hasUnknown) lines.push('Next: check that before you reboot another node: {root}system list');
-  if (inMaintenance) lines.push(`Next: end its maintenance mode: {root}node return node:${node}`);
+  const check = 'check that before you reboot another node: {root}system list';
+  const end = cardText`end its maintenance mode: ${commandText('node return', { node })}`;
+  let advice: Advice | undefined = inMaintenance ? { id: 'end-maintenance', says: end, needs: [node] } : undefined;
+  if (hasUnknown) advice = { id: 'check-unknown', says: check, needs: [], further: advice && [nextStep(advice)] };
   return {
     kind: 'host-back',
     severity: 'info',
@@ -179,7 +186,7 @@ export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number):
     node,
     at,
     startedAt: reboot.backAt,
-    text: lines.map((line) => line.replace(/[\r\n]+/g, ' ')).join('\n'),
+    ...worded(allBackTitle(reboot, checked, hasUnknown), lines, advice),
     facts: { allBack: !hasUnknown && !inMaintenance, overSsh: hasAgent },
   };
 }

@@ -1,5 +1,9 @@
+import type { CardText } from '../../../core/card.ts';
+import { readStoredTrouble } from '../../../core/stored-news.ts';
 import { NODES_UNREACHABLE } from '../../../core/systems.ts';
+import { cardText, cardTextParts } from '../../../core/text/card-text.ts';
 import { countOf } from '../../../core/text/format.ts';
+import { nodePart } from '../../../core/text/parts.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedNews } from '../../detectors/step.ts';
 import { isIgnoredInConfig } from '../detector.ts';
@@ -119,7 +123,7 @@ function followNodes(memory: HostsMemory, nodes: readonly string[], context: Sys
       continue;
     }
 
-    if (reboot.trouble) troubles.push(reboot.trouble);
+    if (reboot.trouble) troubles.push(readStoredTrouble(reboot.trouble));
     for (const trouble of own) {
       const isOnRebootCard = reboot.missed?.includes(trouble.key) ?? true;
       troubles.push(isOnRebootCard ? { ...trouble, after: 'shown' } : trouble);
@@ -134,7 +138,11 @@ const unreachableTrouble = (away: readonly string[], { at }: SystemContext): Det
   severity: 'error',
   title: `UNREACHABLE: ${listFirstNames(away, 3)}`,
   means: ['Disks, links and tunnels there are missing in other systems too.'],
-  next: `check power and network of ${listFirstNames(away, 3)}, unless that is planned.`,
+  next: {
+    id: 'check-power',
+    says: cardText`check power and network of ${nodePart(away, listFirstNames(away, 3))}, unless that is planned.`,
+    needs: away,
+  },
   seenAt: at,
   after: 'shown',
   subject: 'Nodes',
@@ -198,6 +206,9 @@ function forgetGone(memory: HostsMemory, { world: { nodes, systems, limits } }: 
   return ended;
 }
 
+const isAboutNode = (line: CardText, node: string): boolean =>
+  cardTextParts(line).some((part) => typeof part !== 'string' && 'nodes' in part && part.nodes.includes(node));
+
 function checkNode(
   memory: HostsMemory,
   node: string,
@@ -206,7 +217,7 @@ function checkNode(
   { world }: SystemContext,
 ): NodeCheck {
   const hasAgent = memory.units[node] !== undefined && !isReadingRefused(memory.units[node]);
-  const unknown: string[] = [];
+  const unknown: CardText[] = [];
   const noteIfStale = (label: string, reading: LastReading<unknown> | undefined) => {
     const isFresh = (reading?.good?.at ?? 0) > backAt && !reading?.failed;
     if (!isFresh) unknown.push(`${label}: ${reading?.failed?.why ?? 'no answer since its start'}`);
@@ -217,7 +228,7 @@ function checkNode(
     if (clock?.good || clock?.failed) noteIfStale('Clock', clock);
     const otherReports = world.systems.filter(({ system }) => system !== 'nodes' && isCheckedAfterReboot(system));
     const otherLines = otherReports.flatMap((report) => report.unknown ?? []);
-    unknown.push(...otherLines.filter((line) => line.split(/[^\w-]+/).includes(node)));
+    unknown.push(...otherLines.filter((line) => isAboutNode(line, node)));
   } else {
     noteIfStale('Services', memory.apiUnits[node]);
   }
@@ -253,7 +264,7 @@ function nodesWithoutSshAccess({ units }: HostsMemory, nodes: readonly string[],
   return nodes.filter((node) => !asked.has(node) && !units[node]);
 }
 
-function unknownLines(memory: HostsMemory, nodes: readonly string[], context: SystemContext): string[] {
+function unknownLines(memory: HostsMemory, nodes: readonly string[], context: SystemContext): CardText[] {
   const { units, apiUnits, clocks, versions } = memory;
   const withoutSsh = nodesWithoutSshAccess(memory, nodes, context);
   const noChrony = nodes.filter((node) => clocks[node] && !clocks[node].good && !clocks[node].failed);
@@ -269,7 +280,7 @@ function unknownLines(memory: HostsMemory, nodes: readonly string[], context: Sy
   };
   const isAlike = (node: string) => units[node]?.failed?.why === clocks[node]?.failed?.why;
 
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   // Where no node has SSH access, that is how the site wants it, and no answer is missing.
   if (withoutSsh.length > 0 && withoutSsh.length < nodes.length)
     lines.push(`Clock, network and most services of ${listFirstNames(withoutSsh, 3)}: no SSH access`);

@@ -43,7 +43,10 @@ export function clockTroubles(node: string, { good }: LastReading<NodeClock> = {
       severity: 'warning',
       title: `Clock ${problem} on ${node}`,
       means: [`${explanations[state]} Ceph, logins and schedules need clocks that agree.`],
-      next: `check that chrony runs on ${node} and reaches its time servers (UDP port 123).`,
+      next: {
+        id: 'check-chrony',
+        says: `check that chrony runs on ${node} and reaches its time servers (UDP port 123).`,
+      },
       commands: [state === 'stopped' ? 'systemctl status chrony' : 'chronyc -n sources'],
       nodes: [node],
       seenAt: good.at,

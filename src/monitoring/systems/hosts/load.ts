@@ -40,7 +40,6 @@ export function loadTroubles(node: string, load: NodeLoad): DetectedTrouble[] {
       next: {
         id: 'relieve-node',
         says: `check its busiest guests, and limit or move one. If they do not explain it, run top on ${node}.`,
-        needs: [node],
       },
       nodes: [node],
       parts,

@@ -149,7 +149,7 @@ export function nodeServiceTroubles(
       severity: 'warning',
       title: `Service FAILED: ${short} on ${node}`,
       means: [means ?? 'It ended with an error and does not run now.'],
-      next: `read on ${node} why it failed, fix that, then start it again.`,
+      next: { id: 'fix-service', says: `read on ${node} why it failed, fix that, then start it again.` },
       commands: [`systemctl status ${argument}`],
       nodes: [node],
       seenAt: at,

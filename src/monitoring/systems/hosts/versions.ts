@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { maybe } from '../../../core/pve/answers/fields.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
+import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { naturalOrder } from '../../../core/text/order.ts';
 import { WEEK } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
@@ -91,13 +92,13 @@ export function assessNodeVersions(
     advice.push({
       key: 'nodes/updates',
       says: `Updates of Proxmox wait on ${nameNodes(behind)}.`,
-      next: 'see what waits, and install it: {root}update list',
+      next: cardText`see what waits, and install it: ${commandText('update list')}`,
     });
   if (needReboot.length > 0)
     advice.push({
       key: 'nodes/kernel',
       says: `Another kernel waits for a reboot of ${nameNodes(needReboot)}${caveat}.`,
-      next: 'for one node after the other: {root}node drain, then {root}node reboot.',
+      next: cardText`for one node after the other: ${commandText('node drain')}, then ${commandText('node reboot')}.`,
     });
   if (context.at - (memory.unequalSince ?? context.at) >= UNEQUAL_FOR)
     advice.push({
@@ -115,6 +116,6 @@ export function assessNodeVersions(
       lines: [versionLine, 'Bascule knows no check for a next major upgrade of this version.'],
       commands: [],
     };
-  const upgrade = `Before the next major upgrade, run {root}update check for each node, or ${check} there: it may mount storage and hang. Read its count of FAILURES; it exits with 0 all the same.`;
+  const upgrade = cardText`Before the next major upgrade, run ${commandText('update check')} for each node, or ${check} there: it may mount storage and hang. Read its count of FAILURES; it exits with 0 all the same.`;
   return { advice, lines: [versionLine, upgrade], commands: [`${check} --full`] };
 }

@@ -25,7 +25,7 @@ function unreadTrouble({ health, pods }: KubernetesMemory): DetectedTrouble | un
     severity: 'warning',
     title: 'Kubernetes CANNOT be read',
     means: ['Its pods may run as before, but no alert about them is posted.', failed.why],
-    next: 'check its control plane, and the network between Bascule and its API.',
+    next: { id: 'check-control-plane', says: 'check its control plane, and the network between Bascule and its API.' },
     subject: 'reading Kubernetes',
     over: 'Kubernetes answers again',
     seenAt: failed.at,
@@ -33,7 +33,7 @@ function unreadTrouble({ health, pods }: KubernetesMemory): DetectedTrouble | un
   };
   const isRefused = failed.status === 401 || failed.status === 403;
   if (isRefused) {
-    const next = 'run bascule doctor, and renew the token or its rights.';
+    const next = { id: 'renew-token', says: 'run bascule doctor, and renew the token or its rights.' };
     return { ...trouble, title: 'Kubernetes REFUSES the token of Bascule', next };
   }
   const isSilent = health?.failed !== undefined;
@@ -52,7 +52,7 @@ function notReadyTrouble({ health }: KubernetesMemory): DetectedTrouble | undefi
       'Running pods go on, but failed ones may not be replaced.',
       `Failed checks: ${listFirstNames(failing, 3)}.`,
     ],
-    next: 'read the log of kube-apiserver.',
+    next: { id: 'read-log', says: 'read the log of kube-apiserver.' },
     subject: 'Kubernetes API',
     over: 'Kubernetes API is ready again',
     seenAt: health.good.at,
@@ -64,7 +64,7 @@ function notReadyTrouble({ health }: KubernetesMemory): DetectedTrouble | undefi
     ...trouble,
     severity: 'critical',
     title: 'Kubernetes API DOWN: etcd does not answer',
-    next: 'check that more than half of the etcd members run.',
+    next: { id: 'check-etcd', says: 'check that more than half of the etcd members run.', needs: 'any' },
     after: 2 * MINUTE,
   };
 }
@@ -86,7 +86,7 @@ function certificateTrouble(
     severity: left > DAY ? 'warning' : 'error',
     title: `Kubernetes certificate ${describeExpiry(left)}`,
     means: [`${when} nodes and kubectl can no longer connect to its API.`],
-    next: 'renew the certificates on each control plane node.',
+    next: { id: 'renew-certificate', says: 'renew the certificates on each control plane node.' },
     subject: 'Kubernetes certificate',
     over: 'Kubernetes certificate was renewed',
     seenAt: served.at,
@@ -104,7 +104,7 @@ function snapshotTrouble({ snapshots }: KubernetesMemory, { world }: SystemConte
     severity: 'warning',
     title: 'Kubernetes etcd snapshot TOO OLD',
     means: [`If etcd is lost now, ${formatAge(at - facts.newest)} of changes are lost.`],
-    next: `check why ${facts.by ?? 'etcd'} takes no snapshots.`,
+    next: { id: 'check-snapshots', says: `check why ${facts.by ?? 'etcd'} takes no snapshots.` },
     subject: 'etcd snapshot',
     over: 'Kubernetes has a new etcd snapshot',
     seenAt: at,

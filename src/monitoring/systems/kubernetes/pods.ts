@@ -67,7 +67,7 @@ function describePodFailure(
 ): PodWords {
   const { workload, waits, why } = pod;
   const pods = countOf(podCount, 'pod');
-  const events = { next: 'read the events of the pod.', command: 'describe pod' };
+  const events = { next: { id: 'read-events', says: 'read the events of the pod.' }, command: 'describe pod' };
   if (!waits && pod.isUnready && restarts <= 1) {
     const state = podCount === 1 ? 'runs, but is not ready, and gets' : 'run, but are not ready, and get';
     const means = [`${pods} ${state} no traffic.`];
@@ -86,7 +86,7 @@ function describePodFailure(
   return {
     ...common,
     means: [`${pods} stopped again and again: ${countOf(pod.restarts, 'restart')}.`, ...reason],
-    next: 'read the log of its last run.',
+    next: { id: 'read-log', says: 'read the log of its last run.' },
     command: 'logs --previous',
   };
 }

@@ -1,5 +1,6 @@
 import type { Table } from '../../../core/card.ts';
 import { countOf } from '../../../core/text/format.ts';
+import { nodePart } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { AffectedByKey } from '../affected.ts';
@@ -42,7 +43,9 @@ export function assessBonds(bonds: readonly Bond[], concerned: AffectedByKey): N
     proves: (key, legs) =>
       whole.some((bond) => bondKey(bond.node, bond.name) === key && legsNotUp(bond, legs).length === 0),
     ended: Object.fromEntries(whole.flatMap((bond) => endsByRemovedLegs(bond, concerned))),
-    unknown: unsensed.map(({ name, node }) => `Legs of ${name} on ${node}: the bond does not check them (miimon 0)`),
+    unknown: unsensed.map(({ name, node }) => [
+      nodePart(node, `Legs of ${name} on ${node}: the bond does not check them (miimon 0)`),
+    ]),
     troubles: impaired.map((bond) => ({ ...bondTrouble(bond), facts: { local: isOneNode && bond.carries } })),
     lines: bonds.length > 0 ? [`Bonds with all legs: ${whole.length} of ${bonds.length}.`] : [],
     advice: bonds.flatMap(bondAdvice),
@@ -79,9 +82,13 @@ function bondTrouble(bond: Bond): NetworkFindings['troubles'][number] {
   const means = [meaningOf(bond)];
   if (down && !carries) means.push(`No link: ${down}.`);
   means.push(...refusedLegLines(bond));
-  let next = `check that the switch has the ports of ${name} in one active LACP group.`;
-  if (down) next = `check the cable and the switch port of ${down}.`;
-  if (down && bond.unwatched) next += ' Then set bond-miimon 100.';
+  let next = {
+    id: 'check-lacp',
+    says: `check that the switch has the ports of ${name} in one active LACP group.`,
+    startsNothing: true,
+  };
+  if (down) next = { id: 'check-cable', says: `check the cable and the switch port of ${down}.`, startsNothing: true };
+  if (down && bond.unwatched) next.says += ' Then set bond-miimon 100.';
   return {
     key: bondKey(node, name),
     severity: carries ? 'warning' : 'critical',

@@ -1,4 +1,5 @@
 import { countOf } from '../../../core/text/format.ts';
+import { nodePart } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { isIgnoredInConfig } from '../detector.ts';
@@ -78,6 +79,7 @@ export const assessLargeFrames = (memory: NetworkMemory, context: SystemContext)
     const silent = paths.filter(({ result, to }) => result === 'silent' && nodes[to]?.online !== false);
     const cut = silent.filter(({ node, address }) => owners.has(address) && memory.answered[`${node} ${address}`]);
     const neverAnswered = silent.filter(({ node, address }) => !memory.answered[`${node} ${address}`]);
+    const ends = neverAnswered.flatMap(({ node, to }) => [node, to]);
     const small = paths.filter(({ result }) => result === 'small' || result === 'own');
     const passing = paths.filter(({ result }) => result === 'ok');
     const mtu = Math.max(...members.map((entry) => entry.mtu));
@@ -101,7 +103,10 @@ export const assessLargeFrames = (memory: NetworkMemory, context: SystemContext)
       ended: unproved.length > 0 ? { [common.key]: `large frames to ${listFirstNames(unproved, 3)}` } : {},
       troubles: trouble ? [{ ...common, ...trouble }] : [],
       lines: [`MTU ${mtu} in ${network}: ${passing.length} of ${countOf(paths.length, 'path')} OK.`],
-      unknown: neverAnswered.length > 0 ? [`Large frames ${namePaths(neverAnswered)}: no ping was ever answered`] : [],
+      unknown:
+        neverAnswered.length > 0
+          ? [[nodePart(ends, `Large frames ${namePaths(neverAnswered)}: no ping was ever answered`)]]
+          : [],
       recovery: [`Storage network ${network} needs MTU ${mtu} on every switch port.`],
     };
   });
@@ -123,14 +128,15 @@ function nameSuspects(failing: readonly Path[], all: readonly Path[]): string {
 
 function describeCut(network: string, cut: readonly Path[], all: readonly Path[]) {
   const suspects = nameSuspects(cut, all);
+  const atFarEnds = { needs: farEnds(cut), startsNothing: true };
   return {
     severity: 'critical',
     brief: 'Storage network CUT',
     title: `Storage network CUT: ${network}`,
     means: ['Guests with disks on this network may stand still.', `No answer: ${namePaths(cut)}.`],
     next: suspects
-      ? `check the cable, switch port and VLAN of ${suspects}.`
-      : 'check the switches between these nodes.',
+      ? { id: 'check-cable', says: `check the cable, switch port and VLAN of ${suspects}.`, ...atFarEnds }
+      : { id: 'check-switches', says: 'check the switches between these nodes.', needs: [] },
     nodes: distinctNodesOf(cut),
     parts: farEnds(cut),
     seenAt: newestTimeOf(cut),
@@ -163,7 +169,7 @@ function describeLostFrames(
     brief: 'Large frames LOST',
     title: `Large frames LOST: ${network}`,
     means: [`Frames of ${mtu} bytes do not pass. Storage looks connected, but may hang.`, `Lost: ${namePaths(small)}.`],
-    next,
+    next: { id: 'check-mtu', says: next, startsNothing: true },
     commands: [`ping -c 3 -M do -s ${mtu - headerBytes} ${address}`],
     nodes: distinctNodesOf(small),
     parts: farEnds(small),

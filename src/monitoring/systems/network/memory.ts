@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { CardText } from '../../../core/card.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
 import type { AffectedByKey, TroubleWithAffected } from '../affected.ts';
 import type { ReadingsByNode } from '../readings.ts';
@@ -82,7 +83,7 @@ export interface NetworkFindings {
   /** `brief` is what `system list` shows. */
   readonly troubles: readonly (TroubleWithAffected & { readonly brief: string })[];
   readonly lines: readonly string[];
-  readonly unknown?: readonly string[];
+  readonly unknown?: readonly CardText[];
   readonly advice?: readonly SystemAdvice[];
   readonly recovery?: readonly string[];
 }

@@ -32,7 +32,7 @@ export function assessMustAnswer(memory: NetworkMemory, context: SystemContext):
       brief: 'Address UNREACHABLE',
       title: `Address UNREACHABLE: ${subject}`,
       means: [`No answer to ping from ${silentNodes}. The other nodes reach it.`],
-      next: `check the network of ${silentNodes}.`,
+      next: { id: 'check-network', says: `check the network of ${silentNodes}.`, startsNothing: true },
       nodes: distinctNodesOf(silent),
       parts: distinctNodesOf(silent),
       seenAt: newestTimeOf(silent),
@@ -43,7 +43,12 @@ export function assessMustAnswer(memory: NetworkMemory, context: SystemContext):
     };
     if (silent.length === asked.length) {
       const means = ['No node gets an answer to ping.'];
-      trouble = { ...trouble, severity: 'error', means, next: `check power and network of ${name}.` };
+      trouble = {
+        ...trouble,
+        severity: 'error',
+        means,
+        next: { id: 'check-power', says: `check power and network of ${name}.`, needs: [name] },
+      };
     }
     const lines = [`${subject} answers ${asked.length - silent.length} of ${countOf(asked.length, 'node')}.`];
     return {

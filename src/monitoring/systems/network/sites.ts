@@ -93,7 +93,7 @@ export function assessSiteLinks(memory: NetworkMemory, context: SystemContext): 
       'Nodes on both sides run, but do not reach each other.',
       'Their guests may still run: do not start them elsewhere.',
     ],
-    next: 'check the line between the sites, or call its provider.',
+    next: { id: 'check-line', says: 'check the line between the sites, or call its provider.' },
     parts,
     about: parts,
     seenAt: newestTimeOf(silent),

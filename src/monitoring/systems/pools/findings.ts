@@ -1,6 +1,7 @@
 import type { NewsKind, Severity } from '../../../core/news.ts';
 import { capitalize, countOf } from '../../../core/text/format.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
+import type { TroubleAdvice } from '../system.ts';
 import { hasDiskFailed, haveDiskErrorsGrown, isDiskOffline, isDiskOut, type PoolDisk, poolDiskName } from './disks.ts';
 import { type DiskLabelsByNode, describeDiskLabel } from './labels.ts';
 import { isResilvering } from './status.ts';
@@ -23,14 +24,18 @@ export interface PoolFinding {
   readonly severity: Severity;
   readonly title: string;
   readonly says: string;
-  readonly next: string;
+  readonly next: TroubleAdvice;
 }
 
 const LESS_PROTECTED = 'The pool works, but is less protected if another disk fails.';
-export const WAIT_FOR_RESILVER = 'wait for the resilver, and pull no other disk until it ends.';
+export const WAIT_FOR_RESILVER = {
+  id: 'wait',
+  says: 'wait for the resilver, and pull no other disk until it ends.',
+  needs: [],
+};
 /** Mail, list and tree report one failure in turn. Their next steps begin alike, so that people are notified once. */
 const CHECK_HARDWARE = 'check cable and SMART values';
-const CHECK_AND_REPLACE = `${CHECK_HARDWARE}, and replace what is broken.`;
+const CHECK_AND_REPLACE = { id: 'check-drive', says: `${CHECK_HARDWARE}, and replace what is broken.` };
 
 const shownName = (disk: PoolDisk): string => disk.id ?? poolDiskName(disk);
 const namesOf = (disks: readonly PoolDisk[]): string =>
@@ -77,11 +82,15 @@ function unusableFinding({ name, node, health }: ZfsPoolState): PoolFinding {
     title: `ZFS pool ${health}: ${name} on ${node}`,
   } as const;
   if (health !== 'SUSPENDED')
-    return { ...common, says: 'Its data cannot be used.', next: `run zpool status -v ${name} on ${node}.` };
+    return {
+      ...common,
+      says: 'Its data cannot be used.',
+      next: { id: 'read-pool-status', says: `run zpool status -v ${name} on ${node}.` },
+    };
   return {
     ...common,
     says: 'ZFS cannot reach its disks, and has stopped all reading and writing. Guests on it stand still.',
-    next: `reconnect the disks, then run zpool clear ${name} on ${node}.`,
+    next: { id: 'reconnect-disks', says: `reconnect the disks, then run zpool clear ${name} on ${node}.` },
   };
 }
 
@@ -94,7 +103,7 @@ function unexplainedFinding({ name, node, scan }: ZfsPoolState): PoolFinding {
     says: 'The pool works, but one of its disks does not.',
     next: isResilvering(scan)
       ? WAIT_FOR_RESILVER
-      : `${CHECK_HARDWARE} of the disk that zpool status ${name} names on ${node}.`,
+      : { id: 'check-drive', says: `${CHECK_HARDWARE} of the disk that zpool status ${name} names on ${node}.` },
   };
 }
 
@@ -113,8 +122,10 @@ function failedDiskFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
   };
 }
 
-const backOnlineStep = ({ name, node }: ZfsPoolState, { path }: PoolDisk) =>
-  `when the work on it is done, run zpool online ${name} ${path} on ${node}.`;
+const backOnlineStep = ({ name, node }: ZfsPoolState, { path }: PoolDisk) => ({
+  id: 'set-disk-online',
+  says: `when the work on it is done, run zpool online ${name} ${path} on ${node}.`,
+});
 
 function offlineDiskFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
   return {
@@ -139,9 +150,15 @@ function takenOverFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
       word: 'disk replaced',
       title: `ZFS disk REPLACED: ${nameDisksInPool(pool, disks)}`,
       says,
-      next: `if zpool status ${name} on ${node} still lists the old disk, run zpool detach ${name} ${path}.`,
+      next: {
+        id: 'detach-disk',
+        says: `if zpool status ${name} on ${node} still lists the old disk, run zpool detach ${name} ${path}.`,
+      },
     };
-  const replaceOrKeep = `replace the old disk, or keep the spare in its place: zpool detach ${name} ${path} on ${node}.`;
+  const replaceOrKeep = {
+    id: 'replace-or-keep-spare',
+    says: `replace the old disk, or keep the spare in its place: zpool detach ${name} ${path} on ${node}.`,
+  };
   return {
     ...common,
     word: 'spare IN USE',
@@ -183,10 +200,10 @@ function diskErrorsFinding({ name, node }: ZfsPoolState, disks: readonly PoolDis
     says: 'The pool works, but a disk or its cable may be failing.',
   } as const;
   if (disks.some(haveDiskErrorsGrown)) {
-    const next = 'replace the disk, unless its cable is the cause.';
+    const next = { id: 'replace-drive', says: 'replace the disk, unless its cable is the cause.' };
     return { ...common, severity: 'error', title: `Disk errors GROW ${where}`, next };
   }
-  const next = `${CHECK_HARDWARE}. If they are fine, run zpool clear ${name} on ${node}.`;
+  const next = { id: 'check-drive', says: `${CHECK_HARDWARE}. If they are fine, run zpool clear ${name} on ${node}.` };
   return { ...common, severity: 'warning', title: `Disk ERRORS ${where}`, next };
 }
 
@@ -203,7 +220,10 @@ export function damagedDataFinding(
     severity: 'critical',
     title,
     says: 'Files or disks on it are broken. Backups and replication of their guests fail until that is fixed.',
-    next: `run zpool status -v ${name} on ${node}, restore what it names from an older backup, and scrub the pool.`,
+    next: {
+      id: 'restore-damaged',
+      says: `run zpool status -v ${name} on ${node}, restore what it names from an older backup, and scrub the pool.`,
+    },
   };
 }
 

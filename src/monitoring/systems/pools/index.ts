@@ -1,6 +1,8 @@
 import { slowPaceSeconds } from '../../../core/system-paces.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { countOf } from '../../../core/text/format.ts';
+import { nodePart } from '../../../core/text/parts.ts';
 import { DAY } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { describeUnreadNodes, lastGoodReadings, nodeQuestionEndpoint } from '../readings.ts';
@@ -50,9 +52,11 @@ function assess(memory: PoolsMemory, context: SystemContext): SystemAssessment |
   if (all.length === 0) return undefined;
   const unhealthy = all.filter(isUnhealthy);
   const healthy = all.filter((pool) => !isUnhealthy(pool));
-  const silent = all.filter(({ isUnread }) => isUnread).map(nameWithNode);
+  const silent = all.filter(({ isUnread }) => isUnread);
+  const silentNodes = silent.map(({ node }) => node);
+  const names = nodePart(silentNodes, listFirstNames(silent.map(nameWithNode), 3));
   const unknown = describeUnreadNodes('Pools', memory.nodes, context);
-  if (silent.length > 0) unknown.push(`Disks and scrub of ${listFirstNames(silent, 3)}: no answer that could be read`);
+  if (silent.length > 0) unknown.push(cardText`Disks and scrub of ${names}: no answer that could be read`);
   return {
     state: summarizeState(all, unhealthy, unknown.length > 0),
     seenAt: Math.min(...all.map(({ at }) => at)),
@@ -113,6 +117,7 @@ function scrubAdvice(pools: readonly PoolOnNode[], now: number): SystemAdvice[] 
         key: `storage/zfs/${pool.node}/${pool.name}/scrub`,
         says: `ZFS pool ${nameWithNode(pool)} had no scrub in the last ${SCRUB_OVERDUE_DAYS} days: damaged data would go unnoticed.`,
         next: `run zpool scrub ${pool.name} on ${pool.node}${resumes}.`,
+        needs: [pool.node],
       };
     });
 }

@@ -1,4 +1,5 @@
 import { slowPaceSeconds } from '../../../core/system-paces.ts';
+import { nodePart } from '../../../core/text/parts.ts';
 import { accumulateAffected, type TroubleWithAffected } from '../affected.ts';
 import { askedNodeOf, describeUnreadNodes, NODE_ANSWER_STATUS, queryEachNode } from '../readings.ts';
 import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
@@ -55,7 +56,7 @@ function assess(memory: SanMemory, context: SystemContext): SystemAssessment | u
     ...describeUnreadNodes('LVM', memory.lvm, context),
     ...layout.pools
       .filter((pool) => !isThinPoolActive(pool))
-      .map((pool) => `Thin pool ${thinPoolName(pool)}: not active, or failed`),
+      .map((pool) => [nodePart(pool.node, `Thin pool ${thinPoolName(pool)}: not active, or failed`)]),
   ];
   const state = summarizeSanState(layout, troubles, unknown.length === 0);
   return { state, seenAt: Math.min(context.at, ...times), troubles, ...ends, unknown, ...sanReport(layout) };

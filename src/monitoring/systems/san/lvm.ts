@@ -99,7 +99,7 @@ function incompleteGroupTroubles(group: VolumeGroup): DetectedTrouble[] {
       means: [
         `A disk of it is missing on ${countOf(partial.length, 'node')}. What lies only on that disk cannot be used.`,
       ],
-      next: 'find the missing disk and bring it back. Do not remove it from the group.',
+      next: { id: 'find-disk', says: 'find the missing disk and bring it back. Do not remove it from the group.' },
       commands: ['pvs'],
       nodes: partial,
       parts: partial,
@@ -124,7 +124,11 @@ function fullGroupTroubles(group: VolumeGroup, levelOf: LevelOf): DetectedTroubl
       means: [
         `${formatBytes(free)} of ${formatBytes(group.size)} are free. Guests keep running; new or larger disks may not fit.`,
       ],
-      next: 'remove unused disks, or add a volume to the group.',
+      next: {
+        id: 'free-space',
+        says: 'remove unused disks, or add a volume to the group.',
+        needs: nodes.length > 1 ? [] : nodes,
+      },
       nodes,
       seenAt: at,
       after: isStorage ? 'shown' : 0,
@@ -152,7 +156,10 @@ function stoppedPoolTroubles(thinPool: ThinPool): DetectedTrouble[] {
       nature: 'data',
       title: `Thin pool STOPPED: ${pool}`,
       means: [`${STOPPED_MEANINGS[health] ?? 'It has stopped.'} Guests on it cannot write new data.`],
-      next: health === 'D' ? 'make it larger with lvextend.' : 'stop its guests, then repair it as man lvmthin says.',
+      next:
+        health === 'D'
+          ? { id: 'extend-pool', says: 'make it larger with lvextend.' }
+          : { id: 'repair-pool', says: 'stop its guests, then repair it as man lvmthin says.' },
       commands: ['lvs -a'],
       nodes: [node],
       seenAt: at,
@@ -178,7 +185,7 @@ function fullPoolTroubles(thinPool: ThinPool, part: 'data' | 'metadata', levelOf
       severity,
       title: `Thin pool ${part} nearly FULL: ${pool}`,
       means: [`${Math.floor(used)} % used. At 100 % its guests cannot write${caveat}.`],
-      next: `delete old snapshots, or make it larger with ${command}.`,
+      next: { id: 'free-space', says: `delete old snapshots, or make it larger with ${command}.` },
       nodes: [node],
       seenAt: at,
       after: (isData && isStorage) || Object.hasOwn(STOPPED_MEANINGS, health) ? 'shown' : 0,

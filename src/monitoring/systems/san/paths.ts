@@ -106,7 +106,7 @@ function cutOffTroubles(paths: NodeSanPaths, all: readonly SanConnection[], way:
       nature: 'data',
       title: `SAN CUT OFF: ${node} has no ${way} to ${listFew(lost.map(({ name }) => name))}`,
       means: [`Guests on ${node} with disks there ${fate}.`, ...failureLines(paths, lost)],
-      next: `check the SAN, its switches and the cables of ${node}.`,
+      next: { id: 'check-san', says: `check the SAN, its switches and the cables of ${node}.`, startsNothing: true },
       commands: [INSPECTION_COMMANDS[way]],
       nodes: [node],
       parts: lost.map(({ name }) => name),
@@ -134,7 +134,11 @@ function lostPathTroubles(paths: NodeSanPaths, all: readonly SanConnection[], wa
       nature: 'wire',
       title: `SAN ${way}s DOWN: ${of - up} of ${of} on ${node}`,
       means: [meaning, ...failureLines(paths, lost)],
-      next: `check cable, switch and SAN port of the failed ${way}. Reboot no other switch until then.`,
+      next: {
+        id: 'check-cable',
+        says: `check cable, switch and SAN port of the failed ${way}. Reboot no other switch until then.`,
+        startsNothing: true,
+      },
       commands: [INSPECTION_COMMANDS[way]],
       nodes: [node],
       // Paths are counted, since their devices get other names at each boot.

@@ -64,7 +64,7 @@ export function missingSanVolumeTroubles(
     severity: 'warning',
     title: `SAN volume MISSING on ${node}: ${listFirstNames(names, 3)}`,
     means: [`Other nodes see it. Guests with disks on it cannot start on ${node} or move there.`],
-    next: `check that the SAN gives ${node} access, then scan for new volumes there.`,
+    next: { id: 'rescan', says: `check that the SAN gives ${node} access, then scan for new volumes there.` },
     commands: memory.iscsi[node]?.good ? ['iscsiadm -m session --rescan'] : [],
     nodes: [node],
     parts: names,

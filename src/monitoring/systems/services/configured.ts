@@ -1,8 +1,9 @@
+import type { CardText } from '../../../core/card.ts';
 import type { DetectorWorld } from '../../../core/news.ts';
 import type { ServiceRule } from '../../../core/systemd-units.ts';
-import { vmidAndName } from '../../detectors/guest-names.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { guestPart } from '../../../core/text/parts.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
-import { type GuestMarked, markForGuest } from '../guest-marks.ts';
 
 /** Picks the services that the config names. All others fail all the time in containers, and mean nothing. */
 
@@ -32,7 +33,7 @@ export function containersWithConfiguredUnits(world: DetectorWorld): { guest: Li
 }
 
 /** A misspelt name or tag would leave a service unmonitored without a word. */
-export function unmatchedServiceRules(world: DetectorWorld): GuestMarked<string>[] {
+export function unmatchedServiceRules(world: DetectorWorld): CardText[] {
   const rules = world.limits.systems.services ?? [];
   if (rules.length === 0) return [];
   const all = Object.values(world.guests);
@@ -41,7 +42,7 @@ export function unmatchedServiceRules(world: DetectorWorld): GuestMarked<string>
     const found = all.filter((guest) => isCalled(guest, nameOrVmid));
     if (found.length === 0) return [`systems.services names the guest ${nameOrVmid}, and there is none`];
     const vms = found.filter(({ type }) => type !== 'lxc');
-    return vms.map((vm) => markForGuest(vm.vmid, `${vmidAndName(vm)} is a VM: services are read only in containers`));
+    return vms.map((vm) => cardText`${guestPart(vm)} is a VM: services are read only in containers`);
   });
   const tagLines = [...new Set(rules.flatMap(({ tags }) => tags))]
     .filter((tag) => !all.some((guest) => guest.type === 'lxc' && hasTag(guest, tag)))

@@ -37,7 +37,7 @@ function describeKills({ kills }: MemoryShortage): string {
 }
 
 const nodeShortageFields = (node: string) => ({
-  next: `move guests away from ${node}, or give them less memory.`,
+  next: { id: 'relieve-node', says: `move guests away from ${node}, or give them less memory.` },
   nodes: [node],
   cause: `memory/${node}`,
 });
@@ -57,7 +57,7 @@ function describeNodeShortage(shortage: MemoryShortage): ShortageWords {
       ...common,
       title: `OUT OF MEMORY: a service on ${node}`,
       means: [`${describeKills(shortage)} of a service that reached a limit of its own.`],
-      next: FIND_SERVICE,
+      next: { id: 'raise-limit', says: FIND_SERVICE, needs: [node] },
       nodes: [node],
     };
   let title = `OUT OF MEMORY: node ${node}`;
@@ -99,14 +99,14 @@ function describeContainerShortage(vmid: number, shortage: MemoryShortage, { wor
         `${describeKills(shortage)} at a limit inside the container, such as that of systemd or Docker.`,
         logHint,
       ],
-      next: FIND_SERVICE,
+      next: { id: 'raise-limit', says: FIND_SERVICE, needs: [node] },
     };
   const doubledMib = Math.ceil((2 * limit) / MIB);
   return {
     ...common,
     title: `OUT OF MEMORY: ${name}`,
     means: [`${describeKills(shortage)} in it, since it reached its limit of ${formatBytes(limit)}.`, logHint],
-    next: 'give it more memory, or find what uses so much.',
+    next: { id: 'add-memory', says: 'give it more memory, or find what uses so much.', needs: [node] },
     offers: [
       {
         label: `Raise memory of ${vmid} to ${formatMiB(doubledMib)}`,

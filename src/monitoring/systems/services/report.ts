@@ -1,7 +1,9 @@
+import type { CardText } from '../../../core/card.ts';
 import { MAX_CONTAINERS_PER_NODE, MAX_UNITS_PER_CONTAINER } from '../../../core/systemd-units.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { countOf } from '../../../core/text/format.ts';
-import { listFirstNames, vmidAndName } from '../../detectors/guest-names.ts';
-import { type GuestMarked, markForGuest } from '../guest-marks.ts';
+import { guestPart } from '../../../core/text/parts.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
 import { describeUnreadNodes } from '../readings.ts';
 import type { SystemAssessment, SystemContext } from '../system.ts';
 import { containerNameOf, containersWithConfiguredUnits, unmatchedServiceRules } from './configured.ts';
@@ -34,9 +36,7 @@ export function servicesReport(
   const times = running.flatMap(({ vmid, unit }) => memory.containers[vmid]?.units[unit]?.at ?? []);
   const cells = rows
     .toSorted((a, b) => rank(a) - rank(b))
-    .map(({ vmid, unit, state }) =>
-      markForGuest(vmid, [vmidAndName(containerNameOf(vmid, world)), unit, describeState(state)]),
-    );
+    .map(({ vmid, unit, state }) => [[guestPart(containerNameOf(vmid, world))], unit, describeState(state)]);
   const lines: string[] = [];
   if (counted.length > 0) lines.push(`Kills for lack of memory are counted on ${countOf(counted.length, 'node')}.`);
   if (rows.length === 0) lines.push('No service is monitored. Name them in systems.services of the config.');
@@ -88,7 +88,7 @@ function summarizeState({ shortages }: Memory, rows: readonly Row[], isPartlyUnk
   return isPartlyUnknown ? 'UNKNOWN' : 'no process killed';
 }
 
-function unknownLines({ asked, containers, counted }: Memory, context: SystemContext): GuestMarked<string>[] {
+function unknownLines({ asked, containers, counted }: Memory, context: SystemContext): CardText[] {
   const { world } = context;
   const named = containersWithConfiguredUnits(world);
   const byNode = Map.groupBy(named, ({ guest }) => guest.node);
@@ -100,7 +100,7 @@ function unknownLines({ asked, containers, counted }: Memory, context: SystemCon
   const lineAboutNodes = (nodes: readonly string[], says: (names: string) => string) =>
     nodes.length > 0 ? [says(listFirstNames(nodes, 3))] : [];
   const lineAboutContainer = (vmid: number, why: string) =>
-    markForGuest(vmid, `Services of ${vmidAndName(containerNameOf(vmid, world))}: ${why}`);
+    cardText`Services of ${guestPart(containerNameOf(vmid, world))}: ${why}`;
   return [
     ...unmatchedServiceRules(world),
     ...lineAboutNodes(withoutSsh, (names) => `Services in containers of ${names}: no SSH access`),

@@ -1,7 +1,7 @@
 import { formatAge } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../../detectors/guest-names.ts';
-import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { DetectedTrouble, SystemContext, TroubleAdvice } from '../system.ts';
 import { containerNameOf } from './configured.ts';
 import { isUnitFault, type MonitoredUnit, RESTART_LOOP, type UnitFault } from './unit-state.ts';
 import { type ContainerUnitsMemory, containerUnitKey } from './units.ts';
@@ -12,7 +12,7 @@ interface FaultWords {
   /** The state, for the title and the table. */
   readonly is: string;
   readonly means: string;
-  readonly next: string;
+  readonly next: TroubleAdvice;
   /** The command that shows more, without the name of the unit. */
   readonly command: string;
   /** How long it must last before it is posted. */
@@ -22,7 +22,7 @@ interface FaultWords {
 /** An upgrade or a deployment has started the service again by then. */
 const RESTART_TIME = 2 * MINUTE;
 const READ_LOG = {
-  next: 'read in its log why, fix that, then start it again.',
+  next: { id: 'fix-service', says: 'read in its log why, fix that, then start it again.' },
   command: 'journalctl -n 30 --no-pager -u',
 };
 const STATUS_COMMAND = 'systemctl --no-pager status';
@@ -38,28 +38,28 @@ export const UNIT_FAULT_WORDS: Readonly<Record<UnitFault, FaultWords>> = {
   stopped: {
     is: 'STOPPED',
     means: 'It does not run, and systemd reports no error.',
-    next: 'start it, unless somebody stopped it on purpose.',
+    next: { id: 'start-service', says: 'start it, unless somebody stopped it on purpose.' },
     command: STATUS_COMMAND,
     after: RESTART_TIME,
   },
   masked: {
     is: 'MASKED',
     means: 'It does not run, and cannot be started until it is unmasked.',
-    next: 'unmask and start it, or take it out of systems.services in the config.',
+    next: { id: 'unmask-service', says: 'unmask and start it, or take it out of systems.services in the config.' },
     command: STATUS_COMMAND,
     after: RESTART_TIME,
   },
   missing: {
     is: 'NOT FOUND',
     means: 'The container has no unit of this name.',
-    next: 'correct the name in systems.services of the config, or install the service.',
+    next: { id: 'correct-name', says: 'correct the name in systems.services of the config, or install the service.' },
     command: 'systemctl --no-pager list-unit-files',
     after: RESTART_TIME,
   },
   stuck: {
     is: 'STUCK',
     means: 'It does not finish starting or stopping.',
-    next: 'read in its log what it waits for.',
+    next: { id: 'read-log', says: 'read in its log what it waits for.' },
     command: READ_LOG.command,
     after: 10 * MINUTE,
   },
@@ -101,7 +101,7 @@ function unitTrouble(
     severity: isMissing ? 'warning' : 'error',
     title: `Service ${is}: ${subject}`,
     means: [result ? `${means} ${result}` : means, `The container runs on ${node}.`],
-    next,
+    next: { ...next, needs: [node] },
     commands: [`pct exec ${vmid} -- ${command} ${argument}`],
     facts: isMissing || unit.state === 'masked' ? undefined : { restart: name },
     guest,

@@ -1,5 +1,8 @@
+import type { CardText } from '../../../core/card.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { countOf } from '../../../core/text/format.ts';
+import { guestsPart, joinText } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { accumulateAffected } from '../affected.ts';
@@ -106,14 +109,14 @@ function endsWithoutFix(name: string, shares: readonly MonitoredShare[]): [strin
   ];
 }
 
-function usageLines(share: MonitoredShare, { jobs }: SharesMemory, { at }: SystemContext): string[] {
+function usageLines(share: MonitoredShare, { jobs }: SharesMemory, { at }: SystemContext): CardText[] {
   const guests = new Set(share.views.flatMap(({ mount }) => mount?.guests ?? [])).size;
   const [job] = backupJobsDueOnShare(share, jobs, at);
-  const users: string[] = [];
-  if (guests > 0) users.push(`disks of ${countOf(guests, 'guest')}`);
+  const users: CardText[] = [];
+  if (guests > 0) users.push(cardText`disks of ${guestsPart('unknown', countOf(guests, 'guest'))}`);
   if (job) users.push(`next backup ${describeNextRun(job, at)}`);
   if (users.length === 0) return [];
-  return [`Share ${share.name}: ${users.join(', ')}`];
+  return [cardText`Share ${share.name}: ${joinText(users, ', ')}`];
 }
 
 function shareAdvice({ name, views }: MonitoredShare): SystemAdvice[] {
@@ -134,6 +137,7 @@ function shareAdvice({ name, views }: MonitoredShare): SystemAdvice[] {
 
 export const sharesSystem: MonitoredSystem<SharesMemory> = {
   system: 'storage',
+  part: 'shares',
   title: 'Shares',
   kinds: { bad: 'share-trouble', ok: 'share-ok' },
   initialMemory: { nodes: {}, listed: [], listedAt: 0, jobs: [], troubled: {}, absences: {} },

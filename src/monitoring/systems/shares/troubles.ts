@@ -13,10 +13,7 @@ export const shareTroubleKey = (name: string): string => `storage/share/${name.r
 
 /** Whether a share's own alert reports on this storage, sooner and better than the list of storages could. */
 export const isPostedAsShare = (storage: string, { systems }: DetectorWorld): boolean =>
-  systems.some(
-    ({ title, troubles }) =>
-      title === 'Shares' && troubles.some(({ key }) => `${key}/`.startsWith(`${shareTroubleKey(storage)}/`)),
-  );
+  systems.some(({ troubles }) => troubles.some(({ key }) => `${key}/`.startsWith(`${shareTroubleKey(storage)}/`)));
 
 const STATE_WORDS = {
   hangs: 'HANGS',
@@ -76,19 +73,26 @@ function whoNeedsShare(
   };
 }
 
-function diagnose({ source, views }: MonitoredShare, state: State, where: string): { says: string; next: string } {
+function diagnose({ source, views }: MonitoredShare, state: State, where: string) {
   const [, cifsServer, nfsServer] = /^\/\/([^/]+)|^(.+?):\//.exec(source ?? '') ?? [];
   const host = cifsServer ?? nfsServer;
   const server = host ? `server ${host}` : 'its server';
   if (state === 'stale')
-    return { says: `The export on ${server} has changed.`, next: `unmount it on ${where}, and mount it again.` };
+    return {
+      says: `The export on ${server} has changed.`,
+      next: { id: 'remount', says: `unmount it on ${where}, and mount it again.` },
+    };
   const workingNodes = views.filter(({ isOk }) => isOk).map(({ node }) => node);
   if (workingNodes.length > 0)
     return {
       says: `It works on ${listFirstNames(workingNodes, 3)}, so the server runs.`,
-      next: `check the network and the access from ${where} to ${server}.`,
+      next: {
+        id: 'check-network',
+        says: `check the network and the access from ${where} to ${server}.`,
+        startsNothing: true,
+      },
     };
-  const next = `check ${server} and the network to it.`;
+  const next = { id: 'check-server', says: `check ${server} and the network to it.`, needs: [] };
   if (views.length > 1) return { says: 'No node can use it: most likely it is the server.', next };
   return { says: 'No other node tells if the server runs.', next };
 }

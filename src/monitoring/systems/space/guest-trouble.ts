@@ -125,7 +125,7 @@ export function fullGuestDiskTrouble(
     severity: alarm.severity,
     title: `Disk ${describeFillState(alarm)}: ${guestDiskName(disk)}, ${sizeInTitle(level)}`,
     means,
-    next: `delete files on it, or ${remedyFor(disk, fullStorage)}.`,
+    next: { id: 'free-space', says: `delete files on it, or ${remedyFor(disk, fullStorage)}.` },
     commands: holders.commands,
     offers: fullStorage ? [spaceOffer(fullStorage)] : [resizeOffer(disk, addedGib), ...newDiskOffers(disk, addedGib)],
     parts: spaceAlarmParts(alarm),

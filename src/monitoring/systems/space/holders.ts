@@ -1,6 +1,8 @@
 import { z } from 'zod';
+import type { CardText } from '../../../core/card.ts';
 import type { DetectorWorld, Observation } from '../../../core/news.ts';
 import { formatBytes } from '../../../core/text/format.ts';
+import { guestsPart, quoted } from '../../../core/text/parts.ts';
 import { HOUR } from '../../../core/time-units.ts';
 import { vmidAndName } from '../../detectors/guest-names.ts';
 
@@ -63,14 +65,15 @@ function largestLine(label: string, all: z.output<typeof namedSizes>, used: numb
 }
 
 /** The guests have a line of their own, which is left out for people who may not see one of them. */
-export function poolHolderLines(holders: SpaceHolders | undefined, pool: string, world: DetectorWorld): string[] {
+export function poolHolderLines(holders: SpaceHolders | undefined, pool: string, world: DetectorWorld): CardText[] {
   const found = holders?.pools?.find(({ name }) => name === pool);
   if (!found) return [];
   const guests = found.guests.map(({ vmid, bytes }) => ({ name: vmidAndName(world.guests[vmid] ?? { vmid }), bytes }));
   const used = [...guests, ...found.sets].reduce((sum, item) => sum + item.bytes, 0);
-  const lines = [
-    ...largestLine('Largest guests', guests, used),
-    ...largestLine('Largest data sets that belong to no guest', found.sets, used),
+  const named = found.guests.toSorted((a, b) => b.bytes - a.bytes).slice(0, MAX_NAMED);
+  const lines: CardText[] = [
+    ...largestLine('Largest guests', guests, used).map((line) => [guestsPart(named, line)]),
+    ...largestLine('Largest data sets that belong to no guest', found.sets, used).map((line) => [quoted(line)]),
   ];
   if (found.snapshots > WORTH_NAMING * used) lines.push(`Snapshots hold ${formatBytes(found.snapshots)}.`);
   return lines;

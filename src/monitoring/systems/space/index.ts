@@ -71,7 +71,7 @@ function recordList(
 function assess(memory: SpaceMemory, context: SystemContext): SystemAssessment | undefined {
   const members = listSpaceMembers(memory);
   const table = spaceTable(members, memory, context);
-  if (!table?.rows.length && Object.keys(memory.told).length === 0) return undefined;
+  if (!table.rows.length && Object.keys(memory.told).length === 0) return undefined;
   const found = spaceTroublesAndEnds(members, memory, context);
   const full = found.troubles.length;
   return {

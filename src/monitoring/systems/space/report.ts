@@ -1,8 +1,10 @@
+import type { CardText } from '../../../core/card.ts';
+import type { ReportTable } from '../../../core/systems.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { countOf, formatBytes } from '../../../core/text/format.ts';
-import { vmidAndName } from '../../detectors/guest-names.ts';
-import { type GuestMarked, type MarkedReportParts, markForGuest } from '../guest-marks.ts';
+import { guestPart } from '../../../core/text/parts.ts';
 import { describeUnreadNodes, NODE_ANSWER_STATUS } from '../readings.ts';
-import type { SystemContext } from '../system.ts';
+import type { SystemAssessment, SystemContext } from '../system.ts';
 import type { SpaceGauge } from './gauge.ts';
 import { guestDiskName, measuredGuestDisk } from './guest-trouble.ts';
 import { fillFraction, freeBytesOf } from './history.ts';
@@ -16,8 +18,7 @@ const MAX_ROWS = 40;
 
 interface Row {
   readonly gauge: SpaceGauge;
-  readonly name: () => string;
-  readonly vmid?: number;
+  readonly name: () => CardText;
 }
 
 function memberName({ is, name, node }: SpaceMember): string {
@@ -29,12 +30,12 @@ export function spaceTable(
   members: readonly SpaceMember[],
   memory: SpaceMemory,
   { world }: SystemContext,
-): MarkedReportParts['table'] {
+): ReportTable {
   let rows: Row[] = [];
   let lowestFillShown = 0;
   // Sorting ten thousand disks at every poll would hold everything else up.
-  const add = (gauge: SpaceGauge, name: () => string, vmid?: number) => {
-    rows.push({ gauge, name, vmid });
+  const add = (gauge: SpaceGauge, name: () => CardText) => {
+    rows.push({ gauge, name });
     if (rows.length < 2 * MAX_ROWS) return;
     rows = rows.sort(fullestFirst).slice(0, MAX_ROWS);
     lowestFillShown = Math.min(...rows.map((row) => fillFraction(row.gauge)));
@@ -45,16 +46,15 @@ export function spaceTable(
   for (const [key, { disks }] of Object.entries(memory.guests)) {
     const vmid = Number(key);
     for (const [id, gauge] of Object.entries(disks))
-      if (mayShow(gauge)) add(gauge, () => guestDiskName(measuredGuestDisk(vmid, id, memory, world)), vmid);
+      if (mayShow(gauge))
+        add(gauge, () => [guestPart({ vmid }, guestDiskName(measuredGuestDisk(vmid, id, memory, world)))]);
   }
   return {
     columns: ['Disk', 'Full', 'Free'],
     rows: rows
       .sort(fullestFirst)
       .slice(0, MAX_ROWS)
-      .map(({ gauge, name, vmid }) =>
-        markForGuest(vmid, [name(), fillPercentText(gauge), formatBytes(freeBytesOf(gauge))]),
-      ),
+      .map(({ gauge, name }) => [name(), fillPercentText(gauge), formatBytes(freeBytesOf(gauge))]),
   };
 }
 
@@ -69,10 +69,10 @@ const MAX_NAMED = 5;
 export function describeSpaceGaps(
   memory: SpaceMemory,
   context: SystemContext,
-): Pick<MarkedReportParts, 'lines' | 'unknown'> {
+): Pick<SystemAssessment, 'lines' | 'unknown'> {
   const { guests, limits } = context.world;
-  const silent: GuestMarked<string>[] = [];
-  const withoutAgent: GuestMarked<string>[] = [];
+  const silent: CardText[] = [];
+  const withoutAgent: CardText[] = [];
   let isRefused = false;
   for (const [key, space] of Object.entries(memory.guests)) {
     const state = stateOfAgent(space);
@@ -81,22 +81,20 @@ export function describeSpaceGaps(
     isRefused ||= state === 'refused';
     const wasSeen = Object.keys(space.disks).length > 0;
     if (wasSeen && silent.length < MAX_NAMED)
-      silent.push(markForGuest(guest.vmid, `Disks of ${vmidAndName(guest)}: its guest agent does not answer`));
+      silent.push(cardText`Disks of ${guestPart(guest)}: its guest agent does not answer`);
     if (!wasSeen && state !== 'refused' && withoutAgent.length < MAX_NAMED)
-      withoutAgent.push(
-        markForGuest(guest.vmid, `Not seen: the disks of ${vmidAndName(guest)}, which has no guest agent running.`),
-      );
+      withoutAgent.push(cardText`Not seen: the disks of ${guestPart(guest)}, which has no guest agent running.`);
   }
   const { tooOld = [], others = [] } = Object.groupBy(Object.entries(memory.volumes), ([, { failed }]) =>
     failed?.status === NODE_ANSWER_STATUS.refused ? 'tooOld' : 'others',
   );
   const away = Object.values(memory.storages).filter(({ isAway, at }) => isAway && at < (memory.seenAt ?? at));
 
-  const unknown: GuestMarked<string>[] = [];
+  const unknown: CardText[] = [];
   if (away[0]) unknown.push(`${countOf(away.length, 'storage')}, such as ${away[0].storage}: not available`);
   unknown.push(...describeUnreadNodes('Mount points of containers', Object.fromEntries(others), context), ...silent);
 
-  const lines: GuestMarked<string>[] = [];
+  const lines: CardText[] = [];
   if (limits.withAgent.length === 0)
     lines.push('Not seen: mount points of containers. That needs SSH access to the nodes.');
   lines.push(...describeUnreadNodes('Not seen: mount points of containers', Object.fromEntries(tooOld), context));

@@ -1,3 +1,4 @@
+import type { CardText } from '../../../core/card.ts';
 import type { GuestName } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { formatBytes } from '../../../core/text/format.ts';
@@ -58,7 +59,7 @@ export function fullSharedSpaceTrouble(
   const pool = place.find(({ is }) => is === 'pool');
   const root = full.find(({ is }) => is === 'root');
   const hasHolders = root !== undefined || full.some((member) => member.is === 'pool' || isZfsStorage(member));
-  const means = growthLines(alarm);
+  const means: CardText[] = growthLines(alarm);
   if (isCompletelyFull(level)) {
     const affected = worst.is === 'storage' && !root ? full : place;
     means.push(...consequenceLines(affected));
@@ -80,7 +81,7 @@ export function fullSharedSpaceTrouble(
     title: `${NOUNS[worst.is]} ${describeFillState(alarm)}: ${whereOf(worst)}, ${sizeInTitle(level)}`,
     means,
     guests: { says: 'Containers that are short of space for it, which larger disks would not help', all: squeezed },
-    next: nextStepFor(lead, isCompletelyFull(level)),
+    next: { id: 'free-space', says: nextStepFor(lead, isCompletelyFull(level)) },
     parts: [
       ...new Set(fullGauges.map(requireAlarm).flatMap(spaceAlarmParts)),
       ...full.filter((member) => member.is === 'storage' && member !== lead).map(({ name }) => name),

@@ -1,6 +1,7 @@
-import type { Table } from '../../../core/card.ts';
+import type { CardText, Table } from '../../../core/card.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
 import { countOf, formatAge } from '../../../core/text/format.ts';
+import { nodePart } from '../../../core/text/parts.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { accumulateAffected } from '../affected.ts';
 import { isIgnoredInConfig } from '../detector.ts';
@@ -46,7 +47,8 @@ function assess(memory: VpnMemory, context: SystemContext): SystemAssessment | u
   );
   const unknown = programs.flatMap((program) => describeUnreadNodes(VPN_PROGRAMS[program], memory[program], context));
   for (const [why, group] of Map.groupBy(tunnels, (tunnel) => tunnel.unread)) {
-    if (why) unknown.push(`${nameTunnels(group)}: ${why}`);
+    const nodes = group.map(({ node }) => node);
+    if (why) unknown.push([nodePart(nodes, `${nameTunnels(group)}: ${why}`)]);
   }
   const shown = [
     ...meshes.flatMap((mesh) => [...mesh.broken, ...mesh.ends.filter(({ to, peer }) => to && !peer.down)]),
@@ -82,7 +84,7 @@ function assess(memory: VpnMemory, context: SystemContext): SystemAssessment | u
 function stateWithoutTrouble(
   tunnels: readonly NodeTunnel[],
   ends: readonly TunnelEnd[],
-  unknown: readonly string[],
+  unknown: readonly CardText[],
 ): string {
   if (unknown.length > 0) return ends.length > 0 ? 'partly UNKNOWN' : 'UNKNOWN';
   const nodes = new Set(tunnels.map(({ node }) => node));

@@ -1,8 +1,10 @@
+import { cardText } from '../../../core/text/card-text.ts';
 import { formatAge } from '../../../core/text/format.ts';
+import { nodePart } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { TroubleWithAffected } from '../affected.ts';
-import type { SystemContext } from '../system.ts';
+import type { SystemContext, TroubleAdvice } from '../system.ts';
 import { LARGE_MESH_SIZE, VPN_PROGRAMS, type VpnMemory } from './memory.ts';
 import { tunnelPairName, type VpnMesh } from './meshes.ts';
 import type { NodeTunnel, TunnelEnd } from './tunnel-ends.ts';
@@ -62,7 +64,9 @@ export function meshTrouble(mesh: VpnMesh, memory: VpnMemory, context: SystemCon
     key,
     about: [...nodes, ...lastingPairs(mesh)],
     means: [...means, ...silenceLines(times)],
-    next: stopped ? `read the log of ${nameTunnel(stopped)}, then start it.` : words.next,
+    next: stopped
+      ? { id: 'start-tunnel', says: `read the log of ${nameTunnel(stopped)}, then start it.`, needs: [stopped.node] }
+      : words.next,
     commands: [inspectionCommand(toInspect)],
     after: isExplained ? 'shown' : RECONNECT_TIME,
     subject: `VPN of ${listFirstNames(nodes, 3)}`,
@@ -113,9 +117,19 @@ function describeSplit({ parts, ends }: VpnMesh, { world }: SystemContext) {
   if (isSettled)
     means.push('Every client is connected. One that has moved to a spare server does not come back by itself.');
 
-  let next = `check the line and the firewall of ${nameOf(rest)}.`;
-  if (away) next = `check power and network of ${away}.`;
-  else if (isSettled) next = 'when the first server runs, restart the OpenVPN clients.';
+  let next: TroubleAdvice = {
+    id: 'check-line',
+    says: `check the line and the firewall of ${nameOf(rest)}.`,
+    startsNothing: true,
+  };
+  if (away)
+    next = {
+      id: 'check-power',
+      says: cardText`check power and network of ${nodePart(offline, away)}.`,
+      needs: offline,
+    };
+  else if (isSettled)
+    next = { id: 'restart-clients', says: 'when the first server runs, restart the OpenVPN clients.' };
 
   const event = isAlone ? 'CUT' : 'SPLIT';
   return {
@@ -136,7 +150,7 @@ function describeDetour(broken: readonly TunnelEnd[]) {
     brief: pairs.length > 1 ? 'Tunnels DOWN' : 'Tunnel DOWN',
     title: `VPN tunnel DOWN: ${listFirstNames(pairs, 3)}`,
     means: ['Other tunnels still join these nodes. Traffic takes them only if your routing does that.'],
-    next: 'check the line and the firewall between them.',
+    next: { id: 'check-line', says: 'check the line and the firewall between them.', startsNothing: true },
     nodes: distinct(broken.flatMap(({ tunnel, to }) => [tunnel.node, to ?? tunnel.node])),
     parts: pairs,
   } as const;
@@ -159,7 +173,7 @@ export function vpnPeerTrouble(name: string, ends: readonly TunnelEnd[]): VpnTro
     brief: 'Peer UNREACHABLE',
     title: `VPN peer UNREACHABLE: ${name}`,
     means: [meaning, ...silenceLines(times)],
-    next: `check that ${name} runs, then the line to it.`,
+    next: { id: 'check-peer', says: `check that ${name} runs, then the line to it.`, needs: [] },
     commands: [inspectionCommand(first.tunnel)],
     nodes,
     parts: nodes,
@@ -186,7 +200,7 @@ export function stoppedTunnelTrouble(
     brief: `${VPN_PROGRAMS[tunnel.program]} STOPPED`,
     title: `VPN STOPPED: ${subject}`,
     means: [meaning],
-    next: 'read its log, then start it. If it is no longer needed, remove its config.',
+    next: { id: 'start-tunnel', says: 'read its log, then start it. If it is no longer needed, remove its config.' },
     commands: [inspectionCommand(tunnel)],
     nodes: [tunnel.node],
     seenAt: tunnel.at,

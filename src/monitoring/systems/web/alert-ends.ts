@@ -1,3 +1,5 @@
+import type { CardText } from '../../../core/card.ts';
+import { guestPart } from '../../../core/text/parts.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { SystemAssessment, SystemContext } from '../system.ts';
 import { isCertificateNearEnd } from './certificates.ts';
@@ -10,7 +12,7 @@ import type { ProxyStatus, SiteStatus } from './status.ts';
 
 interface AlertEnd {
   readonly isHealthy: boolean;
-  readonly says?: string;
+  readonly says?: CardText;
 }
 
 export function webAlertEnds(
@@ -23,10 +25,10 @@ export function webAlertEnds(
   const ends = new Map(
     Object.entries(posted).map(([key, ids]) => {
       const isOfNginx = key === PROXY_DOWN_KEY || key === PROXY_CONFIG_KEY;
-      return [key, isOfNginx ? endOfProxy(proxy) : endOfSites(key, ids, byId, context)];
+      return [key, isOfNginx ? endOfProxy(proxy) : endOfSites(key, ids, byId, proxy, context)];
     }),
   );
-  const ended: Record<string, string> = {};
+  const ended: Record<string, CardText> = {};
   for (const [key, { says }] of ends) {
     if (says) ended[key] = says;
   }
@@ -42,6 +44,7 @@ function endOfSites(
   key: string,
   ids: readonly string[],
   byId: ReadonlyMap<string, SiteStatus>,
+  proxy: ProxyStatus | undefined,
   context: SystemContext,
 ): AlertEnd {
   const remaining = ids.flatMap((id) => byId.get(id) ?? []);
@@ -53,7 +56,7 @@ function endOfSites(
     return { isHealthy: false, says: `${listFirstNames(gone, 2)} ${verb} removed${others}` };
   }
   const says = remaining.map(({ excuse }) => excuse).find((excuse) => excuse?.sort === 'off')?.says;
-  return { isHealthy: false, says };
+  return { isHealthy: false, says: says && proxy?.excuse?.sort === 'off' ? [guestPart(proxy.guest, says)] : says };
 }
 
 function isFixed(key: string, { certificate, failing, upstream }: MonitoredSite, context: SystemContext): boolean {

@@ -94,28 +94,31 @@ function certificateTrouble(
   };
 }
 
-type Advice = Pick<DetectedTrouble, 'means' | 'next' | 'commands' | 'guest' | 'nodes' | 'cause'>;
+type Remedy = Pick<DetectedTrouble, 'means' | 'next' | 'commands' | 'guest' | 'nodes' | 'cause'>;
 
-function adviceForProxy(site: MonitoredSite, proxy: ProxyStatus): Advice {
+function adviceForProxy(site: MonitoredSite, proxy: ProxyStatus): Remedy {
   const about = { guest: proxy.guest, nodes: proxy.node === undefined ? [] : [proxy.node] };
   if (site.fileEnds !== undefined && hasUnloadedRenewal(site))
     return {
       ...about,
       means: [`Its file is renewed, until ${expiryDate(site.fileEnds)}, but nginx still serves the old one.`],
-      next: `reload nginx. Run ${onProxyNode(proxy)}:`,
+      next: { id: 'reload-nginx', says: `reload nginx. Run ${onProxyNode(proxy)}:` },
       commands: [commandInProxy(proxy, 'nginx -s reload')],
       cause: 'web/reload',
     };
   return {
     ...about,
     means: site.fileEnds === undefined ? [] : ['Its file in the proxy is not renewed either.'],
-    next: `renew it in the proxy, then reload nginx. If it comes from certbot, run ${onProxyNode(proxy)}:`,
+    next: {
+      id: 'renew-certificate',
+      says: `renew it in the proxy, then reload nginx. If it comes from certbot, run ${onProxyNode(proxy)}:`,
+    },
     commands: [commandInProxy(proxy, 'certbot renew'), commandInProxy(proxy, 'nginx -s reload')],
   };
 }
 
-const adviceForAddress = ({ name, address = name }: MonitoredSite, guest: SiteStatus['guest']): Advice => ({
+const adviceForAddress = ({ name, address = name }: MonitoredSite, guest: SiteStatus['guest']): Remedy => ({
   means: [`It is served at ${address}.`],
-  next: 'renew it, then reload the program that serves it.',
+  next: { id: 'renew-certificate', says: 'renew it, then reload the program that serves it.' },
   guest,
 });

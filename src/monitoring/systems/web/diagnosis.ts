@@ -46,7 +46,7 @@ export function diagnoseSite(standing: SiteStatus, { world }: SystemContext): Di
       means: [
         `Behind it is ${vmidAndName(guest)} on ${listed.node}. That guest is stopped, and no task in Proxmox did that.`,
       ],
-      next: `check the log of ${vmidAndName(guest)} in Proxmox, then start it.`,
+      next: { id: 'start-guest', says: `check the log of ${vmidAndName(guest)} in Proxmox, then start it.` },
       offers: [startGuestOffer(guest)],
       nodes: [listed.node],
     };
@@ -63,26 +63,33 @@ function diagnoseProxySite({ site, guest }: SiteStatus): Diagnosis {
   if (failure === 'refused')
     return {
       means: ['The fault is in the proxy: nginx runs, but does not listen on the port of this site.'],
-      next: 'reload nginx in the proxy, and read /var/log/nginx/error.log there.',
+      next: {
+        id: 'reload-nginx',
+        says: 'reload nginx in the proxy, and read /var/log/nginx/error.log there.',
+        needs: [],
+      },
     };
   if (!upstream?.reach) {
     const means = ['Whether the proxy or what is behind it fails is unknown.'];
     if (upstream) means.unshift(`nginx passes it to ${upstream.address}, port ${upstream.port}.`);
-    return { means, next: 'read /var/log/nginx/error.log in the proxy.' };
+    return { means, next: { id: 'read-log', says: 'read /var/log/nginx/error.log in the proxy.', needs: [] } };
   }
   const { address, port, reach } = upstream;
   const machine = hasLocalUpstream(site) ? 'the proxy itself' : address;
   const behind = guest ? vmidAndName(guest) : machine;
-  const next = `check the service on port ${port} of ${behind}.`;
+  const next = { id: 'check-service', says: `check the service on port ${port} of ${behind}.` };
   if (reach === 'open')
     return { means: [`nginx runs, and port ${port} of ${behind} takes connections. No good answer follows.`], next };
   if (reach === 'refused') return { means: [`nginx runs, but ${behind} refuses connections on port ${port}.`], next };
   const noConnection = `nginx runs, but gets no connection to ${address}, port ${port}.`;
   if (guest)
-    return { means: [noConnection], next: `check the network and the firewall between the proxy and ${behind}.` };
+    return {
+      means: [noConnection],
+      next: { id: 'check-network', says: `check the network and the firewall between the proxy and ${behind}.` },
+    };
   return {
     means: [noConnection, 'Whether that machine or the network fails is unknown.'],
-    next: `check that ${address} runs, then the network between the proxy and it.`,
+    next: { id: 'check-host', says: `check that ${address} runs, then the network between the proxy and it.` },
   };
 }
 
@@ -90,8 +97,19 @@ function diagnoseAddress({ site, twin, guest }: SiteStatus): Diagnosis {
   if (twin?.at !== undefined && !twin.failing && site.failure)
     return {
       means: ['Inside the proxy the site answers, so the way from the bot to the proxy fails.'],
-      next: 'check the DNS record, the firewall and the port forwarding in front of the proxy.',
+      next: {
+        id: 'check-dns',
+        says: 'check the DNS record, the firewall and the port forwarding in front of the proxy.',
+        needs: [],
+      },
     };
-  if (guest) return { means: [], next: `check the service in ${vmidAndName(guest)}, then the way to it.` };
-  return { means: [], next: `check the service at ${site.address ?? site.name}, then the way to it.` };
+  if (guest)
+    return {
+      means: [],
+      next: { id: 'check-service', says: `check the service in ${vmidAndName(guest)}, then the way to it.` },
+    };
+  return {
+    means: [],
+    next: { id: 'check-service', says: `check the service at ${site.address ?? site.name}, then the way to it.` },
+  };
 }

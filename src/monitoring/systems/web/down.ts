@@ -117,7 +117,7 @@ function proxyCutOffTrouble(down: DownSites, proxy: ProxyStatus | undefined): De
       'nginx answers, but gets no connection to the machines of these sites.',
       `Sites: ${listFirstNames(base.parts, 12)}`,
     ],
-    next: 'check the network and the firewall of the proxy.',
+    next: { id: 'check-network', says: 'check the network and the firewall of the proxy.', startsNothing: true },
     subject: 'the network of the proxy',
     over: 'The proxy reaches what is behind it again',
     guest: proxy?.guest,

@@ -1,3 +1,4 @@
+import { worded } from '../../../core/advice.ts';
 import type { GuestName } from '../../../core/news.ts';
 import { listFirstNames, vmidAndName } from '../../detectors/guest-names.ts';
 import type { DetectedNews } from '../../detectors/step.ts';
@@ -26,13 +27,13 @@ export function siteNotesForNodeCards(
       notes.push({
         ...about,
         kind: 'site-down',
-        text: `${heading}: ${listFirstNames(names, 8)}`,
+        ...worded(`${heading}: ${listFirstNames(names, 8)}`),
         facts: { sites: [...names] },
       });
       return;
     }
     delete onNodeCards[guest.vmid];
-    notes.push({ ...about, kind: 'site-ok', text: `The sites of ${vmidAndName(guest)} answer again` });
+    notes.push({ ...about, kind: 'site-ok', ...worded(`The sites of ${vmidAndName(guest)} answer again`) });
   };
   for (const [vmid, { node }] of Object.entries(onNodeCards))
     if (!(node in world.trouble)) delete onNodeCards[Number(vmid)];

@@ -63,7 +63,7 @@ export function proxyTroubles(
     severity: 'warning',
     title: `nginx REFUSES its configuration: proxy ${name}`,
     means: ['It runs with what it read before, and would not start again. Until then its sites are not checked.'],
-    next: `correct what nginx names. To see it, run ${onProxyNode(proxy)}:`,
+    next: { id: 'correct-config', says: `correct what nginx names. To see it, run ${onProxyNode(proxy)}:` },
     commands: [commandInProxy(proxy, 'nginx -t')],
     since: invalid?.since,
     after: 0,
@@ -88,11 +88,14 @@ function whyDown(proxy: ProxyStatus): Pick<DetectedTrouble, 'means' | 'next' | '
   if (stoppedSince !== undefined)
     return {
       means: ['Its container is stopped, and no task in Proxmox did that.'],
-      next: `check the log of ${vmidAndName(proxy.guest)} in Proxmox, then start it.`,
+      next: { id: 'start-guest', says: `check the log of ${vmidAndName(proxy.guest)} in Proxmox, then start it.` },
       offers: [startGuestOffer(proxy.guest)],
     };
   const commands = [commandInProxy(proxy, 'nginx -t'), commandInProxy(proxy, 'systemctl restart nginx')];
-  const next = `test the configuration of nginx, then restart it. Run ${onProxyNode(proxy)}:`;
+  const next = {
+    id: 'restart-nginx',
+    says: `test the configuration of nginx, then restart it. Run ${onProxyNode(proxy)}:`,
+  };
   if (!dead) return { means: ['nginx has not answered since its container was away.'], next, commands };
   if (dead.runs) return { means: ['nginx runs, but answers for none of its sites.'], next, commands };
   if (invalid) return { means: ['nginx does not run, and refuses its configuration.'], next, commands };

@@ -1,8 +1,8 @@
+import type { CardText } from '../../../core/card.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
 import { countOf } from '../../../core/text/format.ts';
-import { expiryDate } from '../../conditions/certificates.ts';
+import { guestPart } from '../../../core/text/parts.ts';
 import { listFirstNames, vmidAndName } from '../../detectors/guest-names.ts';
-import { type GuestMarked, markForGuest } from '../guest-marks.ts';
 import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
 import { hasUnloadedRenewal, isCertificateNearEnd } from './certificates.ts';
 import { CERTIFICATE_KEY_PREFIX } from './down.ts';
@@ -33,14 +33,12 @@ export function webReport(
   };
   const rows = sites
     .toSorted((a, b) => rank(a) - rank(b))
-    .map((standing) =>
-      markForGuest(ownerOf(standing, proxy), [
-        standing.site.name,
-        wordOf(standing),
-        standing.guest ? vmidAndName(standing.guest) : '',
-        standing.site.certificate ? expiryDate(standing.site.certificate.ends) : '',
-      ]),
-    );
+    .map((standing) => [
+      ownedBy(ownerOf(standing, proxy), standing.site.name),
+      wordOf(standing),
+      standing.guest ? vmidAndName(standing.guest) : '',
+      standing.site.certificate ? expiryDate(standing.site.certificate.ends) : '',
+    ]);
   const unasked = sites.filter(({ site }) => site.at === undefined && !unread && !proxy?.isOut);
   const unknown: string[] = [];
   if (unread) unknown.push(`Sites of the proxy: ${unread}`);
@@ -52,7 +50,7 @@ export function webReport(
   return {
     state: summarizeState(sites, troubles, unknown.length > 0),
     seenAt: Math.min(context.at, ...times),
-    unknown: unknown.map((line) => markForGuest(proxy?.guest.vmid, line)),
+    unknown: unknown.map((line) => ownedBy(proxy?.guest, line)),
     lines,
     table: { columns: ['Site', 'Answer', 'Guest', 'Certificate ends'], rows },
     advice: proxy ? reloadAdvice(sites, proxy, context) : [],
@@ -65,8 +63,10 @@ function namesOf(sites: readonly SiteStatus[]): string {
 }
 
 /** A site whose guest is unknown belongs to the proxy that serves it. */
-const ownerOf = ({ site, guest }: SiteStatus, proxy: ProxyStatus | undefined): number | undefined =>
-  guest?.vmid ?? (isProxySite(site) ? proxy?.guest.vmid : undefined);
+const ownerOf = ({ site, guest }: SiteStatus, proxy: ProxyStatus | undefined) =>
+  guest ?? (isProxySite(site) ? proxy?.guest : undefined);
+
+const ownedBy = (guest: SiteStatus['guest'], says: string): CardText => (guest ? [guestPart(guest, says)] : says);
 
 function answerWord({ site, excuse }: SiteStatus): string {
   if (!site.failing) return String(site.status ?? 'open');
@@ -105,12 +105,10 @@ function summarizeState(
   return `OK, ${up} up, ${sites.length - up} off`;
 }
 
-function untrustedLines(sites: readonly SiteStatus[]): GuestMarked<string>[] {
+function untrustedLines(sites: readonly SiteStatus[]): CardText[] {
   return sites.flatMap(({ site: { name, certificate, untrusted }, guest }) => {
     if (!certificate || !untrusted || untrusted === 'CERT_HAS_EXPIRED') return [];
-    return [
-      markForGuest(guest?.vmid, `The bot does not trust the certificate of ${name} (${untrusted}). That is no alert.`),
-    ];
+    return [ownedBy(guest, `The bot does not trust the certificate of ${name} (${untrusted}). That is no alert.`)];
   });
 }
 
@@ -120,10 +118,10 @@ const WHY_SKIPPED = {
   closes: 'since nginx is told to close the connection',
 } as const;
 
-function skippedLines({ memory, guest }: ProxyStatus): GuestMarked<string>[] {
+function skippedLines({ memory, guest }: ProxyStatus): CardText[] {
   return [...Map.groupBy(memory.skipped ?? [], ({ why }) => why)].map(([why, sites]) => {
     const names = sites.map(({ name }) => name);
-    return markForGuest(guest.vmid, `Not checked, ${WHY_SKIPPED[why]}: ${listFirstNames(names, 4)}`);
+    return ownedBy(guest, `Not checked, ${WHY_SKIPPED[why]}: ${listFirstNames(names, 4)}`);
   });
 }
 
@@ -138,6 +136,7 @@ function reloadAdvice(sites: readonly SiteStatus[], proxy: ProxyStatus, context:
       key: 'web/reload',
       says: `nginx has not loaded the renewed certificate of ${countOf(missed.length, 'site')}: ${namesOf(missed)}`,
       next: `run ${onProxyNode(proxy)}: ${commandInProxy(proxy, 'nginx -s reload')}`,
+      needs: proxy.node === undefined ? [] : [proxy.node],
       vmid: proxy.guest.vmid,
     },
   ];

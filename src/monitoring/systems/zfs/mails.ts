@@ -1,3 +1,4 @@
+import { worded } from '../../../core/advice.ts';
 import { hasDiskFailed, poolDiskName, readPoolDisks } from '../pools/disks.ts';
 import type { MailedPoolStatus, ZedMail } from '../zed-mail.ts';
 import {
@@ -71,12 +72,13 @@ function recordEvent(memory: FullZfsMemory, key: string, mail: ZedMail, at: numb
   const common = { kind: 'system-mail', incident: `zfs/${key}/${about}`, node } as const;
   if (isTrouble) {
     const where = disk ? `pool ${pool}, ${disk}` : `pool ${pool}`;
-    const text = `ZFS PROBLEM on ${node}: ${event}, ${where}\nNext: run zpool status ${pool} on ${node}.`;
-    return [...news, { ...common, text, facts: { pool }, severity: 'warning', phase: 'opens' }];
+    const advice = { id: 'read-pool-status', says: `run zpool status ${pool} on ${node}.`, needs: [node] };
+    const wording = worded(`ZFS PROBLEM on ${node}: ${event}, ${where}`, [], advice);
+    return [...news, { ...common, ...wording, facts: { pool }, severity: 'warning', phase: 'opens' }];
   }
   let text = `ZFS pool ${pool} on ${node}: ${event}`;
   if (pools?.health === 'ONLINE') text += ', no errors';
-  return [...news, { ...common, text, facts: { pool }, severity: 'notice', phase: 'note' }];
+  return [...news, { ...common, ...worded(text), facts: { pool }, severity: 'notice', phase: 'note' }];
 }
 
 function describeEvent(eventClass: string): string {

@@ -1,5 +1,7 @@
+import { worded } from '../../../core/advice.ts';
 import { NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
+import { cardTextAsString } from '../../../core/text/card-text.ts';
 import { hasDiskFailed, poolDiskName } from '../pools/disks.ts';
 import {
   alertPartOfDisk,
@@ -16,8 +18,8 @@ import { type FullZfsMemory, splitPoolKey, type ZfsNews } from './memory.ts';
 
 /** A pool has at most two alerts: one about itself and its disks, and one about damaged data. */
 
-const alertText = ({ title, says, next }: PoolFinding, lines: readonly string[]): string =>
-  [title, says, ...lines, `Next: ${next}`].join('\n');
+const wordFinding = ({ title, says, next }: PoolFinding, node: string, lines: readonly string[]) =>
+  worded(title, [says, ...lines], { needs: [node], ...next });
 
 /**
  * Returns the news about the pool as it is remembered now. `hasShrunk` means that it has fewer data disks than before.
@@ -48,7 +50,7 @@ export function updatePoolAlert(memory: FullZfsMemory, key: string, at: number, 
   const parts = allParts.filter((part) => !meant?.includes(part));
   if (isNameless) parts.push(`disk ${unnamed}`);
 
-  const gist = [finding.severity, finding.title, finding.next, ...allParts].join('\n');
+  const gist = [finding.severity, finding.title, cardTextAsString(finding.next.says), ...allParts].join('\n');
   const resilver = isResilvering(scan) && isPoolUsable(health) ? describeScanProgress(scan) : undefined;
   const details = disks.flatMap((disk) => describeDiskLabel(memory.labels[state.node], disk, at) ?? []);
   // The time left changes with every poll, and a label that has only lost its bay is no news.
@@ -72,7 +74,7 @@ export function updatePoolAlert(memory: FullZfsMemory, key: string, at: number, 
       incident: `zfs/${key}`,
       node: state.node,
       parts,
-      text: alertText(finding, lines),
+      ...wordFinding(finding, state.node, lines),
       facts,
     },
   ];
@@ -88,7 +90,7 @@ function resolvedNews(key: string, wasDegraded: boolean | undefined, hasShrunk: 
 
 function endNews(incident: string, key: string, text: string): ZfsNews {
   const { node, name } = splitPoolKey(key);
-  return { kind: 'zfs-ok', severity: 'info', ...PROVEN_WELL, incident, node, text, facts: { pool: name } };
+  return { kind: 'zfs-ok', severity: 'info', ...PROVEN_WELL, incident, node, ...worded(text), facts: { pool: name } };
 }
 
 /** Ends the alerts of a pool without proof that it is healthy. */
@@ -140,7 +142,7 @@ export function updateDamageAlert(
       phase: before === undefined ? 'opens' : 'goes-on',
       incident: damageIncidentKey(key),
       node,
-      text: alertText(finding, poolDiskLines({ node, name, health, scan, disks }, memory.labels, at)),
+      ...wordFinding(finding, node, poolDiskLines({ node, name, health, scan, disks }, memory.labels, at)),
       facts: counted > 0 ? { pool: name, dataErrors: counted } : { pool: name },
     },
   ];

@@ -1,7 +1,10 @@
+import type { CardText } from '../../../../core/card.ts';
+import { cardText } from '../../../../core/text/card-text.ts';
+import { nodePart } from '../../../../core/text/parts.ts';
 import { listFirstNames } from '../../../detectors/guest-names.ts';
 import { isIgnoredInConfig } from '../../detector.ts';
 import type { MonitoredSystem, SystemAssessment, SystemContext } from '../../system.ts';
-import { assessCeph, type CephAssessment } from '../assess.ts';
+import { assessCeph } from '../assess.ts';
 import type { CephIdentity } from '../identity.ts';
 import { cephSilenceTroubles } from '../troubles.ts';
 import {
@@ -19,6 +22,7 @@ import {
 /** Covers every Ceph that storages use and Proxmox does not run. A node reads it with the key of such a storage. */
 export const externalCephSystem: MonitoredSystem<ExternalCephMemory> = {
   system: 'ceph',
+  part: 'external',
   title: 'External Ceph',
   kinds: { bad: 'ceph-health', ok: 'ceph-ok' },
   initialMemory: { onCeph: [], configured: [], storages: [], clusters: {}, unasked: {} },
@@ -48,15 +52,15 @@ function assess(memory: ExternalCephMemory, context: SystemContext): SystemAsses
   const all = [...assessed, ...unread].filter(({ called }) => !isIgnoredInConfig(identityOf(called).key, context));
   const [first] = all;
   if (!first) return undefined;
-  const linesOfAll = (pick: (assessment: CephAssessment) => readonly string[] | undefined) =>
+  const linesOfAll = (pick: (assessment: SystemAssessment) => readonly CardText[] | undefined) =>
     all.flatMap((assessment) => {
       const prefix = all.length > 1 ? `${assessment.called}: ` : '';
-      return (pick(assessment) ?? []).map((line) => prefix + line);
+      return (pick(assessment) ?? []).map((line) => cardText`${prefix}${line}`);
     });
   const worst =
     all.find(({ troubles }) => troubles.some(({ severity }) => severity === 'critical')) ??
     all.find(({ troubles }) => troubles.length > 0) ??
-    all.find(({ state }) => state === 'unknown') ??
+    all.find(({ unknown }) => unknown?.length) ??
     first;
   return {
     state: worst.state,
@@ -72,7 +76,7 @@ function assess(memory: ExternalCephMemory, context: SystemContext): SystemAsses
   };
 }
 
-const unreadAssessment = (why: string, { at }: SystemContext): CephAssessment => ({
+const unreadAssessment = (why: string, { at }: SystemContext): SystemAssessment => ({
   state: 'unknown',
   seenAt: at,
   troubles: [],
@@ -85,7 +89,7 @@ function assessCluster(
   cluster: ExternalCephCluster,
   memory: ExternalCephMemory,
   context: SystemContext,
-): CephAssessment {
+): SystemAssessment {
   const { good, silent, storages, course } = cluster;
   const newest = Math.max(...Object.values(cluster.views).map(({ at }) => at));
   const views = Object.entries(cluster.views).filter(([, view]) => isCephViewFresh(view, newest, context));
@@ -94,7 +98,7 @@ function assessCluster(
   const troubles = silent
     ? cephSilenceTroubles(ceph, { ...silent, why: `no answer to ${listFirstNames(silentNodes, 3)}` })
     : [];
-  let assessment: CephAssessment;
+  let assessment: SystemAssessment;
   if (good) {
     const unanswered = why ? { why, silent: troubles } : undefined;
     assessment = assessCeph({ place: ceph, good, tree: [] }, unanswered, course, context);
@@ -109,7 +113,10 @@ function assessCluster(
   if (assessment.troubles.length === 0) lines.unshift(storagesLine);
   const unknown = [...(assessment.unknown ?? [])];
   const isCutOff = silentNodes.length > 0 && why === undefined;
-  if (isCutOff) unknown.push(`Whether ${listFirstNames(silentNodes, 3)} can use it: only other nodes get an answer`);
+  if (isCutOff)
+    unknown.push([
+      nodePart(silentNodes, `Whether ${listFirstNames(silentNodes, 3)} can use it: only other nodes get an answer`),
+    ]);
   return {
     ...assessment,
     troubles: assessment.troubles.map((trouble) => ({ ...trouble, means: [...trouble.means, hint] })),
