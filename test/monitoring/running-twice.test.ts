@@ -79,6 +79,16 @@ describe('a guest on two nodes', () => {
     expect(watch.news.filter(({ kind }) => kind === 'guest-runs-twice')).toEqual([]);
   });
 
+  test('is not resolved while the copy still runs, and Proxmox merely lists the guest there', () => {
+    const watch = new Living();
+    for (const after of [0, 10]) {
+      lists(watch, after, guest(103));
+      counts(watch, after + 1, 103);
+    }
+    lists(watch, 20, guest(103, { node: 'ovh2' }));
+    expect(counts(watch, 21, 103)).toMatchObject([{ phase: 'ends', unseen: true }]);
+  });
+
   test('is not judged by an old list of guests', () => {
     const watch = new Living();
     lists(watch, 0, guest(103));
