@@ -5,7 +5,7 @@ import { fail } from '../../src/core/failure.ts';
 import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import type { GuestType, Plan } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { taskExplainsLock } from '../../src/core/pve/locks.ts';
+import { HALF_DONE, taskExplainsLock } from '../../src/core/pve/locks.ts';
 import { handleOfTask } from '../../src/core/pve/task-handle.ts';
 import { GUEST_TOOL } from '../../src/core/pve/type-words.ts';
 import type { RunRecord } from '../../src/core/request.ts';
@@ -20,21 +20,6 @@ import { tokenHasPrivilege } from '../operations/token-rights.ts';
 /** `ct unlock` and `vm unlock` remove a lock that no running task explains. */
 
 export type UnlockIntent = { readonly node: string; readonly vmid: number; readonly lock: string };
-
-/** What the work behind each lock leaves when it is cut short (pve-container 6.1, qemu-server 9.2, source). */
-export const HALF_DONE: Readonly<Record<string, string>> = {
-  backup: 'That backup is incomplete. A snapshot named vzdump may be left, and the guest may still be frozen.',
-  clone: 'The clone is incomplete: disks may be missing or half copied. Do not start it.',
-  create: 'Its create or restore is incomplete: disks may be missing or half written. Do not start it.',
-  destroyed: 'It was being destroyed: some of its disks may be gone.',
-  disk: 'A disk was being moved or copied: half a copy may be left on the other storage.',
-  fstrim: 'pct fstrim has no task, so it may still run. Its disks may still be mounted on the node.',
-  migrate: 'Disks may be left on the other node of the migration. Check that it does not run there too.',
-  rollback: 'Some disks may be rolled back and others not. Roll back again before you start it.',
-  snapshot: 'The new snapshot may be on only some disks, and the guest may still be frozen. Do not roll back to it.',
-  'snapshot-delete': 'The snapshot may be gone from some disks and still be listed. Do not roll back to it.',
-  suspending: 'Its memory was not saved whole. It may be paused, and a state file may be left.',
-};
 
 /** The task of a migration or a clone runs on the node that the guest or its original comes from. */
 const HELD_FROM_OTHER_NODES = ['migrate', 'clone', 'create'];

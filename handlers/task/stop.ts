@@ -5,7 +5,7 @@ import { STOP_TASK, stopTaskStep, taskRewritesDisks } from '../../src/core/opera
 import { doneByNode } from '../../src/core/operations/node-verb.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { taskExplainsLock } from '../../src/core/pve/locks.ts';
+import { HALF_DONE, taskExplainsLock } from '../../src/core/pve/locks.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { type ProxmoxTask, vmidOfTask } from '../../src/core/tasks.ts';
 import { aside, commandText } from '../../src/core/text/card-text.ts';
@@ -13,7 +13,6 @@ import { formatDuration } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { HALF_DONE } from '../guest/unlock.ts';
 import { rehearseOnNode } from '../operations/new-verbs.ts';
 import { findTaskById, taskIdOption } from './reading/by-id.ts';
 import { describeTaskType } from './reading/words.ts';

@@ -24,12 +24,19 @@ describe('a VM that QEMU has halted', () => {
       [
         'VM HALTED: 200 win on ovh1, a disk could not be written',
         'It stands still until it is resumed. Mostly its storage is full.',
-        'Next: free space on the storage of its disks, then resume it in Proxmox.',
+        'Next: free space on the storage of its disks, then resume it.',
       ].join('\n'),
     );
+    expect(told!.offers).toEqual([{ label: 'Resume 200', command: 'vm start', options: { vmid: '200' } }]);
     expect(seen(watch, 'io-error', 120)).toEqual([]);
     expect(seen(watch, 'unknown', 150)).toEqual([]);
     expect(gistOf(seen(watch, 'running', 180))).toEqual(['guest-up info ends']);
+  });
+
+  test('that cannot be resumed gets no button, and is posted although its node reports only now and then', () => {
+    const watch = new Living();
+    const news = ['internal-error', 'unknown', 'internal-error'].flatMap((state, n) => seen(watch, state, n * 30));
+    expect(news.map(({ kind, offers }) => [kind, offers])).toEqual([['guest-down', undefined]]);
   });
 
   test('for a moment, or by a person, is no news', () => {

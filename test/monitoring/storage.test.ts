@@ -244,7 +244,7 @@ describe('a guest', () => {
         onboot(watch)(at);
       },
     ],
-    ['is locked', guest('stopped', { lock: 'backup' }), onboot],
+    ['is hibernated', guest('stopped', { lock: 'suspended' }), onboot],
     ['is managed by HA', guest('stopped', { hastate: 'stopped' }), onboot],
     ['is a template', guest('stopped', { template: 1 }), onboot],
     ['nobody knows of', guest('unknown'), onboot],

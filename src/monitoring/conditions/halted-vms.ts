@@ -13,7 +13,7 @@ import { defineCondition } from './condition.ts';
  * nothing about it, and HA takes them for running, since the process is there (PVE 9.2).
  */
 
-type Told = { readonly vmid: number; readonly state?: string };
+type Told = { readonly vmid: number; readonly state: string; readonly isLocked: boolean };
 
 /** A VM may be resumed by itself within these seconds. */
 const REPORT_AFTER = 45;
@@ -22,7 +22,7 @@ const HALTED_STATES: Readonly<Record<string, Record<'title' | 'meaning' | 'next'
   'io-error': {
     title: 'a disk could not be written',
     meaning: 'It stands still until it is resumed. Mostly its storage is full.',
-    next: 'free space on the storage of its disks, then resume it in Proxmox.',
+    next: 'free space on the storage of its disks, then resume it.',
   },
   'internal-error': {
     title: 'QEMU error',
@@ -39,7 +39,7 @@ const HALTED_STATES: Readonly<Record<string, Record<'title' | 'meaning' | 'next'
 export const haltedVmsDetector = defineCondition<object, Told>({
   name: 'halted',
   kinds: { bad: 'guest-down', ok: 'guest-up' },
-  postsAgainOn: ['state'],
+  postsAgainOn: ['state', 'isLocked'],
   initialMemory: {},
   readsEndpoint: (endpoint) => pathWithoutQuery(endpoint) === '/cluster/resources',
   readAnswer(_memory, { status, data }, { world }) {
@@ -53,14 +53,17 @@ export const haltedVmsDetector = defineCondition<object, Told>({
   },
 });
 
-function haltedVm({ vmid, type, name, node, status: state }: GuestRow): Trouble<Told> | [] {
+function haltedVm({ vmid, type, name, node, lock, status: state }: GuestRow): Trouble<Told> | [] {
   const explanation = HALTED_STATES[state];
   if (!explanation) return [];
   const { title, meaning, next } = explanation;
-  const advice: Advice = { id: `fix-${state}`, says: next, needs: [node] };
+  // `vm start` resumes a VM from this state only, and refuses a locked one.
+  const resume = { label: `Resume ${vmid}`, command: 'vm start', options: { vmid: String(vmid) } };
+  const command = state === 'io-error' && !lock ? resume : undefined;
+  const advice: Advice = { id: `fix-${state}`, says: next, needs: [node], command };
   return {
     key: `guest/${vmid}/halted`,
-    told: { vmid, state },
+    told: { vmid, state, isLocked: lock !== undefined },
     after: REPORT_AFTER,
     severity: 'error',
     guest: { vmid, type, name },

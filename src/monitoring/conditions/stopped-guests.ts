@@ -1,6 +1,7 @@
 import { worded } from '../../core/advice.ts';
 import { NO_LONGER_SEEN, type Observation, PROVEN_WELL } from '../../core/news.ts';
 import { GuestConfigAnswer, startsAtBoot } from '../../core/pve/answers/guest-config.ts';
+import { HIBERNATED_LOCK } from '../../core/pve/locks.ts';
 import { readUpid, type Upid } from '../../core/pve/upid.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
@@ -139,11 +140,11 @@ function assessGuests(
   return { troubles, endOf: (told) => (told.vmid in memory.down ? undefined : endOfDowntime(told, listed)) };
 }
 
-function seeStartedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, open }: Context): void {
+function seeStartedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world, open }: Context): void {
   const { vmid, node } = row;
   // Proxmox starts a VM that is off only to back it up, and stops it again.
   const wasOff = memory.ran[vmid] === undefined;
-  if (row.lock === 'backup' && (memory.down[vmid] || wasOff)) return;
+  if (row.lock === 'backup' && !world.locks[vmid]?.isLeft && (memory.down[vmid] || wasOff)) return;
   if (wasOff && isInBackupWindow(memory, node, at)) return;
   // A guest that is paused or halted does not count as running again.
   if (row.status !== 'running' && open[`guest/${vmid}`]) return;
@@ -160,7 +161,8 @@ function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world
   const previous = memory.down[vmid];
   const wasStoppedByTask = (memory.stops[vmid] ?? 0) >= ranAt - STOP_TAKES;
   const isExplained =
-    row.lock !== undefined ||
+    row.lock === HIBERNATED_LOCK ||
+    world.locks[vmid]?.isExplained ||
     row.hastate !== undefined ||
     node in world.trouble ||
     world.nodes[node]?.online === false ||
@@ -180,6 +182,7 @@ function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world
   if (down.onboot !== true || at - down.since < REPORT_AFTER || down.looks < POLLS_TO_CONFIRM) return [];
   const guest = { vmid, type, name };
   const means = ['It has “Start at boot”, and no task in Proxmox stopped it.'];
+  if (row.lock) means.push(`It is also locked (${row.lock}), and no running task is known to hold that lock.`);
   const advice = { id: 'start-guest', says: 'check its log in Proxmox, then start it.', needs: [node] };
   const words = worded(cardText`Guest DOWN: ${guestPart(row)} on ${node}`, means, advice);
   return [{ key, told: { vmid, type, node }, severity: 'warning', since: ranAt, guest, node, ...words }];

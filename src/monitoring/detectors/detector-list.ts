@@ -3,6 +3,7 @@ import { backupCoverageDetector } from '../conditions/backup-coverage.ts';
 import { certificatesDetector } from '../conditions/certificates.ts';
 import { corosyncLinksDetector } from '../conditions/corosync-links.ts';
 import { haltedVmsDetector } from '../conditions/halted-vms.ts';
+import { leftLocksDetector } from '../conditions/left-locks.ts';
 import { qdeviceDetector } from '../conditions/qdevice.ts';
 import { runningTwiceDetector, secondCopiesToAsk } from '../conditions/running-twice.ts';
 import { stoppedGuestsDetector, stoppedGuestsToAsk } from '../conditions/stopped-guests.ts';
@@ -39,6 +40,7 @@ export const otherDetectors: readonly Detector[] = [
   storageAvailabilityDetector,
   zfsDetector,
   runningTwiceDetector,
+  leftLocksDetector,
   stoppedGuestsDetector,
   haltedVmsDetector,
   restartedGuestsDetector,

@@ -2,6 +2,7 @@ import { runInOneGo, type Stepwise } from '../../core/give-way.ts';
 import type { Detector, DetectorWorld, MonitoringLimits, News, Observation } from '../../core/news.ts';
 import { DAY, HOUR, MINUTE } from '../../core/time-units.ts';
 import { carryOverConditions } from '../conditions/earlier-releases.ts';
+import { type LeftLocksMemory, leftLocksDetector } from '../conditions/left-locks.ts';
 import { type StoppedGuestsMemory, stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
 import { systemQueries, systemReports } from '../systems/index.ts';
 import { isPostedAsFull } from '../systems/space/earlier-releases.ts';
@@ -220,6 +221,10 @@ class World implements DetectorWorld {
 
   get power() {
     return (this.#parts[stoppedGuestsDetector.name] ?? stoppedGuestsDetector.initialMemory) as StoppedGuestsMemory;
+  }
+
+  get locks() {
+    return (this.#parts[leftLocksDetector.name] as LeftLocksMemory | undefined)?.locked ?? {};
   }
 
   get systems() {

@@ -1,0 +1,126 @@
+import { worded } from '../../core/advice.ts';
+import type { Advice } from '../../core/card.ts';
+import { type DetectorWorld, endsAs, NO_LONGER_SEEN, type Observation } from '../../core/news.ts';
+import { HALF_DONE, HIBERNATED_LOCK, taskExplainsLock } from '../../core/pve/locks.ts';
+import { GUEST_TOOL } from '../../core/pve/type-words.ts';
+import { readUpid } from '../../core/pve/upid.ts';
+import { cardText, commandText } from '../../core/text/card-text.ts';
+import { guestPart } from '../../core/text/parts.ts';
+import { HOUR, MINUTE } from '../../core/time-units.ts';
+import { pathWithoutQuery } from '../detectors/read-answers.ts';
+import { type GuestRow, guestRows } from '../detectors/resources.ts';
+import { hasTaskEnded, TASK_LIST_PATH, taskRows } from '../detectors/task-rows.ts';
+import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
+import { defineCondition } from './condition.ts';
+
+/** Detects guests with a lock that no running task explains. Such a lock never goes by itself. */
+
+interface LockedGuest extends Pick<GuestRow, 'vmid' | 'type' | 'name' | 'node'> {
+  readonly lock: string;
+  /** The last list of tasks could be read, and had one that explains the lock. */
+  isExplained?: boolean;
+  /** This is the time of the first whole list without such a task. */
+  since?: number;
+  /** Whole lists have had no such task for long enough. */
+  isLeft?: boolean;
+}
+
+export interface LeftLocksMemory {
+  locked: Record<number, LockedGuest>;
+}
+
+type Told = Pick<LockedGuest, 'vmid' | 'lock' | 'node'>;
+
+/** This list has only the last tasks that ended, but those that run however old they are. */
+const ALL_TASKS = '/cluster/tasks';
+
+/** `pct mount` and `pct fstrim` work without a task, so they get longer. */
+const waitFor = (lock: string): number => (lock === 'mounted' || lock === 'fstrim' ? HOUR : 10 * MINUTE);
+
+export const leftLocksDetector = defineCondition<LeftLocksMemory, Told>({
+  name: 'locks',
+  kinds: { bad: 'guest-locked', ok: 'guest-up' },
+  postsAgainOn: ['lock', 'node'],
+  initialMemory: { locked: {} },
+  readsEndpoint(endpoint) {
+    const path = pathWithoutQuery(endpoint);
+    return path === '/cluster/resources' || TASK_LIST_PATH.test(path);
+  },
+  readAnswer(memory, observation, { world }) {
+    if (TASK_LIST_PATH.test(pathWithoutQuery(observation.endpoint))) {
+      seeTasks(Object.values(memory.locked), observation);
+      return undefined;
+    }
+    if (observation.status !== 200) return undefined;
+    seeLocks(memory, guestRows(observation.data), world);
+    const left = Object.values(memory.locked).filter(({ isLeft }) => isLeft);
+    return { troubles: left.map(leftLock), endOf: (told) => endOfLock(told, world) };
+  },
+});
+
+function seeLocks(memory: LeftLocksMemory, rows: readonly GuestRow[], world: DetectorWorld): void {
+  const before = memory.locked;
+  memory.locked = {};
+  for (const row of rows) {
+    const { vmid, type, name, node, lock } = row;
+    if (!lock || lock === HIBERNATED_LOCK || isOutOfSight(row, world)) continue;
+    memory.locked[vmid] = { ...(before[vmid]?.lock === lock && before[vmid]), vmid, type, name, node, lock };
+  }
+}
+
+const isOutOfSight = ({ node, status }: Pick<GuestRow, 'node' | 'status'>, { nodes }: DetectorWorld): boolean =>
+  status === 'unknown' || nodes[node]?.online === false;
+
+/** Any list can show a task that runs. Only that of all tasks, with every row readable, shows that none does. */
+function seeTasks(guests: readonly LockedGuest[], { endpoint, status, data, at }: Observation): void {
+  if (guests.length === 0) return;
+  const rows = status === 200 ? taskRows(data) : [];
+  const running = rows.filter((row) => !hasTaskEnded(row)).map(({ upid }) => readUpid(upid));
+  const isWhole = status === 200 && Array.isArray(data) && rows.length === data.length && running.every(Boolean);
+  for (const guest of guests) {
+    const isExplained = running.some((task) => task && taskExplainsLock(task, guest));
+    if (!isExplained && endpoint !== ALL_TASKS) continue;
+    guest.isExplained = isExplained;
+    if (isExplained) delete guest.since;
+    else if (isWhole) guest.since = Math.min(guest.since ?? at, at);
+    guest.isLeft = isWhole && at - (guest.since ?? at) >= waitFor(guest.lock);
+  }
+}
+
+function leftLock(locked: LockedGuest): Trouble<Told> {
+  const { vmid, type, name, node, lock, since } = locked;
+  const title = cardText`Guest LOCKED: ${guestPart(locked)} on ${node} (${lock})`;
+  const means = 'No running task holds this lock. Until it is lifted, its backups, snapshots and moves fail.';
+  return {
+    key: `guest/${vmid}/locked`,
+    told: { vmid, lock, node },
+    severity: 'warning',
+    since,
+    guest: { vmid, type, name },
+    node,
+    ...worded(title, [means], howToLift(locked)),
+    facts: { lock },
+  };
+}
+
+function howToLift({ vmid, type, node, lock }: LockedGuest): Advice {
+  const advice = { id: 'unlock-guest', needs: [node] };
+  if (!(lock in HALF_DONE)) {
+    const line = `${GUEST_TOOL[type]} ${lock === 'mounted' ? 'unmount' : 'unlock'} ${vmid}`;
+    return { ...advice, says: `if nobody works on its disks, run on ${node}: ${line}` };
+  }
+  const command = `${type === 'lxc' ? 'ct' : 'vm'} unlock`;
+  const options = { vmid: String(vmid) };
+  const says = cardText`check which of its tasks failed, then ${commandText(command, options)}`;
+  return { ...advice, says, command: { label: `Unlock ${vmid}`, command, options } };
+}
+
+/** A later task, such as the next backup, may seem to explain the lock. The alert stays until the lock is gone. */
+function endOfLock({ vmid }: Told, world: DetectorWorld): TroubleEnd | undefined {
+  const guest = world.guests[vmid];
+  if (!guest) return { ...NO_LONGER_SEEN, guest: { vmid }, ...worded(`${vmid}, which was removed`) };
+  const { type, name, node, lock } = guest;
+  if (isOutOfSight(guest, world) || (lock && lock !== HIBERNATED_LOCK)) return undefined;
+  const title = cardText`${guestPart(guest)}${lock ? ', which is hibernated now' : ' is no longer locked'}`;
+  return { ...endsAs(!lock), guest: { vmid, type, name }, node, ...worded(title) };
+}
