@@ -3,6 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import { describeSilence, readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import type { Json } from '../../src/core/plan.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { formatWholeDuration } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
@@ -52,7 +53,9 @@ export const alertSilence = defineCommand({
     return previewCard(plan, [atTheEnd, 'Nothing is posted meanwhile, but {root}alert list still shows all problems.']);
   },
   result: (plan, run) =>
-    resultCard(`Silenced: ${plan.intent.what}`, run, [`To end it earlier: {root}alert unsilence id:${plan.intent.id}`]),
+    resultCard(`Silenced: ${plan.intent.what}`, run, [
+      cardText`To end it earlier: ${commandText('alert unsilence', { id: plan.intent.id })}`,
+    ]),
 });
 
 interface SilenceOptions {
@@ -89,7 +92,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanB
     fail('conflict', {
       what: NOT_SILENCED,
       why: `It is silenced already (${id}, by ${existing.by})`,
-      next: `to end that, {root}alert unsilence id:${id}`,
+      next: cardText`to end that, ${commandText('alert unsilence', { id })}`,
     });
   const what = describeSilence(scope as Parameters<typeof describeSilence>[0]);
   const until: { readonly [key: string]: Json } = seconds === undefined ? {} : { until: `{until:${seconds}}` };

@@ -1,5 +1,6 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { CREATE_BACKUP_JOB } from '../../src/core/operations/backup-jobs.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import {
@@ -42,7 +43,7 @@ export const backupAdd = defineCommand({
     return resultCard(`Backup job ${job} created for ${countOf(guests.length, 'guest')}`, run, [
       `It runs ${schedule}, to ${storage}, and keeps ${keep} of each guest. Until then there is no new backup.`,
       ...serverPruningLines(observations),
-      'Guests that are made later in Proxmox join it with {root}backup cover',
+      cardText`Guests that are made later in Proxmox join it with ${commandText('backup cover')}`,
     ]);
   },
 });

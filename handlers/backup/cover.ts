@@ -1,6 +1,8 @@
+import type { CardText } from '../../src/core/card.ts';
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { JOIN_BACKUP_JOB } from '../../src/core/operations/backup-jobs.ts';
 import type { Plan } from '../../src/core/plan.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { backupJobOption, guestsOption, optional } from '../options/index.ts';
@@ -27,9 +29,9 @@ export const backupCover = defineCommand({
       'The other guests of the job stay in it.',
     ]),
   result(plan, run) {
-    const lines = [`It runs ${plan.intent.schedule}. Until then there is no new backup.`];
+    const lines: CardText[] = [`It runs ${plan.intent.schedule}. Until then there is no new backup.`];
     const { vmid } = plan.target;
-    if (vmid !== undefined) lines.push(`Next, for a backup now: {root}backup run vmid:${vmid}`);
+    if (vmid !== undefined) lines.push(cardText`Next, for a backup now: ${commandText('backup run', { vmid })}`);
     return resultCard(`Backup job ${plan.intent.job} now takes ${nameAddedGuests(plan)}`, run, lines);
   },
 });

@@ -1,10 +1,11 @@
 import type { ServerPruneJob } from '../../src/core/backups.ts';
-import type { Table } from '../../src/core/card.ts';
+import type { CardText, Table } from '../../src/core/card.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { describeBackupRetention } from '../../src/core/pve/retention.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatDayNear } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
@@ -20,7 +21,7 @@ export const backupJobs = defineCommand({
   aliases: ['pvesh get /cluster/backup', 'cat /etc/pve/jobs.cfg'],
   risk: 'read',
   async answer(_options, context) {
-    const { reader, root } = context;
+    const { reader } = context;
     const [jobs, guests] = await Promise.all([reader.backupJobs(), reader.guests()]);
     const jobless = guests.filter((guest) => !jobs.some((job) => job.enabled && backupJobIncludes(job, guest)));
     const [mounts, server] = await Promise.all([
@@ -33,10 +34,10 @@ export const backupJobs = defineCommand({
     if (jobless.length > 0) {
       const verb = jobless.length === 1 ? 'has' : 'have';
       const title = `${jobless.length} of ${countOf(guests.length, 'guest')} ${verb} NO backup job: cluster ${reader.name}`;
-      const lines = [`Nothing backs up ${nameGuests(jobless)}.`, ...outside];
-      if (jobs.some(({ enabled }) => enabled)) lines.push(`Next: ${root}backup cover`);
+      const lines: CardText[] = [`Nothing backs up ${nameGuests(jobless)}.`, ...outside];
+      if (jobs.some(({ enabled }) => enabled)) lines.push(cardText`Next: ${commandText('backup cover')}`);
       if (jobs.some(({ enabled }) => enabled)) return { title, tone: 'warning', lines, table, details };
-      lines.push(`Next: ${root}backup add`);
+      lines.push(cardText`Next: ${commandText('backup add')}`);
       const offers = [{ label: 'Create a backup job', command: 'backup add', options: {} }];
       return { title, tone: 'warning', lines, table, details, offers };
     }

@@ -1,10 +1,11 @@
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
-import type { Card, Fact, Table } from '../../src/core/card.ts';
+import type { Card, CardText, Fact, Table } from '../../src/core/card.ts';
 import type { Backup, BackupJob, ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { inSlices, mapWithLimit } from '../../src/core/slices.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { bindMountWarning, bindMountWarningOfAll } from '../cards/bind-mounts.ts';
@@ -129,7 +130,7 @@ function nameGuests(rows: readonly GuestBackupState[]): string {
 }
 
 async function overviewCard(inventory: BackupInventory, context: ReadContext): Promise<Card> {
-  const { reader, clock, root } = context;
+  const { reader, clock } = context;
   const now = toSeconds(clock.now());
   const guests = await reader.guests();
   const [configured, newGuests] = await Promise.all([
@@ -147,7 +148,7 @@ async function overviewCard(inventory: BackupInventory, context: ReadContext): P
   return {
     title: `${overviewTitle(rows, inventory)}: cluster ${reader.name}`,
     tone: isBad ? 'warning' : 'good',
-    lines: overviewLines(rows, details, inventory, root),
+    lines: overviewLines(rows, details, inventory),
     facts: sourceFacts(inventory),
     table: {
       columns: ['Guest', 'Last successful', 'Note', 'Storage', 'Size', 'Job'],
@@ -160,20 +161,19 @@ function overviewLines(
   rows: readonly GuestBackupState[],
   details: readonly GuestDetail[],
   inventory: BackupInventory,
-  root: string,
-): string[] {
+): CardText[] {
   if (inventory.tokenCannotSee) return [CANNOT_READ_BACKUPS];
   const overdue = rows.filter((row) => row.overdue);
   const missing = overdue.filter(({ last }) => !last);
   const late = overdue.filter(({ last }) => last);
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   if (missing.length > 0) lines.push(`No backup found: ${nameGuests(missing)}`);
   if (late.length > 0) lines.push(`Last successful backup too old: ${nameGuests(late)}`);
   const unknown = rows.filter(({ isUnknown }) => isUnknown);
   if (unknown.length > 0) lines.push(`Unknown if there is a recent backup: ${nameGuests(unknown)}`);
   lines.push(...bindMountWarningOfAll(details, 'backup'));
   const [worst] = overdue;
-  if (worst) lines.push(`Next: ${backupRunCommand(worst.guest, inventory, root)}`);
+  if (worst) lines.push(cardText`Next: ${backupRunCommand(worst.guest, inventory)}`);
   else if (unknown.length > 0) lines.push(LOOK_IN_PROXMOX);
   return lines;
 }
@@ -224,14 +224,14 @@ function destroyedGuestCard(guest: Guest, inventory: BackupInventory, context: R
   return {
     title: `${countOf(backups.length, 'backup')} of ${guestLabel(guest)}, which this cluster no longer has`,
     tone: 'plain',
-    lines: [`Next, to restore it: ${context.root}${noun} restore vmid:${guest.vmid}`],
+    lines: [cardText`Next, to restore it: ${commandText(`${noun} restore`, { vmid: guest.vmid })}`],
     facts: sourceFacts(inventory),
     table: backupsTable(backups, context),
   };
 }
 
 async function guestCard(guest: Guest, inventory: BackupInventory, context: ReadContext): Promise<Card> {
-  const { clock, root } = context;
+  const { clock } = context;
   const now = toSeconds(clock.now());
   const backups = backupsOf(guest, inventory);
   const [detail, newGuests] = await Promise.all([
@@ -241,10 +241,10 @@ async function guestCard(guest: Guest, inventory: BackupInventory, context: Read
   const row = backupStateOf(guest, inventory, now, newGuests.has(guest.vmid));
   const { last, job, overdue, isUnknown, uncovered } = row;
 
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   if (detail) lines.push(...bindMountWarning(detail, 'backup'));
   if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
-  else if (overdue || uncovered) lines.push(`Next: ${backupRunCommand(guest, inventory, root)}`);
+  else if (overdue || uncovered) lines.push(cardText`Next: ${backupRunCommand(guest, inventory)}`);
   else if (isUnknown) lines.push(LOOK_IN_PROXMOX);
 
   const facts: Fact[] = [];
@@ -288,13 +288,13 @@ function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext):
 }
 
 /** The command has to name a storage where no job does and the guest's node has several. */
-function backupRunCommand(guest: Guest, { jobs, places }: BackupInventory, root: string): string {
-  const command = `${root}backup run vmid:${guest.vmid}`;
+function backupRunCommand(guest: Guest, { jobs, places }: BackupInventory): CardText {
+  const command = commandText('backup run', { vmid: guest.vmid });
   const jobNamesStorage = jobs?.some((job) => backupJobIncludes(job, guest) && job.storage !== undefined) ?? true;
   const reachable = [...places.values()].filter(({ node, storage }) => storage.shared || node === guest.node);
   const [preferred] = reachable.toSorted((a, b) => Number(b.storage.shared) - Number(a.storage.shared));
   if (jobNamesStorage || !preferred || reachable.length === 1) return command;
-  return `${command} storage:${preferred.storage.id}`;
+  return commandText('backup run', { vmid: guest.vmid, storage: preferred.storage.id });
 }
 
 function backupNote(backup: Backup): string {

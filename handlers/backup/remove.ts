@@ -6,6 +6,7 @@ import { doneByNode } from '../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../src/core/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { describeBackupRetention } from '../../src/core/pve/retention.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { backupJobOption } from '../options/index.ts';
 import { backupJobStorage } from './inventory/storages.ts';
@@ -52,7 +53,7 @@ async function plan(
   const what = `Backup job ${wanted} was not removed`;
   const jobs = await everything.backupJobs();
   if (/^\d+$/.test(wanted) && !jobs.some(({ id }) => id === wanted)) {
-    const next = `to delete one backup of that guest: {root}backup delete vmid:${wanted}`;
+    const next = cardText`to delete one backup of that guest: ${commandText('backup delete', { vmid: wanted })}`;
     fail('bad-input', { what: 'Nothing was removed', why: `This removes a job, and ${wanted} is none`, next });
   }
   const job = findBackupJob(jobs, wanted, what);

@@ -1,3 +1,4 @@
+import type { CardText } from '../../src/core/card.ts';
 import type { BackupJob } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -7,6 +8,7 @@ import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts'
 import { isNodeCall, type Plan, type PlannedStep } from '../../src/core/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { type BackupRetention, describeBackupRetention, retentionParameter } from '../../src/core/pve/retention.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { backupJobOption, retentionOption } from '../options/index.ts';
@@ -53,11 +55,13 @@ export const backupRetention = defineCommand({
   },
   result(plan, run) {
     const { job, after, schedule, was } = plan.intent;
-    const lines = plan.risks.filter(({ code }) => code.startsWith('other-job-prunes:')).map(({ says }) => says);
+    const lines: CardText[] = plan.risks
+      .filter(({ code }) => code.startsWith('other-job-prunes:'))
+      .map(({ says }) => says);
     lines.push(...serverPruningLines(plan.observations));
     if (deletesBackups(plan)) {
       lines.push(`It deletes backups from its next run on (${schedule}).`);
-      lines.push(`If that is a mistake, before then: {root}backup retention job:${job} keep:${was}`);
+      lines.push(cardText`If that is a mistake, before then: ${commandText('backup retention', { job, keep: was })}`);
     }
     return resultCard(`Backup job ${job} now keeps ${after} of each guest`, run, lines);
   },

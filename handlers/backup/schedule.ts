@@ -5,6 +5,7 @@ import { jobScheduleStep, SET_JOB_SCHEDULE } from '../../src/core/operations/bac
 import { doneByNode } from '../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../src/core/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { backupJobOption, backupScheduleOption } from '../options/index.ts';
 import { forecastJobRuns, rarerRunsRisks } from './job-changes/run-times.ts';
@@ -35,7 +36,7 @@ export const backupSchedule = defineCommand({
     previewCard(plan, [`Now it runs ${describeSchedule(plan.intent.was)}. Its guests and its retention stay.`]),
   result: ({ intent: { job, was, schedule } }, run) =>
     resultCard(`Backup job ${job} now runs ${describeSchedule(schedule)}`, run, [
-      `To undo it: {root}backup schedule job:${job} schedule:"${was}"`,
+      cardText`To undo it: ${commandText('backup schedule', { job, schedule: was })}`,
     ]),
 });
 

@@ -4,7 +4,7 @@ import type { Plan, PlanTarget } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 
 /** Most changes share this preview. The pipeline adds the risks, and what the request still waits for. */
-export function previewCard(plan: Plan, lines: readonly string[], facts: readonly Fact[] = plan.observations): Card {
+export function previewCard(plan: Plan, lines: readonly CardText[], facts: readonly Fact[] = plan.observations): Card {
   const factsThatStand = (where: Fact['stands']) =>
     facts.filter(({ stands }) => stands === where).map(({ label, value }) => `${label}: ${value}`);
   const card: Card = {

@@ -5,6 +5,7 @@ import { fail } from '../../src/core/failure.ts';
 import { nooutCommand, SET_NOOUT } from '../../src/core/operations/ceph-noout.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatWholeDuration } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
@@ -45,8 +46,8 @@ export const cephNoout = defineCommand({
   result: (plan, run) =>
     resultCard(`Ceph noout is set for ${formatWholeDuration(plan.intent.seconds)} on cluster ${plan.cluster}`, run, [
       AT_ITS_END,
-      'To end it sooner: {root}ceph unset',
-      'For more time: {root}ceph noout for:2h',
+      cardText`To end it sooner: ${commandText('ceph unset')}`,
+      cardText`For more time: ${commandText('ceph noout', { for: '2h' })}`,
     ]),
 });
 

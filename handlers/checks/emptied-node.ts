@@ -1,7 +1,9 @@
+import type { CardText } from '../../src/core/card.ts';
 import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
 import { type EmptiedNode, readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 import { makesHaStart } from './changes/ha-state.ts';
 
@@ -53,7 +55,7 @@ function arrivalNode(change: ArrivalChange, context: CheckContext): string | und
   return node;
 }
 
-function adviceFor({ kind }: ArrivalChange, { next }: EmptiedNode): string {
+function adviceFor({ kind }: ArrivalChange, { next }: EmptiedNode): CardText {
   const instead = kind === 'create' || kind === 'move' ? 'choose another node' : 'move it to another node first';
-  return `${instead}, or ${next}`;
+  return cardText`${instead}, or ${next}`;
 }

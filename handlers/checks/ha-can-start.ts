@@ -1,9 +1,11 @@
+import type { CardText } from '../../src/core/card.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { allInSlices } from '../../src/core/slices.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import {
   ANY_NODE,
   type FailoverFacts,
@@ -66,7 +68,7 @@ export const haCanStartCheck = defineCheck({
 const allowsOneNode = ({ nodes, strict }: NodePreference = ANY_NODE): boolean => strict && nodes.length === 1;
 
 /** Under HA a guest that can run on no other node only gains the dangers of fencing. */
-function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { root, what }: CheckContext): void {
+function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what }: CheckContext): void {
   const others = failoverCandidates(guest, facts).filter(({ node }) => node !== guest.node);
   if (others.some(({ lacks }) => !lacks)) return;
   const isUp = (node: string) => facts.nodes.some(({ name, online }) => name === node && online);
@@ -78,12 +80,14 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { root,
     others[0];
   if (!nearest?.lacks) return;
   const lack = nearest.lacks;
-  const refuse = (next: string) =>
+  const refuse = (next: CardText) =>
     fail('conflict', { what, why: `It can run only on ${guest.node}: ${lack.why}`, next });
   if (lack.kind !== 'disk') refuse(lack.next ?? 'leave it without HA, or give another node what it lacks');
   if (lack.paused)
-    refuse(`copy what only ${nearest.node} may still have, then ${root}replication enable job:${lack.paused}`);
-  refuse(`replicate it first: ${root}replication add vmid:${guest.vmid} target:${nearest.node}`);
+    refuse(
+      cardText`copy what only ${nearest.node} may still have, then ${commandText('replication enable', { job: lack.paused })}`,
+    );
+  refuse(cardText`replicate it first: ${commandText('replication add', { vmid: guest.vmid, target: nearest.node })}`);
 }
 
 function failoverRisks(guest: GuestDetail, home: NodePreference, facts: FailoverFacts): readonly PlanRisk[] {

@@ -5,6 +5,7 @@ import { hasStages } from '../../src/core/changes/stages.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { reasonsCephNeedsNode, reasonsQuorumNeedsNode } from '../../src/core/pve/node-needed.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
 import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 
 /** Ceph and the quorum must hold while a node is off. Without quorum, nodes with HA reset themselves. */
@@ -63,5 +64,5 @@ async function assertNoOtherNodeAway(node: string, context: CheckContext): Promi
   if (offline)
     fail('conflict', { what, why: `${offline.name} is unreachable`, next: 'fix that first: one node at a time' });
   const other = [...emptied.values()].find((candidate) => candidate.node !== node);
-  if (other) fail('conflict', { what, why: other.why, next: `one node at a time; ${other.next}` });
+  if (other) fail('conflict', { what, why: other.why, next: cardText`one node at a time; ${other.next}` });
 }

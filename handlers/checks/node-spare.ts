@@ -2,6 +2,7 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { fail } from '../../src/core/failure.ts';
 import type { PlanGuard } from '../../src/core/plan.ts';
 import { reasonsNodeIsNeeded } from '../../src/core/pve/node-needed.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
 import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 
 /** An emptied node may go off at any time. So one is emptied at a time, and only while the rest can bear its loss. */
@@ -27,6 +28,6 @@ async function assertNodeCanLeave(node: string, context: CheckContext): Promise<
     fail('conflict', { what, why: need.why, next });
   }
   const other = [...emptied.values()].find((candidate) => candidate.node !== node);
-  if (other) fail('conflict', { what, why: other.why, next: `one node at a time; ${other.next}` });
+  if (other) fail('conflict', { what, why: other.why, next: cardText`one node at a time; ${other.next}` });
   return { code: `spare:${node}`, says: `no other node is away, and quorum and Ceph hold without ${node}` };
 }

@@ -6,6 +6,7 @@ import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { retentionFromProxmox } from '../../src/core/pve/retention.ts';
+import { aside, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { readPruneRightFacts, readServerPruningFacts } from '../backup/inventory/server-pruning.ts';
 import {
@@ -260,6 +261,6 @@ function refuseLastGood({ guest }: Pruning, context: CheckContext): never {
   return fail('conflict', {
     what: context.what,
     why: `The last intact backup of ${describeBackupOwner(guest, context)} would be deleted: the backup server found those that stay DAMAGED`,
-    next: 'protect that backup in Proxmox, or make a new one with {root}backup run; then ask again',
+    next: cardText`protect that backup in Proxmox${aside`, or make a new one with ${commandText('backup run')}`}; then ask again`,
   });
 }

@@ -1,6 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
 import {
   diskLabel,
   emptyDisks,
@@ -31,7 +32,7 @@ function assertNoNodePaths({ archived, asRoot, change, present }: PlannedRestore
   if (paths.length === 0) return;
   const kind = change.type === 'lxc' ? 'bind mounts' : 'disks of its node';
   const why = `It has ${kind} (${paths.join(', ')}), and only root can give them back`;
-  fail('no-privilege', { what, why, next: `leave replace: out to get a copy without them; or ${asRoot}` });
+  fail('no-privilege', { what, why, next: cardText`leave replace: out to get a copy without them; or ${asRoot}` });
 }
 
 /** Only these storage types make a disk of a container without a size (pve-container 6.1, source). */

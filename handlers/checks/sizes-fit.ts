@@ -4,6 +4,7 @@ import { fail } from '../../src/core/failure.ts';
 import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatBytes, formatMiB } from '../../src/core/text/format.ts';
 import { nextVmLayout } from '../guest/resize/vm-layout.ts';
 import { refusalTitleFor } from './changes/guests.ts';
@@ -80,7 +81,7 @@ function assertMemoryFits(
   fail('conflict', {
     what,
     why: `It uses ${formatBytes(memoryUsed)} memory now, not less than ${formatMiB(mib)}: its processes could be killed`,
-    next: `choose more, or shut it down first: {root}${GUEST_NOUN[type]} shutdown vmid:${vmid}`,
+    next: cardText`choose more, or shut it down first: ${commandText(`${GUEST_NOUN[type]} shutdown`, { vmid })}`,
   });
 }
 

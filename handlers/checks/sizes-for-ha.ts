@@ -3,6 +3,7 @@ import type { Guest, Node } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatBytes } from '../../src/core/text/format.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
 import { nextVmLayout, type VmLayout } from '../guest/resize/vm-layout.ts';
@@ -38,7 +39,7 @@ async function checkHaNodes({ guest, values }: ResizedGuest, context: CheckConte
     fail('conflict', {
       what: refusalTitleFor(guest, context),
       why: `HA may put it on a node where it would not start any more: ${shortage}`,
-      next: `choose less, or first give HA only larger nodes: {root}ha set vmid:${vmid} nodes:${largeEnough.join(',')}`,
+      next: cardText`choose less, or first give HA only larger nodes: ${commandText('ha set', { vmid, nodes: largeEnough.join(',') })}`,
     });
   const risks: PlanRisk[] = [];
   const lastResortShortages = newShortages(lastResort);

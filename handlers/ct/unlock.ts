@@ -7,6 +7,7 @@ import { hasMarker } from '../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { CREATING_TASK_TYPES, readUpid, taskBeganBefore } from '../../src/core/pve/upid.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -50,7 +51,7 @@ export const ctUnlock = defineCommand({
       ? unlockResult('lxc', plan, run)
       : resultCard(`CT ${plan.target.id} is unlocked`, run, [
           'It is incomplete, since its create was interrupted.',
-          `Next: {root}ct destroy ${plan.target.id}`,
+          cardText`Next: ${commandText('ct destroy', { vmid: plan.target.id }, 'bare')}`,
         ]),
 });
 

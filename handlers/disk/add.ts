@@ -11,6 +11,7 @@ import type { GuestType, Plan } from '../../src/core/plan.ts';
 import { newDiskFormat } from '../../src/core/pve/disk-formats.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
+import { commandText } from '../../src/core/text/card-text.ts';
 import { POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { diskBackupOption, diskReplicateOption, mountPointOption, newDiskSizeOption } from '../options/disks.ts';
 import { guestOption, optional, storageOption } from '../options/index.ts';
@@ -66,7 +67,7 @@ async function plan(
 ): Promise<PlanBody<DiskAddIntent>> {
   const { guest, what, planBasics } = await findGuestWithDisks(wanted.vmid, 'No disk was added to', context);
   const { backup = true, path, replicate = true, size: gib } = wanted;
-  assertPathFitsGuest(guest.type, path, `{root}disk add vmid:${guest.vmid} size:${gib}`, what);
+  assertPathFitsGuest(guest.type, path, commandText('disk add', { vmid: guest.vmid, size: gib }), what);
   const storages = await context.reader.storages(guest.node);
   const first = findFirstDisk(guest);
   const target = requireDiskStorage(guest, storages, wanted.storage ?? first?.storage, what);

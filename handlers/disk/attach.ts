@@ -16,6 +16,7 @@ import type { GuestType, Plan, PlanRisk } from '../../src/core/plan.ts';
 import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { assertDiskExists } from '../guest/missing-disks.ts';
 import { describeDiskSize } from '../guest/resize/disk.ts';
@@ -118,10 +119,10 @@ interface Place {
 
 function chooseFurtherPlace(wanted: Wanted, guest: GuestDetail, unused: Volume, what: string): Place {
   const { backup = true, path, replicate = true } = wanted;
-  const command = `{root}disk attach vmid:${guest.vmid} volume:${unused.key}`;
+  const command = commandText('disk attach', { vmid: guest.vmid, volume: unused.key });
   if (guest.type === 'lxc' && path === undefined) {
     const choices = describeDiskChoices(disksInUse(guest), 'instead');
-    const next = `${command} path:/mnt/old mounts it beside the others. To go back to it, give ${choices}`;
+    const next = cardText`${command} path:/mnt/old mounts it beside the others. To go back to it, give ${choices}`;
     fail('bad-input', { what, why: 'A container needs a mount point for it, or a disk whose place it takes', next });
   }
   assertPathFitsGuest(guest.type, path, command, what);

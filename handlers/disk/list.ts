@@ -5,6 +5,7 @@ import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { describeNodePathKind, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatBytes } from '../../src/core/text/format.ts';
 import { jobsWorkingFor } from '../backup/losses/ended-jobs.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
@@ -32,7 +33,7 @@ interface Surroundings {
   readonly storages: readonly Storage[] | undefined;
 }
 
-async function listDisks(wanted: string, { may, reader, root }: ReadContext): Promise<CardWithOffers> {
+async function listDisks(wanted: string, { may, reader }: ReadContext): Promise<CardWithOffers> {
   const found = await reader.findGuest(wanted);
   const [guest, backupJobs, replicationJobs, storages] = await Promise.all([
     reader.guestDetail(found),
@@ -70,8 +71,11 @@ async function listDisks(wanted: string, { may, reader, root }: ReadContext): Pr
   if (unused.length > 0) counts += `, ${unused.length} unused`;
   const lines = unused.flatMap(({ key, volid }) => {
     // The key of an unused disk may later belong to another one, so the commands name the volume.
-    const options = `vmid:${guest.vmid} volume:${volid}`;
-    return [`To delete ${key}: ${root}disk remove ${options}`, `To use it again: ${root}disk attach ${options}`];
+    const options = { vmid: guest.vmid, volume: volid };
+    return [
+      cardText`To delete ${key}: ${commandText('disk remove', options)}`,
+      cardText`To use it again: ${commandText('disk attach', options)}`,
+    ];
   });
   if (isFailing) {
     const keys = failing.map(({ key }) => key).join(', ');

@@ -85,7 +85,7 @@ function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Car
   }
   if (firstJob !== undefined) {
     lines.push(
-      `Next: when ${from} is back, copy what you need from there, then {root}replication enable job:${firstJob}`,
+      cardText`Next: when ${from} is back, copy what you need from there, then ${commandText('replication enable', { job: firstJob })}`,
     );
   }
   return resultCard(`${label} runs on ${to}`, run, lines);

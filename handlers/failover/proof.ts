@@ -1,3 +1,4 @@
+import type { CardText } from '../../src/core/card.ts';
 import type { Guest, Membership } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -5,6 +6,7 @@ import type { PlanGuard } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { findSignOfLife } from '../../src/core/pve/sign-of-life.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatClockTime } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
@@ -34,14 +36,14 @@ export function requireQuorum(membership: Membership, what: string): PlanGuard {
 /** The guest's node must have left the cluster, and must not answer in any other way either. */
 export async function requireNodeUnreachable(guest: Guest, what: string, context: PlanContext): Promise<PlanGuard> {
   const { node } = guest;
-  const { everything, nodes, root } = context;
+  const { everything, nodes } = context;
   const sign = await findSignOfLife(node, everything, nodes);
   if (sign === 'member') {
     const noun = GUEST_NOUN[guest.type];
     fail('conflict', {
       what,
       why: `Its node ${node} is online`,
-      next: `start it there: ${root}${noun} start vmid:${guest.vmid}, or move it: ${root}${noun} migrate vmid:${guest.vmid}`,
+      next: cardText`start it there: ${commandText(`${noun} start`, { vmid: guest.vmid })}, or move it: ${commandText(`${noun} migrate`, { vmid: guest.vmid })}`,
     });
   }
   if (sign) {
@@ -84,10 +86,10 @@ export async function requireProofNodeIsOff(
   context: PlanContext<NodeSeenOff>,
 ): Promise<Proof> {
   const { node, type, vmid } = guest;
-  const { asker, root, zone, outage } = context;
+  const { asker, zone, outage } = context;
   const knownOutage = await outage(node);
-  const retryCommand = `${root}${GUEST_NOUN[type]} recover vmid:${vmid} seen:"…"`;
-  const next = `look whether ${node} is off, at the machine or in your provider's panel, and type what you saw: ${retryCommand}`;
+  const retryCommand = commandText(`${GUEST_NOUN[type]} recover`, { vmid });
+  const next = cardText`look whether ${node} is off, at the machine or in your provider's panel, and type what you saw: ${retryCommand} seen:"…"`;
   if (seen !== undefined) {
     if (isSeenExample(seen)) fail('bad-input', { what, why: 'These are the words of the example, not yours', next });
     const seenAt = requireSightingStillHolds(node, knownOutage?.aliveAt, what, next, context);
@@ -104,7 +106,7 @@ function requireSightingStillHolds(
   node: string,
   aliveAt: number | undefined,
   what: string,
-  next: string,
+  next: CardText,
   { asker, clock: { now }, previous, zone }: PlanContext<NodeSeenOff>,
 ): number {
   const from = previous?.intent.from ?? node;

@@ -1,13 +1,13 @@
-import type { Fact } from '../../src/core/card.ts';
+import type { CardText, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
-import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
@@ -77,16 +77,16 @@ async function answer(wanted: string, path: FilePath, from: string, context: Rea
   const current = sections.find((section) => section.current)?.current;
   const isWorthRestoring = current !== undefined && context.mayRun('file restore');
   const obstacle = isWorthRestoring ? await findWriteObstacle(guest, path, context) : undefined;
-  let footer = versionsCommand;
+  let hint: CardText = versionsCommand;
   if (picked.source !== 'live' && context.nodes.has(guest.node))
-    footer = `${context.root}file restore vmid:${guest.vmid} path:${typedPath(path)} from:${quoteWord(from)}`;
+    hint = commandText('file restore', versionOptions(guest, path, from));
   return {
     title: `${displayPath(path)} in ${guestLabel(guest)}${version}`,
     tone: isSecret ? 'warning' : 'plain',
     lines: [...notes, ...sections.flatMap((section) => section.lines), ...obstacleLines(obstacle)],
     facts: fileFacts(file, context.zone),
     code: code.length > 0 ? code : undefined,
-    footer,
+    hints: [hint],
     offers:
       isWorthRestoring && !obstacle
         ? restoreOffers(versionOptions(guest, path, from), current === 'deleted')

@@ -1,8 +1,9 @@
-import type { CommandOffer } from '../../src/core/card.ts';
+import type { CardText, CommandOffer } from '../../src/core/card.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
 import { countOf, formatDayNear, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
@@ -122,8 +123,8 @@ function countVersions(labels: readonly string[], unopened: number): string {
 }
 
 /** These lines say what the search ran into, and what it could not check. */
-function searchLines(found: FoundVersions): readonly string[] {
-  const lines: string[] = [];
+function searchLines(found: FoundVersions): readonly CardText[] {
+  const lines: CardText[] = [];
   if (found.isDeleted) lines.push('There is no current version.');
   if (found.isDeleted && found.versions.every(isUnopened)) lines.push('If it was not deleted, check the spelling.');
   lines.push(...obstacleLines(found.obstacle), ...fileInBindMountLines(found));
@@ -131,7 +132,7 @@ function searchLines(found: FoundVersions): readonly string[] {
     const realPath = real ? `, real path ${real}` : '';
     lines.push(`${from}: ${why}${realPath}`);
   }
-  for (const source of found.missing) lines.push(`Not checked: ${source}`);
+  for (const source of found.missing) lines.push(cardText`Not checked: ${source}`);
   return lines;
 }
 

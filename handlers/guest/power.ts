@@ -14,6 +14,7 @@ import { resumeStep, STAYS_RUNNING_SECONDS } from '../../src/core/operations/gue
 import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../src/core/pve/type-words.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatAge, formatWholeDuration } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
@@ -223,7 +224,7 @@ function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | un
     fail('conflict', {
       what,
       why: 'It is stopped just now, but HA is about to start it',
-      next: `to keep it off: {root}ha set vmid:${guest.vmid} state:stopped`,
+      next: cardText`to keep it off: ${commandText('ha set', { vmid: guest.vmid, state: 'stopped' })}`,
     });
   fail('conflict', {
     what,

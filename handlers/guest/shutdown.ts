@@ -1,6 +1,7 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 
 /** This holds for every shutdown of one guest, whether it was asked for or a change of its disks needs it. */
@@ -21,6 +22,6 @@ export function assertNotPaused({ status, type, vmid }: Guest, what: string): vo
   fail('conflict', {
     what,
     why: 'It is paused, and cannot shut down by itself',
-    next: `resume it in Proxmox first, or force it off: {root}${GUEST_NOUN[type]} stop vmid:${vmid}`,
+    next: cardText`resume it in Proxmox first, or force it off: ${commandText(`${GUEST_NOUN[type]} stop`, { vmid })}`,
   });
 }

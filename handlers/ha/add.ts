@@ -6,6 +6,7 @@ import { addToHaByHand, addToHaCall, type HaSettings, haStep, removeFromHaCall }
 import type { PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import {
   describePreference,
@@ -75,7 +76,7 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
     fail('conflict', {
       what,
       why: 'It is under HA already',
-      next: `change it: ${context.root}ha set vmid:${found.vmid} nodes:…`,
+      next: cardText`change it: ${commandText('ha set', { vmid: found.vmid, nodes: '…' })}`,
     });
   const [[detail, facts], setup] = await Promise.all([
     readGuestWithFailoverFacts(found, everything),

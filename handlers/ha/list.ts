@@ -1,9 +1,10 @@
-import type { Fact } from '../../src/core/card.ts';
+import type { CardText, Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaManager, HaPlacement, HaService } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { setupAtNextStart } from '../../src/core/guests.ts';
 import { haSid } from '../../src/core/ha.ts';
 import { allInSlices, inSlices } from '../../src/core/slices.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
@@ -26,7 +27,7 @@ export const haList = defineCommand({
   aliases: ['ha', 'ha status'],
   risk: 'read',
   async answer(_options, context) {
-    const { reader, root } = context;
+    const { reader } = context;
     const [services, homes, manager, membership] = await Promise.all([
       reader.haServices(),
       reader.haPlacements(),
@@ -39,7 +40,7 @@ export const haList = defineCommand({
         title: `No guest under HA that you may see: cluster ${reader.name}`,
         tone: problems.length > 0 ? 'warning' : 'plain',
         lines: [...problems, 'If a node fails, its guests stay down until somebody starts them elsewhere.'],
-        footer: `${root}ha add vmid:… puts a guest under HA`,
+        hints: [cardText`${commandText('ha add', { vmid: '…' })} puts a guest under HA`],
       };
     }
     const rows = await readRows(services, homes, context);
@@ -47,9 +48,9 @@ export const haList = defineCommand({
     const total = countOf(rows.length, 'guest');
     let summary = `HA protects ${total}`;
     if (unprotected.length > 0) summary = `HA: ${unprotected.length} of ${total} NOT protected`;
-    const lines = [...problems];
+    const lines: CardText[] = [...problems];
     const [worst] = unprotected;
-    if (worst?.next) lines.push(`Next: ${worst.next}`);
+    if (worst?.next) lines.push(cardText`Next: ${worst.next}`);
     return {
       title: `${summary}: cluster ${reader.name}`,
       tone: unprotected.length > 0 || problems.length > 0 ? 'warning' : 'good',
@@ -98,7 +99,7 @@ interface Row {
   readonly rank: number;
   readonly cells: readonly [guest: string, ...others: string[]];
   /** What to do about it. The card shows that of the worst row. */
-  readonly next?: string;
+  readonly next?: CardText;
 }
 
 /** Lower ranks are for guests that HA does not bring back. */
@@ -107,7 +108,7 @@ const PROTECTED = 10;
 async function readRows(
   services: readonly HaService[],
   homes: readonly HaPlacement[],
-  { reader, root }: ReadContext,
+  { reader }: ReadContext,
 ): Promise<readonly Row[]> {
   const guests = Map.groupBy(await reader.guests(), haSid);
   const managed = services.flatMap(({ sid }) => guests.get(sid) ?? []);
@@ -127,7 +128,7 @@ async function readRows(
     const home = homes.find(({ sid }) => sid === service.sid) ?? { nodes: [], strict: false };
     const detail = details.get(guest);
     let forecast = UNKNOWN;
-    if (detail) forecast = failoverCell(detail, forecastFailover(detail, home, factsWithFiles), root);
+    if (detail) forecast = failoverCell(detail, forecastFailover(detail, home, factsWithFiles));
     const state = stateCell(service, facts);
     return {
       rank: Math.min(state.rank, forecast.rank),
@@ -143,14 +144,14 @@ async function readRows(
 interface Cell {
   readonly rank: number;
   readonly says: string;
-  readonly next?: string;
+  readonly next?: CardText;
 }
 
 const UNKNOWN: Cell = { rank: PROTECTED - 1, says: 'unknown: its node does not answer' };
 
 function stateCell({ sid, node, crmState, state = 'queued', requested }: HaService, { nodes }: FailoverFacts): Cell {
   if (crmState === 'error' || state === 'error') {
-    const next = `find out why ${sid} does not start, then {root}ha set vmid:${sid.slice(3)} state:disabled, and after that state:started`;
+    const next = cardText`find out why ${sid} does not start, then ${commandText('ha set', { vmid: sid.slice(3), state: 'disabled' })}, and after that state:started`;
     return { rank: 1, says: 'ERROR: HA gave up on it', next };
   }
   if (crmState === 'fence' || crmState === 'recovery') return { rank: 2, says: 'its node failed, HA moves it' };
@@ -163,11 +164,7 @@ function stateCell({ sid, node, crmState, state = 'queued', requested }: HaServi
 }
 
 /** Says what becomes of a guest if its node fails now. */
-function failoverCell(
-  guest: GuestDetail,
-  { to, wouldNotStart, wouldNotStartLater, risks }: FailoverForecast,
-  root: string,
-): Cell {
+function failoverCell(guest: GuestDetail, { to, wouldNotStart, wouldNotStartLater, risks }: FailoverForecast): Cell {
   const { vmid } = guest;
   const [firstTarget] = to;
   if (firstTarget === undefined) return { rank: 4, says: 'waits: no other node may take it now' };
@@ -176,12 +173,12 @@ function failoverCell(
     const outcome = lack.paused ? STARTS_WITH_OLD_DATA : 'does NOT start';
     const cell = { rank: 5, says: `${outcome}: ${lack.why}` };
     if (lack.kind !== 'disk') return { ...cell, next: `make ${vmid} able to run elsewhere: ${lack.why}` };
-    if (lack.paused) return { ...cell, next: `${root}replication enable job:${lack.paused}` };
-    return { ...cell, next: `${root}replication add vmid:${vmid} target:${firstTarget}` };
+    if (lack.paused) return { ...cell, next: commandText('replication enable', { job: lack.paused }) };
+    return { ...cell, next: commandText('replication add', { vmid, target: firstTarget }) };
   }
   if (lack) {
     const workingNodes = to.filter((target) => !wouldNotStart.some(({ node }) => node === target));
-    const next = `${root}ha set vmid:${vmid} nodes:${[guest.node, ...workingNodes].join(',')} strict:yes`;
+    const next = commandText('ha set', { vmid, nodes: [guest.node, ...workingNodes].join(','), strict: 'yes' });
     const outcome = lack.paused ? 'start with OLD data' : 'NOT start';
     return { rank: 6, says: `may ${outcome}: ${lack.why}`, next };
   }

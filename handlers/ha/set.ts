@@ -12,6 +12,7 @@ import {
 } from '../../src/core/operations/ha.ts';
 import type { Plan, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import {
   describePreference,
@@ -83,7 +84,7 @@ interface HaSetRequest extends NodePreferenceRequest {
 
 async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanContext): Promise<PlanBody<HaIntent>> {
   const { failback } = request;
-  const { reader, everything, root } = context;
+  const { reader, everything } = context;
   const found = await reader.findGuest(vmid);
   const label = guestLabel(found);
   const sid = haSid(found);
@@ -97,11 +98,11 @@ async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanCont
   const service = services.find((entry) => entry.sid === sid);
   const current = homes.find((entry) => entry.sid === sid);
   if (!service || !current)
-    return fail('conflict', { what, why: 'It is not under HA', next: `${root}ha add vmid:${found.vmid}` });
+    return fail('conflict', { what, why: 'It is not under HA', next: commandText('ha add', { vmid: found.vmid }) });
   assertHaGroupsMigrated(setup, what);
   if (failback === undefined && state === undefined && request.nodes === undefined && request.strict === undefined)
     fail('bad-input', { what, why: 'Nothing to change was named', next: 'give nodes:, strict:, failback: or state:' });
-  const states = resolveState(service, state, what, root);
+  const states = resolveState(service, state, what);
   const [detail, facts] = await readGuestWithFailoverFacts(found, everything);
   const home = resolveNodePreference(detail, request, { facts, setup, current }, what);
   assertFitsAffinityRules(home, current, homes, what);
@@ -204,14 +205,13 @@ function resolveState(
   { sid, requested, crmState, state: shownState }: HaService,
   state: string | undefined,
   what: string,
-  root: string,
 ): { readonly before: string; readonly after: string } {
   const before = requested === undefined || requested === 'enabled' ? 'started' : requested;
   if ((crmState === 'error' || shownState === 'error') && state !== 'disabled')
     fail('conflict', {
       what,
       why: 'HA gave up on it (state "error") and ignores every other command',
-      next: `find the cause, then ${root}ha set vmid:${sid.slice(3)} state:disabled, and after that state:started`,
+      next: cardText`find the cause, then ${commandText('ha set', { vmid: sid.slice(3), state: 'disabled' })}, and after that state:started`,
     });
   return { before, after: state ?? before };
 }

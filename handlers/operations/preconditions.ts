@@ -1,8 +1,10 @@
+import type { CardText } from '../../src/core/card.ts';
 import type { Guest, Node, Storage } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanGuard } from '../../src/core/plan.ts';
 import { secondsToWaitFor } from '../../src/core/pve/remaining-guests.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { capitalize, formatBytes } from '../../src/core/text/format.ts';
 
@@ -61,10 +63,10 @@ export function requireUnlocked(guest: Guest, what: string, harmlessLocks: reado
 }
 
 /** A lock outlives a task that was killed, and then never goes by itself (Proxmox VE 8.4). */
-export function howToUnlock({ node, type, vmid }: Guest, lock: string): string {
+export function howToUnlock({ node, type, vmid }: Guest, lock: string): CardText {
   const tool = type === 'lxc' ? 'pct' : 'qm';
   if (lock === 'mounted') return `somebody mounted it on ${node}; when it is not needed there: pct unmount ${vmid}`;
-  if (lock === 'suspended') return `it is hibernated, so start it first: {root}vm start vmid:${vmid}`;
+  if (lock === 'suspended') return cardText`it is hibernated, so start it first: ${commandText('vm start', { vmid })}`;
   const unlock = `on ${node}: ${tool} unlock ${vmid}`;
   if (lock === 'create' || lock === 'destroyed') {
     return `a create or destroy was interrupted; if no task still uses it, ${unlock}`;

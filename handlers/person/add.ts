@@ -1,5 +1,6 @@
 import { defineCommand } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { defineOption, meOrPersonOption, optional } from '../options/index.ts';
 import { whyNotAccountName } from '../ssh/grants/steps.ts';
@@ -30,7 +31,7 @@ export const personAdd = defineCommand({
   result: (plan, run) =>
     resultCard(`Linked: ${plan.target.name} is ${plan.intent.login} on GitHub`, run, [
       `Their Linux accounts are called ${plan.intent.user}. They have no SSH access yet.`,
-      `Next: {root}ssh grant person:${plan.target.id} vmid:…`,
+      cardText`Next: ${commandText('ssh grant', { person: plan.target.id, vmid: '…' })}`,
     ]),
 });
 

@@ -10,6 +10,7 @@ import {
   readRecords,
 } from '../../src/core/kept-records.ts';
 import { parseStamp } from '../../src/core/plan.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { fullDateText } from '../options/time-limits.ts';
 import { isGrantActive, listGrantedPlaces } from '../ssh/github/key-changes.ts';
@@ -26,7 +27,7 @@ export const personList = defineCommand({
 });
 
 async function answer(context: ReadContext): Promise<Card> {
-  const { kept, reader, root, people, may, clock } = context;
+  const { kept, reader, people, may, clock } = context;
   const [links, listed, grants] = await Promise.all([
     readRecords(kept, GITHUB_LINK_RECORDS, githubLinkSchema),
     people(),
@@ -57,7 +58,7 @@ async function answer(context: ReadContext): Promise<Card> {
     return {
       title: 'Nobody is linked to a GitHub login',
       tone: 'plain',
-      footer: `${root}person add links somebody`,
+      hints: [cardText`${commandText('person add')} links somebody`],
       private: true,
     };
 
@@ -73,7 +74,7 @@ async function answer(context: ReadContext): Promise<Card> {
     title,
     tone: rows.some(([, , source]) => source === NOT_LINKED) ? 'warning' : 'plain',
     table: { columns, rows },
-    footer: `${root}ssh who vmid:… · ${root}person add · ${root}person remove`,
+    hints: ['{root}ssh who vmid:…', commandText('person add'), commandText('person remove')],
     private: true,
   };
 }

@@ -1,6 +1,7 @@
 import type { Card } from '../../src/core/card.ts';
 import { type ControlContext, defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { requestStateText } from '../cards/requests.ts';
 import { defineOption, requestIdOption } from '../options/index.ts';
 import { isLinkPlan, proofSentenceVariants, proofSignCommand } from './link/proof.ts';
@@ -42,13 +43,13 @@ async function act(wanted: string, signature: string, context: ControlContext): 
     fail('conflict', {
       what: NOT_ACCEPTED,
       why: `Request ${id} is ${requestStateText(state)}`,
-      next: `ask again: ${root}person add`,
+      next: cardText`ask again: ${commandText('person add')}`,
     });
   if (requester !== asker.id || plan.target.id !== asker.id) {
     fail('forbidden', {
       what: NOT_ACCEPTED,
       why: 'You can prove only your own account, and only in your own request',
-      next: `ask for it yourself: ${root}person add person:${asker.id} github:${plan.intent.login}`,
+      next: cardText`ask for it yourself: ${commandText('person add', { person: asker.id, github: plan.intent.login })}`,
     });
   }
   const { login } = plan.intent;

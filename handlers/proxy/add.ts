@@ -1,5 +1,6 @@
 import { defineCommand } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import {
   optional,
@@ -43,7 +44,7 @@ export const proxyAdd = defineCommand({
     const url = `${https || ownCertificate ? 'https' : 'http'}://${domain}`;
     return resultCard(`Published: ${url} is ${upstreamLabel(plan)}`, run, [
       ...lines,
-      `To remove it again: {root}proxy remove domain:${domain}`,
+      cardText`To remove it again: ${commandText('proxy remove', { domain })}`,
     ]);
   },
 });

@@ -1,8 +1,9 @@
-import type { Card } from '../../src/core/card.ts';
+import type { Card, CardText } from '../../src/core/card.ts';
 import type { Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { WebSite } from '../../src/core/nodes.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { bareIp } from '../guest/address.ts';
@@ -36,7 +37,7 @@ export const proxyList = defineCommand({
       title: `${countSites(rows.length, troubled.length)}: proxy ${label}`,
       tone: troubled.length > 0 ? 'warning' : 'plain',
     };
-    if (troubled[0]?.remedy) card = { ...card, lines: [`Next: ${troubled[0].remedy}`] };
+    if (troubled[0]?.remedy) card = { ...card, lines: [cardText`Next: ${troubled[0].remedy}`] };
     if (rows.length > 0) {
       const cells = [...troubled, ...working].map((row) => row.cells);
       card = { ...card, table: { columns: ['Domain', 'State', 'Guest', 'Port'], rows: cells } };
@@ -44,7 +45,7 @@ export const proxyList = defineCommand({
     if (others.length > 0) card = { ...card, details: ['Made by others, and never changed by Bascule:', ...others] };
     const templates = siteTemplateNames(rules);
     const choice = templates.length > 1 ? `. Templates: ${templates.join(', ')}` : '';
-    return { ...card, footer: `${context.root}proxy add publishes another one${choice}` };
+    return { ...card, hints: [cardText`${commandText('proxy add')} publishes another one${choice}`] };
   },
 });
 
@@ -61,7 +62,7 @@ const isShown = async ({ guest }: WebSite, guests: readonly Guest[], { reader }:
 interface Row {
   readonly cells: readonly string[];
   /** What to do about a site that may not work. */
-  readonly remedy?: string;
+  readonly remedy?: CardText;
 }
 
 async function siteRow(
@@ -74,23 +75,23 @@ async function siteRow(
   const { domain, guest: vmid, owner, port, address, https, password } = site;
   const guest = guests.find((candidate) => candidate.vmid === vmid);
   const behind = vmid === undefined ? address : `${vmid} ${guest?.name ?? '?'}`;
-  const row = (state: string, remedy?: string): Row => ({
+  const row = (state: string, remedy?: CardText): Row => ({
     cells: [allNamesOfSite(site).join(', '), state, behind, String(port)],
     remedy,
   });
-  const republish = `${root}proxy remove domain:${domain}, then publish it again`;
-  const remove = `${root}proxy remove domain:${domain}`;
+  const republish = cardText`${commandText('proxy remove', { domain })}, then publish it again`;
+  const remove = commandText('proxy remove', { domain });
   let served = row(`${https ? 'https' : 'http'}${password ? ', password' : ''}`);
   if (wantsHttps && !https) served = row('without https', republish);
   if (vmid === undefined) return served;
-  if (!guest) return row('its guest is not found', `if ${vmid} is gone: ${remove}`);
+  if (!guest) return row('its guest is not found', cardText`if ${vmid} is gone: ${remove}`);
   const detail = await attempt(() => reader.guestDetail(guest));
   // Numbers and addresses are given again: the domain would show somebody else's work.
   if ('value' in detail && detail.value.mac !== owner) return row('ANOTHER guest has this number now', remove);
   const unknown = row('UNKNOWN: its guest cannot be read', `${root}${GUEST_NOUN[guest.type]} show vmid:${vmid}`);
   if (guest.status === 'unknown') return unknown;
   if (guest.status !== 'running')
-    return row(`guest ${guest.status}`, `${root}${GUEST_NOUN[guest.type]} start vmid:${vmid}`);
+    return row(`guest ${guest.status}`, commandText(`${GUEST_NOUN[guest.type]} start`, { vmid }));
   if ('failed' in detail) return unknown;
   const now = await readAddressesNow(detail.value, address, context);
   if (now.isWhole && !now.ips.includes(address))

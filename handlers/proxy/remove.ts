@@ -4,6 +4,7 @@ import { fail } from '../../src/core/failure.ts';
 import type { WebSite } from '../../src/core/nodes.ts';
 import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { domainOption } from '../options/index.ts';
@@ -108,6 +109,6 @@ function refuseUnknownSite(name: string, { nginx, label }: WebProxy, what: strin
   return fail('not-found', {
     what,
     why: 'There is no such web site that you may remove',
-    next: 'see which there are: {root}proxy list',
+    next: cardText`see which there are: ${commandText('proxy list')}`,
   });
 }

@@ -2,6 +2,7 @@ import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { SWITCH_REPLICATION, switchReplicationStep } from '../../src/core/operations/replication.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { replicationJobOption } from '../options/index.ts';
 import { type ReplicationJobIntent, replicationJobPlan, requireReplicationJob } from './jobs/existing-job.ts';
@@ -48,6 +49,6 @@ export const replicationDisable = defineCommand({
     resultCard(`Replication job ${plan.intent.job} is disabled`, run, [
       `${plan.intent.target} keeps its copy as it is now.`,
       MOVE_WARNING,
-      `Next: once you have what you need from there, {root}replication enable job:${plan.intent.job}`,
+      cardText`Next: once you have what you need from there, ${commandText('replication enable', { job: plan.intent.job })}`,
     ]),
 });

@@ -1,6 +1,7 @@
 import type { ReplicationState } from '../../src/core/cluster.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
@@ -17,7 +18,7 @@ export const replicationList = defineCommand({
   aliases: ['pvesr', 'pvesr list', 'pvesr status'],
   risk: 'read',
   async answer({ vmid }, context) {
-    const { reader, clock, root } = context;
+    const { reader, clock } = context;
     const wantedGuest = vmid === undefined ? undefined : await reader.findGuest(vmid);
     const jobs = (await reader.replicationJobs()).filter((job) => !wantedGuest || job.guest === wantedGuest.vmid);
     if (jobs.length === 0) {
@@ -26,7 +27,7 @@ export const replicationList = defineCommand({
       return {
         title: `${summary}: cluster ${reader.name}`,
         tone: 'plain',
-        footer: `${root}replication add vmid:${wantedGuest?.vmid ?? '…'} target:…`,
+        hints: [commandText('replication add', { vmid: wantedGuest?.vmid ?? '…', target: '…' })],
       };
     }
     const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);

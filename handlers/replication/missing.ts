@@ -1,4 +1,6 @@
+import type { CardText } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { defaultReplicationTarget } from './jobs/obstacle.ts';
 import { findGuestsWithoutCopy, missingCopiesTitle, unknownCopiesLines } from './status/missing-copies.ts';
 import { readVisibleZfsCopies } from './status/zfs-copies.ts';
@@ -23,14 +25,14 @@ export const replicationMissing = defineCommand({
       return { title: `Every guest has current data on another machine: cluster ${reader.name}`, tone: 'good', footer };
     if (missing.length === 0)
       return { title: `Every guest can start on another node with current data: cluster ${reader.name}`, tone: 'good' };
-    const lines = [
+    const lines: CardText[] = [
       'If its node fails, such a guest is down until the node is back, or loses data.',
       ...unknownCopiesLines(missing, zfsCopies),
     ];
     const addable = missing.find(({ canAdd }) => canAdd)?.guest;
     if (addable) {
       const target = defaultReplicationTarget(defaults, addable.node) ?? '…';
-      lines.push(`Next: ${root}replication add vmid:${addable.vmid} target:${target}`);
+      lines.push(cardText`Next: ${commandText('replication add', { vmid: addable.vmid, target })}`);
     }
     return {
       title: missingCopiesTitle(missing, reader.name),

@@ -2,6 +2,7 @@ import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { RUN_REPLICATION, runReplicationStep } from '../../src/core/operations/replication.ts';
 import { describeReplicationError } from '../../src/core/pve/replication-cause.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
@@ -46,7 +47,7 @@ export const replicationRun = defineCommand({
       fail('conflict', {
         what,
         why: 'It is disabled',
-        next: `${context.root}replication enable job:${found.job.id}`,
+        next: commandText('replication enable', { job: found.job.id }),
       });
     }
     const target = (await context.everything.nodes()).find((node) => node.name === found.job.target);
@@ -65,7 +66,7 @@ export const replicationRun = defineCommand({
       fail('conflict', {
         what,
         why: `The copy on ${found.job.target} is of an older guest or state, and it cannot go on from there`,
-        next: `${context.root}replication renew job:${found.job.id} deletes that copy and copies everything`,
+        next: cardText`${commandText('replication renew', { job: found.job.id })} deletes that copy and copies everything`,
       });
     const copySeconds = Math.max(2 * MINUTE, Math.ceil(5 * (state?.duration ?? 0)));
     const seconds = Math.min(LONGEST_WAIT, SCHEDULER_SECONDS + copySeconds);

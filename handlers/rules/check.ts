@@ -1,6 +1,7 @@
 import type { CardText } from '../../src/core/card.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { SystemReport } from '../../src/core/systems.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { checkGuestRulesWithObstacles, type GuestRulesReport } from './breaches/all-guests.ts';
@@ -56,7 +57,8 @@ function cardOf(
   const logins = describeLoginFix(nodes.checked);
   const lines: CardText[] = [...gaps, ...nodes.gaps];
   const code: string[] = [];
-  if (fixable) lines.push(`Next: ${root}rules fix vmid:${fixable.guest.vmid}, or a button for all guests`);
+  if (fixable)
+    lines.push(cardText`Next: ${commandText('rules fix', { vmid: fixable.guest.vmid })}, or a button for all guests`);
   if (addresses.length > 0) {
     lines.push('A wrong address is changed by hand. Connections to the guest break.');
     code.push(addresses.join('\n'));

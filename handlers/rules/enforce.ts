@@ -1,5 +1,6 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { CONFIGURE_GUEST } from '../../src/core/operations/guest/config.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { guestOption } from '../options/index.ts';
 import { type ExceptionIntent, planRuleException } from './exceptions/plan.ts';
@@ -19,6 +20,6 @@ export const rulesEnforce = defineCommand({
   preview: (plan) => previewCard(plan, ['The guest itself is not changed: its tag and the reason in its notes go.']),
   result: (plan, run) =>
     resultCard(`Exception ended: house rule ${plan.intent.rule} holds for ${plan.target.id} ${plan.target.name}`, run, [
-      `Next, to follow it: {root}rules fix vmid:${plan.target.id}`,
+      cardText`Next, to follow it: ${commandText('rules fix', { vmid: plan.target.id })}`,
     ]),
 });

@@ -1,5 +1,6 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { CONFIGURE_GUEST } from '../../src/core/operations/guest/config.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
@@ -37,7 +38,7 @@ export const rulesExcept = defineCommand({
       `Exception set: ${plan.target.id} ${plan.target.name} may differ from house rule ${plan.intent.rule}`,
       run,
       [
-        `${describeEnd(plan.intent.until)} To end it sooner: {root}rules enforce vmid:${plan.target.id} rule:${plan.intent.rule}`,
+        cardText`${describeEnd(plan.intent.until)} To end it sooner: ${commandText('rules enforce', { vmid: plan.target.id, rule: plan.intent.rule })}`,
       ],
     ),
 });

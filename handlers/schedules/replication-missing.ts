@@ -1,9 +1,10 @@
 import { DateTime } from 'luxon';
 import { z } from 'zod';
-import type { CommandOffer } from '../../src/core/card.ts';
+import type { CardText, CommandOffer } from '../../src/core/card.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { findZfsCopyReport } from '../../src/core/zfs-copies.ts';
 import { defaultReplicationTarget } from '../replication/jobs/obstacle.ts';
 import {
@@ -108,16 +109,15 @@ function haNotice(
   { guest, canAdd, hasSentCopy, isByChoice, says }: GuestWithoutCopy,
   context: ScheduleContext,
 ): Omit<Notice, 'key'> {
-  const { root } = context;
-  const lines = [
+  const lines: CardText[] = [
     `If ${guest.node} fails, HA moves it to another node, where it cannot start: its disks are not there.`,
   ];
   const titleSaysIt = canAdd && !hasSentCopy;
   if (!titleSaysIt) lines.push(says);
-  const leaveHa = `take it out of HA: ${root}ha remove vmid:${guest.vmid}`;
+  const leaveHa = cardText`take it out of HA: ${commandText('ha remove', { vmid: guest.vmid })}`;
   if (canAdd) lines.push('Next: replicate it to another node.');
-  else if (isByChoice) lines.push(`Next: move its disks to ZFS or a shared storage, or ${leaveHa}`);
-  else lines.push(`Next: remove what keeps it from being replicated, or ${leaveHa}`);
+  else if (isByChoice) lines.push(cardText`Next: move its disks to ZFS or a shared storage, or ${leaveHa}`);
+  else lines.push(cardText`Next: remove what keeps it from being replicated, or ${leaveHa}`);
   return {
     card: {
       title: `HA without a replica: ${guestLabel(guest)} can start only on ${guest.node}`,

@@ -1,8 +1,9 @@
 import { z } from 'zod';
-import type { CommandOffer } from '../../src/core/card.ts';
+import type { CardText, CommandOffer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { giveWay } from '../../src/core/give-way.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { HOUR, toMs } from '../../src/core/time-units.ts';
 import { findZfsCopyReport } from '../../src/core/zfs-copies.ts';
@@ -190,12 +191,14 @@ function breachNotice(newBreaches: readonly Subject[], { cluster, root }: Schedu
     }),
   );
 
-  const lines: string[] = [];
-  if (fixable[0]) lines.push(`Next: ${root}rules fix vmid:${fixable[0].id}`);
+  const lines: CardText[] = [];
+  if (fixable[0]) lines.push(cardText`Next: ${commandText('rules fix', { vmid: fixable[0].id })}`);
   else lines.push(`Next: ${root}rules check shows what to type`);
   const guest = newBreaches.find(({ isNode }) => !isNode);
   if (guest?.breaches[0])
-    lines.push(`If it is meant so: ${root}rules except vmid:${guest.id} rule:${guest.breaches[0].rule}`);
+    lines.push(
+      cardText`If it is meant so: ${commandText('rules except', { vmid: guest.id, rule: guest.breaches[0].rule })}`,
+    );
 
   const tone = 'warning' as const;
   const [first, ...others] = newBreaches;

@@ -1,4 +1,6 @@
+import type { CardText } from '../../src/core/card.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { findZfsCopyReport } from '../../src/core/zfs-copies.ts';
 import { checkGuestRulesWithObstacles, hasGuestRules } from '../rules/breaches/all-guests.ts';
@@ -30,13 +32,14 @@ async function run(context: ScheduleContext): Promise<void> {
   if (total === 0) return;
   const [first] = broken;
   const rows = brokenNodes.flatMap(({ node, breaches }) => breaches.map((breach) => [node, breach.publicText]));
-  const lines = [
+  const lines: CardText[] = [
     ...guests.gaps,
     ...nodes.gaps,
     ...adviceCounts(systems),
     `Next: ${root}rules check shows how to fix each`,
   ];
-  if (first) lines.push(`If a guest is meant to differ: ${root}rules except vmid:${first.guest.vmid}`);
+  if (first)
+    lines.push(cardText`If a guest is meant to differ: ${commandText('rules except', { vmid: first.guest.vmid })}`);
   await postNotice({
     whole: true,
     key: `rules-weekly/${formatIsoDateTime(clock.now(), zone).slice(0, 10)}`,

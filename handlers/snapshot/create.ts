@@ -3,6 +3,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { CREATE_SNAPSHOT, createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { volumesNotBackedUp } from '../guest/backups.ts';
 import {
@@ -116,7 +117,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
 
 /** Bind mounts and disks on directories are the usual reasons. Proxmox does not say which one it is. */
 function refuseImpossibleSnapshot({ vmid, node, volumes }: GuestDetail, what: string): never {
-  const backup = `{root}backup run vmid:${vmid}`;
+  const backup = commandText('backup run', { vmid });
   const binds = volumes.filter(({ storage, volid }) => storage === undefined && volid.startsWith('/'));
   if (binds.length > 0) {
     const mounts = binds.map(({ key, volid }) => `${key} (${volid})`).join(', ');
@@ -124,7 +125,7 @@ function refuseImpossibleSnapshot({ vmid, node, volumes }: GuestDetail, what: st
     return fail('conflict', {
       what,
       why: `${mounts} ${areMounts}, and Proxmox snapshots all disks or none. A backup leaves such mounts out too`,
-      next: `for its own disks: ${backup}. Save the mounted data on ${node} itself, with zfs snapshot if it is on ZFS`,
+      next: cardText`for its own disks: ${backup}. Save the mounted data on ${node} itself, with zfs snapshot if it is on ZFS`,
     });
   }
   const disks = volumes.map(({ key, volid }) => `${key} ${volid}`).join(', ');
@@ -133,6 +134,6 @@ function refuseImpossibleSnapshot({ vmid, node, volumes }: GuestDetail, what: st
   return fail('conflict', {
     what,
     why: `One of its disks is on a storage without snapshots (${disks}), and Proxmox snapshots all disks or none`,
-    next: `make a backup instead${without}: ${backup}; or move that disk to ZFS, Ceph or LVM-thin`,
+    next: cardText`make a backup instead${without}: ${backup}; or move that disk to ZFS, Ceph or LVM-thin`,
   });
 }

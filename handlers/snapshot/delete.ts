@@ -54,7 +54,7 @@ async function plan(wanted: string, name: string, context: PlanContext): Promise
   const onNode = await readSnapshotsOnNode(context.nodes, found);
   assertNotHidden(onNode, name, 'destroy', found, what);
   const chosen = findSnapshot(list, name, found, what, context);
-  assertNotReplicationBase(copies, onNode, what, context);
+  assertNotReplicationBase(copies, onNode, what);
   const busy = describeRunningJobs(copies);
   const note = snapshotRemark(chosen.snapshot);
   const observations = [

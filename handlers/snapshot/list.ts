@@ -1,7 +1,8 @@
-import type { Card, Fact, Table } from '../../src/core/card.ts';
+import type { Card, CardText, Fact, Table } from '../../src/core/card.ts';
 import type { Guest, GuestDetail, Snapshot, Snapshots } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatBytes, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
@@ -98,9 +99,9 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
 }
 
 /** Proxmox takes no snapshot of a container that has a folder of the node as a mount point. */
-function nextStepWithoutSnapshots({ vmid }: Guest, detail: GuestDetail | undefined, root: string): string {
+function nextStepWithoutSnapshots({ vmid }: Guest, detail: GuestDetail | undefined, root: string): CardText {
   const mount = detail && dataBindMountsOf(detail).find(({ key }) => key.startsWith('mp'));
-  if (!mount) return `Next: ${root}snapshot create vmid:${vmid} snapshot:before-upgrade`;
+  if (!mount) return cardText`Next: ${commandText('snapshot create', { vmid, snapshot: 'before-upgrade' })}`;
   return `Next, for the snapshots that its node may have of them: ${root}file versions vmid:${vmid} path:${quoteWord(mount.mountpoint)}`;
 }
 

@@ -6,6 +6,7 @@ import { createSnapshotStep, DELETE_SNAPSHOT, deleteSnapshotStep } from '../../s
 import type { Plan, PlanGuard, PlannedStep, PlanTarget } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { defineOption, quoteTyped } from '../options/define.ts';
@@ -60,12 +61,12 @@ async function plan(
   keep: readonly SnapshotClass[] | undefined,
   context: PlanContext<RetentionIntent>,
 ): Promise<PlanBody<RetentionIntent>> {
-  const { reader, defaults, root } = context;
+  const { reader, defaults } = context;
   if (defaults.snapshots.length === 0) {
     fail('not-found', {
       what: REFUSAL,
       why: 'The config has no rules for snapshots',
-      next: `an admin adds some under house.snapshots; or create one yourself: ${root}snapshot create`,
+      next: cardText`an admin adds some under house.snapshots; or create one yourself: ${commandText('snapshot create')}`,
     });
   }
   const only = wanted === undefined ? undefined : await reader.findGuest(wanted);

@@ -7,6 +7,7 @@ import { deleteSnapshotStep, ROLL_BACK, rollbackStep } from '../../src/core/oper
 import type { Plan, PlanGuard, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { quoteForShell } from '../../src/core/text/shell-word.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
@@ -98,8 +99,8 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Roll
   assertNotHidden(node, wanted.snapshot, 'rollback', found, what);
   const chosen = findSnapshot(list, wanted.snapshot, found, what, context);
   const ground = await readSnapshotStorages(detail, context);
-  const newer = checkNewerSnapshots(list, chosen.snapshot, ground, found, what, context);
-  if (newer.scheduled.length > 0) assertNotReplicationBase(copies, node, what, context);
+  const newer = checkNewerSnapshots(list, chosen.snapshot, ground, found, what);
+  if (newer.scheduled.length > 0) assertNotReplicationBase(copies, node, what);
   assertNoHiddenNewer(node, chosen.snapshot, found, what);
   const unknownRights = await checkRollbackRight(context, found, what);
   const afterwards = stateAfterRollback(found, chosen.snapshot, wanted.start, what);
@@ -168,7 +169,6 @@ function checkNewerSnapshots(
   { zfs }: SnapshotStorages,
   found: Guest,
   what: string,
-  { root }: PlanContext,
 ): Newer {
   if (zfs !== true) return { guards: [], scheduled: [] };
   const later = all.slice(all.indexOf(wanted) + 1);
@@ -179,7 +179,7 @@ function checkNewerSnapshots(
     fail('conflict', {
       what,
       why: `Its disks are on ZFS, which goes back only to the newest snapshot, and ${wanted.name} has newer ones: ${nameNewest(newer)}`,
-      next: `go back to ${newest}, or delete the newer ones first: ${root}snapshot delete vmid:${found.vmid} snapshot:${newest}`,
+      next: cardText`go back to ${newest}, or delete the newer ones first: ${commandText('snapshot delete', { vmid: found.vmid, snapshot: newest })}`,
     });
   }
   const but = scheduled.length > 0 ? ', but for scheduled ones' : '';

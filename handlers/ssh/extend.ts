@@ -3,7 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import type { Grant } from '../../src/core/kept-records.ts';
 import { type PlanRisk, parseStamp } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { cardText } from '../../src/core/text/card-text.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatWholeDuration } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -90,24 +90,22 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
   ];
   const detail = await reader.guestDetail(guest);
   const [firstGrant] = grants;
-  if (!firstGrant) refuseAndSuggestGrant(what, `${name} has no access to it`, wanted, context);
+  if (!firstGrant) refuseAndSuggestGrant(what, `${name} has no access to it`, wanted);
   for (const grant of grants) assertExtensible(grant, timeLimit, what, wanted, context);
   const forEarlierGuest = grants.find((grant) => grant.identity !== detail.mac);
-  if (forEarlierGuest)
-    refuseAndSuggestGrant(what, `Another ${containerOrVm(guest)} has its number now`, wanted, context);
+  if (forEarlierGuest) refuseAndSuggestGrant(what, `Another ${containerOrVm(guest)} has its number now`, wanted);
   if (grants.some((grant) => queuedForGrant(held, grant)?.kind === 'revoke'))
-    refuseAndSuggestGrant(what, 'Removing that access was approved already, and waits', wanted, context);
+    refuseAndSuggestGrant(what, 'Removing that access was approved already, and waits', wanted);
   const [misled] = await findMisledGrants(grants, detail, context);
   if (misled)
     refuseAndSuggestGrant(
       what,
       `The jump host leads to ${misled.address}, which the ${containerOrVm(guest)} no longer has`,
       wanted,
-      context,
     );
   const users = await readGuestAccounts(guest, nodes);
   const missing = grants.find((grant) => !users.some((user) => user.name === grant.user));
-  if (missing) refuseAndSuggestGrant(what, `The account ${missing.user} no longer exists`, wanted, context);
+  if (missing) refuseAndSuggestGrant(what, `The account ${missing.user} no longer exists`, wanted);
   const steps = grants.flatMap((grant) => {
     const suffix = grants.length > 1 ? grant.user : undefined;
     return extendGrantSteps(grant, guest.node, accessEndAfter(timeLimit), { suffix });
@@ -149,23 +147,23 @@ function assertExtensible(
   wanted: ExtendOptions,
   context: PlanContext,
 ): void {
-  const { clock, zone, root } = context;
+  const { clock, zone } = context;
   const now = clock.now();
   // An imported grant has no end, and gets one here.
   if (grant.until === undefined && grant.adopted && Number.isFinite(timeLimit)) return;
   const end = grant.until === undefined ? Number.POSITIVE_INFINITY : parseStamp(grant.until);
-  if (end <= now) refuseAndSuggestGrant(what, `It ended ${fullDateText(end, zone)}`, wanted, context);
+  if (end <= now) refuseAndSuggestGrant(what, `It ended ${fullDateText(end, zone)}`, wanted);
   if (end >= now + toMs(timeLimit)) {
     fail('conflict', {
       what,
       why: `It already lasts longer: ${describeTimeLimit(grant, now, zone)}`,
-      next: `to end it earlier, ${root}ssh grant person:${grant.person} vmid:${grant.vmid} expires:…`,
+      next: cardText`to end it earlier, ${commandText('ssh grant', { person: grant.person, vmid: grant.vmid, expires: '…' })}`,
     });
   }
 }
 
-function refuseAndSuggestGrant(what: string, why: string, wanted: ExtendOptions, { root }: PlanContext): never {
-  return fail('conflict', { what, why, next: `${root}ssh grant person:${wanted.person} vmid:${wanted.vmid}` });
+function refuseAndSuggestGrant(what: string, why: string, wanted: ExtendOptions): never {
+  return fail('conflict', { what, why, next: commandText('ssh grant', { person: wanted.person, vmid: wanted.vmid }) });
 }
 
 /** The keys stay what they were, so people should know when GitHub has others by now. */

@@ -2,7 +2,7 @@ import type { CardText, CardTime } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { type Plan, parseStamp } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
-import { cardText } from '../../src/core/text/card-text.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatWholeDuration } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import {
@@ -107,7 +107,7 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
   const { intent } = plan;
   const { name, guest } = intent;
   const end = describeApprovedEnd(plan, run);
-  const noEnd = `It has no end. To remove it: {root}ssh revoke person:${intent.person} vmid:${plan.target.id}`;
+  const noEnd = cardText`It has no end. To remove it: ${commandText('ssh revoke', { person: intent.person, vmid: plan.target.id })}`;
   if (intent.moot)
     return resultCard(`SSH access NOT granted: ${name} to ${guest}`, run, [`${capitalize(intent.moot)}.`]);
   if (intent.waits) {

@@ -6,6 +6,7 @@ import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node
 import { recordStep } from '../../src/core/operations/record.ts';
 import { type Json, type Plan, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { moreItemsNote } from '../../src/core/text/untrusted.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
@@ -77,7 +78,7 @@ export const sshAdopt = defineCommand({
     ...resultCard(
       `Accounts imported: ${kindAndVmid({ type: plan.intent.type, vmid: Number(plan.target.id) })} ${plan.target.name}`,
       run,
-      [...ownerLines(plan), 'Their access has no end.', 'Next: to set one, {root}ssh extend'],
+      [...ownerLines(plan), 'Their access has no end.', cardText`Next: to set one, ${commandText('ssh extend')}`],
     ),
     details: plan.intent.matches,
   }),
@@ -94,7 +95,7 @@ function shortened(lines: readonly string[]): readonly string[] {
 }
 
 async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBody<ImportIntent>> {
-  const { kept, nodes, root, reader } = context;
+  const { kept, nodes, reader } = context;
   const guest = await reader.findGuest(wanted.vmid);
   const label = guestLabel(guest);
   const what = `No account of ${label} was imported`;
@@ -103,7 +104,7 @@ async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBo
     fail('conflict', {
       what,
       why: `It is ${guest.status}`,
-      next: `start it first: ${root}${startGuestCommand(guest)}`,
+      next: cardText`start it first: ${startGuestCommand(guest)}`,
     });
   const { mac } = await reader.guestDetail(guest);
   if (mac === undefined)
@@ -148,7 +149,7 @@ async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBo
  */
 async function fetchPeopleWithKeys(
   named: string | undefined,
-  { findPerson, github, people, root }: PlanContext,
+  { findPerson, github, people }: PlanContext,
   what: string,
 ): Promise<{ readonly people: readonly PersonWithKeys[]; readonly unconfirmed: readonly string[] }> {
   const found = named === undefined ? undefined : await findPerson(named);
@@ -156,14 +157,14 @@ async function fetchPeopleWithKeys(
     fail('not-found', {
       what,
       why: found ? `${found.name} is not linked to a GitHub login` : `Nobody here is called ${named}`,
-      next: `link them first: ${root}person add`,
+      next: cardText`link them first: ${commandText('person add')}`,
     });
   const candidates = found ? [found] : await people();
   if (candidates.every((candidate) => candidate.github === undefined))
     fail('not-found', {
       what,
       why: 'Nobody is linked to a GitHub login',
-      next: `link people first: ${root}person add`,
+      next: cardText`link people first: ${commandText('person add')}`,
     });
   const withKeys: PersonWithKeys[] = [];
   const unconfirmed: string[] = [];

@@ -1,5 +1,6 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
 import { defineOption, optional } from '../options/index.ts';
 
@@ -35,7 +36,7 @@ export const sshKeys = defineCommand({
       fail('not-found', {
         what,
         why: `${who.name} is not linked to a GitHub login`,
-        next: `link them: ${root}person add person:${who.id} github:…`,
+        next: cardText`link them: ${commandText('person add', { person: who.id, github: '…' })}`,
       });
     const found = await github.keys(who.github, { mayBeEmpty: true });
     // People compare whole fingerprints with `ssh-keygen -lf`, and a table would cut them.

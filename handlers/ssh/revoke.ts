@@ -2,6 +2,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk, PlanTarget } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { aside, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard } from '../cards/change-cards.ts';
 import { choiceOption, guestOption, optional, personOption } from '../options/index.ts';
 import { readOwnerKeys } from './accounts/owner-keys.ts';
@@ -172,7 +173,7 @@ function refuseWithoutAccess(
     fail('conflict', {
       what,
       why: `The bot removes only its own keys, and found only ${left.join('; ')}`,
-      next: `remove it by hand; or ${root}ssh import, then ask again`,
+      next: cardText`remove it by hand${aside`; or ${commandText('ssh import')}, then ask again`}`,
     });
   if (unread.length > 0)
     fail('unavailable', {
@@ -183,7 +184,7 @@ function refuseWithoutAccess(
   const unchecked = unseen.find(({ hadAccess }) => hadAccess || vmid !== undefined);
   if (unchecked) {
     const { guest } = unchecked;
-    const start = `start it, and ask again: ${root}${startGuestCommand(guest)}`;
+    const start = cardText`start it, and ask again: ${startGuestCommand(guest)}`;
     fail('not-found', {
       what,
       why: `${name} has no access in the bot's records. Not checked for old keys: ${describeUnseenGuest(unchecked)}`,

@@ -13,6 +13,7 @@ import {
 } from '../../src/core/plan.ts';
 import { findPrivilegedRefusal } from '../../src/core/privileged-containers.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
 import { choiceOption, guestOption, optional, personOption } from '../options/index.ts';
@@ -79,12 +80,12 @@ async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): 
   const what = 'No key was changed';
   const everywhere = await requireGrantHolder(person, context, what);
   const chosen = vmid === undefined ? undefined : await reader.findGuest(vmid);
-  const holder = chosen ? restrictToGuest(everywhere, chosen, context, what) : everywhere;
+  const holder = chosen ? restrictToGuest(everywhere, chosen, what) : everywhere;
   const { seen, changes } = await fetchConfirmedKeyChanges(holder, context, what);
   const wanted = changes
     .map((change) => (only ? { ...change, added: [] } : change))
     .filter(({ added, removed }) => added.length + removed.length > 0);
-  if (wanted.length === 0) refuseWithoutChanges(holder, changes, context, what);
+  if (wanted.length === 0) refuseWithoutChanges(holder, changes, what);
   const { syncs: all, left } = await planEachGrant(wanted, seen, only, context);
   const syncs = all.filter(({ steps }) => steps.length > 0);
   const steps = syncs.flatMap((sync) => sync.steps);
@@ -118,27 +119,22 @@ async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): 
   };
 }
 
-function restrictToGuest(holder: GrantHolder, guest: Guest, { root }: PlanContext, what: string): GrantHolder {
+function restrictToGuest(holder: GrantHolder, guest: Guest, what: string): GrantHolder {
   const grants = holder.grants.filter(({ vmid }) => vmid === guest.vmid);
   if (grants.length > 0) return { ...holder, grants };
   return fail('not-found', {
     what,
     why: `${holder.name} has no access to ${guestLabel(guest)}`,
-    next: `to give it, ${root}ssh grant person:${holder.id} vmid:${guest.vmid}`,
+    next: cardText`to give it, ${commandText('ssh grant', { person: holder.id, vmid: guest.vmid })}`,
   });
 }
 
-function refuseWithoutChanges(
-  holder: GrantHolder,
-  changes: readonly GrantKeyChange[],
-  { root }: PlanContext,
-  what: string,
-): never {
+function refuseWithoutChanges(holder: GrantHolder, changes: readonly GrantKeyChange[], what: string): never {
   if (changes.length > 0)
     fail('conflict', {
       what,
       why: `GitHub shows new keys of ${holder.name}, but none was removed`,
-      next: `to add the new ones, ${root}ssh sync person:${holder.id}`,
+      next: cardText`to add the new ones, ${commandText('ssh sync', { person: holder.id })}`,
     });
   return fail('conflict', {
     what,

@@ -4,6 +4,7 @@ import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { GRANT_RECORDS, grantSchema, QUEUED_GRANT_RECORDS, readRecords } from '../../src/core/kept-records.ts';
 import type { GuestAccounts } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { readAddressesWithAgent } from '../guest/current-address.ts';
@@ -31,7 +32,7 @@ export const sshWho = defineCommand({
 });
 
 async function answer(wanted: string, context: ReadContext): Promise<Card> {
-  const { reader, kept, clock, zone, root, findPerson } = context;
+  const { reader, kept, clock, zone, findPerson } = context;
   const guest = await reader.findGuest(wanted);
   const grants = (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(
     ({ cluster, vmid }) => cluster === reader.name && vmid === guest.vmid,
@@ -97,7 +98,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
     tone: warnings > 0 || isSshdOff || container.why ? 'warning' : 'plain',
     lines,
     code,
-    footer: `${root}ssh grant · ${root}ssh revoke · ${root}ssh extend`,
+    hints: ['ssh grant', 'ssh revoke', 'ssh extend'].map((name) => commandText(name)),
     private: true,
   };
 }

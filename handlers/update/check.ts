@@ -2,6 +2,7 @@ import type { Card } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { MajorUpgradeCheck } from '../../src/core/node-updates.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { upgradeCheckByHand } from '../operations/by-hand/cluster.ts';
@@ -38,7 +39,10 @@ function upgradeCheckCard(node: string, found: MajorUpgradeCheck): Card {
     return {
       title: `No checker for a next major version: ${node}`,
       tone: 'plain',
-      lines: ['Proxmox ships it with the last updates of a version.', `Next: {root}update list ${node}`],
+      lines: [
+        'Proxmox ships it with the last updates of a version.',
+        cardText`Next: ${commandText('update list', { node }, 'bare')}`,
+      ],
     };
   const findings = [...failures.map((line) => `FAIL: ${line}`), ...warnings.map((line) => `WARN: ${line}`)];
   const details = [`${checker}: ${passed} passed, ${skipped} skipped`, ...notices.map((line) => `NOTICE: ${line}`)];

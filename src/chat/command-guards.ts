@@ -1,5 +1,6 @@
 import { type Command, shownCommandName } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
+import { cardText, commandText } from '../core/text/card-text.ts';
 
 /** Reasons, other than a policy's no, for which a command is not run. Each function throws Failed. */
 
@@ -32,7 +33,7 @@ export function failAlertCoversHiddenGuests(command: Command): never {
   return fail('forbidden', {
     what: `${shownCommandName(command)} was not run: this alert is not only about your guests`,
     why: 'It would also stop the reminders for what you may not see',
-    next: 'ask somebody who sees all of it; or silence your own guest: {root}alert silence vmid:…',
+    next: cardText`ask somebody who sees all of it; or silence your own guest: ${commandText('alert silence', { vmid: '…' })}`,
   });
 }
 

@@ -123,7 +123,7 @@ export class DailyReport {
       // The calendar names every guest, so a channel that is meant for only some of them does not get it.
       const isForSomeGuests = tags.length + pools.length > 0;
       const written = dailyReportCard(isForSomeGuests ? { ...scene, backups: undefined } : scene);
-      const card = (await setups?.fit(cluster, written, 'placeholder')) ?? written;
+      const card = (await setups?.fit(cluster, written)) ?? written;
       await outbox.show(`digest/${cluster}/${day ?? ''}/${placeKey(place)}`, place, card);
     }
   }

@@ -175,7 +175,7 @@ export class IncidentMessages {
 
   /** Rewrites a card for what the bot can do at that cluster. */
   async fit<C extends Card>(cluster: string, card: C): Promise<C> {
-    return (await this.#parts.setups?.fit(cluster, card, 'placeholder')) ?? card;
+    return (await this.#parts.setups?.fit(cluster, card)) ?? card;
   }
 
   /** Returns the routes that the incident belongs to, whether they have quiet hours now or not. */

@@ -177,7 +177,7 @@ export class MonitoringStarted {
     const { config, outbox, setups, size, store } = this.#parts;
     const open = await store.incidents({ cluster, states: ['open'] });
     const written = applyOrdersToCard(startCard(cluster, open, size?.(cluster)), await this.#orders.of(cluster));
-    const card = (await setups?.fit(cluster, written, 'placeholder')) ?? written;
+    const card = (await setups?.fit(cluster, written)) ?? written;
     const placesByKey = new Map(clusterAlertRoutes(config, cluster).map(({ place }) => [placeKey(place), place]));
     for (const [key, place] of placesByKey) await outbox.show(`baseline/${cluster}/${key}`, place, card);
   }

@@ -9,7 +9,6 @@ import { initStepsFor } from '../core/init-steps.ts';
 import type { Log } from '../core/log.ts';
 import type { TokenPrivileges } from '../core/pve/token-privileges.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
-import type { MentionPrefix } from './command-mentions.ts';
 import { type BlockedUse, type CommandUse, commandsOnCard, fitCardToSetup } from './fit-card.ts';
 import { type ClusterSetup, dependsOnRights, findSetupObstacle, type SetupObstacle } from './setup-obstacles.ts';
 
@@ -61,16 +60,16 @@ export class ClusterSetups {
   }
 
   /** Rewrites a card for what the bot can do at that cluster. It never fails: an alert must not be lost over its buttons. */
-  async fit<C extends CardWithOffers>(cluster: string, card: C, prefix: MentionPrefix = 'any'): Promise<C> {
+  async fit<C extends CardWithOffers>(cluster: string, card: C): Promise<C> {
     try {
-      return await this.#fit(cluster, card, prefix);
+      return await this.#fit(cluster, card);
     } catch (error) {
       this.#parts.log.error({ cluster, error: String(error) }, 'a card is shown as for a bot that can do everything');
       return card;
     }
   }
 
-  async #fit<C extends CardWithOffers>(cluster: string, card: C, prefix: MentionPrefix): Promise<C> {
+  async #fit<C extends CardWithOffers>(cluster: string, card: C): Promise<C> {
     const { commands } = this.#parts;
     const needy = commandsOnCard(card, commands).filter((command) => initStepsFor(command).length > 0);
     if (needy.length === 0) return card;
@@ -78,7 +77,7 @@ export class ClusterSetups {
     if (obstacles.every((obstacle) => obstacle === undefined)) return card;
     await this.#readForLines(cluster);
     const findBlock = (use: CommandUse) => this.#findBlock(cluster, use, this.#guestOf(cluster, use));
-    return fitCardToSetup(card, commands, findBlock, prefix);
+    return fitCardToSetup(card, commands, findBlock);
   }
 
   async obstacle(cluster: string, command: Command): Promise<SetupObstacle | undefined> {

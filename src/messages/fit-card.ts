@@ -1,21 +1,15 @@
 import type { ByHand } from '../core/by-hand.ts';
-import type { Card, CardText } from '../core/card.ts';
+import type { Card, CardCommand, CommandOffer } from '../core/card.ts';
 import { type CardWithOffers, type Command, shownCommandName } from '../core/command.ts';
 import { initCommandLine, type SetupStep } from '../core/init-steps.ts';
-import { cardTextAsString, cardTextParts } from '../core/text/card-text.ts';
+import { cardTextAsString, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
-import {
-  type CommandMention,
-  findCommandMentions,
-  type MentionPrefix,
-  standsAsOrder,
-  withoutMention,
-} from './command-mentions.ts';
+import { joinText } from '../core/text/parts.ts';
 import type { SetupObstacle } from './setup-obstacles.ts';
 
 /**
  * Cards are written for a bot that can do everything. This file rewrites them for what the bot can do at their cluster,
- * so the author of a button or a `Next:` line need not think of it.
+ * so the author of a button or a step need not think of it.
  */
 
 export interface CommandUse {
@@ -31,52 +25,45 @@ export interface BlockedUse {
 
 type Commands = ReadonlyMap<string, Command>;
 
-/** The commands that a card offers as buttons, or names in its lines and footer. */
-export function commandsOnCard(
-  { offers = [], lines = [], footer = '' }: CardWithOffers,
-  commands: Commands,
-): Command[] {
-  const words = [...lines.flatMap(cardTextParts), footer].filter((part) => typeof part === 'string');
-  const named = words.flatMap((text) => findCommandMentions(text, commands).map(({ command }) => command));
-  return [...offers.flatMap(({ command }) => commands.get(command) ?? []), ...named];
+/** The commands that a card offers as buttons, or names in its lines and hints. */
+export function commandsOnCard({ offers = [], lines = [], hints = [] }: CardWithOffers, commands: Commands): Command[] {
+  const named = [...lines, ...hints].flatMap(cardTextParts).filter(isCommandPart);
+  return [...offers, ...named].flatMap(({ command }) => commands.get(command) ?? []);
 }
-
-/** Other lines may quote people, or the folders and logs of a guest. What those name must not become a line for root. */
-const STEP_LINE = /^(Next|Then|To fix)\b/;
 
 /** Takes away the buttons and steps that would be refused, and says how to do each by hand, and once how to allow them. */
 export function fitCardToSetup<C extends CardWithOffers>(
   card: C,
   commands: Commands,
   findBlock: (use: CommandUse) => BlockedUse | undefined,
-  prefix: MentionPrefix,
 ): C {
-  const blocked: (BlockedUse & CommandUse)[] = [];
-  const offers = card.offers?.filter(({ command: name, options }) => {
+  const blockOf = ({ command: name, options }: CommandOffer | CardCommand) => {
     const command = commands.get(name);
     const block = command && findBlock({ command, options });
-    if (command && block) blocked.push({ ...block, command, options });
-    return !block;
-  });
+    return block && { ...block, command, options };
+  };
+  const blocked = card.offers?.flatMap((offer) => blockOf(offer) ?? []) ?? [];
+  const offers = card.offers?.filter((offer) => !blockOf(offer));
 
-  const reword = (words: string, isStep: boolean): string => {
-    const mention = findCommandMentions(words, commands, prefix).find(findBlock);
-    if (!mention) return words;
+  /** The result is undefined if the line makes no sense any more. */
+  const fitCommand = (part: CardCommand): CardCommand | string | undefined => {
+    const own = blockOf(part);
+    if (!own) return part;
     // A button of the same command knows more than a step that names no guest or job.
-    const isVague = Object.keys(mention.options).length === 0;
-    const ofButton = isVague ? blocked.find(({ command }) => command === mention.command) : undefined;
-    const block = ofButton ?? findBlock(mention);
-    const mayStand = isStep || ofButton !== undefined || !block?.byHand || 'inProxmox' in block.byHand;
-    const byHand = mayStand ? block?.byHand : undefined;
-    if (block && !ofButton) blocked.push({ ...block, ...mention, byHand });
-    return reword(replaceMention(words, mention, byHand), isStep);
+    const isVague = Object.keys(part.options).length === 0;
+    const block = blocked.find(({ command }) => isVague && command === own.command) ?? own;
+    blocked.push(block);
+    if (part.isAside) return '';
+    return block.byHand && describeByHand(block.byHand);
   };
   const lines = (card.lines ?? []).flatMap((line) => {
-    const isStep = STEP_LINE.test(cardTextAsString(line));
-    return rewordLine(line, (words) => reword(words, isStep));
+    if (typeof line === 'string') return [line];
+    const parts = line.map((part) => (isCommandPart(part) ? fitCommand(part) : part));
+    return parts.every((part) => part !== undefined) && parts.some((part) => part !== '') ? [joinText(parts, '')] : [];
   });
-  const footer = card.footer && withoutBlockedMentions(card.footer, commands, findBlock);
-  if (blocked.length === 0) return footer === card.footer ? card : { ...card, footer: footer || undefined };
+  // Nothing takes the place of a hint.
+  const hints = card.hints?.filter((hint) => !cardTextParts(hint).filter(isCommandPart).some(blockOf));
+  if (blocked.length === 0) return { ...card, hints };
 
   const ways = blocked.flatMap(({ byHand }) => byHand ?? []);
   const said = lines.map(cardTextAsString).join('\n');
@@ -84,28 +71,7 @@ export function fitCardToSetup<C extends CardWithOffers>(
   lines.push(...new Set(inProxmox.filter((step) => !said.includes(step)).map((step) => `By hand: ${step}`)));
   lines.push(howToAllow(blocked));
   const code = [...new Set([...(card.code ?? []), ...ways.flatMap(blockToType)])];
-  return { ...card, lines, offers, footer: footer || undefined, code: code.length > 0 ? code : undefined };
-}
-
-function rewordLine(line: CardText, reword: (words: string) => string): CardText[] {
-  if (typeof line !== 'string') return [line.map((part) => (typeof part === 'string' ? reword(part) : part))];
-  const reworded = reword(line);
-  return reworded === '' && line !== '' ? [] : [reworded];
-}
-
-function replaceMention(words: string, mention: CommandMention, byHand: ByHand | undefined): string {
-  if (!byHand) return withoutMention(words, mention);
-  const step = describeByHand(byHand);
-  const after = words.slice(mention.end).replace(/^, or a button.*/, '');
-  if (standsAsOrder(words, mention)) return words.slice(0, mention.start) + step + after;
-  if (words.startsWith('Next: ') && mention.start === 'Next: '.length) return `Next: ${step}`;
-  return withoutMention(words, mention);
-}
-
-/** A footer is only a hint, so nothing takes its place. */
-function withoutBlockedMentions(text: string, commands: Commands, findBlock: (use: CommandUse) => unknown): string {
-  const mention = findCommandMentions(text, commands).find(findBlock);
-  return mention ? withoutBlockedMentions(withoutMention(text, mention), commands, findBlock) : text;
+  return { ...card, lines, offers, hints, code: code.length > 0 ? code : undefined };
 }
 
 function describeByHand(way: ByHand): string {

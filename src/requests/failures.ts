@@ -1,5 +1,6 @@
-import type { Card } from '../core/card.ts';
-import type { Failure } from '../core/failure.ts';
+import { nextStep } from '../core/advice.ts';
+import type { Card, CardText } from '../core/card.ts';
+import { type Failure, nextOf } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
 import type { PolicyVerdict } from '../core/policy.ts';
 
@@ -7,11 +8,11 @@ import type { PolicyVerdict } from '../core/policy.ts';
 
 export function failureCard(failure: Failure, details: readonly string[] = []): Card {
   const isSerious = failure.kind === 'unavailable' || failure.kind === 'internal' || failure.kind === 'in-doubt';
-  const lines = failure.why
+  const lines: CardText[] = failure.why
     .split('\n')
     .filter((line) => line !== '')
     .map(capitalizeUnlessName);
-  if (failure.next) lines.push(`Next: ${failure.next}`);
+  if (failure.next) lines.push(nextStep({ id: failure.kind, says: nextOf(failure), needs: failure.needs ?? [] }));
   let card: Card = { title: failure.what, tone: isSerious ? 'bad' : 'warning', lines };
   if (details.length > 0) card = { ...card, details };
   return { ...card, private: true };

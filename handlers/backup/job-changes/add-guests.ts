@@ -7,6 +7,7 @@ import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { describeBackupRetention } from '../../../src/core/pve/retention.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { joinPoolStep } from './pool-step.ts';
@@ -106,11 +107,15 @@ function defaultJob(jobs: readonly BackupJob[], { previous }: PlanContext<Backup
   const chosen = approved ?? largest;
   if (chosen) return chosen;
   if (jobs.length === 0)
-    fail('not-found', { what, why: 'There is no backup job', next: 'create one: {root}backup add' });
+    fail('not-found', {
+      what,
+      why: 'There is no backup job',
+      next: cardText`create one: ${commandText('backup add')}`,
+    });
   return fail('not-found', {
     what,
     why: 'No enabled backup job takes guests of every node',
-    next: `name one: ${jobs.map(({ id }) => `job:${id}`).join(', ')}; or create one: {root}backup add`,
+    next: cardText`name one: ${jobs.map(({ id }) => `job:${id}`).join(', ')}; or create one: ${commandText('backup add')}`,
   });
 }
 

@@ -6,6 +6,7 @@ import { doneByNode } from '../../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { type BackupRetention, describeBackupRetention, retentionParameter } from '../../../src/core/pve/retention.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { findWantedGuests } from './add-guests.ts';
 import { chooseJobStorage } from './new-job-storage.ts';
@@ -78,7 +79,7 @@ function chooseName(
   const isTaken = (name: string) => jobs.some(({ id }) => id.toLowerCase() === name.toLowerCase());
   const named = wanted.job ?? previous?.intent.job;
   if (named !== undefined && isTaken(named)) {
-    const next = `choose another name, or add guests to it: {root}backup cover job:${named}`;
+    const next = cardText`choose another name, or add guests to it: ${commandText('backup cover', { job: named })}`;
     fail('conflict', { what, why: `There is a backup job ${named} already`, next });
   }
   if (named !== undefined) return named;

@@ -5,6 +5,7 @@ import { addToJobStep } from '../../../src/core/operations/backup-jobs.ts';
 import { doneByNode } from '../../../src/core/operations/node-verb.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import type { ChangingVerbName, VerbArgs } from '../../../src/core/verbs/index.ts';
@@ -18,7 +19,7 @@ import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 export function findBackupJob(jobs: readonly BackupJob[], wanted: string, what: string): BackupJob {
   const found = findByName(jobs, wanted, ({ id }) => id);
   if (found) return found;
-  let next = 'create one: {root}backup add';
+  let next = cardText`create one: ${commandText('backup add')}`;
   if (jobs.length > 0) next = `choose one of ${jobs.map(({ id }) => `job:${id}`).join(', ')}`;
   return fail('not-found', { what, why: `There is no backup job ${wanted}`, next });
 }

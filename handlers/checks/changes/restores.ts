@@ -1,7 +1,9 @@
 import type { ArchivedGuest } from '../../../src/core/backups.ts';
+import type { CardText } from '../../../src/core/card.ts';
 import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { GuestSetup } from '../../../src/core/guests.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { readOriginalOfCopy } from '../../guest/restore/copy-notes.ts';
 import { restoreAsRootLine } from '../../guest/restore/root-commands.ts';
 
@@ -18,7 +20,7 @@ export interface PlannedRestore {
   /** A restore that is no copy takes the place of the guest in the backup, and is relied on as that was. */
   readonly isCopy: boolean;
   /** The advice for where only root can restore it. */
-  readonly asRoot: string;
+  readonly asRoot: CardText;
 }
 
 export async function readPlannedRestores(
@@ -30,7 +32,7 @@ export async function readPlannedRestores(
     if (backup === undefined) return [];
     const isCopy = kind === 'create' && readOriginalOfCopy(given['description']) !== undefined;
     const archived = await context.everything.backupGuest(node, backup);
-    const asRoot = `${precaution(change, isCopy)}as root on ${node}: ${restoreAsRootLine(change, backup, isCopy)}`;
+    const asRoot = cardText`${precaution(change, isCopy)}as root on ${node}: ${restoreAsRootLine(change, backup, isCopy)}`;
     const present = kind === 'replace' ? context.configured(vmid) : undefined;
     return [{ change, archived, present, isCopy, asRoot }];
   });
@@ -38,8 +40,8 @@ export async function readPlannedRestores(
 }
 
 /** By hand, nothing is backed up first and no copy is disconnected. */
-function precaution({ kind, vmid }: CreationChange, isCopy: boolean): string {
-  if (kind === 'replace') return `back it up with {root}backup run vmid:${vmid}, then restore it `;
+function precaution({ kind, vmid }: CreationChange, isCopy: boolean): CardText {
+  if (kind === 'replace') return cardText`back it up with ${commandText('backup run', { vmid })}, then restore it `;
   if (!isCopy) return 'restore it ';
   return 'restore it by hand, and before you start it, disconnect it and untick Start at boot; ';
 }

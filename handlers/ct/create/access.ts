@@ -1,7 +1,9 @@
+import type { CardText } from '../../../src/core/card.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/kept-records.ts';
 import { isNodeCall, type PlannedStep, type PlanRisk } from '../../../src/core/plan.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { durationAsTyped, noExpiryRisks, requireTimeLimit } from '../../options/time-limits.ts';
 import {
@@ -88,7 +90,7 @@ export async function resolveInitialAccess(
       fail('conflict', {
         what,
         why: `${duplicate.name} and ${newcomer.name} would both have the account ${newcomer.user} in it`,
-        next: `give one of them another account name: ${context.root}person add person:… github:… name:…`,
+        next: cardText`give one of them another account name: ${commandText('person add', { person: '…', github: '…', name: '…' })}`,
       });
     }
     people.push(newcomer);
@@ -196,10 +198,7 @@ export function initialAccessIntent({ people, sudo, timeLimit, jump }: InitialAc
 export function grantAgainCommands(
   { people, sudo, leaseSeconds }: InitialAccessIntent,
   vmid: number,
-  root = '{root}',
-): readonly string[] {
+): readonly CardText[] {
   const expires = leaseSeconds === null ? 'never' : durationAsTyped(leaseSeconds);
-  return people.map(
-    ({ id }) => `${root}ssh grant person:${id} vmid:${vmid} expires:${expires}${sudo ? ' sudo:yes' : ''}`,
-  );
+  return people.map(({ id }) => commandText('ssh grant', { person: id, vmid, expires, ...(sudo && { sudo: 'yes' }) }));
 }

@@ -2,7 +2,7 @@ import type { Card, CardText } from '../../../src/core/card.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
-import { cardText } from '../../../src/core/text/card-text.ts';
+import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB, formatWholeDuration } from '../../../src/core/text/format.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { resultCard } from '../../cards/change-cards.ts';
@@ -141,9 +141,9 @@ export function ctCreateResult(plan: CreatePlan, run: RunRecord): Card {
   };
 }
 
-function jumpLaterLines({ intent: { access, vmid }, risks }: CreatePlan): readonly string[] {
+function jumpLaterLines({ intent: { access, vmid }, risks }: CreatePlan): readonly CardText[] {
   if (!access || !risks.some(({ code }) => code === JUMP_LATER)) return [];
-  return grantAgainCommands(access, vmid).map((command) => `For access via the jump host: ${command}`);
+  return grantAgainCommands(access, vmid).map((command) => cardText`For access via the jump host: ${command}`);
 }
 
 function resultTitle(intent: CtCreateIntent, run: RunRecord): string {
@@ -159,8 +159,12 @@ function resultLines(intent: CtCreateIntent, run: RunRecord): readonly CardText[
   if (access) lines.push(accessLine(access, zone, run));
   if (setup) lines.push(`The script ${setup.name} ran in it; its output is in the thread.`);
   if (!replicateTo && !intent.needsNoReplica) lines.push(`It is not replicated: only ${node} has it.`);
-  if (backupJobs?.length === 0) lines.push(`No job backs it up: {root}backup cover vmid:${vmid} adds it to one.`);
-  if (!access) lines.push(`Next: {root}ssh grant person:… vmid:${vmid}, or on ${node}: pct enter ${vmid}`);
+  if (backupJobs?.length === 0)
+    lines.push(cardText`No job backs it up${aside`: ${commandText('backup cover', { vmid })} adds it to one`}.`);
+  if (!access)
+    lines.push(
+      cardText`Next: ${aside`${commandText('ssh grant', { person: '…', vmid })}, or `}on ${node}: pct enter ${vmid}`,
+    );
   return lines;
 }
 
@@ -171,7 +175,8 @@ function accessLine(
 ): CardText {
   const names = people.map(({ user }) => user).join(', ');
   const withSudo = sudo ? ', with sudo' : '';
-  if (leaseSeconds === null) return `${names} can log in with no end${withSudo}, until {root}ssh revoke removes that.`;
+  if (leaseSeconds === null)
+    return cardText`${names} can log in with no end${withSudo}, until ${commandText('ssh revoke')} removes that.`;
   let until: CardText = `for ${formatWholeDuration(leaseSeconds)} from the approval`;
   if (approvedAt !== undefined) until = cardText`until ${fullDateMoment(approvedAt + toMs(leaseSeconds), zone)}`;
   return cardText`${names} can log in ${until}${withSudo}. Open sessions are not closed then.`;

@@ -1,6 +1,7 @@
 import { gatewayOnNode } from '../../../src/core/address-rule.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { checkCanBeCreatedOn } from '../../guest/placement/new-guest.ts';
 import { ADDRESS_KEYS, type NetworkRequest } from './network-request.ts';
@@ -33,7 +34,7 @@ export async function requireLinkOn(
   if (obstacle) {
     const { code, why, next } = obstacle;
     if (code.startsWith('right:') && next) fail('no-privilege', { what, why, next });
-    if (code.startsWith('vlan:') && next) fail('conflict', { what, why, next: `choose vlan:none, or ${next}` });
+    if (code.startsWith('vlan:') && next) fail('conflict', { what, why, next: cardText`choose vlan:none, or ${next}` });
     const choices =
       bridges.length > 0 ? `one of ${bridges.map((name) => `bridge:${name}`).join(', ')}` : 'another node';
     const reason = request.bridge === defaults.ct.bridge ? 'unfit-default' : undefined;

@@ -3,6 +3,7 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { isNodeCall, type PlannedStep } from '../../../src/core/plan.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { nodeCall, verbLinesByHand } from '../../../src/core/verbs/call.ts';
 import {
@@ -139,7 +140,9 @@ export function containerSetupSteps(
   const beforeStart = docker ? [dockerStep(guest)] : [];
   const script = setup ? [setupStep(setup, guest)] : [];
   if (!access) return { beforeStart, afterStart: script };
-  const again = grantAgainCommands(initialAccessIntent(access), guest.vmid, root).map((command) => `Then: ${command}`);
+  const again = grantAgainCommands(initialAccessIntent(access), guest.vmid).map(
+    (command) => `Then: ${cardTextAsString(command).replace('{root}', root)}`,
+  );
   const sparesRest = [`CT ${guest.vmid} ${guest.name} was created and runs, WITHOUT SSH access.`, ...again].join('\n');
   const asAddition = (step: PlannedStep): PlannedStep => ({ ...undoneWithContainer(step), sparesRest });
   const prepare = prepareContainerSteps(access.readiness, access, guest).map(asAddition);

@@ -1,17 +1,23 @@
+import type { CardText } from '../../../src/core/card.ts';
 import type { GuestDetail, Volume } from '../../../src/core/cluster.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { resultCard } from '../../cards/change-cards.ts';
 import { disksInUse } from './guest.ts';
 
 /** A new disk and one that is attached again get their place in the guest in the same way. */
 
 /** `command` is what was asked for, without a path. */
-export function assertPathFitsGuest(type: GuestType, path: string | undefined, command: string, what: string): void {
+export function assertPathFitsGuest(type: GuestType, path: string | undefined, command: CardText, what: string): void {
   if (type === 'lxc' && path === undefined)
-    fail('bad-input', { what, why: 'A container needs a mount point for it', next: `${command} path:/srv/data` });
+    fail('bad-input', {
+      what,
+      why: 'A container needs a mount point for it',
+      next: cardText`${command} path:/srv/data`,
+    });
   if (type === 'qemu' && path !== undefined)
     fail('bad-input', { what, why: 'A VM mounts its disks itself, so it takes no path', next: command });
 }
@@ -52,7 +58,7 @@ export function restartNeededCard(
   if (!run.steps.some(({ result }) => result === 'pending')) return undefined;
   const lines = [
     'The VM cannot take it while it runs. A reboot from inside the VM is not enough.',
-    `Next: {root}vm reboot vmid:${vmid}`,
+    cardText`Next: ${commandText('vm reboot', { vmid })}`,
     `Then, ${inside}`,
   ];
   return {

@@ -1,10 +1,11 @@
-import type { CommandOffer } from '../../../src/core/card.ts';
+import type { CardText, CommandOffer } from '../../../src/core/card.ts';
 import type { Guest, Volume } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { HOW_TO_UPDATE_NODE_PROGRAM } from '../../../src/core/pve/old-zfs-listing.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { normalizeMountpoint } from '../../guest/bind-mounts.ts';
 import { findMountOfPath, locateOnVolume, pathToBytes } from '../../guest/file-paths.ts';
@@ -21,7 +22,7 @@ export function refuseForObstacle({ why, next, offers }: RestoreObstacle, what: 
 
 export const stoppedContainerObstacle = (guest: Guest): RestoreObstacle => ({
   why: `${guestLabel(guest)} is stopped, and on its storage files can be restored only while it runs`,
-  next: `start it: {root}ct start vmid:${guest.vmid}`,
+  next: cardText`start it: ${commandText('ct start', { vmid: guest.vmid })}`,
   offers: [{ label: `Start ${guest.vmid}`, command: 'ct start', options: { vmid: String(guest.vmid) } }],
 });
 
@@ -55,8 +56,8 @@ export async function findWriteObstacle(
   };
 }
 
-export const obstacleLines = (obstacle: RestoreObstacle | undefined): readonly string[] =>
-  obstacle ? [`${obstacle.why}.`, `Next: ${obstacle.next}`] : [];
+export const obstacleLines = (obstacle: RestoreObstacle | undefined): readonly CardText[] =>
+  obstacle ? [`${obstacle.why}.`, cardText`Next: ${obstacle.next}`] : [];
 
 /** A whole volume is not restored by its files, and a folder with a mount below it is not replaced. */
 export async function withoutRefusedRestores(

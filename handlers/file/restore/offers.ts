@@ -1,11 +1,11 @@
-import type { CommandOffer } from '../../../src/core/card.ts';
+import type { CardText, CommandOffer } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
 
 /** Why no file can be restored into a guest now, and what works instead. */
 export interface RestoreObstacle {
   readonly why: string;
-  readonly next: string;
+  readonly next: CardText;
   readonly offers?: readonly CommandOffer[];
 }
 

@@ -6,6 +6,7 @@ import type { FileFacts, FilePath, FileVersion, FileVersions, MountSharing } fro
 import type { NodeCall } from '../../../src/core/plan.ts';
 import { formatStamp, type Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { quoteWord } from '../../../src/core/text/quote-word.ts';
 import { DAY, toSeconds } from '../../../src/core/time-units.ts';
 import { verbLinesByHand } from '../../../src/core/verbs/call.ts';
@@ -208,7 +209,7 @@ async function planLostChanges(
     fail('conflict', {
       what,
       why: `Replication ${activeJob.id} overwrites the current state on ${node} with its next run`,
-      next: `disable it first: {root}replication disable job:${activeJob.id}`,
+      next: cardText`disable it first: ${commandText('replication disable', { job: activeJob.id })}`,
     });
   const onReplica = await withRefusalTitle(what, () => context.nodes.versions(node, guest.vmid, path, volume));
   const live = onReplica.versions.find((candidate) => candidate.from === 'live');

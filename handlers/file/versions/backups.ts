@@ -1,3 +1,4 @@
+import type { CardText } from '../../../src/core/card.ts';
 import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
@@ -21,7 +22,7 @@ export interface BackupFileVersions {
   /** How many backups do not hold the file. */
   readonly absent: number;
   /** What could not be checked, and why. */
-  readonly missing: readonly string[];
+  readonly missing: readonly CardText[];
   /** Only the latest backups are opened. This is when the newest of the others was made, in epoch seconds. */
   readonly unopened?: number;
 }

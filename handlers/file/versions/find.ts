@@ -1,9 +1,11 @@
+import type { CardText } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions, MountSharing } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { readConfiguredVolumes } from '../../../src/core/pve/zfs-volumes.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { describeNodeRefusal } from '../../cards/node-refusals.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
@@ -35,7 +37,7 @@ export interface FoundVersions extends MountSharing {
   /** Snapshots in which the path leads elsewhere, and where. */
   readonly troubles: FileVersions['troubles'];
   /** Sources that could not be checked, and why. */
-  readonly missing: readonly string[];
+  readonly missing: readonly CardText[];
   /** When the newest backup was made that was not opened, in epoch seconds. */
   readonly unopened?: number | undefined;
   /** Whether any source could be looked into at all. */
@@ -114,7 +116,7 @@ interface OwnNodeResult {
   readonly listing?: FileVersions;
   /** Without SSH access to the node, these are the snapshots that Proxmox knows. They may hold the file or not. */
   readonly unread: readonly SourcedVersion[];
-  readonly missing: readonly string[];
+  readonly missing: readonly CardText[];
   readonly failure?: Failure;
   readonly obstacle?: RestoreObstacle;
 }
@@ -241,7 +243,8 @@ export function refuseWithoutVersions(
   context: FileReadContext,
   limit = '',
 ): never {
-  const { guest, troubles, missing, unopened, failure } = found;
+  const { guest, troubles, unopened, failure } = found;
+  const missing = found.missing.map(cardTextAsString);
   if (found.obstacle) refuseForObstacle(found.obstacle, what);
   const redirect = troubles.find((trouble) => trouble.real) ?? troubles[0];
   if (redirect)

@@ -2,6 +2,7 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions } from '../../../src/core/nodes.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatDuration, formatPercent } from '../../../src/core/text/format.ts';
 import { MINUTE, toMs } from '../../../src/core/time-units.ts';
 import { backupVersionName, isVzdumpFile } from './backups.ts';
@@ -41,7 +42,7 @@ export function openVersionOnNode(
         fail('unavailable', {
           what: `${name} was not opened`,
           why: `${node} has read ${formatPercent(fraction)} of ${name} in ${formatDuration(TIME_LIMIT)}`,
-          next: `restore the backup as a new container: {root}ct restore vmid:${vmid} from:${from}`,
+          next: cardText`restore the backup as a new container: ${commandText('ct restore', { vmid, from })}`,
         });
       onProgress(fraction);
       await clock.wait(PAUSE_MS);

@@ -2,6 +2,7 @@ import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { displayPath } from '../../guest/file-paths.ts';
 import { containerOrVm } from '../../ssh/grants/granted-guest.ts';
 import { findVzdumpObstacle, refuseForObstacle } from '../restore/obstacles.ts';
@@ -100,7 +101,7 @@ async function requireBackup(guest: Guest, wanted: string, what: string, context
       what,
       why: [
         `${guestLabel(guest)} has no such backup that the bot may read`,
-        ...(await unlistedStorageLines(guest, context)).map((line) => `Not checked: ${line}`),
+        ...(await unlistedStorageLines(guest, context)).map((line) => `Not checked: ${cardTextAsString(line)}`),
       ].join('\n'),
       next: backups[0]
         ? `the newest is from:${backupVersionName(backups[0])}`

@@ -1,7 +1,9 @@
+import type { CardText } from '../../../src/core/card.ts';
 import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
+import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { tokenCannotSeeBackups } from '../../backup/inventory/token-rights.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
@@ -28,19 +30,19 @@ export async function findVzdumpVersions(
 ): Promise<Pick<BackupFileVersions, 'versions' | 'missing'>> {
   const [files, missing] = await Promise.all([listVzdumpFiles(guest, sources), unlistedStorageLines(guest, sources)]);
   if (files.length === 0) return { versions: [], missing };
-  const leftOut = (why: string) => ({
+  const leftOut = (why: CardText) => ({
     versions: [],
-    missing: [...missing, `${countOf(files.length, 'vzdump file')}. ${why}`],
+    missing: [...missing, cardText`${countOf(files.length, 'vzdump file')}. ${why}`],
   });
   const volume = await findVolumeOfPath(guest, path, sources);
   if (volume?.notBackedUp) return leftOut(`The path is on ${volume.key}, which backups leave out`);
   const obstacle = await findVzdumpObstacle(guest, sources);
-  if (obstacle) return leftOut(`${obstacle.why}; ${obstacle.next}`);
+  if (obstacle) return leftOut(cardText`${obstacle.why}; ${obstacle.next}`);
   return { versions: files.map((file) => unopenedBackup(file, guest.node)), missing };
 }
 
 /** Says which backups the list leaves out, or may leave out. That must not read as if there were none. */
-export async function unlistedStorageLines(guest: Guest, sources: Sources): Promise<string[]> {
+export async function unlistedStorageLines(guest: Guest, sources: Sources): Promise<CardText[]> {
   const { reader } = sources;
   const node = await nodeForBackupQueries(guest, sources);
   const [storages, backups, elsewhere] = await Promise.all([
@@ -67,7 +69,7 @@ export async function unlistedStorageLines(guest: Guest, sources: Sources): Prom
 
 /** Backups on a local storage stay behind when a guest moves. */
 async function searchOtherNodes(guest: Guest, ownNode: string, sources: Sources) {
-  const found: string[] = [];
+  const found: CardText[] = [];
   const unknown: string[] = [];
   const others = (await sources.reader.nodes()).filter(({ name }) => name !== ownNode);
   await allInSlices(others, async ({ name, online }) => {
@@ -75,7 +77,10 @@ async function searchOtherNodes(guest: Guest, ownNode: string, sources: Sources)
     if ('failed' in files) unknown.push(`vzdump files on ${name}: ${files.failed}`);
     else if (files.value.length > 0) found.push(describeLeftBehind(guest, name, files.value));
   });
-  return { found: found.sort(), unknown: unknown.sort() };
+  return {
+    found: found.sort((a, b) => cardTextAsString(a).localeCompare(cardTextAsString(b))),
+    unknown: unknown.sort(),
+  };
 }
 
 async function listLocalBackups({ type, vmid }: Guest, node: string, { reader }: Sources): Promise<readonly Backup[]> {
@@ -86,10 +91,11 @@ async function listLocalBackups({ type, vmid }: Guest, node: string, { reader }:
   return lists.flat().filter((backup) => backup.vmid === vmid && isBackupOfType(type, backup));
 }
 
-function describeLeftBehind(guest: Guest, node: string, files: readonly Backup[]): string {
+function describeLeftBehind(guest: Guest, node: string, files: readonly Backup[]): CardText {
   const storages = [...new Set(files.map(({ storage }) => storage))].join(' and ');
   const where = `${countOf(files.length, 'vzdump file')} on ${storages} of ${node}`;
-  const options = `vmid:${guest.vmid} node:${node}`;
-  if (guest.type === 'qemu') return `${where}. Restore the VM there as a copy: {root}vm restore ${options}`;
-  return `${where}. Copy one to a backup storage of ${guest.node}, or restore it as a new container: {root}ct restore ${options}`;
+  const options = { vmid: guest.vmid, node };
+  if (guest.type === 'qemu')
+    return cardText`${where}.${aside` Restore the VM there as a copy: ${commandText('vm restore', options)}`}`;
+  return cardText`${where}. Copy one to a backup storage of ${guest.node}${aside`, or restore it as a new container: ${commandText('ct restore', options)}`}`;
 }

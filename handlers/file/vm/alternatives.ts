@@ -3,6 +3,7 @@ import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { isBackupOfType } from '../../guest/restore/pick-backup.ts';
 import { refuseForObstacle } from '../restore/obstacles.ts';
 import { type RestoreObstacle, versionOptions } from '../restore/offers.ts';
@@ -33,7 +34,7 @@ export async function listOtherBackups(guest: Guest, context: Reader): Promise<r
 }
 
 export const restoreAsCopy = (guest: Guest, { volid }: Backup): Omit<RestoreObstacle, 'why'> => ({
-  next: `restore the VM as a copy, and take the file from that: {root}vm restore vmid:${guest.vmid} from:${volid}`,
+  next: cardText`restore the VM as a copy, and take the file from that: ${commandText('vm restore', { vmid: guest.vmid, from: volid })}`,
   offers: [restoreAsCopyOffer(guest, volid)],
 });
 

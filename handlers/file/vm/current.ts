@@ -4,6 +4,7 @@ import type { ReadContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { capitalize } from '../../../src/core/text/format.ts';
 import { allowVmsLine, assertVmAllowed } from '../../../src/core/vm-allowance.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
@@ -66,6 +67,6 @@ async function askVm(guest: Guest, path: FilePath, what: string, context: Nodes)
 
 const stoppedVmObstacle = (guest: Guest): RestoreObstacle => ({
   why: `${guestLabel(guest)} is stopped, and files come back only through its guest agent`,
-  next: `start it: {root}vm start vmid:${guest.vmid}`,
+  next: cardText`start it: ${commandText('vm start', { vmid: guest.vmid })}`,
   offers: [{ label: `Start ${guest.vmid}`, command: 'vm start', options: { vmid: String(guest.vmid) } }],
 });

@@ -1,6 +1,7 @@
 import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatFileSize } from '../../../src/core/text/format.ts';
 import { MAX_VM_FILE_BYTES } from '../../../src/core/vm-backups.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
@@ -30,14 +31,14 @@ export async function findVmVersions(guest: Guest, path: FilePath, context: File
   if (!newest) {
     const why = [
       `Files of a VM come only from a Backup Server, and no backup of ${guest.vmid} was found on one`,
-      ...missing.map((line) => `Not checked: ${line}`),
+      ...missing.map((line) => `Not checked: ${cardTextAsString(line)}`),
     ].join('\n');
     return refuseForObstacle({ why, ...withoutBackupServer(guest, files[0], snapshotCount) }, what);
   }
   if (snapshotCount > 0) missing.push(`${countOf(snapshotCount, 'snapshot')}. For those, ${CLONE_SNAPSHOT}`);
   if (files.length > 0)
     missing.push(
-      `${countOf(files.length, 'vzdump file')}. Those come back whole, as a copy: {root}vm restore vmid:${guest.vmid}`,
+      cardText`${countOf(files.length, 'vzdump file')}.${aside` Those come back whole, as a copy: ${commandText('vm restore', { vmid: guest.vmid })}`}`,
     );
 
   const { listing, obstacle } = await readCurrentVmFile(guest, path, what, context);

@@ -1,4 +1,4 @@
-import type { Fact } from '../../../src/core/card.ts';
+import type { CardText, Fact } from '../../../src/core/card.ts';
 import type { Backup, Guest, GuestDetail, Node, ReplicationJob, Volume } from '../../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -11,6 +11,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { awaitLater } from '../../../src/core/slices.ts';
+import { cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
 import { HOUR, toSeconds } from '../../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../../cards/change-cards.ts';
@@ -125,7 +126,7 @@ async function planDestroy(
   // Listing its backups and its disks needs the storages, so they are asked for early.
   awaitLater(reader.storages(guest.node));
   const detail = await reader.guestDetail(guest);
-  assertStoppedAndUnprotected(detail, context, what);
+  assertStoppedAndUnprotected(detail, what);
   const [service, jobs, nodes, backups, strays] = await Promise.all([
     readHaService(context, guest),
     reader.replicationJobs(),
@@ -135,7 +136,7 @@ async function planDestroy(
   ]);
   const ownJobs = jobs.filter((job) => job.guest === guest.vmid).toSorted((a, b) => a.id.localeCompare(b.id, 'en'));
   const leavesReplicas = replicas === 'leave';
-  const leaveHint = `{root}${GUEST_NOUN[type]} destroy vmid:${guest.vmid} replicas:leave destroys it and leaves that replica`;
+  const leaveHint = cardText`${commandText(`${GUEST_NOUN[type]} destroy`, { vmid: guest.vmid, replicas: 'leave' })} destroys it and leaves that replica`;
   if (!leavesReplicas) assertReplicasReachable(ownJobs, nodes, what, leaveHint);
   const now = toSeconds(context.clock.now());
   const identity = detail.mac ?? '';
@@ -150,7 +151,7 @@ async function planDestroy(
     ...backupAgeRisks(answerOf(backups), now),
   );
   const steps: PlannedStep[] = [];
-  if (!leavesReplicas) steps.push(...ownJobs.map((job) => deleteReplicaStep(job, leaveHint)));
+  if (!leavesReplicas) steps.push(...ownJobs.map((job) => deleteReplicaStep(job, cardTextAsString(leaveHint))));
   steps.push(destroyStep(guest, identity, strays.deleted.length > 0));
   return {
     refusal: what,
@@ -182,19 +183,19 @@ async function planDestroy(
   };
 }
 
-function assertStoppedAndUnprotected(detail: GuestDetail, context: PlanContext, what: string): void {
+function assertStoppedAndUnprotected(detail: GuestDetail, what: string): void {
   if (detail.status !== 'stopped') {
     fail('conflict', {
       what,
       why: `It is ${detail.status}`,
-      next: `shut it down first: ${context.root}${GUEST_NOUN[detail.type]} shutdown ${detail.vmid}`,
+      next: cardText`shut it down first: ${commandText(`${GUEST_NOUN[detail.type]} shutdown`, { vmid: detail.vmid }, 'bare')}`,
     });
   }
   if (detail.protection) {
     fail('conflict', {
       what,
       why: 'Its protection is on',
-      next: `if you are sure, lift it first: {root}${GUEST_NOUN[detail.type]} unprotect vmid:${detail.vmid}`,
+      next: cardText`if you are sure, lift it first: ${commandText(`${GUEST_NOUN[detail.type]} unprotect`, { vmid: detail.vmid })}`,
     });
   }
 }
@@ -247,14 +248,14 @@ function assertReplicasReachable(
   jobs: readonly ReplicationJob[],
   nodes: readonly Node[],
   what: string,
-  leaveHint: string,
+  leaveHint: CardText,
 ): void {
   const unreachableJob = jobs.find(({ target }) => nodes.some((node) => node.name === target && !node.online));
   if (!unreachableJob) return;
   fail('unavailable', {
     what,
     why: `Its replica on ${unreachableJob.target} cannot be deleted now: ${unreachableJob.target} is unreachable`,
-    next: `wait until ${unreachableJob.target} is back, or: ${leaveHint}`,
+    next: cardText`wait until ${unreachableJob.target} is back, or: ${leaveHint}`,
   });
 }
 

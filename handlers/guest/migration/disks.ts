@@ -1,5 +1,6 @@
 import type { GuestDetail, ReplicationJob, Storage, Volume } from '../../../src/core/cluster.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { commandToReplicateNow } from '../../replication/status/job-states.ts';
 import { checkVolume } from '../placement/storages.ts';
@@ -139,7 +140,13 @@ function newerDataObstacles(
   if (states === undefined) {
     why = `${node} does not tell whether ${id} has run from there, so ${target} may have data that is nowhere else`;
   }
-  return [{ code: 'newer-data', why, next: `if nobody needs that, replicate it first: ${commandToReplicateNow(job)}` }];
+  return [
+    {
+      code: 'newer-data',
+      why,
+      next: cardText`if nobody needs that, replicate it first: ${commandToReplicateNow(job)}`,
+    },
+  ];
 }
 
 /** Proxmox moves a running VM that is replicated only to a replica, since its replication would fail from then on. */
@@ -160,7 +167,7 @@ function replicationObstacles(
     {
       code: 'replicated-elsewhere',
       why: `While it runs, it can move only to its replica on ${replicas.join(' or ')}`,
-      next: `replicate it first: {root}replication add vmid:${vmid} target:${node}`,
+      next: cardText`replicate it first: ${commandText('replication add', { vmid, target: node })}`,
     },
   ];
 }

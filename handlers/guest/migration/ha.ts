@@ -1,6 +1,7 @@
 import type { GuestDetail, HaPlacement, Node } from '../../../src/core/cluster.ts';
 import { haSid } from '../../../src/core/ha.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { haPriorityOf, haStartsGuestsOn } from '../../failover/ha-forecast.ts';
 import { findHaService } from '../ha-and-tags.ts';
 import type { PlacementObstacle } from '../placement/verdict.ts';
@@ -34,7 +35,9 @@ export function haObstacles(guest: GuestDetail, node: Node, facts: HaFacts): rea
   if (!haStartsGuestsOn(node)) {
     const why = `HA starts nothing on ${node.name} now (state "${node.hastate ?? 'unknown'}")`;
     const isEmptied = node.hastate === 'maintenance';
-    const next = isEmptied ? `end its maintenance: {root}node return node:${node.name}` : 'wait until that has ended';
+    const next = isEmptied
+      ? cardText`end its maintenance: ${commandText('node return', { node: node.name })}`
+      : 'wait until that has ended';
     return [{ code: 'ha-node', why, next }];
   }
   const home = haRulesOf(guest, facts);

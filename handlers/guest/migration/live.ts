@@ -1,4 +1,6 @@
+import type { CardText } from '../../../src/core/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { isMemoryEncryption, localDeviceObstacle } from '../placement/hardware.ts';
 import { NO_OBJECTION, obstacleVerdict, type PlacementVerdict, riskVerdict } from '../placement/verdict.ts';
 import type { MigrationFacts } from './facts.ts';
@@ -8,7 +10,8 @@ import type { MigrationFacts } from './facts.ts';
 /** Such a guest goes on running, and so keeps the settings that it has now. */
 export const migratesLive = ({ type, status }: GuestDetail): boolean => type === 'qemu' && status !== 'stopped';
 
-const shutDownFirst = ({ vmid }: GuestDetail): string => `shut it down first: {root}vm shutdown vmid:${vmid}`;
+const shutDownFirst = ({ vmid }: GuestDetail): CardText =>
+  cardText`shut it down first: ${commandText('vm shutdown', { vmid })}`;
 
 export function checkVmDevices(guest: GuestDetail, { objections }: MigrationFacts): readonly PlacementVerdict[] {
   const { type, node, devices = [] } = guest;
@@ -46,6 +49,6 @@ export function checkProcessor(guest: GuestDetail, node: string, { processors }:
   return obstacleVerdict(
     'processor',
     why,
-    `restart it, so that its new CPU type counts: {root}vm reboot vmid:${guest.vmid}`,
+    cardText`restart it, so that its new CPU type counts: ${commandText('vm reboot', { vmid: guest.vmid })}`,
   );
 }

@@ -1,3 +1,4 @@
+import type { CardText } from '../../../src/core/card.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
 
 /** What speaks against a guest on a node. */
@@ -14,12 +15,12 @@ export interface PlacementObstacle {
   /** This is a sentence without its full stop. */
   readonly why: string;
   /** What would help, apart from choosing another node. */
-  readonly next?: string;
+  readonly next?: CardText;
 }
 
 export const NO_OBJECTION: PlacementVerdict = { against: [], risks: [] };
 
-export const obstacleVerdict = (code: string, why: string, next?: string): PlacementVerdict => ({
+export const obstacleVerdict = (code: string, why: string, next?: CardText): PlacementVerdict => ({
   against: [{ code, why, next }],
   risks: [],
 });

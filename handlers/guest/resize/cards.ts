@@ -6,6 +6,7 @@ import type { Plan } from '../../../src/core/plan.ts';
 import type { CurrentDiskSize } from '../../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatBytes, formatMiB } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import type { DiskResize } from './disk.ts';
@@ -137,7 +138,7 @@ export function resizeResult(plan: Plan<ResizeIntent>, run: RunRecord): CardWith
   if (waits.length === 0) return resultCard(`Resized: ${label} has ${done}`, run, insideVmLines(plan));
   const lines = [
     'Until then it runs as before. A reboot from inside the VM is not enough.',
-    `Next: {root}vm reboot vmid:${target.id}`,
+    cardText`Next: ${commandText('vm reboot', { vmid: target.id })}`,
     ...insideVmLines(plan),
   ];
   if (done) lines.unshift(`It has ${done} already.`);

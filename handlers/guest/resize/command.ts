@@ -8,6 +8,7 @@ import { anyGuestPrivilegeOf } from '../../../src/core/operations/privileges.ts'
 import type { GuestType, PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import {
@@ -146,7 +147,7 @@ function refuseUnchangedSizes(
     return fail('conflict', {
       what,
       why: 'These sizes are set already, and wait for its next start',
-      next: `{root}vm reboot vmid:${vmid}`,
+      next: commandText('vm reboot', { vmid }),
     });
   return fail('conflict', { what, why: 'It has these sizes already', next: 'nothing to do' });
 }
@@ -156,6 +157,6 @@ function assertSizeGiven(vmid: number, type: GuestType, request: ResizeRequest, 
   fail('bad-input', {
     what,
     why: 'No new size was given',
-    next: `for example: {root}${GUEST_NOUN[type]} resize vmid:${vmid} memory:4096, or disk:+10G`,
+    next: cardText`for example: ${commandText(`${GUEST_NOUN[type]} resize`, { vmid, memory: '4096' })}, or disk:+10G`,
   });
 }

@@ -1,7 +1,8 @@
-import type { Card } from '../../../src/core/card.ts';
+import type { Card, CardText } from '../../../src/core/card.ts';
 import type { GuestType, Plan } from '../../../src/core/plan.ts';
 import { GUEST_TOOL, GUEST_WORD } from '../../../src/core/pve/type-words.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import type { CopyIntent } from './intent.ts';
 import { emptyDisksLines, ID_MAP_LINE, nodePathsNotRestoredLines, summarizeRawLineKeys } from './left-out.ts';
@@ -79,7 +80,7 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   const toPutBack = rawLines.filter((line) => !ID_MAP_LINE.test(line));
   const hasIdMap = toPutBack.length < rawLines.length;
 
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   if (gone) lines.push(`It was made from a backup of ${guest}, which this cluster no longer has.`);
   else lines.push(`It is a copy of ${guest}, which was not touched.`);
   lines.push(...missingFromCopyLines(plan));
@@ -87,7 +88,7 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   if (toPutBack.length > 0) {
     const shared = gone ? '' : ' The copy then shares what they name with the original.';
     lines.push(`NOT restored: ${summarizeRawLineKeys(toPutBack)}. The line below puts them back.${shared}`);
-    next = `if it needs them, type that line as root on ${node}. Then: ${next}`;
+    next = cardText`if it needs them, type that line as root on ${node}. Then: ${next}`;
   }
   if (hasIdMap) {
     lines.push(
@@ -97,7 +98,7 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   lines.push(...tiedLines(plan));
   if (network) lines.push('It is CONNECTED to the network.');
   else lines.push('It has no network. To connect it, in Proxmox: Network → edit → untick Disconnect.');
-  lines.push(`Next: ${next}`);
+  lines.push(cardText`Next: ${next}`);
 
   const details = [`Backup ${backup}`, addressLine(plan)];
   if (jobs.length > 0) {
@@ -112,10 +113,10 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   return { ...card, code: [putBackRawLinesCommand(vmid, backup, { withoutIdMap: hasIdMap })] };
 }
 
-function nextStep(plan: CopyPlan): string {
+function nextStep(plan: CopyPlan): CardText {
   const { gone, guest, network, node, start, vmid } = plan.intent;
-  if (!isVm(plan)) return start ? `look into it, on ${node}: pct enter ${vmid}` : `{root}ct start vmid:${vmid}`;
+  if (!isVm(plan)) return start ? `look into it, on ${node}: pct enter ${vmid}` : commandText('ct start', { vmid });
   if (start) return `look into it, on ${node}: Console of ${vmid} in Proxmox`;
-  if (!network || gone) return `{root}vm start vmid:${vmid}`;
+  if (!network || gone) return commandText('vm start', { vmid });
   return `start it only while ${guest} is off, since inside both may have one address. Or tick Disconnect in Proxmox first.`;
 }

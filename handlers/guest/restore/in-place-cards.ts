@@ -1,8 +1,9 @@
-import type { Card } from '../../../src/core/card.ts';
+import type { Card, CardText } from '../../../src/core/card.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { rawLinesBlock, restoredGuestType } from './copy-cards.ts';
 import type { InPlaceIntent } from './intent.ts';
@@ -41,14 +42,17 @@ export function restoreInPlaceResult(plan: Plan<InPlaceIntent>, run: RunRecord):
   const { lines: rawLineWarnings, code } = howToPutBackRawLines(plan.intent, safety);
   const warnings = [...rawLineWarnings, ...emptyDisksLines(type, empty)];
 
-  const lines = [back ? 'It has its old number, name and address.' : 'It has the data of that backup.', ...warnings];
+  const lines: CardText[] = [
+    back ? 'It has its old number, name and address.' : 'It has the data of that backup.',
+    ...warnings,
+  ];
   if (safety) lines.push(`Its state before is in ${safety}, which is kept until you remove its protection in Proxmox.`);
   lines.push(...oldCopiesLines(plan));
   if (code) {
     const verb = start ? 'reboot' : 'start';
-    lines.push(`Next: type the line below as root on ${node}, then {root}ct ${verb} vmid:${vmid}`);
+    lines.push(cardText`Next: type the line below as root on ${node}, then ${commandText(`ct ${verb}`, { vmid })}`);
   } else if (!start) {
-    lines.push(`Next: {root}${GUEST_NOUN[type]} start vmid:${vmid}`);
+    lines.push(cardText`Next: ${commandText(`${GUEST_NOUN[type]} start`, { vmid })}`);
   }
 
   const state = start ? 'runs' : 'is stopped';

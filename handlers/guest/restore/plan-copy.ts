@@ -9,6 +9,7 @@ import type { Plan, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { awaitLater } from '../../../src/core/slices.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import {
   formatAge,
   formatBytes,
@@ -281,7 +282,7 @@ function refuseStart(
   fail('conflict', {
     what,
     why: `${consequence}, and the bot cannot take that away: ${reason}`,
-    next: `restore it without start:yes, then read there what to type: {root}${GUEST_NOUN[type]} restore vmid:${vmid}`,
+    next: cardText`restore it without start:yes, then read there what to type: ${commandText(`${GUEST_NOUN[type]} restore`, { vmid })}`,
   });
 }
 

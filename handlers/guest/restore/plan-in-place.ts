@@ -10,6 +10,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { diskContentType } from '../../../src/core/pve/volumes.ts';
 import { awaitLater } from '../../../src/core/slices.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatDayNear } from '../../../src/core/text/format.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
@@ -267,19 +268,23 @@ async function requireReplaceable(
   const { type, vmid, status } = detail;
   const noun = GUEST_NOUN[type];
   if (status !== 'stopped')
-    fail('conflict', { what, why: `It is ${status}`, next: `shut it down first: {root}${noun} shutdown ${vmid}` });
+    fail('conflict', {
+      what,
+      why: `It is ${status}`,
+      next: cardText`shut it down first: ${commandText(`${noun} shutdown`, { vmid }, 'bare')}`,
+    });
   if (detail.protection)
     fail('conflict', {
       what,
       why: 'Its protection is on',
-      next: `if you are sure, lift it first: {root}${noun} unprotect vmid:${vmid}`,
+      next: cardText`if you are sure, lift it first: ${commandText(`${noun} unprotect`, { vmid })}`,
     });
   const service = await readHaService(context, detail);
   if (service && (service.requested ?? 'started') === 'started')
     fail('conflict', {
       what,
       why: 'HA wants it to run, and could start it half restored',
-      next: `first: {root}ha set vmid:${vmid} state:stopped`,
+      next: cardText`first: ${commandText('ha set', { vmid, state: 'stopped' })}`,
     });
   return [
     { code: 'guest:stopped', says: 'it is stopped' },

@@ -12,6 +12,7 @@ import {
   type WantedHaRule,
 } from '../../../src/core/operations/ha.ts';
 import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
 import {
   ANY_NODE,
   type FailoverFacts,
@@ -163,7 +164,7 @@ export function assertHaKeepsNewerData(
   fail('conflict', {
     what,
     why: `HA would move it to ${job.target}. ${job.id} has not run from ${guest.node} yet, so that deletes what only ${job.target} has`,
-    next: `put ${guest.node} first in nodes:, or, if nobody needs that data, replicate it first: ${commandToReplicateNow(job)}`,
+    next: cardText`put ${guest.node} first in nodes:, or, if nobody needs that data, replicate it first: ${commandToReplicateNow(job)}`,
   });
 }
 

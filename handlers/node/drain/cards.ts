@@ -3,6 +3,7 @@ import type { CardWithOffers } from '../../../src/core/command.ts';
 import { wasLeftAlone } from '../../../src/core/own-work.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { describeConcurrency } from '../../guest/migration/downtime.ts';
@@ -47,12 +48,12 @@ const STILL_NEEDED = new Set(['gateway', 'jump-host', 'carries-bot']);
 export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOffers {
   const { node } = plan.intent;
   if (run.over) {
-    const lines = [`Guests may run there: before it goes off, {root}node drain ${node}`];
+    const lines = [cardText`Guests may run there: before it goes off, ${commandText('node drain', { node }, 'bare')}`];
     return { ...resultCard(`In use again: ${node}, which was emptied before`, run, lines), tone: 'plain' };
   }
   const dependencies = plan.risks.filter(({ code, vmid }) => vmid === undefined && STILL_NEEDED.has(code));
-  const powerCommands = `{root}node reboot ${node}, or {root}node shutdown ${node}`;
-  const returnLine = `Afterwards {root}node return ${node} brings its guests home.`;
+  const powerCommands = cardText`${commandText('node reboot', { node }, 'bare')}, or ${commandText('node shutdown', { node }, 'bare')}`;
+  const returnLine = aside`Afterwards ${commandText('node return', { node }, 'bare')} brings its guests home.`;
   const factsAndOffers = {
     facts: movedGuestFacts(plan, run),
     offers: [
@@ -62,12 +63,16 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOf
     ],
   };
   if (dependencies.length === 0) {
-    const lines = ['No guest runs there, and all that moved have arrived.', `Next: ${powerCommands}`, returnLine];
+    const lines = [
+      'No guest runs there, and all that moved have arrived.',
+      cardText`Next: ${powerCommands}`,
+      returnLine,
+    ];
     return { ...resultCard(`Empty, may go off: ${node}`, run, lines), ...factsAndOffers };
   }
   const lines = [
     ...dependencies.map(({ says }) => says),
-    `Next: change that, or accept the outage: ${powerCommands}`,
+    cardText`Next: change that, or accept the outage: ${powerCommands}`,
     returnLine,
   ];
   return { ...resultCard(`Empty, but STILL NEEDED: ${node}`, run, lines), tone: 'warning', ...factsAndOffers };

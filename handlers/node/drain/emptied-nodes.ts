@@ -1,6 +1,8 @@
+import type { CardText } from '../../../src/core/card.ts';
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { DRAIN_RECORDS, drainSchema, readRecords } from '../../../src/core/kept-records.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 
 /** A node that takes no guests, since it may go off at any time. */
 export interface EmptiedNode {
@@ -9,7 +11,7 @@ export interface EmptiedNode {
   readonly state: 'emptied' | 'emptying' | 'going-off' | 'maintenance';
   /** This is a sentence without its full stop: `ovh2 was emptied, and may go off at any time`. */
   readonly why: string;
-  readonly next: string;
+  readonly next: CardText;
 }
 
 type Context = Pick<PlanContext, 'everything' | 'kept' | 'underWay'>;
@@ -47,7 +49,7 @@ export async function readEmptiedNodes({
 }
 
 function describeEmptied(node: string, state: EmptiedNode['state']): EmptiedNode {
-  const howToReturn = `if it is ready for guests again: {root}node return node:${node}`;
+  const howToReturn = cardText`if it is ready for guests again: ${commandText('node return', { node })}`;
   switch (state) {
     case 'emptied':
       return { node, state, why: `${node} was emptied, and may go off at any time`, next: howToReturn };

@@ -2,6 +2,7 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { LapseContext, ResultLapse } from '../../../src/core/command.ts';
 import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
 import { describeRemainingGuests, remainingGuests } from '../../../src/core/pve/remaining-guests.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { type GuestNamer, visibleGuestNamer } from '../../cards/guest-names.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { nodeReturnOffer } from './last-drain.ts';
@@ -36,13 +37,16 @@ export async function whyNodeMustStayOn(node: string, context: LapseContext): Pr
   if ('failed' in ceph) needs.push({ code: 'ceph', why: 'The state of Ceph cannot be read' });
   if (remaining.length + needs.length === 0) return undefined;
   const explanations = [...describeRemainingGuests(node, remaining, named), ...needs.map(({ why }) => why)];
-  const next = remaining.length > 0 ? `empty it again: {root}node drain ${node}` : 'leave it on until that is fixed';
+  const next =
+    remaining.length > 0
+      ? cardText`empty it again: ${commandText('node drain', { node }, 'bare')}`
+      : 'leave it on until that is fixed';
   return {
     reasons: [...remaining.map(({ guest }) => guestReason(guest)), ...needs.map(({ code }) => code)],
     card: {
       title: `Must NOT go off: ${node}, which was emptied before`,
       tone: 'bad',
-      lines: [...explanations.map((why) => `${why}.`), `Next: ${next}`],
+      lines: [...explanations.map((why) => `${why}.`), cardText`Next: ${next}`],
       offers: [nodeReturnOffer(node)],
     },
     resolved: `Resolved: what kept ${node} from going off`,

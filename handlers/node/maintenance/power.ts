@@ -1,4 +1,4 @@
-import type { Fact } from '../../../src/core/card.ts';
+import type { CardText, Fact } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import {
   type CardWithOffers,
@@ -15,6 +15,7 @@ import { POWER_GUEST } from '../../../src/core/operations/guest/power.ts';
 import { countUnplannedStops, POWER_NODE } from '../../../src/core/operations/node/power.ts';
 import type { Plan, PlanRisk } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatDuration } from '../../../src/core/text/format.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
@@ -102,7 +103,7 @@ async function planNodePower(
   await assertNoNodeRunInDoubt(context, what);
   const [guests, membership] = await Promise.all([readNodeGuests(name, context), reader.membership()]);
   const isOnlyNode = membership.members.length === 1;
-  const drainCommand = isOnlyNode ? undefined : `{root}node drain node:${name}`;
+  const drainCommand = isOnlyNode ? undefined : commandText('node drain', { node: name });
   assertGuestsMayGoDown(guests, wanted.down ?? false, drainCommand, what);
   const { running, stopped, named } = guests;
   const vmids = running.map(({ vmid }) => vmid);
@@ -151,15 +152,15 @@ function downtimeRisks({ running, named }: NodeGuests, verb: NodePowerVerb): rea
 function assertGuestsMayGoDown(
   { running, services, named }: NodeGuests,
   isDownAllowed: boolean,
-  drainCommand: string | undefined,
+  drainCommand: CardText | undefined,
   what: string,
 ): void {
   const managed = running.filter(({ vmid }) => services.has(vmid));
-  const remedy = drainCommand ? `move them away first: ${drainCommand}` : 'shut them down first';
+  const remedy = drainCommand ? cardText`move them away first: ${drainCommand}` : 'shut them down first';
   if (managed.length > 0) fail('conflict', { what, why: `HA runs ${named(managed)} there`, next: remedy });
   if (running.length === 0 || isDownAllowed) return;
-  let next = 'add down:yes: then they are shut down first';
-  if (drainCommand) next = `${remedy}; or add down:yes, and they go down with it`;
+  let next: CardText = 'add down:yes: then they are shut down first';
+  if (drainCommand) next = cardText`${remedy}; or add down:yes, and they go down with it`;
   fail('conflict', { what, why: `Guests would go down: ${named(running)}`, next });
 }
 
@@ -180,11 +181,11 @@ function rebootResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
   const { name } = plan.target;
   const seconds = Math.ceil(toSeconds(endedAt - startedAt));
   const title = `Rebooted: ${name} is back after ${formatDuration(seconds)}`;
-  const lines = [...lateGuestLines(plan, run), ...startedByBootLines(plan, run)];
+  const lines: CardText[] = [...lateGuestLines(plan, run), ...startedByBootLines(plan, run)];
   if (plan.intent.guests.length > 0) lines.push('All guests that ran there run again.');
   else if (countUnplannedStops(result) === 0) lines.push('No guest was down.');
   if (!plan.intent.emptied) return resultCard(title, run, lines);
-  lines.push(`Next: bring its guests home: {root}node return ${name}`);
+  lines.push(cardText`Next: bring its guests home: ${commandText('node return', { node: name }, 'bare')}`);
   return { ...resultCard(title, run, lines), offers: [nodeReturnOffer(name)] };
 }
 
@@ -202,13 +203,13 @@ function lateGuestLines({ target }: Plan, { steps }: RunRecord): readonly string
 function shutdownResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
   const { emptied, guests, sole } = plan.intent;
   const { name } = plan.target;
-  const lines = [
+  const lines: CardText[] = [
     ...lateGuestLines(plan, run),
     'Its power goes off within minutes: look at it before you unplug anything.',
   ];
   if (guests.length > 0) lines.push('Its guests are down until it is on again.');
   lines.push('Next: when you are done, switch it on at its power button or management card.');
-  if (emptied) lines.push(`Then bring its guests home: {root}node return ${name}`);
+  if (emptied) lines.push(cardText`Then bring its guests home: ${commandText('node return', { node: name }, 'bare')}`);
   const state = sole ? 'no longer answers' : 'has left the cluster';
   return resultCard(`Shut down: ${name} ${state}`, run, lines);
 }

@@ -1,6 +1,7 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { readFailoverFacts } from '../../failover/ha-forecast.ts';
 
 /**
@@ -39,6 +40,6 @@ export async function assertReturnKeepsNewerData(
   fail('conflict', {
     what,
     why: `HA would then move ${guest.vmid} ${guest.name} to it, and delete what only ${node} has: ${job.id} has not run from ${guest.node} yet`,
-    next: `copy what you need from ${node}, then {root}replication enable job:${job.id}; or keep the guest where it is: {root}ha set vmid:${guest.vmid} failback:no`,
+    next: cardText`copy what you need from ${node}, then ${commandText('replication enable', { job: job.id })}; or keep the guest where it is: ${commandText('ha set', { vmid: guest.vmid, failback: 'no' })}`,
   });
 }

@@ -1,9 +1,10 @@
-import type { CommandOffer } from '../../../src/core/card.ts';
+import type { CardText, CommandOffer } from '../../../src/core/card.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
 import { countUnplannedStops, guestsNotMovedBack } from '../../../src/core/operations/node/power.ts';
 import { wasLeftAlone } from '../../../src/core/own-work.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatDuration } from '../../../src/core/text/format.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { resultCard } from '../../cards/change-cards.ts';
@@ -20,7 +21,7 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
   const subject = names.length > 1 ? countOf(names.length, 'node') : names.join();
   // What people have accepted for the boot still needs their work afterwards.
   const bootRisks = plan.risks.filter(({ code }) => ['missing-modules', 'boot-loader', 'boot-unknown'].includes(code));
-  const lines = [
+  const lines: CardText[] = [
     ...turnStateLines(states),
     ...startedByBootLines(plan, run),
     ...bootRisks.map(({ says }) => `The plan warned: ${says}`),
@@ -42,11 +43,11 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
 
   const due = states.filter(({ isRebootDue }) => isRebootDue).map(({ turn }) => turn.node);
   if (due.length > 0) {
-    lines.push(`Next: when it suits you, {root}node update ${due.join(',')}`);
+    lines.push(cardText`Next: when it suits you, ${commandText('node update', { node: due.join(',') }, 'bare')}`);
     offers.push(nodeUpdateOffer('Reboot where it is due', due));
   }
   for (const { turn } of states.filter((state) => state.turn.wasEmptied || state.turn.leavesGuestsAway)) {
-    lines.push(`Next: bring its guests home: {root}node return ${turn.node}`);
+    lines.push(cardText`Next: bring its guests home: ${commandText('node return', { node: turn.node }, 'bare')}`);
     offers.push(nodeReturnOffer(turn.node));
   }
   const result = due.length > 0 ? 'Updated, reboot still DUE' : 'Updated';

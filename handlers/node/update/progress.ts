@@ -1,8 +1,9 @@
-import type { CommandOffer } from '../../../src/core/card.ts';
+import type { CardText, CommandOffer } from '../../../src/core/card.ts';
 import { changesOfStep } from '../../../src/core/changes/step-changes.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
 import { isRecordWrite, type Plan, type PlannedStep } from '../../../src/core/plan.ts';
 import type { RunRecord, StepRecord } from '../../../src/core/request.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { type InstallOutcome, installOutcomeOf } from '../../operations/update-steps.ts';
 import { describeOldServices, linesByNodes, nodeUpdateOffer } from '../../update/packages/words.ts';
@@ -161,12 +162,11 @@ export function updateProgress(plan: Plan<NodeUpdateIntent>, run: RunRecord): Pi
 }
 
 function waysToGoOn(states: readonly TurnState[], options: Readonly<Record<string, string>>) {
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   const offers: CommandOffer[] = [];
   const offerUpdate = (label: string, purpose: string, some: readonly TurnState[]) => {
     const nodes = some.map(({ turn }) => turn.node);
-    const typed = [nodes.join(','), ...Object.entries(options).map((option) => option.join(':'))].join(' ');
-    lines.push(`${purpose}: {root}node update ${typed}`);
+    lines.push(cardText`${purpose}: ${commandText('node update', { node: nodes.join(','), ...options }, 'bare')}`);
     offers.push(nodeUpdateOffer(label, nodes, options));
   };
   const rest = states.filter(({ hasRebooted, end }) => !hasRebooted && end === undefined);
@@ -177,7 +177,7 @@ function waysToGoOn(states: readonly TurnState[], options: Readonly<Record<strin
     if (holdsUpOthers) lines.push(`No other node can reboot until the guests of ${node} are home.`);
     if (holdsUpOthers && wasSent(away.install) && !mayHaveRebooted(away.reboot))
       offerUpdate(`Finish ${node}`, `To finish ${node} while it is empty`, [away]);
-    lines.push(`Next: when ${node} is fit for guests, {root}node return ${node}`);
+    lines.push(cardText`Next: when ${node} is fit for guests, ${commandText('node return', { node }, 'bare')}`);
     offers.push(nodeReturnOffer(node));
   }
   if (rest.length > 0) offerUpdate('Go on with the rest', 'To go on with the rest', rest);

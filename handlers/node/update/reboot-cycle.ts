@@ -3,6 +3,7 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 import { checkRebootRights } from '../../operations/token-rights.ts';
 import { drainRisks, type StayingGuest } from '../drain/consequences.ts';
@@ -134,7 +135,7 @@ async function assertNodeMayReboot(node: string, context: PlanContext, what: str
     readEmptiedNodes(context),
   ]);
   const other = [...emptied.values()].find((candidate) => candidate.node !== node);
-  if (other) fail('conflict', { what, why: other.why, next: `one node at a time; ${other.next}` });
+  if (other) fail('conflict', { what, why: other.why, next: cardText`one node at a time; ${other.next}` });
   const needs = reasonsNodeIsNeeded(node, { nodes, membership, ceph });
   const need = needs.find(({ code }) => code !== 'quorum');
   if (need)

@@ -11,6 +11,7 @@ import {
 } from '../../../src/core/kept-records.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { defineOption } from '../../options/index.ts';
 import { describeGithubKey, githubKeyRisks, requirePerson } from '../../ssh/github/linked-people.ts';
 import { linuxAccountName } from '../../ssh/grants/steps.ts';
@@ -143,7 +144,7 @@ async function assertNotTaken(
   wanted: { readonly login: string; readonly id: number; readonly user: string; readonly person: string },
   links: readonly GithubLink[],
   grants: readonly Grant[],
-  { people, root }: PlanContext,
+  { people }: PlanContext,
   what: string,
 ): Promise<void> {
   const others = (await people()).filter(({ id }) => id !== wanted.person);
@@ -155,7 +156,7 @@ async function assertNotTaken(
     fail('conflict', {
       what,
       why: `${wanted.login} is already linked to ${owner}`,
-      next: `call both, do not ask in chat: one of them is wrong. ${root}person remove removes a link`,
+      next: cardText`call both, do not ask in chat: one of them is wrong. ${commandText('person remove')} removes a link`,
     });
   }
   const accountNameOf = (id: string, login: string) =>
@@ -165,7 +166,7 @@ async function assertNotTaken(
     fail('conflict', {
       what,
       why: `The Linux accounts of ${namesake.name} are called ${wanted.user}`,
-      next: `choose another name: ${root}person add person:${wanted.person} github:${wanted.login} name:…`,
+      next: cardText`choose another name: ${commandText('person add', { person: wanted.person, github: wanted.login, name: '…' })}`,
     });
   }
 }

@@ -2,6 +2,7 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader } from '../../../src/core/nodes.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { allNamesOfSite, type WebProxy } from './web-proxy.ts';
 
@@ -54,14 +55,14 @@ export function assertDomainIsFree(
     fail('conflict', {
       what,
       why: `${subject} is published already, for a guest that is gone or that you may not see`,
-      next: `choose another domain, or if that guest is gone: {root}proxy remove domain:${name}`,
+      next: cardText`choose another domain, or if that guest is gone: ${commandText('proxy remove', { domain: name })}`,
     });
   if (published) {
     const behind = published.guest === undefined ? published.address : `guest ${published.guest}`;
     fail('conflict', {
       what,
       why: `${subject} is published already, for port ${published.port} of ${behind}`,
-      next: `if it shall lead elsewhere, remove it first: {root}proxy remove domain:${published.domain}`,
+      next: cardText`if it shall lead elsewhere, remove it first: ${commandText('proxy remove', { domain: published.domain })}`,
     });
   }
   // To nginx, .example.org is both example.org and *.example.org.

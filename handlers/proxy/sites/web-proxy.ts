@@ -4,6 +4,7 @@ import type { ProxyRules } from '../../../src/core/defaults.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { WebSite, WebSites } from '../../../src/core/nodes.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 
 /** The container that serves the web sites of the others, as the config names it. */
@@ -53,7 +54,7 @@ export function assertSiteGuestRuns({ status, type, vmid }: Guest, name: string,
     fail('conflict', {
       what,
       why: `${name} is ${status}`,
-      next: `start it first: {root}${GUEST_NOUN[type]} start vmid:${vmid}`,
+      next: cardText`start it first: ${commandText(`${GUEST_NOUN[type]} start`, { vmid })}`,
     });
 }
 

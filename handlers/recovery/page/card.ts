@@ -1,6 +1,7 @@
-import type { Card } from '../../../src/core/card.ts';
+import type { Card, CardText } from '../../../src/core/card.ts';
 import { keepOffLine } from '../../../src/core/keep-off.ts';
 import { isSingleNode } from '../../../src/core/membership.ts';
+import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { moreItemsNote } from '../../../src/core/text/untrusted.ts';
 import { bindMountWarningOfAll } from '../../cards/bind-mounts.ts';
@@ -16,8 +17,11 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
   const away = offlineNodeNames(state).join(', ');
   const page = await recoveryPage(plan, changes, since);
   const name = `recovery-plan-${state.cluster.replace(/[^\w-]/g, '-')}`;
-  const lines = (state.keepOff ?? []).map(keepOffLine);
-  if (away !== '') lines.push(`Away now: ${away}. While the bot works, start its guests with {root}ct recover.`);
+  const lines: CardText[] = (state.keepOff ?? []).map(keepOffLine);
+  if (away !== '')
+    lines.push(
+      cardText`Away now: ${away}.${aside` While the bot works, start its guests with ${commandText('ct recover')}.`}`,
+    );
   for (const change of changes.slice(0, MAX_CHANGES)) lines.push(`Changed since ${since}: ${change}`);
   if (changes.length > MAX_CHANGES) lines.push(moreItemsNote(changes.length - MAX_CHANGES, 'line'));
   const guests = state.members.map(({ detail }) => detail);

@@ -1,7 +1,9 @@
+import type { CardText } from '../../../src/core/card.ts';
 import type { Node, ReplicationJob, ReplicationState } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { describeReplicationError } from '../../../src/core/pve/replication-cause.ts';
 import { replicationHealth } from '../../../src/core/pve/replication-health.ts';
+import { commandText } from '../../../src/core/text/card-text.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 
 export interface ReplicationJobStates {
@@ -58,5 +60,5 @@ export function describeJobState(
 }
 
 /** The command that makes a job copy now. Proxmox runs no job that is disabled. */
-export const commandToReplicateNow = ({ id, disabled }: Pick<ReplicationJob, 'id' | 'disabled'>): string =>
-  disabled ? `{root}replication enable job:${id}` : `{root}replication run job:${id}`;
+export const commandToReplicateNow = ({ id, disabled }: Pick<ReplicationJob, 'id' | 'disabled'>): CardText =>
+  disabled ? commandText('replication enable', { job: id }) : commandText('replication run', { job: id });

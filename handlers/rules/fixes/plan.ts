@@ -6,6 +6,7 @@ import type { PlanTarget } from '../../../src/core/plan.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { awaitLater } from '../../../src/core/slices.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB } from '../../../src/core/text/format.ts';
 import { type BackupJobChoice, planBackupCover } from '../../backup/job-changes/add-guests.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
@@ -106,7 +107,7 @@ function refuseUnchosenRule(rule: GuestRule | undefined, { rules }: Defaults, wh
     return fail('conflict', {
       what,
       why: 'The config names no node to replicate to (house.ct.replicateTo)',
-      next: 'for one guest: {root}replication add',
+      next: cardText`for one guest: ${commandText('replication add')}`,
     });
   const why = rule ? `The config switches the house rule ${rule} off` : 'This site has chosen no house rule for guests';
   return fail('conflict', {
@@ -132,7 +133,7 @@ async function refusalTitle({ vmid, rule }: WantedFix, { reader }: PlanContext):
   return fail('bad-input', {
     what,
     why: 'Neither a guest nor a rule was named',
-    next: `for one guest: {root}rules fix vmid:103; for all guests: {root}rules fix rule:${GUEST_RULES[1]}`,
+    next: cardText`for one guest: ${commandText('rules fix', { vmid: '103' })}; for all guests: ${commandText('rules fix', { rule: GUEST_RULES[1] })}`,
   });
 }
 
@@ -167,7 +168,7 @@ async function chooseGuests(
     fail('conflict', {
       what,
       why: `It has an exception: ${excepted.exception.reason}`,
-      next: `to end the exception: {root}rules enforce vmid:${guest?.vmid ?? '…'} rule:${excepted.breach.rule}`,
+      next: cardText`to end the exception: ${commandText('rules enforce', { vmid: guest?.vmid ?? '…', rule: excepted.breach.rule })}`,
     });
   const why = ['All that could be checked is as the house rules say', ...gaps].join('. ');
   return fail('conflict', { what, why, next: 'nothing to do' });
@@ -243,7 +244,7 @@ async function replicationPart({ guest }: CheckedGuest, context: PlanContext): P
     return fail('conflict', {
       what,
       why: `The config names only its own node ${guest.node} to replicate to (house.ct.replicateTo)`,
-      next: `choose another node: {root}replication add vmid:${guest.vmid}`,
+      next: cardText`choose another node: ${commandText('replication add', { vmid: guest.vmid })}`,
     });
   const { intent, ...body } = await planNewReplicationJob({ vmid: String(guest.vmid), target }, context);
   // The checks would refuse the whole plan over these.

@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { guestIdentityOf } from '../../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
+import { commandText } from '../../../src/core/text/card-text.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { productionTagRisks } from '../../guest/ha-and-tags.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
@@ -37,6 +38,6 @@ export function assertGuestRuns(guest: Guest, what: string): void {
   fail('conflict', {
     what,
     why: `${guestLabel(guest)} is stopped`,
-    next: `{root}${GUEST_NOUN[guest.type]} start vmid:${guest.vmid}`,
+    next: commandText(`${GUEST_NOUN[guest.type]} start`, { vmid: guest.vmid }),
   });
 }

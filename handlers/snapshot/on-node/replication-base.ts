@@ -1,5 +1,5 @@
-import type { ReadContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import type { JobWithState } from '../../guest/snapshots.ts';
 import type { SnapshotsOnNode } from './zfs-snapshots.ts';
 
@@ -7,12 +7,7 @@ import type { SnapshotsOnNode } from './zfs-snapshots.ts';
  * While a job has no snapshot of its own on the disks, before its first run and after a rollback, Proxmox keeps all
  * others as its base (pve-guest-common 6.0, source). After a rollback only the node itself shows it.
  */
-export function assertNotReplicationBase(
-  copies: readonly JobWithState[],
-  node: SnapshotsOnNode,
-  what: string,
-  { root }: Pick<ReadContext, 'root'>,
-): void {
+export function assertNotReplicationBase(copies: readonly JobWithState[], node: SnapshotsOnNode, what: string): void {
   const lacksOwnSnapshot = ({ job, state }: JobWithState): boolean => {
     if (node.kind === 'seen') return !node.zfs.snapshots.some(({ name }) => name.startsWith(`__replicate_${job.id}_`));
     return state?.lastSync === 0 && state.failCount === 0 && !state.running;
@@ -23,6 +18,6 @@ export function assertNotReplicationBase(
   fail('conflict', {
     what,
     why: `Replication ${needy.job.id} has not run ${when} and may need it`,
-    next: `run it first: ${root}replication run job:${needy.job.id}`,
+    next: cardText`run it first: ${commandText('replication run', { job: needy.job.id })}`,
   });
 }

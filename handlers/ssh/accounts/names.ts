@@ -1,5 +1,6 @@
 import { fail } from '../../../src/core/failure.ts';
 import { isPlaceholderName } from '../../../src/core/guest-logins.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 
 /**
  * These are accounts and groups of Debian, Ubuntu and Red Hat. Groups count too, because useradd makes a group with the
@@ -38,6 +39,6 @@ export function linuxAccountName(login: string, alias?: string): string {
   return fail('bad-input', {
     what: `${alias ?? login} cannot be the name of a Linux account`,
     why: flaw,
-    next: `choose another account name: {root}person add person:… github:${login} name:…`,
+    next: cardText`choose another account name: ${commandText('person add', { person: '…', github: login, name: '…' })}`,
   });
 }

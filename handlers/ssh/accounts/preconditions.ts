@@ -5,6 +5,7 @@ import type { Grant } from '../../../src/core/kept-records.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
 import type { PlanGuard, PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { execInGuest } from '../../../src/core/verbs/verb.ts';
 import { findCurrentAddress } from '../../guest/current-address.ts';
@@ -27,8 +28,8 @@ export function requireMacAddress(detail: GuestDetail, what: string): string {
 /** Throws conflict unless the container runs. `alternative` is what people can do instead of starting it. */
 export function assertRunsForAccountChange(guest: Guest, what: string, alternative?: string): PlanGuard {
   if (guest.status === 'running') return { code: 'running', says: 'it runs' };
-  let next = `start it first: {root}${startGuestCommand(guest)}`;
-  if (alternative) next += `; or ${alternative}`;
+  let next = cardText`start it first: ${startGuestCommand(guest)}`;
+  if (alternative) next = cardText`${next}; or ${alternative}`;
   return fail('conflict', {
     what,
     why: `${guestLabel(guest)} is ${guest.status}, and its accounts can be changed only while it runs`,
@@ -95,18 +96,12 @@ export interface AccountRequirements {
 }
 
 /** An account belongs to one person as long as their grant is recorded. Throws conflict for anybody else. */
-export function assertAccountNotTaken(
-  before: Grant | undefined,
-  person: string,
-  guest: Guest,
-  what: string,
-  root: string,
-): void {
+export function assertAccountNotTaken(before: Grant | undefined, person: string, guest: Guest, what: string): void {
   if (!before || before.person === person) return;
   fail('conflict', {
     what,
     why: `The account ${before.user} in ${guestLabel(guest)} belongs to ${before.person}`,
-    next: `first ${root}ssh revoke person:${before.person} vmid:${guest.vmid}; or give this person another account name: ${root}person add … name:…`,
+    next: cardText`first ${commandText('ssh revoke', { person: before.person, vmid: guest.vmid })}; or give this person another account name: ${commandText('person add')} … name:…`,
   });
 }
 
@@ -119,7 +114,6 @@ export function checkExistingAccount(
   name: string,
   { guest, before, person, keys, sudo }: AccountRequirements,
   what: string,
-  root: string,
 ): CheckedAccount {
   const user = users.find((candidate) => candidate.name === name);
   if (!user) return { risks: [] };
@@ -130,10 +124,10 @@ export function checkExistingAccount(
     fail('conflict', {
       what,
       why: `${guestLabel(guest)} already has an account ${name}, and the bot did not make it${keyCountSuffix(user)}`,
-      next: `check whose it is and import it: ${root}ssh import vmid:${guest.vmid}; or give the person another account name: ${root}person add … name:…`,
+      next: cardText`check whose it is and import it: ${commandText('ssh import', { vmid: guest.vmid })}; or give the person another account name: ${commandText('person add')} … name:…`,
     });
   }
-  assertAccountNotTaken(before, person, guest, what, root);
+  assertAccountNotTaken(before, person, guest, what);
   if (user.expired) {
     fail('conflict', {
       what,

@@ -2,6 +2,7 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../../src/core/github.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/kept-records.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { findKeyChanges, type GrantKeyChange, isGrantActive, lookUpGrantedKeys } from './key-changes.ts';
 
 export interface GrantHolder {
@@ -34,7 +35,7 @@ export async function requireGrantHolder(text: string, context: PlanContext, wha
     fail('not-found', {
       what,
       why: `${person?.name ?? id} has no SSH access on cluster ${reader.name}`,
-      next: `to give it, ${root}ssh grant person:${id} vmid:…`,
+      next: cardText`to give it, ${commandText('ssh grant', { person: id, vmid: '…' })}`,
     });
   }
   return { id, name: person?.name ?? id, login: person?.github || undefined, grants };
@@ -43,7 +44,7 @@ export async function requireGrantHolder(text: string, context: PlanContext, wha
 /** Fetches a person's keys. Throws unless GitHub confirms them now, for the very account that was granted. */
 export async function fetchConfirmedKeyChanges(
   holder: GrantHolder,
-  { github, root }: Pick<PlanContext, 'github' | 'root'>,
+  { github }: Pick<PlanContext, 'github'>,
   what: string,
 ): Promise<{ readonly seen: FetchedGithubKeys; readonly changes: readonly GrantKeyChange[] }> {
   const lookup = await lookUpGrantedKeys(holder.grants, holder.login, github);
@@ -54,6 +55,10 @@ export async function fetchConfirmedKeyChanges(
       next: 'try again later',
     });
   if (lookup.state === 'stranger')
-    return fail('conflict', { what, why: lookup.why, next: `${lookup.next}; ${root}ssh revoke person:${holder.id}` });
+    return fail('conflict', {
+      what,
+      why: lookup.why,
+      next: cardText`${lookup.next}; ${commandText('ssh revoke', { person: holder.id })}`,
+    });
   return { seen: lookup.seen, changes: findKeyChanges(holder.grants, lookup.seen) };
 }

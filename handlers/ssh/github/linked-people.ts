@@ -3,6 +3,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { FetchedGithubKeys, Github, GithubKey } from '../../../src/core/github.ts';
 import { GITHUB_LINK_RECORDS, type GithubLink, githubLinkSchema, readRecords } from '../../../src/core/kept-records.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { keyTypeWithBits } from './key-changes.ts';
 
 /** These functions find a person, their GitHub login and its keys. */
@@ -39,7 +40,7 @@ export async function requireLinkedPerson(text: string, context: PeopleContext, 
     return fail('not-found', {
       what,
       why: `${found.name} is not linked to a GitHub login`,
-      next: `link them first: ${context.root}person add person:${found.id} github:…`,
+      next: cardText`link them first: ${commandText('person add', { person: found.id, github: '…' })}`,
     });
   }
   const links = await readRecords(context.kept, GITHUB_LINK_RECORDS, githubLinkSchema);

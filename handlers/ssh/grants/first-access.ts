@@ -1,6 +1,7 @@
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Plan } from '../../../src/core/plan.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { type GithubLinkIntent, planGithubLink } from '../../person/link/plan.ts';
 import { type LinkedPerson, requireLinkedPerson, requirePerson } from '../github/linked-people.ts';
 import type { GrantIntent } from './intent.ts';
@@ -25,7 +26,7 @@ export async function findGrantee(
       fail('conflict', {
         what,
         why: `${name} is linked to ${linkedLogin} on GitHub, not to ${github}`,
-        next: `leave github: out; or change the link first: ${context.root}person add person:${id} github:${github}`,
+        next: cardText`leave github: out; or change the link first: ${commandText('person add', { person: id, github })}`,
         parameters: { github: `${name} is linked to ${linkedLogin}. Leave this empty to use it` },
       });
     return { who: await requireLinkedPerson(wanted.person, context, what) };
@@ -34,7 +35,7 @@ export async function findGrantee(
     return fail('not-found', {
       what,
       why: `${name} is not linked to a GitHub login, whose keys they would use`,
-      next: `add their login, one approval is for both: ${context.root}ssh grant person:${id} vmid:${wanted.vmid} github:…`,
+      next: cardText`add their login, one approval is for both: ${commandText('ssh grant', { person: id, vmid: wanted.vmid, github: '…' })}`,
       parameters: { github: `Type the GitHub login of ${name}: it is not known here yet` },
     });
   const link = await planGithubLink({ person: wanted.person, github }, context);

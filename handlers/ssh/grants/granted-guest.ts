@@ -1,7 +1,9 @@
+import type { CardText } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { Grant } from '../../../src/core/kept-records.ts';
 import type { NodeCall } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { commandText } from '../../../src/core/text/card-text.ts';
 import { VM_SECONDS } from '../../../src/core/verbs/verb.ts';
 
 /** A grant is for a container or a VM. These functions take a guest as well as a grant, whose guest may be gone. */
@@ -24,7 +26,8 @@ export const containerOrVm = ({ type }: OfGuest): string => (type === 'qemu' ? '
 export const commonGuestNoun = (all: readonly OfGuest[]): string =>
   all.some(({ type }) => type === 'qemu') ? 'guest' : 'container';
 
-export const startGuestCommand = ({ type, vmid }: OfGuest): string => `${type === 'qemu' ? 'vm' : 'ct'} start ${vmid}`;
+export const startGuestCommand = ({ type, vmid }: OfGuest): CardText =>
+  commandText(type === 'qemu' ? 'vm start' : 'ct start', { vmid }, 'bare');
 
 /** Reading the accounts of a VM may take as long as changing them. */
 export const callTimeLimit = ({ type }: OfGuest): Pick<NodeCall, 'seconds'> =>

@@ -14,6 +14,7 @@ import {
 } from '../../../src/core/plan.ts';
 import { assertPrivilegedIsOpen } from '../../../src/core/privileged-containers.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { assertVmAllowed } from '../../../src/core/vm-allowance.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
@@ -175,7 +176,6 @@ async function planForNow(
     access.user,
     { guest, person: who.id, keys: access.fingerprints, sudo: access.sudo, before: sameGuestGrant },
     what,
-    root,
   );
   const intent = grantIntent(facts, context);
   const ready = await planLoginReadiness({ access, address: intent.address, what }, accounts, context);
@@ -225,13 +225,13 @@ export async function dryRunAccessSteps(
 async function planForLater(facts: GrantFacts, context: PlanContext): Promise<PlanBody<GrantIntent>> {
   const { guest, access, sameGuestGrant, who, what } = facts;
   const before = await readQueuedAccess(context.kept, access);
-  for (const other of [sameGuestGrant, before?.grant]) assertAccountNotTaken(other, who.id, guest, what, context.root);
+  for (const other of [sameGuestGrant, before?.grant]) assertAccountNotTaken(other, who.id, guest, what);
   if (before && before.kind !== 'grant') {
     const removed = before.kind === 'keys' ? 'some keys from it' : 'access to it';
     fail('conflict', {
       what,
       why: `Removing ${removed} was approved, and waits until it runs`,
-      next: `start it with ${context.root}${startGuestCommand(guest)}, and ask again once that is done`,
+      next: cardText`start it with ${startGuestCommand(guest)}, and ask again once that is done`,
     });
   }
   const timeLimitNote = access.ends ? ' The time limit starts at the approval.' : '';

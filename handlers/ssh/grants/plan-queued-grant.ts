@@ -102,7 +102,7 @@ async function planCarryOut(
   context: PlanContext,
   what: string,
 ): Promise<Omit<PlanBody<GrantIntent>, 'guards'>> {
-  const { kept, nodes, clock, root, defaults, zone } = context;
+  const { kept, nodes, clock, defaults, zone } = context;
   const { grant } = entry;
   const before = await readGrant(kept, grantKey(grant.cluster, grant.vmid, grant.user));
   const sameGuestGrant = before?.identity === grant.identity ? before : undefined;
@@ -114,7 +114,7 @@ async function planCarryOut(
     before: sameGuestGrant,
   };
   const accounts = await nodes.accounts(guest.node, guest.vmid, grant.user, callTimeLimit(guest).seconds);
-  const { user, risks } = checkExistingAccount(accounts.users, grant.user, requirements, what, root);
+  const { user, risks } = checkExistingAccount(accounts.users, grant.user, requirements, what);
   const access = toPlannedGrant({ ...grant, ...keys, id: sameGuestGrant?.id ?? grant.id }, guest.node);
   const keepJump = grant.jump === undefined && (await findUnreachableJumpHost(sameGuestGrant, context)) !== undefined;
   const ready = await planLoginReadiness(

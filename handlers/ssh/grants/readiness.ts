@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { LoginFacts, SshNeed } from '../../../src/core/guest-logins.ts';
 import type { CtUser, GuestAccounts } from '../../../src/core/nodes.ts';
 import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
+import { commandText } from '../../../src/core/text/card-text.ts';
 import { capitalize } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { kindAndVmid } from './granted-guest.ts';
@@ -87,7 +88,7 @@ async function planPreparation(
   { access, isUnattended, what }: WantedLogin,
   { missing, manager, listens }: LoginFacts,
   port: number,
-  { nodes, root }: PlanContext,
+  { nodes }: PlanContext,
 ): Promise<Pick<LoginReadiness, 'steps' | 'risks'>> {
   const startsSshd = listens.length === 0;
   if (missing.length === 0 && !startsSshd) return { steps: [], risks: [] };
@@ -106,7 +107,11 @@ async function planPreparation(
       next: `${byHand}; or, for the bot to do it, ${howToAllowInstalls(support, access.node)}`,
     });
   if (isUnattended) {
-    const again = `${root}ssh grant person:${access.person} vmid:${access.vmid}${access.sudo ? ' sudo:yes' : ''}`;
+    const again = commandText('ssh grant', {
+      person: access.person,
+      vmid: access.vmid,
+      ...(access.sudo && { sudo: 'yes' }),
+    });
     fail('conflict', { what, why: `${why}, and nobody has approved changing that`, next: again });
   }
 

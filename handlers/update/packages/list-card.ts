@@ -1,6 +1,7 @@
-import type { CommandOffer, Table } from '../../../src/core/card.ts';
+import type { CardText, CommandOffer, Table } from '../../../src/core/card.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
 import type { NodeUpdates } from '../../../src/core/node-updates.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../../src/core/text/format.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { type Attempt, answerOf } from '../../cluster/reading/attempt.ts';
@@ -42,14 +43,16 @@ export function updateListCard(found: readonly UpdatesOfNode[], scene: ListScene
   const ready = withWork.filter(({ updates }) => updates.obstacles.length === 0);
   const major = answered.find(({ updates }) => updates.obstacles.some(({ code }) => code === 'major-version'));
 
-  const lines = linesByNodes(found.flatMap(({ node, answer }) => problemsOf(answer).map((says) => ({ node, says }))));
+  const lines: CardText[] = linesByNodes(
+    found.flatMap(({ node, answer }) => problemsOf(answer).map((says) => ({ node, says }))),
+  );
   const offers: CommandOffer[] = [];
   if (scene.keepsLists) {
     lines.push('The lists were not refreshed, since an update waits or runs: {root}approval list');
   } else if (ready.length > 0) {
     const names = ready.map(({ node }) => node);
     const typed = names.length > 1 && names.length === found.length ? ['all'] : names;
-    lines.push(`Next: {root}node update ${typed.join(',')}`);
+    lines.push(cardText`Next: ${commandText('node update', { node: typed.join(',') }, 'bare')}`);
     offers.push(nodeUpdateOffer(names.length > 1 ? `Update ${names.length} nodes` : `Update ${namesOf(ready)}`, typed));
   }
   if (major) offers.push(upgradeCheckOffer(major.node));

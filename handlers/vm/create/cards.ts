@@ -1,8 +1,9 @@
 import { z } from 'zod';
-import type { Card } from '../../../src/core/card.ts';
+import type { Card, CardText } from '../../../src/core/card.ts';
 import { canonicalIp } from '../../../src/core/ip-addresses.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
+import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB } from '../../../src/core/text/format.ts';
 import { allowVmsLine } from '../../../src/core/vm-allowance.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
@@ -70,8 +71,8 @@ function answerLine(
   { node, start, vmid }: VmCreateIntent,
   ip: string | undefined,
   seen: z.infer<typeof pingSchema> | undefined,
-): string {
-  if (!start) return `To start it: {root}vm start ${vmid}`;
+): CardText {
+  if (!start) return cardText`To start it: ${commandText('vm start', { vmid }, 'bare')}`;
   if (seen?.ping === 'answered')
     return `It answers a ping from ${node}. The login was not tried, and may need a minute more.`;
   if (seen?.ping === 'silent')
@@ -81,9 +82,9 @@ function answerLine(
   return `Whether it has booted was NOT checked: ${why}.`;
 }
 
-function aftercareLines(intent: VmCreateIntent, ip: string | undefined): readonly string[] {
+function aftercareLines(intent: VmCreateIntent, ip: string | undefined): readonly CardText[] {
   const { backupJobs, mac, node, owner, vmid } = intent;
-  const lines = [`${owner.user} has its keys in it with no end, and sudo.`];
+  const lines: CardText[] = [`${owner.user} has its keys in it with no end, and sudo.`];
   if (ip === undefined) lines.push(`Your DHCP server or router shows its address, under ${mac}.`);
   if (intent.hasJumpHost) lines.push('The jump host does not take these keys: log in from a network that reaches it.');
   lines.push(
@@ -91,6 +92,7 @@ function aftercareLines(intent: VmCreateIntent, ip: string | undefined): readonl
   );
   if (intent.upgrade) lines.push('Its first boot installs updates, so its package manager is locked for some minutes.');
   if (!intent.replicateTo && !intent.needsNoReplica) lines.push(`It is not replicated: only ${node} has it.`);
-  if (backupJobs?.length === 0) lines.push(`No job backs it up: {root}backup cover vmid:${vmid} adds it to one.`);
+  if (backupJobs?.length === 0)
+    lines.push(cardText`No job backs it up${aside`: ${commandText('backup cover', { vmid })} adds it to one`}.`);
   return lines;
 }

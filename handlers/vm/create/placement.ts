@@ -2,6 +2,7 @@ import type { Node, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plan.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import type { VmRules } from '../../../src/core/vm-rules.ts';
@@ -135,6 +136,6 @@ async function assertCloneReaches(
   fail('conflict', {
     what,
     why: `Template ${template.vmid} is on ${template.node}, and Proxmox clones to another node only on shared storages`,
-    next: `create it with node:${template.node}, then move it with {root}vm migrate`,
+    next: cardText`create it with node:${template.node}, then move it with ${commandText('vm migrate')}`,
   });
 }

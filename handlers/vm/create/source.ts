@@ -2,6 +2,7 @@ import type { GuestDetail, Volume } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { type GuestConfig, parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import type { CloudImage, VmRules } from '../../../src/core/vm-rules.ts';
 import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
 import { findSourceName } from './source-name.ts';
@@ -34,7 +35,7 @@ export function requireVmRules({ defaults }: PlanContext, what: string): VmRules
   return fail('not-found', {
     what,
     why: 'The config names no cloud image and no template for VMs',
-    next: 'an admin adds house.vm to the config, as docs/new-vms.md shows; {root}ct create makes a container',
+    next: cardText`an admin adds house.vm to the config, as docs/new-vms.md shows; ${commandText('ct create')} makes a container`,
   });
 }
 

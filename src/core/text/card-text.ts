@@ -27,7 +27,9 @@ export function cardText(
  */
 export function commandText(command: string, given: Record<string, string | number> = {}, form?: 'bare'): CardText {
   const options = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, String(value)]));
-  const words = Object.entries(options).map(([name, value]) => `${form ? '' : `${name}:`}${quoteWord(value)}`);
+  const words = Object.entries(options).map(([name, value], index) =>
+    form && index === 0 ? quoteWord(value) : `${name}:${quoteWord(value)}`,
+  );
   const [, vmid] = /^(\d+)(?:-\d+)?$/.exec(options['vmid'] ?? options['job'] ?? '') ?? [];
   return [{ says: [`{root}${command}`, ...words].join(' '), command, options, vmids: vmid ? [Number(vmid)] : [] }];
 }
