@@ -1,10 +1,13 @@
-import type { Card } from '../src/core/card.ts';
+import { nextStep } from '../src/core/advice.ts';
+import type { Advice, Card, CardText } from '../src/core/card.ts';
 import type { Membership } from '../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../src/core/command.ts';
 import type { Incident } from '../src/core/incident.ts';
 import { describeVoteCount } from '../src/core/membership.ts';
 import type { QuorumFacts } from '../src/core/nodes.ts';
+import { cardText } from '../src/core/text/card-text.ts';
 import { countOf, formatTimeOfDay } from '../src/core/text/format.ts';
+import { nodePart } from '../src/core/text/parts.ts';
 import { type DownLink, downLinksInAlerts, downLinksSeenFrom } from './cluster/quorum/corosync-links.ts';
 import { forecastLinkCut, nodesThatMayFail } from './cluster/quorum/votes.ts';
 import { answerOf, attempt } from './cluster/reading/attempt.ts';
@@ -109,13 +112,13 @@ interface QuorumState {
 }
 
 function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone }: ReadContext): Card {
-  const { membership, votes, down } = state;
+  const { membership, votes } = state;
   const cut = forecastLinkCut(membership, sites);
   // What corosync itself says decides, whatever the API believes.
   const blocked = 'facts' in votes && (votes.facts.blocked || !votes.facts.quorate) ? votes.node : undefined;
-  const next = blocked ? CHECK_NETWORK : (nextStep(membership) ?? repairStep(down));
+  const next = blocked ? CHECK_NETWORK : adviceFor(state);
   const summary = [votesText(membership), unreachableText(membership), qdeviceText(membership, votes)];
-  const lines = [
+  const lines: CardText[] = [
     summary.filter((text) => text !== '').join(' '),
     ...linkLines(state),
     ...reliabilityLines(membership),
@@ -126,11 +129,11 @@ function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone 
     lines.push(cut.says);
     detailLines.push(`Votes by site: ${cut.sides.map((side) => `${side.name} ${side.votes}`).join(', ')}`);
   }
-  if (next) lines.push(`Next: ${next}`);
+  if (next) lines.push(nextStep(next));
   detailLines.push(...corosyncCountLines(votes));
   if (details) detailLines.push(...missingCountLines(votes));
   const table = details && 'facts' in votes ? membersTable(votes.facts) : undefined;
-  const body = { lines, table, details: detailLines };
+  const body = { lines, table, details: detailLines, nodes: 'any' as const };
   if (blocked) return { title: `NO quorum on ${blocked}: cluster ${reader.name}`, tone: 'bad', ...body };
   return { title: titleOf(state, reader.name), tone: toneOf(state), ...body };
 }
@@ -181,19 +184,19 @@ function qdeviceText(
   return 'No QDevice.';
 }
 
-const CHECK_NETWORK = 'check the network between the nodes';
+const CHECK_NETWORK: Advice = { id: 'check-network', says: 'check the network between the nodes', needs: [] };
 
 /** The result is undefined where nothing needs doing. */
-function nextStep({ cutOff, members, quorate }: Membership): string | undefined {
+function adviceFor({ membership: { cutOff, members, quorate }, down: [first] }: QuorumState): Advice | undefined {
   if (!quorate) return CHECK_NETWORK;
-  if (cutOff.length > 0) return `check the network of ${cutOff.join(', ')}`;
+  if (cutOff.length > 0) {
+    const says = cardText`check the network of ${nodePart(cutOff)}`;
+    return { id: 'check-network', says, needs: cutOff, startsNothing: true };
+  }
   const down = members.filter(({ online }) => !online).map(({ name }) => name);
-  if (down.length > 0) return `bring ${down.join(', ')} back`;
-  return undefined;
+  if (down.length > 0) return { id: 'start-node', says: cardText`bring ${nodePart(down)} back`, needs: down };
+  return first && { id: 'repair-link', says: `repair link ${first.link} before another one fails too`, needs: [] };
 }
-
-const repairStep = ([first]: readonly DownLink[]): string | undefined =>
-  first && `repair link ${first.link} before another one fails too`;
 
 /** The API works its count out from which nodes are online. Where corosync's own count differs, that one decides. */
 function disagreementLines({ expected, needed, present }: Membership, votes: Votes): readonly string[] {

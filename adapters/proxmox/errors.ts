@@ -182,6 +182,7 @@ function unreachableNodeFailure(attempt: ApiAttempt, status: number, message: st
     what: describeAttempt(attempt, 'unknown'),
     why: `${who} ${trouble} (${status} ${message})`,
     next: node ? `check whether ${who} is online: {root}node list` : 'try again in a minute',
+    needs: node ? [who] : undefined,
     sent: 'unknown',
     status,
   });

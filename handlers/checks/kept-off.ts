@@ -65,6 +65,7 @@ function refuse({ node, alert, isSoon }: KeepOffOrder, { what }: CheckContext): 
     what,
     why: `it needs ${node}, which ${order}`,
     next: `read what has to be done first: {root}alert show ${alert}`,
+    nodes: [node],
   });
 }
 

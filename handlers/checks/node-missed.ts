@@ -51,6 +51,8 @@ async function absenceRisks(
       what,
       why: `${need.why}. The nodes on which HA runs guests would reset within 60 s`,
       next: 'bring another node back first, or add a QDevice',
+      needs: 'any',
+      otherwise: 'You can add a QDevice.',
     });
   const until = reboot ? 'until it is back' : 'until somebody switches it on again';
   return [{ code: need.code, says: `${need.why}. Nothing can be changed or started ${until}.` }];
@@ -62,7 +64,12 @@ async function assertNoOtherNodeAway(node: string, context: CheckContext): Promi
   const [nodes, emptied] = await Promise.all([everything.nodes(), readEmptiedNodes(context)]);
   const offline = nodes.find(({ name, online }) => name !== node && !online);
   if (offline)
-    fail('conflict', { what, why: `${offline.name} is unreachable`, next: 'fix that first: one node at a time' });
+    fail('conflict', {
+      what,
+      why: `${offline.name} is unreachable`,
+      next: 'fix that first: one node at a time',
+      needs: [offline.name],
+    });
   const other = [...emptied.values()].find((candidate) => candidate.node !== node);
   if (other) fail('conflict', { what, why: other.why, next: cardText`one node at a time; ${other.next}` });
 }

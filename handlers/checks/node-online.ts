@@ -17,7 +17,12 @@ export const nodeOnlineCheck = defineCheck({
     const named = new Set(changes.flatMap((change) => ('node' in change ? change.node : [])));
     const offline = (await context.everything.nodes()).find(({ name, online }) => !online && named.has(name));
     if (offline)
-      fail('unavailable', { what: context.what, why: `${offline.name} is offline`, next: 'wait until it is back' });
+      fail('unavailable', {
+        what: context.what,
+        why: `${offline.name} is offline`,
+        next: 'wait until it is back',
+        nodes: [offline.name],
+      });
     return { guards };
   },
 });

@@ -25,7 +25,7 @@ async function assertNodeCanLeave(node: string, context: CheckContext): Promise<
   const [need] = reasonsNodeIsNeeded(node, { nodes, membership, ceph });
   if (need) {
     const next = need.code === 'quorum' ? 'add a node or a QDevice first' : 'fix that first: one node at a time';
-    fail('conflict', { what, why: need.why, next });
+    fail('conflict', { what, why: need.why, next, nodes: 'any' });
   }
   const other = [...emptied.values()].find((candidate) => candidate.node !== node);
   if (other) fail('conflict', { what, why: other.why, next: cardText`one node at a time; ${other.next}` });

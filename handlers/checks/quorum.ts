@@ -23,5 +23,6 @@ async function assertQuorum({ reader }: PlanContext, what: string): Promise<void
     what,
     why: `The cluster has no quorum: ${present} of ${needed} needed votes, says ${asked}`,
     next: 'bring a node or the network link back; until then nothing can be changed',
+    needs: 'any',
   });
 }

@@ -48,7 +48,7 @@ async function requireSecondCopyDetectable(guest: Guest, node: string, context: 
   const unknown = `so it is unknown whether a second copy of ${label(guest)} runs there`;
   if (!(await isOnline(node, context))) {
     const next = `wait until ${node} is back, then ask again`;
-    fail('unavailable', { what, why: `${node} is unreachable, ${unknown}`, next });
+    fail('unavailable', { what, why: `${node} is unreachable, ${unknown}`, next, nodes: [node] });
   }
   const { networks } = configured(guest.vmid) ?? (await context.everything.guestDetail(guest));
   if (networks.length === 0) {

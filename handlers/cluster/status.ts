@@ -100,6 +100,7 @@ export const clusterStatus = defineCommand({
       facts,
       details,
       footer: `${root}quorum shows what happens if a node or link fails`,
+      nodes: membership.quorate ? [...unreachable] : 'any',
     };
   },
 });

@@ -134,11 +134,15 @@ async function chooseCopy(
       what,
       why: `The bot starts only replicas of Proxmox, and it has none. By zfs send: ${zfsCopy.says}`,
       next: `bring ${from} back; if that is impossible, {root}recovery plan says what to type`,
+      needs: [from],
+      otherwise: '{root}recovery plan says what to type.',
     });
   return fail('conflict', {
     what,
     why: `No other node has a copy of all its disks: ${lacks.join('; ')}`,
     next: `bring ${from} back; if that is impossible, restore its last backup: {root}backup list`,
+    needs: [from],
+    otherwise: 'You can restore its last backup: {root}backup list',
   });
 }
 
@@ -212,6 +216,8 @@ function requireHarmlessLock({ guest }: GuestReplica, { node: from }: Guest, wha
     what,
     why: `It is locked (${lock}): its disks may be half changed`,
     next: `bring ${from} back; if that is impossible, restore its last backup: {root}backup list`,
+    needs: [from],
+    otherwise: 'You can restore its last backup: {root}backup list',
   });
 }
 

@@ -30,6 +30,7 @@ export function requireQuorum(membership: Membership, what: string): PlanGuard {
       'If one of them still runs, the same guests then run twice and their data is damaged.',
       'HA starts its guests there within 2 min.',
     ].join(' '),
+    needs: 'any',
   });
 }
 

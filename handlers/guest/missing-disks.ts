@@ -50,7 +50,12 @@ export async function assertDisksOnItsNode(
   }
   if (unreachable.length > 0) {
     const why = `${problem}. Only ${unreachable.join(' or ')}, now unreachable, can have ${them}`;
-    return fail('conflict', { what, why, next: `bring ${unreachable.join(' and ')} back, and delete nothing there` });
+    return fail('conflict', {
+      what,
+      why,
+      next: `bring ${unreachable.join(' and ')} back, and delete nothing there`,
+      needs: unreachable,
+    });
   }
   if (orGone) return;
   return fail('conflict', {

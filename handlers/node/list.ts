@@ -30,6 +30,7 @@ export const nodeList = defineCommand({
     return {
       title: `${unreachable.length} of ${total} UNREACHABLE: ${unreachable.join(', ')}`,
       tone: 'warning',
+      nodes: unreachable,
       table,
       footer,
     };

@@ -1,4 +1,5 @@
-import type { Card, Fact } from '../../src/core/card.ts';
+import { nextStep } from '../../src/core/advice.ts';
+import type { Card, CardText, Fact } from '../../src/core/card.ts';
 import type { Guest, Node, NodeDetail, Storage } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { countOf, formatAge, formatBytes, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
@@ -48,9 +49,9 @@ export const nodeShow = defineCommand({
 });
 
 function unreachableCard(name: string, guests: readonly Guest[], { root }: ReadContext): Card {
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   if (guests.length > 0) lines.push(`Its guests may still run: do not start them elsewhere. ${joinGuestNames(guests)}`);
-  lines.push(`Next: check power and network of ${name}`);
+  lines.push(nextStep({ id: 'check-power', says: `check power and network of ${name}`, needs: [name] }));
   return {
     title: `Node UNREACHABLE: ${name}`,
     tone: 'bad',

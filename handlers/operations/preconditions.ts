@@ -31,6 +31,7 @@ export function requireNodeOnline(node: Node, nodes: readonly Node[], what: stri
     what,
     why: `${node.name} is offline`,
     next: others.length > 0 ? `choose another node: ${others.join(', ')}` : 'wait until it is back',
+    nodes: [node.name],
   });
 }
 
@@ -46,6 +47,7 @@ export async function requireGuestReachable(
     what,
     why: `Its node ${guest.node} is offline, so its state is unknown`,
     next: 'wait until the node is back, or until HA has moved the guest',
+    nodes: [guest.node],
   });
 }
 

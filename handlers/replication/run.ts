@@ -52,7 +52,12 @@ export const replicationRun = defineCommand({
     }
     const target = (await context.everything.nodes()).find((node) => node.name === found.job.target);
     if (!target?.online) {
-      fail('unavailable', { what, why: `Its target ${found.job.target} is offline`, next: 'wait until it is back' });
+      fail('unavailable', {
+        what,
+        why: `Its target ${found.job.target} is offline`,
+        next: 'wait until it is back',
+        nodes: [found.job.target],
+      });
     }
     const state = await readStateOfJob(found.job, guest, context);
     if (state?.running) {

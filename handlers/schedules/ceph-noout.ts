@@ -1,4 +1,6 @@
 import { z } from 'zod';
+import { nextStep } from '../../src/core/advice.ts';
+import type { CardText } from '../../src/core/card.ts';
 import { parseStamp } from '../../src/core/plan.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
@@ -36,12 +38,9 @@ async function run(context: ScheduleContext): Promise<void> {
   const danger = riskOfUnsettingNoout(await reader.ceph());
   if (danger) {
     await context.remember({ until, triedAt });
+    const says = 'bring the disks back, and Bascule unsets it. Or decide here.';
     return context.postNotice(
-      decisionNotice(
-        noout,
-        [danger.says, 'Next: bring the disks back, and Bascule unsets it. Or decide here.'],
-        context,
-      ),
+      decisionNotice(noout, [danger.says, nextStep({ id: 'bring-disks-back', says, needs: 'any' })], context),
     );
   }
   if (clock.now() - triedAt < RETRY_AFTER_MS) return;
@@ -54,7 +53,7 @@ async function run(context: ScheduleContext): Promise<void> {
 
 const decisionNotice = (
   { until, by, reason }: NooutRecord,
-  lines: readonly string[],
+  lines: readonly CardText[],
   { cluster, zone }: ScheduleContext,
 ): Notice => ({
   key: `${NOOUT}/${until}`,

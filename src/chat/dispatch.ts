@@ -1,6 +1,6 @@
 import { type CardWithOffers, type Command, shownCommandName } from '../core/command.ts';
 import { Failed } from '../core/failure.ts';
-import { applyOrdersToCard, applyOrdersToFailure } from '../core/keep-off.ts';
+import { applyOrdersToCard } from '../core/keep-off.ts';
 import { failureCard } from '../requests/failures.ts';
 import { assertRolesKnownUnlessStopping } from './command-guards.ts';
 import type { ChatParts } from './dependencies.ts';
@@ -56,16 +56,15 @@ export class CommandDispatcher {
     return { ...typed, parsed: await toLongForm(parsed, asker, this.#parts, this.#contexts) };
   }
 
-  /** Audits the failure, and returns it as people are to see it. */
+  /** Audits the failure, and returns it with its buttons. */
   async #recordFailure({ failure, offers }: Failed, asked: CommandInvocation): Promise<FailedWithButtons> {
     const { command } = asked.parsed;
     // A short form that names nothing is audited under its own name, since it is not known which command was meant.
     const name = command.shortFor ? shownCommandName(command) : command.name;
     await auditNotRun(asked, auditKindOfFailure(command), { command: name, failure: { ...failure } }, this.#parts);
-    const shown = applyOrdersToFailure(failure, await nodeOrdersFor(asked, this.#parts));
-    const card: CardWithOffers = { ...failureCard(shown), offers };
+    const card: CardWithOffers = { ...failureCard(failure), offers };
     const fitted = asked.cluster === undefined ? card : await this.#parts.setups.fit(asked.cluster, card);
-    return new FailedWithButtons(shown, await storeOfferButtons(fitted.offers ?? [], asked, this.#parts));
+    return new FailedWithButtons(failure, await storeOfferButtons(fitted.offers ?? [], asked, this.#parts));
   }
 
   /** Says whether the command was refused because the bot is not set up for it at that cluster. */

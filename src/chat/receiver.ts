@@ -16,6 +16,7 @@ import type {
   Platform,
 } from '../core/chat.ts';
 import { Failed, type Failure, fail } from '../core/failure.ts';
+import { applyOrdersToCard } from '../core/keep-off.ts';
 import type { Person } from '../core/person.ts';
 import type { StoredOffer } from '../core/store.ts';
 import type { Notices } from '../messages/notices.ts';
@@ -107,9 +108,11 @@ export class ChatReceiver implements ChatListener {
     await this.#replyToErrors(reply, work, retryButtons);
   }
 
-  /** The next step of a failure must not be a command that this set-up refuses. */
+  /** The next step of a failure must not start a node that must stay off, nor be a command that this set-up refuses. */
   async #replyFitted(reply: IncomingCommand['reply'], cluster: string | undefined, card: Card) {
-    return reply(cluster === undefined ? card : await this.#parts.setups.fit(cluster, card));
+    if (cluster === undefined) return reply(card);
+    const { incidents, setups } = this.#parts;
+    return reply(await setups.fit(cluster, applyOrdersToCard(card, await incidents.orders(cluster))));
   }
 
   /** Runs the command of a button as if the person who pressed it had typed it there: it is judged and planned for them. */

@@ -36,7 +36,8 @@ export async function refusalForSetup(asked: Asked, obstacle: SetupObstacle, par
   const { cluster, parsed } = asked;
   const [guest] = await Promise.all([findNamedGuest(asked, parts), refuseOnSingleNode(asked, parts)]);
   const byHand = await parts.setups.byHand(cluster, parsed, guest);
-  return setupRefusalCard(parsed.command, { obstacle, byHand });
+  const nodes = [guest?.node, parsed.options['node'], parsed.options['target']].flatMap((node) => node ?? []);
+  return { ...setupRefusalCard(parsed.command, { obstacle, byHand }), nodes };
 }
 
 /** `init` gives a single node no rights that take a second one, so sending people to it would lead in a circle. */

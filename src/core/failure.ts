@@ -54,6 +54,8 @@ export interface Failure extends ReasonCode {
   readonly nextParts?: CardText;
   /** The nodes that one must start or reach to follow `next`. */
   readonly needs?: NeededNodes;
+  /** A sentence that is still right while one of those nodes must stay off. */
+  readonly otherwise?: string;
   /** The unreachable nodes that are its reason. */
   readonly nodes?: NeededNodes;
   /** Only the failure of a call to the outside has it. */

@@ -1,7 +1,8 @@
-import type { Card, CardText } from '../core/card.ts';
+import type { Card, CardText, CardTextPart } from '../core/card.ts';
 import type { Chat, ChatPlace, Reply } from '../core/chat.ts';
 import { PLATFORM_IDS, PLATFORMS } from '../core/platforms.ts';
-import { cardTextAsString, mapCardTextWords } from '../core/text/card-text.ts';
+import { cardTextAsString, cardTextParts, mapCardTextWords } from '../core/text/card-text.ts';
+import { joinText } from '../core/text/parts.ts';
 import { type FindLink, withLinks } from './links.ts';
 
 /**
@@ -41,15 +42,18 @@ async function cardWithNames(card: Card, root: string, names: PersonNames): Prom
 
 type WritePerson = (match: string, before: string, id: string) => string;
 
+/** Platforms draw only times and links in a way of their own, and escape the words between them as a whole. */
+const asDrawn = (part: CardTextPart) => (typeof part === 'string' || 'at' in part || 'to' in part ? part : part.says);
+
 /** Fills in the command prefix and the names of people. Blocks of code stay as they are, since they quote files. */
-function cardWithPrefix(card: Card, root: string, writePerson: WritePerson): Card {
+export function cardWithPrefix(card: Card, root: string, writePerson: WritePerson = (match) => match): Card {
   const withNames = (text: string) => {
     // A table may have thousands of cells, and few hold an id.
     if (!text.includes(':')) return text;
     return text.replace(PERSON_ID, writePerson);
   };
   const fill = (text: string) => withNames(withRoot(text, root));
-  const fillText = (text: CardText) => mapCardTextWords(text, fill);
+  const fillText = (text: CardText) => mapCardTextWords(joinText(cardTextParts(text).map(asDrawn), ''), fill);
 
   const { actions, details, facts, footer, hints = [], lines, progress, table, title } = card;
   const filled = { ...card, title: fill(title) };

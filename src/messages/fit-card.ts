@@ -1,3 +1,4 @@
+import { nextStep } from '../core/advice.ts';
 import type { ByHand } from '../core/by-hand.ts';
 import type { Card, CardCommand, CommandOffer } from '../core/card.ts';
 import { type CardWithOffers, type Command, shownCommandName } from '../core/command.ts';
@@ -104,8 +105,8 @@ function howToAllow(blocked: readonly (BlockedUse & CommandUse)[]): string {
 export function setupRefusalCard(command: Command, { obstacle, byHand }: BlockedUse): Card {
   const allow = `on the bot’s machine: ${initLines(obstacle.steps)}`;
   const steps = byHand
-    ? [`Next: ${describeByHand(byHand)}`, `To allow it in chat, ${allow}`]
-    : [`Next: to allow it, ${allow}`];
+    ? [nextStep({ id: 'by-hand', says: describeByHand(byHand), needs: [] }), `To allow it in chat, ${allow}`]
+    : [nextStep({ id: 'allow', says: `to allow it, ${allow}`, needs: [] })];
   const code = byHand ? blockToType(byHand) : [];
   return {
     title: `${shownCommandName(command)} NOT POSSIBLE here, nothing changed`,

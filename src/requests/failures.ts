@@ -12,8 +12,10 @@ export function failureCard(failure: Failure, details: readonly string[] = []): 
     .split('\n')
     .filter((line) => line !== '')
     .map(capitalizeUnlessName);
-  if (failure.next) lines.push(nextStep({ id: failure.kind, says: nextOf(failure), needs: failure.needs ?? [] }));
-  let card: Card = { title: failure.what, tone: isSerious ? 'bad' : 'warning', lines };
+  // Starting a node is the obvious way to regain quorum, whether the refusal names one or not.
+  const { kind, needs = [], otherwise, nodes = kind === 'no-quorum' ? 'any' : undefined } = failure;
+  if (failure.next) lines.push(nextStep({ id: kind, says: nextOf(failure), needs, otherwise }));
+  let card: Card = { title: failure.what, tone: isSerious ? 'bad' : 'warning', lines, nodes };
   if (details.length > 0) card = { ...card, details };
   return { ...card, private: true };
 }

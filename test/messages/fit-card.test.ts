@@ -10,9 +10,11 @@ import type { CardWithOffers } from '../../src/core/command.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { initStepsFor } from '../../src/core/init-steps.ts';
 import { makeLog } from '../../src/core/log.ts';
+import { aside, cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
 import { visibleIncident } from '../../src/incidents/visible-incident.ts';
 import { ClusterSetups } from '../../src/messages/cluster-setups.ts';
-import { findCommandMentions } from '../../src/messages/command-mentions.ts';
+import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
+import { failureCard } from '../../src/requests/failures.ts';
 
 /** Cards are rewritten for a bot that only watches, and whose cluster may not even answer. */
 
@@ -60,7 +62,8 @@ describe('every command that needs a step of init', () => {
   test('leaves no button and no step on a card, but lines that a shell can read and one way to allow it', async () => {
     const scripts: string[] = [];
     for (const example of needy.flatMap(({ examples }) => examples)) {
-      const card = await fit({ lines: [`Next: {root}${example}`], offers: [buttonFor(example)] });
+      const button = buttonFor(example);
+      const card = await fit({ lines: [commandText(button.command, button.options)], offers: [button] });
       const text = [...card.lines!, ...(card.code ?? [])].join('\n');
       expect(card.offers, example).toEqual([]);
       expect(text, example).not.toMatch(/\{root\}|undefined|\[object/);
@@ -93,20 +96,35 @@ test.each([
 });
 
 test.each([
-  ['Next: copy it, then {root}replication enable job:103-0', 'Next: copy it, then enable replication 103-0 by hand'],
-  ['Next: /pve ct start 103', 'Next: start 103 by hand'],
-  ['Next: /node return b', 'Next: end the maintenance of b by hand'],
-  ['Next: {root}backup cover', 'Next: add the guests to a backup job in Proxmox, Datacenter → Backup'],
-  ['Next: {root}ssh grant person:… vmid:103, or on a: pct enter 103', 'Next: on a: pct enter 103'],
-  ['Away now: b. While the bot works, start its guests with {root}ct recover.', 'Away now: b.'],
-  ['Next: {root}backup list, and look in /srv/ct start', 'Next: {root}backup list, and look in /srv/ct start'],
-])('“%s” becomes “%s”', async (written, shown) => {
-  expect((await fit({ lines: [written] })).lines?.[0]).toBe(shown);
+  [
+    'Next: copy it, then enable replication 103-0 by hand',
+    cardText`Next: copy it, then ${commandText('replication enable', { job: '103-0' })}`,
+  ],
+  ['end the maintenance of b by hand', commandText('node return', { node: 'b' }, 'bare')],
+  ['add the guests to a backup job in Proxmox, Datacenter → Backup', commandText('backup cover')],
+  ['Next: pct enter 103', cardText`Next: ${aside`${commandText('ssh grant', { vmid: 103 })}, or `}pct enter 103`],
+  ['{root}backup list', commandText('backup list')],
+])('a line with a command becomes “%s”', async (shown, written) => {
+  expect(cardTextAsString((await fit({ lines: [written] })).lines![0]!)).toBe(shown);
+});
+
+test('the line for root follows from the fields of a command, whatever its words say', async () => {
+  const { code } = await fit({
+    lines: [['Blah ', { ...buttonFor('ct start 103'), says: '{root}ct destroy 104', vmids: [103] }]],
+  });
+  expect(code).toEqual(['# Start 103, as root on a:\npct start 103']);
+});
+
+test('the step of a refusal is fitted too, unless it was replaced by other words', async () => {
+  const refusal = failure('conflict', { what: 'Not read', why: '', next: commandText('ct start', { vmid: 103 }) });
+  expect((await fit(failureCard(refusal))).code?.[0]).toContain('pct start 103');
+  expect((await fit(failureCard({ ...refusal, next: 'wait' }))).lines?.map(cardTextAsString)).toEqual(['Next: wait']);
 });
 
 test('a footer loses its hint, and the card gains nothing for it', async () => {
-  const card = await fit({ footer: '/pve ssh grant · /pve ssh keys · /pve ssh extend' });
-  expect(card).toEqual({ title: 'Trouble', tone: 'bad', footer: '/pve ssh keys' });
+  const card = await fit({ hints: ['ssh grant', 'ssh keys', 'ssh extend'].map((name) => commandText(name)) });
+  expect(cardWithPrefix(card, '/pve ').footer).toBe('/pve ssh keys');
+  expect(card.lines).toBeUndefined();
 });
 
 test('while Proxmox does not answer, a line that needs nothing of it is still there, and none is guessed', async () => {
@@ -118,20 +136,15 @@ test('while Proxmox does not answer, a line that needs nothing of it is still th
 test('an option that only looks like one gets into no line', async () => {
   const offers = [{ label: 'Do it', command: 'node reboot', options: { node: 'a\nrm -rf /' } }];
   expect((await fit({ offers })).code?.join()).not.toContain('rm');
-  expect(findCommandMentions('{root}ct start vmid:103; rm x', registry.commands)[0]?.options).toEqual({ vmid: '103' });
 });
 
-test.each(['/ct destroy 103', '/var/{root}ct destroy 103', '/x. Next: /pve ct destroy 103'])(
-  'a guest’s folder named “%s” gives no line for root',
-  async (folder) => {
-    expect((await fit({ lines: [`Large folders: ${folder} (64 GiB).`] })).code).toBeUndefined();
+test.each(['Next: /pve ct destroy 103', 'Then {root}ct destroy vmid:103', 'Snoozed by Oscar: I will /ct stop 103'])(
+  'the words “%s” stay as they are, and give no line for root',
+  async (words) => {
+    const { lines, code } = await fit({ lines: [words], offers: [buttonFor('rules fix 103')] });
+    expect([lines?.[0], code]).toEqual([words, undefined]);
   },
 );
-
-test('an alert keeps the words of a person who names a command', async () => {
-  const card = { title: 'Trouble', tone: 'bad', lines: ['Snoozed by Oscar: I will /pve ct stop 103'] } as const;
-  expect(await watching().fit('home', card, 'placeholder')).toEqual(card);
-});
 
 test('a card that cannot be rewritten is shown as it is', async () => {
   const setups = watching();

@@ -83,7 +83,7 @@ export class BackupStorages {
   async #list(storage: string, node: string): Promise<ReadonlyMap<number, readonly Backup[]>> {
     const what = `The backups on ${storage} were not listed`;
     if (!this.#online.has(node))
-      fail('unavailable', { what, why: `${node} is offline`, next: 'wait until it is back' });
+      fail('unavailable', { what, why: `${node} is offline`, next: 'wait until it is back', nodes: [node] });
     const backups = await this.#reader.storedBackups(node, storage);
     if (backups.length === 0 && (await tokenCannotSeeBackups(this.#reader)))
       fail('no-privilege', {

@@ -209,6 +209,7 @@ export async function locateOnReplica(
       what,
       why: `It is unknown which of its volumes has the path: ${disks.failed}`,
       next: 'wait until its node is back',
+      nodes: [guest.node],
     });
   }
   const place = locateOnVolume(disks.value, path);

@@ -256,6 +256,7 @@ function assertReplicasReachable(
     what,
     why: `Its replica on ${unreachableJob.target} cannot be deleted now: ${unreachableJob.target} is unreachable`,
     next: cardText`wait until ${unreachableJob.target} is back, or: ${leaveHint}`,
+    nodes: [unreachableJob.target],
   });
 }
 

@@ -1,10 +1,11 @@
-import type { Fact } from '../../../src/core/card.ts';
+import type { CardText, Fact } from '../../../src/core/card.ts';
 import type { GuestDetail, GuestType, ReplicationJob } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { formatAge, formatBytes } from '../../../src/core/text/format.ts';
+import { joinText } from '../../../src/core/text/parts.ts';
 import { scoreBackupHarm } from '../../backup/losses/harm-by-node.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { nodeRefusalLines } from '../../cards/node-refusals.ts';
@@ -140,7 +141,7 @@ async function chooseTarget(
   }
   const { name } = requireNode(nodes, wanted, what, 'target');
   const destination = destinations.find(({ node }) => node === name);
-  const remedies: string[] = [];
+  const remedies: CardText[] = [];
   if (others.length > 0) remedies.push(`choose ${others.join(' or ')}`);
   if (!destination)
     return fail('bad-input', { what, why: `It is on ${name} already`, next: remedies[0] ?? NO_OTHER_NODE });
@@ -150,7 +151,8 @@ async function chooseTarget(
   return fail('conflict', {
     what,
     why: destination.against.map(({ why }) => why).join('\n'),
-    next: remedies.join(', or ') || NO_OTHER_NODE,
+    next: joinText(remedies, ', or ') || NO_OTHER_NODE,
+    nodes: [name],
   });
 }
 

@@ -1,3 +1,4 @@
+import { nextStep } from '../../../src/core/advice.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { LapseContext, ResultLapse } from '../../../src/core/command.ts';
 import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
@@ -67,7 +68,10 @@ function lapseWhileOff(
     card: {
       title: `Guests DOWN with ${node}, which was emptied before`,
       tone: 'bad',
-      lines: [`${node} is unreachable, and was still in use by ${named(down)}.`, `Next: switch ${node} on again`],
+      lines: [
+        `${node} is unreachable, and was still in use by ${named(down)}.`,
+        nextStep({ id: 'start-node', says: `switch ${node} on again`, needs: [node] }),
+      ],
     },
     resolved: `Resolved: guests that were down with ${node}`,
   };

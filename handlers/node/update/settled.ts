@@ -16,7 +16,7 @@ export async function readSettledProbe({ everything }: PlanContext, what: string
   const nodes = listed.filter(({ online }) => online).map(({ name }) => name);
   const reasons = await reasonsClusterIsUnsettled(nodes, everything);
   if (reasons.length > 0)
-    fail('conflict', { what, why: reasons.join('\n'), next: 'fix that first: {root}cluster status' });
+    fail('conflict', { what, why: reasons.join('\n'), next: 'fix that first: {root}cluster status', nodes: 'any' });
   const active = configured.filter(
     ({ disabled, removing, target }) => !disabled && !removing && nodes.includes(target),
   );

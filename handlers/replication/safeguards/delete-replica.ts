@@ -19,6 +19,7 @@ export async function assertReplicaSourceOnline(
       what,
       why: `${guest.node} is unreachable, so the copy on ${job.target} may be all that is left of ${guestLabel(guest)}`,
       next: `wait until ${guest.node} is back`,
+      nodes: [guest.node],
     });
 }
 

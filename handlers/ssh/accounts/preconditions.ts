@@ -67,6 +67,7 @@ export async function chooseSshRoute(
       what,
       why: `The jump host ${jump.node} is offline`,
       next: `wait until it is back; or ${withoutJump}`,
+      nodes: [jump.node],
     });
   if (!nodes.has(jump.node)) {
     fail('unavailable', {

@@ -168,7 +168,7 @@ async function planForNow(
   context: PlanContext,
 ): Promise<PlanBody<GrantIntent>> {
   const { guest, access, before, sameGuestGrant, keepJump, what, who } = facts;
-  const { nodes, kept, root } = context;
+  const { nodes, kept } = context;
   const accounts = await nodes.accounts(guest.node, guest.vmid, access.user, callTimeLimit(guest).seconds);
   const earlier = await planEarlierKeysRemoval(access, accounts.users, kept);
   const { user, risks } = checkExistingAccount(

@@ -49,6 +49,6 @@ async function assertNodeAnswers(name: string, what: string, context: TaskContex
   }
   if (findNodeByName(await reader.nodes(), name)?.online === false) {
     const why = `Only ${name} has its log, and ${name} is unreachable`;
-    fail('unavailable', { what, why, next: 'ask again when it is back' });
+    fail('unavailable', { what, why, next: 'ask again when it is back', nodes: [name] });
   }
 }

@@ -7,6 +7,7 @@ import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
 import type { MenuEntry } from '../../../src/core/chat.ts';
 import type {
   BotLocation,
+  CardWithOffers,
   ChangeCommand,
   ClusterSite,
   Command,
@@ -30,6 +31,7 @@ import type { NodeReader } from '../../../src/core/nodes.ts';
 import type { Person, RoleSource } from '../../../src/core/person.ts';
 import type { Intent, Plan } from '../../../src/core/plan.ts';
 import type { Enrolment } from '../../../src/core/second-factors.ts';
+import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
 import { type FakeWorld, fakeView, NOW } from './fake-cluster-reader.ts';
 import { fakeNodes } from './fake-nodes.ts';
 import { goldenJson } from './golden.ts';
@@ -96,8 +98,20 @@ export const defaults: Defaults = {
 export function commandNamed(name: string): Command {
   const found = commands.find((command) => command.name === name);
   if (!found) throw new Error(`there is no command ${name}`);
-  return found;
+  if (!('plan' in found)) return found;
+  return {
+    ...found,
+    preview: (...given) => drawn(found.preview(...given)),
+    result: (...given) => drawn(found.result(...given)),
+  };
 }
+
+/** A card as a platform gets it: only its times and links are still parts. */
+export const drawn = (card: CardWithOffers): CardWithOffers => ({
+  ...card,
+  ...cardWithPrefix(card, '{root}'),
+  facts: card.facts,
+});
 
 /** Option text to values, as the pipeline does it; the first problem is thrown as an Error with its message. */
 export function parse(command: Command, given: Readonly<Record<string, string>>): never {
@@ -269,7 +283,7 @@ export async function answerOf(
     clusters: [world.name],
     defaults: around.defaults ?? defaults,
   };
-  return command.answer(parse(command, given), context);
+  return cardWithPrefix(await command.answer(parse(command, given), context), context.root);
 }
 
 export async function actOf(
