@@ -1,4 +1,5 @@
 import { checkOptions, type ParsedCommand, parseCommandText, parseStructuredCommand } from '../commands/parse.ts';
+import { adviceOf } from '../core/advice.ts';
 import type { ButtonForm, Card, CardButton } from '../core/card.ts';
 import type {
   Actor,
@@ -110,7 +111,8 @@ export class ChatReceiver implements ChatListener {
 
   /** The next step of a failure must not start a node that must stay off, nor be a command that this set-up refuses. */
   async #replyFitted(reply: IncomingCommand['reply'], cluster: string | undefined, card: Card) {
-    if (cluster === undefined) return reply(card);
+    // The card of an internal error has neither, and must get out even if the store is its cause.
+    if (cluster === undefined || !(card.nodes || card.lines?.some(adviceOf))) return reply(card);
     const { incidents, setups } = this.#parts;
     return reply(await setups.fit(cluster, applyOrdersToCard(card, await incidents.orders(cluster))));
   }

@@ -25,6 +25,7 @@ describe('quorum', () => {
   test('one node down of four: the votes, who is missing, nothing to spare, what a cut would do', async () => {
     const card = await ask(off(fourNodes(), 'ovh2'), sites);
     expect(card).toEqual({
+      nodes: 'any',
       title: 'Quorum OK, can lose NO more nodes: cluster off',
       tone: 'warning',
       lines: [

@@ -132,7 +132,7 @@ test('while a node is away the page knows what replication and HA say of its gue
   four.nodes = four.nodes.map((node) => (node.name === 'ovh1' ? { ...node, online: false } : node));
   four.broken = { guestDetail: 'No route to host' };
   const card = await answerOf('recovery plan', {}, four);
-  expect(card.lines?.[0]).toBe('Away now: ovh1. While the bot works, start its guests with {root}ct recover.');
+  expect(card.lines?.[0]).toBe('Away now: ovh1. While the bot works, start its guests with /pve ct recover.');
   const page = partOf(markdownOf(card), 'If ovh1 fails');
   expect(page).toContain('**CT 104 shop** on ovh3 (copied every 5 min if all went well).');
   expect(page).toContain('Whether its disks are there could not be checked.');
