@@ -25,7 +25,7 @@ import type { Card } from '../../src/core/card.ts';
 import { Failed } from '../../src/core/failure.ts';
 import * as proxmox from '../../src/core/pve/answers/for-commands.ts';
 import { firstMacOf, hasMarker, parseGuestSetup } from '../../src/core/pve/guest-config.ts';
-import { replicationRootCause } from '../../src/core/pve/replication-cause.ts';
+import { findReplicationCause } from '../../src/core/pve/replication-cause.ts';
 import { replicationJobFrom, replicationStateFrom } from '../../src/core/pve/replication-jobs.ts';
 import { findCauseInLinesAbove } from '../../src/core/pve/vzdump-failure-cause.ts';
 import { readVzdumpLog } from '../../src/core/pve/vzdump-log.ts';
@@ -368,7 +368,7 @@ export const readers: Readonly<Record<string, Reader>> = {
     findCauseInLinesAbove(lines, lines.at(-1) ?? '');
   }),
   'logs of replications': reader(0.04, fc.tuple(log(REPLICATION), text), ([lines, error]) => {
-    replicationRootCause(lines, { source: 'ovh1', target: 'ovh3', error });
+    findReplicationCause(lines, { source: 'ovh1', target: 'ovh3', error });
   }),
   'files of containers, before their secrets are masked': reader(0.04, fc.array(text, { maxLength: 4 }), (lines) => {
     new SecretMasker().mask(lines.join('\n'));

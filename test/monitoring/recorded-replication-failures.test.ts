@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { replicationRootCause } from '../../src/core/pve/replication-cause.ts';
+import { findReplicationCause } from '../../src/core/pve/replication-cause.ts';
 import { saidOf } from './recorded-cases.ts';
 
 describe('of a recorded replication that fails the channel says', () => {
@@ -35,5 +35,5 @@ test.each([
   const log = ['start replication job', "warning: cannot send 'rpool/x@a': Broken pipe", said];
   const lines = log.map((line) => `2026-12-10 14:05:00 9-0: ${line}`);
   const error = "command 'set -o pipefail && pvesm export x | ssh root@b -- pvesm import x' failed: exit code 255";
-  expect(replicationRootCause(lines, { source: 'Node-A', target: 'Node-B', error })).toBe(cause);
+  expect(findReplicationCause(lines, { source: 'Node-A', target: 'Node-B', error })?.says).toBe(cause);
 });

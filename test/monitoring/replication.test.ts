@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { replicationRootCause } from '../../src/core/pve/replication-cause.ts';
+import { findReplicationCause } from '../../src/core/pve/replication-cause.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import {
   diagnoseReplicationJob,
   readPolledReplicationJobs,
-  replicationNextLine,
+  replicationAdvice,
 } from '../../src/monitoring/detectors/replication/job.ts';
 import { answers, gistOf, Living, recordings } from './detector-driver.ts';
 import { powerLoss, three } from './node-timelines.ts';
@@ -341,23 +341,27 @@ test.each([
   ['Host key verification failed.', 'ssh host key of ovh3 not accepted'],
   ['something nobody ever saw', undefined],
 ])('of "%s" the cause is %s', (line, cause) => {
-  expect(replicationRootCause([`2026-11-13 09:45:05 103-0: ${line}`], { source: 'ovh2', target: 'ovh3' })).toBe(cause);
+  expect(findReplicationCause([`2026-11-13 09:45:05 103-0: ${line}`], { source: 'ovh2', target: 'ovh3' })?.says).toBe(
+    cause,
+  );
 });
 
 test('a slow pool is no lock that was taken', () => {
   const error = "command 'zfs list -o name -Hp rpool/data' failed: got timeout";
-  expect(replicationRootCause([], { source: 'ovh2', target: 'ovh3', error })).toBe(
+  expect(findReplicationCause([], { source: 'ovh2', target: 'ovh3', error })?.says).toBe(
     'ZFS on ovh2 did not answer in time',
   );
 });
 
 test.each([
-  ['out of space on ovh3', 'Next: free space on ovh3, then run it again.'],
-  ['no connection to ovh3', 'Next: check power and network of ovh3.'],
-  ['volume x already exists on ovh3', 'Next: if nothing uses x on ovh3, rename or delete it there, then run it again.'],
-  [undefined, 'Next: read its log in Proxmox, under Replication.'],
-])('with the cause "%s" the card says "%s"', (cause, next) => {
-  expect(replicationNextLine(cause)).toBe(next);
+  ['out of space on ovh3', 'free space on ovh3, then run it again.'],
+  ['No route to host', 'check power and network of ovh3.'],
+  ["volume 'x' already exists", 'if nothing uses x on ovh3, rename or delete it there, then run it again.'],
+  [undefined, 'read its log in Proxmox, under Replication.'],
+])('with the error "%s" the advice is "%s", and needs its node', (error, says) => {
+  const advice = replicationAdvice(findReplicationCause([], { target: 'ovh3', error }), 'ovh3', 'ovh2');
+  expect(advice.says).toBe(says);
+  expect(advice.needs).toContain(error ? 'ovh3' : 'ovh2');
 });
 
 test('what is no job is passed over', () => {

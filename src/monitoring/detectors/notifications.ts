@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { worded } from '../../core/advice.ts';
+import type { CardText } from '../../core/card.ts';
 import {
   type Detector,
   type DetectorStep,
@@ -11,10 +13,12 @@ import {
   type Severity,
 } from '../../core/news.ts';
 import type { FactsToReport } from '../../core/news-kinds.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { quoted } from '../../core/text/parts.ts';
 import { DAY, MINUTE } from '../../core/time-units.ts';
 import { driveCause, readSmartdMail, type SmartdMail } from '../systems/smartd-mail.ts';
 import { readZedMail } from '../systems/zed-mail.ts';
-import { listVmidsAndNames } from './guest-names.ts';
+import { guestList } from './guest-names.ts';
 import { isWebhookEndpoint, type ProxmoxNotification, readNotification, valueAfterLabel } from './notification-text.ts';
 import { type DetectedNews, stepInPlace } from './step.ts';
 
@@ -85,7 +89,7 @@ function endUnseenFencing(memory: NotificationsMemory, at: number, world: Detect
       startedAt: since,
       endedAt: at,
       at,
-      text: `Node ${node} is online; the fencing that a mail announced was not seen`,
+      ...worded(`Node ${node} is online; the fencing that a mail announced was not seen`),
     });
   }
   return news;
@@ -103,7 +107,9 @@ function endQuietDisks({ disks = {} }: NotificationsMemory, at: number): Detecte
       incident,
       ...NO_LONGER_SEEN,
       node,
-      text: `errors of disk ${disk} on ${node}\nSMART has not reported it for 2 days. That does not prove that it is well.`,
+      ...worded(`errors of disk ${disk} on ${node}`, [
+        'SMART has not reported it for 2 days. That does not prove that it is well.',
+      ]),
       facts: { disk },
       at,
     });
@@ -119,15 +125,18 @@ function shortDigest(data: unknown): string {
 
 const asText = (data: unknown): string | undefined => (typeof data === 'string' ? data : JSON.stringify(data));
 
+const quotedLines = (text: string): CardText[] => (text ? text.split(/\r?\n/).map((line) => [quoted(line)]) : []);
+
 function unreadableNews({ data, at, endpoint }: Observation): DetectedNews {
   const text = (asText(data) ?? '').trim();
+  const [firstLine, ...lines] = quotedLines(text.slice(0, CHARACTERS_SHOWN));
   return {
     kind: 'unparseable-notification',
     severity: 'warning',
     incident: `notification/${shortDigest(data)}`,
     phase: isAlarming(text) ? 'opens' : 'note',
     at,
-    text: `Notification could not be read: ${text.slice(0, CHARACTERS_SHOWN) || '(empty)'}`,
+    ...worded(cardText`Notification could not be read: ${firstLine ?? '(empty)'}`, lines),
     facts: { raw: text.slice(0, CHARACTERS_IN_FACTS), endpoint },
   };
 }
@@ -158,13 +167,14 @@ function testNews({ title, message, hostname }: ProxmoxNotification, at: number)
     phase: 'note',
     at,
     node: hostname,
-    text: `Test notification: ${firstLine || title}`,
+    ...worded(cardText`Test notification: ${quoted(firstLine || title)}`),
   };
 }
 
 function otherMailNews(notification: ProxmoxNotification, at: number): DetectedNews {
   const { type, title, message, hostname } = notification;
   const severity = mailSeverity(notification);
+  const [headline = '', ...lines] = [title, message.trim().slice(0, CHARACTERS_SHOWN)].flatMap(quotedLines);
   return {
     kind: 'system-mail',
     severity,
@@ -173,7 +183,7 @@ function otherMailNews(notification: ProxmoxNotification, at: number): DetectedN
     phase: severity === 'warning' || severity === 'error' ? 'opens' : 'note',
     at,
     node: hostname,
-    text: [title, message.trim().slice(0, CHARACTERS_SHOWN)].filter(Boolean).join('\n'),
+    ...worded(headline, lines),
     facts: { title, type, message: message.slice(0, CHARACTERS_IN_FACTS), saidSeverity: notification.severity },
   };
 }
@@ -184,7 +194,7 @@ function reportDisk(memory: NotificationsMemory, mail: SmartdMail, at: number): 
   const isOpen = memory.disks?.[incident] !== undefined;
   memory.disks = { ...memory.disks, [incident]: { node, disk, at } };
 
-  const { title, meaning, next } = explainDiskMail(mail);
+  const { title, meaning, ...advice } = explainDiskMail(mail);
   const facts: FactsToReport<'system-mail'> = { disk, what: mail.what };
   if (model) facts.model = model;
   return {
@@ -197,25 +207,28 @@ function reportDisk(memory: NotificationsMemory, mail: SmartdMail, at: number): 
     // After a boot, the name of a disk may be that of another.
     parts: [serial],
     cause: driveCause(node, serial),
-    text: [`Disk ${title} on ${node}: ${disk}, ${mail.what}`, meaning, `Next: ${next}`].join('\n'),
+    ...worded(`Disk ${title} on ${node}: ${disk}, ${mail.what}`, [meaning], { ...advice, needs: [node] }),
     facts,
   };
 }
 
 function explainDiskMail({ model, isHot, isGone, isFailing }: SmartdMail) {
-  if (isHot) return { title: 'too HOT', meaning: 'Heat wears it out.', next: 'check fans and air flow.' };
+  if (isHot)
+    return { title: 'too HOT', meaning: 'Heat wears it out.', id: 'check-fans', says: 'check fans and air flow.' };
   const modelNote = model ? ` (${model})` : '';
   if (isGone) {
     return {
       title: 'NOT FOUND',
       meaning: 'It has failed or lost its connection.',
-      next: `check its cable, and replace it if it stays away${modelNote}.`,
+      id: 'check-cable',
+      says: `check its cable, and replace it if it stays away${modelNote}.`,
     };
   }
   return {
     title: 'ERRORS',
     meaning: isFailing ? 'The disk says that it fails: it may stop at any time.' : 'The disk may fail soon.',
-    next: `check its backups, then replace it${modelNote}.`,
+    id: 'replace-drive',
+    says: `check its backups, then replace it${modelNote}.`,
   };
 }
 
@@ -252,7 +265,7 @@ function reportFencing(
   const node = failedNode(notification);
   const isDone = /^success/i.test(title) || /successfully fenced|acknowledged/i.test(fields['fence-status'] ?? message);
   // HA sends the same mail about a node that was shut down in order, and takes its guests elsewhere.
-  const wasShutDown = /^node-(shutdown|reboot|maintenance)$/.test(world.nodes[node]?.state ?? '');
+  const wasShutDown = ['node-shutdown', 'node-reboot', 'node-maintenance'].includes(world.nodes[node]?.state ?? '');
   const isSeenByPolling = node in world.trouble;
   let phase: News['phase'] = isSeenByPolling || node in memory.fenced ? 'goes-on' : 'opens';
   if (!isSeenByPolling) memory.fenced[node] ??= at;
@@ -265,10 +278,9 @@ function reportFencing(
   }
   const affected = affectedSids(message);
   const guests = affected.map((sid) => affectedGuest(sid, world));
-  const lines = [headline];
-  if (guests.length > 0) lines.push(`HA starts on other nodes: ${listVmidsAndNames(guests)}`);
+  const lines = guests.length > 0 ? [cardText`HA starts on other nodes: ${guestList(guests)}`] : [];
 
-  const facts: FactsToReport<'system-mail'> = { affected };
+  const facts: FactsToReport<'node-fenced'> = { affected };
   const status = valueAfterLabel(notification, 'Status');
   if (status) facts.status = status;
   return {
@@ -279,7 +291,7 @@ function reportFencing(
     node,
     at,
     guests,
-    text: lines.join('\n'),
+    ...worded(headline, lines),
     facts: { ...facts, source: 'notification' },
   };
 }

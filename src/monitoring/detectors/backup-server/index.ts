@@ -26,7 +26,6 @@ import {
   REMEMBER_PBS_RUNS_FOR,
   upgradePbsMemory,
 } from './memory.ts';
-import { describePbsFailure } from './news.ts';
 import { parseKnownSnapshotName } from './snapshots.ts';
 import { readPbsLog } from './task-log.ts';
 import { takeNewPbsRuns, unescapePbsTaskId } from './tasks.ts';
@@ -71,10 +70,10 @@ export const pbsDetector: Detector<PbsMemory> = {
 function whyOutOfSight(alert: PbsAlert, at: number, { limits }: DetectorWorld): string | undefined {
   const { server, isUnscheduled, at: failedAt } = alert.run;
   if (limits.systems.pbsServers?.includes(server) === false) {
-    return `${describePbsFailure(alert)}\nBackup server ${server} is no longer in the config.`;
+    return `Backup server ${server} is no longer in the config.`;
   }
   if (isUnscheduled && !alert.damage && at - failedAt >= REMEMBER_PBS_RUNS_FOR) {
-    return `${describePbsFailure(alert)}\nIt belongs to no job, and was not tried again.`;
+    return 'It belongs to no job, and was not tried again.';
   }
   return undefined;
 }
@@ -163,7 +162,7 @@ function seeDatastores(memory: FullPbsMemory, server: string, data: readonly unk
   return endPbsAlertsWithoutProof(memory, at, (alert) => {
     const { run } = alert;
     if (run.server !== server || datastores.includes(run.datastore)) return undefined;
-    return `${describePbsFailure(alert)}\nBackup server ${server} no longer lists this datastore.`;
+    return `Backup server ${server} no longer lists this datastore.`;
   });
 }
 
@@ -203,7 +202,7 @@ function seeJobList(memory: FullPbsMemory, { server, work, query }: JobList, dat
     // Since PBS 3.3 the list leaves out the jobs that push, unless it is asked for them.
     if (mayPush(alert) && query.get('sync-direction') !== 'all') return undefined;
     if (jobs.some(({ id, disable }) => names.includes(id) && !disable)) return undefined;
-    return `${describePbsFailure(alert)}\nJob ${names.join(', ')} was removed or disabled.`;
+    return `Job ${names.join(', ')} was removed or disabled.`;
   });
 }
 

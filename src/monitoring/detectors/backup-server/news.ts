@@ -1,6 +1,10 @@
+import { worded } from '../../../core/advice.ts';
+import type { Advice } from '../../../core/card.ts';
 import { type NewsKind, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { capitalize, countOf } from '../../../core/text/format.ts';
+import { quoted } from '../../../core/text/parts.ts';
 import { listFirstNames } from '../guest-names.ts';
 import type { DetectedNews } from '../step.ts';
 import {
@@ -66,8 +70,7 @@ const runFacts = ({ server, datastore, facts }: PbsRun): FactsToReport<'backup-v
 export function pbsSuccessNews(run: PbsRun, endedIncident?: string): DetectedNews {
   const { work, doubtful, facts } = run;
   const result = doubtful ? 'done with warnings' : 'OK';
-  const lines = [`${JOB_TITLE[work]} ${result}: ${describeDatastore(run)}`];
-  if (typeof facts.stillBadChunks === 'number') lines.push(`${facts.stillBadChunks} chunks are damaged.`);
+  const lines = typeof facts.stillBadChunks === 'number' ? [`${facts.stillBadChunks} chunks are damaged.`] : [];
   return {
     kind: NEWS_KIND[work].ok,
     severity: doubtful ? 'warning' : 'info',
@@ -75,7 +78,7 @@ export function pbsSuccessNews(run: PbsRun, endedIncident?: string): DetectedNew
     // Under the key of the job, "Verification OK" would stand in the thread of backups that are still damaged.
     incident: endedIncident ?? `${pbsJobKey(run)}/ran`,
     ...timesAndJob(run),
-    text: lines.join('\n'),
+    ...worded(`${JOB_TITLE[work]} ${result}: ${describeDatastore(run)}`, lines),
     facts: runFacts(run),
   };
 }
@@ -83,9 +86,7 @@ export function pbsSuccessNews(run: PbsRun, endedIncident?: string): DetectedNew
 export function pbsFailureNews(alert: PbsAlert, phase: 'opens' | 'goes-on'): DetectedNews {
   const { incident, run, way, damage } = alert;
   const reason = describeReason(alert);
-  const lines = [`${JOB_TITLE[run.work]} FAILED: ${describeDatastore(run, way)}`];
-  if (reason) lines.push(capitalize(reason));
-  lines.push(nextLine(alert));
+  const title = `${JOB_TITLE[run.work]} FAILED: ${describeDatastore(run, way)}`;
 
   const facts = runFacts(run);
   const [direction] = way?.split(' ') ?? [];
@@ -100,14 +101,15 @@ export function pbsFailureNews(alert: PbsAlert, phase: 'opens' | 'goes-on'): Det
     ...timesAndJob(run),
     cause: sharedCause(run) ?? incident,
     parts: partsAddedLater(alert),
-    text: lines.join('\n'),
+    ...worded(title, reason ? [[quoted(capitalize(reason))]] : [], failureAdvice(alert)),
     facts,
   };
 }
 
-function nextLine({ run, damage }: PbsAlert): string {
-  if (!damage) return `Next: read the task log on backup server ${run.server}.`;
-  return `Next: back up the guests of the damaged backups again. Then delete these on ${run.server}, or verify them again.`;
+function failureAdvice({ run, damage }: PbsAlert): Advice {
+  if (!damage) return { id: 'read-task-log', says: `read the task log on backup server ${run.server}.`, needs: [] };
+  const says = `back up the guests of the damaged backups again. Then delete these on ${run.server}, or verify them again.`;
+  return { id: 'replace-backups', says, needs: [] };
 }
 
 /** The first ones are left out: the alert was posted for them, also when their names come a moment later. */
@@ -162,15 +164,11 @@ function alertEnd({ incident, run }: PbsAlert, at: number) {
   return { kind: NEWS_KIND[run.work].ok, severity: 'info', incident, at, jobId: jobName(run), facts } as const;
 }
 
-/** Ends an alert without proof. On the card, `text` follows "No longer seen:". */
-export const pbsNoLongerSeenNews = (alert: PbsAlert, at: number, text: string): DetectedNews => ({
-  ...alertEnd(alert, at),
-  ...NO_LONGER_SEEN,
-  text,
-});
-
-export const describePbsFailure = ({ run }: PbsAlert): string =>
-  `failed ${JOB_TITLE[run.work].toLowerCase()} of ${describeDatastore(run)}`;
+/** Ends an alert without proof. On the card, the title follows "No longer seen:". */
+export function pbsNoLongerSeenNews(alert: PbsAlert, at: number, why: string): DetectedNews {
+  const title = `failed ${JOB_TITLE[alert.run.work].toLowerCase()} of ${describeDatastore(alert.run)}`;
+  return { ...alertEnd(alert, at), ...NO_LONGER_SEEN, ...worded(title, [why]) };
+}
 
 /** Ends an alert when no damaged backup is left. Only those that passed are known to be good. */
 export function damageClearedNews(alert: PbsAlert, at: number): DetectedNews {
@@ -179,16 +177,13 @@ export function damageClearedNews(alert: PbsAlert, at: number): DetectedNews {
   const isKnownInNamespace = (backup: string) => [...passed, ...gone].some((other) => other.endsWith(`/${backup}`));
   const removed = gone.filter((backup) => !isKnownInNamespace(backup));
   const where = describeDatastore(alert.run);
-  const passedLine = `Passed a new verification: ${listFirstNames(passed, MAX_BACKUPS_ON_CARD)}`;
-  if (removed.length === 0) {
-    if (passed.length > 0)
-      return { ...alertEnd(alert, at), ...PROVEN_WELL, text: `Verification OK: ${where}\n${passedLine}` };
-    return pbsNoLongerSeenNews(alert, at, `${where} lists no backup as damaged any more`);
+  const list = (backups: readonly string[]) => quoted(listFirstNames(backups, MAX_BACKUPS_ON_CARD));
+  const lines = passed.length > 0 ? [cardText`Passed a new verification: ${list(passed)}`] : [];
+  const end = alertEnd(alert, at);
+  if (removed.length > 0) {
+    const title = `${countOf(removed.length, 'damaged backup')} of ${where}`;
+    return { ...end, ...NO_LONGER_SEEN, ...worded(title, [cardText`No longer listed: ${list(removed)}`, ...lines]) };
   }
-  const lines = [
-    `${countOf(removed.length, 'damaged backup')} of ${where}`,
-    `No longer listed: ${listFirstNames(removed, MAX_BACKUPS_ON_CARD)}`,
-  ];
-  if (passed.length > 0) lines.push(passedLine);
-  return pbsNoLongerSeenNews(alert, at, lines.join('\n'));
+  if (passed.length > 0) return { ...end, ...PROVEN_WELL, ...worded(`Verification OK: ${where}`, lines) };
+  return { ...end, ...NO_LONGER_SEEN, ...worded(`${where} lists no backup as damaged any more`) };
 }

@@ -1,6 +1,8 @@
+import { type Wording, worded } from '../../../core/advice.ts';
 import { type DetectorWorld, type News, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { VzdumpLog } from '../../../core/pve/vzdump-log.ts';
-import { listVmidsAndNames } from '../guest-names.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { guestList } from '../guest-names.ts';
 import type { DetectedNews } from '../step.ts';
 import {
   type AwaitedBackups,
@@ -52,7 +54,7 @@ export function assignBackupNewsToAlerts(
   const incident = incidentOfGoodRun(run, helpedAlerts);
   if (endedAlerts.get(incident)?.length === 0) {
     const otherEnds = ends.filter((end) => end.incident !== incident);
-    return [{ ...news, incident, ...PROVEN_WELL, text: backedUpAgainText(backedUpAgain, news) }, ...otherEnds];
+    return [{ ...news, incident, ...PROVEN_WELL, ...backedUpAgainWording(backedUpAgain, news) }, ...otherEnds];
   }
   // In the thread of an alert that the run does nothing for, its guests would count as backed up again.
   const isUnrelated = wasOpen && !helpedAlerts.includes(incident);
@@ -73,7 +75,7 @@ function summarizeRun({ jobs }: AwaitedBackups, news: RunNews, { log, end, vmid 
   const jobId = news.jobId ?? undefined;
   // Guests that are backed up by hand each get their own alert: the next one that fails must not take its place.
   const onlyVmid = guests.length === 1 ? guests[0]!.vmid : vmid;
-  const namedStorage = typeof facts.storage === 'string' ? facts.storage : undefined;
+  const namedStorage = facts.storage;
   return {
     key: `backup/${jobId ?? onlyVmid ?? news.node}`,
     node: news.node,
@@ -110,22 +112,20 @@ function missedGuests(
 
 /** This failure is seen only after the backups that made up for it. */
 function outdatedFailureNews(news: RunNews, { key }: EndedBackupRun): DetectedNews {
-  const [title = ''] = news.text.split('\n');
-  return { ...news, incident: `${key}/other`, phase: 'note', text: `${title}, but backed up since` };
+  return { ...news, incident: `${key}/other`, phase: 'note', ...worded(cardText`${news.title}, but backed up since`) };
 }
 
 /** Replaces the title with one such as `102 wiki is backed up again`. */
-function backedUpAgainText(guests: GuestResults, { node, text }: RunNews): string {
-  const [, ...details] = text.split('\n');
-  if (guests.length === 0) return [`Backups on ${node} work again`, ...details].join('\n');
+function backedUpAgainWording(guests: GuestResults, { node, lines }: RunNews): Wording {
+  if (guests.length === 0) return worded(`Backups on ${node} work again`, lines);
   const verb = guests.length === 1 ? 'is' : 'are';
-  return [`${listVmidsAndNames(guests, 2)} ${verb} backed up again`, ...details].join('\n');
+  return worded(cardText`${guestList(guests, 2)} ${verb} backed up again`, lines);
 }
 
 function resolvedNews(incident: string, { end, node }: EndedBackupRun, guests: GuestResults): DetectedNews {
   const text =
-    guests.length === 0 ? `Backups on ${node} work again` : `Backed up again: ${listVmidsAndNames(guests, 3)}`;
-  return { kind: 'backup-succeeded', severity: 'info', ...PROVEN_WELL, incident, at: end, node, text };
+    guests.length === 0 ? `Backups on ${node} work again` : cardText`Backed up again: ${guestList(guests, 3)}`;
+  return { kind: 'backup-succeeded', severity: 'info', ...PROVEN_WELL, incident, at: end, node, ...worded(text) };
 }
 
 /** Ends an alert although these guests were not backed up to its storage. */
@@ -136,10 +136,10 @@ export function givenUpBackupNews(
   world: DetectorWorld,
 ): DetectedNews {
   const guests = vmids.map((vmid) => world.guests[vmid] ?? { vmid });
-  const subject = guests.length > 0 ? `of ${listVmidsAndNames(guests, 3)}` : incident.replace('backup/', '');
+  const subject = guests.length > 0 ? cardText`of ${guestList(guests, 3)}` : incident.replace('backup/', '');
   const areAllRemoved = vmids.length > 0 && vmids.every((vmid) => !(vmid in world.guests));
   let reason = 'It was not made good, and no job tries it again.';
   if (areAllRemoved) reason = 'The cluster no longer has what was to be backed up.';
-  const text = `failed backup ${subject}\n${reason}`;
-  return { kind: 'backup-recent', severity: 'info', ...NO_LONGER_SEEN, incident, at, text };
+  const wording = worded(cardText`failed backup ${subject}`, [reason]);
+  return { kind: 'backup-recent', severity: 'info', ...NO_LONGER_SEEN, incident, at, ...wording };
 }

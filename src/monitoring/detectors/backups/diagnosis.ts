@@ -1,5 +1,8 @@
+import type { Advice, CardText } from '../../../core/card.ts';
 import type { BackupCulprit } from '../../../core/news.ts';
 import { WRONG_ID_MAP } from '../../../core/pve/id-map.ts';
+import { cardText, commandText } from '../../../core/text/card-text.ts';
+import { quoted } from '../../../core/text/parts.ts';
 
 /** Finds out from the error of a backup what is to blame for it, and what helps. */
 
@@ -17,7 +20,7 @@ export interface BackupDiagnosis {
   /** It is the same for failures that have one cause. For a storage, it is the key of that storage's alert. */
   readonly cause: string;
   /** This says what to do, without the last step of trying again. */
-  readonly step?: string;
+  readonly step?: Advice;
   /** The advice ends with `step`: "then retry" is not added. */
   readonly isLast?: true;
 }
@@ -47,29 +50,36 @@ function diagnoseScript(error: string, { node }: BackupErrorContext): BackupDiag
   const [, script] =
     /^Hook script (\S+) failed/.exec(error) ?? /The hook script '(?:[^']*\/)?([^'/]+)'/.exec(error) ?? [];
   if (script === undefined) return undefined;
-  return { blames: 'script', cause: `hook/${script}`, step: `check the script ${script} on ${node}` };
+  const step = { id: 'check-script', says: `check the script ${script} on ${node}`, needs: [node] };
+  return { blames: 'script', cause: `hook/${script}`, step };
 }
 
 function diagnoseNode(error: string, { node }: BackupErrorContext): BackupDiagnosis | undefined {
-  const fault = (cause: string, step: string): BackupDiagnosis => ({ blames: 'node', cause, step });
+  const fault = (cause: string, id: string, says: CardText) =>
+    ({ blames: 'node', cause, step: { id, says, needs: [node] } }) as const;
   if (VZDUMP_LOCK_ERROR.test(error))
-    return fault(vzdumpLockCause(node), `another backup ran on ${node}. End it if it hangs`);
+    return fault(vzdumpLockCause(node), 'end-other-backup', `another backup ran on ${node}. End it if it hangs`);
   // Where there are no snapshots, a container is first copied on its own node.
   const [, fullPath] = /^No space left on device: (\/\S+)/.exec(error) ?? [];
-  if (fullPath) return fault(`tmpdir/${node}`, `free space on ${node}, where ${fullPath} is`);
+  if (fullPath)
+    return fault(`tmpdir/${node}`, 'free-tmpdir', cardText`free space on ${node}, where ${quoted(fullPath)} is`);
   // A NAS takes the root of an unprivileged container for the user nobody (PVE 9.2).
   if (/^Permission denied: .*\/vzdump-lxc-[^/]*\.tmp/.test(error)) {
-    return fault(`tmpdir/${node}`, `on ${node}, add the line tmpdir: /var/tmp to /etc/vzdump.conf`);
+    return fault(`tmpdir/${node}`, 'set-tmpdir', `on ${node}, add the line tmpdir: /var/tmp to /etc/vzdump.conf`);
   }
   if (error.includes(WRONG_ID_MAP) || /^The id map/.test(error)) {
-    return fault(`idmap/${node}`, `compare its lxc.idmap lines with /etc/subuid and /etc/subgid on ${node}`);
+    return fault(
+      `idmap/${node}`,
+      'check-id-map',
+      `compare its lxc.idmap lines with /etc/subuid and /etc/subgid on ${node}`,
+    );
   }
   if (NO_SPACE.test(error) && BESIDE_GUEST_DISKS.test(error)) {
-    return fault(`disks/${node}/full`, `free space on ${node}, in the storage of its disks`);
+    return fault(`disks/${node}/full`, 'free-space', `free space on ${node}, in the storage of its disks`);
   }
   if (/^Input\/output error: .* in the container$/.test(error)) {
     const step = `that file cannot be read from its disk. Check the disks of ${node}; on ZFS, zpool status -v names damaged files.`;
-    return { ...fault(`disks/${node}/unreadable`, step), isLast: true };
+    return { ...fault(`disks/${node}/unreadable`, 'check-disks', step), isLast: true };
   }
   return undefined;
 }
@@ -79,8 +89,9 @@ function diagnoseGuest(error: string, { node, vmid }: BackupErrorContext): Backu
   const fault: BackupDiagnosis = { blames: 'guest', cause: `backup/guest/${vmid}` };
   const [, lockedType] = /^(CT|VM) is locked\b/.exec(error) ?? [];
   if (lockedType) {
-    const tool = lockedType === 'CT' ? 'pct' : 'qm';
-    return { ...fault, step: `if no task uses it, run on ${node}: ${tool} unlock ${vmid}`, isLast: true };
+    const unlock = commandText(`${lockedType.toLowerCase()} unlock`, { vmid }, 'bare');
+    const step = { id: 'unlock', says: cardText`if no task uses it, ${unlock}`, needs: [node] };
+    return { ...fault, step, isLast: true };
   }
   if (/(qmp|qga) socket| in the container$/.test(error)) return fault;
   return undefined;
@@ -90,15 +101,15 @@ function diagnoseStorage(
   error: string,
   { node, storage = '', isShared }: BackupErrorContext,
 ): BackupDiagnosis | undefined {
-  const fault = (id: string, step: string): BackupDiagnosis => {
-    const cause = isShared(id) ? `storage/${id}` : `storage/${node}/${id}`;
-    return { blames: 'storage', cause, step };
+  const fault = (name: string, id: string, says: string): BackupDiagnosis => {
+    const cause = isShared(name) ? `storage/${name}` : `storage/${node}/${name}`;
+    return { blames: 'storage', cause, step: { id, says, needs: isShared(name) ? [] : [node] } };
   };
-  if (NO_SPACE.test(error)) return fault(storage, 'free space on the backup storage');
+  if (NO_SPACE.test(error)) return fault(storage, 'free-backup-space', 'free space on the backup storage');
   const [, refusing] = /activate storage '([^']+)': .*\b40[13]\b/.exec(error) ?? [];
-  if (refusing) return fault(refusing, `check the user, password or token of storage ${refusing}`);
+  if (refusing) return fault(refusing, 'check-login', `check the user, password or token of storage ${refusing}`);
   const [, offline] = /storage '([^']+)'(?: is not online|:)/.exec(error) ?? [];
-  if (offline) return fault(offline, `check the server of storage ${offline}`);
-  if (UNREACHABLE.test(error)) return fault(storage, 'check the server of the backup storage');
+  if (offline) return fault(offline, 'check-server', `check the server of storage ${offline}`);
+  if (UNREACHABLE.test(error)) return fault(storage, 'check-server', 'check the server of the backup storage');
   return undefined;
 }

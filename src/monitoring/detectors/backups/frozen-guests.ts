@@ -1,6 +1,8 @@
+import { worded } from '../../../core/advice.ts';
 import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { GuestBackup } from '../../../core/pve/vzdump-log.ts';
 import { capitalize } from '../../../core/text/format.ts';
+import { quoted } from '../../../core/text/parts.ts';
 import { vmidAndName } from '../guest-names.ts';
 import type { DetectedNews } from '../step.ts';
 
@@ -31,31 +33,27 @@ export function checkFrozenGuests(
     const mayHaveFrozen = notFrozen === undefined || /timeout/i.test(notFrozen);
     if (notThawed !== undefined && mayHaveFrozen) {
       frozen[vmid] = at ?? true;
-      const text = [
+      const wording = worded(
         `Guest may HANG since its backup: ${vmidAndName(guest)} on ${node}`,
-        'Its file systems were frozen and could not be thawed: programs that write wait.',
-        capitalize(notThawed),
-        `Next: run on ${node}: qm guest cmd ${vmid} fsfreeze-thaw`,
-      ].join('\n');
+        [
+          'Its file systems were frozen and could not be thawed: programs that write wait.',
+          [quoted(capitalize(notThawed))],
+        ],
+        { id: 'thaw', says: `run on ${node}: qm guest cmd ${vmid} fsfreeze-thaw`, needs: [node] },
+      );
       const phase = frozenSince ? 'goes-on' : 'opens';
-      return [{ kind: 'guest-locked', severity: 'critical', phase, text, ...common }];
+      return [{ kind: 'guest-locked', severity: 'critical', phase, ...wording, ...common }];
     }
 
     const isEarlierBackup = typeof frozenSince === 'number' && at !== undefined && at < frozenSince;
     if (!frozenSince || isEarlierBackup || result !== 'ok' || notFrozen !== undefined) return [];
     delete frozen[vmid];
     if (thawed) {
-      return [
-        {
-          ...ALERT_ENDS,
-          ...PROVEN_WELL,
-          text: `${vmidAndName(guest)} was frozen and thawed again in its last backup`,
-          ...common,
-        },
-      ];
+      const title = `${vmidAndName(guest)} was frozen and thawed again in its last backup`;
+      return [{ ...ALERT_ENDS, ...PROVEN_WELL, ...worded(title), ...common }];
     }
-    const text = `whether ${vmidAndName(guest)} hangs\nIts last backup went well, but did not freeze and thaw it.`;
-    return [{ ...ALERT_ENDS, ...NO_LONGER_SEEN, text, ...common }];
+    const why = 'Its last backup went well, but did not freeze and thaw it.';
+    return [{ ...ALERT_ENDS, ...NO_LONGER_SEEN, ...worded(`whether ${vmidAndName(guest)} hangs`, [why]), ...common }];
   });
 }
 
@@ -70,8 +68,8 @@ export function endAlertsOfStoppedFrozenGuests(
     const guest = world.guests[vmid];
     if (guest && guest.status !== 'stopped') continue;
     delete frozen[vmid];
-    const text = guest ? `${vmidAndName(guest)}, which was stopped` : `${vmid}, which was removed`;
-    news.push({ ...ALERT_ENDS, ...NO_LONGER_SEEN, incident: `guest/${vmid}/frozen`, guest: { vmid }, at, text });
+    const wording = worded(guest ? `${vmidAndName(guest)}, which was stopped` : `${vmid}, which was removed`);
+    news.push({ ...ALERT_ENDS, ...NO_LONGER_SEEN, incident: `guest/${vmid}/frozen`, guest: { vmid }, at, ...wording });
   }
   return news;
 }

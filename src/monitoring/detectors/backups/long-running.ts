@@ -1,3 +1,4 @@
+import { worded } from '../../../core/advice.ts';
 import { type DetectorWorld, type GuestName, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { taskSucceeded } from '../../../core/pve/upid.ts';
@@ -55,11 +56,15 @@ function hangsNews(task: BackupTask, at: number, world: DetectorWorld): Detected
     guest,
     startedAt: task.start,
     at,
-    text: [
+    ...worded(
       `Backup still RUNNING after ${formatDuration(at - task.start)}: ${where}`,
-      `Until it ends, nothing else is backed up on ${task.node}.`,
-      `Next: check ${storageWords}. If it does not answer, stop this backup in Proxmox.`,
-    ].join('\n'),
+      [`Until it ends, nothing else is backed up on ${task.node}.`],
+      {
+        id: 'stop-backup',
+        says: `check ${storageWords}. If it does not answer, stop this backup in Proxmox.`,
+        needs: [task.node],
+      },
+    ),
     facts,
   };
 }
@@ -77,10 +82,10 @@ export function endHangingBackupAlert(task: BackupTask, at: number): DetectedNew
   const endedAt = task.end ?? at;
   const end = { kind: 'backup-recent', severity: 'info', ...commonFields(task), at: endedAt } as const;
   if (!taskSucceeded(task.exit ?? '')) {
-    return [{ ...end, ...NO_LONGER_SEEN, text: `the backup that hung on ${task.node}\nIt did not end well.` }];
+    return [{ ...end, ...NO_LONGER_SEEN, ...worded(`the backup that hung on ${task.node}`, ['It did not end well.']) }];
   }
   const took = formatDuration(Math.max(0, endedAt - task.start));
-  return [{ ...end, ...PROVEN_WELL, text: `The backup on ${task.node} that ran for ${took} has ended` }];
+  return [{ ...end, ...PROVEN_WELL, ...worded(`The backup on ${task.node} that ran for ${took} has ended`) }];
 }
 
 const commonFields = ({ node, start }: BackupTask) => ({ incident: `backup/${node}/running/${start}`, node });

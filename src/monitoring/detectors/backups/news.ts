@@ -1,3 +1,5 @@
+import { type Wording, worded } from '../../../core/advice.ts';
+import type { Advice, CardText } from '../../../core/card.ts';
 import type { DetectorWorld, News, NewsKind, Severity } from '../../../core/news.ts';
 import { type FactsToReport, hasTrait } from '../../../core/news-kinds.ts';
 import { taskSucceeded, taskWasKilled } from '../../../core/pve/upid.ts';
@@ -7,8 +9,10 @@ import {
   type StepAfterArchive,
 } from '../../../core/pve/vzdump-failure-cause.ts';
 import type { GuestBackup, VzdumpLog } from '../../../core/pve/vzdump-log.ts';
+import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { capitalize, countOf, formatDuration } from '../../../core/text/format.ts';
-import { listVmidsAndNames, vmidAndName } from '../guest-names.ts';
+import { guestPart, guestsPart, quoted } from '../../../core/text/parts.ts';
+import { guestList, vmidAndName } from '../guest-names.ts';
 import { type BackupDiagnosis, type BackupErrorContext, diagnoseBackupError, VZDUMP_LOCK_ERROR } from './diagnosis.ts';
 
 /** Decides how a backup run has ended, and writes its news. */
@@ -97,8 +101,9 @@ export interface BackupRunInfo {
   readonly facts?: FactsToReport<'backup-failed'>;
 }
 
-type RunNews = Pick<News, 'kind' | 'severity' | 'guests' | 'text' | 'facts' | 'node' | 'jobId'> &
-  Partial<News> & { readonly node: string };
+type RunNews = Pick<News, 'kind' | 'severity' | 'guests' | 'facts' | 'node' | 'jobId'> &
+  Partial<News> &
+  Wording & { readonly node: string };
 
 type GuestsAndStorages = Pick<DetectorWorld, 'guests'> & Partial<Pick<DetectorWorld, 'storages'>>;
 type GuestResult = NonNullable<News['guests']>[number];
@@ -129,9 +134,7 @@ export function backupRunNews(
   const faults = diagnoseErrors(verdict, failed, { node: run.node, storage, isShared });
   const remarks = collectRemarks(log, guests, run.warnings);
 
-  const lines = [titleLine(verdict, run, guests), ...detailLines(verdict, run, guests, remarks)];
-  const next = nextStep(verdict, run, failed, faults);
-  if (next) lines.push(`Next: ${next}`);
+  const lines = detailLines(verdict, run, guests, remarks);
   return {
     kind: verdict.kind,
     severity: verdict.severity,
@@ -142,7 +145,7 @@ export function backupRunNews(
     endedAt: run.endedAt,
     at: run.endedAt,
     ...causeFields(verdict, faults, run.node),
-    text: lines.join('\n'),
+    ...worded(titleLine(verdict, run, guests), lines, runAdvice(verdict, run, failed, faults)),
     facts: runFacts(verdict, log, run, { guests, remarks, storage }),
   };
 }
@@ -203,19 +206,19 @@ function detailLines(
   run: BackupRunInfo,
   guests: readonly GuestResult[],
   remarks: readonly Remark[],
-): string[] {
+): CardText[] {
   const failed = withResult(guests, 'failed');
   const neverTried = withResult(guests, 'todo');
-  const lines: string[] = [];
-  if (verdict.reason && failed.length === 0) lines.push(capitalize(verdict.reason));
+  const lines: CardText[] = [];
+  if (verdict.reason && failed.length === 0) lines.push([quoted(capitalize(verdict.reason))]);
   for (const guest of failed.slice(0, MAX_ERROR_LINES)) {
-    const error = guest.error ?? 'no reason given';
-    lines.push(failed.length === 1 ? error : `${vmidAndName(guest)}: ${error}`);
+    const error = quoted(guest.error ?? 'no reason given');
+    lines.push(failed.length === 1 ? [error] : cardText`${guestPart(guest)}: ${error}`);
   }
-  if (failed.length > MAX_ERROR_LINES) lines.push(`and ${failed.length - MAX_ERROR_LINES} more`);
-  if (neverTried.length > 0) lines.push(`Never tried: ${listVmidsAndNames(neverTried, 12)}`);
+  if (failed.length > MAX_ERROR_LINES) lines.push([guestsPart(failed, `and ${failed.length - MAX_ERROR_LINES} more`)]);
+  if (neverTried.length > 0) lines.push(cardText`Never tried: ${guestList(neverTried, 12)}`);
   if (verdict.kind === 'backup-succeeded-with-warnings') {
-    lines.push(...remarks.slice(0, MAX_REMARK_LINES).map(({ words }) => words));
+    lines.push(...remarks.slice(0, MAX_REMARK_LINES).map(({ words }) => [quoted(words)]));
   }
   if (guests.length === 0 && run.facts?.logIncomplete === true) lines.push('Its log could not be read.');
   return lines;
@@ -269,29 +272,31 @@ function causeFields(
 }
 
 /** Names one thing to do by hand, where the errors suggest one. */
-function nextStep(
+function runAdvice(
   { kind, reason, allGuestsMissed, unfinished }: BackupRunResult,
   { node, jobId, vmid }: BackupRunInfo,
   failed: readonly GuestResult[],
   faults: readonly BackupDiagnosis[],
-): string | undefined {
+): Advice | undefined {
   if (unfinished === 'prune') {
-    if (/permission/i.test(reason ?? '')) return 'give the user or token of this storage the right to prune.';
-    return 'delete old backups by hand before the storage is full.';
+    if (/permission/i.test(reason ?? ''))
+      return { id: 'allow-prune', says: 'give the user or token of this storage the right to prune.', needs: [] };
+    return { id: 'delete-backups', says: 'delete old backups by hand before the storage is full.', needs: [] };
   }
-  if (unfinished === 'hook') return `check the script on ${node}, and do what it did not do.`;
+  if (unfinished === 'hook')
+    return { id: 'check-script', says: `check the script on ${node}, and do what it did not do.`, needs: [node] };
   if (hasTrait(kind, 'goodRun')) return undefined;
   // Without a failed guest, the card has no button to retry.
-  let retry = 'start that backup again.';
+  let retry: CardText = 'start that backup again.';
   if (failed.length > 0) retry = 'retry.';
   else if (jobId !== undefined) retry = 'run the job again in Proxmox, Datacenter → Backup.';
-  else if (vmid !== undefined) retry = `{root}backup run vmid:${vmid}`;
+  else if (vmid !== undefined) retry = commandText('backup run', { vmid });
   // A step for one guest says nothing of the others.
-  const fault = faults.find(({ step, blames }) => step && (failed.length <= 1 || blames !== 'guest'));
-  if (fault?.step) return fault.isLast ? fault.step : `${fault.step}, then ${retry}`;
-  if (allGuestsMissed) return retry;
-  if (failed.length === 0 && reason === undefined) return `{root}task list node:${node} type:backup`;
-  return undefined;
+  const { step, isLast } = faults.find((fault) => fault.step && (failed.length <= 1 || fault.blames !== 'guest')) ?? {};
+  if (step) return isLast ? step : { ...step, says: cardText`${step.says}, then ${retry}` };
+  if (allGuestsMissed) return { id: 'retry-backup', says: retry, needs: [node] };
+  if (failed.length > 0 || reason !== undefined) return undefined;
+  return { id: 'list-tasks', says: commandText('task list', { node, type: 'backup' }), needs: [node] };
 }
 
 const UNFINISHED_WORDS: Readonly<Record<StepAfterArchive, string>> = {
@@ -300,19 +305,15 @@ const UNFINISHED_WORDS: Readonly<Record<StepAfterArchive, string>> = {
   hook: 'but the hook script FAILED',
 };
 
-function titleLine(verdict: BackupRunResult, { node, seconds }: BackupRunInfo, guests: readonly GuestResult[]): string {
+function titleLine(verdict: BackupRunResult, run: BackupRunInfo, guests: readonly GuestResult[]): CardText {
   const { kind, unfinished } = verdict;
-  if (unfinished) {
-    const subject = guests.length === 1 ? listVmidsAndNames(guests) : `${guests.length} of ${guests.length} guests`;
-    return `Backup OK, ${UNFINISHED_WORDS[unfinished]}: ${subject} on ${node}`;
-  }
-  if (!hasTrait(kind, 'goodRun')) return failureTitle(verdict, node, guests);
-  let title = kind === 'backup-succeeded' ? 'Backup OK' : 'Backup done with warnings';
-  if (guests.length === 1) title += `: ${listVmidsAndNames(guests)}`;
-  else if (guests.length > 1) title += `: ${guests.length} guests`;
-  title += ` on ${node}`;
-  if (seconds !== undefined) title += `, in ${formatDuration(seconds)}`;
-  return title;
+  if (!hasTrait(kind, 'goodRun')) return failureTitle(verdict, run.node, guests);
+  const count = unfinished ? `${guests.length} of ${guests.length} guests` : `${guests.length} guests`;
+  const subject = guests.length === 1 ? guestList(guests) : guestsPart(guests, count);
+  if (unfinished) return cardText`Backup OK, ${UNFINISHED_WORDS[unfinished]}: ${subject} on ${run.node}`;
+  const result = kind === 'backup-succeeded' ? 'Backup OK' : 'Backup done with warnings';
+  const where = run.seconds === undefined ? run.node : `${run.node}, in ${formatDuration(run.seconds)}`;
+  return guests.length === 0 ? `${result} on ${where}` : cardText`${result}: ${subject} on ${where}`;
 }
 
 /** Writes `Backup FAILED: 102 wiki (1 of 2 on ovh1)`. */
@@ -320,13 +321,14 @@ function failureTitle(
   { kind, allGuestsMissed }: BackupRunResult,
   node: string,
   guests: readonly GuestResult[],
-): string {
+): CardText {
   const result = kind === 'backup-aborted' ? 'ABORTED' : 'FAILED';
   if (allGuestsMissed) return `Backup ${result} on ${node}: no guest was backed up`;
   if (guests.length === 0) return `Backup ${result} on ${node}`;
   const missed = [...withResult(guests, 'failed'), ...withResult(guests, 'todo')];
   if (missed.length === 0)
-    return `Backup job ${result} on ${node}, after backing up ${countOf(guests.length, 'guest')}`;
-  if (guests.length === 1) return `Backup ${result}: ${listVmidsAndNames(missed)} on ${node}`;
-  return `Backup ${result}: ${listVmidsAndNames(missed, 2)} (${missed.length} of ${guests.length} on ${node})`;
+    return cardText`Backup job ${result} on ${node}, after backing up ${guestsPart(guests, countOf(guests.length, 'guest'))}`;
+  if (guests.length === 1) return cardText`Backup ${result}: ${guestList(missed)} on ${node}`;
+  const share = guestsPart(guests, `${missed.length} of ${guests.length}`);
+  return cardText`Backup ${result}: ${guestList(missed, 2)} (${share} on ${node})`;
 }

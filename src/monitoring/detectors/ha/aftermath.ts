@@ -1,5 +1,8 @@
+import { worded } from '../../../core/advice.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { joinText } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { listFirstNames } from '../guest-names.ts';
+import { jobList } from '../guest-names.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import {
   type EndangeredJobStatus,
@@ -79,7 +82,7 @@ function updateJob(
 
   if (job.disabled) job.wasLeftDisabled = true;
   if ((job.missed ?? 0) >= MISSES_TO_COUNT_AS_REMOVED) {
-    if (job.wasLeftDisabled) aftermath.unproven = `replication ${id} was removed`;
+    if (job.wasLeftDisabled) aftermath.unproven = cardText`replication ${jobList([id])} was removed`;
     delete aftermath.jobs[id];
     return;
   }
@@ -166,8 +169,8 @@ function reportProtection(
   };
   const parts = Object.entries(lists)
     .filter(([, items]) => items.length > 0)
-    .map(([label, items]) => `${label}: ${listFirstNames(items.map(String), MAX_NAMED)}`);
-  const text = `For the lost changes on ${node}, ${parts.join('; ')}`;
+    .map(([label, items]) => cardText`${label}: ${jobList(items.map(String), MAX_NAMED)}`);
+  const wording = worded(cardText`For the lost changes on ${node}, ${joinText(parts, '; ')}`);
 
   const isAsFailoverSaid = statuses.every(({ job, guest, state, isHomeward }) => {
     if (state === 'disabled') return false;
@@ -175,8 +178,8 @@ function reportProtection(
     const isOwnSetting = memory.services[sidOfVmid(memory, guest.vmid)]?.failback === true;
     return !aftermath.jobs[job]?.failback || (isHomeward && isOwnSetting);
   });
-  if (text === aftermath.saidKept || (aftermath.saidKept === undefined && isAsFailoverSaid)) return;
-  aftermath.saidKept = text;
+  if (wording.text === aftermath.saidKept || (aftermath.saidKept === undefined && isAsFailoverSaid)) return;
+  aftermath.saidKept = wording.text;
   context.report({
     kind: 'replication-followup-of-failover',
     severity: 'info',
@@ -184,7 +187,7 @@ function reportProtection(
     phase: 'goes-on',
     from: node,
     at,
-    text,
+    ...wording,
     facts: { kept: protection },
   });
 }

@@ -1,7 +1,9 @@
 import { z } from 'zod';
-import type { CommandOffer } from '../../../core/card.ts';
+import { worded } from '../../../core/advice.ts';
+import type { Advice, CardText, CommandOffer } from '../../../core/card.ts';
 import { endsAs, type GuestName } from '../../../core/news.ts';
-import { listFirstNames, listVmidsAndNames } from '../guest-names.ts';
+import { cardText, commandText } from '../../../core/text/card-text.ts';
+import { guestList, jobList } from '../guest-names.ts';
 import { willFailBack } from './failback.ts';
 import type { FailoverAftermath, HaContext } from './memory.ts';
 
@@ -42,7 +44,7 @@ const MAX_NAMED_JOBS = 8;
 const distinctGuests = (jobs: readonly EndangeredJobStatus[]) => [
   ...new Map(jobs.map(({ guest }) => [guest.vmid, guest])).values(),
 ];
-const listGuests = (jobs: readonly EndangeredJobStatus[]): string => listVmidsAndNames(distinctGuests(jobs));
+const listGuests = (jobs: readonly EndangeredJobStatus[]) => guestList(distinctGuests(jobs));
 
 export function reportFailoverCleanup(
   context: HaContext,
@@ -62,22 +64,24 @@ export function reportFailoverCleanup(
   const unreplicated = disabled.filter(({ guest }) => !replicatedVmids.has(guest.vmid));
   const { next, offers } = isMember ? nextAction(node, protecting, disabled, staying) : actionAfterRemoval(node);
 
-  const lines = [`Left to do after the outage of ${node}: ${mainProblem(disabled, waiting, staying)}`];
-  if (unreplicated.length > 0) lines.push(`NOT replicated: ${listGuests(unreplicated)}. No copy gets new changes.`);
+  const title = cardText`Left to do after the outage of ${node}: ${mainProblem(disabled, waiting, staying)}`;
+  const lines: CardText[] = [];
+  if (unreplicated.length > 0)
+    lines.push(cardText`NOT replicated: ${listGuests(unreplicated)}. No copy gets new changes.`);
   if (protecting.length > 0) {
-    lines.push(`${node} still has the lost changes of ${listGuests(protecting)}, until replication runs.`);
+    lines.push(cardText`${node} still has the lost changes of ${listGuests(protecting)}, until replication runs.`);
   }
   if (waiting.length > 0) {
     const ids = waiting.map(({ job }) => job);
-    lines.push(`Enabled again, and not run yet: replication ${listFirstNames(ids, MAX_NAMED_JOBS)}.`);
+    lines.push(cardText`Enabled again, and not run yet: replication ${jobList(ids, MAX_NAMED_JOBS)}.`);
   }
-  if (staying.length > 0) lines.push(`HA does not move ${listGuests(staying)} home to ${node}: failback is OFF.`);
-  if (next) lines.push(`Next: ${next}`);
-  const text = lines.join('\n');
+  if (staying.length > 0)
+    lines.push(cardText`HA does not move ${listGuests(staying)} home to ${node}: failback is OFF.`);
+  const wording = worded(title, lines, next);
 
-  if (text === aftermath.saidCleanup) return;
+  if (wording.text === aftermath.saidCleanup) return;
   const phase = aftermath.saidCleanup === undefined ? 'opens' : 'goes-on';
-  aftermath.saidCleanup = text;
+  aftermath.saidCleanup = wording.text;
   context.report({
     kind: 'failover-cleanup',
     severity: 'warning',
@@ -87,7 +91,7 @@ export function reportFailoverCleanup(
     guests: distinctGuests(jobs),
     at,
     startedAt: Math.min(...jobs.map(({ since }) => since)),
-    text,
+    ...wording,
     offers,
     facts: { kept },
   });
@@ -97,14 +101,14 @@ function mainProblem(
   disabled: readonly EndangeredJobStatus[],
   waiting: readonly EndangeredJobStatus[],
   staying: readonly EndangeredJobStatus[],
-): string {
-  if (disabled.length > 0) return `replication of ${listGuests(disabled)} is DISABLED`;
-  if (staying.length > 0) return `HA failback of ${listGuests(staying)} is OFF`;
-  return `replication of ${listGuests(waiting)} has not run yet`;
+): CardText {
+  if (disabled.length > 0) return cardText`replication of ${listGuests(disabled)} is DISABLED`;
+  if (staying.length > 0) return cardText`HA failback of ${listGuests(staying)} is OFF`;
+  return cardText`replication of ${listGuests(waiting)} has not run yet`;
 }
 
 interface NextAction {
-  readonly next?: string;
+  readonly next?: Advice;
   readonly offers: readonly CommandOffer[];
 }
 
@@ -118,7 +122,12 @@ function nextAction(
   const goingHome = distinctGuests(protecting.filter(({ isHomeward }) => isHomeward));
   if (goingHome.length > 0) {
     return {
-      next: `stop the HA failback of ${listVmidsAndNames(goingHome)} NOW, or that move deletes them.`,
+      next: {
+        id: 'stop-failback',
+        says: cardText`stop the HA failback of ${guestList(goingHome)} NOW, or that move deletes them.`,
+        needs: [],
+        urgent: 'stop the HA failback NOW',
+      },
       offers: goingHome.map(({ vmid }) => failbackOffer(vmid, false)),
     };
   }
@@ -131,22 +140,28 @@ function nextAction(
       if (protecting.includes(status) && guest.type !== 'qemu') offers.push(restoreLostFileOffer(guest.vmid, node));
       offers.push(enableReplicationOffer(job));
     }
-    const enable = `{root}replication enable job:${firstToEnable.job}`;
-    if (protecting.length === 0) return { next: enable, offers };
-    return { next: `copy what you need from ${node}, then ${enable}`, offers };
+    const enable = commandText('replication enable', { job: firstToEnable.job });
+    if (protecting.length === 0) return { next: { id: 'enable-replication', says: enable, needs: [node] }, offers };
+    const says = cardText`copy what you need from ${node}, then ${enable}`;
+    return { next: { id: 'copy-lost-changes', says, needs: [node] }, offers };
   }
 
   const stayingGuests = distinctGuests(staying);
   const [firstStaying] = stayingGuests;
   if (!firstStaying) return { offers: [] };
+  const says = commandText('ha set', { vmid: firstStaying.vmid, failback: 'yes' });
   return {
-    next: `{root}ha set vmid:${firstStaying.vmid} failback:yes`,
+    next: { id: 'allow-failback', says, needs: [node] },
     offers: stayingGuests.map(({ vmid }) => failbackOffer(vmid, true)),
   };
 }
 
 const actionAfterRemoval = (node: string): NextAction => ({
-  next: `remove these jobs and replicate to another node, since ${node} has left the cluster: {root}replication list`,
+  next: {
+    id: 'replicate-elsewhere',
+    says: `remove these jobs and replicate to another node, since ${node} has left the cluster: {root}replication list`,
+    needs: [],
+  },
   offers: [],
 });
 
@@ -185,7 +200,7 @@ export function endFailoverCleanup(context: HaContext, node: string, aftermath: 
     from: node,
     at: context.at,
     endedAt: context.at,
-    text: unproven ?? `nothing is left to do after the outage of ${node}`,
+    ...worded(unproven ?? `nothing is left to do after the outage of ${node}`),
     offers: offers.length > 0 ? offers : undefined,
   });
 }

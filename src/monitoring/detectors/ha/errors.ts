@@ -1,13 +1,14 @@
+import { worded } from '../../../core/advice.ts';
+import type { CardText } from '../../../core/card.ts';
 import { endsAs } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
-import type { DetectedNews } from '../step.ts';
 import type { HaServiceRow } from './answers.ts';
-import { HA_ERROR_ADVICE, HA_ERROR_MANUAL_STEPS, reportFailover, takeMissingDisksToReport } from './failover.ts';
+import { CLEAR_HA_ERROR, HA_ERROR_MANUAL_STEPS, reportFailover, takeMissingDisksToReport } from './failover.ts';
 import { guestOfSid, type HaContext, type HaServiceMemory, isConfirmedRunning } from './memory.ts';
-import { describeWhereDisksAre, stepsToReachDisks } from './missing-disks.ts';
+import { adviceToReachDisks, describeWhereDisksAre } from './missing-disks.ts';
 
 /** Reports the services that HA has given up (state `error`), or finds no node for (state `recovery`). */
 
@@ -46,17 +47,15 @@ export function reportHaError(
   const { world } = context;
   const guest = guestOfSid(sid, world);
   const since = errorSince(sid, service);
-  const lines = [`HA ERROR: ${vmidAndName(guest)} on ${service.node}, HA gave up`];
-  const facts: FactsToReport<'ha-failover'> = { needsManual: HA_ERROR_MANUAL_STEPS };
+  const title = `HA ERROR: ${vmidAndName(guest)} on ${service.node}, HA gave up`;
+  const facts: FactsToReport<'service-error'> = { needsManual: HA_ERROR_MANUAL_STEPS };
   const missing = takeMissingDisksToReport(context, sid);
+  let meaning: CardText = 'HA does not start it again by itself.';
   if (missing) {
-    lines.push(describeWhereDisksAre(guest, missing), ...stepsToReachDisks(guest, missing));
+    meaning = describeWhereDisksAre(guest, missing);
     facts.missingDisks = missing;
-  } else {
-    const isRunning = world.guests[guest.vmid]?.status === 'running';
-    if (isRunning) lines.push('It was last seen running, but HA no longer protects it.');
-    else lines.push('HA does not start it again by itself.');
-    lines.push(`Next: ${HA_ERROR_ADVICE}.`);
+  } else if (world.guests[guest.vmid]?.status === 'running') {
+    meaning = 'It was last seen running, but HA no longer protects it.';
   }
   context.report({
     kind: 'service-error',
@@ -67,7 +66,7 @@ export function reportHaError(
     node: service.node,
     at: since,
     startedAt: since,
-    text: lines.join('\n'),
+    ...worded(title, [meaning], missing ? adviceToReachDisks(guest, missing) : CLEAR_HA_ERROR),
     facts,
   });
 }
@@ -90,7 +89,7 @@ export function endHaError(
   context: HaContext,
   sid: string,
   service: HaServiceMemory,
-  text: string,
+  title: CardText,
   isResolved: boolean,
 ) {
   const startedAt = errorSince(sid, service);
@@ -108,7 +107,7 @@ export function endHaError(
     at: startedAt,
     startedAt,
     endedAt: context.at,
-    text,
+    ...worded(title),
     facts: { needsManual: HA_ERROR_MANUAL_STEPS },
   });
 }
@@ -120,12 +119,17 @@ export function seeServiceInRecovery(context: HaContext, sid: string, service: H
   const since = service.recoverySince;
   if (at - since <= RECOVERY_TAKES || service.stalled) return;
   service.stalled = true;
-  const text = [
+  const wording = worded(
     `Failover WAITS: ${vmidAndName(guestOfSid(sid, world))}, for ${formatDuration(at - since)}`,
-    'HA finds no other node on which its rules allow it to run.',
-    'Next: bring a node back, or change its rules under Datacenter → HA.',
-  ].join('\n');
-  context.report({ ...stalledRecoveryFields(context, sid, service.node, since), text });
+    ['HA finds no other node on which its rules allow it to run.'],
+    {
+      id: 'give-ha-a-node',
+      says: 'bring a node back, or change its rules under Datacenter → HA.',
+      needs: 'any',
+      otherwise: 'You can change its rules under Datacenter → HA.',
+    },
+  );
+  context.report({ ...stalledRecoveryFields(context, sid, service.node, since), ...wording });
 }
 
 /** A recovery that was reported as stalled is reported once more, with its end. */
@@ -136,18 +140,13 @@ export function endHaRecovery(context: HaContext, sid: string, service: HaServic
   if (service.stalled) {
     const failedNode = move?.kind === 'failover' ? move.from : service.node;
     const text = `HA found a node for ${vmidAndName(guestOfSid(sid, world))}, after ${formatDuration(at - since)}`;
-    context.report({ ...stalledRecoveryFields(context, sid, failedNode, since), endedAt: at, text });
+    context.report({ ...stalledRecoveryFields(context, sid, failedNode, since), endedAt: at, ...worded(text) });
   }
   delete service.recoverySince;
   delete service.stalled;
 }
 
-function stalledRecoveryFields(
-  { world }: HaContext,
-  sid: string,
-  node: string,
-  since: number,
-): Omit<DetectedNews, 'text'> {
+function stalledRecoveryFields({ world }: HaContext, sid: string, node: string, since: number) {
   return {
     kind: 'recovery-stalled',
     severity: 'critical',
@@ -158,5 +157,5 @@ function stalledRecoveryFields(
     from: node,
     at: since,
     startedAt: since,
-  };
+  } as const;
 }

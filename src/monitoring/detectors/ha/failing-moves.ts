@@ -1,5 +1,9 @@
+import { worded } from '../../../core/advice.ts';
+import type { CardText } from '../../../core/card.ts';
 import { endsAs } from '../../../core/news.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
+import { guestPart } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
 import type { HaServiceRow } from './answers.ts';
@@ -42,12 +46,11 @@ function reportFailingMove(
   const knownTarget = target === node ? undefined : target;
   const companion = knownTarget === undefined ? findCompanion(context, sid, node, since) : undefined;
   const direction = knownTarget ? `to ${knownTarget}` : `away from ${node}`;
-  const lines = [
-    `HA FAILS to move ${vmidAndName(guest)} ${direction}, ${count} times`,
-    `It stays on ${node}. HA tries again and again, and does not stop by itself.`,
-  ];
-  if (companion) lines.push(`It probably should go to ${companion.to}, as ${companion.name} did at the same time.`);
-  lines.push(`Next: read the log of its failed migration on ${node}, and fix what that names.`);
+  const title = `HA FAILS to move ${vmidAndName(guest)} ${direction}, ${count} times`;
+  const lines: CardText[] = [`It stays on ${node}. HA tries again and again, and does not stop by itself.`];
+  if (companion)
+    lines.push(cardText`It probably should go to ${companion.to}, as ${companion.name} did at the same time.`);
+  const says = `read the log of its failed migration on ${node}, and fix what that names.`;
   context.report({
     kind: 'ha-move-failing',
     severity: 'warning',
@@ -59,7 +62,7 @@ function reportFailingMove(
     to: knownTarget ?? companion?.to,
     at: context.at,
     startedAt: since,
-    text: lines.join('\n'),
+    ...worded(title, lines, { id: 'read-migration-log', says, needs: [node] }),
     facts: { tries: count },
   });
 }
@@ -68,7 +71,7 @@ function reportFailingMove(
 function findCompanion({ memory, world }: HaContext, sid: string, node: string, since: number) {
   for (const [otherSid, { move }] of Object.entries(memory.services)) {
     if (otherSid !== sid && move?.from === node && Math.abs(move.startedAt - since) <= MINUTE) {
-      return { to: move.to, name: vmidAndName(guestOfSid(otherSid, world)) };
+      return { to: move.to, name: guestPart(guestOfSid(otherSid, world)) };
     }
   }
   return undefined;
@@ -82,9 +85,9 @@ export function endFailedMoves(context: HaContext, sid: string, service: HaServi
   delete service.target;
   if (!tries?.told) return;
   const guest = guestOfSid(sid, world);
-  let text = `HA no longer tries to move ${vmidAndName(guest)}: it stays on ${node}`;
-  if (to) text = `${vmidAndName(guest)} moved to ${to}, after ${formatDuration(at - tries.since)}`;
-  else if (service.missed) text = `${vmidAndName(guest)} was removed from HA`;
+  let title = `HA no longer tries to move ${vmidAndName(guest)}: it stays on ${node}`;
+  if (to) title = `${vmidAndName(guest)} moved to ${to}, after ${formatDuration(at - tries.since)}`;
+  else if (service.missed) title = `${vmidAndName(guest)} was removed from HA`;
   context.report({
     kind: 'ha-move-failing',
     severity: 'warning',
@@ -98,6 +101,6 @@ export function endFailedMoves(context: HaContext, sid: string, service: HaServi
     at,
     startedAt: tries.since,
     endedAt: at,
-    text,
+    ...worded(title),
   });
 }

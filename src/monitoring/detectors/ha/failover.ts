@@ -1,3 +1,5 @@
+import { type Wording, worded } from '../../../core/advice.ts';
+import type { Advice, CardText } from '../../../core/card.ts';
 import type { DataLoss, GuestName } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
@@ -169,7 +171,7 @@ export function reportFailover(context: HaContext, sid: string, move: HaMove): v
     node: hasFailed ? to : undefined,
     endedAt,
     dataLoss,
-    text: failoverLines(guest, move, missing).join('\n'),
+    ...failoverWording(guest, move, missing),
     facts: failoverFacts(context, sid, move, missing),
   });
 }
@@ -212,20 +214,22 @@ export const HA_ERROR_MANUAL_STEPS = 'set state disabled, fix, set state started
 
 /** HA leaves `error` only when the guest was disabled once. */
 export const HA_ERROR_ADVICE = 'under Datacenter → HA set it to disabled, fix the cause, then set it to started';
+export const CLEAR_HA_ERROR: Advice = { id: 'clear-ha-error', says: `${HA_ERROR_ADVICE}.`, needs: [] };
 
-function failoverLines(guest: GuestName, move: HaMove, missing: MissingDisks | undefined): string[] {
+function failoverWording(guest: GuestName, move: HaMove, missing: MissingDisks | undefined): Wording {
   const { from, to, startedAt, endedAt, dataLoss } = move;
-  const diskLines: string[] = [];
+  const diskLines: CardText[] = [];
   if (missing) diskLines.push(describeWhereDisksAre(guest, missing));
   if (missing?.fromIsUp) diskLines.push(`${from} is up again.`);
 
   if (failoverState(move) === 'failed') {
-    const next = missing ? 'give it to a node that has its disks, as the card of this alert says' : HA_ERROR_ADVICE;
-    return [`Failover FAILED: ${vmidAndName(guest)} from ${from}, in error on ${to}`, ...diskLines, `Next: ${next}.`];
+    const says = 'give it to a node that has its disks, as the card of this alert says.';
+    const advice = missing ? { id: 'reach-disks', says, needs: [] } : CLEAR_HA_ERROR;
+    return worded(`Failover FAILED: ${vmidAndName(guest)} from ${from}, in error on ${to}`, diskLines, advice);
   }
   const route = to === from ? `back on ${from}` : `from ${from} to ${to}`;
   const progress = endedAt === undefined ? 'starting' : `was down ${formatDuration(endedAt - startedAt)}`;
   const title = `Failover: ${vmidAndName(guest)} ${route}, ${progress}`;
-  if (dataLoss && !missing) return [title, capitalize(`${describeDataLoss(dataLoss)}.`)];
-  return [title, ...diskLines];
+  if (dataLoss && !missing) return worded(title, [capitalize(`${describeDataLoss(dataLoss)}.`)]);
+  return worded(title, diskLines);
 }

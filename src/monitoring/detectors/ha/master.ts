@@ -1,3 +1,4 @@
+import { worded } from '../../../core/advice.ts';
 import { PROVEN_WELL } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { formatDuration } from '../../../core/text/format.ts';
@@ -49,7 +50,7 @@ function reportNewMaster(context: HaContext, from: string, to: string): void {
     to,
     node: to,
     at: context.at,
-    text: `HA master is now ${to}, was ${from}`,
+    ...worded(`HA master is now ${to}, was ${from}`),
   });
 }
 
@@ -79,7 +80,7 @@ function reportDisarmed(context: HaContext, state: 'disarming' | 'disarmed', mod
     phase,
     at,
     startedAt: disarm.startedAt,
-    text: `HA ${state}: if a node fails, its guests are NOT started elsewhere`,
+    ...worded(`HA ${state}: if a node fails, its guests are NOT started elsewhere`),
     facts,
   });
 }
@@ -97,6 +98,6 @@ function endDisarmed(context: HaContext): void {
     at,
     startedAt,
     endedAt: at,
-    text: `HA is armed again, after ${formatDuration(at - startedAt)}`,
+    ...worded(`HA is armed again, after ${formatDuration(at - startedAt)}`),
   });
 }

@@ -1,3 +1,4 @@
+import type { CardText } from '../../../core/card.ts';
 import type { DataLoss, DetectorWorld, GuestName, News } from '../../../core/news.ts';
 import type { DetectedNews } from '../step.ts';
 import type { FailoverDisk } from './data-loss.ts';
@@ -118,7 +119,7 @@ export interface FailoverAftermath {
   /** This text was last reported in the alert about what is left to do. */
   saidCleanup?: string;
   /** This says why a job is no longer followed without proof that it replicates again. */
-  unproven?: string;
+  unproven?: CardText;
   /** The jobs of these guests were disabled, and have run again since. So a move home deletes nothing. */
   mayGoHome?: number[];
 }

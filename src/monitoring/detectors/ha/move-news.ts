@@ -1,3 +1,4 @@
+import { worded } from '../../../core/advice.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { reportFailover, takeMissingDisksToReport } from './failover.ts';
@@ -24,15 +25,15 @@ function reportOrderlyMove(context: HaContext, sid: string, move: HaMove): void 
   const common = commonFields(context, sid, move);
   const isFailback = move.kind === 'failback';
   const verb = isFailback ? 'moved back' : 'moved';
-  let text = `${vmidAndName(common.guest)} ${verb} from ${from} to ${to}`;
+  let title = `${vmidAndName(common.guest)} ${verb} from ${from} to ${to}`;
   const facts: FactsToReport<'ha-failover'> = {};
   if (by) {
-    text += ` by ${by}`;
+    title += ` by ${by}`;
     facts.by = by;
   }
   const request = context.memory.services[sid]?.request;
-  if (request === 'stopped' || request === 'disabled') text += ', stopped as before';
-  else if (endedAt !== undefined) text += move.live ? ', live' : ', runs again';
+  if (request === 'stopped' || request === 'disabled') title += ', stopped as before';
+  else if (endedAt !== undefined) title += move.live ? ', live' : ', runs again';
   context.report({
     kind: isFailback ? 'ha-failback' : 'planned-migration',
     severity: 'info',
@@ -41,7 +42,7 @@ function reportOrderlyMove(context: HaContext, sid: string, move: HaMove): void 
     ...common,
     endedAt,
     dataLoss: { basis: LOSSLESS_MOVE, seconds: [0, 0] },
-    text,
+    ...worded(title),
     facts,
   });
 }
@@ -50,9 +51,8 @@ function reportMoveAfterFailedStart(context: HaContext, sid: string, move: HaMov
   const { from, to, endedAt, by } = move;
   const common = commonFields(context, sid, move);
   const progress = endedAt === undefined ? 'HA tries' : 'now runs on';
-  const lines = [`Start FAILED: ${vmidAndName(common.guest)} on ${from}, ${progress} ${to}`];
+  const title = `Start FAILED: ${vmidAndName(common.guest)} on ${from}, ${progress} ${to}`;
   const missing = takeMissingDisksToReport(context, sid);
-  if (missing) lines.push(describeWhereDisksAre(common.guest, missing));
   const facts: FactsToReport<'ha-failover'> = {};
   if (by) facts.by = by;
   if (endedAt !== undefined) facts.runningAgain = endedAt;
@@ -62,7 +62,7 @@ function reportMoveAfterFailedStart(context: HaContext, sid: string, move: HaMov
     incident: `ha/${sid}`,
     phase: endedAt === undefined ? 'opens' : 'goes-on',
     ...common,
-    text: lines.join('\n'),
+    ...worded(title, missing ? [describeWhereDisksAre(common.guest, missing)] : []),
     facts,
   });
 }

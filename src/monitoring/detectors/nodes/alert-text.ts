@@ -1,4 +1,8 @@
+import { type Wording, worded } from '../../../core/advice.ts';
+import type { Advice, CardText } from '../../../core/card.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
+import { guestPart } from '../../../core/text/parts.ts';
 import {
   copiedDisks,
   diskCopyStatusOf,
@@ -6,57 +10,50 @@ import {
   wereCopiesSearched,
   ZFS_COPY_PREFIX,
 } from '../../../core/zfs-copies.ts';
-import { listVmidsAndNames, vmidAndName } from '../guest-names.ts';
+import { guestList, jobList } from '../guest-names.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 
 /** Writes the text of the alert about a node that is away. */
 
-export function nodeOutageText(
+export function nodeOutageWording(
   context: HaContext,
   name: string,
   node: NodeMemory,
   outage: NodeOutageMemory,
   state: string,
   mustSoonStayOff: boolean,
-): string {
+): Wording {
   const { kind, stillDown, cause } = outage;
-  const lines: string[] = [];
+  const lines: CardText[] = [];
+  const recovered = recoveredLines(outage);
   switch (kind) {
     case 'node-reboot':
-      lines.push(`Node rebooting: ${name}`, 'Its guests are down until it is back: HA does not move them.');
-      lines.push(...recoveredLines(outage));
-      break;
+      lines.push('Its guests are down until it is back: HA does not move them.', ...recovered);
+      return worded(`Node rebooting: ${name}`, lines);
     case 'node-shutdown':
-      lines.push(outage.wasAway ? `Node shut down in order: ${name}` : `Node shutting down: ${name}`);
-      if (stillDown.length > 0) lines.push(`Down until ${name} is back: ${listVmidsAndNames(stillDown)}`);
-      lines.push(...recoveredLines(outage));
-      break;
+      if (stillDown.length > 0) lines.push(cardText`Down until ${name} is back: ${guestList(stillDown)}`);
+      lines.push(...recovered);
+      return worded(outage.wasAway ? `Node shut down in order: ${name}` : `Node shutting down: ${name}`, lines);
     case 'node-maintenance': {
       const evacuated = Object.values(node.evacuated ?? {});
-      lines.push(`Node in maintenance: ${name}`);
       if (cause) lines.push(`Cause: ${cause}`);
-      if (evacuated.length > 0) lines.push(`Moved away: ${listVmidsAndNames(evacuated)}`);
-      break;
+      if (evacuated.length > 0) lines.push(cardText`Moved away: ${guestList(evacuated)}`);
+      return worded(`Node in maintenance: ${name}`, lines);
     }
-    case 'node-lost':
-      lines.push(unreachableTitle(context, name, outage, state));
+    case 'node-lost': {
       if (cause) lines.push(`Cause: ${cause}`);
       if (outage.wasEmptied) lines.push('No guest ran there. If somebody has switched it off, nothing is wrong.');
-      lines.push(
-        ...guestLines(context, name, outage, state),
-        ...copyLines(context, name, outage),
-        ...recoveredLines(outage),
-        ...nextLines(context, name, outage, state, mustSoonStayOff),
-      );
-      break;
+      lines.push(...guestLines(context, name, outage, state), ...copyLines(context, name, outage), ...recovered);
+      const advice = outageAdvice(context, name, outage, state, mustSoonStayOff);
+      return worded(unreachableTitle(context, name, outage, state), lines, advice);
+    }
   }
-  return lines.join('\n');
 }
 
-function recoveredLines({ recovered = [] }: NodeOutageMemory): string[] {
+function recoveredLines({ recovered = [] }: NodeOutageMemory): CardText[] {
   return recovered.map((guest) => {
     const verb = guest.upAt === undefined ? 'was moved to' : 'was started on';
-    return `${vmidAndName(guest)} ${verb} ${guest.to} by hand.`;
+    return cardText`${guestPart(guest)} ${verb} ${guest.to} by hand.`;
   });
 }
 
@@ -88,8 +85,8 @@ function guestLines(
   name: string,
   { confirmed, guests, stillDown, fencedAt, up }: NodeOutageMemory,
   state: string,
-): string[] {
-  const lines: string[] = [];
+): CardText[] {
+  const lines: CardText[] = [];
   if (guests.length > 0 && fencedAt === undefined && up === undefined) {
     const hasStartButtons = confirmed && stillDown.length > 0 && state !== 'cut off';
     if (hasStartButtons)
@@ -102,12 +99,12 @@ function guestLines(
   if (memory.disarm) {
     lines.push('HA is disarmed: it will not start them on another node.');
   } else if (frozen.length > 0) {
-    lines.push(`HA does not move ${listVmidsAndNames(frozen)} until ${name} is back.`);
+    lines.push(cardText`HA does not move ${guestList(frozen)} until ${name} is back.`);
   } else if (managed.length > 0 && fencedAt === undefined) {
-    const exception = stillDown.length > 0 ? `, but not ${listVmidsAndNames(stillDown)}` : '';
-    return [...lines, `HA will start ${listVmidsAndNames(managed)} on another node after fencing${exception}.`];
+    const exception = stillDown.length > 0 ? cardText`, but not ${guestList(stillDown)}` : '';
+    return [...lines, cardText`HA will start ${guestList(managed)} on another node after fencing${exception}.`];
   }
-  if (stillDown.length > 0) lines.push(`Not managed by HA, not started elsewhere: ${listVmidsAndNames(stillDown)}`);
+  if (stillDown.length > 0) lines.push(cardText`Not managed by HA, not started elsewhere: ${guestList(stillDown)}`);
   return lines;
 }
 
@@ -115,41 +112,41 @@ function guestLines(
 const MAX_COPY_LINES = 5;
 
 /** For the guests that nothing starts elsewhere, this names the copies that Proxmox has not made, as they were when the node went. */
-function copyLines({ world }: HaContext, node: string, { stillDown, startedAt, up }: NodeOutageMemory): string[] {
+function copyLines({ world }: HaContext, node: string, { stillDown, startedAt, up }: NodeOutageMemory): CardText[] {
   if (up !== undefined) return [];
   const knownCopies = findZfsCopyReport(world.systems);
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   for (const guest of stillDown) {
     const place = { vmid: guest.vmid, node };
     const copy = diskCopyStatusOf(copiedDisks(place, knownCopies), startedAt, wereCopiesSearched(place, knownCopies));
-    if (copy) lines.push(`${ZFS_COPY_PREFIX}${vmidAndName(guest)}, ${copy.says}.`);
+    if (copy) lines.push(cardText`${ZFS_COPY_PREFIX}${guestPart(guest)}, ${copy.says}.`);
   }
   const shown = lines.slice(0, MAX_COPY_LINES);
   const lastLine = shown.pop();
   if (lastLine === undefined) return [];
-  return [...shown, `${lastLine} What to type: {root}recovery plan`];
+  return [...shown, cardText`${lastLine} What to type: {root}recovery plan`];
 }
 
-function nextLines(
+function outageAdvice(
   { memory }: HaContext,
   name: string,
   { rescue, up }: NodeOutageMemory,
   state: string,
   mustSoonStayOff: boolean,
-): string[] {
+): Advice | undefined {
   const enabledJobs = rescue.map(({ job }) => job).filter((job) => !memory.jobs[job]?.disabled);
   if (enabledJobs.length > 0) {
-    const jobs = enabledJobs.join(', ');
-    if (up) return [`Next: disable replication ${jobs} NOW, or it deletes the lost changes on ${name}.`];
-    return [`Next: keep ${name} OFF. When it starts, replication ${jobs} deletes the lost changes there.`];
+    const jobs = jobList(enabledJobs);
+    if (up) {
+      const says = cardText`disable replication ${jobs} NOW, or it deletes the lost changes on ${name}.`;
+      return { id: 'disable-replication', says, needs: [], urgent: 'disable replication NOW' };
+    }
+    const says = cardText`keep ${name} OFF. When it starts, replication ${jobs} deletes the lost changes there.`;
+    return { id: 'keep-off', says, needs: [], urgent: `keep ${name} OFF` };
   }
-  if (up || rescue.length > 0) return [];
-  const suspects = state === 'cut off' ? 'the network' : 'power and network';
-  const lines = [`Next: check ${suspects} of ${name}.`];
-  if (mustSoonStayOff) {
-    lines.push(
-      `If it is off, do not start it yet. HA is about to start guests from their replicas, and ${name} must then stay OFF: its start deletes their newest changes.`,
-    );
-  }
-  return lines;
+  if (up || rescue.length > 0) return undefined;
+  const warning = `If it is off, do not start it yet. HA is about to start guests from their replicas, and ${name} must then stay OFF: its start deletes their newest changes.`;
+  const common = { needs: [name], further: mustSoonStayOff ? [warning] : [] };
+  if (state !== 'cut off') return { id: 'check-power', says: `check power and network of ${name}.`, ...common };
+  return { id: 'check-network', says: `check the network of ${name}.`, startsNothing: true, ...common };
 }

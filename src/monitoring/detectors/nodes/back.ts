@@ -1,11 +1,13 @@
+import { worded } from '../../../core/advice.ts';
 import { endsAs, PROVEN_WELL } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
-import { listVmidsAndNames } from '../guest-names.ts';
+import { guestList } from '../guest-names.ts';
 import { followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import { forgetCutOff, isCutOff } from './evidence.ts';
-import { guestsAsJson, reportNodeOutage } from './news.ts';
+import { reportNodeOutage } from './news.ts';
 
 /** Reports that a node is back. */
 
@@ -40,9 +42,9 @@ export function reportNodeBack(
   const ranAllTheTime = wasLostWithoutFailover && !node.cutSilent && isCutOff(node, at);
   let awayFor = formatDuration(at - startedAt);
   if (outage.isFoundLate) awayFor = `at most ${awayFor}`;
-  let text = `${name} is back, after ${awayFor}`;
-  if (wasBrief) text = `${name} answers again, after at most ${awayFor}; nothing was moved`;
-  else if (ranAllTheTime) text = `${name} has quorum again, after ${awayFor}; it ran all the time`;
+  let title = `${name} is back, after ${awayFor}`;
+  if (wasBrief) title = `${name} answers again, after at most ${awayFor}; nothing was moved`;
+  else if (ranAllTheTime) title = `${name} has quorum again, after ${awayFor}; it ran all the time`;
 
   const facts: FactsToReport<'node-lost'> = {};
   if (wasBrief) facts.instead = ['node-lost'];
@@ -59,7 +61,7 @@ export function reportNodeBack(
     at,
     startedAt,
     endedAt: at,
-    text,
+    ...worded(title),
     facts,
   });
   if (!wasBackBefore) closeOutage(node, at);
@@ -90,7 +92,7 @@ export function endNodeReboot(context: HaContext, name: string, node: NodeMemory
     startedAt,
     endedAt: at,
     guests,
-    text: `${name} has rebooted, in ${formatDuration(at - startedAt)}`,
+    ...worded(`${name} has rebooted, in ${formatDuration(at - startedAt)}`),
     facts,
   });
   closeOutage(node, at);
@@ -99,8 +101,7 @@ export function endNodeReboot(context: HaContext, name: string, node: NodeMemory
 /** Reports that a node is back from maintenance, and which of its guests are home again. */
 export function reportBackFromMaintenance(context: HaContext, name: string, node: NodeMemory): void {
   const guests = Object.values(node.movedBack ?? {});
-  const lines = [`${name} is back from maintenance`];
-  if (guests.length > 0) lines.push(`Moved back: ${listVmidsAndNames(guests)}`);
+  const lines = guests.length > 0 ? [cardText`Moved back: ${guestList(guests)}`] : [];
   context.report({
     kind: 'node-back-from-maintenance',
     severity: 'info',
@@ -108,8 +109,8 @@ export function reportBackFromMaintenance(context: HaContext, name: string, node
     ...PROVEN_WELL,
     node: name,
     at: node.backAt ?? context.at,
-    text: lines.join('\n'),
-    facts: { movedBack: guestsAsJson(guests) },
+    ...worded(`${name} is back from maintenance`, lines),
+    facts: { movedBack: guests },
   });
 }
 

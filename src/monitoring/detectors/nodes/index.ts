@@ -1,3 +1,4 @@
+import { worded } from '../../../core/advice.ts';
 import { NO_LONGER_SEEN } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { MINUTE } from '../../../core/time-units.ts';
@@ -339,7 +340,7 @@ function forgetNode(context: HaContext, name: string, node: NodeMemory): void {
     at,
     startedAt: outage.startedAt,
     endedAt: at,
-    text: `${name} is no longer a member of the cluster`,
+    ...worded(`${name} is no longer a member of the cluster`),
     facts,
   });
 }

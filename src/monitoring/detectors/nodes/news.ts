@@ -1,3 +1,4 @@
+import { type Wording, worded } from '../../../core/advice.ts';
 import type { GuestName, Severity } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { formatDuration } from '../../../core/text/format.ts';
@@ -5,7 +6,7 @@ import { vmidAndName } from '../guest-names.ts';
 import { followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import type { DetectedNews } from '../step.ts';
-import { nodeOutageText } from './alert-text.ts';
+import { nodeOutageWording } from './alert-text.ts';
 import { isCutOff, isGraceOver } from './evidence.ts';
 import { guestsLeftDown, noteGuestsRecoveredByHand, willHaveToStayOff } from './guests.ts';
 
@@ -34,7 +35,7 @@ export function reportNodeOutage(context: HaContext, name: string, node: NodeMem
       at: outage.at ?? context.at,
       startedAt: outage.startedAt,
       guests: outage.guests,
-      text: nodeOutageText(context, name, node, outage, state, mustSoonStayOff),
+      ...nodeOutageWording(context, name, node, outage, state, mustSoonStayOff),
       facts: outageFacts(context, node, outage, state, mustSoonStayOff),
     });
     outage.said = summary;
@@ -72,15 +73,15 @@ function outageFacts(
   const { kind, cause, stillDown, movedStopped, rescue, recovered, fencedAt, up, instead } = outage;
   const facts: FactsToReport<'node-lost'> = { state };
   if (cause || kind === 'node-lost') facts.cause = cause ?? defaultCause(node);
-  if (kind !== 'node-maintenance') facts.stillDown = guestsAsJson(stillDown);
-  if (movedStopped.length > 0) facts.movedStopped = guestsAsJson(movedStopped);
+  if (kind !== 'node-maintenance') facts.stillDown = stillDown;
+  if (movedStopped.length > 0) facts.movedStopped = movedStopped;
   if (rescue.length > 0) facts.rescue = rescue;
   if (mustSoonStayOff) facts.soonOff = true;
-  if (recovered) facts.recovered = recovered.map((guest) => ({ ...guest, dataLoss: { ...guest.dataLoss } }));
+  if (recovered) facts.recovered = recovered;
   if (fencedAt !== undefined) facts.fencedAt = fencedAt;
   if (up !== undefined) facts.up = up;
   if (kind === 'node-maintenance') {
-    facts.evacuated = guestsAsJson(Object.values(node.evacuated ?? {})).map((guest) => ({ guest }));
+    facts.evacuated = Object.values(node.evacuated ?? {}).map((guest) => ({ guest }));
   }
   if (memory.disarm && kind === 'node-lost') facts.disarmed = true;
   if (instead) facts.instead = instead;
@@ -93,9 +94,6 @@ function outageSeverity({ kind, confirmed, wasEmptied, recovered = [] }: NodeOut
   if (kind === 'node-lost') return confirmed ? 'critical' : 'warning';
   return recovered.length > 0 ? 'warning' : 'notice';
 }
-
-/** TypeScript takes a copy as `Json`, but not a value whose type is an interface. */
-export const guestsAsJson = (guests: readonly GuestName[]) => guests.map((guest) => ({ ...guest }));
 
 function defaultCause(node: NodeMemory): string {
   return node.cutSince === undefined ? 'no sign of life' : 'cut off: it answers, but has no quorum';
@@ -120,7 +118,7 @@ function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, o
     delete outage.stalledSince;
     outage.fenceSince = at;
     const text = `Node ${name} is fenced now, after ${formatDuration(at - since)}`;
-    context.report(stuckFencingNews(name, outage, { at, startedAt: since, endedAt: at }, text));
+    context.report(stuckFencingNews(name, outage, { at, startedAt: since, endedAt: at }, worded(text)));
     return;
   }
 
@@ -132,19 +130,19 @@ function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, o
   const readAt = (services.length > 0 ? memory.currentAt : node.stateAt) ?? 0;
   if (readAt < (memory.resumedAt ?? 0) && !isGraceOver(context)) return;
   outage.stalledSince = at;
-  const text = [
+  const wording = worded(
     `Fencing STUCK: ${name}, for ${formatDuration(at - fenceSince)}`,
-    'HA starts its guests on no other node until it is fenced.',
-    `Next: make sure that ${name} is off.`,
-  ].join('\n');
-  context.report(stuckFencingNews(name, outage, { at, startedAt: fenceSince }, text));
+    ['HA starts its guests on no other node until it is fenced.'],
+    { id: 'switch-off', says: `make sure that ${name} is off.`, needs: [] },
+  );
+  context.report(stuckFencingNews(name, outage, { at, startedAt: fenceSince }, wording));
 }
 
 function stuckFencingNews(
   name: string,
   { guests }: NodeOutageMemory,
   times: Pick<DetectedNews, 'at' | 'startedAt' | 'endedAt'>,
-  text: string,
+  wording: Wording,
 ): DetectedNews {
   return {
     kind: 'fencing-stalled',
@@ -154,7 +152,7 @@ function stuckFencingNews(
     node: name,
     ...times,
     guests: guests.filter(({ sid }) => sid !== undefined),
-    text,
+    ...wording,
     facts: {},
   };
 }

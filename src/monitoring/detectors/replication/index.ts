@@ -1,3 +1,4 @@
+import { worded } from '../../../core/advice.ts';
 import {
   type Detector,
   type DetectorStep,
@@ -5,8 +6,10 @@ import {
   NO_LONGER_SEEN,
   type Observation,
 } from '../../../core/news.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { guestPart } from '../../../core/text/parts.ts';
 import { HOUR } from '../../../core/time-units.ts';
-import { vmidAndName } from '../guest-names.ts';
+import { jobList } from '../guest-names.ts';
 import { isWebhookEndpoint } from '../notification-text.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
 import { type DetectedNews, stepInPlace } from '../step.ts';
@@ -158,7 +161,7 @@ function createdNews(row: PolledReplicationJob, at: number, world: DetectorWorld
     severity: 'info',
     phase: 'note',
     ...common,
-    text: `Replication added: ${vmidAndName(common.guest)} to ${row.target}, no copy before its first run`,
+    ...worded(cardText`Replication added: ${guestPart(common.guest)} to ${row.target}, no copy before its first run`),
   };
 }
 
@@ -178,7 +181,7 @@ function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: Detect
     // A job that never ran has no sync to lose.
     const isFailover = hasOldNodeFailed || (!lastSyncKept && jobs.some((job) => job in world.syncs));
 
-    const lines = [`Replication now runs from ${to} to ${row.target}: ${jobs.join(', ')}`];
+    const lines: string[] = [];
     if (!isFailover) lines.push(jobs.length === 1 ? 'Its guest was moved.' : 'Their guests were moved.');
     else if (row.target === from)
       lines.push(`When ${from} starts, it deletes the changes that only ${from} still has.`);
@@ -192,7 +195,7 @@ function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: Detect
       at,
       jobId: jobs.length === 1 ? row.id : null,
       guests: group.map((moved) => guestOfReplicationJob(moved.row, world)),
-      text: lines.join('\n'),
+      ...worded(cardText`Replication now runs from ${to} to ${row.target}: ${jobList(jobs)}`, lines),
       facts: { jobs, newTarget: row.target, lastSyncKept, cause: isFailover ? 'failover' : 'planned migration' },
     };
   });
@@ -221,8 +224,8 @@ function removedNews({ row, open }: ReplicationJobMemory, at: number): DetectedN
   const { id, source, target } = row;
   const subject = { kind: 'replication-job-removed', severity: 'info', incident: replicationIncident(id) } as const;
   const details = { jobId: id, guest: { vmid: vmidOfReplicationJob(row) }, from: source, to: target, at };
-  if (!open) return { ...subject, phase: 'note', ...details, text: `Replication removed: ${id} to ${target}` };
-  return { ...subject, ...NO_LONGER_SEEN, ...details, text: `Replication ${id} to ${target} was removed` };
+  if (!open) return { ...subject, phase: 'note', ...details, ...worded(`Replication removed: ${id} to ${target}`) };
+  return { ...subject, ...NO_LONGER_SEEN, ...details, ...worded(`Replication ${id} to ${target} was removed`) };
 }
 
 function seeJobLog(memory: ReplicationMemory, id: string, data: unknown, at: number, world: DetectorWorld) {

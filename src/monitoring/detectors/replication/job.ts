@@ -1,6 +1,8 @@
+import type { Advice } from '../../../core/card.ts';
 import { ReplicationStateRow } from '../../../core/pve/answers/replication.ts';
-import { replicationRootCause } from '../../../core/pve/replication-cause.ts';
+import { findReplicationCause, type ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication-health.ts';
+import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { oncePerAnswer, readableRows } from '../read-answers.ts';
 
 /** Reads the rows of `/nodes/N/replication`, and says what state a job is in and why it fails. */
@@ -21,7 +23,7 @@ export interface ReplicationDiagnosis {
   readonly state: ReplicationHealth;
   /** It is in epoch seconds, and absent while the job is not tried because its target is offline. */
   readonly nextTry?: number;
-  readonly rootCause?: string;
+  readonly rootCause?: ReplicationCause;
 }
 
 /** `log` is the log of the job's last try, where that was read. */
@@ -42,23 +44,27 @@ export function diagnoseReplicationJob(
   const state = replicationHealth(row, now);
   if (job.fail_count <= 0) return { state };
   const nextTry = isRealSyncTime(job.next_sync) ? job.next_sync : undefined;
-  return { state, nextTry, rootCause: replicationRootCause(log, job) };
+  return { state, nextTry, rootCause: findReplicationCause(log, job) };
 }
 
 /** Says whether the target may simply be unreachable. */
-export const isTargetUnreachable = (cause = ''): boolean => /^(no connection|command over SSH) to /.test(cause);
+export const isTargetUnreachable = (cause?: ReplicationCause): boolean =>
+  cause?.code === 'no-connection' || cause?.code === 'ssh-failed';
 
 /** Names one thing to do by hand. Where the cause suggests none, the log of the job may. */
-export function replicationNextLine(cause = ''): string {
-  const [, fullNode] = /^out of space on (.+)$/.exec(cause) ?? [];
-  if (fullNode) return `Next: free space on ${fullNode}, then run it again.`;
-  const [, unreachableNode] = /^no connection to (.+)$/.exec(cause) ?? [];
-  if (unreachableNode) return `Next: check power and network of ${unreachableNode}.`;
-  const [, volume, target] = /^volume (.+) already exists on (.+)$/.exec(cause) ?? [];
-  if (volume && target) {
-    return `Next: if nothing uses ${volume} on ${target}, rename or delete it there, then run it again.`;
+export function replicationAdvice(cause: ReplicationCause | undefined, target = 'its target', source?: string): Advice {
+  const { code, subject = '' } = cause ?? {};
+  const needs = [target];
+  if (code === 'full')
+    return { id: 'free-space', says: `free space on ${subject}, then run it again.`, needs: [subject, target] };
+  if (code === 'no-connection') return { id: 'check-power', says: `check power and network of ${target}.`, needs };
+  if (code === 'exists') {
+    const says = `if nothing uses ${subject} on ${target}, rename or delete it there, then run it again.`;
+    return { id: 'remove-volume', says, needs };
   }
-  if (/^no common snapshot/.test(cause))
-    return 'Next: {root}replication renew deletes the old copy there, and copies everything.';
-  return 'Next: read its log in Proxmox, under Replication.';
+  if (code === 'no-base') {
+    const says = cardText`${commandText('replication renew')} deletes the old copy there, and copies everything.`;
+    return { id: 'renew-replication', says, needs };
+  }
+  return { id: 'read-log', says: 'read its log in Proxmox, under Replication.', needs: source ? [source] : [] };
 }

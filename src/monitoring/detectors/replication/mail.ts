@@ -1,12 +1,15 @@
 import { DateTime } from 'luxon';
+import { type Wording, worded } from '../../../core/advice.ts';
+import type { CardText } from '../../../core/card.ts';
 import type { DetectorWorld, Observation } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
-import { replicationRootCause } from '../../../core/pve/replication-cause.ts';
+import { findReplicationCause, type ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
+import { quoted } from '../../../core/text/parts.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { readNotification, valueAfterLabel } from '../notification-text.ts';
 import type { DetectedNews } from '../step.ts';
-import { isTargetUnreachable, replicationNextLine } from './job.ts';
+import { isTargetUnreachable, replicationAdvice } from './job.ts';
 import {
   describeFailCount,
   guestOfReplicationJob,
@@ -27,7 +30,7 @@ interface FailureMail {
   readonly lastSync?: number;
   /** The mail says 1970: the job is new, or was just taken over and its state is lost (PVE 9.2). */
   readonly neverSynced: boolean;
-  readonly rootCause?: string;
+  readonly rootCause?: ReplicationCause;
 }
 
 export interface ReplicationMailMemory {
@@ -73,7 +76,7 @@ function readFailureMail({ data, at, zone }: Observation, { syncs }: DetectorWor
     from,
     to,
     lastSync,
-    rootCause: to ? replicationRootCause([], { source: from, target: to, error }) : undefined,
+    rootCause: to ? findReplicationCause([], { source: from, target: to, error }) : undefined,
   };
 }
 
@@ -94,19 +97,19 @@ export function reportReplicationMail(
   const details = { jobId: mail.jobId, guest, from: mail.from, to: mail.to, at: mail.at, facts: mailFacts(mail) };
   const subject = mail.to ? `${vmidAndName(guest)} to ${mail.to}` : vmidAndName(guest);
   const followUp = { kind: 'replication-followup-of-failover', severity: 'info' } as const;
-  const waitsText = `Replication of ${subject} waits for ${mail.to ?? 'its new target'}`;
+  const waits = worded(`Replication of ${subject} waits for ${mail.to ?? 'its new target'}`);
   if (mail.to !== undefined && mail.to in world.trouble) {
-    return [{ ...followUp, incident: `node/${mail.to}`, phase: 'goes-on', ...details, text: waitsText }];
+    return [{ ...followUp, incident: `node/${mail.to}`, phase: 'goes-on', ...details, ...waits }];
   }
   if (wasJustReversed(mail, job, world)) {
-    return [{ ...followUp, incident: replicationIncident(mail.jobId), phase: 'note', ...details, text: waitsText }];
+    return [{ ...followUp, incident: replicationIncident(mail.jobId), phase: 'note', ...details, ...waits }];
   }
 
   const { replicationMisses, replicationSeconds } = world.limits;
   const isCopyOld = mail.lastSync !== undefined && mail.at - mail.lastSync >= replicationSeconds;
   const isSerious = mail.failCount >= replicationMisses || isCopyOld;
   if (isSerious) {
-    const alert: ReplicationAlert = { kind: 'replication-failed', at: mail.at, cause: mail.rootCause };
+    const alert: ReplicationAlert = { kind: 'replication-failed', at: mail.at, cause: mail.rootCause?.says };
     if (job) job.open = alert;
     else memory.mailed[mail.jobId] = alert;
   }
@@ -118,7 +121,7 @@ export function reportReplicationMail(
       phase: isSerious ? 'opens' : 'note',
       ...replicationCauseField(mail.rootCause, mail.from),
       ...details,
-      text: failureText(mail, subject, isSerious),
+      ...failureWording(mail, subject, isSerious),
     },
   ];
 }
@@ -138,15 +141,15 @@ function mailFacts(mail: FailureMail): FactsToReport<'replication-failed'> {
     facts.lastSync = mail.lastSync;
     facts.exposureSeconds = mail.at - mail.lastSync;
   }
-  if (mail.rootCause) facts.rootCause = mail.rootCause;
+  if (mail.rootCause) facts.rootCause = mail.rootCause.says;
   return { ...facts, source: 'notification' };
 }
 
-function failureText(mail: FailureMail, subject: string, isSerious: boolean): string {
-  const lines = [`Replication ${describeFailCount(mail.failCount)}: ${subject}`];
-  if (mail.rootCause) lines.push(capitalize(mail.rootCause));
+function failureWording(mail: FailureMail, subject: string, isSerious: boolean): Wording {
+  const title = `Replication ${describeFailCount(mail.failCount)}: ${subject}`;
+  const lines: CardText[] = mail.rootCause ? [[quoted(capitalize(mail.rootCause.says))]] : [];
   if (mail.neverSynced) lines.push('It has never run successfully.');
   if (mail.lastSync !== undefined) lines.push(`Last successful run: ${formatDuration(mail.at - mail.lastSync)} ago.`);
-  lines.push(isSerious ? replicationNextLine(mail.rootCause) : 'It tries again by itself.');
-  return lines.join('\n');
+  if (isSerious) return worded(title, lines, replicationAdvice(mail.rootCause, mail.to, mail.from));
+  return worded(title, [...lines, 'It tries again by itself.']);
 }

@@ -1,7 +1,11 @@
+import { worded } from '../../../core/advice.ts';
+import type { CardText } from '../../../core/card.ts';
 import { type DetectorWorld, type GuestName, type News, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { longestGapBetweenRuns } from '../../../core/pve/backup-jobs.ts';
+import type { ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
+import { quoted } from '../../../core/text/parts.ts';
 import { HOUR, MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
 import type { DetectedNews } from '../step.ts';
@@ -10,7 +14,7 @@ import {
   isTargetUnreachable,
   type PolledReplicationJob,
   type ReplicationDiagnosis,
-  replicationNextLine,
+  replicationAdvice,
 } from './job.ts';
 
 /** Compares the row of a replication job with what was reported of it before, and writes the news. */
@@ -116,7 +120,7 @@ export function reportFailingReplication(job: ReplicationJobMemory, at: number, 
   const lastSync = row.last_sync || world.syncs[row.id]?.lastSync || 0;
   const state = diagnoseReplicationJob({ ...row, last_sync: lastSync }, now, logOfLastTry(job));
   if (wasJustReversed(row, state.rootCause, world)) return reportAsFollowUp(job, at, world);
-  if (alert?.kind === 'replication-failed' && !hasNewCause(job, alert, state.rootCause)) return [];
+  if (alert?.kind === 'replication-failed' && !hasNewCause(job, alert, state.rootCause?.says)) return [];
 
   const copyAge = lastSync > 0 ? Math.max(0, now - lastSync) : undefined;
   const { replicationMisses, replicationSeconds } = world.limits;
@@ -124,17 +128,17 @@ export function reportFailingReplication(job: ReplicationJobMemory, at: number, 
   let phase: News['phase'] = 'note';
   if (isSerious || alert) {
     phase = alert ? 'goes-on' : 'opens';
-    job.open = { kind: 'replication-failed', at: alert?.at ?? at, cause: state.rootCause };
+    job.open = { kind: 'replication-failed', at: alert?.at ?? at, cause: state.rootCause?.says };
   } else {
     if (job.noted) return [];
     job.noted = true;
   }
 
   const common = replicationNewsFields(row, at, world);
-  const lines = [`Replication ${describeFailCount(row.fail_count)}: ${vmidAndName(common.guest)} to ${row.target}`];
-  if (state.rootCause) lines.push(capitalize(state.rootCause));
+  const title = `Replication ${describeFailCount(row.fail_count)}: ${vmidAndName(common.guest)} to ${row.target}`;
+  const lines: CardText[] = state.rootCause ? [[quoted(capitalize(state.rootCause.says))]] : [];
   lines.push(describeCopy(row, state.rootCause, copyAge, world));
-  lines.push(phase === 'note' ? 'It tries again by itself.' : replicationNextLine(state.rootCause));
+  if (phase === 'note') lines.push('It tries again by itself.');
   return [
     {
       kind: 'replication-failed',
@@ -142,7 +146,11 @@ export function reportFailingReplication(job: ReplicationJobMemory, at: number, 
       phase,
       ...replicationCauseField(state.rootCause, row.source),
       ...common,
-      text: lines.join('\n'),
+      ...worded(
+        title,
+        lines,
+        phase === 'note' ? undefined : replicationAdvice(state.rootCause, row.target, row.source),
+      ),
       facts: failureFacts(row, state, lastSync, copyAge),
     },
   ];
@@ -168,14 +176,14 @@ function failureFacts(
   if (lastSync > 0) facts.lastSync = lastSync;
   if (copyAge !== undefined) facts.exposureSeconds = copyAge;
   if (state.nextTry !== undefined) facts.nextTry = state.nextTry;
-  if (state.rootCause) facts.rootCause = state.rootCause;
+  if (state.rootCause) facts.rootCause = state.rootCause.says;
   if (row.error) facts.error = row.error.slice(0, 500);
   return facts;
 }
 
 function describeCopy(
   row: PolledReplicationJob,
-  cause: string | undefined,
+  cause: ReplicationCause | undefined,
   copyAge: number | undefined,
   world: DetectorWorld,
 ) {
@@ -183,7 +191,7 @@ function describeCopy(
   const lastSync = world.syncs[id];
   const formerSource = lastSync?.target === target ? lastSync.source : undefined;
   // HA may have put the guest on a node without its disks. Its job then fails there, and its copy is the best there is.
-  if (cause?.startsWith('volume or storage missing') && formerSource !== undefined && formerSource !== source) {
+  if (cause?.code === 'missing' && formerSource !== undefined && formerSource !== source) {
     return `It last ran from ${formerSource}. If the guest is on ${source ?? 'another node'} without its disks, ${target} has the good copy: do not remove or renew this job.`;
   }
   if (copyAge === undefined) return `${target} has no copy yet.`;
@@ -191,11 +199,11 @@ function describeCopy(
 }
 
 /** Jobs that fail for the same reason share a card. A reason that names no node belongs to the node that runs them. */
-export function replicationCauseField(reason: string | undefined, source = ''): Pick<News, 'cause'> {
+export function replicationCauseField(reason: ReplicationCause | undefined, source = ''): Pick<News, 'cause'> {
   if (reason === undefined) return {};
-  const isIndependentOfSource = /^(out of space on|no connection to|command over SSH to|no quorum)/.test(reason);
-  if (isIndependentOfSource) return { cause: `replication/${reason}` };
-  return { cause: `replication/${source}/${reason}` };
+  const isIndependentOfSource = reason.code === 'full' || reason.code === 'no-quorum' || isTargetUnreachable(reason);
+  if (isIndependentOfSource) return { cause: `replication/${reason.says}` };
+  return { cause: `replication/${source}/${reason.says}` };
 }
 
 export const describeFailCount = (count: number): string => (count === 1 ? 'FAILED once' : `FAILED ${count} times`);
@@ -207,7 +215,11 @@ const describePossibleLoss = ({ source }: PolledReplicationJob, seconds: number)
  * A job that a failover has reversed tries the dead node once. From then on its own node knows that one to be offline,
  * and tries no more (PVE 9.1).
  */
-function wasJustReversed(row: PolledReplicationJob, cause: string | undefined, { syncs }: DetectorWorld): boolean {
+function wasJustReversed(
+  row: PolledReplicationJob,
+  cause: ReplicationCause | undefined,
+  { syncs }: DetectorWorld,
+): boolean {
   const ranFromTarget = syncs[row.id]?.source === row.target;
   const isFirstTry = row.last_sync === 0 && row.fail_count === 1;
   return isFirstTry && (ranFromTarget || row.next_sync === 0) && isTargetUnreachable(cause);
@@ -224,7 +236,7 @@ function reportAsFollowUp(job: ReplicationJobMemory, at: number, world: Detector
     severity: 'info',
     phase: 'note',
     ...common,
-    text: `Replication of ${vmidAndName(common.guest)} waits for ${row.target}`,
+    ...worded(`Replication of ${vmidAndName(common.guest)} waits for ${row.target}`),
     facts: { failCount: row.fail_count },
   };
   if (row.target in world.trouble) return [{ ...news, phase: 'goes-on', incident: `node/${row.target}` }];
@@ -245,11 +257,11 @@ function endNews(
   const facts: FactsToReport<'replication-failed'> = row.last_sync > 0 ? { lastSync: row.last_sync, state } : { state };
   if (state === 'ok') {
     const age = formatDuration(bySourceClock(row, at, world) - row.last_sync);
-    return { ...end, ...PROVEN_WELL, ...details, text: `${subject} works again, last run ${age} ago`, facts };
+    return { ...end, ...PROVEN_WELL, ...details, ...worded(`${subject} works again, last run ${age} ago`), facts };
   }
   // A job that was disabled or is being removed has not run.
   const text = `${subject} is ${state.replace('-', ' ')}, and makes no more copies`;
-  return { ...end, ...NO_LONGER_SEEN, ...details, text, facts };
+  return { ...end, ...NO_LONGER_SEEN, ...details, ...worded(text), facts };
 }
 
 function reportIfLate(
@@ -269,14 +281,14 @@ function reportIfLate(
   return [
     {
       kind: 'replication-overdue',
-      ...replicationCauseField('late', row.source),
+      ...replicationCauseField({ says: 'late' }, row.source),
       severity: 'warning',
       phase: 'opens',
       ...common,
-      text: [
+      ...worded(
         `Replication LATE: ${vmidAndName(common.guest)} to ${row.target}, by ${formatDuration(now - row.next_sync)}`,
-        describePossibleLoss(row, now - row.last_sync),
-      ].join('\n'),
+        [describePossibleLoss(row, now - row.last_sync)],
+      ),
       facts: { lastSync: row.last_sync, exposureSeconds: Math.max(0, now - row.last_sync), due: row.next_sync },
     },
   ];
@@ -300,7 +312,9 @@ function reportIfNeverRun(job: ReplicationJobMemory, at: number, world: Detector
       severity: 'warning',
       phase: 'opens',
       ...common,
-      text: `Replication has NEVER run: ${vmidAndName(common.guest)} to ${row.target}\n${row.target} has no copy of it.`,
+      ...worded(`Replication has NEVER run: ${vmidAndName(common.guest)} to ${row.target}`, [
+        `${row.target} has no copy of it.`,
+      ]),
       facts: { watchedSeconds: at - job.since },
     },
   ];
