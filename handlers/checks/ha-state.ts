@@ -54,7 +54,8 @@ const RESTARTS = 'HA manages it, and may be the one that starts it again.';
  */
 function howToClearError(change: ChangeOf<'start' | 'stop'>, { node, type, vmid }: Guest, { sid }: HaService): string {
   const setState = `on ${node}: ha-manager set ${sid} --state`;
-  if (change.kind === 'start') return `find the cause, then ${setState} disabled, and then --state started`;
+  if (change.kind === 'start')
+    return `find the cause, then ${setState} disabled, which stops it if it runs, and then --state started`;
   if (change.how === 'force') return `${setState} ignored, then ${GUEST_TOOL[type]} stop ${vmid}`;
   if (change.how === 'reboot') return `${setState} disabled, and when it is off --state started`;
   return `${setState} disabled, and HA shuts it down`;

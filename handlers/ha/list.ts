@@ -151,7 +151,7 @@ const UNKNOWN: Cell = { rank: PROTECTED - 1, says: 'unknown: its node does not a
 
 function stateCell({ sid, node, crmState, state = 'queued', requested }: HaService, { nodes }: FailoverFacts): Cell {
   if (crmState === 'error' || state === 'error') {
-    const next = cardText`find out why ${sid} does not start, then ${commandText('ha set', { vmid: sid.slice(3), state: 'disabled' })}, and after that state:started`;
+    const next = cardText`find out why ${sid} does not start, then ${commandText('ha set', { vmid: sid.slice(3), state: 'disabled' })}, which stops it if it runs, and after that state:started`;
     return { rank: 1, says: 'ERROR: HA gave up on it', next };
   }
   if (crmState === 'fence' || crmState === 'recovery') return { rank: 2, says: 'its node failed, HA moves it' };

@@ -211,7 +211,7 @@ function resolveState(
     fail('conflict', {
       what,
       why: 'HA gave up on it (state "error") and ignores every other command',
-      next: cardText`find the cause, then ${commandText('ha set', { vmid: sid.slice(3), state: 'disabled' })}, and after that state:started`,
+      next: cardText`find the cause, then ${commandText('ha set', { vmid: sid.slice(3), state: 'disabled' })}, which stops it if it runs, and after that state:started`,
     });
   return { before, after: state ?? before };
 }

@@ -191,11 +191,14 @@ function explainUnposted(
   zone: string,
   marks: Parameters<typeof whyRouteRejects>[2],
 ): readonly string[] {
-  const [firstLine = ''] = news.text.split('\n');
-  const heading = `Not posted: ${news.kind}, ${firstLine}`;
+  const [title = '', ...lines] = withRoot(news.text, '/pve ').split('\n');
+  const warnings = news.facts?.remarks?.map(({ words }) => words) ?? [];
+  const heading = [`Not posted: ${news.kind}, ${title}`, ...new Set([...lines, ...warnings])].join('\n      ');
   if (news.kind === 'host-back' && shown.some(({ card }) => news.text.startsWith(card.title))) return [];
   const incident = incidents.find((entry) => entry.news.some((other) => other.incident === news.incident));
-  if (!incident) return [`${heading}\n    It is only in the daily report.`];
+  // An earlier alert may have had the same key, as when last night's run of this job failed.
+  const isInAlert = incident?.news.some(({ kind, at }) => kind === news.kind && at === news.at);
+  if (!incident || (news.phase === 'note' && !isInAlert)) return [`${heading}\n    It is only in the daily report.`];
   return clusterAlertRoutes(config, news.cluster).flatMap((route) => {
     if (shown.some(({ key }) => key === incidentCardKey(incident.id, route.place))) return [];
     const quiet = routeQuietUntil(route, incident.severity, zone, incident.openedAt);

@@ -33,9 +33,9 @@ function recording(): string {
   return JSON.stringify({ meta: { cluster: 'other', t0: 1_797_000_000 }, timeline });
 }
 
-async function replayed(silences: Awaited<ReturnType<typeof readSilences>>) {
+async function replayed(silences: Awaited<ReturnType<typeof readSilences>>, recorded = recording()) {
   const file = join(folder, 'away.json');
-  writeFileSync(file, recording());
+  writeFileSync(file, recorded);
   const out: string[] = [];
   const remarks: string[] = [];
   const to = { line: (text: string) => out.push(text), complain: (text: string) => remarks.push(text) };
@@ -68,4 +68,35 @@ test.each([
   expect(text).toContain('[Silence nas…]');
   expect(remark).toContain('Silences are not known: ');
   expect(remark).toContain(why);
+});
+
+test('a replay prints all warnings of a backup, also after an earlier alert about that guest', async () => {
+  const t0 = 1_797_000_000;
+  const answer = (t: number, endpoint: string, data: unknown) => ({
+    t,
+    via: 'pve1',
+    endpoint,
+    status: 200,
+    body: { data },
+  });
+  const run = (t: number, status: string, ...log: string[]) => {
+    const upid = `UPID:pve1:00000001:00000001:${(t0 + t).toString(16).toUpperCase()}:vzdump:101:root@pam:`;
+    const lines = ['INFO: Starting Backup of VM 101 (lxc)', ...log].map((text, n) => ({ n: n + 1, t: text }));
+    return [
+      answer(t + 70, '/cluster/tasks', [{ upid, type: 'vzdump', starttime: t0 + t, endtime: t0 + t + 60, status }]),
+      answer(t + 75, `/nodes/pve1/tasks/${encodeURIComponent(upid)}/log?start=0&limit=500`, lines),
+    ];
+  };
+  const done = 'INFO: Finished Backup of VM 101 (00:00:41)';
+  const warnings = ['a', 'b', 'c', 'd'].map((name) => `WARN: skipped file ${name}`);
+  const timeline = [
+    answer(0, '/cluster/tasks', []),
+    ...run(100, 'job errors', 'ERROR: Backup of VM 101 failed - broken pipe', 'TASK ERROR: job errors'),
+    ...run(1000, 'OK', done, 'TASK OK'),
+    ...run(90_000, 'WARNINGS: 4', ...warnings, done, 'TASK WARNINGS: 4'),
+  ];
+  const silences = await readSilences(() => ({ file: join(folder, 'none.sqlite') }), NOW);
+  const { text } = await replayed(silences, JSON.stringify({ meta: { cluster: 'home', t0 }, timeline }));
+  expect(text).toContain('Backup FAILED');
+  expect(text).toMatch(/done with warnings.*(\n.*skipped file [a-d]){4}\n.*only in the daily report/);
 });

@@ -1,5 +1,5 @@
-import { expect, test } from 'vitest';
-import type { News } from '../../src/core/news.ts';
+import { expect, expectTypeOf, test } from 'vitest';
+import type { Course, DetectorStep, News } from '../../src/core/news.ts';
 import { nodeUpSince } from '../../src/incidents/lost-changes.ts';
 import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
 import { lose, powerLoss, recover, three } from './node-timelines.ts';
@@ -74,4 +74,23 @@ test('a failover that is found only when its node is up again says so, and ends 
     phase: 'ends',
     text: expect.stringMatching(/at most/),
   });
+});
+
+test.each([
+  ['running', true],
+  ['stopped', false],
+])('the advice for a %s guest in HA error says whether it stops the guest', (status, warns) => {
+  const memory = blankDetectorMemory('off');
+  const news = inError(three().until(60))
+    .until(120)
+    .observations.flatMap((one) => {
+      Object.assign(memory.world.guests, { 103: { vmid: 103, node: 'ovh2', tags: [], status } });
+      return detectNews(memory, one).news;
+    });
+  expect(news.find(({ kind }) => kind === 'service-error')?.text.includes('disabled STOPS it')).toBe(warns);
+});
+
+test('an end that does not say how does not compile', () => {
+  expectTypeOf({ phase: 'ends' } as const).not.toExtend<Course>();
+  expectTypeOf<DetectorStep<object>['news'][number]>().toExtend<Course>();
 });

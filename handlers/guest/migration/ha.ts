@@ -29,7 +29,7 @@ export function haObstacles(guest: GuestDetail, node: Node, facts: HaFacts): rea
   if (!service) return [];
   const { sid } = service;
   if (service.crmState === 'error' || service.state === 'error') {
-    const next = `find the cause, then on ${guest.node}: ha-manager set ${sid} --state disabled, and then --state started`;
+    const next = `find the cause, then on ${guest.node}: ha-manager set ${sid} --state disabled, which stops it if it runs, and then --state started`;
     return [{ code: 'ha-error', why: 'HA gave up on it (state "error") and ignores every command', next }];
   }
   if (!haStartsGuestsOn(node)) {

@@ -78,7 +78,7 @@ describe('ha list', () => {
     });
     const card = await list(world);
     expect(card.table?.rows[0]?.[2]).toBe('ERROR: HA gave up on it');
-    expect(card.lines?.[0]).toContain('ha set vmid:103 state:disabled');
+    expect(card.lines?.[0]).toContain('ha set vmid:103 state:disabled, which stops it if it runs');
   });
 
   test('HA that is off, without quorum or silent on a node says so before all else', async () => {

@@ -1,8 +1,8 @@
 import type { Advice, CardText } from '../../../core/card.ts';
 import type { BackupCulprit } from '../../../core/news.ts';
 import { WRONG_ID_MAP } from '../../../core/pve/id-map.ts';
-import { cardText, commandText } from '../../../core/text/card-text.ts';
-import { quoted } from '../../../core/text/parts.ts';
+import { aside, cardText, commandText } from '../../../core/text/card-text.ts';
+import { guestPart, quoted } from '../../../core/text/parts.ts';
 
 /** Finds out from the error of a backup what is to blame for it, and what helps. */
 
@@ -89,8 +89,10 @@ function diagnoseGuest(error: string, { node, vmid }: BackupErrorContext): Backu
   const fault: BackupDiagnosis = { blames: 'guest', cause: `backup/guest/${vmid}` };
   const [, lockedType] = /^(CT|VM) is locked\b/.exec(error) ?? [];
   if (lockedType) {
-    const unlock = commandText(`${lockedType.toLowerCase()} unlock`, { vmid }, 'bare');
-    const step = { id: 'unlock', says: cardText`if no task uses it, ${unlock}`, needs: [node] };
+    const [noun, tool] = lockedType === 'CT' ? ['ct', 'pct'] : ['vm', 'qm'];
+    const inChat = aside`type ${commandText(`${noun} unlock`, { vmid }, 'bare')}, or `;
+    const says = cardText`if no task uses it, ${inChat}run on ${node}: ${tool} unlock ${guestPart({ vmid })}`;
+    const step = { id: 'unlock', says, needs: [node] };
     return { ...fault, step, isLast: true };
   }
   if (/(qmp|qga) socket| in the container$/.test(error)) return fault;

@@ -47,6 +47,8 @@ function hangsNews(task: BackupTask, at: number, world: DetectorWorld): Detected
   const storageWords = storage ? `storage ${storage}` : 'its storage';
   const facts: FactsToReport<'backup-failed'> = { upid: task.upid };
   if (storage) facts.storage = storage;
+  // `task stop` knows the task's guest by its lock, and stops the tasks of others through the node program.
+  const canStop = guest && world.guests[guest.vmid]?.lock === 'backup' && world.limits.withAgent.includes(task.node);
   return {
     kind: 'backup-hangs',
     severity: 'error',
@@ -63,6 +65,7 @@ function hangsNews(task: BackupTask, at: number, world: DetectorWorld): Detected
         id: 'stop-backup',
         says: `check ${storageWords}. If it does not answer, stop this backup in Proxmox.`,
         needs: [task.node],
+        command: canStop ? { label: 'Stop the backup', command: 'task stop', options: { id: task.upid } } : undefined,
       },
     ),
     facts,

@@ -50,12 +50,16 @@ export function reportHaError(
   const title = `HA ERROR: ${vmidAndName(guest)} on ${service.node}, HA gave up`;
   const facts: FactsToReport<'service-error'> = { needsManual: HA_ERROR_MANUAL_STEPS };
   const missing = takeMissingDisksToReport(context, sid);
+  const status = world.guests[guest.vmid]?.status;
   let meaning: CardText = 'HA does not start it again by itself.';
+  let advice = CLEAR_HA_ERROR;
   if (missing) {
     meaning = describeWhereDisksAre(guest, missing);
+    advice = adviceToReachDisks(guest, missing);
     facts.missingDisks = missing;
-  } else if (world.guests[guest.vmid]?.status === 'running') {
-    meaning = 'It was last seen running, but HA no longer protects it.';
+  } else if (status !== 'stopped') {
+    if (status === 'running') meaning = 'It was last seen running, but HA no longer protects it.';
+    advice = { ...advice, further: ['If it still runs, disabled STOPS it: choose a time when it may be down.'] };
   }
   context.report({
     kind: 'service-error',
@@ -66,7 +70,7 @@ export function reportHaError(
     node: service.node,
     at: since,
     startedAt: since,
-    ...worded(title, [meaning], missing ? adviceToReachDisks(guest, missing) : CLEAR_HA_ERROR),
+    ...worded(title, [meaning], advice),
     facts,
   });
 }
