@@ -17,6 +17,11 @@ export function listFirstNames(names: readonly string[], limit: number): string 
   return `${names.slice(0, limit).join(', ')} and ${rest} more`;
 }
 
+/** This is {@link listVmidsAndNames} as a part of a text. */
+export const guestList = (guests: readonly GuestName[], limit?: number): CardText => [
+  guestsPart(guests, listVmidsAndNames(guests, limit)),
+];
+
 /** Lists replication jobs, whose ids begin with the vmid of their guest. */
 export function jobList(ids: readonly string[], limit = ids.length): CardText {
   const guests = ids.map((id) => ({ vmid: Number.parseInt(id, 10) }));
