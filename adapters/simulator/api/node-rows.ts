@@ -23,7 +23,7 @@ function nodeMemory(call: RouteCall, node: NodeState): number {
 }
 
 const nodeLoad = (call: RouteCall, node: NodeState): number =>
-  Math.min(0.95, 0.03 + runningGuests(call, node).length * 0.04);
+  Math.min(0.8, 0.03 + runningGuests(call, node).length * 0.04);
 
 const uptimeOf = ({ world }: RouteCall, node: NodeState): number =>
   Math.max(1, Math.floor(toSeconds(world.clock.now() - node.bootedAt)));

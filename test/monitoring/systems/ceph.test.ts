@@ -366,9 +366,9 @@ describe('the disks of one node', () => {
     lives(watch, 16, 'ovh3');
     expect(watch.news.at(-1)?.text).toContain('Next: bring back ovh3, which is unreachable. Stop no other');
     expect(lives(watch, 4, '')).toEqual([]);
-    expect(watch.report?.troubles[0]?.next).toBe('wait a few minutes: Ceph is starting on ovh3.');
+    expect(watch.report?.troubles[0]?.next.says).toBe('wait a few minutes: Ceph is starting on ovh3.');
     expect(lives(watch, 1, '')).toEqual(['ceph goes-on warning']);
-    expect(watch.report?.troubles[0]?.next).toContain('start or replace the disk');
+    expect(watch.report?.troubles[0]?.next.says).toContain('start or replace the disk');
   });
 
   test('name it also beside another warning, which no silence of that node may hide', () => {
