@@ -1,10 +1,11 @@
 import type { Kysely } from 'kysely';
 import type { Incident, IncidentFilter } from '../../src/core/incident.ts';
+import { readStoredAlert } from '../../src/core/stored-news.ts';
 import { storableText, type Tables } from './schema.ts';
 
 /** Each incident is stored whole as JSON, beside the columns that it is searched by. */
 
-const toIncident = ({ incident_json }: Tables['incidents']): Incident => JSON.parse(incident_json);
+const toIncident = ({ incident_json }: Tables['incidents']): Incident => readStoredAlert(JSON.parse(incident_json));
 
 /** The newest incidents come first. */
 export async function listStoredIncidents(

@@ -1,7 +1,7 @@
 import type { Card, CardText, Tone } from '../../src/core/card.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { describeSilence, type Incident, type Silence, withoutAge } from '../../src/core/incident.ts';
-import { keepOffLine } from '../../src/core/keep-off.ts';
+import { keepOffText } from '../../src/core/keep-off.ts';
 import type { Severity } from '../../src/core/news.ts';
 import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
@@ -59,7 +59,7 @@ async function answer(options: ListOptions, context: ReadContext): Promise<Card>
   const [worst] = incidents;
   const next = worst ? [`Next: ${root}alert show id:${worst.id}`] : [];
   const isLong = listed.length > SHORT_LIST;
-  const lines = [...listed.slice(0, 1), ...keepOff.map(keepOffLine)];
+  const lines = [...listed.slice(0, 1), ...keepOff.map((order) => keepOffText(order))];
   if (isLong) lines.push(...next);
   lines.push(...listed.slice(1));
   if (open.length > MAX_LISTED) lines.push(`and ${open.length - MAX_LISTED} more, none of them worse`);

@@ -1,6 +1,7 @@
+import { adviceOf } from '../../src/core/advice.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import type { Incident } from '../../src/core/incident.ts';
-import { hasNextStep } from '../../src/core/keep-off.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { alertIdOption } from '../options/index.ts';
@@ -30,8 +31,8 @@ export const alertShow = defineCommand({
 
 /** The next steps of earlier news are left out, since they may be wrong by now. The card says what to do now. */
 function newsLine(news: Incident['news'][number], zone: string): string {
-  const lines = news.text.split('\n').filter((line) => !hasNextStep(line));
-  const text = lines.join(' / ');
+  const lines = [news.title, ...news.lines].filter((line) => !adviceOf(line));
+  const text = lines.map(cardTextAsString).join(' / ');
   const at = news.endedAt ?? news.at ?? news.startedAt;
   if (at === undefined) return text;
   return `${formatIsoDateTime(toMs(at), zone)}  ${text}`;

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { isMonitoringGap, withoutAge } from '../../src/core/incident.ts';
-import { keepOffLine } from '../../src/core/keep-off.ts';
+import { keepOffText } from '../../src/core/keep-off.ts';
 import { SYSTEM_NAMES } from '../../src/core/systems.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { GRADE_TONES, notCheckedCard, readSystemStatuses, type SystemStatus } from './status/grades.ts';
@@ -28,7 +28,10 @@ export const systemList = defineCommand({
       monitoring?.ignored.includes(name) ? 'Ignored' : 'Not found',
     );
     const { keepOff } = await alerts.orders(reader.name);
-    const lines = [...all.map(({ report, says }) => `${report.title}: ${says}`), ...keepOff.map(keepOffLine)];
+    const lines = [
+      ...all.map(({ report, says }) => `${report.title}: ${says}`),
+      ...keepOff.map((order) => keepOffText(order)),
+    ];
     const gaps = (await alerts.list({ cluster: reader.name, states: ['open'] })).filter(isMonitoringGap);
     for (const gap of gaps) lines.push(withoutAge((await alerts.card(gap)).title));
     const isOnlyGap = gaps.length > 0 && notOk.every(({ grade }) => grade === 'risky');

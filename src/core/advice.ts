@@ -28,8 +28,8 @@ export function nextStep({ says, further: _, shell: __, ...advice }: Advice, lab
   return cardText`${{ says: label, advice }}${says}`;
 }
 
-export const adviceLines = (advice: Advice | undefined): CardText[] =>
-  advice ? [nextStep(advice), ...(advice.further ?? [])] : [];
+export const adviceLines = (advice: Advice | undefined, label?: string): CardText[] =>
+  advice ? [nextStep(advice, label), ...(advice.further ?? [])] : [];
 
 /** The advice that a line of a card gives, if any. */
 export function adviceOf(line: CardText): Advice | undefined {

@@ -59,6 +59,8 @@ export interface CardGuests extends CardWords {
 
 export interface CardNodes extends CardWords {
   readonly nodes: readonly string[];
+  /** The text is the order to keep this node off. */
+  readonly staysOff?: true;
 }
 
 /** A command of the bot. Its guests are those that its options name. */
@@ -82,7 +84,10 @@ export type NeededNodes = readonly string[] | 'any';
 
 /** What people should do next. */
 export interface Advice {
-  /** It names the action: `free-space`. An open alert notifies again when it gets advice with another id. */
+  /**
+   * It names the action: `free-space`. An open alert notifies again when it gets advice with another id. `wait` never
+   * notifies, and `keep-off` does so even in a storm.
+   */
   readonly id: string;
   /** The sentence, without `Next:`. */
   readonly says: CardText;

@@ -37,12 +37,23 @@ const SEVERAL_HIDDEN = /\(hidden\)(?:(?:, ?| and | or )\(hidden\))+/g;
 export const mentionsHiddenGuest = (text: string, { hidden }: GuestVisibility): boolean =>
   [...text.matchAll(GUEST_MENTION)].some(([, vmid]) => hidden.has(Number(vmid)));
 
+/** Outside text has no parts. It is searched for vmids, also inside a word such as `tap104i0`, and for names. */
+function quotesHiddenGuest(text: string, sight: GuestVisibility): boolean {
+  if (mentionsHiddenGuest(text.replace(/_|(?<=[a-z])(?=\d)|(?<=\d)(?=[a-z]\d)/gi, ' '), sight)) return true;
+  // These are guests for certain, also if they no longer exist.
+  const certain = text.matchAll(/\b(?:ct|vm|guest|subvol|base|lxc|qemu)[ :/-](\d{3,9})\b/gi);
+  if (certain.some(([, vmid]) => sight.hides(Number(vmid)))) return true;
+  const asWords = (words: string) => ` ${words.toLowerCase().replace(/[^a-z0-9]+/g, ' ')} `;
+  const words = asWords(text);
+  return sight.hidden.values().some((name) => name !== '' && words.includes(asWords(name)));
+}
+
 /** Whether a text names or counts a hidden guest, or may do so. */
 export function revealsHidden(text: CardText, sight: GuestVisibility): boolean {
   return cardTextParts(text).some((part) => {
     if (typeof part === 'string' || !sight.isLimited) return false;
     if ('vmids' in part) return part.vmids === 'unknown' || part.vmids.some((vmid) => sight.hides(vmid));
-    return 'isQuoted' in part && mentionsHiddenGuest(part.says, sight);
+    return 'isQuoted' in part && quotesHiddenGuest(part.says, sight);
   });
 }
 

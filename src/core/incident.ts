@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Wording } from './advice.ts';
 import type { BackupNights } from './backup-nights.ts';
 import type { Card } from './card.ts';
 import type { NodeOrders } from './keep-off.ts';
@@ -46,7 +47,7 @@ export interface Incident {
   readonly advising?: readonly AdviceLine[];
 }
 
-export interface AdviceLine extends Pick<News, 'text' | 'severity' | 'phase' | 'unseen' | 'node' | 'nodes'> {
+export interface AdviceLine extends Wording, Pick<News, 'severity' | 'phase' | 'unseen'> {
   /** A short hash of the news, which identifies the line's message. */
   readonly print: string;
 }

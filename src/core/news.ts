@@ -39,7 +39,7 @@ export interface Observation {
 export type BackupCulprit = 'script' | 'node' | 'guest' | 'storage';
 
 /** One thing that happened or changed its state. It is also one line of `bascule replay --json`. */
-export interface News extends Partial<Wording> {
+export interface News extends Wording {
   readonly kind: NewsKind;
   readonly severity: Severity;
   readonly cluster: string;
@@ -85,8 +85,6 @@ export interface News extends Partial<Wording> {
   readonly endedAt?: number;
   readonly dataLoss?: DataLoss;
   readonly jobId?: string | null;
-  /** One or a few short lines for people, the decisive fact first. */
-  readonly text: string;
   /** The buttons that help with it. */
   readonly offers?: readonly CommandOffer[];
   readonly picture?: CurvesPicture;

@@ -1,4 +1,5 @@
 import type { Wording } from './advice.ts';
+import { nextStep } from './advice.ts';
 import type { Advice, CardText } from './card.ts';
 import type { Incident } from './incident.ts';
 import type { News } from './news.ts';
@@ -20,12 +21,17 @@ const readLine = (line: string): CardText => [COUNTS_GUESTS.test(line) ? guestsP
 
 /** `nodes` are those that the alert is about. */
 export function readStoredAdvice(says: string, nodes: readonly string[] = [], shell: readonly string[] = []): Advice {
-  const advice = { id: STORED_ADVICE, says: readLine(says), shell: shell.map(readLine) };
-  const [urgent] = /^keep \S+ OFF/.exec(says) ?? [];
-  if (urgent) return { ...advice, id: 'keep-off', needs: [], urgent };
+  const [urgent] = /^[^.]*\b(OFF|NOW)\b/.exec(says) ?? [];
+  const advice = { id: STORED_ADVICE, says: readLine(says), shell: shell.map(readLine), urgent };
+  if (/^keep \S+ OFF/.test(says)) return { ...advice, id: 'keep-off', needs: [] };
+  if (says.startsWith('{root}replication renew')) return { ...advice, id: 'renew-replication', needs: nodes };
   // Each word may be the name of a node.
   return { ...advice, needs: /\b(nodes?|back)\b/.test(says) ? 'any' : [...nodes, ...says.split(/[^\w-]+/)] };
 }
+
+/** This warning becomes outdated as advice does. */
+const readStatement = (line: string): CardText =>
+  /^When \S+ starts, it deletes/.test(line) ? nextStep({ id: 'keep-off', says: line, needs: [] }, '') : readLine(line);
 
 type StoredNews = Partial<Wording> & Pick<News, 'text' | 'node' | 'nodes' | 'facts'>;
 
@@ -33,7 +39,7 @@ export function readStoredNews<N extends StoredNews>(news: N): N & Wording {
   if (news.title !== undefined) return news as N & Wording;
   const shell = news.facts?.commands ?? [];
   const [before = '', ...after] = news.text.split('\nNext: ');
-  const [title = '', ...lines] = before.split('\n').map(readLine);
+  const [title = '', ...lines] = before.split('\n').map(readStatement);
   const [says, ...further] = after
     .join('\nNext: ')
     .split('\n')

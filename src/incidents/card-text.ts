@@ -1,15 +1,28 @@
-import type { CardLink } from '../core/card.ts';
+import { adviceLines, type Wording } from '../core/advice.ts';
+import type { CardLink, CardText, NeededNodes } from '../core/card.ts';
+import type { News } from '../core/news.ts';
+import { cardTextAsString } from '../core/text/card-text.ts';
 import { formatClockTime, formatZoneName } from '../core/text/format.ts';
+import { nodesIn } from '../core/text/parts.ts';
 import { toMs } from '../core/time-units.ts';
 
 /** These are the small pieces of text that several cards of alerts share. */
 
-export function titleLineOf(text: string): string {
-  const [title = ''] = text.split('\n');
-  return title;
+export const titleOf = ({ title }: Pick<Wording, 'title'>): string => cardTextAsString(title);
+
+export const bodyOf = ({ lines, advice }: Wording): CardText[] => [...lines, ...adviceLines(advice)];
+
+/** The lines for a shell are shown as one block to copy. */
+export function shellBlock(news: readonly Wording[]): string[] | undefined {
+  const lines = new Set(news.flatMap(({ advice }) => advice?.shell ?? []).map(cardTextAsString));
+  return lines.size > 0 ? [[...lines].join('\n')] : undefined;
 }
 
-export const isNextStepLine = (line: string): boolean => line.startsWith('Next: ');
+/** Starting a node is the obvious way to regain quorum, whether the news name that node or not. */
+export function nodesOfNews(news: readonly News[]): NeededNodes {
+  if (news.some(({ kind }) => kind === 'quorum-lost')) return 'any';
+  return news.flatMap(({ title, node = [], nodes = [], to = [] }) => [node, nodes, to, nodesIn(title)].flat());
+}
 
 /** Writes epoch seconds as `13:41:21 CET`. */
 export const clockWithZone = (at: number, zone: string): string =>

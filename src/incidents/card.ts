@@ -1,3 +1,4 @@
+import { adviceOf } from '../core/advice.ts';
 import type { Card, CardText, CommandOffer, Table, Tone } from '../core/card.ts';
 import { ACKNOWLEDGE_LABEL, type Incident, withoutAge } from '../core/incident.ts';
 import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../core/keep-off.ts';
@@ -7,7 +8,7 @@ import { cardEndTime, cardText, cardTextAsString, cardTimeNear } from '../core/t
 import { formatDayNear, isSameDay } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
 import { listFirstNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
-import { isNextStepLine } from './card-text.ts';
+import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { ENDING_LABELS, hasEndedWithoutProof, incidentEnding, newsHeadline } from './ending.ts';
 import { withoutBackedUpGuests } from './failed-backups.ts';
 import { failoverCard, failoversOf, unmanagedDowntimeLines, unmanagedGuestNames } from './failover-card.ts';
@@ -48,7 +49,8 @@ export function incidentCard(incident: Incident, scene: AlertCardContext): Card 
   const orders = ordersFromOtherAlerts(incident, scene.orders);
   if (incident.state === 'resolved' || orders.keepOff.length === 0) return cardWithoutOrders(incident, scene);
   const news = incident.news.map((item) => applyOrdersToNews(item, orders));
-  return applyOrdersToCard(cardWithoutOrders({ ...incident, news }, scene), orders);
+  const card = cardWithoutOrders({ ...incident, news }, scene);
+  return applyOrdersToCard({ ...card, nodes: nodesOfNews(openMembers(incident)) }, orders);
 }
 
 function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
@@ -57,7 +59,7 @@ function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
     nodeOfAlertKey(incident.key) !== undefined &&
     describeWorkLeft(incident, scene) !== undefined;
   const { lines = [], details = [], ...body } = cardBody(incident, scene);
-  const nextStepIndex = lines.findIndex((line) => isNextStepLine(cardTextAsString(line)));
+  const nextStepIndex = lines.findIndex(adviceOf);
   const meaningEnd = nextStepIndex < 0 ? lines.length : nextStepIndex;
   return {
     ...body,
@@ -137,20 +139,13 @@ function previousProblem(incident: Incident, news: News): News | undefined {
   return problems.findLast((problem) => !isSideEffect(problem)) ?? problems.at(-1);
 }
 
-/** These lines of a text are typed on a node, so they are shown as one block to copy. */
 function openBody(incident: Incident, news: News, scene: AlertCardContext): Body {
-  const [title = news.kind, ...textLines] = news.text.split('\n');
-  const commands = news.facts?.commands ?? [];
   const guestErrors = guestsWithUnmentionedError(incident, news);
   const jobLines = news.jobId ? [`Job: ${news.jobId}`] : [];
   return {
-    title,
-    lines: [
-      ...unmanagedGuestLines(incident, news),
-      ...gapLines(news, scene),
-      ...textLines.filter((line) => !commands.includes(line)),
-    ],
-    code: commands.length > 0 ? [commands.join('\n')] : undefined,
+    title: titleOf(news),
+    lines: [...unmanagedGuestLines(incident, news), ...gapLines(news, scene), ...bodyOf(news)],
+    code: shellBlock([news]),
     details: [...jobLines, ...earlierHeadlines(incident, news)],
     table: guestErrors.length > 0 ? guestTable(guestErrors) : undefined,
     picture: news.picture && { ...news.picture, zone: scene.zone },
@@ -193,11 +188,10 @@ function gapLines({ kind, startedAt, endedAt }: News, { now, zone }: AlertCardCo
 }
 
 function resolvedBody(incident: Incident, news: News, scene: AlertCardContext): Body {
-  const [title = news.kind, ...textLines] = news.text.split('\n');
   const problem = previousProblem(incident, news);
   const ending = incidentEnding(incident) ?? 'resolved';
 
-  const lines = [...gapLines(news, scene), ...textLines];
+  const lines = [...gapLines(news, scene), ...bodyOf(news)];
   if (ending === 'unseen' && problem) lines.push(`Nothing shows that it is well. It was: ${newsHeadline(problem)}`);
   lines.push(...unmanagedDowntimeLines(incident));
 
@@ -205,7 +199,7 @@ function resolvedBody(incident: Incident, news: News, scene: AlertCardContext): 
   for (const guest of guestsWithProblem(problem ?? news)) {
     if (guest.error) details.push(`${vmidAndName(guest)}: ${guest.error}`);
   }
-  return { title: `${ENDING_LABELS[ending]}: ${title}`, lines, details };
+  return { title: `${ENDING_LABELS[ending]}: ${titleOf(news)}`, lines, details };
 }
 
 /** Of headlines that differ only in their age, the last one is kept. */
@@ -276,7 +270,7 @@ function footerText(incident: Incident, { now, zone }: AlertCardContext): string
 /** Returns the commands that help, followed by acknowledge and snooze. Commands that this bot lacks are left out. */
 export function incidentOffers(
   incident: Incident,
-  scene: LostChangeSafeguards & Pick<AlertCardContext, 'now' | 'siteOffers'>,
+  scene: LostChangeSafeguards & Pick<AlertCardContext, 'now' | 'siteOffers' | 'orders'>,
   hasCommand: (command: string) => boolean,
 ): readonly CommandOffer[] {
   const isAvailable = ({ command }: CommandOffer) => hasCommand(command);
@@ -287,7 +281,8 @@ export function incidentOffers(
   }
 
   const { id, acknowledged, snoozed } = incident;
-  const open = openMembers(incident);
+  const orders = ordersFromOtherAlerts(incident, scene.orders);
+  const open = openMembers(incident).map((news) => applyOrdersToNews(news, orders));
   const offers = [
     ...offersFromDetectors(open),
     ...(scene.siteOffers?.(open) ?? []),

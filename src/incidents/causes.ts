@@ -1,5 +1,4 @@
 import type { News } from '../core/news.ts';
-import { titleLineOf } from './card-text.ts';
 import { groupOfKind, guestsWithProblem, isFailedBackup } from './kinds.ts';
 import { isNetworkFault, isSystemNews, mayShareNetworkFault } from './system-groups.ts';
 
@@ -53,11 +52,11 @@ function failAlike(one: News, other: News): boolean {
 }
 
 function reasonWithoutNumbers(news: News): string {
-  const { facts = {}, text } = news;
+  const { facts = {} } = news;
   const guestError = guestsWithProblem(news).find(({ error }) => error !== undefined)?.error;
   const candidates = [facts.rootCause, guestError, facts.error, facts.reason];
-  const reason = candidates.find((candidate) => typeof candidate === 'string') ?? titleLineOf(text);
-  return reason.replace(/\d+/g, '');
+  const reason = candidates.find((candidate) => typeof candidate === 'string');
+  return reason?.replace(/\d+/g, '') ?? [news.kind, facts.datastore, ...affectedVmids(news)].join();
 }
 
 function beganTogether(one: News, other: News): boolean {

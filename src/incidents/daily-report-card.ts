@@ -1,7 +1,7 @@
 import { DateTime } from 'luxon';
 import type { Card, CardText } from '../core/card.ts';
 import { describeSilence, type Incident, type Silence, withoutAge } from '../core/incident.ts';
-import { type KeepOffOrder, keepOffLine } from '../core/keep-off.ts';
+import { type KeepOffOrder, keepOffText } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
 import type { SystemReport } from '../core/systems.ts';
@@ -60,7 +60,7 @@ export function dailyReportCard(scene: DailyReportFacts): Card {
   const recentNews = incidents.flatMap(({ news }) => news).filter((news) => happenedSince(news, notes.since));
 
   const lines = [
-    ...(scene.keepOff ?? []).map(keepOffLine),
+    ...(scene.keepOff ?? []).map((order) => keepOffText(order)),
     ...openLines(open, scene),
     ...endedLines(unproven, 'ended without proof', scene),
     backupSummary(notes, recentNews, open),

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { News } from '../core/news.ts';
 import { hasTrait } from '../core/news-kinds.ts';
 import { canonicalJson } from '../core/plan.ts';
+import { cardTextAsString } from '../core/text/card-text.ts';
 import { listFirstNames } from '../monitoring/detectors/guest-names.ts';
 
 /** The notes hold what has happened since the last daily report. They are stored as JSON. */
@@ -55,8 +56,8 @@ function shortenWarning(text: string): string {
   return `${text.slice(0, MAX_WARNING_LENGTH).replace(/\s+\S*$/, '')} …`;
 }
 
-function reportLine({ kind, text }: News): string {
-  const [title = '', firstWarning] = text.split('\n');
+function reportLine({ kind, ...news }: News): string {
+  const [title = '', firstWarning] = [news.title, ...news.lines].map(cardTextAsString);
   // That there are warnings says little without the first of them.
   if (kind === 'backup-succeeded-with-warnings' && firstWarning) return `${title}: ${shortenWarning(firstWarning)}`;
   return title;

@@ -1,6 +1,6 @@
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
-import { titleLineOf } from './card-text.ts';
+import { titleOf } from './card-text.ts';
 import { newestPerMember } from './grouping.ts';
 
 /** An alert is called resolved only with proof that the thing is OK again. Every other end has words of its own. */
@@ -29,7 +29,7 @@ export const ENDING_LABELS: Readonly<Record<IncidentEnding, string>> = {
 };
 
 /** Returns the line that stands for this news in a list of several. */
-export function newsHeadline({ text, unseen }: Pick<News, 'text' | 'unseen'>): string {
-  const title = titleLineOf(text);
-  return unseen ? `${ENDING_LABELS.unseen}: ${title}` : title;
+export function newsHeadline(news: Pick<News, 'title' | 'unseen'>): string {
+  const title = titleOf(news);
+  return news.unseen ? `${ENDING_LABELS.unseen}: ${title}` : title;
 }

@@ -1,15 +1,13 @@
+import { adviceOf } from '../core/advice.ts';
 import type { Card } from '../core/card.ts';
 import type { Escalation, Incident } from '../core/incident.ts';
-import { cardText, cardTextAsString } from '../core/text/card-text.ts';
+import { cardText } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 import { type AlertCardContext, incidentCard } from './card.ts';
-import { isNextStepLine, linkToAlert } from './card-text.ts';
+import { linkToAlert } from './card-text.ts';
 import { openMembers, worstKindAndSeverity } from './grouping.ts';
 
 /** An escalation is a new message about a change of an open alert. Its title is what a phone shows. */
-
-/** A step that saves data says so in capitals: `keep ovh2 OFF`, `disable 103-0 NOW`. It goes before the title. */
-const URGENT_STEP = /\b(OFF|NOW)\b/;
 
 const TITLE_PREFIXES: Readonly<Record<Escalation['why'], string>> = { new: 'NEW', worse: 'WORSE', asks: 'CHANGED' };
 
@@ -25,10 +23,8 @@ export function escalationCard(incident: Incident, escalation: Escalation, scene
   const detailsLine = cardText`Details: ${linkToAlert(incident.id)}`;
   if (!isEscalationCurrent(incident, escalation)) return { title, tone, lines: [detailsLine] };
 
-  const nextStepLine = lines.map(cardTextAsString).find(isNextStepLine);
-  const step = nextStepLine?.slice('Next: '.length).replace(/\.( .*)?$/, '');
-  const isUrgent = escalation.why === 'asks' && step !== undefined && URGENT_STEP.test(step);
-  const prefix = isUrgent ? `${capitalize(step)}.` : `${TITLE_PREFIXES[escalation.why]}:`;
+  const urgent = escalation.why === 'asks' && lines.map((line) => adviceOf(line)?.urgent).find(Boolean);
+  const prefix = urgent ? `${capitalize(urgent)}.` : `${TITLE_PREFIXES[escalation.why]}:`;
   const job = narrowed === incident ? [] : jobLines(narrowed);
   return { title: `${prefix} ${title}`, tone, lines: [...job, ...lines, detailsLine], table, code, footer };
 }

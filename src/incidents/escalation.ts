@@ -2,6 +2,7 @@ import type { Escalation, Incident } from '../core/incident.ts';
 import type { News, Severity } from '../core/news.ts';
 import { hasTrait, KINDS } from '../core/news-kinds.ts';
 import { SEVERITIES, severityRank } from '../core/severity.ts';
+import { STORED_ADVICE } from '../core/stored-news.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { followsFromFailedBackups, haveOneCause } from './causes.ts';
 import { newsHeadline } from './ending.ts';
@@ -42,7 +43,9 @@ export function findNotifiableChange(before: Incident, after: Incident, at: numb
   const unreported = currentProblems(after.news)
     .filter((news) => hasSeverityAtLeast(news.severity, 'warning'))
     .flatMap(pointsOf)
-    .filter((point) => !reported.has(point.name) && !isImprovement(point, before));
+    .filter(
+      (point) => !reported.has(point.name) && !isImprovement(point, before) && !mayRepeatStoredAdvice(point, before),
+    );
   const explained = explainedByKnownCause(before, [...new Set(unreported.map(({ news }) => news))], at);
   const points = unreported.filter((point) => isKeepOff(point) || !explained.has(point.news));
   const last = points.at(-1);
@@ -57,8 +60,8 @@ export function findNotifiableChange(before: Incident, after: Incident, at: numb
 }
 
 /** That a node must stay off matters more than all that came with it, and no storm explains it away. */
-const KEEP_OFF = 'keep off';
-const isKeepOff = ({ name }: Point): boolean => name.endsWith(KEEP_OFF);
+const KEEP_OFF = 'keep-off';
+const isKeepOff = ({ name }: Point): boolean => name.endsWith(` asks ${KEEP_OFF}`);
 
 /** A drive or a disk that has got better asks for less, which is no reason to notify. */
 function isImprovement({ why, news }: Point, before: Incident): boolean {
@@ -127,18 +130,19 @@ function problemNames(news: News): string[] {
 }
 
 function stepNames(news: News): string[] {
-  const stepLines = news.text.split('\n').filter((line) => /^Next: (?!wait\b|nothing\b)/.test(line));
-  const names = stepLines.map(stepName);
+  const { id = 'wait' } = news.advice ?? {};
+  const names = id === 'wait' ? [] : [id];
   if (replicasAtRisk({ news: [news] }).length > 0) names.push(KEEP_OFF);
   return names;
 }
 
-/** A step is known by its first words, without those that hold numbers: lists of jobs and guests grow and shrink. */
-function stepName(line: string): string {
-  if (/^Next: keep \S+ OFF/.test(line)) return KEEP_OFF;
-  const step = line.slice('Next: '.length).toLowerCase();
-  const words = step.split(/[\s,.:;]+/).filter((word) => /^\D+$/.test(word));
-  return words.slice(0, 5).join(' ');
+/** Advice that an earlier release stored has no id. Only a new urgent order is taken to differ from it. */
+function mayRepeatStoredAdvice(point: Point, before: Incident): boolean {
+  const { incident, advice } = point.news;
+  if (point.why !== 'asks' || isKeepOff(point) || !advice) return false;
+  return currentProblems(before.news).some(
+    (old) => old.incident === incident && old.advice?.id === STORED_ADVICE && (!advice.urgent || old.advice.urgent),
+  );
 }
 
 /** Either covers what stood on the card at that time, and nothing else. */

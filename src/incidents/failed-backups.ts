@@ -1,7 +1,9 @@
+import { type Wording, worded } from '../core/advice.ts';
 import type { CommandOffer } from '../core/card.ts';
 import { asText } from '../core/json.ts';
 import type { News } from '../core/news.ts';
-import { listVmidsAndNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
+import { vmidsIn } from '../core/text/parts.ts';
+import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { guestsWithProblem, isFailedBackup } from './kinds.ts';
 
 /** Returns the members without those guests whose backup failed but who have been backed up since. */
@@ -13,7 +15,7 @@ export function withoutBackedUpGuests(members: readonly News[], history: readonl
     const stillFailed = failed.filter(({ vmid }) => !backedUp.has(vmid));
     if (stillFailed.length === failed.length) return [member];
     if (stillFailed.length === 0) return [];
-    return [{ ...member, guests: stillFailed, text: partlyFixedText(member, failed, stillFailed) }];
+    return [{ ...member, guests: stillFailed, ...partlyFixedWording(member, failed, stillFailed) }];
   });
   // Only the detector may say that all guests are backed up again.
   return remaining.length > 0 ? remaining : members;
@@ -27,15 +29,12 @@ function backedUpSince(failure: News, history: readonly News[]): ReadonlySet<num
 
 type Guests = ReturnType<typeof guestsWithProblem>;
 
-function partlyFixedText({ text }: News, failed: Guests, stillFailed: Guests): string {
-  const [, ...lines] = text.split('\n');
+function partlyFixedWording({ lines, advice }: News, failed: Guests, stillFailed: Guests): Wording {
   const backedUp = failed.filter((guest) => !stillFailed.includes(guest));
-  const isOutdated = (line: string) => backedUp.some((guest) => line.startsWith(`${vmidAndName(guest)}: `));
-  return [
-    `Backup FAILED: ${listVmidsAndNames(stillFailed, 2)}`,
-    `Backed up again: ${listVmidsAndNames(backedUp, 3)}`,
-    ...lines.filter((line) => !isOutdated(line)),
-  ].join('\n');
+  const isBackedUp = (vmid: number) => backedUp.some((guest) => guest.vmid === vmid);
+  const current = lines.filter((line) => vmidsIn(line).length === 0 || !vmidsIn(line).every(isBackedUp));
+  const title = `Backup FAILED: ${listVmidsAndNames(stillFailed, 2)}`;
+  return worded(title, [`Backed up again: ${listVmidsAndNames(backedUp, 3)}`, ...current], advice);
 }
 
 const MAX_BUTTONS = 3;

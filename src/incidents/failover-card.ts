@@ -1,4 +1,4 @@
-import type { Card, CommandOffer, Table } from '../core/card.ts';
+import type { Card, CardText, CommandOffer, Table } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { GuestName, News } from '../core/news.ts';
 import { hasTrait, isKind, KINDS } from '../core/news-kinds.ts';
@@ -13,7 +13,7 @@ import {
   missingDisksFact,
   stepsToReachDisks,
 } from '../monitoring/detectors/ha/missing-disks.ts';
-import { clockWithZone, titleLineOf } from './card-text.ts';
+import { clockWithZone, titleOf } from './card-text.ts';
 import { ENDING_LABELS } from './ending.ts';
 import {
   describeWorkLeft,
@@ -98,7 +98,7 @@ export function failoverCard(incident: Incident, zone: string, safeguards: LostC
   const hasTable = moves.length > MAX_GUEST_LINES;
   const unmanaged = isOpen ? unmanagedGuestNames(incident) : [];
 
-  const lines = [
+  const lines: CardText[] = [
     ...lossLines(moves),
     ...moves.filter(isFailedFailover).flatMap((move) => failedStartLines(move, isOpen)),
     ...otherNewsLines(incident),
@@ -331,7 +331,7 @@ function otherNewsLines({ news, state }: Incident): readonly string[] {
     if (phase === 'note' || isShownElsewhere(kind)) return false;
     return phase !== 'ends' || state !== 'resolved';
   });
-  const titles = others.slice(-4).map(({ text }) => titleLineOf(text));
+  const titles = others.slice(-4).map(titleOf);
   return titles.filter((title, index) => !titles.slice(index + 1).some((later) => later.startsWith(title)));
 }
 

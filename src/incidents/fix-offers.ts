@@ -1,6 +1,5 @@
 import type { CommandOffer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
-import { asText } from '../core/json.ts';
 import type { News } from '../core/news.ts';
 import { isKind, KINDS } from '../core/news-kinds.ts';
 import { DAY, toMs } from '../core/time-units.ts';
@@ -66,13 +65,10 @@ function addToBackupJobOffers(open: readonly News[]): readonly CommandOffer[] {
 }
 
 function replicationOffers(open: readonly News[]): readonly CommandOffer[] {
-  const causesByJob = new Map<string, string>();
-  for (const { facts, jobId } of open) {
-    if (jobId) causesByJob.set(jobId, asText(facts?.rootCause));
-  }
-  return [...causesByJob].slice(0, MAX_BUTTONS).map(([job, cause]) => {
+  const adviceByJob = new Map(open.flatMap(({ jobId, advice }) => (jobId ? [[jobId, advice?.id] as const] : [])));
+  return [...adviceByJob].slice(0, MAX_BUTTONS).map(([job, advice]) => {
     // Without a common snapshot, another run would only fail again.
-    const verb = cause.startsWith('no common snapshot') ? 'Renew' : 'Run';
+    const verb = advice === 'renew-replication' ? 'Renew' : 'Run';
     const command = `replication ${verb.toLowerCase()}`;
     return { label: `${verb} replication ${job}`, style: 'primary', command, options: { job } };
   });

@@ -1,10 +1,12 @@
-import type { Card, Table } from '../core/card.ts';
+import { nextStep } from '../core/advice.ts';
+import type { Advice, Card, CardText, Table } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import type { News } from '../core/news.ts';
 import { isKind, KINDS } from '../core/news-kinds.ts';
+import { nodesIn, vmidsIn } from '../core/text/parts.ts';
 import { listFirstNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
-import { isNextStepLine, titleLineOf } from './card-text.ts';
+import { titleOf } from './card-text.ts';
 import { ENDING_LABELS, incidentEnding } from './ending.ts';
 import { guestsWithProblem, isFailedBackup } from './kinds.ts';
 import { isSystemNews } from './system-groups.ts';
@@ -27,9 +29,9 @@ export function groupCard(
   const table = membersTable([...openRows, ...endedRows]);
   if (state === 'resolved' || open.length === 0) return { title: endedGroupTitle(members), lines: [], table };
 
-  const lines = commonReasonLines(openRows.map(([, reason]) => reason));
+  const lines: CardText[] = commonReasonLines(openRows.map(([, reason]) => reason));
   const step = commonNextStep(open);
-  if (step) lines.push(step);
+  if (step) lines.push(nextStep(step));
   const okAgainCount = ended.filter(({ unseen }) => !unseen).length;
   return { title: openTitle(open, okAgainCount), lines, table };
 }
@@ -124,16 +126,17 @@ function problemRows(news: News): readonly (readonly [name: string, reason: stri
 }
 
 /** If all members that merely follow from the cause ask for the same step, it is that one. Otherwise it is the cause's. */
-function commonNextStep(open: readonly News[]): string | undefined {
-  const [step, ...otherSteps] = new Set(open.filter((news) => !isRootCause(news)).map(nextStepLine));
-  if (step && otherSteps.length === 0) return step;
-  return open.filter(isRootCause).map(nextStepLine).find(Boolean);
+function commonNextStep(open: readonly News[]): Advice | undefined {
+  const [step, ...others] = open.filter((news) => !isRootCause(news)).map(({ advice }) => advice);
+  // The same action on another node or guest is another step.
+  const identify = (advice?: Advice) =>
+    advice && [advice.id, advice.needs, nodesIn(advice.says), vmidsIn(advice.says)].join();
+  if (step && others.every((other) => identify(other) === identify(step))) return step;
+  return open.find((news) => isRootCause(news) && news.advice)?.advice;
 }
 
 function shortReason(news: News): string {
   const guestError = guestsWithProblem(news).find((guest) => guest.error)?.error;
   if (guestError) return guestError;
-  return news.facts?.error ?? news.facts?.reason ?? titleLineOf(news.text);
+  return news.facts?.error ?? news.facts?.reason ?? titleOf(news);
 }
-
-const nextStepLine = ({ text }: News): string | undefined => text.split('\n').find(isNextStepLine);

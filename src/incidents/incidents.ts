@@ -1,3 +1,4 @@
+import { worded } from '../core/advice.ts';
 import { fail } from '../core/failure.ts';
 import {
   type AlertReader,
@@ -361,8 +362,16 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 }
 
 function testIncident(cluster: string, severity: Severity, askedBy: string, now: number): Incident {
-  const text = `TEST ALERT, ${severity}: nothing is wrong\nAsked for by ${askedBy}.`;
-  const news: News = { kind: 'test', severity, cluster, incident: 'test', phase: 'opens', at: toSeconds(now), text };
+  const words = worded(`TEST ALERT, ${severity}: nothing is wrong`, [`Asked for by ${askedBy}.`]);
+  const news: News = {
+    kind: 'test',
+    severity,
+    cluster,
+    incident: 'test',
+    phase: 'opens',
+    at: toSeconds(now),
+    ...words,
+  };
   const [incident] = groupNews([], [news], now).changed;
   if (!incident) throw new Error('a test alert became no incident');
   return { ...incident, id: `test-${now.toString(36)}` };

@@ -1,7 +1,9 @@
-import type { CommandOffer } from '../core/card.ts';
+import { nextStep } from '../core/advice.ts';
+import type { CardText, CommandOffer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { isKind } from '../core/news-kinds.ts';
+import { cardText, commandText } from '../core/text/card-text.ts';
 import { listFirstNames } from '../monitoring/detectors/guest-names.ts';
 import {
   enableReplicationOffer,
@@ -158,7 +160,7 @@ export function lostChangesLines(
   node: string,
   zone: string,
   safeguards: LostChangeSafeguards,
-): readonly string[] {
+): readonly CardText[] {
   if (replicasAtRisk(incident).length === 0) return [];
   if (wasNodeRemoved(incident)) return [`Only the disks of ${node} may still have the lost changes.`];
   if (incident.state === 'resolved') return linesAfterReturn(incident, node, zone, safeguards);
@@ -170,7 +172,7 @@ export function lostChangesLines(
   const safe = disabled.filter((job) => !unsafe.includes(job) && !tooLate.includes(job));
   const isAtRisk = mustStayOff(incident, safeguards);
 
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   if (isAtRisk) lines.push(...atRiskLines(incident, node, zone, safeguards));
   if (unsafe.length > 0) {
     const guests = listNames(failbacks.filter((vmid) => guestsOfJobs(unsafe).includes(vmid)));
@@ -189,7 +191,7 @@ function atRiskLines(
   node: string,
   zone: string,
   safeguards: LostChangeSafeguards,
-): readonly string[] {
+): readonly CardText[] {
   const jobs = jobsToDisable(incident, safeguards);
   const remedy = describeRemedy(jobs, riskyFailbacks(incident, safeguards));
   const threat = jobs.length > 0 ? 'replication' : 'the HA failback';
@@ -197,15 +199,18 @@ function atRiskLines(
   if (upAt === undefined) {
     return [
       `Only ${node} may still have them.`,
-      `Next: keep ${node} OFF. When it starts, ${threat} deletes them.`,
+      urgentStep('keep-off', `keep ${node} OFF`, ` When it starts, ${threat} deletes them.`),
       `If it must start: first ${remedy}.`,
     ];
   }
   return [
     `Only ${node} may still have them. It is up since ${clockWithZone(upAt, zone)}: ${threat} deletes them within 1 min.`,
-    `Next: ${remedy} NOW.`,
+    urgentStep('disable-replication', `${remedy} NOW`),
   ];
 }
+
+const urgentStep = (id: string, urgent: string, reason = ''): CardText =>
+  nextStep({ id, urgent, says: `${urgent}.${reason}`, needs: [] });
 
 function describeRemedy(jobs: readonly string[], failbacks: readonly number[]): string {
   const failback = `the HA failback of ${listNames(failbacks)}`;
@@ -219,7 +224,7 @@ function linesAfterReturn(
   node: string,
   zone: string,
   safeguards: LostChangeSafeguards,
-): readonly string[] {
+): readonly CardText[] {
   const disabled = disabledJobs(incident, safeguards);
   const movedBack = disabled.filter((job) => safeguards.movedBack?.has(vmidOfJobId(job)));
   const tooLate = disabled.filter((job) => !movedBack.includes(job) && safeguards.overwritten?.has(job));
@@ -227,7 +232,7 @@ function linesAfterReturn(
   const overwritten = [...jobsToDisable(incident, safeguards), ...tooLate];
   const listGuests = (jobs: readonly string[]) => listNames(guestsOfJobs(jobs));
 
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   if (overwritten.length > 0) {
     const end = incident.news.findLast(({ phase }) => phase === 'ends');
     const upAt = end?.endedAt ?? end?.at;
@@ -240,6 +245,7 @@ function linesAfterReturn(
     );
   }
 
+  const enable = (job: string) => commandText('replication enable', { job });
   const [firstKept] = kept;
   const [firstDisabled] = disabled;
   if (firstKept !== undefined) {
@@ -250,23 +256,26 @@ function linesAfterReturn(
       `${node} has the lost changes of ${listGuests(kept)} until ${listNames(kept)} runs or the guest moves there.`,
     );
     if (failbacks.length > 0) {
-      lines.push(`HA moves ${listNames(failbacks)} there by itself. Next: stop its failback NOW.`);
+      lines.push(
+        cardText`HA moves ${listNames(failbacks)} there by itself. ${urgentStep('stop-failback', 'stop its failback NOW')}`,
+      );
     } else {
-      lines.push(`Next: copy what you need from ${node}, then {root}replication enable job:${firstKept}`);
+      const says = cardText`copy what you need from ${node}, then ${enable(firstKept)}`;
+      lines.push(nextStep({ id: 'copy-lost-changes', says, needs: [node] }));
     }
     if (staying.length > 0) lines.push(`After that, allow the HA failback of ${listNames(staying)} again.`);
   } else if (firstDisabled !== undefined) {
-    lines.push(`Next: {root}replication enable job:${firstDisabled}`);
+    lines.push(nextStep({ id: 'enable-replication', says: enable(firstDisabled), needs: [node] }));
   }
   return [...lines, ...failbackStillOffLines(failbacksLeftOff(incident, safeguards))];
 }
 
-function failbackStillOffLines(vmids: readonly number[]): readonly string[] {
+function failbackStillOffLines(vmids: readonly number[]): readonly CardText[] {
   const [first] = vmids;
   if (first === undefined) return [];
   const pronoun = vmids.length === 1 ? 'it' : 'them';
   return [
     `HA failback of ${listNames(vmids)} is still OFF: HA does not move ${pronoun} home.`,
-    `Next: {root}ha set vmid:${first} failback:yes`,
+    nextStep({ id: 'allow-failback', says: commandText('ha set', { vmid: first, failback: 'yes' }), needs: [] }),
   ];
 }

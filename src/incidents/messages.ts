@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { worded } from '../core/advice.ts';
 import type { Card, CardButton } from '../core/card.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import { type AdviceLine, type Escalation, type Incident, withoutAge } from '../core/incident.ts';
@@ -225,8 +226,8 @@ export class IncidentMessages {
   /** Returns the incident with the advice that its thread is about to give, so that this can be corrected later. */
   withThreadAdvice(incident: Incident, news: readonly News[]): Incident {
     const lines = newsForThread(incident, news).map((line) => {
-      const { text, severity, phase, unseen, node, nodes } = line;
-      return { print: threadLineHash(line), text, severity, phase, unseen, node, nodes };
+      const { title, advice, severity, phase, unseen } = line;
+      return { print: threadLineHash(line), ...worded(title, line.lines, advice), severity, phase, unseen };
     });
     return withAdvisingLines(incident, lines);
   }
@@ -365,7 +366,7 @@ function threadLineTone({ phase, severity, unseen }: Omit<AdviceLine, 'print'>):
 }
 
 /** A line with the same hash is edited, not posted again. A guest's line keeps its hash when its times are known better. */
-function threadLineHash(news: News): string {
+function threadLineHash({ title: _title, lines: _lines, advice: _advice, ...news }: News): string {
   const { kind, incident, guest, from, to, endedAt, startedAt } = news;
   const hash = (value: unknown) => createHash('sha256').update(canonicalJson(value)).digest('hex').slice(0, 12);
   if (!hasTrait(kind, 'failover') && kind !== 'replication-followup-of-failover') return hash(news);

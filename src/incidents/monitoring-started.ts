@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import type { Card } from '../core/card.ts';
 import { type Incident, isMonitoringGap } from '../core/incident.ts';
-import { applyOrdersToCard } from '../core/keep-off.ts';
+import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
 import { countOf } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
 import { placeKey } from '../messages/places.ts';
-import { titleLineOf } from './card-text.ts';
+import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { openMembers } from './grouping.ts';
 import type { KeepOffOrders } from './keep-off-orders.ts';
 import { guestsWithProblem, type MonitoringStart, predatesMonitoring } from './kinds.ts';
@@ -78,17 +78,17 @@ function commandsToTry(size: ClusterSize): string {
 type ClusterSize = ReturnType<NonNullable<IncidentParts['size']>>;
 
 /** Problems of systems are listed one by one, even when they share a card. */
-function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & Pick<News, 'severity' | 'text'>)[] {
+function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[] {
   const { id } = incident;
   const open = openMembers(incident);
-  if (open.some(isSystemNews)) return open.map(({ severity, text }) => ({ id, severity, text }));
+  if (open.some(isSystemNews)) return open.map((news) => ({ ...news, id }));
   // An open member comes first, since the very last news may be good news about another guest or node.
   const newest = open.at(-1) ?? incident.news.at(-1);
   if (!newest) throw new Error(`alert ${id} has no news`);
-  return [{ id, severity: incident.severity, text: newest.text }];
+  return [{ ...newest, id, severity: incident.severity }];
 }
 
-function startCard(cluster: string, incidents: readonly Incident[], size: ClusterSize): Card {
+function startCard(cluster: string, incidents: readonly Incident[], size: ClusterSize, orders: NodeOrders): Card {
   const problems = incidents.filter(isHeldAsExisting).flatMap(problemsOf);
   const intro = [ONLY_CHANGES];
   if (size) intro.unshift(`The bot sees ${countOf(size.nodes, 'node')} and ${countOf(size.guests, 'guest')}.`);
@@ -101,15 +101,19 @@ function startCard(cluster: string, incidents: readonly Incident[], size: Cluste
   }
 
   const title = `Monitoring started: ${countOf(problems.length, 'existing problem')} on cluster ${cluster}`;
+  const nodes = nodesOfNews(problems);
   // A single problem is shown whole, with its own next step.
   if (problems.length === 1) {
-    return { title, tone: 'warning', lines: [...first.text.split('\n'), ...intro, commandsToTry(size)] };
+    const whole = applyOrdersToNews(first, orders);
+    const lines = [whole.title, ...bodyOf(whole), ...intro, commandsToTry(size)];
+    return { title, tone: 'warning', nodes, lines, code: shellBlock([whole]) };
   }
-  const rows = problems.slice(0, MAX_ROWS).map(({ id, severity, text }) => [id, severity, titleLineOf(text)]);
+  const rows = problems.slice(0, MAX_ROWS).map((problem) => [problem.id, problem.severity, titleOf(problem)]);
   if (problems.length > MAX_ROWS) rows.push([`… ${problems.length - MAX_ROWS} more`, '', '']);
   return {
     title,
     tone: 'warning',
+    nodes,
     lines: [...intro, `Next: {root}alert show id:${first.id}`, commandsToTry(size)],
     table: { columns: ['Id', 'Severity', 'Problem'], rows },
   };
@@ -176,7 +180,8 @@ export class MonitoringStarted {
     if (at >= until) return;
     const { config, outbox, setups, size, store } = this.#parts;
     const open = await store.incidents({ cluster, states: ['open'] });
-    const written = applyOrdersToCard(startCard(cluster, open, size?.(cluster)), await this.#orders.of(cluster));
+    const orders = await this.#orders.of(cluster);
+    const written = applyOrdersToCard(startCard(cluster, open, size?.(cluster), orders), orders);
     const card = (await setups?.fit(cluster, written)) ?? written;
     const placesByKey = new Map(clusterAlertRoutes(config, cluster).map(({ place }) => [placeKey(place), place]));
     for (const [key, place] of placesByKey) await outbox.show(`baseline/${cluster}/${key}`, place, card);

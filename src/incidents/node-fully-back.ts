@@ -4,6 +4,7 @@ import type { Incident, Silence } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { incidentCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
+import { bodyOf, titleOf } from './card-text.ts';
 import { groupNews } from './grouping.ts';
 import type { IncidentMessages } from './messages.ts';
 import type { IncidentParts } from './parts.ts';
@@ -21,11 +22,15 @@ export async function postNodeFullyBack(
   silences: readonly Silence[],
 ): Promise<void> {
   if (silences.some((silence) => silenceCovers(silence, news))) return;
-  const { cluster, node, startedAt, text, facts } = news;
+  const { cluster, node, startedAt, facts } = news;
   const now = clock.now();
-  const [title = '', ...lines] = text.split('\n');
   const tone = facts?.allBack ? 'good' : 'plain';
-  const card = await messages.fit<Card>(cluster, { title, lines, tone, footer: `Cluster ${cluster}` });
+  const card = await messages.fit<Card>(cluster, {
+    title: titleOf(news),
+    lines: bodyOf(news),
+    tone,
+    footer: `Cluster ${cluster}`,
+  });
   const keyPrefix = `back/${cluster}/${node ?? ''}/${startedAt ?? 0}`;
   const post = (place: ChatPlace) => outbox.show(`${keyPrefix}/${placeKey(place)}`, place, card);
 

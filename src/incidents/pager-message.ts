@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { adviceOf } from '../core/advice.ts';
 import type { Card } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
@@ -25,6 +26,8 @@ export function buildPagerMessage({ pager, incident, call, card, root }: Message
   const { lines = [], code = [], table, footer = `Alert ${id} · cluster ${cluster}` } = card;
   const splitLines = (text: string) => visibleBlock(text).split('\n');
   const blocks = table ? [...code, layOutTable(table).join('\n')] : code;
+  const shown = lines.map((line) => splitLines(withRoot(cardTextAsString(line), root)));
+  const step = lines.findIndex(adviceOf);
   const identity = JSON.stringify([pager, id, openedAt, call.state, call.round, call.count]);
   return {
     id,
@@ -33,7 +36,8 @@ export function buildPagerMessage({ pager, incident, call, card, root }: Message
     round: call.round,
     title: visibleLine(withRoot(titleFor(call, card, incident), root)),
     tone: call.state === 'acknowledged' ? 'plain' : card.tone,
-    lines: lines.flatMap((line) => splitLines(withRoot(cardTextAsString(line), root))),
+    lines: shown.flat(),
+    stepIndex: step < 0 ? undefined : shown.slice(0, step).flat().length,
     code: blocks.flatMap((block, index) => (index === 0 ? splitLines(block) : ['', ...splitLines(block)])),
     footer: visibleLine(footer),
     severity,

@@ -1,3 +1,4 @@
+import { worded } from '../core/advice.ts';
 import { hasStages } from '../core/changes/stages.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { Incident } from '../core/incident.ts';
@@ -168,12 +169,11 @@ export function overdueRebootNews(
     if (isSole ? alert.news.some((news) => news.node === node) : isCriticalNow(alert)) continue;
     // Monitoring alarms by itself about a reboot that it has recognised.
     if (alert.news.findLast(({ kind }) => NODE_AWAY.includes(kind))?.kind === 'node-reboot') continue;
-    const lines = [
-      `Node NOT BACK: ${node}, ${formatDuration(LONGEST_REBOOT)} after its reboot${isUpdate ? ' for updates' : ''}`,
-    ];
+    const title = `Node NOT BACK: ${node}, ${formatDuration(LONGEST_REBOOT)} after its reboot${isUpdate ? ' for updates' : ''}`;
+    const lines: string[] = [];
     if (isSole) lines.push('It does not answer, so its guests may still be down.');
     else if (isUpdate) lines.push('No other node is updated meanwhile.');
-    lines.push(`Next: look at the screen of ${node}. If a new kernel hangs, choose the old one in its boot menu.`);
+    const says = `look at the screen of ${node}. If a new kernel hangs, choose the old one in its boot menu.`;
     overdue.push({
       kind: isSole ? 'cluster-blind' : 'node-lost',
       severity: 'critical',
@@ -183,7 +183,7 @@ export function overdueRebootNews(
       node,
       at: toSeconds(now),
       startedAt: toSeconds(rebootedAt),
-      text: lines.join('\n'),
+      ...worded(title, lines, { id: 'look-at-screen', says, needs: [node] }),
       facts: { state: 'lost', cause: 'did not come back from its reboot' },
     });
   }

@@ -1,4 +1,4 @@
-import type { Card, CommandOffer } from '../core/card.ts';
+import type { Card, CardText, CommandOffer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import type { GuestName } from '../core/news.ts';
@@ -35,7 +35,7 @@ export function recoveredGuestsCard(
   const isOpen = incident.state === 'open';
   const locations = guests.map((guest) => `${labelOf(guest)} on ${guest.to}`).join(', ');
 
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   if (guests.length > MAX_GUEST_LINES) lines.push(`Started elsewhere: ${locations}.`);
   else lines.push(...guests.map((guest) => describeRecovery(guest, zone)));
   if (isOpen) {

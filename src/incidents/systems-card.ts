@@ -1,10 +1,13 @@
-import type { Card, CommandOffer } from '../core/card.ts';
+import { adviceLines, nextStep } from '../core/advice.ts';
+import type { Card, CardText, CommandOffer } from '../core/card.ts';
 import type { News } from '../core/news.ts';
 import { severityRank } from '../core/severity.ts';
 import { SITE_LINK_CUT, SYSTEM_NAMES, type SystemName } from '../core/systems.ts';
+import { cardText } from '../core/text/card-text.ts';
 import { countOf } from '../core/text/format.ts';
+import { joinText } from '../core/text/parts.ts';
 import { listFirstNames } from '../monitoring/detectors/guest-names.ts';
-import { isNextStepLine } from './card-text.ts';
+import { shellBlock, titleOf } from './card-text.ts';
 import { newsHeadline } from './ending.ts';
 import { describeNewsSubject, endedGroupTitle, membersTable } from './group-card.ts';
 import { affectsAllNodes, mayBeNetworkFault } from './system-groups.ts';
@@ -17,7 +20,7 @@ const MAX_DESCRIBED = 3;
 interface LikelyCause {
   readonly title: string;
   readonly explanation: string;
-  readonly nextStep: string;
+  readonly next: string;
 }
 
 export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lines' | 'table' | 'code'> {
@@ -31,25 +34,22 @@ export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lin
   const worst = open.reduce((most, news) => (severityRank(news.severity) > severityRank(most.severity) ? news : most));
   const cause = findLikelyCause(open);
   const withOwnSteps = cause ? urgentProblems(open, worst) : described;
-  const steps = withOwnSteps.slice(0, MAX_DESCRIBED).map(splitText);
-  const stepLines = steps.flatMap(({ nextSteps }) => nextSteps);
-  const commands = [...new Set(steps.flatMap((step) => step.commands))];
+  const steps = withOwnSteps.slice(0, MAX_DESCRIBED);
 
   const lines = meaningLines(described, open);
   if (cause) {
     lines.unshift(`These began together. Likely cause: ${cause.explanation}.`);
-    lines.push(`Next: ${cause.nextStep}`, ...stepLines.map((line) => line.replace('Next', 'Then')));
-  } else {
-    lines.push(...stepLines);
+    lines.push(nextStep({ id: 'check-network', says: cause.next, needs: [] }));
   }
+  for (const { advice } of steps) lines.push(...adviceLines(advice, cause ? 'Then: ' : undefined));
 
-  let { title } = splitText(worst);
+  let title = titleOf(worst);
   if (cause && !isSiteLink(worst)) title = `${cause.title}: ${title}`;
   if (open.length > 1) title += `, and ${countOf(open.length - 1, 'more problem')}`;
   return {
     title,
     lines,
-    code: commands.length > 0 ? [commands.join('\n')] : undefined,
+    code: shellBlock(steps),
     table: isFew && ended.length === 0 ? undefined : table,
   };
 }
@@ -71,22 +71,15 @@ function urgentProblems(open: readonly News[], worst: News): readonly News[] {
   return [...new Set(urgent)].filter((news) => !isSiteLink(news));
 }
 
-function meaningLines(described: readonly News[], open: readonly News[]): string[] {
-  if (open.length === 1) return open.flatMap((news) => splitText(news).meaning);
+function meaningLines(described: readonly News[], open: readonly News[]): CardText[] {
+  if (open.length === 1) return open.flatMap((news) => news.lines);
   return described.map((news) => {
-    const { title, meaning } = splitText(news);
-    if (open.length <= MAX_DESCRIBED) return [`${title}.`, ...meaning].join(' ');
+    const { title, lines } = news;
+    if (open.length <= MAX_DESCRIBED) return joinText([cardText`${title}.`, ...lines], ' ');
     const moreCount = open.filter(({ kind }) => kind === news.kind).length - 1;
     const more = moreCount > 0 ? ` (and ${moreCount} more)` : '';
-    return [`${title}${more}.`, ...meaning.slice(0, 1)].join(' ');
+    return joinText([cardText`${title}${more}.`, ...lines.slice(0, 1)], ' ');
   });
-}
-
-function splitText({ text, facts }: News) {
-  const commands = facts?.commands ?? [];
-  const [title = '', ...lines] = text.split('\n').filter((line) => !commands.includes(line));
-  const meaning = lines.filter((line) => !isNextStepLine(line));
-  return { title, meaning, nextSteps: lines.filter(isNextStepLine), commands };
 }
 
 /** Other systems depend on these, so their problems come first. */
@@ -114,7 +107,7 @@ function findLikelyCause(open: readonly News[]): LikelyCause | undefined {
     return {
       title: 'Likely the site link',
       explanation: 'the link between the sites',
-      nextStep: 'check the line between the sites first, or call its provider.',
+      next: 'check the line between the sites first, or call its provider.',
     };
   }
 
@@ -124,7 +117,7 @@ function findLikelyCause(open: readonly News[]): LikelyCause | undefined {
     return {
       title: 'Likely the VPN',
       explanation: 'the VPN, or the line below it',
-      nextStep: 'check the line and the VPN service at both ends first.',
+      next: 'check the line and the VPN service at both ends first.',
     };
   }
 
@@ -139,13 +132,13 @@ function findLikelyCause(open: readonly News[]): LikelyCause | undefined {
     return {
       title: `Likely the network of ${node}`,
       explanation: `a cable, network card or switch port of ${node}`,
-      nextStep: `check the cables and switch ports of ${node} first.`,
+      next: `check the cables and switch ports of ${node} first.`,
     };
   }
   return {
     title: 'Likely the network',
     explanation: `a switch or line that ${listFirstNames(nodes, 3) || 'the nodes'} share`,
-    nextStep: 'check that switch or line first. Do not reboot nodes or replace disks for this.',
+    next: 'check that switch or line first. Do not reboot nodes or replace disks for this.',
   };
 }
 

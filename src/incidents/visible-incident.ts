@@ -1,7 +1,18 @@
-import { type GuestVisibility, mentionsHiddenGuest, redactHiddenGuestsInJson } from '../core/guest-visibility.ts';
+import { worded } from '../core/advice.ts';
+import type { CardText } from '../core/card.ts';
+import {
+  type GuestVisibility,
+  mentionsHiddenGuest,
+  redactHiddenGuestsInJson,
+  redactText,
+  revealsHidden,
+  visibleAdvice,
+} from '../core/guest-visibility.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { KINDS } from '../core/news-kinds.ts';
+import { cardTextAsString } from '../core/text/card-text.ts';
+import { quoted } from '../core/text/parts.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { describeNewsSubject, problemLabel } from './group-card.ts';
 import { openMembers, worstKindAndSeverity } from './grouping.ts';
@@ -21,8 +32,8 @@ export function visibleIncident(incident: Incident, sight: GuestVisibility): Inc
   if (!first) return undefined;
 
   const { held, snoozed } = incident;
-  // Escalations name every member, and only messages to channels need them.
-  const { escalations: _, ...withoutEscalations } = incident;
+  // Escalations and thread lines name every member, and only messages to channels need them.
+  const { escalations: _, advising: __, ...withoutEscalations } = incident;
   const trimmed: Incident = {
     ...withoutEscalations,
     ...worstKindAndSeverity(news, first),
@@ -61,37 +72,38 @@ function visibleNews(news: News, earlier: readonly News[], sight: GuestVisibilit
   if (!open || news.phase === 'note') return undefined;
   if (news.phase !== 'ends' && isFailedBackup(news.kind) && open.node !== news.node) return undefined;
   if (news.phase === 'ends' && trimmed.text === news.text) return trimmed;
-  return { ...trimmed, phase: 'ends', text: `OK again: ${describeNewsSubject(open)}` };
+  return { ...trimmed, phase: 'ends', ...worded(`OK again: ${describeNewsSubject(open)}`) };
 }
-
-/** This matches `3 guests`. */
-const COUNTS_GUESTS = /\b\d+ (?:other )?(?:guests?|containers?|VMs?)\b/;
-/** This matches `and 5 more` and `1 of 2`. */
-const COUNTS_ANY = /\b\d+ (?:more|of \d+|OK)\b/;
 
 /** A line that names or counts hidden guests is left out whole: with holes it would still say how many they are. */
 function withoutHiddenGuests(news: News, sight: GuestVisibility): News {
-  const { guests = [], facts, text } = news;
+  const { guests = [], facts, title, advice } = news;
   const visible = guests.filter(({ vmid }) => !sight.hides(vmid));
   const hidden = guests.filter(({ vmid }) => sight.hides(vmid)).map(({ vmid, name = '' }) => [vmid, name] as const);
   const sightWithNames = hidden.length > 0 ? { ...sight, hidden: new Map([...sight.hidden, ...hidden]) } : sight;
-  const revealsHidden = (line: string) =>
-    mentionsHiddenGuest(line, sightWithNames) ||
-    COUNTS_GUESTS.test(line) ||
-    (hidden.length > 0 && COUNTS_ANY.test(line));
+  const isShown = (line: CardText) => !revealsHidden(line, sightWithNames);
 
   // A button that cannot work here becomes a line on the card, with the number and the node of its guest.
   const offers = news.offers?.filter(({ options }) => {
     const vmid = Number.parseInt(options['vmid'] ?? options['job'] ?? '', 10);
     return Number.isNaN(vmid) || !sight.hides(vmid);
   });
-  const trimmed = { ...news, offers, ...redactHiddenGuestsInJson({ facts, guests: news.guests }, sightWithNames) };
-  const [title = '', ...body] = text.split('\n');
-  if (![title, ...body].some(revealsHidden)) return trimmed;
+  const quotes = {
+    facts: facts && withoutRevealingErrors(facts, sightWithNames),
+    guests: news.guests && visible.map((guest) => withoutRevealingErrors(guest, sightWithNames)),
+  };
+  const trimmed = { ...news, ...redactHiddenGuestsInJson(quotes, sightWithNames) };
 
-  const titleSubject = describeNewsSubject(isAboutGuests(news) ? trimmed : { ...trimmed, guests: [] });
-  const lines = [revealsHidden(title) ? `${problemLabel(trimmed)}: ${titleSubject}` : title];
-  if (!isAboutGuests(news) && visible.length > 0) lines.push(`It concerns ${listVmidsAndNames(visible)}.`);
-  lines.push(...body.filter((line) => !revealsHidden(line)));
-  return { ...trimmed, text: lines.join('\n') };
+  const lines = news.lines.filter(isShown);
+  const isCut = !isShown(title) || lines.length < news.lines.length;
+  if (isCut && !isAboutGuests(news) && visible.length > 0) lines.unshift(`It concerns ${listVmidsAndNames(visible)}.`);
+  const subject = describeNewsSubject(isAboutGuests(news) ? trimmed : { ...trimmed, guests: [] });
+  const shownTitle = isShown(title) ? title : `${problemLabel(trimmed)}: ${subject}`;
+  return { ...trimmed, ...worded(shownTitle, lines, advice && visibleAdvice(advice, sightWithNames)), offers };
+}
+
+/** Tables show these fields, which are outside text. */
+function withoutRevealingErrors<T extends { error?: string; reason?: string }>(fields: T, sight: GuestVisibility): T {
+  const shown = (text?: string) => text && cardTextAsString(redactText([quoted(text)], sight));
+  return { ...fields, error: shown(fields.error), reason: shown(fields.reason) };
 }

@@ -1,6 +1,7 @@
 import type { Membership } from '../../../src/core/cluster.ts';
 import type { Incident } from '../../../src/core/incident.ts';
 import type { QuorumFacts } from '../../../src/core/nodes.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 
 /** A corosync link can be down while another one keeps the quorum. The API does not show that. */
 
@@ -44,11 +45,10 @@ export function downLinksInAlerts(openIncidents: readonly Incident[], askedNode:
     .flatMap(({ news }) => news)
     .filter(({ kind }) => kind === 'link-down' || kind === 'link-up');
   const newest = new Map(linkNews.map((news) => [news.incident, news]));
-  return [...newest.values()].flatMap(({ phase, facts, text }) => {
+  return [...newest.values()].flatMap(({ phase, facts, title }) => {
     const pairs = facts?.between ?? [];
     const isSeenNow = pairs.some((pair) => askedNode !== undefined && pair.split('–').includes(askedNode));
     if (phase === 'ends' || isSeenNow) return [];
-    const headline = text.split('\n')[0]!;
-    return { link: Number(facts?.link), says: `${headline}, as last seen.` };
+    return { link: Number(facts?.link), says: `${cardTextAsString(title)}, as last seen.` };
   });
 }

@@ -1,5 +1,5 @@
 import type { Card, CardText } from '../../../src/core/card.ts';
-import { keepOffLine } from '../../../src/core/keep-off.ts';
+import { keepOffText } from '../../../src/core/keep-off.ts';
 import { isSingleNode } from '../../../src/core/membership.ts';
 import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
@@ -17,7 +17,7 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
   const away = offlineNodeNames(state).join(', ');
   const page = await recoveryPage(plan, changes, since);
   const name = `recovery-plan-${state.cluster.replace(/[^\w-]/g, '-')}`;
-  const lines: CardText[] = (state.keepOff ?? []).map(keepOffLine);
+  const lines: CardText[] = (state.keepOff ?? []).map((order) => keepOffText(order));
   if (away !== '')
     lines.push(
       cardText`Away now: ${away}.${aside` While the bot works, start its guests with ${commandText('ct recover')}.`}`,

@@ -1,5 +1,5 @@
 import type { CardGuests, CardNodes, CardQuote, CardText, CardTextPart } from '../card.ts';
-import { cardText } from './card-text.ts';
+import { cardText, cardTextParts } from './card-text.ts';
 
 /** These build the parts of a text that say what its words stand for. */
 
@@ -31,3 +31,11 @@ export const quoted = (says: string): CardQuote => ({ says, isQuoted: true });
 export function joinText(texts: readonly (CardText | CardTextPart)[], separator: string): CardText {
   return cardText(['', ...texts.slice(1).map(() => separator)], ...texts);
 }
+
+export const nodesIn = (text: CardText): string[] =>
+  cardTextParts(text).flatMap((part) => (typeof part !== 'string' && 'nodes' in part ? part.nodes : []));
+
+export const vmidsIn = (text: CardText): number[] =>
+  cardTextParts(text).flatMap((part) =>
+    typeof part !== 'string' && 'vmids' in part && part.vmids !== 'unknown' ? part.vmids : [],
+  );

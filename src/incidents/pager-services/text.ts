@@ -1,5 +1,4 @@
 import { moreItemsNote, truncate } from '../../core/text/untrusted.ts';
-import { isNextStepLine } from '../card-text.ts';
 import type { PagerMessage } from './format.ts';
 
 export const LINK_LABEL = 'Open in chat';
@@ -13,7 +12,7 @@ const MAX_TEXT_BYTES = 2400;
 /** Shortens a message to what every service takes. The next step is kept first, and the rows of a table last. */
 export function fitMessage(page: PagerMessage): PagerMessage {
   const texts = [...page.lines, ...page.code].map((text) => truncate(text, MAX_LINE_LENGTH));
-  const stepIndex = page.lines.findIndex(isNextStepLine);
+  const { stepIndex = -1 } = page;
   let room = MAX_TEXT_BYTES - Buffer.byteLength(texts[stepIndex] ?? '');
   const kept = texts.map((text, index) => {
     if (index === stepIndex) return text;
