@@ -42,10 +42,12 @@ const MAX_BUTTONS = 3;
 /** A retry on a storage that is still full would fail as well, so the first button shows what fills it. */
 export function failedBackupOffers(open: readonly News[]): readonly CommandOffer[] {
   const fullStorages = open.filter(({ kind }) => kind === 'storage-full');
-  const wouldFailAgain = (error = '') =>
-    fullStorages.length > 0 && !error.startsWith('Hook script') && /no space|out of space|quota/i.test(error);
+  const wouldFailAgain = (error = '') => fullStorages.length > 0 && /no space|out of space|quota/i.test(error);
   const failures = open.filter(({ kind }) => isFailedBackup(kind) || kind === 'backup-too-old');
-  const retriable = failures.flatMap(guestsWithProblem).filter(({ error }) => !wouldFailAgain(error));
+  // A hook script may have run out of space somewhere else.
+  const retriable = failures.flatMap((news) =>
+    guestsWithProblem(news).filter(({ error }) => news.blames?.includes('script') || !wouldFailAgain(error)),
+  );
   const vmids = [...new Set(retriable.map(({ vmid }) => vmid))];
   return [...fullStorages.slice(0, MAX_BUTTONS).map(showSpaceOffer), ...vmids.slice(0, MAX_BUTTONS).map(retryOffer)];
 }

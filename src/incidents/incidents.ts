@@ -12,6 +12,7 @@ import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { News, Severity } from '../core/news.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { LostLead, type StoredOffer } from '../core/store.ts';
+import { readStoredNews } from '../core/stored-news.ts';
 import { toSeconds } from '../core/time-units.ts';
 import { incidentCardKey, incidentKeyPrefix } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
@@ -78,7 +79,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     return this.#clusterQueue.run(cluster, async () => {
       const at = this.#parts.clock.now();
       const baseline = await this.#monitoringStarted.baseline(cluster, at);
-      if (news.length > 0) await this.#handleNews(cluster, news, baseline, at);
+      // News may have waited in the store since before an upgrade.
+      if (news.length > 0) await this.#handleNews(cluster, news.map(readStoredNews), baseline, at);
       await this.#monitoringStarted.show(cluster, at);
       if (news.length > 0) return;
       await this.#monitoringStarted.recordFirstCheck(cluster, at);

@@ -8,6 +8,7 @@ import { type Command, shownCommandName } from '../../src/core/command.ts';
 import type { News } from '../../src/core/news.ts';
 import { PROXY } from '../handlers/proxy/sample-proxy.ts';
 import { ALL_RULES, type Name, OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
+import { withWording } from '../support/fakes/wording.ts';
 
 /**
  * Oscar may ask for everything, but sees only CT 110 and the proxy. Every command is tried with each of its examples, about
@@ -219,16 +220,17 @@ describe('somebody who may see only some guests', () => {
 
   test('sees his own part of an alert about several guests, and cannot mute the rest', async () => {
     // Only what has one cause shares a card.
-    const locked = (vmid: number, name: string): News => ({
-      kind: 'guest-locked',
-      severity: 'warning',
-      cluster: 'off',
-      incident: `lock/${vmid}`,
-      phase: 'opens',
-      cause: 'a snapshot was cut off',
-      guest: { vmid, name },
-      text: `Guest LOCKED: ${vmid} ${name}`,
-    });
+    const locked = (vmid: number, name: string): News =>
+      withWording({
+        kind: 'guest-locked',
+        severity: 'warning',
+        cluster: 'off',
+        incident: `lock/${vmid}`,
+        phase: 'opens',
+        cause: 'a snapshot was cut off',
+        guest: { vmid, name },
+        text: `Guest LOCKED: ${vmid} ${name}`,
+      });
     await world.bot.incidents.take('off', [locked(110, 'metabase'), locked(120, 'staging')]);
     const open = await world.store.incidents({ states: ['open'] });
     const { id, news } = open.find((one) => one.key === 'lock/110')!;

@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { finalNews, readRecording, replay, replayAsJson } from '../../src/cli/replay.ts';
 import { replayMessages } from '../../src/cli/replay-messages.ts';
 import { configSchema } from '../../src/config/schema.ts';
+import { worded } from '../../src/core/advice.ts';
 import type { NewsKind } from '../../src/core/news.ts';
 import { gist, told } from '../monitoring/timeline.ts';
 
@@ -374,7 +375,7 @@ describe('a recording that cannot be read', () => {
   });
 
   test('a node that is lost again, and a guest that moves back, are told again', () => {
-    const node = { cluster: 'x', incident: 'node/b', node: 'b', severity: 'info', text: '' } as const;
+    const node = { cluster: 'x', incident: 'node/b', node: 'b', severity: 'info', ...worded('') } as const;
     const lost = { ...node, kind: 'node-lost' } as const;
     const back = { ...node, kind: 'node-back', phase: 'ends' } as const;
     const once = [{ ...lost, phase: 'opens' } as const, { ...lost, phase: 'goes-on' } as const, back];
@@ -394,7 +395,7 @@ describe('a recording that cannot be read', () => {
   });
 
   test('a note that became an incident is told as that; jobs that turn to several nodes are told of each', () => {
-    const job = { cluster: 'x', incident: 'replication/1-0', jobId: '1-0', from: 'a', to: 'b', text: '' } as const;
+    const job = { cluster: 'x', incident: 'replication/1-0', jobId: '1-0', from: 'a', to: 'b', ...worded('') } as const;
     const fails = { ...job, kind: 'replication-failed', severity: 'error' } as const;
     expect(finalNews([{ ...fails, phase: 'note' } as const, { ...fails, phase: 'opens' } as const])).toMatchObject([
       { phase: 'opens' },
@@ -405,7 +406,7 @@ describe('a recording that cannot be read', () => {
 
   test('news that became something else are withdrawn', () => {
     const at = 1_795_000_000;
-    const node = { cluster: 'x', incident: 'node/b', node: 'b', at, text: '' } as const;
+    const node = { cluster: 'x', incident: 'node/b', node: 'b', at, ...worded('') } as const;
     const silent = { ...node, kind: 'node-lost', severity: 'warning', phase: 'opens' } as const;
     const brief = { ...node, kind: 'node-unreachable-brief', severity: 'warning', phase: 'ends' } as const;
     expect(finalNews([silent, { ...brief, facts: { instead: ['node-lost'] } }]).map(({ kind }) => kind)).toEqual([

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
 import type { ChangeCommand } from '../../src/core/command.ts';
+import { withConfusingNames } from '../support/fakes/confusing-names.ts';
 import { commandNamed, goldenPlan, planOf } from '../support/views/call-command.ts';
 import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 import { normal } from '../support/views/normal-cases.ts';
@@ -17,6 +18,18 @@ describe('plans', () => {
       await expect(text).toMatchFileSnapshot(file);
     });
   }
+
+  test.each(Object.entries(normal).filter(([, [, , around]]) => !around))(
+    '%s plans alike on nodes pve, proxmox and backup, for guests 404 and 502',
+    async (name, [options, arrange]) => {
+      const world = fourNodes();
+      arrange(world);
+      const outline = ({ steps, risks = [] }: Awaited<ReturnType<typeof planOf>>) =>
+        [...steps.map(({ probe }) => probe.kind), ...risks.map(({ code }) => withConfusingNames(code))].sort();
+      const renamed = await planOf(name, withConfusingNames(options), withConfusingNames(world));
+      expect(outline(renamed)).toEqual(outline(await planOf(name, options, world)));
+    },
+  );
 
   test('every command that changes a cluster has a golden plan', () => {
     const changing = commands

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { worded } from '../../src/core/advice.ts';
 import type { Card } from '../../src/core/card.ts';
 import type { ClusterSite } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -117,7 +118,9 @@ describe('quorum', () => {
       ['ovh2–ovh4', 'good'],
     ])('an open alert of the link %s counts only where the asked node cannot know better', async (pair, tone) => {
       const facts = { link: 1, between: [pair] };
-      const news = [{ kind: 'link-down', incident: 'link/1', phase: 'opens', text: 'Corosync link 1 DOWN', facts }];
+      const news = [
+        { kind: 'link-down', incident: 'link/1', phase: 'opens', ...worded('Corosync link 1 DOWN'), facts },
+      ];
       const alerts = { ...noAlerts, list: async () => [{ news } as unknown as Incident] };
       const nodes = fakeNodes(['ovh2'], { quorumFacts: async () => withLink() });
       expect((await answerOf('quorum', {}, fourNodes(), { nodes, alerts })).tone).toBe(tone);

@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
+import { worded } from '../../src/core/advice.ts';
 import type { News } from '../../src/core/news.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
@@ -22,8 +23,8 @@ const hears = (node: string, phase: News['phase']) =>
       phase,
       at: toSeconds(world.clock.now()),
       ...(phase === 'ends'
-        ? { kind: 'node-back', severity: 'info', text: `${node} is back` }
-        : { kind: 'node-lost', severity: 'critical', text: `Node UNREACHABLE: ${node}` }),
+        ? { kind: 'node-back', severity: 'info', ...worded(`${node} is back`) }
+        : { kind: 'node-lost', severity: 'critical', ...worded(`Node UNREACHABLE: ${node}`) }),
     },
   ]);
 

@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import type { News } from '../../src/core/news.ts';
+import { withWording } from '../support/fakes/wording.ts';
 import { type Night, openNight } from './alerts-without-chat.ts';
 
 /** When a change of an open alert notifies again. every-kind.slow.test.ts holds the rules against all kinds. */
@@ -7,16 +8,17 @@ import { type Night, openNight } from './alerts-without-chat.ts';
 let night: Night;
 afterEach(() => night.close());
 
-const news = (more: Partial<News>): News => ({
-  kind: 'ceph-health',
-  severity: 'critical',
-  cluster: 'off',
-  incident: 'ceph',
-  phase: 'goes-on',
-  at: night.seconds(),
-  text: 'Ceph: disks DOWN',
-  ...more,
-});
+const news = (more: Partial<News>): News =>
+  withWording({
+    kind: 'ceph-health',
+    severity: 'critical',
+    cluster: 'off',
+    incident: 'ceph',
+    phase: 'goes-on',
+    at: night.seconds(),
+    text: 'Ceph: disks DOWN',
+    ...more,
+  });
 const disks = (down: number, more: Partial<News> = {}) =>
   news({ parts: Array.from({ length: down }, (_, n) => `osd.${n}`), text: `Ceph: ${down} disks DOWN`, ...more });
 const full = (node: string, storage: string) =>
@@ -177,3 +179,18 @@ test.each(['s-1', 's-3'])(
     ]);
   },
 );
+
+test('an alert that an earlier release stored is not posted again when its advice gets an id', async () => {
+  const withAdvice = (id: string) => news({ advice: { id, says: `${id} it.`, needs: [] } });
+  night = await openNight();
+  await night.hears({ ...withAdvice('check'), phase: 'opens' });
+  const [alert] = await night.open();
+  const onlyText = alert!.news.map(({ title: _, lines: __, advice: ___, ...stored }) => stored as News);
+  await night.store.saveIncident({ ...alert!, news: onlyText });
+  await night.passes(1);
+  night.told();
+  await night.hears(withAdvice('inspect'));
+  expect(night.told().chat).toEqual([]);
+  await night.hears(withAdvice('replace'));
+  expect(night.told().chat).toEqual([expect.stringContaining('replace it.')]);
+});

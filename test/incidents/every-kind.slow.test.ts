@@ -1,6 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { NEWS_KINDS, type News, type NewsKind } from '../../src/core/news.ts';
 import { groupOfKind, isForDailyReport } from '../../src/incidents/kinds.ts';
+import { withWording } from '../support/fakes/wording.ts';
 import { type Night, openNight, textOf } from './alerts-without-chat.ts';
 
 /** The four rules of alerts, held against every kind of news. A new kind is tested without a line more. */
@@ -13,16 +14,17 @@ afterEach(() => night.forget());
 afterAll(() => night.close());
 
 /** Trouble of that kind with the thing of that name. Its title names it, as detectors do. */
-const trouble = (kind: NewsKind, thing: string, more: Partial<News> = {}): News => ({
-  kind,
-  severity: 'critical',
-  cluster: 'off',
-  incident: `thing/${thing}`,
-  phase: 'opens',
-  at: night.seconds(),
-  text: `Trouble with ${thing}\nNext: look at it.`,
-  ...more,
-});
+const trouble = (kind: NewsKind, thing: string, more: Partial<News> = {}): News =>
+  withWording({
+    kind,
+    severity: 'critical',
+    cluster: 'off',
+    incident: `thing/${thing}`,
+    phase: 'opens',
+    at: night.seconds(),
+    text: `Trouble with ${thing}\nNext: look at it.`,
+    ...more,
+  });
 const later = (kind: NewsKind, more: Partial<News>) => trouble(kind, 'alpha', { phase: 'goes-on', ...more });
 const end = (kind: NewsKind, more: Partial<News> = {}) =>
   trouble(kind, 'alpha', { phase: 'ends', severity: 'info', text: 'alpha', ...more });
@@ -89,26 +91,36 @@ describe.each(alerts)('%s', (kind) => {
   });
 
   test('does not ask to start a node that must stay off', async () => {
-    const rescue = [{ job: '103-0', returns: 'ovh2' }];
-    const guest = { vmid: 103, name: 'shop' };
-    const ofNode = { incident: 'node/ovh2', node: 'ovh2' };
+    const rescue = [{ job: '502-0', returns: 'proxmox' }];
+    const guest = { vmid: 502, name: 'shop' };
+    const ofNode = { incident: 'node/proxmox', node: 'proxmox' };
     await night.hears(
-      trouble('node-lost', 'ovh2', ofNode),
-      trouble('ha-failover', 'ovh2', {
+      trouble('node-lost', 'proxmox', ofNode),
+      trouble('ha-failover', 'proxmox', {
         ...ofNode,
         phase: 'goes-on',
         guest,
-        from: 'ovh2',
-        to: 'ovh3',
+        from: 'proxmox',
+        to: 'backup',
         facts: { rescue },
       }),
     );
     await night.passes(1);
     night.told();
-    await night.hears(trouble(kind, 'alpha', { text: 'Trouble with alpha\nNext: bring back ovh2.' }));
+    await night.hears(
+      trouble(kind, 'alpha', {
+        text: 'Trouble with alpha',
+        advice: { id: 'start', says: 'bring back proxmox.', needs: ['proxmox'] },
+      }),
+    );
     const { chat, phone } = night.told();
-    expect({ chat, phone }).toEqual({ chat: once('keep ovh2 OFF'), phone: once('keep ovh2 OFF') });
+    expect({ chat, phone }).toEqual({ chat: once('keep proxmox OFF'), phone: once('keep proxmox OFF') });
     expect([...chat, ...phone].join()).not.toContain('bring back');
+    await night.passes(10);
+    await night.hears(
+      trouble(kind, 'beta', { node: 'pve', cause: 'snow', text: 'Trouble with beta\nNext: start it in Proxmox.' }),
+    );
+    expect(night.told().chat).toEqual(once('Next: start it in Proxmox.'));
   });
 
   // Each node, and the quorum, has a thread of its own.

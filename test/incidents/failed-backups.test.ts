@@ -1,8 +1,12 @@
 import { expect, test } from 'vitest';
+import { worded } from '../../src/core/advice.ts';
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
+import { guestPart } from '../../src/core/text/parts.ts';
 import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
+import { withWording } from '../support/fakes/wording.ts';
 
 /** One backup job whose parts run on two nodes, and the storage that they all write to. */
 const T0 = Date.UTC(2026, 10, 21, 1);
@@ -15,7 +19,11 @@ const failed = (node: string, guests: readonly (readonly [vmid: number, name: st
   phase: 'opens',
   node,
   guests: guests.map(([vmid, name]) => ({ vmid, name, result: 'failed', error: FULL })),
-  text: `Backup FAILED: ${guests.map((one) => one.join(' ')).join(', ')}\n${guests.map((one) => `${one.join(' ')}: ${FULL}`).join('\n')}\nNext: free space on the backup storage, then retry.`,
+  ...worded(
+    `Backup FAILED: ${guests.map((one) => one.join(' ')).join(', ')}`,
+    guests.map(([vmid, name]) => cardText`${guestPart({ vmid, name })}: ${FULL}`),
+    { id: 'free-space', says: 'free space on the backup storage, then retry.', needs: [] },
+  ),
   facts: { storage: 'backups' },
 });
 const onOvh2 = failed('ovh2', [
@@ -23,25 +31,27 @@ const onOvh2 = failed('ovh2', [
   [104, 'mongodb'],
 ]);
 const onOvh1 = { ...failed('ovh1', [[117, 'wiki']]), phase: 'goes-on' } as const;
-const good = (vmid: number): News => ({
-  kind: 'backup-succeeded',
-  severity: 'info',
-  cluster: 'off',
-  incident: 'backup/nightly',
-  phase: 'note',
-  guests: [{ vmid, result: 'ok' }],
-  text: `Backup OK: ${vmid}`,
-});
-const storage = (more: Partial<News> = {}): News => ({
-  kind: 'storage-full',
-  severity: 'critical',
-  cluster: 'off',
-  incident: 'storage/backups',
-  phase: 'opens',
-  text: 'Storage FULL: backups, 8 TiB\nBackups to it fail.\nNext: free space on it.',
-  facts: { storage: 'backups', percent: 100 },
-  ...more,
-});
+const good = (vmid: number): News =>
+  withWording({
+    kind: 'backup-succeeded',
+    severity: 'info',
+    cluster: 'off',
+    incident: 'backup/nightly',
+    phase: 'note',
+    guests: [{ vmid, result: 'ok' }],
+    text: `Backup OK: ${vmid}`,
+  });
+const storage = (more: Partial<News> = {}): News =>
+  withWording({
+    kind: 'storage-full',
+    severity: 'critical',
+    cluster: 'off',
+    incident: 'storage/backups',
+    phase: 'opens',
+    text: 'Storage FULL: backups, 8 TiB\nBackups to it fail.\nNext: free space on it.',
+    facts: { storage: 'backups', percent: 100 },
+    ...more,
+  });
 
 function told(...news: readonly News[]): readonly Incident[] {
   const all = new Map<string, Incident>();

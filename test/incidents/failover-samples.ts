@@ -1,6 +1,7 @@
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
+import { withWording } from '../support/fakes/wording.ts';
 
 /** A cluster `off` whose node ovh2 fails. 13:41:21 in Paris is 12:41:21 UTC. */
 
@@ -14,15 +15,16 @@ export const scene = {
 
 export const of = (...news: News[]): Incident => groupNews([], news, T * 1000).changed[0]!;
 
-export const news = (more: Partial<News>): News => ({
-  kind: 'node-lost',
-  severity: 'critical',
-  cluster: 'off',
-  incident: 'node/ovh2',
-  phase: 'goes-on',
-  text: 'Node UNREACHABLE: ovh2, for 1 min 3 s',
-  ...more,
-});
+export const news = (more: Partial<News>): News =>
+  withWording({
+    kind: 'node-lost',
+    severity: 'critical',
+    cluster: 'off',
+    incident: 'node/ovh2',
+    phase: 'goes-on',
+    text: 'Node UNREACHABLE: ovh2, for 1 min 3 s',
+    ...more,
+  });
 
 /** HA started it on ovh3, from a replica that is `lastSync` old. */
 export const moved = (vmid: number, name: string, lastSync: number, more: Partial<News> = {}) =>

@@ -1,9 +1,16 @@
 import { expect, test } from 'vitest';
+import { worded } from '../../src/core/advice.ts';
 import type { News } from '../../src/core/news.ts';
 import { groupNews, groupNewsInSlices } from '../../src/incidents/grouping.ts';
 
 test('many news become the same incidents while other work gets its turn', async () => {
-  const full = { kind: 'storage-full', severity: 'warning', cluster: 'off', phase: 'opens', text: 'full' } as const;
+  const full = {
+    kind: 'storage-full',
+    severity: 'warning',
+    cluster: 'off',
+    phase: 'opens',
+    ...worded('full'),
+  } as const;
   const news = Array.from({ length: 50 }, (_, n): News => ({ ...full, incident: `storage/node${n}/local` }));
   let overtaken = false;
   setImmediate(() => {

@@ -4,31 +4,34 @@ import type { News } from '../../src/core/news.ts';
 import { incidentCard } from '../../src/incidents/card.ts';
 import { groupNews, openMembers, resolveIfExpired } from '../../src/incidents/grouping.ts';
 import { silencedReason } from '../../src/incidents/silences.ts';
+import { withWording } from '../support/fakes/wording.ts';
 
 /** News become incidents. Times: epoch milliseconds; a fake cluster `off`. */
 
 const MINUTE = 60_000;
 const T0 = Date.UTC(2026, 10, 21, 1);
-const backup = (n: number, more: Partial<News> = {}): News => ({
-  kind: 'backup-failed',
-  severity: 'error',
-  cluster: 'off',
-  incident: `backup/${n}`,
-  phase: 'opens',
-  guest: { vmid: n },
-  text: `${n}: No space left on device`,
-  ...more,
-});
-const node = (more: Partial<News> = {}): News => ({
-  kind: 'node-lost',
-  severity: 'critical',
-  cluster: 'off',
-  incident: 'node/ovh2',
-  phase: 'opens',
-  node: 'ovh2',
-  text: 'ovh2 LOST',
-  ...more,
-});
+const backup = (n: number, more: Partial<News> = {}): News =>
+  withWording({
+    kind: 'backup-failed',
+    severity: 'error',
+    cluster: 'off',
+    incident: `backup/${n}`,
+    phase: 'opens',
+    guest: { vmid: n },
+    text: `${n}: No space left on device`,
+    ...more,
+  });
+const node = (more: Partial<News> = {}): News =>
+  withWording({
+    kind: 'node-lost',
+    severity: 'critical',
+    cluster: 'off',
+    incident: 'node/ovh2',
+    phase: 'opens',
+    node: 'ovh2',
+    text: 'ovh2 LOST',
+    ...more,
+  });
 
 /** Folds step by step, as one process or many would. */
 function lived(steps: readonly (readonly [number, ...News[]])[]): { all: Incident[]; notes: News[] } {

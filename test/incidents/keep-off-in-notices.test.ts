@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
+import { nextStep, worded } from '../../src/core/advice.ts';
 import { defineSchedule } from '../../src/core/schedule.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 
@@ -14,11 +15,21 @@ test('what a schedule posts does not ask to start a node that must stay off', as
     run: (context) =>
       context.postNotice({
         key: 'on',
-        card: { title: 'ovh2 is off', tone: 'warning', lines: ['Next: switch ovh2 on again'] },
+        card: {
+          title: 'ovh2 is off',
+          tone: 'warning',
+          lines: [nextStep({ id: 'start', says: 'switch ovh2 on again', needs: ['ovh2'] })],
+        },
       }),
   });
   world = await openWorld({ automations: [reminder], simulator: { speed: 0 }, cluster: { alerts: [{ slack: OPS }] } });
-  const lost = { severity: 'critical', cluster: 'off', incident: 'node/ovh2', node: 'ovh2', text: 'ovh2' } as const;
+  const lost = {
+    severity: 'critical',
+    cluster: 'off',
+    incident: 'node/ovh2',
+    node: 'ovh2',
+    ...worded('ovh2'),
+  } as const;
   const facts = { rescue: [{ job: '103-0', returns: 'ovh2' }] };
   await world.bot.incidents.take('off', [
     { ...lost, kind: 'node-lost', phase: 'opens' },

@@ -2,6 +2,7 @@ import { afterEach, expect, test } from 'vitest';
 import { addCeph } from '../../adapters/simulator/systems/ceph.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { buildRequestPipeline } from '../../src/bot-parts.ts';
+import { nextStep } from '../../src/core/advice.ts';
 import type { Card } from '../../src/core/card.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
@@ -111,7 +112,11 @@ test('a request that needs the node says the order, and so do the notices of a b
   const { config, store, clock } = world;
   const follower = { config, store, clock, chats: [], clusters: [], ssh: [], commands: [], sharedOptions, judge: {} };
   const { notices } = buildRequestPipeline(follower as never, outbox as never, undefined);
-  const card: Card = { title: 'Something hangs', tone: 'warning', lines: ['Next: reboot ovh2.'] };
+  const card: Card = {
+    title: 'Something hangs',
+    tone: 'warning',
+    lines: [nextStep({ id: 'reboot', says: 'reboot ovh2.', needs: ['ovh2'] })],
+  };
   await notices.post('off', { key: 'first', card });
   world.simulator.world.state.ha.resources.get('ct:103')!.failback = 0;
   await goesOn(20);

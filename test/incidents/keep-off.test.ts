@@ -1,69 +1,68 @@
 import { expect, test } from 'vitest';
+import { nextStep, worded } from '../../src/core/advice.ts';
+import type { Advice, Card } from '../../src/core/card.ts';
 import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../../src/core/keep-off.ts';
-import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { readStoredNews } from '../../src/core/stored-news.ts';
+import { cardText, cardTextAsString } from '../../src/core/text/card-text.ts';
+import { nodePart } from '../../src/core/text/parts.ts';
 
-/** Steps of kinds that do not exist yet, while ovh2 must stay off. */
+/** Advice of kinds that do not exist yet, while the node `backup` must stay off. */
 
-const ORDER = 'keep ovh2 OFF. When it starts, the lost changes that only it has are deleted (alert k3f9w).';
+const ORDER = 'keep backup OFF. When it starts, the lost changes that only it has are deleted (alert k3f9w).';
 const orders = (more: Partial<NodeOrders> = {}): NodeOrders => ({
-  keepOff: [{ node: 'ovh2', alert: 'k3f9w', isSoon: false }],
+  keepOff: [{ node: 'backup', alert: 'k3f9w', isSoon: false }],
   away: [],
   hasNoQuorum: false,
   ...more,
 });
-const stepOf = (step: string, nodes: readonly string[] = [], given = orders()) =>
-  applyOrdersToNews({ text: `Trouble\nNext: ${step}`, nodes }, given).text.replace('Trouble\nNext: ', '');
+const apply = (advice: Omit<Advice, 'id'>, given = orders()) =>
+  applyOrdersToNews(worded('Trouble', [], { id: 'act', ...advice }), given);
+const stepOf = (...given: Parameters<typeof apply>) => apply(...given).text.replace('Trouble\nNext: ', '');
+const linesOf = (card: Partial<Card>) => applyOrdersToCard({ title: 'T', tone: 'bad', ...card }, orders()).lines!;
 
-test.each([
-  ['names the node', 'revive ovh2. Then press its button.', []],
-  ['is of a trouble of that node alone', 'plug the machine in.', ['ovh2']],
-  ['asks for any node, and no other is away', 'bring the missing node back.', []],
-])('a step that %s gives way to the order', (_, step, nodes) => {
-  expect(stepOf(step, nodes)).toBe(ORDER);
+test('advice that needs the node gives way to the order, with its further lines, shell and button', () => {
+  const command = { label: 'Return', command: 'node return', options: {} };
+  const advice = { says: 'wait a minute, then start it.', further: ['Then log in.'], shell: ['wakeonlan'], command };
+  expect(apply({ ...advice, needs: ['backup'] })).toMatchObject({ text: `Trouble\nNext: ${ORDER}`, offers: [] });
+  expect(stepOf({ ...advice, needs: 'any' })).toBe(ORDER);
 });
 
-test.each([
-  ['is of another node', 'reboot ovh22.', ['ovh22']],
-  ['wants to see the node off', 'make sure that ovh2 is off.', ['ovh2']],
-  ['starts a guest elsewhere', '{root}ct recover vmid:104', ['ovh2']],
-  ['has nothing to do with nodes', 'start the backup again.', []],
-])('a step that %s stays', (_, step, nodes) => {
-  expect(stepOf(step, nodes)).toBe(step);
+test('advice that does not need it stays, whatever its words', () => {
+  expect(stepOf({ says: 'start the backup again.', needs: ['pve'] })).toBe('start the backup again.');
 });
 
-test('what a step says of other nodes, forbids, or offers instead still holds', () => {
-  expect(stepOf('bring back ovh2, ovh4, which are unreachable. Stop no other node now.', ['ovh2', 'ovh4'])).toBe(
-    `${ORDER} Bring back ovh4, which is unreachable. Stop no other node now.`,
+test('what advice says of other nodes, or offers instead, still holds', () => {
+  const needs = ['backup', 'pve'];
+  expect(stepOf({ says: cardText`start ${nodePart(needs)}.`, needs })).toBe(
+    `${ORDER} For other nodes only: start pve.`,
   );
-  expect(stepOf('bring another node back first, or add a QDevice')).toBe(`${ORDER} You can add a QDevice.`);
-  expect(stepOf('bring a node back.', [], orders({ hasNoQuorum: true }))).toBe(
-    `${ORDER} For other nodes only: bring a node back.`,
-  );
+  expect(stepOf({ says: 'start both.', needs })).toBe(ORDER);
+  const any = { says: 'bring a node back.', needs: 'any', otherwise: 'You can add a QDevice.' } as const;
+  expect(stepOf(any)).toBe(`${ORDER} You can add a QDevice.`);
+  expect(stepOf(any, orders({ hasNoQuorum: true }))).toBe(`${ORDER} For other nodes only: bring a node back.`);
 });
 
 test('before HA has taken its guests, nobody is sent to start the node, but its network may be repaired', () => {
-  const soon = orders({ keepOff: [{ node: 'ovh2', alert: 'k3f9w', isSoon: true }] });
-  expect(stepOf('bring ovh2 back.', [], soon)).toMatch(/^do not start ovh2 yet\..*must stay OFF/);
-  expect(stepOf('check the cables of ovh2.', [], soon)).toBe('check the cables of ovh2.');
+  const soon = orders({ keepOff: [{ node: 'backup', alert: 'k3f9w', isSoon: true }] });
+  const advice = { says: 'go there.', needs: ['backup'] };
+  expect(stepOf(advice, soon)).toMatch(/^do not start backup yet\..*must stay OFF/);
+  expect(stepOf({ ...advice, startsNothing: true }, soon)).toBe('go there.');
 });
 
-test('a card of trouble that only names the node says the order too, and leads to its alert', () => {
-  const { lines = [] } = applyOrdersToCard(
-    { title: 'ovh2 is unreachable', tone: 'warning', lines: ['3 of 4'] },
-    orders(),
-  );
-  expect(lines.map(cardTextAsString)).toEqual(['3 of 4', ORDER.replace('keep', 'Keep')]);
-  expect(lines[1]).toContainEqual({ says: 'alert k3f9w', to: { alert: 'k3f9w' } });
+test('a card of trouble about the node says the order once, and leads to its alert', () => {
+  expect(linesOf({ lines: ['The backup failed.'] })).toHaveLength(1);
+  expect(linesOf({ lines: [[nodePart('backup')]] })[1]).toContainEqual({ says: 'alert k3f9w', to: { alert: 'k3f9w' } });
+  expect(linesOf({ nodes: 'any' }).map(cardTextAsString)).toEqual([ORDER.replace('keep', 'Keep')]);
+  const step = cardText`It hangs. ${nextStep({ id: 'reset', says: 'reset it.', needs: ['backup'] }, 'Then: ')}`;
+  expect(linesOf({ nodes: ['backup'], lines: [step] }).map(cardTextAsString)).toEqual([`It hangs. Then: ${ORDER}`]);
 });
 
-test('without quorum the order is said, and only the other nodes are to be brought back', () => {
-  const step = 'check the network between the nodes. Bring back ovh2, ovh4, which are unreachable.';
-  expect(stepOf(step, ['ovh2', 'ovh4'], orders({ hasNoQuorum: true }))).toBe(
-    `${ORDER} Check the network between the nodes. Bring back ovh4, which is unreachable.`,
-  );
-  const { lines = [] } = applyOrdersToCard(
-    { title: 'Quorum LOST on cluster off', tone: 'bad', lines: ['1 of 4'] },
-    orders(),
-  );
-  expect(lines.map(cardTextAsString)).toContain(ORDER.replace('keep', 'Keep'));
+test.each([
+  ['wait a minute, then start backup.', 'pve', ORDER],
+  ['plug it in.', 'backup', ORDER],
+  ['bring a node back.', 'pve', ORDER],
+  ['free space.', 'pve', 'free space.'],
+])('advice that an earlier release stored gives way in doubt: %s', (says, node, shown) => {
+  const stored = readStoredNews({ text: `Trouble\nNext: ${says}`, node });
+  expect(applyOrdersToNews(stored, orders()).text).toBe(`Trouble\nNext: ${shown}`);
 });

@@ -1,5 +1,6 @@
 import type { News } from '../../src/core/news.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
+import { withWording } from '../support/fakes/wording.ts';
 
 /** A whole bot that is given news by the test, instead of polling a cluster. */
 
@@ -32,15 +33,16 @@ export const tick = async () => {
   await world.bot.incidents.tick();
   await world.settled();
 };
-export const news = (more: Partial<News>): News => ({
-  kind: 'backup-failed',
-  severity: 'error',
-  cluster: 'off',
-  incident: 'backup/nightly',
-  phase: 'opens',
-  text: 'Backup FAILED: 117 wiki on ovh1',
-  ...more,
-});
+export const news = (more: Partial<News>): News =>
+  withWording({
+    kind: 'backup-failed',
+    severity: 'error',
+    cluster: 'off',
+    incident: 'backup/nightly',
+    phase: 'opens',
+    text: 'Backup FAILED: 117 wiki on ovh1',
+    ...more,
+  });
 export const lost = (more: Partial<News> = {}): News =>
   news({
     kind: 'node-lost',

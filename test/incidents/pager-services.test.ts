@@ -58,7 +58,7 @@ async function answering(answer: (request: Received) => Answer): Promise<string>
 test.each(STAND_IN_NAMES)('%s takes a huge alert, and its next step is not what is cut', async (name) => {
   const { settings, delivered } = await start(name);
   const lines = [...Array.from({ length: 300 }, () => '"<界 @a'.repeat(20)), 'Next: keep ovh2 OFF'];
-  const result = await send(settings, { title: '界'.repeat(2000), lines, code: lines });
+  const result = await send(settings, { title: '界'.repeat(2000), lines, stepIndex: 300, code: lines });
   expect(result).toMatchObject({ isTaken: true });
   expect(delivered[0]?.text).toMatch(/Next: keep ovh2 OFF\n… \d+ more lines · Alert k3f9/);
 });

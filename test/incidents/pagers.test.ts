@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { configSchema } from '../../src/config/schema.ts';
 import type { News } from '../../src/core/news.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
+import { withWording } from '../support/fakes/wording.ts';
 import { type Loopback, listen } from '../support/platforms/loopback.ts';
 import { STAND_IN_NAMES, type StandInName, startPagerService } from '../support/platforms/pager-services.ts';
 
@@ -48,17 +49,18 @@ async function openWith(pagers: Record<string, object>) {
   world.clock.passes(180_000);
 }
 
-const lost = (more: Partial<News> = {}): News => ({
-  kind: 'node-lost',
-  severity: 'critical',
-  cluster: 'off',
-  incident: 'node/ovh2',
-  phase: 'opens',
-  node: 'ovh2',
-  at: world.clock.now() / 1000,
-  text: 'Node UNREACHABLE: ovh2\nIts guests may still run: do not start them elsewhere.',
-  ...more,
-});
+const lost = (more: Partial<News> = {}): News =>
+  withWording({
+    kind: 'node-lost',
+    severity: 'critical',
+    cluster: 'off',
+    incident: 'node/ovh2',
+    phase: 'opens',
+    node: 'ovh2',
+    at: world.clock.now() / 1000,
+    text: 'Node UNREACHABLE: ovh2\nIts guests may still run: do not start them elsewhere.',
+    ...more,
+  });
 async function take(...news: News[]) {
   await world.bot.incidents.take('off', news);
   await world.bot.pagers.pass();

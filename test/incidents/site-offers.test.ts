@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { configSchema } from '../../src/config/schema.ts';
+import { worded } from '../../src/core/advice.ts';
 import type { News } from '../../src/core/news.ts';
 import { offersFromConfig } from '../../src/incidents/site-offers.ts';
 
@@ -16,7 +17,7 @@ const config = configSchema.parse({
 });
 
 const labels = (about: Pick<News, 'kind'> & Partial<News>, on = 'off') => {
-  const news: News = { severity: 'error', cluster: on, incident: 'x', phase: 'opens', text: 'Trouble', ...about };
+  const news: News = { severity: 'error', cluster: on, incident: 'x', phase: 'opens', ...worded('Trouble'), ...about };
   return offersFromConfig([news], on, config).map(({ label }) => label);
 };
 

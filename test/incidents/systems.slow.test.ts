@@ -6,6 +6,7 @@ import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
 import { emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
 import { silencedReason } from '../../src/incidents/silences.ts';
+import { withWording } from '../support/fakes/wording.ts';
 import { scene, T } from './failover-samples.ts';
 import { cards, close, MINUTE, open, openNew, take, world } from './news-world.ts';
 
@@ -13,7 +14,7 @@ import { cards, close, MINUTE, open, openNew, take, world } from './news-world.t
 
 function trouble(system: string, thing: string, node: string, facts: News['facts'] = { nature: 'wire' }): News {
   const subject = `${thing} on ${node}`;
-  return {
+  return withWording({
     kind: (system === 'ceph' ? 'ceph-health' : `${system}-trouble`) as News['kind'],
     severity: 'warning',
     cluster: 'off',
@@ -23,20 +24,22 @@ function trouble(system: string, thing: string, node: string, facts: News['facts
     startedAt: T,
     text: `${subject} is DOWN\nNo spare for ${thing}.\nNext: repair ${thing}.`,
     facts: { system, subject, ...facts },
-  };
+  });
 }
 const leg = (node: string) => trouble('network', 'bond0', node);
-const critical = (news: News): News => ({ ...news, severity: 'critical', text: `ALL of ${news.text}` });
-const worse = (news: News): News => ({ ...critical(news), phase: 'goes-on' });
-const ended = ({ facts, ...news }: News): News => ({
-  ...news,
-  kind: news.kind.replace(/-.*/, '-ok') as News['kind'],
-  severity: 'info',
-  phase: 'ends',
-  endedAt: 2 * T,
-  text: `${facts!.subject} is up`,
-  facts: { system: facts!.system!, subject: facts!.subject! },
-});
+const critical = (news: News): News => withWording({ ...news, severity: 'critical', text: `ALL of ${news.text}` });
+const worse = (news: News): News => withWording({ ...critical(news), phase: 'goes-on' });
+const ended = ({ facts, ...news }: News): News =>
+  withWording({
+    ...news,
+    kind: news.kind.replace(/-.*/, '-ok') as News['kind'],
+    severity: 'info',
+    phase: 'ends',
+    endedAt: 2 * T,
+    advice: undefined,
+    text: `${facts!.subject} is up`,
+    facts: { system: facts!.system!, subject: facts!.subject! },
+  });
 const deadSwitch = ['ovh1', 'ovh2', 'ovh3'].flatMap((node) => [
   trouble('ceph', 'osd', node),
   trouble('san', 'path', node),

@@ -6,6 +6,7 @@ import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
+import { worded } from '../../src/core/advice.ts';
 import type { CardWithOffers } from '../../src/core/command.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { initStepsFor } from '../../src/core/init-steps.ts';
@@ -179,7 +180,7 @@ test('somebody who may not see a guest gets no line about it from the buttons of
     severity: 'warning',
     phase: 'opens',
     incident: 'failover/b',
-    text: 'Left',
+    ...worded('Left'),
     offers,
   };
   const sight = { isLimited: true, hidden: new Map([[104, 'secret']]), hides: (vmid: number) => vmid === 104 };

@@ -94,7 +94,14 @@ onEachEngine(postgres, (another) => {
       ['a1', 'resolved'],
       ['a11', 'open'],
     ])
-      await store.saveIncident({ id, state, cluster: 'off', openedAt: 1000, changedAt: 1000 } as Incident);
+      await store.saveIncident({
+        id,
+        state,
+        cluster: 'off',
+        openedAt: 1000,
+        changedAt: 1000,
+        news: [],
+      } as unknown as Incident);
     await wish(['incident/a1/slack', 'incident/a1/slack/reminder/1', 'incident/a11/slack', 'card/r1']);
     await wish(['incident/test-1/slack'], 4000);
     await offer(['incident/a1', 'incident/a11']);

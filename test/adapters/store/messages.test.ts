@@ -1,5 +1,6 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import type { SqlStore } from '../../../adapters/store/index.ts';
+import { worded } from '../../../src/core/advice.ts';
 import type { Incident } from '../../../src/core/incident.ts';
 import type { KeptRecord } from '../../../src/core/kept-records.ts';
 import type { News } from '../../../src/core/news.ts';
@@ -137,7 +138,7 @@ onEachEngine(postgres, () => {
       incident: 'node/ovh2',
       phase: 'opens',
       node: 'ovh2',
-      text: 'ovh2 lost \u0000 \ud800 "é"',
+      ...worded('ovh2 lost \u0000 \ud800 "é"'),
     };
 
     test('memory and the news that came of it are one write; taken, the news are gone and the memory stays', async () => {

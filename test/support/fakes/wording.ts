@@ -1,0 +1,10 @@
+import { worded } from '../../../src/core/advice.ts';
+import type { News } from '../../../src/core/news.ts';
+
+/** Lets a test write news as people read them. Unless it gives `advice`, each sentence after `Next:` is its own id. */
+export function withWording(news: Omit<News, 'title' | 'lines'>): News {
+  const [before = '', after = ''] = news.text.split('\nNext: ');
+  const [title = '', ...lines] = before.split('\n');
+  const [says, ...shell] = after.split('\n');
+  return { ...news, ...worded(title, lines, says ? { id: says, says, needs: [], shell } : news.advice) };
+}
