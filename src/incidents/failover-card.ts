@@ -126,12 +126,12 @@ export function failoverCard(incident: Incident, zone: string, safeguards: LostC
   };
 }
 
-function failedStartLines(move: FailoverNews, isOpen: boolean): readonly string[] {
+function failedStartLines(move: FailoverNews, isOpen: boolean): readonly CardText[] {
   const { guest, node, to } = move;
   const missingDisks = missingDisksOf(move);
   const failure = `${vmidAndName(guest)} did not start on ${node ?? to ?? 'another node'}`;
   if (isOpen) return missingDisks ? [] : [`${failure}: ${HA_ERROR_ADVICE}.`];
-  const lines = [`${failure}, and was not seen running since.`];
+  const lines: CardText[] = [`${failure}, and was not seen running since.`];
   if (missingDisks) lines.push(describeWhereDisksAre(guest, missingDisks));
   return lines;
 }
@@ -214,7 +214,7 @@ function describeLoss(move: FailoverNews): string {
 }
 
 /** For a guest that cannot start where HA took it, this says where its data is and how to bring the two together. */
-function missingDiskLines(move: FailoverNews, isKeptOff: boolean): readonly string[] {
+function missingDiskLines(move: FailoverNews, isKeptOff: boolean): readonly CardText[] {
   const missingDisks = missingDisksOf(move);
   if (!missingDisks) return [];
   return [describeWhereDisksAre(move.guest, missingDisks), ...stepsToReachDisks(move.guest, missingDisks, isKeptOff)];
