@@ -6,7 +6,7 @@ import { formatBytes, formatClockTime, formatDuration, formatZoneName } from '..
 import { toMs } from '../core/time-units.ts';
 import { ZFS_COPY_PREFIX } from '../core/zfs-copies.ts';
 import { listVmidsAndNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
-import { describeDataLoss } from '../monitoring/detectors/ha/data-loss.ts';
+import { describeDataLoss, summarizeDataLosses } from '../monitoring/detectors/ha/data-loss.ts';
 import { HA_ERROR_ADVICE, ORDERLY_SHUTDOWN_CAUSE } from '../monitoring/detectors/ha/failover.ts';
 import {
   describeWhereDisksAre,
@@ -222,11 +222,8 @@ function missingDiskLines(move: FailoverNews, isKeptOff: boolean): readonly Card
 
 function lossLines(moves: readonly FailoverNews[]): readonly string[] {
   const moved = moves.filter((move) => !isFailedFailover(move) && missingDisksOf(move) === undefined);
-  if (moves.length <= MAX_GUEST_LINES) return moved.map(describeLoss);
-  const worstLoss = Math.max(0, ...moved.map(({ dataLoss }) => dataLoss?.seconds?.[1] ?? 0));
-  const unknownCount = moved.filter(({ dataLoss }) => !dataLoss?.seconds).length;
-  const unknown = unknownCount > 0 ? `; of ${unknownCount} it is UNKNOWN` : '';
-  return [`Each lost up to ${formatDuration(worstLoss)} of changes${unknown}.`];
+  if (moves.length <= MAX_GUEST_LINES || moved.length === 0) return moved.map(describeLoss);
+  return [summarizeDataLosses(moved.map(({ dataLoss }) => dataLoss))];
 }
 
 function movesTable(moves: readonly FailoverNews[]): Table {

@@ -219,3 +219,12 @@ test('a guest that was restarted says since when it was down in the zone of the 
   expect(line).toMatchObject(['Down from about ', { at: T * 1000 }, ' to ', { at: (T + 60) * 1000 }, '.']);
   expect(cardTextAsString(line!)).toMatch(/\d\d:\d\d CET to .*\d\d:\d\d CET\.$/);
 });
+
+test.each([
+  ['shared storage ceph', [0, 0], 'Each lost only what was not yet written to shared storage.'],
+  ['its own disks', [0, 0], 'Each lost no changes.'],
+  ['no replica on ovh3', null, 'Lost changes are UNKNOWN.'],
+] as const)('many guests with %s are not said to have lost up to 0 s', (basis, seconds, line) => {
+  const moves = Array.from({ length: 9 }, (_, n) => moved(100 + n, `g${n}`, T, { dataLoss: { basis, seconds } }));
+  expect(incidentCard(of(...moves), scene).lines?.[0]).toBe(line);
+});

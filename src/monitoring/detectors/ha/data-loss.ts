@@ -39,6 +39,9 @@ export function readFailoverDisks(data: unknown, storages: DetectorWorld['storag
 
 export const noReplicaBasis = (to: string): string => `no replica on ${to}`;
 
+/** A basis is stored and printed by `replay --json`, so this first word of it must stay. */
+const SHARED = 'shared';
+
 type DiskLoss = NonNullable<DataLoss['disks']>[number];
 
 /** Refines the loss that replication alone suggests. It returns `loss` itself where that holds for every disk. */
@@ -49,7 +52,7 @@ export function refineLossByDisk(
   hasReplica: boolean,
 ): DataLoss {
   const diskLosses = disks.map(({ disk, storage, shared, leftOut }): DiskLoss => {
-    if (shared) return { disk, basis: storage ? `shared storage ${storage}` : 'shared folder', seconds: [0, 0] };
+    if (shared) return { disk, basis: storage ? `${SHARED} storage ${storage}` : `${SHARED} folder`, seconds: [0, 0] };
     if (hasReplica && !leftOut) return { disk, basis: loss.basis, seconds: loss.seconds };
     return { disk, basis: noReplicaBasis(to), seconds: null };
   });
@@ -74,12 +77,23 @@ export function describeDataLoss(loss: DataLoss | undefined): string {
   return describeAmount(loss);
 }
 
+/** Sums up the losses of many guests in one line. */
+export function summarizeDataLosses(losses: readonly (DataLoss | undefined)[]): string {
+  const known = losses.flatMap((loss) => (loss?.seconds ? [loss] : []));
+  if (known.length === 0) return 'Lost changes are UNKNOWN.';
+  const unknown = known.length < losses.length ? `; of ${losses.length - known.length} it is UNKNOWN` : '';
+  const worst = Math.max(...known.map(({ seconds }) => seconds?.[1] ?? 0));
+  if (worst > 0) return `Each lost up to ${formatDuration(worst)} of changes${unknown}.`;
+  const isAnyShared = known.some((loss) => (loss.disks ?? [loss]).some(isOnSharedStorage));
+  return `Each lost ${isAnyShared ? 'only what was not yet written to shared storage' : 'no changes'}${unknown}.`;
+}
+
 function describeDiskLoss(loss: DiskLoss): string {
   if (isOnSharedStorage(loss)) return `${loss.disk} on ${loss.basis}`;
   return `${loss.disk} ${describeAmount(loss)}`;
 }
 
-const isOnSharedStorage = ({ basis }: Pick<DataLoss, 'basis'>): boolean => basis.startsWith('shared');
+const isOnSharedStorage = ({ basis }: Pick<DataLoss, 'basis'>): boolean => basis.startsWith(SHARED);
 
 function describeAmount({ basis, seconds }: Pick<DataLoss, 'basis' | 'seconds'>): string {
   if (seconds === null) return `lost changes UNKNOWN (${basis})`;
