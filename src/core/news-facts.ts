@@ -61,6 +61,8 @@ type HaFacts = OutageFacts & {
 
 type BackupFacts = FailureFacts & {
   datastore?: string;
+  /** What a backup server did, as `Sync`, and to what. */
+  work?: { task: string; target: string };
   unfinished?: boolean;
   logIncomplete?: boolean;
   noJobToJoin?: boolean;
@@ -76,6 +78,9 @@ type SystemFacts = FailureFacts & {
   pool?: string;
   percent?: number;
   everywhere?: boolean;
+  /** A pool has damaged data. */
+  isDamaged?: boolean;
+  /** Only a bond has this. It says that one node alone has lost a leg. */
   local?: boolean;
   /** The unit whose restart may help, or `true` if it is not known which. */
   restart?: string | boolean;

@@ -33,10 +33,12 @@ export function readStoredAdvice(says: string, nodes: readonly string[] = [], sh
 const readStatement = (line: string): CardText =>
   /^When \S+ starts, it deletes/.test(line) ? nextStep({ id: 'keep-off', says: line, needs: [] }, '') : readLine(line);
 
-type StoredNews = Partial<Wording> & Pick<News, 'text' | 'node' | 'nodes' | 'facts'>;
+type StoredNews = Partial<Wording> & Pick<News, 'text' | 'node' | 'nodes' | 'facts'> & { incident?: string };
 
-export function readStoredNews<N extends StoredNews>(news: N): N & Wording {
-  if (news.title !== undefined) return news as N & Wording;
+export function readStoredNews<N extends StoredNews>(stored: N): N & Wording {
+  if (stored.title !== undefined) return stored as N & Wording;
+  const isDamaged = /^zfs\/.+\/data$/.test(stored.incident ?? '');
+  const news = isDamaged ? { ...stored, facts: { ...stored.facts, isDamaged } } : stored;
   const shell = news.facts?.commands ?? [];
   const [before = '', ...after] = news.text.split('\nNext: ');
   const [title = '', ...lines] = before.split('\n').map(readStatement);

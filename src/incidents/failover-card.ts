@@ -1,3 +1,4 @@
+import { adviceLines } from '../core/advice.ts';
 import type { Card, CardText, CommandOffer, Table } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { GuestName, News } from '../core/news.ts';
@@ -9,9 +10,9 @@ import { listVmidsAndNames, vmidAndName } from '../monitoring/detectors/guest-na
 import { describeDataLoss, summarizeDataLosses } from '../monitoring/detectors/ha/data-loss.ts';
 import { HA_ERROR_ADVICE, ORDERLY_SHUTDOWN_CAUSE } from '../monitoring/detectors/ha/failover.ts';
 import {
+  adviceToReachDisks,
   describeWhereDisksAre,
   missingDisksFact,
-  stepsToReachDisks,
 } from '../monitoring/detectors/ha/missing-disks.ts';
 import { clockWithZone, titleOf } from './card-text.ts';
 import { ENDING_LABELS } from './ending.ts';
@@ -217,7 +218,16 @@ function describeLoss(move: FailoverNews): string {
 function missingDiskLines(move: FailoverNews, isKeptOff: boolean): readonly CardText[] {
   const missingDisks = missingDisksOf(move);
   if (!missingDisks) return [];
-  return [describeWhereDisksAre(move.guest, missingDisks), ...stepsToReachDisks(move.guest, missingDisks, isKeptOff)];
+  const advice = adviceToReachDisks(move.guest, missingDisks, isKeptOff);
+  return [describeWhereDisksAre(move.guest, missingDisks), ...adviceLines(advice)];
+}
+
+/** Returns the buttons that bring guests to a node that has their disks. */
+export function reachDisksOffers(incident: Incident): readonly CommandOffer[] {
+  return failoversOf(incident).flatMap((move) => {
+    const missingDisks = missingDisksOf(move);
+    return (missingDisks && adviceToReachDisks(move.guest, missingDisks).command) ?? [];
+  });
 }
 
 function lossLines(moves: readonly FailoverNews[]): readonly string[] {

@@ -4,7 +4,7 @@ import type { News } from '../core/news.ts';
 import { isKind, KINDS } from '../core/news-kinds.ts';
 import { DAY, toMs } from '../core/time-units.ts';
 import { failedBackupOffers, withoutBackedUpGuests } from './failed-backups.ts';
-import { keepLostChangesOffers } from './failover-card.ts';
+import { keepLostChangesOffers, reachDisksOffers } from './failover-card.ts';
 import { openMembers } from './grouping.ts';
 import { guestsWithProblem } from './kinds.ts';
 import type { LostChangeSafeguards } from './lost-changes.ts';
@@ -22,7 +22,11 @@ export function offersFromDetectors(open: readonly News[]): readonly CommandOffe
 }
 
 export function offersToFix(incident: Incident, safeguards: LostChangeSafeguards): readonly CommandOffer[] {
-  const forFailedNode = [...keepLostChangesOffers(incident, safeguards), ...recoverGuestOffers(incident)];
+  const forFailedNode = [
+    ...keepLostChangesOffers(incident, safeguards),
+    ...reachDisksOffers(incident).slice(0, MAX_BUTTONS),
+    ...recoverGuestOffers(incident),
+  ];
   if (forFailedNode.length > 0) return forFailedNode;
 
   const open = withoutBackedUpGuests(openMembers(incident), incident.news);
@@ -75,8 +79,8 @@ function replicationOffers(open: readonly News[]): readonly CommandOffer[] {
 }
 
 /** A storage may be off on purpose. Only it is silenced: other alerts of its node and of backups are still posted. */
-function silenceStorageOffer({ incident, node }: News): CommandOffer {
-  const storage = incident.replace(/^.*\//, '');
+function silenceStorageOffer({ facts, node }: News): CommandOffer {
+  const storage = facts?.storage ?? '';
   const command = 'alert silence';
   if (node) return { label: `Silence ${storage} on ${node}…`, command, options: { storage, node, reason: '' } };
   return { label: `Silence ${storage}…`, command, options: { storage, reason: '' } };

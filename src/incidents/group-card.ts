@@ -101,13 +101,9 @@ function subjectNames(news: News): readonly string[] {
 /** Names the guests, storage, link or job that the news is about. */
 export const describeNewsSubject = (news: News): string => listFirstNames(subjectNames(news), 2);
 
-/** In `Sync FAILED: datastore backups to offsite` the task is `Sync`, and the target is what follows the colon. */
-function datastoreTask({ facts, text }: News): { readonly task: string; readonly target: string } | undefined {
-  const datastore = facts?.datastore;
-  if (typeof datastore !== 'string') return undefined;
-  const [, task, target] = /^([A-Z][a-z ]+?) (?:FAILED|OK|done with warnings): (.+)/.exec(text) ?? [];
-  if (task && target) return { task, target };
-  return { task: 'Backup server', target: `datastore ${datastore}` };
+function datastoreTask({ facts }: News) {
+  if (facts?.datastore === undefined) return undefined;
+  return facts.work ?? { task: 'Backup server', target: `datastore ${facts.datastore}` };
 }
 
 /** One datastore may have several rows, so each names its task. */

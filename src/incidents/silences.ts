@@ -1,5 +1,6 @@
 import { describeSilence, type Incident, type Silence } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
+import { KINDS } from '../core/news-kinds.ts';
 import { openMembers } from './grouping.ts';
 import { guestsWithProblem, kindWithAliases, nodeOfAlertKey } from './kinds.ts';
 import { isSystemNews } from './system-groups.ts';
@@ -25,8 +26,9 @@ export function silenceCovers({ node, vmid, storage, kind }: Silence, news: News
   return guests.length > 0 && guests.every((guest) => guest.vmid === vmid);
 }
 
-function storageOf(news: News): unknown {
-  if (isSystemNews(news)) return news.facts?.storage;
-  // The key is `storage/nas`, or `storage/ovh1/local` for a storage that each node has for itself.
-  return /^storage\/(?:.*\/)?([^/]+)$/.exec(news.incident)?.[1];
+/** A backup server as a whole counts as the storage `pbs:<name>`. A backup that only names its storage has none. */
+function storageOf(news: News): string | undefined {
+  if (!isSystemNews(news) && KINDS[news.kind].topic !== 'storage') return undefined;
+  const { storage, server } = news.facts ?? {};
+  return storage ?? (server && `pbs:${server}`);
 }

@@ -7,8 +7,7 @@ import { MINUTE } from '../core/time-units.ts';
 export const isSystemNews = ({ facts }: News): boolean => typeof facts?.subject === 'string' && 'system' in facts;
 
 /** Data that are stalled or lost must not be one line among full disks, so each such problem has a card of its own. */
-export const isDataAtRisk = ({ incident, facts }: News): boolean =>
-  facts?.nature === 'data' || /^zfs\/.+\/data$/.test(incident);
+export const isDataAtRisk = ({ facts }: News): boolean => facts?.nature === 'data' || facts?.isDamaged === true;
 
 /** Whether the detector says that the problem is one of the network. */
 export const isNetworkFault = ({ facts }: News): boolean => facts?.nature === 'wire';

@@ -112,7 +112,7 @@ function findLikelyCause(open: readonly News[]): LikelyCause | undefined {
   }
 
   // Addresses and links become unreachable behind a cut tunnel too, but the leg of a bond does not.
-  const bondLegs = suspects.filter(({ incident, node }) => incident.startsWith(`network/${node ?? ''}/`));
+  const bondLegs = suspects.filter(({ facts }) => facts?.local !== undefined);
   if (bondLegs.length === 0 && suspects.some(({ kind }) => kind === 'vpn-trouble')) {
     return {
       title: 'Likely the VPN',

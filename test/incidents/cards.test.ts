@@ -43,7 +43,10 @@ test.each([
   ['storage/nas', undefined, 'Silence nas…', { storage: 'nas', reason: '' }],
   ['storage/PVE1/tank', 'PVE1', 'Silence tank on PVE1…', { storage: 'tank', node: 'PVE1', reason: '' }],
 ])('a storage that is away (%s) can be silenced by itself', (incident, node, label, options) => {
-  const away = of(news({ kind: 'storage-offline', incident, node, text: 'Storage NOT AVAILABLE' } as Partial<News>));
+  const facts = { storage: options.storage };
+  const away = of(
+    news({ kind: 'storage-offline', incident, node, facts, text: 'Storage NOT AVAILABLE' } as Partial<News>),
+  );
   expect(incidentOffers(away, scene, () => true)).toContainEqual({ label, command: 'alert silence', options });
 });
 

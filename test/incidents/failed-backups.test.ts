@@ -111,7 +111,7 @@ test('lost data has a card of its own, also while a disk is full', () => {
     kind: 'zfs-degraded',
     incident: 'zfs/ovh4/tank/data',
     text: 'ZFS data DAMAGED: tank on ovh4, 3 errors',
-    facts: { pool: 'tank' },
+    facts: { pool: 'tank', isDamaged: true },
   });
   const titles = (...news: readonly News[]) => told(...news).map((one) => incidentCard(one, scene).title);
   const both = ['Storage FULL: backups, 8 TiB', 'ZFS data DAMAGED: tank on ovh4, 3 errors'];

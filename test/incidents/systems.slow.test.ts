@@ -26,7 +26,10 @@ function trouble(system: string, thing: string, node: string, facts: News['facts
     facts: { system, subject, ...facts },
   });
 }
-const leg = (node: string) => trouble('network', 'bond0', node);
+function leg(node: string): News {
+  const bond = trouble('network', 'bond0', node);
+  return { ...bond, facts: { ...bond.facts, local: false } };
+}
 const critical = (news: News): News => withWording({ ...news, severity: 'critical', text: `ALL of ${news.text}` });
 const worse = (news: News): News => withWording({ ...critical(news), phase: 'goes-on' });
 const ended = ({ facts, ...news }: News): News =>

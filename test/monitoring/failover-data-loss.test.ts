@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { finalNews } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/news.ts';
-import { incidentCard } from '../../src/incidents/card.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { describeDataLoss } from '../../src/monitoring/detectors/ha/data-loss.ts';
 import { blankDetectorMemory, type DetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
@@ -89,19 +90,15 @@ test('a guest that HA took to a node without its disks: the card says where they
   const { told } = failover({ rootfs: 'local-zfs:subvol-103-disk-0' }, { target: 'ovh1' });
   const starting = told.findLast(({ endedAt }) => endedAt === undefined)!;
   expect(starting.facts?.missingDisks).toEqual({ on: 'ovh3', from: 'ovh2', copies: [{ job: '103-0', node: 'ovh1' }] });
-  const lines = incidentCard(of(starting), scene).lines!.join('\n');
+  const lines = incidentCard(of(starting), scene).lines!.map(cardTextAsString).join('\n');
   expect(lines).toContain(
     '103 robotoff has NO disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.',
   );
+  const [offer] = incidentOffers(of(starting), scene, () => true);
+  expect(offer).toMatchObject({ command: 'ct recover', options: { vmid: '103', target: 'ovh1' } });
   expect(lines).toContain('Do not remove or renew replication 103-0: that deletes the copy.');
   expect(lines).toContain('What changed after the last replication is only on ovh2.');
-  expect(lines).toContain(
-    [
-      '1. Datacenter → HA: set 103 to disabled, and wait until its state is stopped.',
-      '2. Run on ovh3: mv /etc/pve/nodes/ovh3/lxc/103.conf /etc/pve/nodes/ovh1/lxc/',
-      '3. Datacenter → HA: set 103 to started.',
-    ].join('\n'),
-  );
+  expect(lines).toContain('Next: start it from the copy on ovh1: {root}ct recover vmid:103 target:ovh1');
 });
 
 test.each([

@@ -57,7 +57,7 @@ test.each([
   line.service('ct:103', { node: 'ovh3' }).until(70).task('vzstart', 'ovh3', 103, 'root@pam', NO_DATASET);
   const { text } = lastOf(inError(line.until(at)).until(200), 'ha/ct:103')!;
   expect(text).toContain('NO disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.');
-  expect(text).toContain('Next: give it back to ovh2, which is up.');
+  expect(text).toContain('Next: give it back to ovh2, which is up: {root}ct recover vmid:103 target:ovh2');
 });
 
 test('a failover that is found only when its node is up again says so, and ends by itself', () => {

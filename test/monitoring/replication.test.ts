@@ -385,7 +385,7 @@ describe('recorded', () => {
           expected.now,
           log.map(({ t }: { t: string }) => t),
         );
-        expect(told).toEqual({ state, nextTry, rootCause });
+        expect({ ...told, rootCause: told.rootCause?.says }).toEqual({ state, nextTry, rootCause });
       }
     },
   );

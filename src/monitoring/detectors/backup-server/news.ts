@@ -60,11 +60,10 @@ function timesAndJob(run: PbsRun) {
   return { at, startedAt, endedAt: at, jobId: jobName(run) };
 }
 
-const runFacts = ({ server, datastore, facts }: PbsRun): FactsToReport<'backup-verify-failed'> => ({
-  server,
-  datastore,
-  ...facts,
-});
+function runFacts(run: PbsRun, way?: string): FactsToReport<'backup-verify-failed'> {
+  const work = { task: JOB_TITLE[run.work], target: describeDatastore(run, way) };
+  return { server: run.server, datastore: run.datastore, ...run.facts, work };
+}
 
 /** The news of a successful run are a note, or the end of the alert `endedIncident`. */
 export function pbsSuccessNews(run: PbsRun, endedIncident?: string): DetectedNews {
@@ -88,7 +87,7 @@ export function pbsFailureNews(alert: PbsAlert, phase: 'opens' | 'goes-on'): Det
   const reason = describeReason(alert);
   const title = `${JOB_TITLE[run.work]} FAILED: ${describeDatastore(run, way)}`;
 
-  const facts = runFacts(run);
+  const facts = runFacts(run, way);
   const [direction] = way?.split(' ') ?? [];
   if (reason) facts.reason = reason;
   if (direction) facts.direction = direction;
@@ -160,7 +159,7 @@ function sharedCause(run: PbsRun): string | undefined {
 }
 
 function alertEnd({ incident, run }: PbsAlert, at: number) {
-  const facts = { server: run.server, datastore: run.datastore };
+  const facts = { server: run.server, datastore: run.datastore, work: runFacts(run).work };
   return { kind: NEWS_KIND[run.work].ok, severity: 'info', incident, at, jobId: jobName(run), facts } as const;
 }
 

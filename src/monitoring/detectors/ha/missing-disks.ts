@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { adviceLines } from '../../../core/advice.ts';
 import type { Advice, CardText } from '../../../core/card.ts';
 import type { GuestName } from '../../../core/news.ts';
 import { GUEST_NOUN } from '../../../core/pve/type-words.ts';
@@ -119,6 +118,3 @@ export function adviceToReachDisks(guest: GuestName, missing: MissingDisks, must
     command: { label: `Start ${guest.vmid} on ${target}`, style: 'primary', command, options },
   };
 }
-
-export const stepsToReachDisks = (...given: Parameters<typeof adviceToReachDisks>) =>
-  adviceLines(adviceToReachDisks(...given));

@@ -1,4 +1,5 @@
-import { worded } from '../../../core/advice.ts';
+import { nextStep, worded } from '../../../core/advice.ts';
+import type { CardText } from '../../../core/card.ts';
 import {
   type Detector,
   type DetectorStep,
@@ -181,10 +182,12 @@ function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: Detect
     // A job that never ran has no sync to lose.
     const isFailover = hasOldNodeFailed || (!lastSyncKept && jobs.some((job) => job in world.syncs));
 
-    const lines: string[] = [];
+    const lines: CardText[] = [];
     if (!isFailover) lines.push(jobs.length === 1 ? 'Its guest was moved.' : 'Their guests were moved.');
-    else if (row.target === from)
-      lines.push(`When ${from} starts, it deletes the changes that only ${from} still has.`);
+    else if (row.target === from) {
+      const says = `When ${from} starts, it deletes the changes that only ${from} still has.`;
+      lines.push(nextStep({ id: 'keep-off', says, needs: [] }, ''));
+    }
     return {
       kind: 'replication-direction-switched',
       severity: isFailover ? 'notice' : 'info',

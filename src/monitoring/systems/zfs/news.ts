@@ -143,7 +143,7 @@ export function updateDamageAlert(
       incident: damageIncidentKey(key),
       node,
       ...wordFinding(finding, node, poolDiskLines({ node, name, health, scan, disks }, memory.labels, at)),
-      facts: counted > 0 ? { pool: name, dataErrors: counted } : { pool: name },
+      facts: { pool: name, isDamaged: true, ...(counted > 0 && { dataErrors: counted }) },
     },
   ];
 }
