@@ -24,6 +24,7 @@ import type { ProbeAddress } from './core/web-probes.ts';
 import { loadKeepOffOrders } from './incidents/keep-off-orders.ts';
 import { ClusterSetups } from './messages/cluster-setups.ts';
 import { Notices } from './messages/notices.ts';
+import { OfferChecks } from './messages/offer-checks.ts';
 import type { Outbox } from './messages/outbox.ts';
 import { EmergencyOverride } from './requests/emergency-override.ts';
 import { RequestMessages } from './requests/messages.ts';
@@ -102,6 +103,8 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
     factor,
   };
   const planning = new Planning({ ...planningParts, systems, orders });
+  const plan = planning.rehearse.bind(planning);
+  const offerChecks = new OfferChecks({ commands: registry.commands, setups, plan, clock, log });
   const override = new EmergencyOverride({ config, store, people, planning, outbox, clock });
   const messages = new RequestMessages({
     config,
@@ -120,6 +123,7 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
     ...planningParts,
     orders,
     setups,
+    offerChecks,
     names,
     registry,
     notices,

@@ -22,6 +22,7 @@ import { createFallbackFinder } from './messages/fallback.ts';
 import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
 import type { Notices } from './messages/notices.ts';
+import type { OfferChecks } from './messages/offer-checks.ts';
 import { Outbox } from './messages/outbox.ts';
 import { monitoredBackupJobs } from './monitoring/detectors/backups/last-backups.ts';
 import { Poller } from './monitoring/poller.ts';
@@ -69,6 +70,7 @@ export class Bot {
   readonly outbox: Outbox;
   readonly schedules: Schedules;
   readonly selftests: Selftests;
+  readonly offerChecks: OfferChecks;
   readonly incidents: Incidents;
   readonly poller: Poller;
   readonly #parts: BotParts;
@@ -161,6 +163,7 @@ export class Bot {
     side.setups.seenBackupJobs = (cluster) => monitoredBackupJobs(this.poller.memory(cluster));
     const incidents = this.#makeIncidents(side, seen);
     this.incidents = incidents;
+    this.offerChecks = side.offerChecks;
     const [firstChat] = chats;
     this.pagers = new Pagers({
       config,
@@ -218,7 +221,7 @@ export class Bot {
     };
   }
 
-  #makeIncidents({ people, registry, setups }: RequestPipeline, seen: MonitoringFacts): Incidents {
+  #makeIncidents({ people, registry, setups, offerChecks }: RequestPipeline, seen: MonitoringFacts): Incidents {
     const { config, store, clock, log } = this.#parts;
     return new Incidents({
       config,
@@ -228,6 +231,7 @@ export class Bot {
       log,
       known: (command) => registry.commands.has(command),
       setups,
+      offerChecks,
       adminsOn: (platform) => people.mentionsForRole('admin', platform, []),
       nameOf: (id) => people.nameOf(id),
       ...seen,
@@ -415,6 +419,7 @@ export class Bot {
     await this.#tickLoop;
     await this.#lapses.settled();
     await this.incidents.settled();
+    await this.offerChecks.settled();
     await this.#anchors.stop();
     this.outbox.stop();
     await this.outbox.settled();

@@ -51,6 +51,7 @@ export const fileRestore = defineCommand({
   privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'routine',
   needsSsh: { planExplains: true },
+  plansSlowly: true,
   version: 1,
   plan,
   preview,

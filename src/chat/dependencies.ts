@@ -4,6 +4,7 @@ import type { CommandRegistry } from '../commands/registry.ts';
 import type { Log } from '../core/log.ts';
 import type { Incidents } from '../incidents/incidents.ts';
 import type { ClusterSetups } from '../messages/cluster-setups.ts';
+import type { OfferChecks } from '../messages/offer-checks.ts';
 import type { EmergencyOverride } from '../requests/emergency-override.ts';
 import type { RequestMessages } from '../requests/messages.ts';
 import type { Planning, PlanningParts } from '../requests/planning.ts';
@@ -14,6 +15,7 @@ export interface ChatParts extends PlanningParts {
   readonly registry: CommandRegistry;
   readonly log: Log;
   readonly setups: ClusterSetups;
+  readonly offerChecks: OfferChecks;
   readonly planning: Planning;
   readonly requests: Requests;
   readonly secondFactor: SecondFactor;

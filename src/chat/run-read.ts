@@ -63,7 +63,15 @@ async function getAnswer(
   );
   // The card of an alert already respects the orders to keep a node off, and may be the one that gives them.
   if (command.needsCluster === false) return answered;
-  const fitted = cluster === undefined ? answered : await tools.parts.setups.fit(cluster, answered);
+  const { offerChecks, planning, setups } = tools.parts;
+  let fitted = answered;
+  if (cluster !== undefined) {
+    const asking = { person, place: ask.place, cluster };
+    const checked = await offerChecks.screenAnswer(cluster, answered, (offered, given) =>
+      planning.plan(offered, given, asking),
+    );
+    fitted = await setups.fit(cluster, checked);
+  }
   return applyOrdersToCard(fitted, await nodeOrdersFor(asked, tools.parts));
 }
 

@@ -174,6 +174,8 @@ export type CardWithOffers = Card & { readonly offers?: readonly CommandOffer[] 
 /** A command that changes a cluster. It makes a plan, people approve that, and then exactly this plan runs. */
 export interface ChangeCommand<O extends CommandOptions = CommandOptions, I extends Intent = AnyIntent>
   extends CommandBase<O> {
+  /** Its plan reads whole archives or package lists, so none is made just to check a button. */
+  readonly plansSlowly?: true;
   readonly risk: 'routine' | 'disruptive' | 'destructive';
   /** Raise it when the same options come to mean something else. Approvals of older versions then do not count. */
   readonly version: number;

@@ -7,6 +7,7 @@ import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { cardEndTime, cardText, cardTextAsString, cardTimeNear } from '../core/text/card-text.ts';
 import { formatDayNear, isSameDay } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
+import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { listFirstNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { ENDING_LABELS, hasEndedWithoutProof, incidentEnding, newsHeadline } from './ending.ts';
@@ -272,6 +273,7 @@ export function incidentOffers(
   incident: Incident,
   scene: LostChangeSafeguards & Pick<AlertCardContext, 'now' | 'siteOffers' | 'orders'>,
   hasCommand: (command: string) => boolean,
+  judge?: JudgeOffer,
 ): readonly CommandOffer[] {
   const isAvailable = ({ command }: CommandOffer) => hasCommand(command);
   if (incident.state === 'resolved') {
@@ -287,7 +289,7 @@ export function incidentOffers(
     ...offersFromDetectors(open),
     ...(scene.siteOffers?.(open) ?? []),
     ...systemOffers(open),
-    ...offersToFix(incident, scene),
+    ...offersToFix(incident, scene, judge),
   ];
   if (!acknowledged) offers.push({ label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id } });
   const isSnoozed = snoozed && snoozed.until > scene.now;

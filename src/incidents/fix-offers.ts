@@ -3,6 +3,7 @@ import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { isKind, KINDS } from '../core/news-kinds.ts';
 import { DAY, toMs } from '../core/time-units.ts';
+import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { failedBackupOffers, withoutBackedUpGuests } from './failed-backups.ts';
 import { keepLostChangesOffers, reachDisksOffers } from './failover-card.ts';
 import { openMembers } from './grouping.ts';
@@ -21,11 +22,15 @@ export function offersFromDetectors(open: readonly News[]): readonly CommandOffe
   return [...byLabel.values()].slice(0, MAX_BUTTONS);
 }
 
-export function offersToFix(incident: Incident, safeguards: LostChangeSafeguards): readonly CommandOffer[] {
+export function offersToFix(
+  incident: Incident,
+  safeguards: LostChangeSafeguards,
+  judge?: JudgeOffer,
+): readonly CommandOffer[] {
   const forFailedNode = [
     ...keepLostChangesOffers(incident, safeguards),
     ...reachDisksOffers(incident).slice(0, MAX_BUTTONS),
-    ...recoverGuestOffers(incident),
+    ...recoverGuestOffers(incident, judge),
   ];
   if (forFailedNode.length > 0) return forFailedNode;
 

@@ -11,6 +11,7 @@ import { cardText } from '../core/text/card-text.ts';
 import { countOf, formatDuration } from '../core/text/format.ts';
 import { incidentCardKey, incidentKeyPrefix } from '../messages/keys.ts';
 import { storedOffer } from '../messages/notices.ts';
+import { withoutRefusedOffers } from '../messages/offer-checks.ts';
 import { placeKey } from '../messages/places.ts';
 import { type AlertCardContext, incidentCard, incidentOffers, incidentTone } from './card.ts';
 import { linkToAlert } from './card-text.ts';
@@ -281,8 +282,10 @@ export class IncidentMessages {
   }
 
   async #withOffers(incident: Incident, scene: AlertCardContext, written: Card): Promise<CardWithOffers> {
-    const wanted = incidentOffers(incident, scene, this.#parts.known);
-    const { offers: possible, ...card } = await this.fit(incident.cluster, { ...written, offers: wanted });
+    const judge = this.#parts.offerChecks?.judgeFor(incident.cluster, incident.id);
+    const wanted = { ...written, offers: incidentOffers(incident, scene, this.#parts.known, judge) };
+    const checked = judge ? withoutRefusedOffers(wanted, judge) : wanted;
+    const { offers: possible, ...card } = await this.fit(incident.cluster, checked);
     const offers: StoredOffer[] = [];
     const actions: CardButton[] = [];
     for (const offer of possible) {

@@ -4,6 +4,7 @@ import type { ChatService } from '../core/platforms.ts';
 import type { Store } from '../core/store.ts';
 import type { SystemReport } from '../core/systems.ts';
 import type { ClusterSetups } from '../messages/cluster-setups.ts';
+import type { OfferChecks } from '../messages/offer-checks.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import type { OldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
 import type { AdminLookup, GuestRoutingFacts } from './routes.ts';
@@ -19,6 +20,7 @@ export interface IncidentMessagesParts {
   readonly known: (command: string) => boolean;
   /** Without it, as in a replay, cards are written for a bot that can do everything. */
   readonly setups?: Pick<ClusterSetups, 'fit'>;
+  readonly offerChecks?: Pick<OfferChecks, 'judgeFor'>;
   readonly nameOf: (person: string) => string;
   readonly adminsOn?: AdminLookup;
   /** Returns the time of a guest's last successful backup, in epoch seconds. */

@@ -3,6 +3,7 @@ import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import type { GuestName } from '../core/news.ts';
 import { hasTrait, isKind } from '../core/news-kinds.ts';
+import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { vmidAndName } from '../monitoring/detectors/guest-names.ts';
 import { describeDataLoss } from '../monitoring/detectors/ha/data-loss.ts';
 import { clockWithZone } from './card-text.ts';
@@ -69,7 +70,10 @@ function describeRecovery(guest: RecoveredGuest, zone: string): string {
 }
 
 /** The buttons start guests elsewhere once their node has been unreachable for long, and in place when it is back. */
-export function recoverGuestOffers({ news, state }: Incident): readonly CommandOffer[] {
+export function recoverGuestOffers(
+  { news, state }: Incident,
+  judge: JudgeOffer = () => 'stands',
+): readonly CommandOffer[] {
   const nodeNews = news.findLast(
     ({ kind }) => hasTrait(kind, 'nodeAway') || isKind(kind, 'node-back', 'node-maintenance'),
   );
@@ -78,10 +82,22 @@ export function recoverGuestOffers({ news, state }: Incident): readonly CommandO
   if (!/^(lost|fencing|fenced|up)$/.test(nodeState)) return [];
 
   const stillDown = unmanagedGuests({ news: [nodeNews] });
-  const guests = stillDown.slice(0, MAX_BUTTONS);
-  if (nodeState === 'up') return guests.map(startInPlaceOffer);
+  // The iterator asks about no more guests than it takes to fill the buttons.
+  const firstThatStand = (offers: IteratorObject<CommandOffer>) =>
+    offers
+      .filter((offer) => judge(offer) === 'stands')
+      .take(MAX_BUTTONS)
+      .toArray();
+  if (nodeState === 'up') return firstThatStand(stillDown.values().map(startInPlaceOffer));
   const isFenced = lastOutageOfNode(news)?.fencedAt !== undefined;
-  return guests.map((guest) => startElsewhereOffer(guest, isFenced));
+  const startOffer = (guest: Guest) => startElsewhereOffer(guest, isFenced);
+  const cannotStart = stillDown.values().filter((guest) => typeof judge(startOffer(guest)) === 'object');
+  return [...firstThatStand(stillDown.values().map(startOffer)), ...firstThatStand(cannotStart.map(restoreOffer))];
+}
+
+function restoreOffer({ vmid, type }: Guest): CommandOffer {
+  const command = type === 'qemu' ? 'vm restore' : 'ct restore';
+  return { label: `Restore ${vmid} from backup`, command, options: { vmid: String(vmid) } };
 }
 
 function startInPlaceOffer({ vmid, type }: Guest): CommandOffer {

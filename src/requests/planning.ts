@@ -188,6 +188,25 @@ export class Planning {
     return { ...plan, observations: [...facts, ...plan.observations] };
   }
 
+  /**
+   * Throws what a command would be refused for, whoever asks. The refusal may be posted where only some guests are
+   * known, so a command about one guest sees no other.
+   */
+  async rehearse(command: ChangeCommand, values: Readonly<Record<string, unknown>>, cluster: string): Promise<void> {
+    const person = { id: 'bascule', name: 'Bascule', roles: [], accounts: {} };
+    const context = await this.#planContext({ person, place: { platform: 'web', channel: '' }, cluster });
+    const subject = Number(values['vmid']);
+    const sees = ({ vmid }: Guest) => Number.isNaN(subject) || vmid === subject;
+    const reader = visibleClusterOf(context.everything, sees, () => true);
+    const clusters = [{ name: cluster, reader, nodes: context.nodes }];
+    const records = visibleRecords(
+      this.#parts.store,
+      () => true,
+      () => [cluster],
+    );
+    await makeCheckedPlan(command, values, { ...context, reader, clusters, records }, this.#parts.checks);
+  }
+
   /** Checks the next steps of a run. Throws a refusal, or resolves them as a plan for the policies. */
   async checkNextSteps({ cluster, id, place, plan }: RequestRecord, next: NextSteps, person: Person): Promise<Plan> {
     const { checks, judge } = this.#parts;

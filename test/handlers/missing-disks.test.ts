@@ -23,11 +23,11 @@ describe('a container whose disks are not on its node', () => {
     );
   });
 
-  test('is taken out of the hands of HA first, where HA manages it', async () => {
+  test('is brought back by recover, where HA manages it', async () => {
     const world = moved(['ovh3']);
     world.services = [{ sid: 'ct:110', node: 'ovh1', crmState: 'error', state: 'error' }];
     const { next } = await refusalOf('ct start', { vmid: '110' }, world);
-    expect(next).toMatch(/^set 110 to disabled under Datacenter → HA, run on a node: mv .*, then set 110 to started$/);
+    expect(next).toBe('{root}ct recover vmid:110 target:ovh3');
   });
 
   test('waits for the node that is unreachable and alone has them', async () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { fail } from '../../../src/core/failure.ts';
-import { type Around, refusalOf } from '../../support/views/call-command.ts';
+import { type Around, planOf, refusalOf } from '../../support/views/call-command.ts';
 import { type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { fakeNodes, nodesAllowing } from '../../support/views/fake-nodes.ts';
 import { createTask, killed } from '../../support/views/killed-create.ts';
 
 describe('ct unlock', () => {
@@ -14,14 +14,23 @@ describe('ct unlock', () => {
   };
   const refusal = (world: FakeWorld, around: Around) => refusalOf('ct unlock', { vmid: '110' }, world, around);
 
-  test('only the lock of a create is taken', async () => {
+  const plan = (world: FakeWorld, around = killed(110)) =>
+    planOf('ct unlock', { vmid: '110' }, world, { ...around, nodes: nodesAllowing('guest.unlock') });
+
+  test('says what the work behind a lock may have left, and leaves a lock that is meant to stay', async () => {
+    expect((await plan(locked('rollback'))).risks[0]?.says).toContain('Some disks may be rolled back and others not');
     expect((await refusal(locked(), killed(110))).why).toBe('It is not locked');
-    expect((await refusal(locked('backup'), killed(110))).why).toContain('Its lock is "backup"');
+    expect((await refusal(locked('mounted'), killed(110))).next).toContain('pct unmount 110');
   });
 
-  test('only where a create of the bot ended badly', async () => {
-    expect(await refusal(locked('create'), killed(111))).toMatchObject({ kind: 'forbidden' });
-    expect(await refusal(locked('create'), killed(110, { cluster: 'other' }))).toMatchObject({ kind: 'forbidden' });
+  test('an older node program is told how to update and allow it', async () => {
+    const { next } = await refusal(locked('backup'), { nodes: nodesAllowing('ct.unlock') });
+    expect(next).toContain('bascule node update, then bascule setup node --verbs guest.unlock');
+  });
+
+  test('a lock counts as the bot’s own only where its create ended badly', async () => {
+    for (const around of [killed(111), killed(110, { cluster: 'other' })])
+      expect((await plan(locked('create'), around)).intent).not.toHaveProperty('run');
     expect(await refusal(locked('create'), killed(110, { state: 'running' }))).toMatchObject({
       why: 'Run r-7 still works on it',
     });
@@ -36,12 +45,12 @@ describe('ct unlock', () => {
     'a later %s of that number may have made the lock',
     async (type) => {
       const world = { ...locked('create'), tasks: [createTask(110, type), createTask(110)] };
-      expect((await refusal(world, killed(110))).why).toContain(`root@pam has used the number since (${type})`);
+      expect((await plan(world)).intent).not.toHaveProperty('run');
     },
   );
 
   test('tasks that cannot all be seen prove nothing', async () => {
-    expect((await refusal({ ...locked('create'), tasks: [] }, killed(110))).why).toContain('does not reach back');
+    expect((await plan({ ...locked('create'), tasks: [] })).intent).not.toHaveProperty('run');
     expect((await refusal({ ...locked('create'), permissions: {} }, killed(110))).why).toContain('Sys.Audit');
   });
 

@@ -505,7 +505,11 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       ? async () => world.serverPruneJobs as ServerPruneJob[]
       : undefined,
     tasks: async () => ({ tasks: world.tasks ?? [] }),
-    taskWithLog: (upid) => Promise.reject(new Error(`this view has no task ${upid}`)),
+    async taskWithLog(upid) {
+      const task = world.tasks?.find((one) => one.upid === upid);
+      if (!task) throw new Error(`this view has no task ${upid}`);
+      return { ...task, lines: [] };
+    },
     async runningBackups(name) {
       nodeUp(name);
       return world.runningBackups[name] ?? [];

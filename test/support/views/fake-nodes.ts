@@ -130,3 +130,10 @@ export const helloWithoutVms: NodeReader['hello'] = async () => ({
   sudo: true,
   jump: [],
 });
+
+/** These nodes know and allow the verbs, and would carry out any call. */
+export const nodesAllowing = (...verbs: string[]): NodeReader =>
+  fakeNodes(['ovh1', 'ovh2', 'ovh3', 'ovh4'], {
+    hello: async (node) => ({ ...(await helloWithoutVms(node)), known: verbs, verbs }),
+    dryRun: async () => ({ would: [] }),
+  });

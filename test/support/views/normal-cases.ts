@@ -13,7 +13,7 @@ import {
 import { backup, type FakeWorld, fourNodes, job, NOW, snapshot } from './fake-cluster-reader.ts';
 import { filesOn, fileVersion, restoredBefore } from './fake-files.ts';
 import { fakeGrant, handKey, handUser, NEW_KEY, OLD_KEY, withGrants } from './fake-grants.ts';
-import { fakeNodes } from './fake-nodes.ts';
+import { fakeNodes, nodesAllowing } from './fake-nodes.ts';
 import { allowReboots, nodesWithUpdates } from './fake-updates.ts';
 import { createTask, killed } from './killed-create.ts';
 
@@ -83,6 +83,7 @@ export const withUnusedDisk = changed(103, {
   }),
 });
 
+const hanging = { ...createTask(103, 'vzdump'), exit: undefined };
 const OLD_BACKUP = 'backups:backup/vzdump-lxc-103-2026_11_14-02_30_00.tar.zst';
 
 /** Each changing command in a normal case: its plan and both cards are golden files. */
@@ -112,6 +113,8 @@ export const normal: Readonly<Record<string, Normal>> = {
     },
     killed(110),
   ],
+  'vm unlock': [{ vmid: '200' }, changed(200, { lock: 'snapshot' }), { nodes: nodesAllowing('guest.unlock') }],
+  'task stop': [{ id: hanging.upid }, (world) => (world.tasks = [hanging]), { nodes: nodesAllowing('task.stop') }],
   'ct unprotect': [{ vmid: '103' }, changed(103, { protection: true })],
   'disk add': [{ vmid: '103', size: '50', path: '/srv/data' }, changed(103, { protection: true })],
   'disk attach': [{ vmid: '103', instead: 'rootfs' }, withUnusedDisk],

@@ -1,0 +1,173 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { checkOptions } from '../commands/parse.ts';
+import type { CardText, CommandOffer } from '../core/card.ts';
+import type { Clock } from '../core/clock.ts';
+import type { CardWithOffers, ChangeCommand, Command } from '../core/command.ts';
+import { Failed, type Failure } from '../core/failure.ts';
+import { canonicalJson } from '../core/json.ts';
+import type { Log } from '../core/log.ts';
+import { cardText, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
+import { quoted } from '../core/text/parts.ts';
+import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
+import type { ClusterSetups } from './cluster-setups.ts';
+
+/** An offer is checked by making the plan of its command and dropping it, so no card has rules of its own. */
+
+type Use = Pick<CommandOffer, 'command' | 'options'>;
+type MakePlan = (
+  command: ChangeCommand,
+  values: Readonly<Record<string, unknown>>,
+  cluster: string,
+) => Promise<unknown>;
+
+/** An offer also `stands` where nothing can be found out. Pressing it then says what is wrong. */
+export type OfferVerdict = 'stands' | 'pending' | Failure;
+export type JudgeOffer = (use: Use) => OfferVerdict;
+
+export interface OfferChecksParts {
+  readonly commands: ReadonlyMap<string, Command>;
+  readonly setups: Pick<ClusterSetups, 'obstacle'>;
+  /** It plans for nobody in particular. Who may do what is judged when the button is pressed. */
+  readonly plan: MakePlan;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly log: Log;
+}
+
+/** The pause between two checks doubles for as long as the verdict stays. */
+const FIRST_PAUSE_MS = toMs(15);
+const LONGEST_PAUSE_MS = toMs(5 * MINUTE);
+const FORGET_AFTER_MS = toMs(HOUR);
+/** A cluster in trouble must not be flooded with plans. */
+const MAX_AT_ONCE = 4;
+/** No answer to a person waits longer for its buttons, in real time. */
+const LONGEST_WAIT_MS = toMs(1);
+/** It stands for the words that a person will type into the form of a button. */
+const TYPED_LATER = 'typed later into the form';
+
+interface Checked {
+  readonly verdict: OfferVerdict;
+  readonly at: number;
+  readonly pauseMs: number;
+}
+
+const keyOf = ({ command, options }: Use): string => canonicalJson([command, options]);
+
+export class OfferChecks {
+  readonly #parts: OfferChecksParts;
+  readonly #checked = new Map<string, Checked>();
+  readonly #underWay = new Map<string, { readonly cluster: string; readonly done: Promise<void> }>();
+
+  constructor(parts: OfferChecksParts) {
+    this.#parts = parts;
+  }
+
+  /** The judge answers at once with the last verdict, and checks in the background. Alerts are drawn every few seconds. */
+  judgeFor(cluster: string, alert: string): JudgeOffer {
+    return (use) => {
+      if (!this.#commandOf(use)) return 'stands';
+      const key = `${alert} ${keyOf(use)}`;
+      const last = this.#checked.get(key);
+      const isDue = !this.#underWay.has(key) && (!last || this.#parts.clock.now() >= last.at + last.pauseMs);
+      if (isDue && [...this.#underWay.values()].filter((check) => check.cluster === cluster).length < MAX_AT_ONCE) {
+        const done = this.#check(cluster, use, this.#parts.plan).then((verdict) => this.#remember(key, verdict));
+        this.#underWay.set(key, { cluster, done });
+      }
+      return last?.verdict ?? 'pending';
+    };
+  }
+
+  /** An answer is drawn only once. So it waits a moment, and keeps a button whose obstacle ends by itself. */
+  async screenAnswer<C extends CardWithOffers>(cluster: string, card: C, plan: MakePlan): Promise<C> {
+    const uses = usesOn(card).filter((use) => this.#commandOf(use));
+    if (uses.length === 0) return card;
+    const refusals = new Map<string, Failure>();
+    const checks = [...new Map(uses.map((use) => [keyOf(use), use]))].map(async ([key, use]) => {
+      const verdict = await this.#check(cluster, use, plan);
+      if (typeof verdict === 'object' && !verdict.passesWithin) refusals.set(key, verdict);
+    });
+    await waitBriefly(checks);
+    return withoutRefusedOffers(card, (use) => refusals.get(keyOf(use)) ?? 'stands');
+  }
+
+  /** Gives the checks under way a moment to end, and resolves whether they have. They change nothing. */
+  async settled(): Promise<boolean> {
+    await waitBriefly([...this.#underWay.values()].map(({ done }) => done));
+    return this.#underWay.size === 0;
+  }
+
+  #commandOf(use: Use): ChangeCommand | undefined {
+    const command = this.#parts.commands.get(use.command);
+    return command && 'plan' in command && !command.plansSlowly ? command : undefined;
+  }
+
+  async #check(cluster: string, use: Use, plan: MakePlan): Promise<OfferVerdict> {
+    const { log, setups } = this.#parts;
+    const command = this.#commandOf(use);
+    const options = Object.fromEntries(Object.entries(use.options).map(([name, text]) => [name, text || TYPED_LATER]));
+    try {
+      // Fitting the card to the set-up replaces such an offer with the way by hand.
+      if (!command || (await setups.obstacle(cluster, command))) return 'stands';
+      await plan(command, checkOptions({ command, options }, ''), cluster);
+    } catch (error) {
+      if (!(error instanceof Failed))
+        log.warn({ command: use.command, error: String(error) }, 'a button was not checked');
+      else if (isRefusal(error.failure)) return error.failure;
+    }
+    return 'stands';
+  }
+
+  #remember(key: string, verdict: OfferVerdict): void {
+    const at = this.#parts.clock.now();
+    const last = this.#checked.get(key);
+    const isSame = last && (last.verdict === 'stands') === (verdict === 'stands');
+    const pauseMs = isSame ? Math.min(2 * last.pauseMs, LONGEST_PAUSE_MS) : FIRST_PAUSE_MS;
+    this.#checked.set(key, { verdict, at, pauseMs });
+    this.#underWay.delete(key);
+    for (const [other, checked] of this.#checked) if (at - checked.at > FORGET_AFTER_MS) this.#checked.delete(other);
+  }
+}
+
+/** Input that is missing is asked of the person, and a question without an answer says nothing about the command. */
+const isRefusal = ({ kind, sent = 'refused' }: Failure): boolean => kind !== 'bad-input' && sent === 'refused';
+
+const waitBriefly = (work: readonly Promise<unknown>[]) =>
+  Promise.race([Promise.all(work), delay(LONGEST_WAIT_MS, undefined, { ref: false })]);
+
+/** A command that opens a next step is for now. One further on may depend on what the sentence asks for first. */
+function usesOn({ offers = [], lines = [] }: CardWithOffers): readonly Use[] {
+  const opening = lines.flatMap((line) => {
+    const [label, first] = cardTextParts(line).filter((part) => part !== '');
+    return typeof label === 'object' && 'advice' in label && first && isCommandPart(first) ? [first] : [];
+  });
+  return [...offers, ...opening];
+}
+
+/** Takes away what would be refused, and says why. A pending offer stays, since its button may be the urgent one. */
+export function withoutRefusedOffers<C extends CardWithOffers>(card: C, judge: JudgeOffer): C {
+  const reasons = new Map<string, string>();
+  for (const use of usesOn(card)) {
+    const verdict = judge(use);
+    if (typeof verdict === 'string') continue;
+    // A step that may need a node could go against an order to keep that node off.
+    const remedy = verdict.needs?.length === 0 ? `. Instead, ${verdict.next}` : '';
+    const subject = [use.command, use.options['vmid'] ?? use.options['job'] ?? []].flat().join(' ');
+    reasons.set(keyOf(use), `${subject} is not possible now: ${verdict.why}${remedy}`);
+  }
+  if (reasons.size === 0) return card;
+  const unsaid = new Set(reasons.values());
+  const reword = (line: CardText): CardText => {
+    if (typeof line === 'string') return line;
+    return line.map((part) => {
+      const reason = isCommandPart(part) && !part.isAside && reasons.get(keyOf(part));
+      if (!reason) return part;
+      unsaid.delete(reason);
+      return quoted(`(${reason})`);
+    });
+  };
+  return {
+    ...card,
+    offers: card.offers?.filter((offer) => !reasons.has(keyOf(offer))),
+    lines: card.lines?.map(reword),
+    details: [...(card.details ?? []), ...[...unsaid].map((reason) => cardText`${quoted(reason)}`)],
+  };
+}

@@ -1,0 +1,156 @@
+import { afterEach, expect, test } from 'vitest';
+import { demoWorld } from '../../adapters/simulator/index.ts';
+import { demoTroubles } from '../../adapters/simulator/troubles.ts';
+import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
+
+let world: World;
+afterEach(() => world?.close());
+
+async function open(cluster = demoWorld('9.2')): Promise<void> {
+  world = await openWorld({ ssh: true, automations: [], simulator: { speed: 1, world: cluster } });
+}
+
+async function goesOn(seconds: number, step = 20): Promise<void> {
+  for (let passed = 0; passed < seconds; passed += step) {
+    world.clock.passes(step * 1000);
+    world.tasks.passes(step * 1000);
+    world.simulator.haRound();
+    await world.polls();
+  }
+  // Each round checks a few buttons, and the next one draws the verdicts.
+  for (let round = 0; round < 5; round += 1) {
+    await world.bot.incidents.tick();
+    await expect.poll(() => world.bot.offerChecks.settled()).toBe(true);
+  }
+  await world.settled();
+}
+
+async function approve(command: string, end: 'done' | 'failed' = 'done'): Promise<void> {
+  const { id } = await world.becomes('waiting', command);
+  await world.nina.clicks('Approve', id);
+  const stateAfterRound = async () => {
+    world.simulator.haRound();
+    world.clock.passes(500);
+    return (await world.request(command)).state;
+  };
+  await expect.poll(stateAfterRound).toBe(end);
+  await world.settled();
+}
+
+/** Presses each button that runs a command, and resolves their labels. Plans are cancelled again. */
+async function pressAllWithoutRefusal(): Promise<readonly string[]> {
+  const pressed: string[] = [];
+  for (const message of world.slack.messages(OPS)) {
+    const buttons = message.blocks
+      .filter(({ type }) => type === 'actions')
+      .flatMap((block) => block.elements as { text: { text: string }; value: string }[]);
+    for (const { text, value } of buttons) {
+      const label = text.text;
+      const offer = await world.store.offer(value);
+      if (!offer || offer.command.startsWith('alert ') || pressed.includes(label)) continue;
+      pressed.push(label);
+      const { seq } = await world.store.auditHead();
+      const before = world.oscar.sees().length;
+      if (offer.options['seen'] === '') await world.oscar.fills(label, { seen: 'power is off in the panel' });
+      else await world.oscar.clicks(label, message);
+      await expect.poll(() => world.oscar.sees().length, { message: label }).toBeGreaterThan(before);
+      const kinds = (await world.store.auditFrom(seq, 100)).map(({ kind }) => kind).join();
+      expect
+        .soft(kinds, `${label}: ${world.oscar.sees()[before]}`)
+        .not.toMatch(/refused|not-planned|not-understood|failed/);
+      for (const { id } of await world.store.requests({ states: ['waiting'] }))
+        await world.bot.requests.cancel(id, 'oscar');
+      await world.settled();
+    }
+  }
+  return pressed;
+}
+
+test('no button of the demo’s troubles is refused, with quorum or without', async () => {
+  await open();
+  await goesOn(20);
+  for (const { group, begin } of demoTroubles) if (group !== 'Network') begin(world.simulator);
+  await expect.poll(() => world.simulator.tasks.of('ovh1').some(({ status }) => status === 'running')).toBe(false);
+  await goesOn(1200, 120);
+  const withQuorum = await pressAllWithoutRefusal();
+  expect(withQuorum.length).toBeGreaterThan(8);
+  expect(withQuorum).not.toContain('Retry 117');
+  for (const { group, begin } of demoTroubles) if (group === 'Network') begin(world.simulator);
+  await goesOn(360, 120);
+  expect(await pressAllWithoutRefusal()).toContain('Show quorum');
+}, 180_000);
+
+test('after the loss of a node, guests with a replica can be started elsewhere, and the others restored', async () => {
+  await open({ ...demoWorld('9.2'), ha: [], haRules: [], replication: [{ id: '117-0', target: 'ovh3' }] });
+  await goesOn(20);
+  await world.simulator.unplug('ovh1');
+  await goesOn(240, 40);
+  const labels = await pressAllWithoutRefusal();
+  expect(labels.filter((label) => label.includes('elsewhere'))).toEqual(['Start 117 elsewhere…']);
+  expect(labels).toContain('Restore 101 from backup');
+  expect(labels).not.toContain('Restore 117 from backup');
+});
+
+test.each([
+  ['ovh3', /replicated at .* ago/],
+  ['ovh2', /the disks themselves/],
+])('a guest that HA put on a node without its disks is started on %s from its card', async (node, age) => {
+  await open({ ...demoWorld('9.2'), haRules: [] });
+  await goesOn(20);
+  await world.simulator.unplug('ovh2');
+  await goesOn(240);
+  await expect
+    .poll(async () => {
+      await goesOn(20);
+      return world.simulator.world.state.ha.manager.services['ct:103'];
+    })
+    .toMatchObject({ state: 'error' });
+  if (node === 'ovh2') await world.simulator.plug('ovh2');
+  await goesOn(80);
+  await world.oscar.clicks(`Start 103 on ${node}`);
+  expect(await world.oscar.reads('which has its disks')).toMatch(age);
+  await approve('ct recover');
+  expect(world.guest(103)).toMatchObject({ node, running: true });
+});
+
+test('start resumes a halted VM, and fails if it halts again', async () => {
+  await open();
+  const vm = world.guest(200)!;
+  const [storage = ''] = String(vm.config['scsi0']).split(':');
+  vm.halted = 'io-error';
+  world.simulator.fillStorage(vm.node, storage);
+  await world.oscar.says('start 200');
+  await approve('vm start', 'failed');
+  await world.oscar.reads('did not stay running', 'storage space');
+  world.simulator.world.drain(vm.node, storage);
+  await world.oscar.says('start 200');
+  await approve('vm start');
+  expect(vm.halted).toBeUndefined();
+});
+
+test('a VM is unlocked only once root’s hanging backup has been stopped', async () => {
+  await open();
+  const vm = world.guest(200)!;
+  vm.lock = 'backup';
+  const upid = world.simulator.tasks.start({ node: vm.node, type: 'vzdump', id: '' }, (run) => run.pass(100_000));
+  await world.oscar.says('unlock 200');
+  const [stop = ''] = /task stop id:\w+/.exec(await world.oscar.reads('was not unlocked')) ?? [];
+  await world.oscar.says(stop);
+  await world.oscar.reads('get NO backup either');
+  await approve('task stop');
+  expect(world.simulator.tasks.find(upid)?.status).toBe('stopped');
+  await world.oscar.says('unlock 200');
+  await approve('vm unlock');
+  await world.oscar.reads('is unlocked', 'That backup is incomplete');
+  expect(vm.lock).toBeUndefined();
+  expect(world.writes()).toEqual([]);
+});
+
+test('what a card names is known to the command that it leads to: a hidden snapshot, a full pool', async () => {
+  await open();
+  await world.oscar.says('snapshot delete 104 manual-by-admin');
+  await world.oscar.reads('is hidden', 'zfs destroy', 'subvol-104-disk-0@manual-by-admin');
+  demoTroubles.find(({ id }) => id === 'pool-space')!.begin(world.simulator);
+  await world.oscar.says('storage space ovh2 local-zfs');
+  await world.oscar.reads('ZFS pool 93', 'local-zfs/exports');
+});
