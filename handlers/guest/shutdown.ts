@@ -22,6 +22,6 @@ export function assertNotPaused({ status, type, vmid }: Guest, what: string): vo
   fail('conflict', {
     what,
     why: 'It is paused, and cannot shut down by itself',
-    next: cardText`resume it in Proxmox first, or force it off: ${commandText(`${GUEST_NOUN[type]} stop`, { vmid })}`,
+    next: cardText`first ${commandText('vm start', { vmid })}, or force it off: ${commandText(`${GUEST_NOUN[type]} stop`, { vmid })}`,
   });
 }

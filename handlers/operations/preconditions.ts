@@ -4,7 +4,8 @@ import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanGuard } from '../../src/core/plan.ts';
 import { secondsToWaitFor } from '../../src/core/pve/remaining-guests.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
+import { aside, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { capitalize, formatBytes } from '../../src/core/text/format.ts';
 
@@ -69,11 +70,12 @@ export function howToUnlock({ node, type, vmid }: Guest, lock: string): CardText
   const tool = type === 'lxc' ? 'pct' : 'qm';
   if (lock === 'mounted') return `somebody mounted it on ${node}; when it is not needed there: pct unmount ${vmid}`;
   if (lock === 'suspended') return cardText`it is hibernated, so start it first: ${commandText('vm start', { vmid })}`;
-  const unlock = `on ${node}: ${tool} unlock ${vmid}`;
+  const inChat = aside`${commandText(`${GUEST_NOUN[type]} unlock`, { vmid })}, or `;
+  const unlock = cardText`${inChat}on ${node}: ${tool} unlock ${vmid}`;
   if (lock === 'create' || lock === 'destroyed') {
-    return `a create or destroy was interrupted; if no task still uses it, ${unlock}`;
+    return cardText`a create or destroy was interrupted; if no task still uses it, ${unlock}`;
   }
-  return `try again when the ${lock} has ended; if no task does that any more, ${unlock}`;
+  return cardText`try again when the ${lock} has ended; if no task does that any more, ${unlock}`;
 }
 
 /** The storage must exist, be active, take root disks and have `gib` free. */

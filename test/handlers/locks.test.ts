@@ -28,5 +28,7 @@ test('a container that is mounted on its node can be started and stopped, but no
 
 test('a lock that a killed backup left is told how to clear', async () => {
   const { next } = await refusalOf('ct stop', { vmid: '103' }, locked(103, 'running', 'backup'));
-  expect(next).toBe('try again when the backup has ended; if no task does that any more, on ovh1: pct unlock 103');
+  expect(next).toBe(
+    'try again when the backup has ended; if no task does that any more, {root}ct unlock vmid:103, or on ovh1: pct unlock 103',
+  );
 });

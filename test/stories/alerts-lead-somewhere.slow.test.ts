@@ -7,7 +7,11 @@ let world: World;
 afterEach(() => world?.close());
 
 async function open(cluster = demoWorld('9.2')): Promise<void> {
-  world = await openWorld({ ssh: true, automations: [], simulator: { speed: 1, world: cluster } });
+  world = await openWorld({
+    ssh: true,
+    automations: [],
+    simulator: { speed: 1, past: true, pbs: true, world: cluster },
+  });
 }
 
 async function goesOn(seconds: number, step = 20): Promise<void> {
@@ -27,7 +31,8 @@ async function goesOn(seconds: number, step = 20): Promise<void> {
 
 async function approve(command: string, end: 'done' | 'failed' = 'done'): Promise<void> {
   const { id } = await world.becomes('waiting', command);
-  await world.nina.clicks('Approve', id);
+  if (command === 'vm start') await world.oscar.clicks('Run it', id);
+  else await world.nina.clicks('Approve', id);
   const stateAfterRound = async () => {
     world.simulator.haRound();
     world.clock.passes(500);
@@ -87,15 +92,20 @@ test('after the loss of a node, guests with a replica can be started elsewhere, 
   await goesOn(240, 40);
   const labels = await pressAllWithoutRefusal();
   expect(labels.filter((label) => label.includes('elsewhere'))).toEqual(['Start 117 elsewhere…']);
-  expect(labels).toContain('Restore 101 from backup');
+  expect(labels, world.oscar.sees().join('\n')).toContain('Restore 101 from backup');
   expect(labels).not.toContain('Restore 117 from backup');
 });
 
 test.each([
-  ['ovh3', /replicated at .* ago/],
+  ['ovh4', /replicated at .* ago/],
   ['ovh2', /the disks themselves/],
 ])('a guest that HA put on a node without its disks is started on %s from its card', async (node, age) => {
-  await open({ ...demoWorld('9.2'), haRules: [] });
+  await open({
+    ...demoWorld('9.2'),
+    haRules: [],
+    replication: [{ id: '103-0', target: 'ovh4' }],
+    ha: [{ sid: 'ct:103', state: 'started', maxRelocate: 0 }],
+  });
   await goesOn(20);
   await world.simulator.unplug('ovh2');
   await goesOn(240);
