@@ -125,10 +125,11 @@ function chooseHolder(
 ): DiskHolder {
   const [best, second] = holders;
   if (!best) {
-    let next = `restore its last backup: {root}backup list vmid:${vmid}`;
+    const restore = `restore its last backup: {root}backup list vmid:${vmid}`;
+    let next = restore;
     if (unreachable.length > 0) next = `bring ${unreachable.join(' and ')} back; if that is impossible, ${next}`;
     const why = `Neither ${on} nor another node that is up has all its disks`;
-    return fail('conflict', { what, why, next, needs: unreachable });
+    return fail('conflict', { what, why, next, needs: unreachable, otherwise: `You can ${restore}` });
   }
   const next = `choose ${holders.map(({ node }) => `target:${node}`).join(' or ')}`;
   if (named !== undefined) {

@@ -82,17 +82,27 @@ export function recoverGuestOffers(
   if (!/^(lost|fencing|fenced|up)$/.test(nodeState)) return [];
 
   const stillDown = unmanagedGuests({ news: [nodeNews] });
-  // The iterator asks about no more guests than it takes to fill the buttons.
-  const firstThatStand = (offers: IteratorObject<CommandOffer>) =>
-    offers
-      .filter((offer) => judge(offer) === 'stands')
-      .take(MAX_BUTTONS)
-      .toArray();
-  if (nodeState === 'up') return firstThatStand(stillDown.values().map(startInPlaceOffer));
+  if (nodeState === 'up') return firstThatStand(stillDown.values().map(startInPlaceOffer), judge);
   const isFenced = lastOutageOfNode(news)?.fencedAt !== undefined;
   const startOffer = (guest: Guest) => startElsewhereOffer(guest, isFenced);
   const cannotStart = stillDown.values().filter((guest) => typeof judge(startOffer(guest)) === 'object');
-  return [...firstThatStand(stillDown.values().map(startOffer)), ...firstThatStand(cannotStart.map(restoreOffer))];
+  return [
+    ...firstThatStand(stillDown.values().map(startOffer), judge),
+    ...firstThatStand(cannotStart.map(restoreOffer), judge),
+  ];
+}
+
+/** Asks about no more offers than fill the buttons. If none stands, it returns a refused one, so that the card says why. */
+function firstThatStand(offers: Iterable<CommandOffer>, judge: JudgeOffer): readonly CommandOffer[] {
+  const standing: CommandOffer[] = [];
+  const refused: CommandOffer[] = [];
+  for (const offer of offers) {
+    const verdict = judge(offer);
+    if (verdict === 'stands') standing.push(offer);
+    else if (verdict !== 'pending') refused.push(offer);
+    if (standing.length === MAX_BUTTONS) break;
+  }
+  return standing.length > 0 ? standing : refused.slice(0, 1);
 }
 
 function restoreOffer({ vmid, type }: Guest): CommandOffer {

@@ -21,21 +21,21 @@ const VOLID_PATTERNS = { lxc: /vzdump-lxc-|:backup\/ct\//, qemu: /vzdump-qemu-|:
 export const isBackupOfType = (type: GuestType, { volid }: Backup): boolean => VOLID_PATTERNS[type].test(volid);
 
 /**
- * By default a copy is made on the guest's node. Where that is emptied or has no backup of it, it is made on a node
- * that has one: backups on a local storage stay behind when a guest moves.
+ * By default a copy is made on the guest's node. Where that is off, emptied or has no backup of it, it is made on a
+ * node that has one: backups on a local storage stay behind when a guest moves.
  */
 export async function findNodeWithBackup(guest: Guest, nodes: readonly Node[], context: PlanContext): Promise<string> {
   const { reader } = context;
   const emptied = await readEmptiedNodes(context);
   const up = nodes.filter(({ online }) => online).map(({ name }) => name);
-  if (!up.includes(guest.node)) return guest.node;
+  const isUsable = up.includes(guest.node) && !emptied.has(guest.node);
   const hasBackupIn = async (list: () => Promise<readonly Backup[]>) => {
     const found = await attempt(list);
     return (
       'value' in found && found.value.some((backup) => backup.vmid === guest.vmid && isBackupOfType(guest.type, backup))
     );
   };
-  if (!emptied.has(guest.node) && (await hasBackupIn(() => reader.backups(guest)))) return guest.node;
+  if (isUsable && (await hasBackupIn(() => reader.backups(guest)))) return guest.node;
   const others = up.filter((name) => name !== guest.node && !emptied.has(name));
   const places = [...(await askEachNode(others, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
     storages
