@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { readVzdumpLog } from '../../src/core/pve/vzdump-log.ts';
+import { reportHangingBackups } from '../../src/monitoring/detectors/backups/long-running.ts';
 import { backupRunNews, classifyBackupRun } from '../../src/monitoring/detectors/backups/news.ts';
 import { Living } from './detector-driver.ts';
 import { bad, command, good, lines } from './vzdump-lines.ts';
@@ -171,4 +172,15 @@ describe('the news of a backup holds no secret', () => {
     expect(news).toContain('***secret-1***');
     expect(news).not.toContain('hunter2');
   });
+});
+
+test.each([
+  [['ovh2'], 'backup', 'task stop'],
+  [[], 'backup', undefined],
+  [['ovh2'], undefined, undefined],
+])('with SSH to %j and the lock %s, a backup that hangs offers %s', (withAgent, lock, offered) => {
+  const task = { upid: upid(0), node: 'ovh2', start: 0, runsAt: NOW, lines: { 1: good(101)[0] } };
+  const world = { trouble: {}, guests: { 101: { lock } }, limits: { withAgent } };
+  const news = reportHangingBackups({ tasks: { task } } as never, NOW, world as never);
+  expect(news.map(({ offers }) => offers?.[0]?.command)).toEqual([offered]);
 });
