@@ -86,7 +86,7 @@ describe('one incident is one message', () => {
     await take(news({ ...expired, at, text: 'Certificate EXPIRED: pve-ssl.pem of ovh4' }));
     await world.oscar.reads('Certificate EXPIRED: pve-ssl.pem of ovh4', 'critical');
     const down = { kind: 'guest-down', severity: 'warning', incident: 'guest/103', text: 'Guest DOWN: 103' } as const;
-    await take(news({ ...down, startedAt: Math.floor((world.clock.now() - HOUR) / 1000) }));
+    await take(news({ ...down, guest: { vmid: 103 }, startedAt: Math.floor((world.clock.now() - HOUR) / 1000) }));
     await world.oscar.reads('Guest DOWN: 103', 'warning');
     expect(cards()).toHaveLength(3);
   });

@@ -273,7 +273,13 @@ describe('silences', () => {
 
   test('a storage that may be away, but not the backups that fail for it', () => {
     const away = (incident: string) =>
-      of({ ...backup(0), kind: 'storage-offline', incident, facts: { storage: 'nas' }, guests: [] });
+      of({
+        ...backup(0),
+        kind: 'storage-offline',
+        incident,
+        facts: { storage: incident.split('/').at(-1) },
+        guests: [],
+      });
     const nas = [{ ...silence, storage: 'nas' }];
     expect(silencedReason(away('storage/nas'), nas)).toBe('silenced: storage nas, new RAM');
     expect(silencedReason(away('storage/ovh1/nas'), nas)).toBeDefined();
