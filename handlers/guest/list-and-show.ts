@@ -63,6 +63,7 @@ export async function listGuests(type: GuestType, filter: GuestFilter, context: 
   if (unknown > 0) counts += `, ${unknown} UNKNOWN`;
   return {
     title: `${counts}: cluster ${reader.name}`,
+    nodes: unknown > 0 ? [...new Set(shown.map(({ node }) => node))] : undefined,
     tone: unknown > 0 ? 'warning' : 'plain',
     table: { columns: ['Guest', 'Status', 'Node', 'Memory', 'Notes'], rows },
     footer: `${root}${GUEST_NOUN[type]} show ${first.vmid} for more`,
@@ -153,6 +154,7 @@ export async function showGuest(
   const card: CardWithOffers = {
     title: `${guestLabel(guest)}: ${status} on ${guest.node}`,
     tone: toneOf(guest, status),
+    nodes: offline.has(guest.node) ? [guest.node] : undefined,
     facts,
     offers: offline.has(guest.node) ? [] : graphOffers(showCommand),
     private: true,

@@ -1,3 +1,4 @@
+import { nextStep } from '../../src/core/advice.ts';
 import type { CardText, Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaManager, HaPlacement, HaService } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
@@ -50,7 +51,7 @@ export const haList = defineCommand({
     if (unprotected.length > 0) summary = `HA: ${unprotected.length} of ${total} NOT protected`;
     const lines: CardText[] = [...problems];
     const [worst] = unprotected;
-    if (worst?.next) lines.push(cardText`Next: ${worst.next}`);
+    if (worst?.next) lines.push(nextStep({ id: 'protect', says: worst.next, needs: [] }));
     return {
       title: `${summary}: cluster ${reader.name}`,
       tone: unprotected.length > 0 || problems.length > 0 ? 'warning' : 'good',

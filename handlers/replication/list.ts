@@ -49,6 +49,7 @@ export const replicationList = defineCommand({
     return {
       title: `${summary}: cluster ${reader.name}`,
       tone: badCount === 0 ? 'good' : 'warning',
+      nodes: badCount === 0 ? undefined : 'any',
       ...(bindMountLines.length > 0 ? { lines: bindMountLines } : {}),
       table: {
         columns: ['Guest', 'State', 'Copy', 'Nodes', 'Schedule', 'Job'],

@@ -33,7 +33,8 @@ export const replicationRenew = defineCommand({
     await assertReplicaSourceOnline(found, context, what);
     const wait = `wait until ${target} is back, then ask again`;
     const node = (await context.everything.nodes()).find(({ name }) => name === target);
-    if (!node?.online) fail('unavailable', { what, why: `Its copy is on ${target}, which is unreachable`, next: wait });
+    if (!node?.online)
+      fail('unavailable', { what, why: `Its copy is on ${target}, which is unreachable`, next: wait, nodes: [target] });
     const state = await readStateOfJob(found.job, found.guest, context);
     const observations = [{ label: 'Last copy', value: describeLastSync(state, context) }];
     if (state?.error) observations.push({ label: 'It fails', value: describeReplicationError(state) });

@@ -25,8 +25,7 @@ export const runShow = defineCommand({
 
     const lines: string[] = [];
     if (run.steps.length === 0) lines.push('No step was started.');
-    for (const line of leftovers)
-      lines.push(...(line.startsWith('Next: ') ? line : `Still there: ${line}`).split('\n'));
+    if (leftovers.length > 0) lines.push(...`Still there: ${leftovers.join('\n')}`.split('\n'));
     let card: Card = {
       title: `${capitalize(requestStateText(run.state))}: ${titleInSentence(found.plan)}`,
       tone: toneOf(run),

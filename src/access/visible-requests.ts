@@ -41,7 +41,13 @@ export async function changesHiddenGuest({ plan, requester }: RequestRecord, vie
     for (const { cluster = plan.cluster, vmid } of changesOfPlan(plan).filter(isGuestChange))
       if (!listed.has(`${cluster}/${vmid}`) && (await viewer.sight(cluster)).hides(vmid)) return true;
   }
-  return guests.length === 0 && mentionsHiddenGuest(plan.title, sight);
+  return guests.length === 0 && hasHiddenVmid([plan.target, plan.steps], sight);
+}
+
+function hasHiddenVmid(value: unknown, sight: GuestVisibility): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  if ('vmid' in value && sight.hidden.has(Number(value.vmid))) return true;
+  return Object.values(value).some((inner) => hasHiddenVmid(inner, sight));
 }
 
 /** Leaves out the requests that change a hidden guest. The others stay whole, since acting on one needs all of it. */

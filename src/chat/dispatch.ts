@@ -58,10 +58,11 @@ export class CommandDispatcher {
 
   /** Audits the failure, and returns it with its buttons. */
   async #recordFailure({ failure, offers }: Failed, asked: CommandInvocation): Promise<FailedWithButtons> {
+    const { nextParts: _, ...audited } = failure;
     const { command } = asked.parsed;
     // A short form that names nothing is audited under its own name, since it is not known which command was meant.
     const name = command.shortFor ? shownCommandName(command) : command.name;
-    await auditNotRun(asked, auditKindOfFailure(command), { command: name, failure: { ...failure } }, this.#parts);
+    await auditNotRun(asked, auditKindOfFailure(command), { command: name, failure: audited }, this.#parts);
     const card: CardWithOffers = { ...failureCard(failure), offers };
     const fitted = asked.cluster === undefined ? card : await this.#parts.setups.fit(asked.cluster, card);
     return new FailedWithButtons(failure, await storeOfferButtons(fitted.offers ?? [], asked, this.#parts));

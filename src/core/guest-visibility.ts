@@ -24,9 +24,9 @@ export function visibilityOfRequester({ guests = [] }: Pick<Plan, 'guests'>): Gu
 
 /**
  * Stored texts were written for people who see everything. They name a guest by its vmid, with or without its name:
- * `CT 104 db`, `ct:104`, `104-0`, `subvol-104-disk-0`. Part of an address, or a number with a unit, is not a guest.
+ * `CT 104 db`, `ct:104`, `104-0`, `subvol-104-disk-0`. An address, port, error code or number with a unit is no guest.
  */
-const VMID_PATTERN = String.raw`(?<![\w.])(?:(?:CT|VM|[Gg]uest) )?(\d{3,9})(?!\w|\.\d| ?(?:%|(?:[KMGT]i?B|ms|s|min|h|d)\b))`;
+const VMID_PATTERN = String.raw`(?<![\w.]|\b(?:error|HTTP|port) )(?:(?:CT|VM|[Gg]uest) )?(\d{3,9})(?!\w|\.\d| ?(?:%|(?:[KMGT]i?B|ms|s|min|h|d)\b))`;
 /** It captures the vmid, and the following word, which may be the guest's name. */
 const GUEST_MENTION = new RegExp(`${VMID_PATTERN}(?= ([\\w.-]*\\w)|)`, 'g');
 

@@ -13,12 +13,15 @@ export function failureCard(failure: Failure, details: readonly string[] = []): 
     .filter((line) => line !== '')
     .map(capitalizeUnlessName);
   // Starting a node is the obvious way to regain quorum, whether the refusal names one or not.
-  const { kind, needs = [], otherwise, nodes = kind === 'no-quorum' ? 'any' : undefined } = failure;
-  if (failure.next) lines.push(nextStep({ id: kind, says: nextOf(failure), needs, otherwise }));
+  const { kind, nodes = kind === 'no-quorum' ? 'any' : undefined } = failure;
+  if (failure.next) lines.push(stepOfFailure(failure));
   let card: Card = { title: failure.what, tone: isSerious ? 'bad' : 'warning', lines, nodes };
   if (details.length > 0) card = { ...card, details };
   return { ...card, private: true };
 }
+
+export const stepOfFailure = (failure: Failure): CardText =>
+  nextStep({ id: failure.kind, says: nextOf(failure), needs: failure.needs ?? [], otherwise: failure.otherwise });
 
 /** These beginnings of a reason are known not to be names. */
 const PLAIN_BEGINNING =

@@ -18,6 +18,7 @@ import { DAY, toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';
 import { noticePlaces } from '../messages/places.ts';
 import { newRequestId } from '../requests/draft.ts';
+import { stepOfFailure } from '../requests/failures.ts';
 import { commandPrefixAt } from '../requests/planning.ts';
 
 export interface ScheduleRunParts extends Omit<ChatParts, 'aliases'> {
@@ -179,7 +180,8 @@ class ScheduleRun {
       card: {
         title: `Schedule FAILED: ${name} on cluster ${this.#cluster}`,
         tone: 'warning',
-        lines: [problem.what, ...problem.why.split('\n'), `Next: ${problem.next}`],
+        lines: [problem.what, ...problem.why.split('\n'), stepOfFailure(problem)],
+        nodes: problem.nodes,
         details: [
           `Since ${this.#formatTime(state.since)}. It runs again when it is due; this message then shows the result.`,
         ],

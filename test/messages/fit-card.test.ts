@@ -186,3 +186,11 @@ test('somebody who may not see a guest gets no line about it from the buttons of
   const sight = { isLimited: true, hidden: new Map([[104, 'secret']]), hides: (vmid: number) => vmid === 104 };
   expect(visibleIncident({ news: [news] } as never, sight as never)?.news[0]?.offers).toEqual([offers[0]]);
 });
+
+test('no alert or notice names in plain words a command that a set-up may refuse', () => {
+  const needy = commands.filter((command) => initStepsFor(command).length > 0).map(({ name }) => name);
+  const folders = ['src/monitoring', 'src/incidents', 'src/schedules', 'handlers/schedules'];
+  const cwd = join(import.meta.dirname, '../..');
+  const found = spawnSync('grep', ['-rE', `root[}](${needy.join('|')})`, ...folders], { cwd, encoding: 'utf8' });
+  expect(found).toMatchObject({ stdout: '', status: 1 });
+});

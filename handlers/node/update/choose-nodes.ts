@@ -5,6 +5,7 @@ import { Failed, fail, failure } from '../../../src/core/failure.ts';
 import type { NodeUpdates } from '../../../src/core/node-updates.ts';
 import type { PlanGuard, PlanRisk } from '../../../src/core/plan.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
 import { defineOption, labelReader } from '../../options/define.ts';
@@ -103,7 +104,7 @@ function assertNoObstacle(found: readonly NodeToUpdate[], what: string): void {
   if (!first) return;
   const lines = linesByNodes(obstacles.map(({ node, why }) => ({ node, says: why })));
   const next = major
-    ? `that upgrade is done by hand. First see what Proxmox has against it: {root}update check ${major.node}`
+    ? cardText`that upgrade is done by hand. First see what Proxmox has against it: ${commandText('update check', { node: major.node }, 'bare')}`
     : first.next;
   const offers = major ? [upgradeCheckOffer(major.node)] : [];
   throw new Failed(failure('conflict', { what, why: lines.join('\n'), next }), { offers });
