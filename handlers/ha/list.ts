@@ -55,6 +55,7 @@ export const haList = defineCommand({
     return {
       title: `${summary}: cluster ${reader.name}`,
       tone: unprotected.length > 0 || problems.length > 0 ? 'warning' : 'good',
+      nodes: worst && 'any',
       lines,
       table: {
         columns: ['Guest', 'If its node fails', 'State', 'Node', 'May run on'],
