@@ -8,6 +8,7 @@ import { configSchema } from '../../src/config/schema.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { runInOneGo } from '../../src/core/give-way.ts';
 import { makeLog } from '../../src/core/log.ts';
+import { readDetectorMemory } from '../../src/monitoring/detectors/index.ts';
 import { maskObservation } from '../../src/monitoring/detectors/mask-observation.ts';
 import { serveWebhooks } from '../../src/monitoring/webhooks.ts';
 import { Living } from './detector-driver.ts';
@@ -69,6 +70,13 @@ test.each<[string, (watch: Living) => unknown]>([
     'the status of a task',
     (watch) =>
       watch.sees('/cluster/tasks', [{ upid: UPID, starttime: NOW, endtime: NOW, type: 'vzdump', status: SAID }], NOW),
+  ],
+  [
+    'a log that an earlier version has kept',
+    (watch) => {
+      const backups = { tasks: { [UPID]: { lines: { 7: SAID } } } };
+      watch.memory = readDetectorMemory({ ...watch.memory, parts: { backups } }, 'off');
+    },
   ],
   ['a mail', (watch) => watch.sees('/hooks/pve/off', MAIL, NOW)],
   ['the error of a replication', (watch) => watch.sees('/nodes/ovh1/replication', [failedJob], NOW)],

@@ -9,7 +9,7 @@ const OVERLAP = /invalid map entry '[^']*': .+/;
 const REFUSED = /new[ug]idmap: write to [ug]id_map failed: Invalid argument/;
 const FAILED = /new[ug]idmap(?: failed to write mapping|: write to)|Failed to (?:set up|write) id mapping/;
 
-export const WRONG_ID_MAP = 'Wrong id map';
+const WRONG_ID_MAP = 'Wrong id map';
 
 /** The result is undefined for a line that is not about the id map. */
 export function explainIdMapError(line: string): string | undefined {

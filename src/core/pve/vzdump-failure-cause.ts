@@ -16,13 +16,22 @@ export function failedStepAfterArchive(error: string): StepAfterArchive | undefi
 const HOOK_ERROR =
   /^(?:hookscript error for \d+ on [\w-]+: )?command '(\S*\/)?([^\s/]+) (?:\d+ )?(?:job-\w+|backup-\w+|log-end|pre-\w+|post-\w+)\b[^']*' failed(?:: (.+))?$/;
 
+/** What is to blame is decided by the fields. `says` has our words around those of the program that failed. */
+export interface BackupFailureCause {
+  readonly says: string;
+  /** This hook script has failed. */
+  readonly script?: string | undefined;
+  readonly isIdMap?: true;
+  /** An error of the system was about this file. */
+  readonly file?: { readonly error: string; readonly path: string; readonly isInContainer: boolean };
+}
+
 /** Writes `Hook script copy.sh failed: exit code 1`, or what the script itself printed last in place of the exit code. */
-export function describeHookFailure(error: string, lastOutput?: string): string | undefined {
+export function describeHookFailure(error: string, lastOutput?: string): BackupFailureCause | undefined {
   const [, , script, exit] = HOOK_ERROR.exec(error) ?? [];
   if (!script) return undefined;
   const reason = lastOutput ?? exit;
-  if (!reason) return `Hook script ${script} failed`;
-  return `Hook script ${script} failed: ${reason}`;
+  return { script, says: `Hook script ${script} failed${reason ? `: ${reason}` : ''}` };
 }
 
 /** vzdump itself writes these lines, so no hook printed them. */
@@ -56,14 +65,14 @@ const SOUNDS_LIKE_ERROR = /error|cannot|can't|unable|denied|timeout|failed/i;
 const FOLLOWS_FROM_EARLIER_ERROR = /exiting now|due to previous errors|is not recoverable/i;
 
 /** Finds the cause in the lines above an error that only says that a command failed. */
-export function findCauseInLinesAbove(linesAbove: readonly string[], error: string): string | undefined {
+export function findCauseInLinesAbove(linesAbove: readonly string[], error: string): BackupFailureCause | undefined {
   const newestFirst = linesAbove.toReversed();
   const lastOutput = newestFirst.find((line) => !VZDUMP_GUEST_LINE.test(line));
   const hook = describeHookFailure(error, lastOutput && withoutPrefixes(lastOutput));
   if (hook) return hook;
 
   const [idMap] = linesAbove.flatMap((line) => explainIdMapError(line) ?? []);
-  if (idMap && /lxc-usernsexec|startup for container/.test(error)) return idMap;
+  if (idMap && /lxc-usernsexec|startup for container/.test(error)) return { says: idMap, isIdMap: true };
 
   if (SYSTEM_ERROR.test(error)) {
     if (error.length <= 80 || MUST_STAY_WHOLE.test(error)) return undefined;
@@ -75,23 +84,24 @@ export function findCauseInLinesAbove(linesAbove: readonly string[], error: stri
 
   // Of the errors of LXC the first is the cause, and the others follow from it.
   const [firstLxcError] = linesAbove.flatMap((line) => LXC_ERROR.exec(line)?.[1] ?? []);
-  if (firstLxcError) return firstLxcError;
+  if (firstLxcError) return { says: firstLxcError };
 
   const message = newestFirst.find((line) => SOUNDS_LIKE_ERROR.test(line) && !FOLLOWS_FROM_EARLIER_ERROR.test(line));
-  return message && withoutPrefixes(message);
+  return message ? { says: withoutPrefixes(message) } : undefined;
 }
 
 /** Writes `Permission denied: /mnt/nas/dump/a.tmp`. It is undefined for a line without such an error. */
-function shortenSystemError(line: string): string | undefined {
+function shortenSystemError(line: string): BackupFailureCause | undefined {
   const match = SYSTEM_ERROR.exec(line);
   if (!match) return undefined;
-  if (MUST_STAY_WHOLE.test(line) && !line.includes('tar: ')) return withoutPrefixes(line);
+  if (MUST_STAY_WHOLE.test(line) && !line.includes('tar: ')) return { says: withoutPrefixes(line) };
   const [error] = match;
   const file = findFile(line, match.index);
-  if (!file || !(NEEDS_ITS_FILE.test(error) || TEMPORARY_COPY.test(file))) return error;
+  if (!file || !(NEEDS_ITS_FILE.test(error) || TEMPORARY_COPY.test(file))) return { says: error };
   // tar names a file of the container from its root on.
-  if (file.startsWith('./')) return `${error}: ${file.slice(1)} in the container`;
-  return `${error}: ${file}`;
+  const isInContainer = file.startsWith('./');
+  const path = isInContainer ? file.slice(1) : file;
+  return { says: `${error}: ${path}${isInContainer ? ' in the container' : ''}`, file: { error, path, isInContainer } };
 }
 
 function findFile(line: string, errorIndex: number): string | undefined {

@@ -1,5 +1,6 @@
 import { HOUR, MINUTE, toSeconds } from '../time-units.ts';
 import {
+  type BackupFailureCause,
   failedStepAfterArchive,
   findCauseInLinesAbove,
   hookOutputInLine,
@@ -24,6 +25,7 @@ export interface GuestBackup {
   error?: string;
   /** This is the whole error line, where `error` is a cause that was found above it. */
   fullError?: string;
+  cause?: BackupFailureCause | undefined;
   /** These warnings were logged while it was backed up. */
   warnings?: string[];
   /** Its guest agent was asked to thaw its file systems. */
@@ -260,11 +262,11 @@ function onGuestFailed(state: ParserState, [, vmid, text]: Captures, at: number 
   const step = failedStepAfterArchive(error);
   if (step) {
     guest.bytes ??= guest.diskBytes ?? null;
-    updateGuest(state, { result: 'ok', after: { step, error: cause ?? error } });
+    updateGuest(state, { result: 'ok', after: { step, error: cause?.says ?? error } });
   } else {
-    updateGuest(state, { result: 'failed', bytes: null, archive: null, error: cause ?? error });
+    updateGuest(state, { result: 'failed', bytes: null, archive: null, error: cause?.says ?? error });
   }
-  if (cause) guest.fullError = error;
+  if (cause) updateGuest(state, { fullError: error, cause });
   if (at !== undefined && guest.startedAt !== undefined) guest.seconds = Math.max(0, at - guest.startedAt);
   closeGuest(state);
   state.linesAbove = [];

@@ -1,5 +1,6 @@
 import { runInOneGo, type Stepwise } from '../../core/give-way.ts';
 import type { Detector, DetectorWorld, MonitoringLimits, News, Observation } from '../../core/news.ts';
+import { maskFields } from '../../core/text/outside-text.ts';
 import { DAY, HOUR, MINUTE } from '../../core/time-units.ts';
 import { carryOverConditions } from '../conditions/earlier-releases.ts';
 import { type LeftLocksMemory, leftLocksDetector } from '../conditions/left-locks.ts';
@@ -69,7 +70,10 @@ export function readDetectorMemory(stored: unknown, cluster: string): DetectorMe
   if (typeof memory !== 'object' || memory === null || memory.version !== MEMORY_VERSION)
     return blankDetectorMemory(cluster);
   const world = { ...blankWorldMemory(), ...memory.world };
-  return { ...memory, world, parts: carryOverConditions(memory.parts ?? {}, world.guests) } as DetectorMemory;
+  const parts = { ...memory.parts };
+  // Earlier versions kept the log of a running backup unmasked, by the numbers of its lines.
+  if (parts['backups']) parts['backups'] = runInOneGo(maskFields(parts['backups'], (_, field) => /^\d+$/.test(field)));
+  return { ...memory, world, parts: carryOverConditions(parts, world.guests) } as DetectorMemory;
 }
 
 export interface DetectionResult {

@@ -162,6 +162,7 @@ function withDetailsFromLog(row: GuestBackup, loggedGuests: readonly GuestBackup
   if (row.result === 'failed') {
     if (logged.error) guest.error = logged.error;
     if (logged.fullError) guest.fullError = logged.fullError;
+    if (logged.cause) guest.cause = logged.cause;
   }
   return guest;
 }

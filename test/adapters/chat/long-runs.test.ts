@@ -10,6 +10,7 @@ import { requestCard } from '../../../src/requests/cards.ts';
 const moves = Array.from({ length: 500 }, (_, n) => ({
   name: `move-${n}`,
   says: `Moving CT ${1000 + n} guest to ovh3`,
+  call: { method: 'POST' },
 }));
 const SCRIPT = `#!/bin/sh\n${'echo one more line\n'.repeat(900)}reboot`;
 const offers = [{ label: 'Go on with the rest', command: 'node update', options: {} }];

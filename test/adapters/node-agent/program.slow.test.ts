@@ -64,7 +64,8 @@ describe('a request', () => {
     const { code, answer, stderr } = await node.call(request);
     expect(answer.ok).toBe(false);
     expect(answer.error.kind).toBe('bad-input');
-    expect(Object.keys(answer.error).sort()).toEqual(['kind', 'next', 'what', 'why']);
+    const { reason: _reason, ...always } = answer.error;
+    expect(Object.keys(always).sort()).toEqual(['kind', 'next', 'what', 'why']);
     expect(code).toBe(2);
     expect(stderr).toBe('');
     expect(node.calls()).toEqual([]);

@@ -1,6 +1,6 @@
 import type { Advice, CardText } from '../../../core/card.ts';
 import type { BackupCulprit } from '../../../core/news.ts';
-import { WRONG_ID_MAP } from '../../../core/pve/id-map.ts';
+import type { BackupFailureCause } from '../../../core/pve/vzdump-failure-cause.ts';
 import { aside, cardText, commandText } from '../../../core/text/card-text.ts';
 import { guestPart, quoted } from '../../../core/text/parts.ts';
 
@@ -36,38 +36,42 @@ const UNREACHABLE =
 const BESIDE_GUEST_DISKS = /snapshot|lvcreate|thin pool|fleecing/i;
 
 /** It is undefined where the error does not say what is to blame. */
-export function diagnoseBackupError(error: string, context: BackupErrorContext): BackupDiagnosis | undefined {
+export function diagnoseBackupError(
+  found: BackupFailureCause,
+  context: BackupErrorContext,
+): BackupDiagnosis | undefined {
   return (
-    diagnoseScript(error, context) ??
-    diagnoseNode(error, context) ??
-    diagnoseGuest(error, context) ??
-    diagnoseStorage(error, context)
+    diagnoseScript(found, context) ??
+    diagnoseNode(found, context) ??
+    diagnoseGuest(found, context) ??
+    diagnoseStorage(found.says, context)
   );
 }
 
 /** This comes first, since a script may say anything about its own servers and disks. */
-function diagnoseScript(error: string, { node }: BackupErrorContext): BackupDiagnosis | undefined {
-  const [, script] =
-    /^Hook script (\S+) failed/.exec(error) ?? /The hook script '(?:[^']*\/)?([^'/]+)'/.exec(error) ?? [];
+function diagnoseScript(found: BackupFailureCause, { node }: BackupErrorContext): BackupDiagnosis | undefined {
+  const script = found.script ?? /The hook script '(?:[^']*\/)?([^'/]+)'/.exec(found.says)?.[1];
   if (script === undefined) return undefined;
   const step = { id: 'check-script', says: `check the script ${script} on ${node}`, needs: [node] };
   return { blames: 'script', cause: `hook/${script}`, step };
 }
 
-function diagnoseNode(error: string, { node }: BackupErrorContext): BackupDiagnosis | undefined {
+function diagnoseNode(
+  { says: error, file, isIdMap }: BackupFailureCause,
+  { node }: BackupErrorContext,
+): BackupDiagnosis | undefined {
   const fault = (cause: string, id: string, says: CardText) =>
     ({ blames: 'node', cause, step: { id, says, needs: [node] } }) as const;
   if (VZDUMP_LOCK_ERROR.test(error))
     return fault(vzdumpLockCause(node), 'end-other-backup', `another backup ran on ${node}. End it if it hangs`);
   // Where there are no snapshots, a container is first copied on its own node.
-  const [, fullPath] = /^No space left on device: (\/\S+)/.exec(error) ?? [];
-  if (fullPath)
-    return fault(`tmpdir/${node}`, 'free-tmpdir', cardText`free space on ${node}, where ${quoted(fullPath)} is`);
+  if (file?.error === 'No space left on device')
+    return fault(`tmpdir/${node}`, 'free-tmpdir', cardText`free space on ${node}, where ${quoted(file.path)} is`);
   // A NAS takes the root of an unprivileged container for the user nobody (PVE 9.2).
-  if (/^Permission denied: .*\/vzdump-lxc-[^/]*\.tmp/.test(error)) {
+  if (file?.error === 'Permission denied' && /\/vzdump-lxc-[^/]*\.tmp/.test(file.path)) {
     return fault(`tmpdir/${node}`, 'set-tmpdir', `on ${node}, add the line tmpdir: /var/tmp to /etc/vzdump.conf`);
   }
-  if (error.includes(WRONG_ID_MAP) || /^The id map/.test(error)) {
+  if (isIdMap) {
     return fault(
       `idmap/${node}`,
       'check-id-map',
@@ -77,14 +81,17 @@ function diagnoseNode(error: string, { node }: BackupErrorContext): BackupDiagno
   if (NO_SPACE.test(error) && BESIDE_GUEST_DISKS.test(error)) {
     return fault(`disks/${node}/full`, 'free-space', `free space on ${node}, in the storage of its disks`);
   }
-  if (/^Input\/output error: .* in the container$/.test(error)) {
+  if (file?.error === 'Input/output error' && file.isInContainer) {
     const step = `that file cannot be read from its disk. Check the disks of ${node}; on ZFS, zpool status -v names damaged files.`;
     return { ...fault(`disks/${node}/unreadable`, 'check-disks', step), isLast: true };
   }
   return undefined;
 }
 
-function diagnoseGuest(error: string, { node, vmid }: BackupErrorContext): BackupDiagnosis | undefined {
+function diagnoseGuest(
+  { says: error, file }: BackupFailureCause,
+  { node, vmid }: BackupErrorContext,
+): BackupDiagnosis | undefined {
   if (vmid === undefined) return undefined;
   const fault: BackupDiagnosis = { blames: 'guest', cause: `backup/guest/${vmid}` };
   const [, lockedType] = /^(CT|VM) is locked\b/.exec(error) ?? [];
@@ -95,7 +102,7 @@ function diagnoseGuest(error: string, { node, vmid }: BackupErrorContext): Backu
     const step = { id: 'unlock', says, needs: [node] };
     return { ...fault, step, isLast: true };
   }
-  if (/(qmp|qga) socket| in the container$/.test(error)) return fault;
+  if (file?.isInContainer || /(qmp|qga) socket/.test(error)) return fault;
   return undefined;
 }
 

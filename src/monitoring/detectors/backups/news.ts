@@ -4,6 +4,7 @@ import type { DetectorWorld, News, NewsKind, Severity } from '../../../core/news
 import { type FactsToReport, hasTrait } from '../../../core/news-kinds.ts';
 import { taskSucceeded, taskWasKilled } from '../../../core/pve/upid.ts';
 import {
+  type BackupFailureCause,
   describeHookFailure,
   failedStepAfterArchive,
   type StepAfterArchive,
@@ -22,6 +23,8 @@ export interface BackupRunResult {
   readonly severity: Severity;
   /** This says why the whole run failed, in as few words as possible. */
   readonly reason?: string;
+  /** The reason in fields. */
+  readonly cause?: BackupFailureCause | undefined;
   readonly nodeDied?: true;
   /** The run ended before its first guest. */
   readonly allGuestsMissed?: true;
@@ -55,8 +58,9 @@ export function classifyBackupRun(log: LogSummary, exit: string, isLogWhole = tr
   const unfinished = isAnyOk && !isAnyBad ? unfinishedStep(log, exit) : undefined;
   if (unfinished) {
     const errorOfRun = exit === 'job errors' ? log.errors.at(-1) : exit;
-    const reason = shortReason(firstFailureAfterArchive(log)?.error ?? errorOfRun, log);
-    return { kind: 'backup-succeeded-with-warnings', severity: 'warning', unfinished, reason };
+    const guest = log.guests.find(({ after }) => after);
+    const cause = guest?.cause ?? causeOf(guest?.after?.error ?? errorOfRun, log);
+    return { kind: 'backup-succeeded-with-warnings', severity: 'warning', unfinished, reason: cause?.says, cause };
   }
   if (taskSucceeded(exit) && !isAnyBad) {
     const hasWarnings = exit !== 'OK' || log.warnings.length > 0 || log.guests.some(({ notFrozen }) => notFrozen);
@@ -66,7 +70,8 @@ export function classifyBackupRun(log: LogSummary, exit: string, isLogWhole = tr
 
   const error = exit === 'job errors' || taskSucceeded(exit) ? log.errors.at(-1) : exit;
   const kind = isAnyOk ? 'backup-partial' : 'backup-failed';
-  const failed: BackupRunResult = { kind, severity: 'error', reason: shortReason(error, log) };
+  const cause = causeOf(error, log);
+  const failed: BackupRunResult = { kind, severity: 'error', reason: cause?.says, cause };
   if (hasNoGuests && (isLogWhole || exit !== 'job errors')) return { ...failed, allGuestsMissed: true };
   return failed;
 }
@@ -81,11 +86,11 @@ function unfinishedStep(log: LogSummary, exit: string): StepAfterArchive | undef
   return undefined;
 }
 
-function shortReason(error: string | undefined, { printed }: LogSummary): string | undefined {
+function causeOf(error: string | undefined, { printed }: LogSummary): BackupFailureCause | undefined {
   if (!error) return undefined;
   // `could not activate storage 'backups': storage 'backups' is not online` says it twice.
   const withoutRepetition = error.replace(/^could not activate storage '([^']*)': (?=storage '\1')/, '').trim();
-  return describeHookFailure(error, printed) ?? withoutRepetition;
+  return describeHookFailure(error, printed) ?? { says: withoutRepetition };
 }
 
 export interface BackupRunInfo {
@@ -115,7 +120,7 @@ const MAX_REMARKS = 20;
 const MAX_REMARK_LINES = 3;
 const MAX_ERROR_LINES = 8;
 const MAX_CAUSES = 8;
-const OFFLINE_STORAGE = /^(?!Hook script).*?storage '([^']+)'(?: is not online|: )/;
+const OFFLINE_STORAGE = /storage '([^']+)'(?: is not online|: )/;
 
 const withResult = (guests: readonly GuestResult[], result: GuestBackup['result']) =>
   guests.filter((guest) => guest.result === result);
@@ -129,9 +134,10 @@ export function backupRunNews(
 ): RunNews {
   const guests = log.guests.map((guest) => guestResult(guest, verdict, world));
   const failed = withResult(guests, 'failed');
-  const storage = log.command?.storage ?? OFFLINE_STORAGE.exec(verdict.reason ?? '')?.[1];
+  const storage =
+    log.command?.storage ?? (verdict.cause?.script ? undefined : OFFLINE_STORAGE.exec(verdict.reason ?? '')?.[1]);
   const isShared = (id: string) => world.storages?.[id]?.shared ?? id !== 'local';
-  const faults = diagnoseErrors(verdict, failed, { node: run.node, storage, isShared });
+  const faults = diagnoseErrors(verdict, failed, log, { node: run.node, storage, isShared });
   const remarks = collectRemarks(log, guests, run.warnings);
 
   const lines = detailLines(verdict, run, guests, remarks);
@@ -187,7 +193,8 @@ function runFacts(
 }
 
 function guestResult(backup: GuestBackup, verdict: BackupRunResult, world: GuestsAndStorages): GuestResult {
-  const { fullError: _, notThawed: __, thawed: ___, after, notFrozen, warnings, result, error, ...shown } = backup;
+  const { fullError: _, cause: __, notThawed: ___, thawed: ____, ...rest } = backup;
+  const { after, notFrozen, warnings, result, error, ...shown } = rest;
   // A mail gives this name to a guest that was not even opened.
   const placeholder = `VM ${backup.vmid}`;
   const loggedName = backup.name === placeholder ? undefined : backup.name;
@@ -246,12 +253,21 @@ function collectRemarks(log: VzdumpLog, guests: readonly GuestResult[], warnings
 
 /** Returns what is to blame for the error of the run and for those of its guests, as far as they say it. */
 function diagnoseErrors(
-  { reason }: BackupRunResult,
+  { reason, cause }: BackupRunResult,
   failed: readonly GuestResult[],
+  log: LogSummary,
   context: BackupErrorContext,
 ): BackupDiagnosis[] {
-  const faults = failed.map(({ error, vmid }) => diagnoseBackupError(error ?? '', { ...context, vmid }));
-  if (reason !== undefined) faults.unshift(diagnoseBackupError(reason, context));
+  const causes = new Map(
+    log.guests.map((guest) => [
+      guest.vmid,
+      guest.cause ?? (guest.result === 'open' && !guest.error ? cause : undefined),
+    ]),
+  );
+  const faults = failed.map(({ error = '', vmid }) =>
+    diagnoseBackupError(causes.get(vmid) ?? { says: error }, { ...context, vmid }),
+  );
+  if (reason !== undefined) faults.unshift(diagnoseBackupError(cause ?? { says: reason }, context));
   return faults.filter((fault) => fault !== undefined);
 }
 
