@@ -55,6 +55,8 @@ interface CardWords {
 /** Words that name or count guests, or name what belongs to them, such as a volume or a replication job. */
 export interface CardGuests extends CardWords {
   readonly vmids: readonly number[] | 'unknown';
+  /** The text says where `zfs send` has put a copy of the guest. */
+  readonly hasSentCopy?: true;
 }
 
 export interface CardNodes extends CardWords {

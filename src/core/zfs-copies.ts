@@ -54,9 +54,6 @@ export const findZfsCopyReport = (
   reports: readonly { readonly copies?: ZfsCopyReport }[] = [],
 ): ZfsCopyReport | undefined => reports.find(({ copies }) => copies)?.copies;
 
-/** In the news of a lost node, the lines about such copies begin with this. The card of a failover takes them over. */
-export const ZFS_COPY_PREFIX = 'Copied by zfs send: ';
-
 interface GuestOnNode {
   readonly vmid: number;
   readonly node: string;

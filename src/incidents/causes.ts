@@ -48,15 +48,17 @@ function concernSameStorage(one: News, other: News): boolean {
 function failAlike(one: News, other: News): boolean {
   const group = groupOfKind(one.kind);
   const isJob = group === 'backup' || group === 'replication';
-  return isJob && group === groupOfKind(other.kind) && reasonWithoutNumbers(one) === reasonWithoutNumbers(other);
+  if (!isJob || group !== groupOfKind(other.kind)) return false;
+  const reason = reasonWithoutNumbers(one);
+  return reason !== undefined && reason === reasonWithoutNumbers(other);
 }
 
-function reasonWithoutNumbers(news: News): string {
+function reasonWithoutNumbers(news: News): string | undefined {
   const { facts = {} } = news;
   const guestError = guestsWithProblem(news).find(({ error }) => error !== undefined)?.error;
   const candidates = [facts.rootCause, guestError, facts.error, facts.reason];
   const reason = candidates.find((candidate) => typeof candidate === 'string');
-  return reason?.replace(/\d+/g, '') ?? [news.kind, facts.datastore, ...affectedVmids(news)].join();
+  return reason?.replace(/\d+/g, '');
 }
 
 function beganTogether(one: News, other: News): boolean {

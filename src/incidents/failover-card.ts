@@ -3,9 +3,9 @@ import type { Card, CardText, CommandOffer, Table } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { GuestName, News } from '../core/news.ts';
 import { hasTrait, isKind, KINDS } from '../core/news-kinds.ts';
+import { cardTextParts } from '../core/text/card-text.ts';
 import { formatBytes, formatClockTime, formatDuration, formatZoneName } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
-import { ZFS_COPY_PREFIX } from '../core/zfs-copies.ts';
 import { listVmidsAndNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
 import { describeDataLoss, summarizeDataLosses } from '../monitoring/detectors/ha/data-loss.ts';
 import { HA_ERROR_ADVICE, ORDERLY_SHUTDOWN_CAUSE } from '../monitoring/detectors/ha/failover.ts';
@@ -111,7 +111,7 @@ export function failoverCard(incident: Incident, zone: string, safeguards: LostC
     lines.push(...moves.flatMap((move) => missingDiskLines(move, isKeptOff)));
   }
 
-  const details: string[] = [];
+  const details: CardText[] = [];
   if (!hasTable) details.push(...moves.filter(({ endedAt }) => endedAt !== undefined).map(describeDowntime));
   if (!isOpen) details.push(...unmanagedDowntimeLines(incident));
   if (!wasShutDown) details.push(...unmanaged.map((names) => `Not managed by HA, not started elsewhere: ${names}`));
@@ -137,10 +137,10 @@ function failedStartLines(move: FailoverNews, isOpen: boolean): readonly CardTex
   return lines;
 }
 
-function sentCopyLines({ news }: Incident): readonly string[] {
-  const newest = news.findLast(({ text }) => text.includes(ZFS_COPY_PREFIX));
-  if (!newest) return [];
-  return newest.text.split('\n').filter((line) => line.startsWith(ZFS_COPY_PREFIX));
+function sentCopyLines({ news }: Incident): readonly CardText[] {
+  const namesCopy = (line: CardText) =>
+    cardTextParts(line).some((part) => typeof part !== 'string' && 'hasSentCopy' in part);
+  return news.findLast(({ lines }) => lines.some(namesCopy))?.lines.filter(namesCopy) ?? [];
 }
 
 /** An example is `Failover from ovh2: 104 mongodb DOWN, 103 nutrition runs on ovh3`. */

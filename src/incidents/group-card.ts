@@ -4,7 +4,6 @@ import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import type { News } from '../core/news.ts';
 import { isKind, KINDS } from '../core/news-kinds.ts';
-import { nodesIn, vmidsIn } from '../core/text/parts.ts';
 import { listFirstNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
 import { titleOf } from './card-text.ts';
 import { ENDING_LABELS, incidentEnding } from './ending.ts';
@@ -124,10 +123,7 @@ function problemRows(news: News): readonly (readonly [name: string, reason: stri
 /** If all members that merely follow from the cause ask for the same step, it is that one. Otherwise it is the cause's. */
 function commonNextStep(open: readonly News[]): Advice | undefined {
   const [step, ...others] = open.filter((news) => !isRootCause(news)).map(({ advice }) => advice);
-  // The same action on another node or guest is another step.
-  const identify = (advice?: Advice) =>
-    advice && [advice.id, advice.needs, nodesIn(advice.says), vmidsIn(advice.says)].join();
-  if (step && others.every((other) => identify(other) === identify(step))) return step;
+  if (step && others.every((other) => other?.id === step.id)) return step;
   return open.find((news) => isRootCause(news) && news.advice)?.advice;
 }
 

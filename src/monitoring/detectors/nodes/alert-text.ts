@@ -3,13 +3,7 @@ import type { Advice, CardText } from '../../../core/card.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { guestPart } from '../../../core/text/parts.ts';
-import {
-  copiedDisks,
-  diskCopyStatusOf,
-  findZfsCopyReport,
-  wereCopiesSearched,
-  ZFS_COPY_PREFIX,
-} from '../../../core/zfs-copies.ts';
+import { copiedDisks, diskCopyStatusOf, findZfsCopyReport, wereCopiesSearched } from '../../../core/zfs-copies.ts';
 import { guestList, jobList } from '../guest-names.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 
@@ -119,7 +113,7 @@ function copyLines({ world }: HaContext, node: string, { stillDown, startedAt, u
   for (const guest of stillDown) {
     const place = { vmid: guest.vmid, node };
     const copy = diskCopyStatusOf(copiedDisks(place, knownCopies), startedAt, wereCopiesSearched(place, knownCopies));
-    if (copy) lines.push(cardText`${ZFS_COPY_PREFIX}${guestPart(guest)}, ${copy.says}.`);
+    if (copy) lines.push(cardText`Copied by zfs send: ${{ ...guestPart(guest), hasSentCopy: true }}, ${copy.says}.`);
   }
   const shown = lines.slice(0, MAX_COPY_LINES);
   const lastLine = shown.pop();
