@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
 import type { ChangeCommand } from '../../src/core/command.ts';
 import { withConfusingNames } from '../support/fakes/confusing-names.ts';
-import { commandNamed, goldenPlan, planOf } from '../support/views/call-command.ts';
+import { commandNamed, defaults, goldenPlan, planOf } from '../support/views/call-command.ts';
 import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 import { normal } from '../support/views/normal-cases.ts';
 
@@ -26,7 +26,9 @@ describe('plans', () => {
       arrange(world);
       const outline = ({ steps, risks = [] }: Awaited<ReturnType<typeof planOf>>) =>
         [...steps.map(({ probe }) => probe.kind), ...risks.map(({ code }) => withConfusingNames(code))].sort();
-      const renamed = await planOf(name, withConfusingNames(options), withConfusingNames(world));
+      const renamed = await planOf(name, withConfusingNames(options), withConfusingNames(world), {
+        defaults: withConfusingNames(defaults),
+      });
       expect(outline(renamed)).toEqual(outline(await planOf(name, options, world)));
     },
   );

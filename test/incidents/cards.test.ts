@@ -6,8 +6,9 @@ import type { Card } from '../../src/core/card.ts';
 import type { Incident } from '../../src/core/incident.ts';
 import { withoutAge } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
-import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
+import { incidentOffers } from '../../src/incidents/card.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
+import { drawnCard } from '../support/fakes/wording.ts';
 import { failover, news, of, scene, T } from './failover-samples.ts';
 
 /** What the cards of incidents say, and how they look on each platform. */
@@ -24,7 +25,7 @@ test('a backup run keeps its own words and shows the errors they leave out', () 
       { vmid: 120, result: 'ok' },
     ],
   });
-  const card = incidentCard(of(run), scene);
+  const card = drawnCard(of(run), scene);
   expect(card).toMatchObject({
     title: 'Backup FAILED: 103 robotoff, 117 wiki (2 of 3 on ovh1)',
     lines: ['103 robotoff: No space left on device'],
@@ -53,15 +54,15 @@ test.each([
 test('the guests of a node that was only unreachable are not said to have been down', () => {
   const stillDown = { stillDown: [{ vmid: 117, name: 'wiki' }] };
   const back = news({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back, after 5 min' });
-  const linesAfter = (facts: News['facts']) => incidentCard(of(news({ phase: 'opens', facts }), back), scene).lines;
+  const linesAfter = (facts: News['facts']) => drawnCard(of(news({ phase: 'opens', facts }), back), scene).lines;
   expect(linesAfter(stillDown)).toContain('Was unreachable, but may have run on, not managed by HA: 117 wiki');
   expect(linesAfter({ ...stillDown, fencedAt: T })).toContain('Was down, not managed by HA: 117 wiki');
 });
 
 describe('on every platform', () => {
   const cards: Readonly<Record<string, Card>> = {
-    failover: incidentCard(failover, scene),
-    storm: incidentCard(
+    failover: drawnCard(failover, scene),
+    storm: drawnCard(
       of(
         ...Array.from({ length: 50 }, (_, n) =>
           news({
@@ -100,12 +101,12 @@ test('a lost node is the headline of its card, whatever waits for it', () => {
     severity: 'info',
     text: 'Replication of 117 wiki waits for ovh4',
   });
-  const { title, lines, details } = incidentCard(of(away, waits), scene);
+  const { title, lines, details } = drawnCard(of(away, waits), scene);
   expect(title).toBe('Node UNREACHABLE: ovh4, for 1 min 1 s');
   expect(lines).toEqual(['Next: check power and network of ovh4.']);
   expect(details).toContain('Replication of 117 wiki waits for ovh4');
   const back = news({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh4 is back, after 5 min' });
-  const over = incidentCard(of(away, waits, back), scene);
+  const over = drawnCard(of(away, waits, back), scene);
   expect(over.title).toBe('Resolved: ovh4 is back, after 5 min');
   expect(over.details).toContain('Node UNREACHABLE: ovh4, for 1 min 1 s');
   // What was to be done then is done.
@@ -131,15 +132,15 @@ test('a guest whose backup failed is not told once more when its last successful
     });
   const later = (one: News) => groupNews([of(failed)], [one], (T + 7200) * 1000).changed;
   expect(later(old(103)).map(({ id }) => id)).toEqual([of(failed).id]);
-  expect(incidentCard(later(old(103))[0]!, scene)).toMatchObject({ title: 'Backup FAILED: 103 on ovh1' });
-  expect(incidentCard(later(old(103))[0]!, scene).details).toContain('Backup TOO OLD: 103');
+  expect(drawnCard(later(old(103))[0]!, scene)).toMatchObject({ title: 'Backup FAILED: 103 on ovh1' });
+  expect(drawnCard(later(old(103))[0]!, scene).details).toContain('Backup TOO OLD: 103');
   expect(later(old(103, 104)).map(({ id }) => id)).not.toContain(of(failed).id);
 });
 
 test('a backup that fails is told with the last successful one, while it fails', () => {
   const failed = news({ kind: 'backup-failed', guests: [{ vmid: 103, error: 'no space' }, { vmid: 117 }] });
   const lastBackupAt = (vmid: number) => (vmid === 103 ? Date.UTC(2026, 10, 17, 2, 14) / 1000 : undefined);
-  const lines = (incident: Incident) => incidentCard(incident, { ...scene, zone: 'UTC', lastBackupAt }).lines;
+  const lines = (incident: Incident) => drawnCard(incident, { ...scene, zone: 'UTC', lastBackupAt }).lines;
   expect(lines(of(failed))).toContain('Last successful backup: 103 Tue 02:14');
   expect(lines({ ...of(failed), state: 'resolved' })?.join()).not.toContain('Last successful');
 });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { worded } from '../../src/core/advice.ts';
 import type { News } from '../../src/core/news.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { dailyReportCard, isWeeklyReportDay } from '../../src/incidents/daily-report-card.ts';
@@ -9,7 +10,7 @@ import { news, of, T } from './failover-samples.ts';
 
 test('updates are posted on Mondays alone, and kept until then', () => {
   const updates = news({ kind: 'updates-available', severity: 'info', node: 'ovh1', text: 'ovh1: 12 updates' });
-  const notes = addToDailyNotes(emptyDailyNotes(0), [updates, { ...updates, text: 'ovh1: 14 updates' }]);
+  const notes = addToDailyNotes(emptyDailyNotes(0), [updates, { ...updates, ...worded('ovh1: 14 updates') }]);
   const on = (day: number) => ({
     cluster: 'off',
     zone: 'UTC',
@@ -25,7 +26,7 @@ test('updates are posted on Mondays alone, and kept until then', () => {
   expect(left(on(22))).toEqual({ ovh1: 'ovh1: 14 updates' });
   expect(dailyReportCard(on(23)).lines).toContain('ovh1: 14 updates');
   expect(left(on(23))).toEqual({});
-  const installed = addToDailyNotes(notes, [{ ...updates, text: 'ovh1: 0 updates', facts: { count: 0 } }]);
+  const installed = addToDailyNotes(notes, [{ ...updates, ...worded('ovh1: 0 updates'), facts: { count: 0 } }]);
   expect(dailyReportCard({ ...on(23), notes: installed }).lines?.join()).not.toContain('ovh1');
 });
 
@@ -65,7 +66,7 @@ test('the report says once that backups have warnings, and what they say, and co
     lines: ['Backups: 2 guests OK'],
     details: [`Backup done with warnings: 2 guests on pve1, in 1 min: ${efi}`],
   });
-  const [long] = report({ ...warned, text: `Backup done with warnings\n${'many words '.repeat(60)}` }).details!;
+  const [long] = report({ ...warned, ...worded('Backup done with warnings', ['many words '.repeat(60)]) }).details!;
   expect(long).toMatch(/^Backup done with warnings: (many words )+(many )?…$/);
 });
 

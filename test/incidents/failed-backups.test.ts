@@ -4,9 +4,9 @@ import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { guestPart } from '../../src/core/text/parts.ts';
-import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
+import { incidentOffers } from '../../src/incidents/card.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
-import { withWording } from '../support/fakes/wording.ts';
+import { drawnCard, withWording } from '../support/fakes/wording.ts';
 
 /** One backup job whose parts run on two nodes, and the storage that they all write to. */
 const T0 = Date.UTC(2026, 10, 21, 1);
@@ -63,7 +63,7 @@ function told(...news: readonly News[]): readonly Incident[] {
 
 const scene = { zone: 'UTC', now: T0, nameOf: String, disabled: new Set<string>() };
 const shown = (incident: Incident | undefined) => {
-  const { title, table } = incidentCard(incident!, scene);
+  const { title, table } = drawnCard(incident!, scene);
   const buttons = incidentOffers(incident!, scene, () => true).map(({ label }) => label);
   return {
     title,
@@ -84,7 +84,7 @@ test('what failed on one node stays on the card when the job fails on the next o
 
 test('a guest that was backed up since is no longer named, and its button is gone', () => {
   const [one] = told(onOvh2, good(103));
-  expect(incidentCard(one!, scene)).toMatchObject({
+  expect(drawnCard(one!, scene)).toMatchObject({
     title: 'Backup FAILED: 104 mongodb',
     lines: [
       'Backed up again: 103 nutrition',
@@ -113,7 +113,7 @@ test('lost data has a card of its own, also while a disk is full', () => {
     text: 'ZFS data DAMAGED: tank on ovh4, 3 errors',
     facts: { pool: 'tank', isDamaged: true },
   });
-  const titles = (...news: readonly News[]) => told(...news).map((one) => incidentCard(one, scene).title);
+  const titles = (...news: readonly News[]) => told(...news).map((one) => drawnCard(one, scene).title);
   const both = ['Storage FULL: backups, 8 TiB', 'ZFS data DAMAGED: tank on ovh4, 3 errors'];
   expect(titles(storage(), damaged)).toEqual(both);
   expect(titles(damaged, storage())).toEqual(both.toReversed());

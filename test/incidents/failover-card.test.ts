@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
+import { incidentOffers } from '../../src/incidents/card.ts';
+import { drawnCard } from '../support/fakes/wording.ts';
 import { failover, moved, news, of, scene, T, unreachable } from './failover-samples.ts';
 
 /** The card of a failover: who is down, what was lost, and how to keep what the failed node still has. */
 
 test('a failover says who is down, who runs where, what was lost, and what the return of the node deletes', () => {
-  const { title, lines, details, tone } = incidentCard(failover, scene);
+  const { title, lines, details, tone } = drawnCard(failover, scene);
   expect(tone).toBe('bad');
   expect(title).toBe('Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase run on ovh3');
   expect(lines).toEqual([
@@ -34,7 +35,7 @@ test('a failover says who is down, who runs where, what was lost, and what the r
 
 test('a node that is up again before its guests run elsewhere is not told to be kept off', () => {
   const up = { ...unreachable, phase: 'goes-on' as const, facts: { stillDown: [], up: T + 90 } };
-  const { lines = [], title } = incidentCard(of(...failover.news, up), scene);
+  const { lines = [], title } = drawnCard(of(...failover.news, up), scene);
   expect(lines.slice(-2)).toEqual([
     'Only ovh2 may still have them. It is up since 13:42:51 CET: replication deletes them within 1 min.',
     'Next: disable replication 103-0, 110-0 NOW.',
@@ -58,7 +59,7 @@ test('the button asks what somebody saw, unless HA has fenced the node since it 
 
 test('a job that was disabled is out of danger, and so is its button', () => {
   const disabled = new Set(['103-0']);
-  const { lines } = incidentCard(failover, { ...scene, disabled });
+  const { lines } = drawnCard(failover, { ...scene, disabled });
   expect(lines).toContain('Disabled: 103-0. What ovh2 has of them is kept.');
   expect(lines).toContain('If it must start: first disable replication 110-0.');
   expect(incidentOffers(failover, { ...scene, disabled }, () => true)[0]).toMatchObject({
@@ -69,17 +70,17 @@ test('a job that was disabled is out of danger, and so is its button', () => {
 test('a guest that HA takes home deletes the lost changes, whether its job is disabled or not, and the card says so', () => {
   const facts = { rescue: [{ job: '103-0', returns: 'ovh2' }], failback: true };
   const goesHome = of(unreachable, moved(103, 'robotoff', T - 216, { facts }));
-  expect(incidentCard(goesHome, scene).lines).toContain(
+  expect(drawnCard(goesHome, scene).lines).toContain(
     'If it must start: first disable replication 103-0 and the HA failback of 103.',
   );
-  expect(incidentCard(goesHome, { ...scene, disabled: new Set(['103-0']) }).lines).toContain(
+  expect(drawnCard(goesHome, { ...scene, disabled: new Set(['103-0']) }).lines).toContain(
     'Disabled: 103-0, but the HA failback of 103 deletes them too: stop it as well.',
   );
   const buttons = (since: object) =>
     incidentOffers(goesHome, { ...scene, ...since }, () => true).map(({ label }) => label);
   expect(buttons({}).slice(0, 2)).toEqual(['Disable replication 103-0', 'Stop failback of 103']);
   const since = { disabled: new Set(['103-0']), failbackOff: new Set([103]) };
-  expect(incidentCard(goesHome, { ...scene, ...since }).lines).toContain(
+  expect(drawnCard(goesHome, { ...scene, ...since }).lines).toContain(
     'Disabled: 103-0. What ovh2 has of them is kept.',
   );
   expect(buttons(since)[0]).toBe('Acknowledge');
@@ -90,7 +91,7 @@ test('when the node is back, the card asks to stop a failback that would delete 
   const back = news({ kind: 'node-back', phase: 'ends', endedAt: T + 600, text: 'ovh2 is back, after 10 min' });
   const over = { ...of(unreachable, moved(103, 'robotoff', T - 216, { facts }), back), state: 'resolved' as const };
   const disabled = new Set(['103-0']);
-  const lines = (more: object) => incidentCard(over, { ...scene, disabled, ...more }).lines;
+  const lines = (more: object) => drawnCard(over, { ...scene, disabled, ...more }).lines;
   const buttons = (more: object) =>
     incidentOffers(over, { ...scene, disabled, ...more }, () => true).map(({ label }) => label);
   expect(lines({})).toContain('HA moves 103 there by itself. Next: stop its failback NOW.');
@@ -113,7 +114,7 @@ test('once nothing is kept any more, the card reminds of the failback that is st
   const back = news({ kind: 'node-back', phase: 'ends', endedAt: T + 600, text: 'ovh2 is back, after 10 min' });
   const over = { ...of(unreachable, moved(103, 'robotoff', T - 216, { facts }), back), state: 'resolved' as const };
   const enabled = { ...scene, disabled: new Set<string>(), failbackOff: new Set([103]) };
-  expect(incidentCard(over, enabled).lines).toEqual(
+  expect(drawnCard(over, enabled).lines).toEqual(
     expect.arrayContaining([
       'HA failback of 103 is still OFF: HA does not move it home.',
       'Next: {root}ha set vmid:103 failback:yes',
@@ -129,7 +130,7 @@ test('once nothing is kept any more, the card reminds of the failback that is st
 test('while the node is back and guests on it do not run, the card names them and starts them', () => {
   const facts = { stillDown: [{ vmid: 117, type: 'lxc' as const, name: 'wiki' }], state: 'up', up: T + 300 };
   const up = of(unreachable, moved(103, 'robotoff', T - 216), news({ startedAt: T, facts }));
-  expect(incidentCard(up, scene).lines).toContain('ovh2 is back, but does not run yet: 117 wiki.');
+  expect(drawnCard(up, scene).lines).toContain('ovh2 is back, but does not run yet: 117 wiki.');
   const offers = incidentOffers(up, { ...scene, disabled: new Set(['103-0']) }, () => true);
   expect(offers[0]).toMatchObject({ label: 'Start 117', command: 'ct start', options: { vmid: '117' } });
 });
@@ -137,7 +138,7 @@ test('while the node is back and guests on it do not run, the card names them an
 test('changes that were kept are still there when the node is back, and the card says where', () => {
   const back = news({ kind: 'node-back', phase: 'ends', endedAt: T + 600, text: 'ovh2 is back, after 10 min' });
   const over = { ...of(...failover.news, back), state: 'resolved' as const };
-  const card = (...disabled: string[]) => incidentCard(over, { ...scene, disabled: new Set(disabled) });
+  const card = (...disabled: string[]) => drawnCard(over, { ...scene, disabled: new Set(disabled) });
   expect(card().title).toBe('Resolved: ovh2 is back after its failover');
   expect(card().lines).toContain(
     'ovh2 is up since 13:51:21 CET: the lost changes of 103, 110 can no longer be recovered.',
@@ -160,7 +161,7 @@ test('changes that were kept are still there when the node is back, and the card
 test('what is not known, what failed and what was not lost is said as it is', () => {
   const unknown = { basis: 'no replica on ovh3', seconds: null } as const;
   const none = { basis: 'shared storage', seconds: [0, 0] as const };
-  const { title, lines } = incidentCard(
+  const { title, lines } = drawnCard(
     of(
       moved(103, 'a', T, { dataLoss: unknown }),
       moved(104, 'b', T, { dataLoss: none }),
@@ -183,13 +184,13 @@ test('a replica that may be newer than the one that was seen is called so', () =
     orNewer: true,
     seconds: [0, 317],
   } as const;
-  const { lines, details } = incidentCard(of(unreachable, moved(103, 'robotoff', T - 307, { dataLoss })), scene);
+  const { lines, details } = drawnCard(of(unreachable, moved(103, 'robotoff', T - 307, { dataLoss })), scene);
   expect(lines).toContain('103 robotoff lost up to 5 min 17 s of changes.');
   expect(details).toContain('Started from replica: 103-0 of 13:36:14 CET or newer');
 });
 
 test('sixty guests are a table and one line', () => {
-  const card = incidentCard(of(...Array.from({ length: 60 }, (_, n) => moved(100 + n, `g${n}`, T - 60))), scene);
+  const card = drawnCard(of(...Array.from({ length: 60 }, (_, n) => moved(100 + n, `g${n}`, T - 60))), scene);
   expect(card.title).toBe('Failover from ovh2: 60 guests run on ovh3');
   expect(card.lines?.[0]).toBe('Each lost up to 1 min 10 s of changes.');
   expect(card.table?.rows).toHaveLength(60);
@@ -205,7 +206,7 @@ test('of a node that somebody shut down it says what that cost, and calls nobody
     text,
     facts: { stillDown: [{ vmid: 117, name: 'wiki' }] },
   });
-  const { title, lines, details } = incidentCard(of(off, moved(103, 'robotoff', T - 216, { facts })), scene);
+  const { title, lines, details } = drawnCard(of(off, moved(103, 'robotoff', T - 216, { facts })), scene);
   expect(title).toBe('ovh2 was shut down: 103 robotoff runs on ovh3');
   expect(lines).toContain('Down until ovh2 is back: 117 wiki');
   expect(lines?.join()).not.toContain('shut down in order');
@@ -215,7 +216,7 @@ test('of a node that somebody shut down it says what that cost, and calls nobody
 test('a guest that was restarted says since when it was down in the zone of the reader, or names the zone', () => {
   const text = '103 robotoff was restarted';
   const restarted = of(news({ kind: 'guest-restarted', phase: 'opens', startedAt: T, endedAt: T + 60, text }));
-  const line = incidentCard(restarted, scene).lines?.find((one) => cardTextAsString(one).startsWith('Down from about'));
+  const line = drawnCard(restarted, scene).lines?.find((one) => cardTextAsString(one).startsWith('Down from about'));
   expect(line).toMatchObject(['Down from about ', { at: T * 1000 }, ' to ', { at: (T + 60) * 1000 }, '.']);
   expect(cardTextAsString(line!)).toMatch(/\d\d:\d\d CET to .*\d\d:\d\d CET\.$/);
 });
@@ -226,5 +227,5 @@ test.each([
   ['no replica on ovh3', null, 'Lost changes are UNKNOWN.'],
 ] as const)('many guests with %s are not said to have lost up to 0 s', (basis, seconds, line) => {
   const moves = Array.from({ length: 9 }, (_, n) => moved(100 + n, `g${n}`, T, { dataLoss: { basis, seconds } }));
-  expect(incidentCard(of(...moves), scene).lines?.[0]).toBe(line);
+  expect(drawnCard(of(...moves), scene).lines?.[0]).toBe(line);
 });

@@ -47,7 +47,7 @@ function lived(steps: readonly (readonly [number, ...News[]])[]): { all: Inciden
 
 describe('grouping', () => {
   test('five hundred backups that fail within a minute are one incident', () => {
-    const storm = Array.from({ length: 500 }, (_, n) => backup(100 + n));
+    const storm = Array.from({ length: 500 }, (_, n) => backup(100 + n, { facts: { error: `No space for ${n}` } }));
     const { all } = lived([
       [0, ...storm.slice(0, 3)],
       [0.5, ...storm.slice(3, 200)],

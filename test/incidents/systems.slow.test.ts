@@ -1,12 +1,13 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { worded } from '../../src/core/advice.ts';
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
-import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
+import { incidentOffers } from '../../src/incidents/card.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
 import { emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
 import { silencedReason } from '../../src/incidents/silences.ts';
-import { withWording } from '../support/fakes/wording.ts';
+import { drawnCard, withWording } from '../support/fakes/wording.ts';
 import { scene, T } from './failover-samples.ts';
 import { cards, close, MINUTE, open, openNew, take, world } from './news-world.ts';
 
@@ -60,13 +61,13 @@ function after(news: readonly News[], known: readonly Incident[] = []): Incident
     for (const next of groupNews([...all.values()], [one], from + (n + 1) * 1000).changed) all.set(next.id, next);
   return [...all.values()];
 }
-const titles = (all: readonly Incident[]) => all.map((one) => incidentCard(one, scene).title);
+const titles = (all: readonly Incident[]) => all.map((one) => drawnCard(one, scene).title);
 
 test('a dead switch is one card: the cause, a line for each system, one step, and a button to the network', () => {
-  const link: News = { ...leg('ovh1'), kind: 'link-down', incident: 'link/1', text: 'Link 1 DOWN', facts: {} };
+  const link: News = { ...leg('ovh1'), kind: 'link-down', incident: 'link/1', ...worded('Link 1 DOWN'), facts: {} };
   const all = after([link, ...deadSwitch]);
   expect(titles(all)).toEqual(['Likely the network: bond0 on ovh1 is DOWN, and 15 more problems']);
-  const { lines, table } = incidentCard(all[0]!, scene);
+  const { lines, table } = drawnCard(all[0]!, scene);
   expect(lines).toEqual([
     'These began together. Likely cause: a switch or line that ovh1, ovh2, ovh3 share.',
     'bond0 on ovh1 is DOWN (and 2 more). No spare for bond0.',
@@ -90,10 +91,15 @@ test('a cut tunnel is the cause of what lies behind it', () => {
 });
 
 test('a cut site link is the cause, also of a disk on one node', () => {
-  const link = { ...critical(leg('')), node: undefined, incident: 'network/sites', text: 'Site link CUT\nNext: call.' };
+  const link = withWording({
+    ...critical(leg('')),
+    node: undefined,
+    incident: 'network/sites',
+    text: 'Site link CUT\nNext: call.',
+  });
   const all = after([link, trouble('ceph', 'osd', 'ovh3')]);
   expect(titles(all)).toEqual(['Site link CUT, and 1 more problem']);
-  expect(incidentCard(all[0]!, scene).lines?.at(-1)).toContain('Next: check the line between the sites');
+  expect(drawnCard(all[0]!, scene).lines?.at(-1)).toContain('Next: check the line between the sites');
 });
 
 describe('a share that hangs on every node', () => {
@@ -108,13 +114,13 @@ describe('a share that hangs on every node', () => {
 
   test('keeps its step on the card of a dead switch', () => {
     const all = after([share, ...deadSwitch]);
-    expect(all.map((one) => incidentCard(one, scene).lines?.at(-1))).toEqual(['Then: repair nas.']);
+    expect(all.map((one) => drawnCard(one, scene).lines?.at(-1))).toEqual(['Then: repair nas.']);
   });
 });
 
 test('two disks blame no network, and each says what it means and needs', () => {
   const [both] = after([trouble('ceph', 'osd.1', 'ovh1'), trouble('ceph', 'osd.2', 'ovh1')]);
-  expect(incidentCard(both!, scene).lines).toEqual([
+  expect(drawnCard(both!, scene).lines).toEqual([
     'osd.1 on ovh1 is DOWN. No spare for osd.1.',
     'osd.2 on ovh1 is DOWN. No spare for osd.2.',
     'Next: repair osd.1.',

@@ -1,5 +1,7 @@
 import { worded } from '../../../src/core/advice.ts';
 import type { News } from '../../../src/core/news.ts';
+import { incidentCard } from '../../../src/incidents/card.ts';
+import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
 
 /** Lets a test write news as people read them. Unless it gives `advice`, each sentence after `Next:` is its own id. */
 export function withWording(news: Omit<News, 'title' | 'lines'>): News {
@@ -8,3 +10,7 @@ export function withWording(news: Omit<News, 'title' | 'lines'>): News {
   const [says, ...shell] = after.split('\n');
   return { ...news, ...worded(title, lines, says ? { id: says, says, needs: [], shell } : news.advice) };
 }
+
+/** The card of an alert as a platform gets it: all parts but times and links have become words. */
+export const drawnCard = (...given: Parameters<typeof incidentCard>) =>
+  cardWithPrefix(incidentCard(...given), '{root}');
