@@ -250,13 +250,13 @@ describe('ct recover', () => {
     expect(disabled()).toBe(true);
   });
 
-  test('one that a backup held is moved, and somebody on the node is told how to start it', async () => {
+  test('one that a backup held is moved, and its card says how to start it', async () => {
     world.guest(104)!.lock = 'backup';
     await world.simulator.unplug('ovh2');
     await world.oscar.says(`ct recover 104 ${SEEN}`);
     await world.nina.clicks('Approve', 'mongodb');
     await world.becomes('done', 'ct recover');
-    expect(await world.oscar.reads('NOT started yet: CT 104 mongodb')).toContain('on ovh1: pct unlock 104');
+    expect(await world.oscar.reads('NOT started yet: CT 104 mongodb')).toContain('ct unlock vmid:104');
     expect(place()).toEqual({ node: 'ovh1', running: false });
   });
 });
