@@ -54,6 +54,7 @@ const TOPICS: readonly (readonly [RegExp, Topic])[] = [
   [/^apt\/|^ssh\/kernelpin$/,           { what: 'updates', limit: HOUR, needsExtraRight: true }],
   [/^netstat$/,                         { what: 'guests that run twice', limit: HOUR }],
   [/^rrddata$/,                         { what: 'load', limit: HOUR }],
+  [/^ssh\/arc$/,                        { what: 'memory', limit: HOUR }],
   [/^disks\/zfs|^ssh\/txgs$/,           { what: 'ZFS pools' }],
   [/^disks\/list$|^ssh\/disks$/,        { what: 'drives', limit: HOUR }],
   [/^disks\/smart\//,                   { what: 'SMART values', isOptional: true }],
