@@ -180,7 +180,7 @@ export interface DetectorWorld {
    * stopped it since. `stops` is when a task last began to stop, reboot, move or restore it.
    */
   readonly power: Readonly<Record<'ran' | 'stops', Readonly<Record<number, number>>>>;
-  /** By vmid, whether a running task explains a guest's lock, or is known not to. While tasks are unread, neither holds. */
+  /** By vmid, whether a running task explains a guest's lock, or is known not to. */
   readonly locks: Readonly<Record<number, { readonly isExplained?: boolean; readonly isLeft?: boolean }>>;
   /** The latest report of each system. */
   readonly systems: readonly SystemReport[];

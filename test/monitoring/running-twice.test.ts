@@ -89,6 +89,16 @@ describe('a guest on two nodes', () => {
     expect(counts(watch, 21, 103)).toMatchObject([{ phase: 'ends', unseen: true }]);
   });
 
+  test('is not hidden by the lock that a failed move has left behind', () => {
+    const watch = new Living();
+    for (const after of [0, 10, 610, 620]) {
+      watch.sees('/cluster/tasks', [], NOW + after);
+      lists(watch, after, guest(103, { lock: 'migrate' }));
+      counts(watch, after + 1, 103);
+    }
+    expect(gistOf(watch.news)).toEqual(['guest-locked warning opens', 'guest-runs-twice critical opens']);
+  });
+
   test('is not judged by an old list of guests', () => {
     const watch = new Living();
     lists(watch, 0, guest(103));

@@ -38,6 +38,7 @@ describe('in a month', () => {
       ['Disk ERRORS on pve2: /dev/sdb, 1 unreadable sector', 'No longer seen: errors of disk /dev/sdb on pve2'],
       ['ZFS disk FAULTED: ata-ST4000-pve2-B in pool tank on pve2', 'Resolved: ZFS pool tank on pve2 is ONLINE again'],
       ['Backup FAILED: 104 mail (1 of 4 on pve2)', 'Resolved: 104 mail is backed up again'],
+      ['Guest LOCKED: 104 mail on pve2 (snapshot)', 'Resolved: 104 mail is no longer locked'],
       ['Site DOWN: monitor.example.org', 'Resolved: monitor.example.org, 108 monitor'],
       ['Copies STALLED to pve2: 2 guests, for over 3 h', 'Resolved: Copies to pve2 arrive again'],
       ['Node UNREACHABLE: pve2', 'Resolved: pve2 is back after its failover'],

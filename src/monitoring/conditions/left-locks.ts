@@ -58,6 +58,10 @@ export const leftLocksDetector = defineCondition<LeftLocksMemory, Told>({
   },
 });
 
+/** Returns the lock of a guest as a sign of work on it. One that is known to be left behind excuses nothing. */
+export const heldLock = (vmid: number, { guests, locks }: DetectorWorld): string | undefined =>
+  locks[vmid]?.isLeft ? undefined : guests[vmid]?.lock;
+
 function seeLocks(memory: LeftLocksMemory, rows: readonly GuestRow[], world: DetectorWorld): void {
   const before = memory.locked;
   memory.locked = {};
@@ -81,9 +85,9 @@ function seeTasks(guests: readonly LockedGuest[], { endpoint, status, data, at }
     const isExplained = running.some((task) => task && taskExplainsLock(task, guest));
     if (!isExplained && endpoint !== ALL_TASKS) continue;
     guest.isExplained = isExplained;
-    if (isExplained) delete guest.since;
-    else if (isWhole) guest.since = Math.min(guest.since ?? at, at);
-    guest.isLeft = isWhole && at - (guest.since ?? at) >= waitFor(guest.lock);
+    if (!isExplained && !isWhole) continue;
+    guest.since = isExplained ? undefined : Math.min(guest.since ?? at, at);
+    guest.isLeft = at - (guest.since ?? at) >= waitFor(guest.lock);
   }
 }
 

@@ -10,6 +10,7 @@ import { pathWithoutQuery, readableRows } from '../detectors/read-answers.ts';
 import { completeReplicationJobs } from '../detectors/replication/configured.ts';
 import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
 import { type ConditionContext, defineCondition } from './condition.ts';
+import { heldLock } from './left-locks.ts';
 
 /**
  * Detects guests that run on a node although they belong to another: they were started elsewhere while that node was cut
@@ -105,7 +106,7 @@ function assessNetstat(
   for (const vmid of [...runningVmids].sort((a, b) => a - b)) {
     const guest = world.guests[vmid];
     // While a guest migrates, both nodes have a network card for it.
-    if (guest === undefined || guest.node === node || guest.lock === 'migrate') continue;
+    if (guest === undefined || guest.node === node || heldLock(vmid, world) === 'migrate') continue;
     const { since = at, looks = 0 } = memory.nodes[node]?.copies[vmid] ?? {};
     copies[vmid] = { since, looks: looks + 1 };
     if (looks + 1 >= POLLS_TO_CONFIRM && at - since >= CONFIRM_AFTER && memory.listedAt > since) confirmed.push(guest);
@@ -114,7 +115,7 @@ function assessNetstat(
   const posted = open[`twice/${node}`]?.told;
   const stillRunning = posted?.guests.filter(({ vmid }) => runningVmids.has(vmid)) ?? [];
   // While a guest moves, a second copy cannot be told from the guest itself. So the alert stays as it is.
-  const isUnclear = stillRunning.some(({ vmid }) => vmid in copies || world.guests[vmid]?.lock === 'migrate');
+  const isUnclear = stillRunning.some(({ vmid }) => vmid in copies || heldLock(vmid, world) === 'migrate');
   if (isUnclear || Object.keys(copies).length > 0) memory.nodes[node] = { askedAt: at, copies };
   else delete memory.nodes[node];
   return {

@@ -11,6 +11,7 @@ import { GUEST_CONFIG_PATH, type GuestRow, guestRows } from '../detectors/resour
 import { hasTaskEnded, TASK_LIST_PATH, tasksWithUpid } from '../detectors/task-rows.ts';
 import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
 import { type ConditionContext, defineCondition } from './condition.ts';
+import { heldLock } from './left-locks.ts';
 
 /**
  * Detects a guest that should run and does not: it starts with its node (`onboot`), its node is OK, and no backup, move
@@ -144,7 +145,7 @@ function seeStartedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world
   const { vmid, node } = row;
   // Proxmox starts a VM that is off only to back it up, and stops it again.
   const wasOff = memory.ran[vmid] === undefined;
-  if (row.lock === 'backup' && !world.locks[vmid]?.isLeft && (memory.down[vmid] || wasOff)) return;
+  if (heldLock(vmid, world) === 'backup' && (memory.down[vmid] || wasOff)) return;
   if (wasOff && isInBackupWindow(memory, node, at)) return;
   // A guest that is paused or halted does not count as running again.
   if (row.status !== 'running' && open[`guest/${vmid}`]) return;

@@ -29,6 +29,7 @@ function watched(settings: Partial<SystemSettings> = {}) {
     syncs: {},
     trouble: {},
     power: { ran: {}, stops: {} },
+    locks: {},
     posted: [],
     storageAlert: () => ({ isFull: false, isOffline: false }),
     nodes: { pve1: { online: true }, pve2: { online: true } },

@@ -56,6 +56,7 @@ class Cluster {
       cluster: 'off',
       trouble: {},
       power: { ran: {}, stops: {} },
+      locks: {},
       posted: [],
       storageAlert: () => ({ isFull: false, isOffline: false }),
       nodes,

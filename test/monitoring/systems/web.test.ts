@@ -211,6 +211,16 @@ describe('a site of the proxy', () => {
     expect(web.minutes(12)).toEqual([]);
   });
 
+  test('is not excused by the lock that a move has left behind', () => {
+    const web = new Web().fails('shop', 'refused');
+    web.guests[102] = { lock: 'migrate' };
+    const posted = [1, 10, 7].flatMap((minutes) => {
+      web.task('vzsnapshot', 102);
+      return web.minutes(minutes);
+    });
+    expect(posted).toContain('Site DOWN: shop');
+  });
+
   test('has five minutes to start after its guest was moved', () => {
     const web = new Web().fails('shop', 'refused');
     web.guests[102] = { lock: 'migrate' };

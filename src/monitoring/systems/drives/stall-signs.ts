@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Observation } from '../../../core/news.ts';
 import { RrdRow } from '../../../core/pve/answers/rrd.ts';
 import { MINUTE } from '../../../core/time-units.ts';
+import { heldLock } from '../../conditions/left-locks.ts';
 import { pathWithoutQuery, readableRows, strictName, strictText } from '../../detectors/read-answers.ts';
 import { taskRows } from '../../detectors/task-rows.ts';
 import { isKernelPoolsEndpoint, kernelPoolsAnswer } from '../pools/kernel.ts';
@@ -176,7 +177,7 @@ function recordPressure(
     activity.isPressed = undefined;
     return;
   }
-  const isBusy = Boolean(activity.scanning?.length) || isBackupRunning(node, world.guests);
+  const isBusy = Boolean(activity.scanning?.length) || isBackupRunning(node, world);
   if (isBusy) activity.busyAt = at;
   const wasIdle = at - (activity.busyAt ?? Number.NEGATIVE_INFINITY) >= PRESSED_FOR;
   const stretch = points.filter(({ age }) => age <= PRESSED_FOR);
@@ -190,6 +191,6 @@ function recordPressure(
   activity.pressure = { since: activity.pressure?.since ?? at - PRESSED_FOR, at, percent, isIowait };
 }
 
-function isBackupRunning(node: string, guests: SystemContext['world']['guests']): boolean {
-  return Object.values(guests).some((guest) => guest.node === node && guest.lock === 'backup');
+function isBackupRunning(node: string, world: SystemContext['world']): boolean {
+  return Object.values(world.guests).some((guest) => guest.node === node && heldLock(guest.vmid, world) === 'backup');
 }

@@ -63,7 +63,7 @@ function record(memory: HostsMemory, observation: Observation, context: SystemCo
   else if (ZFS_CACHE_SIGNS.test(observation.endpoint)) recordZfsCache(memory.loads, observation);
   else if (observation.status === 200) {
     recordReboots(memory, observation, context);
-    recordLoads(memory.loads, observation);
+    recordLoads(memory.loads, observation, context);
   }
 }
 

@@ -2,13 +2,14 @@ import { z } from 'zod';
 import type { Observation } from '../../../core/news.ts';
 import { RrdRow } from '../../../core/pve/answers/rrd.ts';
 import { HOUR, MINUTE } from '../../../core/time-units.ts';
+import { heldLock } from '../../conditions/left-locks.ts';
 import { oncePerAnswer, readableRows } from '../../detectors/read-answers.ts';
 import { type GuestRow, guestRows, nodeRows, storageRows } from '../../detectors/resources.ts';
 import { taskRows } from '../../detectors/task-rows.ts';
 import { HEAVY_TASKS } from '../drives/stall-signs.ts';
 import { hasNoZfs } from '../pools/status.ts';
 import { NODE_ANSWER_STATUS, nodeQuestionEndpoint, UNKNOWN_FORM } from '../readings.ts';
-import type { SystemQuery } from '../system.ts';
+import type { SystemContext, SystemQuery } from '../system.ts';
 
 /** Follows for how long each node has been at its limit of processor or memory. Times are epoch seconds. */
 
@@ -101,7 +102,7 @@ const coresUsedBy = ({ cpu = 0, maxcpu = 1 }: GuestRow): number => cpu * maxcpu;
 const bytesUsedBy = ({ memhost, mem = 0 }: GuestRow): number => memhost || mem;
 
 /** Takes in an answer of `/cluster/resources`. A node without figures stays as it was. */
-export function recordLoads(loads: LoadsByNode, { data, at }: Observation): void {
+export function recordLoads(loads: LoadsByNode, { data, at }: Observation, { world }: SystemContext): void {
   for (const { node, status, cpu, mem, maxmem } of nodeRows(data)) {
     if (status !== 'online' || cpu === undefined || mem === undefined || !maxmem) continue;
     const load = loadOf(loads, node);
@@ -114,7 +115,7 @@ export function recordLoads(loads: LoadsByNode, { data, at }: Observation): void
     if (cpu < LIMIT && !load.looksFull && !load.processor && !load.memory) continue;
 
     const guests = guestsByNode(data).get(node) ?? [];
-    const isExcused = load.hasHeavyTask === true || guests.some(({ lock }) => lock === 'backup');
+    const isExcused = load.hasHeavyTask === true || guests.some(({ vmid }) => heldLock(vmid, world) === 'backup');
     const sample = { at, step, guests, isExcused };
     // What the guests use is no cache, whatever the rest is.
     const used = cache === undefined ? guests.reduce((sum, guest) => sum + bytesUsedBy(guest), 0) : mem - cache;

@@ -55,7 +55,7 @@ function rowsOf({ asked, containers }: Memory, { world }: SystemContext): Row[] 
   const stateOf = (vmid: number, unit: string): Row['state'] => {
     const guest = world.guests[vmid];
     const container = containers[vmid];
-    if (guest && !canAskContainer(guest)) return guest.status === 'unknown' ? 'unknown' : 'off';
+    if (guest && !canAskContainer(guest, world)) return guest.status === 'unknown' ? 'unknown' : 'off';
     if (!container || container.why || asked[container.node]?.failed) return 'unknown';
     return container.units[unit]?.state ?? 'unknown';
   };

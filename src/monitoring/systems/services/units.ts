@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { DetectorWorld, Observation } from '../../../core/news.ts';
 import { MAX_CONTAINERS_PER_NODE, MAX_UNITS_PER_CONTAINER } from '../../../core/systemd-units.ts';
 import { MINUTE } from '../../../core/time-units.ts';
+import { heldLock } from '../../conditions/left-locks.ts';
 import { vmidAndName } from '../../detectors/guest-names.ts';
 import { guestRows } from '../../detectors/resources.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
@@ -56,15 +57,16 @@ const CONTAINER_START_TIME = 3 * MINUTE;
 
 export const containerUnitKey = (vmid: number | string, unit: string): string => `services/${vmid}/${unit}`;
 
-const isMoving = ({ lock, hastate }: ListedGuest): boolean =>
-  lock === 'migrate' || /^(migrate|relocate)$/.test(hastate ?? '');
+const isMoving = ({ vmid, hastate }: ListedGuest, world: SystemContext['world']): boolean =>
+  heldLock(vmid, world) === 'migrate' || /^(migrate|relocate)$/.test(hastate ?? '');
 
 /** Under the lock of a backup a container may run for hours, so it is asked then too. */
-export const canAskContainer = (guest: ListedGuest): boolean => guest.status === 'running' && !isMoving(guest);
+export const canAskContainer = (guest: ListedGuest, world: SystemContext['world']): boolean =>
+  guest.status === 'running' && !isMoving(guest, world);
 
 export function containerUnitQueries({ asked }: ContainerUnitsMemory, { world }: SystemContext): SystemQuery[] {
   const { pace, withAgent } = world.limits;
-  const running = containersWithConfiguredUnits(world).filter(({ guest }) => canAskContainer(guest));
+  const running = containersWithConfiguredUnits(world).filter(({ guest }) => canAskContainer(guest, world));
   return [...Map.groupBy(running, ({ guest }) => guest.node)]
     .filter(([node]) => world.nodes[node]?.online && withAgent.includes(node))
     .map(([node, all]) => ({
@@ -91,7 +93,7 @@ export function recordContainerUnits(
   for (const answer of good?.facts.containers ?? []) {
     const guest = world.guests[answer.vmid];
     // It was stopped, frozen or moved while the question was on its way.
-    if (answer.state === 'absent' || (guest && (guest.node !== node || !canAskContainer(guest)))) continue;
+    if (answer.state === 'absent' || (guest && (guest.node !== node || !canAskContainer(guest, world)))) continue;
     const container = containers[answer.vmid] ?? { node, units: {} };
     containers[answer.vmid] = container;
     container.node = node;
@@ -163,6 +165,6 @@ function whyUnseen(vmid: number, { stoppedAt }: MonitoredContainer, { at, world 
   if (!guest) return isGuestRemoved(vmid, world) ? 'the container was removed' : undefined;
   const tag = tagIgnoringCheck('services', vmid, world);
   if (tag) return `the container has the tag ${tag}`;
-  const isOff = stoppedAt !== undefined && at - stoppedAt >= CONTAINER_START_TIME && !isMoving(guest);
+  const isOff = stoppedAt !== undefined && at - stoppedAt >= CONTAINER_START_TIME && !isMoving(guest, world);
   return isOff ? 'the container is stopped' : undefined;
 }

@@ -1,6 +1,7 @@
 import type { DetectorWorld } from '../../../core/news.ts';
 import { slowPaceSeconds } from '../../../core/system-paces.ts';
 import { HOUR } from '../../../core/time-units.ts';
+import { heldLock } from '../../conditions/left-locks.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { nodeQuestionEndpoint } from '../readings.ts';
 import type { SystemContext, SystemQuery } from '../system.ts';
@@ -52,7 +53,7 @@ function guestQueries(memory: SpaceMemory, context: SystemContext): SystemQuery[
   const byNode: Guest[] = [];
   const containersEvery = new Map<string, number>();
   for (const guest of Object.values(world.guests)) {
-    const { vmid, node, type, status, lock } = guest;
+    const { vmid, node, type, status } = guest;
     if (status !== 'running' || !nodes[node]?.online || (type === 'lxc' && !withAgent.has(node))) continue;
     if (tagIgnoringCheck('space', vmid, world)) continue;
     const space = memory.guests[vmid];
@@ -63,7 +64,7 @@ function guestQueries(memory: SpaceMemory, context: SystemContext): SystemQuery[
       continue;
     }
     // During a backup the file systems may be frozen, and the agent is needed to thaw them.
-    if (lock) continue;
+    if (heldLock(vmid, world)) continue;
     const isDue = (last: GuestAgentResult | undefined) =>
       !space || !last || Math.abs(at - last.at) >= pauseAfter(last, space, world);
     if (isDue(space?.byApi)) byApi.push(guest);

@@ -1,5 +1,6 @@
 import type { GuestName } from '../../../core/news.ts';
 import { MINUTE } from '../../../core/time-units.ts';
+import { heldLock } from '../../conditions/left-locks.ts';
 import { vmidAndName } from '../../detectors/guest-names.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { bareGuestName } from '../bare-guest-name.ts';
@@ -41,7 +42,8 @@ export function downtimeExcuseOf(guest: GuestName, context: SystemContext): Down
   if (!listed) return off('was removed', 'guest removed');
   const tag = tagIgnoringCheck('web', guest.vmid, world);
   if (tag) return off(`has the tag ${tag}`, 'ignored');
-  const { node, status, lock = '', hastate = '' } = listed;
+  const { node, status, hastate = '' } = listed;
+  const lock = heldLock(guest.vmid, world) ?? '';
   const isStopped = status === 'stopped' && (world.power.ran[guest.vmid] === undefined || HA_STOPS.test(hastate));
   const isJustStopped = at - (world.power.stops[guest.vmid] ?? -Infinity) < cappedWait(GUEST_START_TIME, context);
   if (node in world.trouble) return { sort: 'node', node, state: 'node away' };
