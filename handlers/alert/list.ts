@@ -1,6 +1,6 @@
 import type { Card, CardText, Tone } from '../../src/core/card.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { describeSilence, type Incident, type Silence, withoutAge } from '../../src/core/incident.ts';
+import { alertSince, describeSilence, type Incident, type Silence, withoutAge } from '../../src/core/incident.ts';
 import { keepOffText } from '../../src/core/keep-off.ts';
 import type { Severity } from '../../src/core/news.ts';
 import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
@@ -91,12 +91,12 @@ function incidentLine(
   title: string,
   { showsAllClusters, nameOf, now, zone }: LineContext,
 ): CardText {
-  const { id, openedAt, severity } = incident;
+  const { id, severity } = incident;
   const state = describeState(incident, now, nameOf);
   const about: string[] = [severity];
   if (showsAllClusters) about.push(`cluster ${incident.cluster}`);
   if (state !== 'open') about.push(state);
-  return cardText`${{ says: title, to: { alert: id } }}: ${about.join(', ')}, since ${cardTimeNear(openedAt, now, zone)} · ${id}`;
+  return cardText`${{ says: title, to: { alert: id } }}: ${about.join(', ')}, since ${cardTimeNear(alertSince(incident), now, zone)} · ${id}`;
 }
 
 const SEVERITIES_WORST_FIRST: readonly Severity[] = ['critical', 'error', 'warning', 'notice', 'info'];

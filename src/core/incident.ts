@@ -8,6 +8,7 @@ import { endStampSchema, readRecords } from './kept-records.ts';
 import type { News, NewsKind, Severity } from './news.ts';
 import { parseStamp } from './plan.ts';
 import type { SystemReport } from './systems.ts';
+import { toMs } from './time-units.ts';
 
 /** The label of the button with which somebody takes on an alert. Slack also offers it on the message. */
 export const ACKNOWLEDGE_LABEL = 'Acknowledge';
@@ -210,3 +211,9 @@ export const withoutAge = (title: string): string => title.replace(/,? for \d+ (
 /** Whether the alert says that something is not monitored. No report is green while it is open. */
 export const isMonitoringGap = ({ kind }: Pick<Incident, 'kind'>): boolean =>
   kind === 'cluster-blind' || kind === 'not-monitored';
+
+/** An alert counts from its opening, but a gap in monitoring from the first missing answer. It is in epoch milliseconds. */
+export function alertSince(incident: Incident): number {
+  const startedAt = isMonitoringGap(incident) ? incident.news[0]?.startedAt : undefined;
+  return startedAt === undefined ? incident.openedAt : toMs(startedAt);
+}

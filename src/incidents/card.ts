@@ -1,6 +1,6 @@
 import { adviceOf } from '../core/advice.ts';
 import type { Card, CardText, CommandOffer, Table, Tone } from '../core/card.ts';
-import { ACKNOWLEDGE_LABEL, type Incident, withoutAge } from '../core/incident.ts';
+import { ACKNOWLEDGE_LABEL, alertSince, type Incident, withoutAge } from '../core/incident.ts';
 import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../core/keep-off.ts';
 import type { News, Severity } from '../core/news.ts';
 import { hasTrait, isKind } from '../core/news-kinds.ts';
@@ -262,9 +262,11 @@ function stateLines(incident: Incident, { zone, nameOf, now }: AlertCardContext)
 }
 
 function footerText(incident: Incident, { now, zone }: AlertCardContext): string {
-  const { id, cluster, severity, openedAt } = incident;
+  const { id, cluster, severity } = incident;
   const ending = incidentEnding(incident);
-  const state = ending ? ENDING_LABELS[ending].toLowerCase() : `since ${formatDayNear(openedAt, now, zone)}`;
+  const state = ending
+    ? ENDING_LABELS[ending].toLowerCase()
+    : `since ${formatDayNear(alertSince(incident), now, zone)}`;
   return `Alert ${id} · cluster ${cluster} · ${severity} · ${state}`;
 }
 

@@ -59,10 +59,12 @@ export class CorosyncLinkPoller {
   }
 
   async #readQuorumFacts(node: string): Promise<Pick<Observation, 'status' | 'data' | 'error'>> {
+    const { cluster, nodes, log } = this.#parts;
     try {
-      return { status: 200, data: await this.#parts.nodes.quorumFacts(node) };
+      return { status: 200, data: await nodes.quorumFacts(node) };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
+      log.debug({ cluster, node, why: error.failure.why }, 'the Corosync links of a node could not be read');
       return nodeFailureAsAnswer(error);
     }
   }

@@ -204,7 +204,7 @@ describe('the poller by itself', () => {
         }
       : endpoint === '/cluster/ha/status/current'
         ? { data: [{ type: 'quorum', node: 'ovh1', quorate: 1 }] }
-        : {};
+        : { data: endpoint === '/cluster/resources' ? [{ type: 'node', node: 'ovh1', status: 'online' }] : [] };
 
   test('looks every ten seconds or less, never twice at once, and writes its memory about once a minute', async () => {
     const { asked, kept, overlaps } = await runs(healthy, 40);

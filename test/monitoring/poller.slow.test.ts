@@ -135,6 +135,8 @@ describe('the poller', () => {
     world.simulator.world.node('ovh2').hasNoReports = true;
     await goesOn(world, 420);
     await world.alice.reads('NOT MONITORED: guests and storages on ovh2', '103 nutrition', 'restart pvestatd');
+    const since = new Date(news.find(({ kind }) => kind === 'not-monitored')!.startedAt! * 1000).toISOString();
+    expect(await world.alice.reads('NOT MONITORED')).toMatch(new RegExp(`since \\D*\\d+${since.slice(13, 16)}`));
     await world.alice.says('cluster status');
     const status = await world.alice.reads('4 of 4 nodes up, 1 NOT REPORTING', 'unknown (not reported)');
     expect(status).not.toContain('unreachable');
