@@ -5,8 +5,7 @@ import type { Observation } from '../core/news.ts';
 import type { NodeReader } from '../core/nodes.ts';
 import { toMs, toSeconds } from '../core/time-units.ts';
 import { QUORUM_FACTS_ENDPOINT } from './conditions/corosync-links.ts';
-import { nodeFailureAsAnswer } from './system-poller.ts';
-import { nodeQuestionEndpoint } from './systems/readings.ts';
+import { nodeFailureAsAnswer, nodeQuestionEndpoint } from './systems/readings.ts';
 
 export type CorosyncLinkReader = Pick<NodeReader, 'has' | 'quorumFacts'>;
 

@@ -7,7 +7,7 @@ import type { ClusterMemory } from './cluster-memory.ts';
 import { outcomeOfQuestion } from './detectors/unanswered/questions.ts';
 import { askOutsideSystem } from './outside-systems.ts';
 import type { PollerParts } from './poller-types.ts';
-import { NODE_ANSWER_STATUS, parseNodeQuestion } from './systems/readings.ts';
+import { NODE_ANSWER_STATUS, nodeFailureAsAnswer, parseNodeQuestion } from './systems/readings.ts';
 import type { SystemQuery } from './systems/system.ts';
 
 /** Polls come a little early, so a question counts as due after this share of its interval. */
@@ -150,13 +150,4 @@ function questionNameOf({ endpoint }: SystemQuery): string {
   const parsed = parseNodeQuestion(endpoint);
   if (!parsed) throw new Error(`${endpoint} is not a question to a node`);
   return parsed.question;
-}
-
-export function nodeFailureAsAnswer({
-  failure: { kind, why, next, sent },
-}: Failed): Pick<Observation, 'status' | 'error'> {
-  // What was never sent, as with a key that cannot be read, was not refused by the node.
-  if (kind === 'forbidden' || (kind === 'bad-input' && sent !== 'no'))
-    return { status: NODE_ANSWER_STATUS.refused, error: `${why}: ${next}` };
-  return { status: NODE_ANSWER_STATUS.unreachable, error: why };
 }

@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import type { CardText } from '../../core/card.ts';
+import type { Failed } from '../../core/failure.ts';
 import type { Observation } from '../../core/news.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { nodePart, quoted } from '../../core/text/parts.ts';
@@ -19,6 +20,15 @@ export const NODE_ANSWER_STATUS = {
   hangs: 504,
   unreachable: 0,
 } as const;
+
+export function nodeFailureAsAnswer({
+  failure: { kind, why, next, sent },
+}: Failed): Pick<Observation, 'status' | 'error'> {
+  // What was never sent, as with a key that cannot be read, was not refused by the node.
+  if (kind === 'forbidden' || (kind === 'bad-input' && sent !== 'no'))
+    return { status: NODE_ANSWER_STATUS.refused, error: `${why}: ${next}` };
+  return { status: NODE_ANSWER_STATUS.unreachable, error: why };
+}
 
 export const nodeQuestionEndpoint = (node: string, question: string): string => `ssh:${node}/${question}`;
 
