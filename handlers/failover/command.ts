@@ -81,7 +81,7 @@ function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Car
   if (lock !== null) {
     const typed = (verb: string) => commandText(`${GUEST_NOUN[type]} ${verb}`, { vmid: id });
     lines.push(cardText`Next: ${typed('unlock')}, then ${typed('start')}`);
-    return resultCard(`NOT started yet: ${label} belongs to ${to} now`, run, lines);
+    return { ...resultCard(`NOT started yet: ${label} belongs to ${to} now`, run, lines), tone: 'warning' };
   }
   if (firstJob !== undefined) {
     lines.push(

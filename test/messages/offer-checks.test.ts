@@ -8,7 +8,7 @@ import { commandNamed } from '../support/views/call-command.ts';
 
 const offer = { label: 'Start 103', command: 'ct start', options: { vmid: '103' } };
 const step = nextStep({ id: 'start', says: commandText(offer.command, offer.options), needs: [] });
-const card = { title: 'Guest DOWN', lines: [step], offers: [offer] };
+const card = { title: 'Guest DOWN', tone: 'bad' as const, lines: [step], offers: [offer] };
 const locked = { what: 'not started', why: 'It is locked', next: 'wait' };
 
 function checksWith(plan: () => Promise<unknown>, now = () => 0) {

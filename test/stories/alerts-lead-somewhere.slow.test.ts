@@ -61,7 +61,7 @@ async function pressAllWithoutRefusal(): Promise<readonly string[]> {
       await expect.poll(() => world.oscar.sees().length, { message: label }).toBeGreaterThan(before);
       const kinds = (await world.store.auditFrom(seq, 100)).map(({ kind }) => kind).join();
       expect
-        .soft(kinds, `${label}: ${world.oscar.sees()[before]}`)
+        .soft(kinds, `${label}: ${world.oscar.sees()[before] ?? ''}`)
         .not.toMatch(/refused|not-planned|not-understood|failed/);
       for (const { id } of await world.store.requests({ states: ['waiting'] }))
         await world.bot.requests.cancel(id, 'oscar');

@@ -217,11 +217,17 @@ export class SimulatedDisks {
   #addPastSnapshots(disk: SimulatedDisk, node: string): void {
     const guest = this.#world.guest(disk.vmid);
     if (!guest) return;
-    const source = this.#world.nodes.get(guest.node);
+    const { nodes, volumes } = this.#world;
+    const holders = volumes.filter(({ volid }) => volid === disk.volume.volid).map((volume) => volume.node);
     for (const job of this.#world.state.jobs.values()) {
-      const state = source?.replication.get(job.id);
+      // HA may have taken the guest away from the node that has its disks and ran its jobs.
+      const ranOn = holders.includes(guest.node)
+        ? guest.node
+        : holders.find((name = '') => nodes.get(name)?.replication.get(job.id)?.lastSync);
+      const source = ranOn ?? guest.node;
+      const state = nodes.get(source)?.replication.get(job.id);
       if (job.guest !== guest.vmid || !state || state.lastSync === 0 || state.lostBase) continue;
-      if (node !== guest.node && node !== job.target) continue;
+      if (node !== source && node !== job.target) continue;
       disk.add(`__replicate_${job.id}_${state.lastSync}__`, state.lastSync, 'job');
       if (node === guest.node) continue;
       for (const { name, at, by } of guestSnapshots(guest)) if (at <= state.lastSync) disk.add(name, at, by);
