@@ -34,11 +34,12 @@ export interface OfferChecksParts {
 }
 
 /** The pause between two checks doubles for as long as the verdict stays. */
-const FIRST_PAUSE_MS = toMs(15);
+const FIRST_PAUSE_MS = toMs(9);
 const LONGEST_PAUSE_MS = toMs(5 * MINUTE);
 const FORGET_AFTER_MS = toMs(HOUR);
-/** A cluster in trouble must not be flooded with plans. */
-const MAX_AT_ONCE = 4;
+/** A cluster in trouble must not be flooded with plans, and a new offer must get its turn. */
+const MAX_AT_ONCE = 6;
+const MAX_REPEATS_AT_ONCE = 4;
 /** No answer to a person waits longer for its buttons, in real time. */
 const LONGEST_WAIT_MS = toMs(1);
 /** It stands for the words that a person will type into the form of a button. */
@@ -68,7 +69,8 @@ export class OfferChecks {
       const key = `${alert} ${keyOf(use)}`;
       const last = this.#checked.get(key);
       const isDue = !this.#underWay.has(key) && (!last || this.#parts.clock.now() >= last.at + last.pauseMs);
-      if (isDue && [...this.#underWay.values()].filter((check) => check.cluster === cluster).length < MAX_AT_ONCE) {
+      const busy = [...this.#underWay.values()].filter((check) => check.cluster === cluster).length;
+      if (isDue && busy < (last ? MAX_REPEATS_AT_ONCE : MAX_AT_ONCE)) {
         const done = this.#check(cluster, use, this.#parts.plan).then((verdict) => this.#remember(key, verdict));
         this.#underWay.set(key, { cluster, done });
       }
@@ -120,7 +122,9 @@ export class OfferChecks {
     const at = this.#parts.clock.now();
     const last = this.#checked.get(key);
     const isSame = last && (last.verdict === 'stands') === (verdict === 'stands');
-    const pauseMs = isSame ? Math.min(2 * last.pauseMs, LONGEST_PAUSE_MS) : FIRST_PAUSE_MS;
+    // Whoever has lifted a lock waits for the button.
+    const endsSoon = typeof verdict === 'object' && verdict.passesWithin !== undefined;
+    const pauseMs = isSame && !endsSoon ? Math.min(2 * last.pauseMs, LONGEST_PAUSE_MS) : FIRST_PAUSE_MS;
     this.#checked.set(key, { verdict, at, pauseMs });
     this.#underWay.delete(key);
     for (const [other, checked] of this.#checked) if (at - checked.at > FORGET_AFTER_MS) this.#checked.delete(other);

@@ -138,11 +138,14 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     trouble('container-disk').begin(world.simulator);
     await goesOn(360, 60);
     trouble('guest-lock').end(world.simulator);
+    await goesOn(360, 120);
+    if (setup !== 'watch') await world.oscar.reads('Backup FAILED', 'Retry 117');
+    if (setup === 'ssh') await expect.poll(() => world.oscar.sees().join()).not.toContain('[Unlock');
     const backup = await world.oscar.reads('Backup FAILED', 'pct unlock 117', 'Acknowledge');
     expect(labelsOn(backup).includes('Retry 117')).toBe(setup !== 'watch');
     const vzdump = 'as root on ovh1:\nvzdump 117 --storage backups --mode snapshot --compress zstd --remove 0';
     expect(backup.includes(vzdump)).toBe(setup === 'watch');
-    expectWayToAllow(backup, only({ watch: 'bascule init --changes' }));
+    expectWayToAllow(backup, only({ watch: BOTH_STEPS, changes: 'bascule init --ssh' }));
 
     const disk = await world.oscar.reads('Disk FULL', '102 off-query', 'Acknowledge');
     expect(labelsOn(disk).includes('Add 16 GiB to 102')).toBe(setup !== 'watch');

@@ -154,7 +154,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     const steps = page.locator('#guide button');
     await expect.poll(() => steps.count()).toBe(17);
     await steps.nth(0).click();
-    await shows(page, 'Backup FAILED: 117 wiki', 'Retry 117');
+    await shows(page, 'Backup FAILED: 117 wiki');
     await steps.nth(1).click();
     await page.locator('[data-switch=guest-lock][aria-checked=true]').waitFor();
     await steps.nth(2).click();
