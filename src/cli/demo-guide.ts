@@ -34,7 +34,7 @@ function failedBackupSteps({ effects, tasks, world }: Simulator): readonly Guide
     },
     {
       title: 'Unlock it',
-      about: 'On a real node: pct unlock 117',
+      about: 'In chat: unlock 117. The card offers Retry some seconds later.',
       flip: { id: 'guest-lock', on: true },
       happened: () => world.guest(WIKI)?.lock === undefined,
     },

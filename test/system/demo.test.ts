@@ -157,6 +157,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await shows(page, 'Backup FAILED: 117 wiki');
     await steps.nth(1).click();
     await page.locator('[data-switch=guest-lock][aria-checked=true]').waitFor();
+    await shows(page, 'Backup FAILED: 117 wiki', 'Retry 117');
     await steps.nth(2).click();
     await page.keyboard.press('Enter');
     await press(page, 'back up CT 117', 'Run it');
