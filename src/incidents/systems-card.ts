@@ -83,7 +83,14 @@ function meaningLines(described: readonly News[], open: readonly News[]): CardTe
 }
 
 /** Other systems depend on these, so their problems come first. */
-const NETWORK_LAYERS: readonly News['kind'][] = ['network-trouble', 'vpn-trouble', 'link-down'];
+const NETWORK_LAYERS: readonly News['kind'][] = [
+  'network-trouble',
+  'network-ok',
+  'vpn-trouble',
+  'vpn-ok',
+  'link-down',
+  'link-up',
+];
 
 function layerRank({ kind }: News): number {
   const index = NETWORK_LAYERS.indexOf(kind);

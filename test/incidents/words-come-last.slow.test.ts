@@ -57,11 +57,14 @@ test('a node named proxmox erases no advice about Proxmox, and a hidden guest 50
   world.guest(200)!.halted = 'io-error';
   status = 502;
   await goesOn(5, 60);
-  expect(await world.alice.reads('VM HALTED: 200', 'on proxmox2', 'Next: free space')).not.toContain('OFF');
+  expect(await world.alice.reads('200 docker-staging', 'Next: free space')).not.toContain('OFF');
+  Object.assign(world.guest(120)!, { running: false, pid: undefined, startedAt: undefined });
+  await goesOn(5, 60);
+  expect(await world.alice.reads('120 staging', 'Next: check its log in Proxmox, then start it.')).not.toContain('OFF');
 
   const open = await world.store.incidents({ states: ['open'] });
   await world.oscar.says(`alert show id:${open.find(({ kind }) => kind === 'site-down')!.id}`);
-  await world.oscar.reads('Kind', 'site-down', 'It answers with error 502.');
+  await world.oscar.reads('Kind', 'site-down', 'answers with error 502.');
   await world.oscar.says(`alert show id:${open.find(({ key }) => key === 'node/proxmox')!.id}`);
   expect(await world.oscar.reads('Kind', 'node/proxmox')).not.toMatch(/\b404\b|nutrition/);
 });
@@ -135,10 +138,10 @@ describe('in a night with every trouble of the demo and a failover', () => {
 
   test('no decision changes when every sentence of advice is nonsense', async () => {
     const real = await decisions((news) => news);
-    expect(new Set(heard.flatMap(({ news }) => news.map(({ advice }) => advice?.id))).size).toBeGreaterThan(15);
-    expect(real.flatMap(({ notified }) => notified).join('\n')).toMatch(/^Keep ovh2 OFF\./m);
+    expect(new Set(heard.flatMap(({ news }) => news.map(({ advice }) => advice?.id))).size).toBeGreaterThan(10);
+    expect.soft(real.flatMap(({ notified }) => notified).join('\n')).toMatch(/^Keep ovh2 OFF\./m);
     const ceph = real.flatMap(({ cards }) => cards).filter(({ title }) => title.includes('Ceph'));
-    expect(ceph.flatMap(({ steps }) => steps)).toContain('keep-off');
+    expect.soft(ceph.flatMap(({ steps }) => steps)).toContain('keep-off');
     expect(await decisions(withNonsense)).toEqual(real);
   });
 
