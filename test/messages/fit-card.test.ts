@@ -65,7 +65,7 @@ describe('every command that needs a step of init', () => {
     for (const example of needy.flatMap(({ examples }) => examples)) {
       const button = buttonFor(example);
       const card = await fit({ lines: [commandText(button.command, button.options)], offers: [button] });
-      const text = [...card.lines!, ...(card.code ?? [])].join('\n');
+      const text = [...card.lines!.map(cardTextAsString), ...(card.code ?? [])].join('\n');
       expect(card.offers, example).toEqual([]);
       expect(text, example).not.toMatch(/\{root\}|undefined|\[object/);
       expect(text.match(/^To allow .* bascule init --/gm), example).toHaveLength(1);
