@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { checkOptions } from '../commands/parse.ts';
+import { adviceOf } from '../core/advice.ts';
 import type { CardText, CommandOffer } from '../core/card.ts';
 import type { Clock } from '../core/clock.ts';
 import type { CardWithOffers, ChangeCommand, Command } from '../core/command.ts';
@@ -137,13 +138,13 @@ const isRefusal = ({ kind, sent = 'refused' }: Failure): boolean => kind !== 'ba
 const waitBriefly = (work: readonly Promise<unknown>[]) =>
   Promise.race([Promise.all(work), delay(LONGEST_WAIT_MS, undefined, { ref: false })]);
 
-/** A command that opens a next step is for now. One further on may depend on what the sentence asks for first. */
+/** A command that opens a next step, or is an aside in it, is for now. Any other may depend on what comes before it. */
 function usesOn({ offers = [], lines = [] }: CardWithOffers): readonly Use[] {
-  const opening = lines.flatMap((line) => {
-    const [label, first] = cardTextParts(line).filter((part) => part !== '');
-    return typeof label === 'object' && 'advice' in label && first && isCommandPart(first) ? [first] : [];
+  const inSteps = lines.flatMap((line) => {
+    const parts = cardTextParts(adviceOf(line)?.says ?? []).filter((part) => part !== '');
+    return parts.filter(isCommandPart).filter((part) => part.isAside || part === parts[0]);
   });
-  return [...offers, ...opening];
+  return [...offers, ...inSteps];
 }
 
 /** Takes away what would be refused, and says why. A pending offer stays, since its button may be the urgent one. */
@@ -162,8 +163,10 @@ export function withoutRefusedOffers<C extends CardWithOffers>(card: C, judge: J
   const reword = (line: CardText): CardText => {
     if (typeof line === 'string') return line;
     return line.map((part) => {
-      const reason = isCommandPart(part) && !part.isAside && reasons.get(keyOf(part));
+      if (!isCommandPart(part)) return part;
+      const reason = reasons.get(keyOf(part));
       if (!reason) return part;
+      if (part.isAside) return '';
       unsaid.delete(reason);
       return quoted(`(${reason})`);
     });

@@ -57,6 +57,7 @@ async function expectNothingRefuses(): Promise<void> {
     tried.add(name);
     const { seq } = await world.store.auditHead();
     const answer = await answerTo(deed);
+    await expect.poll(async () => (await world.store.auditHead()).seq, { message: name }).toBeGreaterThan(seq);
     const kinds = (await world.store.auditFrom(seq, 100)).map(({ kind }) => kind);
     expect(kinds.join(), `${name}:\n${answer}`).not.toMatch(/^$|refused|not-planned|not-understood/);
     expect(answer, name).not.toMatch(/NOT (ALLOWED|POSSIBLE)|was not |Nothing done/);
@@ -140,7 +141,8 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     trouble('guest-lock').end(world.simulator);
     await goesOn(360, 120);
     if (setup !== 'watch') await world.oscar.reads('Backup FAILED', 'Retry 117');
-    if (setup === 'ssh') await expect.poll(() => world.oscar.sees().join()).not.toContain('[Unlock');
+    if (setup === 'ssh')
+      await expect.poll(() => world.oscar.sees().join()).not.toMatch(/\[Unlock|type \/pve ct unlock/);
     const backup = await world.oscar.reads('Backup FAILED', 'pct unlock 117', 'Acknowledge');
     expect(labelsOn(backup).includes('Retry 117')).toBe(setup !== 'watch');
     const vzdump = 'as root on ovh1:\nvzdump 117 --storage backups --mode snapshot --compress zstd --remove 0';
