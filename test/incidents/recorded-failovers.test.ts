@@ -3,11 +3,11 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { readRecording } from '../../src/cli/replay.ts';
 import type { Incident } from '../../src/core/incident.ts';
-import { incidentCard } from '../../src/incidents/card.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
 import { backupCoverageDetector } from '../../src/monitoring/conditions/backup-coverage.ts';
 import { oldestBackup } from '../../src/monitoring/detectors/backups/last-backups.ts';
 import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
+import { drawnCard } from '../support/fakes/wording.ts';
 
 /** Recorded answers of real HA code through the watch and into incidents: what the channel would show. */
 
@@ -21,7 +21,7 @@ function lived(file: string) {
   const take = (news: Parameters<typeof groupNews>[1], at: number) => {
     for (const incident of groupNews([...all.values()], news, at * 1000).changed) {
       all.set(incident.id, incident);
-      const { title } = incidentCard(incident, {
+      const { title } = drawnCard(incident, {
         zone: 'Europe/Paris',
         nameOf: String,
         now: at * 1000,
@@ -39,7 +39,7 @@ function lived(file: string) {
   }
   const at = observations.at(-1)!.at;
   const cards = [...all.values()].map((incident) =>
-    incidentCard(incident, { zone: 'Europe/Paris', nameOf: String, now: at * 1000, disabled: new Set() }),
+    drawnCard(incident, { zone: 'Europe/Paris', nameOf: String, now: at * 1000, disabled: new Set() }),
   );
   return { incidents: [...all.values()], cards, titles, memory };
 }
