@@ -113,7 +113,10 @@ test('the script of setup node --vms only adds, and leaves the config of an olde
     verbs: ['hello'],
     jump: OPEN_CONFIG.jump,
   });
-  node.write('bascule-node', "our $VERSION = '1.8.0';\n");
+  node.write(
+    'bascule-node',
+    "our $VERSION = '1.8.0'; sub node_config { {} } sub trusted_text { '{}' } use JSON::PP; 1;\n",
+  );
   expect((await add('110')).stderr).toContain('the program is 1.8.0, and VMs need 1.9.0');
   expect(node.read('bascule-node.json')).not.toContain('110');
 });

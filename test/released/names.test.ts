@@ -210,9 +210,9 @@ test('/metrics has every series with its labels', async () => {
         },
         parts: {
           replication: { jobs: { '103-0': {} } },
-          coverage: { good: { 103: 500 } },
+          'backup coverage': { good: { 103: 500 } },
           ha: { nodes: { ovh1: { online: true } } },
-          quorum: { votes: { expected: { ovh1: 1 } } },
+          votes: { expected: { ovh1: 1 } },
         },
       }),
     },
