@@ -2,6 +2,7 @@
 import { commands } from '../../handlers/index.ts';
 import type { Card } from '../../src/core/card.ts';
 import { NEWS_KINDS } from '../../src/core/news.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
 import { withRoot } from '../../src/messages/command-prefix.ts';
 import { failover, scene } from '../../test/incidents/failover-samples.ts';
@@ -22,9 +23,9 @@ export function alertKindsList(): string {
 }
 
 function asCodeBlock({ title, lines = [], table, actions = [], details = [] }: Card): string {
-  const text = [title, ...lines];
+  const text = [title, ...lines.map(cardTextAsString)];
   if (table) text.push(...[table.columns, ...table.rows].map((cells) => cells.join('  ')));
   text.push(actions.map(({ label }) => `[${label}]`).join(' '));
-  text.push(...details.map((line) => `▸ ${line}`));
+  text.push(...details.map((line) => `▸ ${cardTextAsString(line)}`));
   return `\`\`\`\n${withRoot(text.filter((line) => line !== '').join('\n'), '/pve ')}\n\`\`\``;
 }

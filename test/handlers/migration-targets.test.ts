@@ -58,7 +58,7 @@ describe('where a guest can go', () => {
       against: [
         {
           why: '103-0 has not run from ovh1 yet, so moving it there deletes what only ovh3 has',
-          next: 'if nobody needs that, replicate it first: {root}replication enable job:103-0',
+          next: ['if nobody needs that, replicate it first: ', { says: '{root}replication enable job:103-0' }],
         },
       ],
     });
@@ -157,7 +157,7 @@ describe('where a guest can go', () => {
     expect(possible(all)).toEqual(['ovh4']);
     expect(all.find(({ node }) => node === 'ovh1')!.against[0]).toMatchObject({
       why: 'While it runs, it can move only to its replica on ovh4',
-      next: expect.stringContaining('{root}replication add vmid:200 target:ovh1'),
+      next: ['replicate it first: ', { says: '{root}replication add vmid:200 target:ovh1' }],
     });
     expect(possible(await places(200, { status: 'stopped' }, world))).toHaveLength(3);
   });

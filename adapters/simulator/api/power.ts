@@ -238,7 +238,7 @@ const rules: Record<SimulatedGuest['kind'], Partial<Record<Verb, ParamRules>>> =
     },
     shutdown: { skiplock: flagParam, timeout, keepActive: flagParam, forceStop: flagParam },
     reboot: { timeout },
-    resume: { skiplock: flagParam },
+    resume: { skiplock: flagParam, nocheck: flagParam },
     reset: { skiplock: flagParam },
   },
 };
