@@ -1,5 +1,4 @@
-import type { Wording } from './advice.ts';
-import { nextStep } from './advice.ts';
+import { nextStep, type Wording } from './advice.ts';
 import type { Advice, CardText } from './card.ts';
 import type { Incident } from './incident.ts';
 import type { News } from './news.ts';

@@ -7,7 +7,7 @@ import type { ReportTable, SystemReport, SystemTrouble } from '../../core/system
 import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { guestsPart } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
-import { listVmidsAndNames } from '../detectors/guest-names.ts';
+import { guestList } from '../detectors/guest-names.ts';
 import { type DetectedNews, stepInPlace } from '../detectors/step.ts';
 import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext } from './system.ts';
 import { type Assessment, type OpenTroubles, type Trouble, type TroubleEnd, trackTroubles } from './tracking.ts';
@@ -138,8 +138,7 @@ function trackedFormOf(
 function troubleWording(trouble: DetectedTrouble): Wording {
   const { title, means, guests } = trouble;
   const lines = [...means];
-  if (guests?.all.length)
-    lines.push(cardText`${guests.says}: ${guestsPart(guests.all, listVmidsAndNames(guests.all))}`);
+  if (guests?.all.length) lines.push(cardText`${guests.says}: ${guestList(guests.all)}`);
   return worded(title, lines, adviceFor(trouble));
 }
 

@@ -3,8 +3,8 @@ import type { Advice, CardText } from '../../../core/card.ts';
 import { type DetectorWorld, endsAs } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
-import { guestPart, guestsPart, nodePart, quoted } from '../../../core/text/parts.ts';
-import { listFirstNames, listVmidsAndNames } from '../guest-names.ts';
+import { guestPart, nodePart, quoted } from '../../../core/text/parts.ts';
+import { guestList, listFirstNames } from '../guest-names.ts';
 import type { DetectedNews } from '../step.ts';
 import type { AnswerWait, UnansweredAlert } from './memory.ts';
 
@@ -96,7 +96,7 @@ export function guestsLastSeen({ guests }: DetectorWorld, nodes?: readonly strin
     .filter(({ node }) => nodes?.includes(node) ?? true)
     .sort((a, b) => Number(a.status === 'stopped') - Number(b.status === 'stopped'))
     .map(({ vmid, name }) => ({ vmid, name }));
-  return { all, lines: all.length > 0 ? [cardText`Last seen there: ${guestsPart(all, listVmidsAndNames(all))}`] : [] };
+  return { all, lines: all.length > 0 ? [cardText`Last seen there: ${guestList(all)}`] : [] };
 }
 
 export function answeredAgainNews(key: string, alert: UnansweredAlert, at: number, world: DetectorWorld): DetectedNews {

@@ -33,7 +33,7 @@ export const WAIT_FOR_RESILVER = {
   says: 'wait for the resilver, and pull no other disk until it ends.',
   needs: [],
 };
-/** Mail, list and tree report one failure in turn. Their next steps begin alike, so that people are notified once. */
+/** Mail, list and tree report one failure in turn. Their advice has one id, so that people are notified once. */
 const CHECK_HARDWARE = 'check cable and SMART values';
 const CHECK_AND_REPLACE = { id: 'check-drive', says: `${CHECK_HARDWARE}, and replace what is broken.` };
 

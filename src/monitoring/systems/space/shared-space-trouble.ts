@@ -107,7 +107,6 @@ function describeSharing(member: SpaceMember, worst: SpaceMember): string {
 function nextStepFor({ is }: SpaceMember, isFullNow: boolean): string {
   if (is === 'root') return 'free space on it: look at logs, old kernels and forgotten backups first.';
   if (is === 'pool') return 'free space on it: zfs list -o space shows what takes it.';
-  // Escalation knows a next step by its first words. Both begin alike, so a little more room notifies nobody.
   if (isFullNow) return 'free space on it, before anything else.';
   return 'free space on it, before backups and guests fail.';
 }
