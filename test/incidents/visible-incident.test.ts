@@ -6,6 +6,7 @@ import { cardText } from '../../src/core/text/card-text.ts';
 import { guestPart, guestsPart, quoted } from '../../src/core/text/parts.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
 import { visibleIncident } from '../../src/incidents/visible-incident.ts';
+import { diagnoseBackupError } from '../../src/monitoring/detectors/backups/diagnosis.ts';
 
 /** The person sees guest 404 alone. Guest 502 exists, and 777 was deleted. */
 const sight = { isLimited: true, hidden: new Map([[502, 'pay-roll']]), hides: (vmid: number) => vmid !== 404 };
@@ -42,4 +43,12 @@ test.each(['subvol-502-disk-0 is busy', 'tap502i0 is down', 'no dump_502', 'lock
 test('of an alert that an earlier release stored, each line that may name or count others goes', () => {
   const text = 'Pool\nOn it: 502 pay-roll\n3 guests wait.\nOne disk is left.\nNext: stop 502.';
   expect(seen(readStoredNews({ text })).text).toBe('Pool\nOne disk is left.\nNext: (hidden)');
+});
+
+test('a hook script that is named after a hidden guest is not named in the advice', () => {
+  const found = diagnoseBackupError(
+    { says: 'failed', script: 'dump-502.sh' },
+    { node: 'pve', storage: 'nas', isShared: () => false },
+  );
+  expect(seen(worded('Backup', [], found?.step)).text).toBe('Backup\nNext: check the script (hidden) on pve');
 });

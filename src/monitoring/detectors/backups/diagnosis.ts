@@ -52,7 +52,7 @@ export function diagnoseBackupError(
 function diagnoseScript(found: BackupFailureCause, { node }: BackupErrorContext): BackupDiagnosis | undefined {
   const script = found.script ?? /The hook script '(?:[^']*\/)?([^'/]+)'/.exec(found.says)?.[1];
   if (script === undefined) return undefined;
-  const step = { id: 'check-script', says: `check the script ${script} on ${node}`, needs: [node] };
+  const step = { id: 'check-script', says: cardText`check the script ${quoted(script)} on ${node}`, needs: [node] };
   return { blames: 'script', cause: `hook/${script}`, step };
 }
 
