@@ -46,7 +46,8 @@ export async function assertDisksOnItsNode(
     const have = copies.length === 1 ? 'has' : 'have';
     let why = `${problem}, where only its configuration was moved. ${copies.join(' and ')} ${have} a copy`;
     if (unreachable.length > 0) why += `, and ${unreachable.join(' and ')}, now unreachable, may have newer data`;
-    return fail('conflict', { what, why, next: await howToReturnToDisks(detail, nodeWithCopy, context) });
+    const next = await howToReturnToDisks(detail, nodeWithCopy, context);
+    return fail('conflict', { what, why, next, nodes: unreachable });
   }
   if (unreachable.length > 0) {
     const why = `${problem}. Only ${unreachable.join(' or ')}, now unreachable, can have ${them}`;

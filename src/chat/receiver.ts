@@ -88,11 +88,18 @@ export class ChatReceiver implements ChatListener {
 
   async click(click: ButtonClick): Promise<void> {
     let meaning: ButtonMeaning | undefined;
+    let about: string | undefined;
     const work = async () => {
       if (!(await this.#admit('clicks', click))) return;
       const { person, doubt } = await this.#parts.people.identify(click.actor);
       meaning = await this.#forms.meaningOf(click);
-      if ('command' in meaning) return this.#runButtonCommand(click, meaning, person, doubt);
+      if ('command' in meaning) {
+        about = meaning.offer?.cluster;
+        // A corrected command comes from no offer.
+        return this.#runButtonCommand(click, meaning, person, doubt, (cluster) => {
+          about ??= cluster;
+        });
+      }
       const refused = await handleRequestClick({ ...click, ...meaning }, { person, doubt }, this.#parts);
       if (!refused) return;
       const actions = this.#forms.retryButtons(refused.failure, click.actor, meaning);
@@ -102,10 +109,7 @@ export class ChatReceiver implements ChatListener {
       if (!meaning) return [];
       return this.#forms.retryButtons(failure, click.actor, meaning);
     };
-    const reply = (card: Card) => {
-      const cluster = meaning && 'command' in meaning ? meaning.offer?.cluster : undefined;
-      return this.#replyFitted(click.reply, cluster, card);
-    };
+    const reply = (card: Card) => this.#replyFitted(click.reply, about, card);
     await this.#replyToErrors(reply, work, retryButtons);
   }
 
@@ -123,6 +127,7 @@ export class ChatReceiver implements ChatListener {
     meaning: ButtonCommand,
     person: Person,
     doubt: string | undefined,
+    onCluster: (cluster: string | undefined) => void,
   ): Promise<void> {
     const { config, registry, selftests } = this.#parts;
     const { actor, delivery, place, reply } = click;
@@ -138,6 +143,7 @@ export class ChatReceiver implements ChatListener {
     const parsed = parseStructuredCommand(command, options, registry, root);
     const ask: IncomingCommand = { delivery, actor, place, input: { command, options }, reply };
     const cluster = this.#chooseCluster(parsed, person, place);
+    if (parsed.command.needsCluster !== false) onCluster(cluster);
     await this.#dispatch.run({ ask, person, doubt, parsed, cluster, isFromButton: true }, root);
   }
 

@@ -56,6 +56,7 @@ test('one order holds on every card until the changes are safe, and what is left
     'cluster status',
     'node show ovh2',
     'recovery plan',
+    'update list ovh2',
     'node reboot ovh2',
   ])
     expect(await answerTo(command), command).toMatch(/keep ovh2 OFF/i);
@@ -106,6 +107,9 @@ test('a request that needs the node says the order, and so do the notices of a b
   await afterFailover('9.2');
   await world.oscar.says('replication enable 103-0');
   await world.oscar.reads('needs ovh2, which must stay OFF', 'Keep ovh2 OFF.');
+  await world.alice.says('node reboot nowhere');
+  await world.alice.fills('Correct it…', { node: 'ovh2' });
+  await world.alice.reads('ovh2 was not rebooted', 'Keep ovh2 OFF');
 
   const posted: Card[] = [];
   const outbox = { show: async (_key: string, _place: unknown, card: Card) => void posted.push(card) };

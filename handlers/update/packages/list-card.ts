@@ -66,6 +66,7 @@ export function updateListCard(found: readonly UpdatesOfNode[], scene: ListScene
   return {
     title: listTitle(answered, unknown, only?.node ?? `cluster ${scene.cluster}`),
     tone,
+    nodes: unknown.map(({ node }) => node),
     lines,
     table: only && waitingCount(only.updates) > 0 ? packageTable(only.updates) : nodeTable(found),
     details: answered.map((one) => detailLine(one, scene.now)),
