@@ -1,11 +1,12 @@
 import { type ChangeKind, isGuestChange } from '../core/changes/change.ts';
+import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
 import { type PlanPart, partOfStep, partsOfPlan } from '../core/changes/parts.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import { currentPart, isNodeMaintenance } from '../core/locks.ts';
 import type { Plan } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
-import { isUrgent, knownChanges, LOCK_HOLDING_STATES, requestsSharingLocks } from './queue.ts';
+import { isUrgent, knownChanges, LOCK_HOLDING_STATES, letsAccessEnd, requestsSharingLocks } from './queue.ts';
 
 /**
  * A plan names all its locks. Its run holds those of guests and nodes only for the part that works on them, and the
@@ -35,7 +36,7 @@ export class RunLocks {
    */
   async takeToBegin(overtaken: readonly string[] = []): Promise<string | undefined> {
     const { id, plan, state } = this.#request;
-    if (state !== 'approved') return this.#store.lock(id, this.#lasting);
+    if (state !== 'approved') return this.#lock(this.#lasting, []);
     const [first] = this.#parts;
     const ofPart = first ? locksOfSteps(plan, first) : [];
     if (!isNodeMaintenance(plan)) return this.#take([...this.#lasting, ...ofPart], overtaken);
@@ -75,9 +76,19 @@ export class RunLocks {
     // Up to 0.3.0 they stored all their locks.
     for (const other of maintenances) await this.#store.unlock(other.id, locks.filter(isOfGuestOrNode));
     // The lock comes first, so that a maintenance which reaches the guest right now sees it.
-    const holder = (await this.#store.lock(id, locks, overtaken)) ?? (await this.#findAtWork(maintenances, locks));
+    const holder = (await this.#lock(locks, overtaken)) ?? (await this.#findAtWork(maintenances, locks));
     if (holder !== undefined) await this.#store.unlock(id, locks);
     return holder;
+  }
+
+  /** The end of access does without the lock of a guest that a backup or the like holds. */
+  async #lock(locks: readonly string[], overtaken: readonly string[]): Promise<string | undefined> {
+    const holderId = await this.#store.lock(this.#request.id, locks, overtaken);
+    if (holderId === undefined || !onlyEndsAccess(knownChanges(this.#request))) return holderId;
+    const holder = await this.#store.request(holderId);
+    if (!holder || !letsAccessEnd(holder)) return holderId;
+    const rest = locks.filter((lock) => lock !== `guest/${holder.cluster}/${holder.plan.target.vmid}`);
+    return rest.length < locks.length ? this.#lock(rest, overtaken) : holderId;
   }
 
   async #findAtWork(maintenances: readonly RequestRecord[], locks: readonly string[]): Promise<string | undefined> {

@@ -76,6 +76,15 @@ export function isUrgent(request: RequestRecord): boolean {
   return changes.some(cannotWait) && changes.every((change) => cannotWait(change) || change.kind === 'snapshot');
 }
 
+/** These can take hours, and neither move the guest nor bring back its older files. */
+const LONG_IN_PLACE: readonly ChangeKind[] = ['back-up', 'move-disk', 'run-script'];
+
+/** Whether access to a guest may end while this run holds it. A container is shut down for the move of a disk. */
+export function letsAccessEnd(holder: WithPlan): boolean {
+  const work = knownChanges(holder).filter(({ kind }) => kind !== 'stop' && kind !== 'start');
+  return work.length > 0 && work.every(({ kind }) => LONG_IN_PLACE.includes(kind));
+}
+
 export function runLaneOf(request: RequestRecord): RunLane {
   if (isEmergency(request)) return 'emergency';
   if (!knownChanges(request).some(isLong)) return 'short';
