@@ -55,6 +55,14 @@ export const checkRollbackRight: RightCheck = async (context, { vmid, pool }, wh
   }));
 };
 
+/** A rollback forces the guest off, and must not find out only then that it cannot start it again. */
+export const checkStartRight: RightCheck = (context, { vmid, pool }, what) =>
+  requirePrivilege(context, 'VM.PowerMgmt', `/vms/${vmid}`, pool, () => ({
+    what,
+    why: `It could not be started afterwards: the bot's token lacks VM.PowerMgmt on /vms/${vmid}`,
+    next: 'an admin runs bascule doctor, which says how to grant it; or leave it stopped: add start:no',
+  }));
+
 /** An update finds that out before it installs and empties a node, and not at its reboot. */
 export async function checkRebootRights(
   context: Pick<PlanContext, 'everything'>,

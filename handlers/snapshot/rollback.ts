@@ -26,7 +26,7 @@ import {
   summarizeSnapshots,
 } from '../guest/snapshots.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
-import { checkRollbackRight } from '../operations/token-rights.ts';
+import { checkRollbackRight, checkStartRight } from '../operations/token-rights.ts';
 import { guestOption, optional, snapshotOption, yesNoOption } from '../options/index.ts';
 import { assertNotReplicationBase } from './on-node/replication-base.ts';
 import {
@@ -104,6 +104,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Roll
   assertNoHiddenNewer(node, chosen.snapshot, found, what);
   const unknownRights = await checkRollbackRight(context, found, what);
   const afterwards = stateAfterRollback(found, chosen.snapshot, wanted.start, what);
+  if (afterwards === 'started') await checkStartRight(context, found, what);
   const now = toSeconds(context.clock.now());
   const busy = describeRunningJobs(copies);
 

@@ -243,7 +243,15 @@ export function fourNodes(): FakeWorld {
     },
     unable: [],
     permissions: {
-      '/': ['Sys.Audit', 'VM.Audit', 'VM.Backup', 'Datastore.Allocate', 'VM.Replicate', 'VM.Snapshot.Rollback'],
+      '/': [
+        'Sys.Audit',
+        'VM.Audit',
+        'VM.Backup',
+        'Datastore.Allocate',
+        'VM.Replicate',
+        'VM.Snapshot.Rollback',
+        'VM.PowerMgmt',
+      ],
     },
     broken: {},
     asked: [],
