@@ -2,8 +2,11 @@ import { formatCommandLine } from '../commands/parse.ts';
 import type { Card } from '../core/card.ts';
 import { hasStages } from '../core/changes/stages.ts';
 import type { CardWithOffers } from '../core/command.ts';
+import { guestsNotStartedByBoot } from '../core/operations/node/power.ts';
+import { wasLeftAlone } from '../core/own-work.ts';
 import { titleInSentence } from '../core/plan-title.ts';
 import type { RequestRecord, StepRecord } from '../core/request.ts';
+import { listFirstNames } from '../core/text/format.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
@@ -32,6 +35,7 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   const noteLines = request.note.split('\n').filter((line) => !stillThere.some((left) => left.endsWith(`: ${line}`)));
   const lines = [
     ...noteLines.map(capitalizeUnlessName),
+    ...leftDownLines(request, scene),
     // The command of a plan in stages says itself what stays.
     ...(hasStages(request.plan)
       ? stillThere.filter((line) => !isSaidIn(request.note, line))
@@ -60,6 +64,31 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
     details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),
     footer: requestFooter(request, scene),
   };
+}
+
+const MOST_GUESTS_NAMED = 20;
+
+/** Names the guests that went down with a reboot, and whose start the run did not reach. */
+function leftDownLines({ plan }: RequestRecord, { root, steps }: RequestCardContext): readonly string[] {
+  const rows = new Map(steps.map((row) => [row.name, row]));
+  const unreached = plan.steps.flatMap(({ name, probe }) => {
+    const row = rows.get(name);
+    const isOpen = !row || (row.state === 'pending' && !wasLeftAlone(row));
+    return probe.kind === 'guest-running' && probe.want && isOpen ? [probe.vmid] : [];
+  });
+  return plan.steps.flatMap(({ name, probe }) => {
+    const row = rows.get(name);
+    if (probe.kind !== 'node-power' || row?.state !== 'done' || row.sent === 0) return [];
+    const started = probe.starts?.filter((vmid) => !guestsNotStartedByBoot(row.result).includes(vmid));
+    const names = (plan.guests ?? [])
+      .filter(({ vmid }) => probe.goes?.includes(vmid) && unreached.includes(vmid) && !started?.includes(vmid))
+      .map((guest) => (guest.isHidden ? 'guests that you may not see' : `${guest.vmid} ${guest.name}`));
+    if (names.length === 0) return [];
+    return [
+      `Left DOWN after the reboot of ${probe.node}: ${listFirstNames([...new Set(names)], MOST_GUESTS_NAMED)}.`,
+      `Next: start what should run. To see what does: ${root}node show node:${probe.node}`,
+    ];
+  });
 }
 
 /** The line names a step, and then what was seen of it. */

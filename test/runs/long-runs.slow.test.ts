@@ -180,6 +180,38 @@ test('a guest that somebody else has stopped is not started after the reboot, al
   expect([ended.state, world.guest(110)!.running]).toEqual(['done', false]);
 });
 
+test('a reboot that is stopped half way names the guests that it leaves down', async () => {
+  await open();
+  world.guest(110)!.config['onboot'] = 0;
+  const isOff = () => !world.simulator.world.node('ovh3').powered;
+  world.tasks.hold(isOff);
+  const reboot = await begins('node reboot ovh3 down:yes');
+  await comes('the reboot', isOff);
+  await world.oscar.clicks('Stop here');
+  await world.oscar.reads('Stopping');
+  world.tasks.release();
+  expect((await ends(reboot)).card).toContain('Left DOWN after the reboot of ovh3: 110 metabase.');
+  expect(world.guest(110)!.running).toBe(false);
+});
+
+test('nobody is told to return a node that an update still works on', async () => {
+  await open();
+  await updateHeldInApt('node update ovh3');
+  await world.oscar.says('ct start 115');
+  await world.oscar.reads('ovh3 was emptied', 'wait until the run on ovh3 has ended');
+});
+
+test('access ends while the bot backs up the guest', async () => {
+  await open();
+  await works('ssh grant person:oscar vmid:110');
+  const isBackingUp = () => world.writes().some((call) => call.endsWith('/vzdump'));
+  world.simulator.onTask({ type: 'vzdump' }, { delayMs: 36_000_000 });
+  const backup = await begins('backup run vmid:110 storage:backups');
+  await comes('the backup', isBackingUp);
+  await works('ssh revoke person:oscar vmid:110');
+  expect(await stateOf(backup)).toBe('running');
+});
+
 test('a move that a backup gets ahead of is sent again', async () => {
   await open();
   world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'CT is locked (backup)' });

@@ -1,7 +1,6 @@
 import type { GuestDetail, HaPlacement, Node } from '../../../src/core/cluster.ts';
 import { haSid } from '../../../src/core/ha.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { haPriorityOf, haStartsGuestsOn } from '../../failover/ha-forecast.ts';
 import { findHaService } from '../ha-and-tags.ts';
 import type { PlacementObstacle } from '../placement/verdict.ts';
@@ -12,7 +11,7 @@ import type { MigrationFacts } from './facts.ts';
  * and then HA carries it back, which is two interruptions (Proxmox VE 9.2).
  */
 
-type HaFacts = Pick<MigrationFacts, 'nodes' | 'homes' | 'services' | 'visibleSids' | 'objections'>;
+type HaFacts = Pick<MigrationFacts, 'nodes' | 'emptied' | 'homes' | 'services' | 'visibleSids' | 'objections'>;
 
 const haRulesOf = (guest: GuestDetail, facts: HaFacts): HaPlacement | undefined =>
   findHaService(guest, facts.services) && facts.homes.find(({ sid }) => sid === haSid(guest));
@@ -34,10 +33,7 @@ export function haObstacles(guest: GuestDetail, node: Node, facts: HaFacts): rea
   }
   if (!haStartsGuestsOn(node)) {
     const why = `HA starts nothing on ${node.name} now (state "${node.hastate ?? 'unknown'}")`;
-    const isEmptied = node.hastate === 'maintenance';
-    const next = isEmptied
-      ? cardText`end its maintenance: ${commandText('node return', { node: node.name })}`
-      : 'wait until that has ended';
+    const next = facts.emptied.get(node.name)?.next ?? 'wait until that has ended';
     return [{ code: 'ha-node', why, next }];
   }
   const home = haRulesOf(guest, facts);

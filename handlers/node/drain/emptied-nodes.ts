@@ -45,6 +45,11 @@ export async function readEmptiedNodes({
   for (const change of changes) {
     if (change.kind === 'node-emptied') mark(change.node, 'emptying');
   }
+  // A run that brings the guests home itself would only make `node return` wait.
+  for (const change of plans.flatMap((plan) => changesOfPlan(plan))) {
+    const found = change.kind === 'node-returned' && emptied.get(change.node);
+    if (found) emptied.set(found.node, { ...found, next: `wait until the run on ${found.node} has ended` });
+  }
   return emptied;
 }
 
