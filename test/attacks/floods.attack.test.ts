@@ -33,7 +33,10 @@ attack(
     expect(got).toHaveLength(20);
     expect(refusals(got)[0]).toMatchObject({
       title: expect.stringMatching(/^Too many commands from your account: wait \d s$/),
-      lines: ['At most 10 a minute are taken. This one was not', expect.stringContaining('call an admin now')],
+      lines: [
+        'At most 10 a minute are taken. This one was not',
+        [{ says: 'Next: ' }, expect.stringContaining('call an admin now')],
+      ],
       private: true,
     });
     const written = await scene.audit();
