@@ -6,6 +6,7 @@ import { hasTrait, isKind } from '../core/news-kinds.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { vmidAndName } from '../monitoring/detectors/guest-names.ts';
 import { describeDataLoss } from '../monitoring/detectors/ha/data-loss.ts';
+import { startGuestOffer } from '../monitoring/detectors/start-offer.ts';
 import { clockWithZone } from './card-text.ts';
 import { ENDING_LABELS } from './ending.ts';
 import { unmanagedGuestNames, unmanagedGuests } from './failover-card.ts';
@@ -82,7 +83,7 @@ export function recoverGuestOffers(
   if (!/^(lost|fencing|fenced|up)$/.test(nodeState)) return [];
 
   const stillDown = unmanagedGuests({ news: [nodeNews] });
-  if (nodeState === 'up') return firstThatStand(stillDown.values().map(startInPlaceOffer), judge);
+  if (nodeState === 'up') return firstThatStand(stillDown.values().map(startGuestOffer), judge);
   const isFenced = lastOutageOfNode(news)?.fencedAt !== undefined;
   const startOffer = (guest: Guest) => startElsewhereOffer(guest, isFenced);
   const cannotStart = stillDown.values().filter((guest) => typeof judge(startOffer(guest)) === 'object');
@@ -108,11 +109,6 @@ function firstThatStand(offers: Iterable<CommandOffer>, judge: JudgeOffer): read
 function restoreOffer({ vmid, type }: Guest): CommandOffer {
   const command = type === 'qemu' ? 'vm restore' : 'ct restore';
   return { label: `Restore ${vmid} from backup`, command, options: { vmid: String(vmid) } };
-}
-
-function startInPlaceOffer({ vmid, type }: Guest): CommandOffer {
-  const command = type === 'qemu' ? 'vm start' : 'ct start';
-  return { label: `Start ${vmid}`, style: 'primary', command, options: { vmid: String(vmid) } };
 }
 
 /** HA's fencing during this outage proves that the node is off. Without it, a person has to say what they saw. */

@@ -38,6 +38,7 @@ describe('a lock that no running task explains', () => {
     expect(polls(3, { lock }, { data: [task('qmsnapshot', '502')] })).toEqual([]);
     expect(polls(3, { status: 'unknown' })).toEqual([]);
     expect(polls(20, { lock, status: 'stopped' })).toEqual([DOWN]);
+    expect(last().offers).toMatchObject([{ label: 'Start 502', command: 'vm start', options: { vmid: '502' } }]);
     expect(polls(1, { status: 'stopped' })).toEqual(['guest-up info ends']);
     expect([last().incident, last().unseen]).toEqual(['guest/502/locked', undefined]);
   });

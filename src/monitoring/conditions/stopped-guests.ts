@@ -8,6 +8,7 @@ import { guestPart } from '../../core/text/parts.ts';
 import { DAY, MINUTE } from '../../core/time-units.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import { GUEST_CONFIG_PATH, type GuestRow, guestRows } from '../detectors/resources.ts';
+import { startGuestOffer } from '../detectors/start-offer.ts';
 import { hasTaskEnded, TASK_LIST_PATH, tasksWithUpid } from '../detectors/task-rows.ts';
 import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
 import { type ConditionContext, defineCondition } from './condition.ts';
@@ -184,7 +185,8 @@ function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world
   const guest = { vmid, type, name };
   const means = ['It has “Start at boot”, and no task in Proxmox stopped it.'];
   if (row.lock) means.push(`It is also locked (${row.lock}), and no running task is known to hold that lock.`);
-  const advice = { id: 'start-guest', says: 'check its log in Proxmox, then start it.', needs: [node] };
+  const command = startGuestOffer(guest);
+  const advice = { id: 'start-guest', says: 'check its log in Proxmox, then start it.', needs: [node], command };
   const words = worded(cardText`Guest DOWN: ${guestPart(row)} on ${node}`, means, advice);
   return [{ key, told: { vmid, type, node }, severity: 'warning', since: ranAt, guest, node, ...words }];
 }

@@ -1,6 +1,5 @@
-import type { CommandOffer } from '../../../core/card.ts';
-import type { GuestName } from '../../../core/news.ts';
 import { vmidAndName } from '../../detectors/guest-names.ts';
+import { startGuestOffer } from '../../detectors/start-offer.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { isDownBehindPassword, type MonitoredSite } from './memory.ts';
 import type { SiteStatus } from './status.ts';
@@ -30,13 +29,6 @@ export function describeSiteSymptom(
 }
 
 export const hasLocalUpstream = ({ upstream }: MonitoredSite): boolean => /^(127\.|::1$)/.test(upstream?.address ?? '');
-
-export const startGuestOffer = ({ vmid, type }: GuestName): CommandOffer => ({
-  label: `Start ${vmid}`,
-  style: 'primary',
-  command: type === 'qemu' ? 'vm start' : 'ct start',
-  options: { vmid: String(vmid) },
-});
 
 export function diagnoseSite(standing: SiteStatus, { world }: SystemContext): Diagnosis {
   const { site, guest, excuse } = standing;

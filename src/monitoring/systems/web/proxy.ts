@@ -1,7 +1,7 @@
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames, vmidAndName } from '../../detectors/guest-names.ts';
+import { startGuestOffer } from '../../detectors/start-offer.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
-import { startGuestOffer } from './diagnosis.ts';
 import { hadTimeToStart, hasFailedLongEnough, hasGuestCrashed } from './excuses.ts';
 import { isProxySite, type WebMemory } from './memory.ts';
 import type { ProxyStatus, SiteStatus } from './status.ts';
