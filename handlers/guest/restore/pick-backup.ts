@@ -24,7 +24,12 @@ export const isBackupOfType = (type: GuestType, { volid }: Backup): boolean => V
  * By default a copy is made on the guest's node. Where that is off, emptied or has no backup of it, it is made on a
  * node that has one: backups on a local storage stay behind when a guest moves.
  */
-export async function findNodeWithBackup(guest: Guest, nodes: readonly Node[], context: PlanContext): Promise<string> {
+export async function findNodeWithBackup(
+  guest: Guest,
+  nodes: readonly Node[],
+  what: string,
+  context: PlanContext,
+): Promise<string> {
   const { reader } = context;
   const emptied = await readEmptiedNodes(context);
   const up = nodes.filter(({ online }) => online).map(({ name }) => name);
@@ -46,7 +51,14 @@ export async function findNodeWithBackup(guest: Guest, nodes: readonly Node[], c
   const groups = Map.groupBy(places, ({ node, id, shared }) => (shared ? id : `${node}/${id}`));
   const asked = [...groups.values()].map(([first]) => first!);
   const found = await mapWithLimit(asked, ({ node, id }) => hasBackupIn(() => reader.storedBackups(node, id)));
-  return asked[found.indexOf(true)]?.node ?? guest.node;
+  const node = asked[found.indexOf(true)]?.node ?? guest.node;
+  if (up.includes(node)) return node;
+  return fail('unavailable', {
+    what,
+    why: `${node} is offline, and no backup of ${guestLabel(guest)} was found on the other nodes`,
+    next: `see where there are any: {root}backup list vmid:${guest.vmid}`,
+    nodes: [node],
+  });
 }
 
 export async function pickBackup(

@@ -65,7 +65,11 @@ export async function resolveRestoredCopy(
   const nodes = await reader.nodes();
   const original = awaitLater(attempt(() => reader.guestDetail(guest)));
   const pendingVmid = awaitLater(chooseVmid(guest, wanted, context, what));
-  const preferredNode = requireNode(nodes, wanted.node ?? (await findNodeWithBackup(guest, nodes, context)), what);
+  const preferredNode = requireNode(
+    nodes,
+    wanted.node ?? (await findNodeWithBackup(guest, nodes, what, context)),
+    what,
+  );
   requireNodeOnline(preferredNode, nodes, what);
   prefetchEquipment(preferredNode.name, everything);
   const backup = await pickBackup(guest, preferredNode.name, wanted.from, what, context);

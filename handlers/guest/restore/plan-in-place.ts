@@ -126,7 +126,7 @@ async function planForDestroyedGuest(
   const { asker, clock, everything, reader, zone } = context;
   const { vmid, type } = guest;
   const isFree = awaitLater(everything.vmidFree(vmid));
-  const node = wanted.node ?? (await findNodeWithBackup(guest, await reader.nodes(), context));
+  const node = wanted.node ?? (await findNodeWithBackup(guest, await reader.nodes(), what, context));
   const source = await chooseSource(guest, node, undefined, wanted, context, what);
   const { archived, backup } = source;
   const name = archived.name ?? guest.name;
