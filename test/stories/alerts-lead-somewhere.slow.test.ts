@@ -94,6 +94,11 @@ test('after the loss of a node, guests with a replica can be started elsewhere, 
   expect(labels.filter((label) => label.includes('elsewhere'))).toEqual(['Start 117 elsewhere…']);
   expect(labels, world.oscar.sees().join('\n')).toContain('Restore 101 from backup');
   expect(labels).not.toContain('Restore 117 from backup');
+  await world.oscar.says('restore 201');
+  await world.oscar.reads(
+    'ovh1 is offline, and no backup of VM 201 docker-prod was found',
+    '/pve backup list vmid:201',
+  );
 });
 
 test.each([
