@@ -86,8 +86,9 @@ export class RunLocks {
     const holderId = await this.#store.lock(this.#request.id, locks, overtaken);
     if (holderId === undefined || !onlyEndsAccess(knownChanges(this.#request))) return holderId;
     const holder = await this.#store.request(holderId);
-    if (!holder || !letsAccessEnd(holder)) return holderId;
-    const rest = locks.filter((lock) => lock !== `guest/${holder.cluster}/${holder.plan.target.vmid}`);
+    const vmid = holder?.plan.target.vmid;
+    if (!holder || vmid === undefined || !letsAccessEnd(holder)) return holderId;
+    const rest = locks.filter((lock) => lock !== `guest/${holder.cluster}/${vmid}`);
     return rest.length < locks.length ? this.#lock(rest, overtaken) : holderId;
   }
 

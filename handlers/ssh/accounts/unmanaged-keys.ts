@@ -69,7 +69,7 @@ export async function findUnmanagedKeys(
   );
   const everGranted = history.map(({ grant }) => grant).filter((grant) => grant.person === person);
   const onGitHub = await fetchFingerprints(login, github);
-  const unread = onGitHub.isFresh ? [] : [`the keys of ${login} on GitHub`];
+  const unread = onGitHub.isFresh || login === undefined ? [] : [`the keys of ${login} on GitHub`];
   const fingerprints = new Set([...everGranted.flatMap((grant) => grant.fingerprints), ...onGitHub.fingerprints]);
   if (fingerprints.size === 0 && vmid === undefined) return { ...NO_UNMANAGED_KEYS, unread };
 

@@ -34,7 +34,7 @@ export function* maskLogLines(lines: readonly string[]): Stepwise<string[]> {
     yield;
   }
   maskUpTo(texts.length);
-  return masked.map((text, n) => `${prefixes[n]}${text}`);
+  return masked.map((text, n) => `${prefixes[n] ?? ''}${text}`);
 }
 
 /** Masks the texts in a JSON value that `isProse` picks, by the name of their field. What has no secret is not copied. */
