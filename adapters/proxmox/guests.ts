@@ -91,6 +91,13 @@ function haStateOf({ ha }: z.output<typeof GuestStatusAnswer>, row: Guest | unde
   return ha.state ?? row?.hastate ?? 'unknown';
 }
 
+/** The list of guests has no name for a new guest at first. Later it has the configured one, or Proxmox's default. */
+export function guestDetailFromConfig(guest: Guest, config: GuestConfig): GuestDetail {
+  const configured = guest.type === 'lxc' ? config['hostname'] : config['name'];
+  const name = guest.name || (configured ?? (guest.type === 'lxc' ? `CT${guest.vmid}` : `VM ${guest.vmid}`));
+  return { ...guest, name, tags: parseTags(config['tags']), lock: config['lock'], ...parseGuestSetup(config) };
+}
+
 /** The details come from the status and from the current and the next configuration. `row` adds the pool and HA. */
 export function guestDetailFrom(
   guest: Pick<Guest, 'vmid' | 'node' | 'type'>,

@@ -28,7 +28,7 @@ import type { ContainerInterface, DnsSettings, NodeInterface, Subnet } from '../
 import { unlessNotFound } from '../../src/core/operations/lookups.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
-import { parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
+import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { isGuestResource } from '../../src/core/pve/guest-status.ts';
 import { replicationJobFrom, replicationStateFrom } from '../../src/core/pve/replication-jobs.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
@@ -38,7 +38,14 @@ import { toMs } from '../../src/core/time-units.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
 import type { ReadOnlyClient } from './client.ts';
-import { guestDetailFrom, guestsFrom, guestTemplatesFrom, hasPendingChanges, moveObjectionsFrom } from './guests.ts';
+import {
+  guestDetailFrom,
+  guestDetailFromConfig,
+  guestsFrom,
+  guestTemplatesFrom,
+  hasPendingChanges,
+  moveObjectionsFrom,
+} from './guests.ts';
 import { haHomesFrom, haManagerFrom, haSetupFrom } from './ha.ts';
 import { historySamplesFrom } from './history.ts';
 import { readMembership } from './membership.ts';
@@ -199,7 +206,7 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
     const { node, type, vmid, status } = guest;
     if (status === 'unknown') return this.guestDetail(guest);
     const config = await this.get(apiReads.currentConfig(node, type, vmid), schema.GuestConfigAnswer);
-    return { ...guest, tags: parseTags(config['tags']), lock: config['lock'], ...parseGuestSetup(config) };
+    return guestDetailFromConfig(guest, config);
   }
 
   async settings({ node, type, vmid }: GuestAddress): Promise<GuestSettings> {

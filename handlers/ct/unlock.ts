@@ -91,7 +91,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Inte
         label: 'When',
         value: formatIsoDateTime(creation.request.startedAt ?? creation.request.createdAt, context.zone),
       },
-      { label: 'How it ended', value: creation.request.note || creation.request.state },
+      { label: 'How it ended', value: creation.request.note.split('\n')[0] || creation.request.state },
       { label: 'Task', value: creation.upid ?? 'unknown: its answer was lost' },
     ],
     risks: [],

@@ -32,8 +32,9 @@ export async function findLockedGuest(wanted: string, type: GuestType, context: 
   const guest = await context.reader.findGuest(wanted, type);
   const what = notUnlocked(guest);
   await requireGuestReachable(guest, context, what);
-  const { lock } = await context.reader.guestDetail(guest);
-  return lock ? { ...guest, lock } : fail('conflict', { what, why: 'It is not locked', next: 'nothing to do' });
+  // The list of guests may not have the lock yet, nor the name of a guest that was just being created.
+  const { lock, name } = await context.reader.guestDetail(guest);
+  return lock ? { ...guest, lock, name } : fail('conflict', { what, why: 'It is not locked', next: 'nothing to do' });
 }
 
 export async function planUnlock(guest: LockedGuest, context: PlanContext): Promise<PlanBody<UnlockIntent>> {

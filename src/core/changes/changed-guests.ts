@@ -47,14 +47,14 @@ export function describeChangedGuest(
   changes: readonly GuestChange[],
   actionsFromChecks: readonly GuestAction[],
 ): ChangedGuest {
-  const { vmid, type, name, node, pool } = guest;
+  const { vmid, type, node, pool } = guest;
   const actions = [...changes.flatMap((change) => equivalentActionsOf(change, guest)), ...actionsFromChecks];
   const joinedPools = changes.filter((change) => change.kind === 'join-backup-job').map((change) => change.pool);
   return {
     cluster,
     vmid,
     type,
-    name,
+    name: guest.name || (detail?.name ?? ''),
     node,
     tags: (detail ?? guest).tags.toSorted(),
     pool,
