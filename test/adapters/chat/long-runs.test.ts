@@ -11,6 +11,7 @@ const moves = Array.from({ length: 500 }, (_, n) => ({
   name: `move-${n}`,
   says: `Moving CT ${1000 + n} guest to ovh3`,
   call: { method: 'POST' },
+  probe: { kind: 'guest-moved' },
 }));
 const SCRIPT = `#!/bin/sh\n${'echo one more line\n'.repeat(900)}reboot`;
 const offers = [{ label: 'Go on with the rest', command: 'node update', options: {} }];
