@@ -147,6 +147,8 @@ export interface DetectorWorld {
       GuestName & {
         readonly node: string;
         readonly status: string;
+        /** While the status is `unknown`, this is the one that was last reported. */
+        readonly lastStatus?: string;
         readonly lock?: string;
         readonly tags: readonly string[];
         readonly pool?: string;

@@ -101,6 +101,17 @@ test('after the loss of a node, guests with a replica can be started elsewhere, 
   );
 });
 
+test('a node that stopped reporting before it failed still names the guests that ran there', async () => {
+  await open({ ...demoWorld('9.2'), ha: [], haRules: [], replication: [{ id: '110-0', target: 'ovh1' }] });
+  await goesOn(20);
+  world.simulator.world.node('ovh3').hasNoReports = true;
+  await goesOn(120, 40);
+  await world.simulator.unplug('ovh3');
+  await goesOn(240, 40);
+  const card = await world.oscar.reads('Node UNREACHABLE: ovh3', '110 metabase', 'Start 110 elsewhere');
+  expect(card).not.toContain('115 matomo');
+});
+
 test.each([
   ['ovh4', /replicated at .* ago/],
   ['ovh2', /the disks themselves/],

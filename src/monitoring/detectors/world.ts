@@ -56,7 +56,7 @@ function updateGuests(world: WorldMemory, listed: readonly GuestRow[]): void {
   for (const row of listed) {
     const previous = guests[row.vmid];
     listedVmids.add(row.vmid);
-    if (!previous || !isGuestUnchanged(previous, row)) guests[row.vmid] = guestFromRow(row, row.name ?? previous?.name);
+    if (!previous || !isGuestUnchanged(previous, row)) guests[row.vmid] = guestFromRow(row, previous);
   }
   const missed: Record<number, number> = {};
   for (const { vmid } of Object.values(guests)) {
@@ -77,13 +77,14 @@ const isGuestUnchanged = (previous: GuestsByVmid[number], row: GuestRow): boolea
   previous.hastate === row.hastate &&
   previous.tags.join(';') === (row.tags ?? '');
 
-const guestFromRow = (row: GuestRow, name: string | undefined): GuestsByVmid[number] => ({
+const guestFromRow = (row: GuestRow, previous: GuestsByVmid[number] | undefined): GuestsByVmid[number] => ({
   vmid: row.vmid,
   type: row.type,
   node: row.node,
   status: row.status || 'unknown',
+  lastStatus: (row.status || 'unknown') === 'unknown' ? (previous?.lastStatus ?? previous?.status) : undefined,
   tags: row.tags?.split(/[;, ]+/).filter(Boolean) ?? [],
-  name,
+  name: row.name ?? previous?.name,
   lock: row.lock,
   pool: row.pool,
   hastate: row.hastate,

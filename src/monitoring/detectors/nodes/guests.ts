@@ -8,8 +8,9 @@ import { guestOfSid, type HaContext, isRequestedToRun, type NodeOutageMemory } f
 /** Returns the running guests of a node, and then its services that should run. A guest may be among both. */
 function guestsExpectedOn({ memory, world }: HaContext, nodeName: string): GuestName[] {
   const guests: GuestName[] = [];
-  for (const { vmid, node, status, type, name } of Object.values(world.guests)) {
-    if (node !== nodeName || status !== 'running') continue;
+  for (const { vmid, node, status, lastStatus = status, type, name } of Object.values(world.guests)) {
+    // A node may have stopped reporting its guests long before it failed.
+    if (node !== nodeName || lastStatus !== 'running') continue;
     const sid = type === 'qemu' ? `vm:${vmid}` : `ct:${vmid}`;
     guests.push({ vmid, type, name, sid: memory.services[sid] ? sid : undefined });
   }
