@@ -55,11 +55,16 @@ export const concernsHiddenGuests = (incident: Incident, sight: GuestVisibility)
 const isAboutGuests = ({ guest, guests = [], kind }: News): boolean =>
   guest !== undefined || (guests.length > 0 && (KINDS[kind].topic === 'backup' || KINDS[kind].topic === 'guest'));
 
-function isWhollyHidden({ guest, incident, jobId, kind }: News, sight: GuestVisibility): boolean {
+function isWhollyHidden(
+  { guest, incident, jobId, kind, node, nodes = [], facts }: News,
+  sight: GuestVisibility,
+): boolean {
   if (guest) return sight.hides(guest.vmid);
   // The id of a replication job begins with the vmid of its guest.
   if (jobId && KINDS[kind].topic === 'replication') return sight.hides(Number.parseInt(jobId, 10));
-  return mentionsHiddenGuest(incident, sight);
+  // The number in the name of a node or storage, such as `pve-101`, is no vmid.
+  const names = [node, ...nodes, facts?.storage, facts?.pool];
+  return incident.split('/').some((part) => !names.includes(part) && mentionsHiddenGuest(part, sight));
 }
 
 function visibleNews(news: News, earlier: readonly News[], sight: GuestVisibility): News | undefined {

@@ -69,6 +69,18 @@ test('a node named proxmox erases no advice about Proxmox, and a hidden guest 50
   expect(await world.oscar.reads('Kind', 'node/proxmox')).not.toMatch(/\b404\b|nutrition/);
 });
 
+test('the alert about a storage of the node pve-200 is not hidden with the guest 200', async () => {
+  const renamed = JSON.parse(JSON.stringify(demoWorld('9.2')).replaceAll('ovh4', 'pve-200'));
+  world = await openWorld({ watch: true, automations: [], simulator: { speed: 1, world: renamed } });
+  onTestFinished(() => world.close());
+  await goesOn(3, 40);
+  world.simulator.fillStorage('pve-200', 'local');
+  await goesOn(7, 60);
+  const alert = (await world.store.incidents({ states: ['open'] })).find(({ key }) => key.includes('pve-200/local'))!;
+  const sight = { isLimited: true, hides: (vmid: number) => vmid === 200, hidden: new Map([[200, 'docker-staging']]) };
+  expect(visibleIncident(alert, sight)?.news[0]?.text).toContain('local on pve-200');
+});
+
 describe('in a night with every trouble of the demo and a failover', () => {
   const heard: { at: number; news: readonly News[] }[] = [];
   const { guests = [] } = demoWorld('9.2');
