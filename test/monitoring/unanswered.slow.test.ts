@@ -222,6 +222,7 @@ test.each<[string, Spoil]>([
   ['the API of a member is down', (question) => question.startsWith('/nodes/ovh1/') && { ...SILENT, status: 595 }],
   ['a right is lost', (question) => question.endsWith('/replication') && REFUSED],
   ['an answer cannot be read', (question) => question === 'ssh:ovh1/clock' && { data: { odd: 1 } }],
+  ['a list is null', (question) => question === '/nodes/ovh1/replication' && { data: null }],
   ['the backup server is off', (question) => question.startsWith('pbs:') && SILENT],
   ['Kubernetes is off', (question) => question.startsWith('kubernetes:') && SILENT],
   ['the cluster is off', (question) => /^(\/|ssh:)/.test(question) && SILENT],

@@ -149,11 +149,15 @@ function questionToOthers({ endpoint, via }: Asked): QuestionFields | undefined 
 const NO_SUCH_THING =
   /not (installed|initialized)|is disabled|No QEMU guest agent configured|no such pool|maintenance mode/i;
 
+/** The readers of these lists take any other form for an empty list, which would say that all is well. */
+const LISTS = /^\/.*\/(replication|tasks|backup|content)$/;
+
 /** `absent`: there is no such thing to monitor. `refused`: the bot lacks the right or the verb. */
 export function outcomeOfQuestion(observation: Observation): 'answered' | 'absent' | 'refused' | 'unanswered' {
   const { endpoint, status, data, error = '' } = observation;
   if (status === 200) {
-    const isBlank = endpoint === '/cluster/resources' && !(Array.isArray(data) && data.length > 0);
+    const isNoList = !Array.isArray(data) && LISTS.test(pathWithoutQuery(endpoint));
+    const isBlank = isNoList || (endpoint === '/cluster/resources' && !(Array.isArray(data) && data.length > 0));
     return typeof data !== 'object' || isBlank || wasUnreadable(observation) ? 'unanswered' : 'answered';
   }
   if (status === NODE_ANSWER_STATUS.refused) return 'refused';
