@@ -46,7 +46,7 @@ function findLiteralSecrets(text: string): readonly LiteralSecret[] {
       if (!literal) continue;
       const value = text.slice(literal.start, literal.end);
       if (!isSecretValue(value) || /\balias +\S+$/.test(before)) continue;
-      const mayRun = variablesThatRun.has(name) || (/\s/.test(value) && bareArguments.has(name));
+      const mayRun = variablesThatRun.has(name) || (READS_AS_WORDS.test(value) && bareArguments.has(name));
       found.push(mayRun ? { ...literal, canBeHidden: false } : literal);
     }
   }
@@ -55,10 +55,15 @@ function findLiteralSecrets(text: string): readonly LiteralSecret[] {
   return found.sort((a, b) => a.start - b.start || b.end - a.end);
 }
 
+/** A command, or the name of what it acts on: `vault token renew`, `reboot`, `production`. */
+const READS_AS_WORDS = /\s|^[a-z._-]+$/;
+
 /** One word can hold more than the secret: `-o password=a,ro`, `sed s/token=a/debug=1/`. */
 function cutAtSeparator(word: string, before: string): string {
   if (/^['"]/.test(word)) return word;
   const [, delimiter] = /\b(?:sed|perl) .*[ '";](?:s|(?=\/))([/#,:@%!~])[^'"\n]*$/.exec(before) ?? [];
+  // The colon ends the options of a remote, and the path follows.
+  if (/\brclone .*,\w+=$/.test(before)) return word.split(/[,:]/)[0] ?? '';
   const isInList = /(?:,| -o +["']?)[\w.-]+=$/.test(before);
   return word.split(delimiter ?? (isInList ? ',' : /,(?=[\w.-]+=)/))[0] ?? '';
 }
