@@ -1,12 +1,18 @@
 import { type ChangeKind, isGuestChange } from '../core/changes/change.ts';
-import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
 import { type PlanPart, partOfStep, partsOfPlan } from '../core/changes/parts.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import { currentPart, isNodeMaintenance } from '../core/locks.ts';
 import type { Plan } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
-import { isUrgent, knownChanges, LOCK_HOLDING_STATES, letsAccessEnd, requestsSharingLocks } from './queue.ts';
+import {
+  isUrgent,
+  knownChanges,
+  LOCK_HOLDING_STATES,
+  passesWorkInPlace,
+  requestsSharingLocks,
+  worksInPlace,
+} from './queue.ts';
 
 /**
  * A plan names all its locks. Its run holds those of guests and nodes only for the part that works on them, and the
@@ -81,13 +87,13 @@ export class RunLocks {
     return holder;
   }
 
-  /** The end of access does without the lock of a guest that a backup or the like holds. */
+  /** The end of access or of replication does without the lock of a guest that a backup or the like holds. */
   async #lock(locks: readonly string[], overtaken: readonly string[]): Promise<string | undefined> {
     const holderId = await this.#store.lock(this.#request.id, locks, overtaken);
-    if (holderId === undefined || !onlyEndsAccess(knownChanges(this.#request))) return holderId;
+    if (holderId === undefined || !passesWorkInPlace(this.#request)) return holderId;
     const holder = await this.#store.request(holderId);
     const vmid = holder?.plan.target.vmid;
-    if (!holder || vmid === undefined || !letsAccessEnd(holder)) return holderId;
+    if (!holder || vmid === undefined || !worksInPlace(holder)) return holderId;
     const rest = locks.filter((lock) => lock !== `guest/${holder.cluster}/${vmid}`);
     return rest.length < locks.length ? this.#lock(rest, overtaken) : holderId;
   }

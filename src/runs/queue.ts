@@ -1,5 +1,6 @@
 import { type ChangeKind, isGuestChange, type PlanChange } from '../core/changes/change.ts';
 import type { EffectName } from '../core/changes/change-effects.ts';
+import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import { Failed } from '../core/failure.ts';
 import { isNodeMaintenance } from '../core/locks.ts';
@@ -58,8 +59,10 @@ export const isRecovery = (request: WithPlan): boolean => recoveries(request).le
 
 const recoveries = (request: WithPlan) => knownChanges(request).filter((change) => change.kind === 'recover');
 
-const isLong = (change: PlanChange): boolean =>
-  LONG_CHANGES.has(change.kind) || (change.kind === 'replication' && change.how === 'run');
+const isReplication = (change: PlanChange, how: 'run' | 'disable'): boolean =>
+  change.kind === 'replication' && change.how === how;
+
+const isLong = (change: PlanChange): boolean => LONG_CHANGES.has(change.kind) || isReplication(change, 'run');
 
 const isEmergency = (request: RequestRecord): boolean =>
   isRecovery(request) || request.votes.some(({ kind }) => kind === 'break-glass');
@@ -79,10 +82,16 @@ export function isUrgent(request: RequestRecord): boolean {
 /** These can take hours, and neither move the guest nor bring back its older files. */
 const LONG_IN_PLACE: readonly ChangeKind[] = ['back-up', 'move-disk', 'run-script'];
 
-/** Whether access to a guest may end while this run holds it. A container is shut down for the move of a disk. */
-export function letsAccessEnd(holder: WithPlan): boolean {
+/** The end of access and the end of replication cannot wait, and leave the guest's disks and settings as they are. */
+export function passesWorkInPlace(request: WithPlan): boolean {
+  const changes = knownChanges(request);
+  return onlyEndsAccess(changes) || (changes.length > 0 && changes.every((change) => isReplication(change, 'disable')));
+}
+
+/** Whether the run does only such work. A container is shut down for the move of a disk. */
+export function worksInPlace(holder: WithPlan): boolean {
   const work = knownChanges(holder).filter(({ kind }) => kind !== 'stop' && kind !== 'start');
-  return work.length > 0 && work.every(({ kind }) => LONG_IN_PLACE.includes(kind));
+  return work.length > 0 && work.every((change) => LONG_IN_PLACE.includes(change.kind) || isReplication(change, 'run'));
 }
 
 export function runLaneOf(request: RequestRecord): RunLane {

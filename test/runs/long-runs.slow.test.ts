@@ -212,6 +212,21 @@ test('access ends while the bot backs up the guest', async () => {
   expect(await stateOf(backup)).toBe('running');
 });
 
+test.each([
+  ['backup run vmid:104 storage:backups', 'replication disable 104-0'],
+  ['replication run 104-0', 'ssh revoke person:oscar vmid:104'],
+])('while %s lasts, %s does not wait', async (long, urgent) => {
+  await open();
+  await works('ssh grant person:oscar vmid:104');
+  const earlier = world.writes().length;
+  const isUnderWay = () => world.writes().length > earlier;
+  world.tasks.hold(isUnderWay);
+  const id = await begins(long);
+  await comes('the long work', isUnderWay);
+  await works(urgent);
+  expect(await stateOf(id)).toBe('running');
+});
+
 test('a move that a backup gets ahead of is sent again', async () => {
   await open();
   world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'CT is locked (backup)' });
