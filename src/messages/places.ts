@@ -23,8 +23,9 @@ export function noticePlaces(
   const { alerts = [], channels = [] } = config.clusters[cluster] ?? {};
   if (alerts.length === 0) return channels.slice(0, 1).map((channel) => channelPlace(channel, config));
   const unfiltered = alerts.filter(({ kinds, tags, pools }) => kinds.length + tags.length + pools.length === 0);
-  if (unfiltered.length > 0) return unfiltered.map(placeOfSetting);
-  return alerts.filter(fits).map(placeOfSetting);
+  const places = (unfiltered.length > 0 ? unfiltered : alerts.filter(fits)).map(placeOfSetting);
+  // Several entries may name one channel, as for different severities.
+  return [...new Map(places.map((place) => [placeKey(place), place])).values()];
 }
 
 /** Whether a channel gets the alerts of every guest. */

@@ -150,4 +150,7 @@ test('alerts go where the config says, or else to the cluster’s first channel,
   ]);
   expect(at({ channels: ['ops'] })).toEqual([{ platform: 'web', channel: 'ops' }]);
   expect(at({})).toEqual([]);
+  expect(at({ alerts: [{ slack: 'C1' }, { slack: 'C1', severity: 'critical' }] })).toEqual([
+    { platform: 'slack', channel: 'C1' },
+  ]);
 });
