@@ -140,6 +140,8 @@ export interface Volume {
   readonly mountpoint?: string;
   /** The container has it with `ro=1`. */
   readonly readOnly?: true;
+  /** The mount point has `idmap=`, so its files have other owners than the container's own map gives. */
+  readonly hasIdMap?: true;
 }
 
 export interface Snapshots {

@@ -104,6 +104,20 @@ test('nothing is written through a read-only mount, under another container’s 
   expect(readdirSync(live, { recursive: true })).toEqual(before);
 });
 
+test('a mount with an id map of its own gets no button that its node would refuse', async () => {
+  await open({ 103: { mp0: `${SITE.mp0},idmap=passthrough` } });
+  const versions = await answer('file versions 103 /srv/site/list.txt', '2 versions', 'an id map of its own');
+  const shown = await answer(`file show 103 /srv/site/list.txt ${HOURLY}`, 'old words', 'an id map of its own');
+  expect(versions + shown).not.toMatch(/\[(Replace|Save a copy)/);
+  await answer(RESTORE, 'so owners would be wrong');
+});
+
+test('a path that is found nowhere names the storage that was not searched', async () => {
+  await open({});
+  world.simulator.switchStorage('pbs', false);
+  await answer('file versions 103 /etc/nope', 'No versions found', 'Not checked: backups on pbs');
+});
+
 test('a permit for one container does not change another that has the same data', async () => {
   const directory = site({
     'own.cedar': `@id("site.own") permit (principal in Role::"viewer", action == Action::"file.restore", resource) when { context.early || (resource is Guest && resource.vmid == 103) };`,

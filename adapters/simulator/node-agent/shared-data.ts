@@ -73,7 +73,7 @@ export function mustBeWritable(place: PathPlace, what: string, call: AgentCall):
   const mount = `${visibleBytes(place.point || '/', 200)} of CT ${place.vmid}`;
   if (/^(?:1|on|yes|true)$/i.test(place.settings['ro'] ?? ''))
     fault('refused', what, `${mount} is mounted read-only`, 'ask for it in a container that may write there');
-  if (place.bind !== undefined && place.settings['idmap'] !== undefined) {
+  if ((place.bind ?? place.storageType) !== undefined && place.settings['idmap'] !== undefined) {
     const next = `as root on the node, move the files by hand in ${place.dataset}`;
     fault('refused', what, `${mount} has an id map of its own (idmap), so owners would be wrong`, next);
   }

@@ -245,7 +245,7 @@ export function refuseWithoutVersions(
   limit = '',
 ): never {
   const { guest, troubles, unopened, failure } = found;
-  const missing = found.missing.map(cardTextAsString);
+  const missing = found.missing.map((source) => `Not checked: ${cardTextAsString(source)}`);
   if (found.obstacle) refuseForObstacle(found.obstacle, what);
   const redirect = troubles.find((trouble) => trouble.real) ?? troubles[0];
   if (redirect)

@@ -100,6 +100,7 @@ export function parseVolume(key: string, property: string): Volume {
   const mountpoint = key === 'rootfs' ? '/' : properties['mp'];
   if (mountpoint) volume.mountpoint = mountpoint;
   if (mountpoint && isOn(properties['ro'])) volume.readOnly = true;
+  if (properties['idmap'] !== undefined) volume.hasIdMap = true;
   if (properties['discard'] === 'on') volume.discard = true;
   if (!isVolumeBackedUp(key, storage, properties)) volume.notBackedUp = true;
   if (storage === undefined && isOn(properties['shared'])) volume.everywhere = true;
