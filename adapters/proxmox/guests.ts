@@ -7,7 +7,7 @@ import type {
 } from '../../src/core/pve/answers/for-commands.ts';
 import type { GuestResource } from '../../src/core/pve/answers/resources.ts';
 import { type GuestConfig, parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
-import { guestStatusFrom, isGuestResource } from '../../src/core/pve/guest-status.ts';
+import { guestStatusFrom, hasCrashed, isGuestResource } from '../../src/core/pve/guest-status.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 
 export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
@@ -69,6 +69,7 @@ function guestFrom(
     name: row.name || (names.get(vmid) ?? ''),
     node: row.node,
     status: onlineNodes.has(row.node) ? guestStatusFrom(row.status, undefined) : 'unknown',
+    hasCrashed: hasCrashed(row.status) || undefined,
     tags,
     pool: row.pool,
     lock: row.lock,
@@ -111,6 +112,7 @@ export function guestDetailFrom(
     node: guest.node,
     name: status.name ?? config['hostname'] ?? config['name'] ?? row?.name ?? '',
     status: guestStatusFrom(status.status, status.qmpstatus),
+    hasCrashed: hasCrashed(status.qmpstatus) || undefined,
     tags: parseTags(config['tags'] ?? status.tags),
     pool: row?.pool,
     lock: config['lock'] ?? status.lock,

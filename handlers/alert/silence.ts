@@ -1,5 +1,5 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
-import { fail } from '../../src/core/failure.ts';
+import { Failed, fail } from '../../src/core/failure.ts';
 import { describeSilence, readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import type { Json } from '../../src/core/plan.ts';
@@ -84,7 +84,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanB
       why: 'Without an end, a reason is needed',
       next: 'add for:4h, or reason:"…"',
     });
-  const scope = await resolveScope(wanted, reader);
+  const scope = await resolveScope(wanted, reader).catch((error) => failIfSilent(error, wanted));
   const id = silenceId({ cluster: reader.name, ...scope, seconds: seconds ?? null });
   const existing = (await readActiveSilences(kept, reader.name, clock.now())).find((silence) => silence.id === id);
   const before = await kept.entry(SILENCE_RECORDS, id);
@@ -105,12 +105,15 @@ async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanB
     by: asker.id,
   };
   const length = seconds === undefined ? 'with no end' : `for ${formatWholeDuration(seconds)}`;
+  const observations = reason === '' ? [] : [{ label: 'Reason', value: reason }];
+  if (Object.keys(scope).join() === 'node' && (await reader.nodes()).length === 1)
+    observations.push({ label: 'Still posted', value: 'that it does not answer at all, which is kind:cluster-blind' });
   return {
     target: { kind: 'cluster', id: reader.name, name: reader.name },
     title: `Silence ${what} on cluster ${reader.name}, ${length}`,
     intent: { id, what, seconds: seconds ?? null, reason },
     guards: [],
-    observations: reason === '' ? [] : [{ label: 'Reason', value: reason }],
+    observations,
     risks: seconds === undefined ? [{ code: 'no-end', says: 'It has no end.' }] : [],
     steps: [
       recordStep({ shelf: SILENCE_RECORDS, key: id, value }, before?.value ?? null, {
@@ -134,6 +137,16 @@ async function resolveScope(wanted: SilenceOptions, reader: PlanContext['reader'
   if (wanted.storage !== undefined) scope.storage = await findStorage(wanted.storage, reader);
   if (wanted.kind !== undefined) scope.kind = wanted.kind;
   return scope;
+}
+
+/** The alert of a cluster that does not answer is about no node, guest or storage, so no silence of these covers it. */
+function failIfSilent(error: unknown, { for: seconds, reason }: SilenceOptions): never {
+  if (!(error instanceof Failed) || error.failure.kind !== 'unavailable') throw error;
+  const options: Record<string, string> = { kind: 'cluster-blind' };
+  if (seconds) options['for'] = formatWholeDuration(seconds).replaceAll(' ', '');
+  if (reason) options['reason'] = reason;
+  const next = cardText`to silence the alert that the cluster does not answer: ${commandText('alert silence', options)}`;
+  return fail('unavailable', { what: NOT_SILENCED, why: error.failure.why, next });
 }
 
 async function findNode(wanted: string, reader: PlanContext['reader']): Promise<string> {

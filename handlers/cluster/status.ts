@@ -114,9 +114,13 @@ function nodeFact(node: Node): Fact {
 function guestsText(guests: readonly Guest[], down: ReadonlySet<string>): string {
   const unknown = guests.filter((guest) => down.has(guest.node) || guest.status === 'unknown');
   const known = guests.filter((guest) => !unknown.includes(guest));
-  const running = known.filter((guest) => guest.status === 'running').length;
+  const count = (wanted: Guest['status']) => known.filter(({ status }) => status === wanted).length;
+  const halted = count('paused') > 0 ? `${count('paused')} halted, ` : '';
   const unreported = unknown.filter((guest) => !down.has(guest.node)).length;
-  const text = withUnknown(`${running} running, ${known.length - running} stopped`, unknown.length - unreported);
+  const text = withUnknown(
+    `${count('running')} running, ${halted}${count('stopped')} stopped`,
+    unknown.length - unreported,
+  );
   return unreported > 0 ? `${text}, ${unreported} unknown (not reported)` : text;
 }
 

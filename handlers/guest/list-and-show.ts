@@ -95,7 +95,7 @@ function matchesFilter(guest: Guest, filter: GuestFilter): boolean {
 /** Proxmox goes on listing the last state of guests whose node is unreachable; for minutes none of it is true (VE 9.1). */
 export function guestStatusText(guest: Guest, offline: ReadonlySet<string>): string {
   if (offline.has(guest.node)) return 'unknown (node unreachable)';
-  return guest.status;
+  return guest.hasCrashed ? 'crashed' : guest.status;
 }
 
 function notesOf(guest: Guest): string {
@@ -130,11 +130,13 @@ export async function showGuest(
     attempt(() => describeLastKnownBackup(reader, guest, toSeconds(context.clock.now()))),
   ]);
   const now = toSeconds(context.clock.now());
-  const status = guestStatusText(guest, offline);
+  // The list says nothing while a node's statistics hang, but the node itself does.
+  const current = guest.status === 'unknown' ? (answerOf(detail) ?? guest) : guest;
+  const status = guestStatusText(current, offline);
   const copies = await readVisibleZfsCopies(context);
   const zfsCopy = diskCopyStatusOf(copiedDisks(guest, copies), now, wereCopiesSearched(guest, copies));
 
-  const facts: Fact[] = [...usageFacts(guest, status), ...(await configurationFacts(detail, context))];
+  const facts: Fact[] = [...usageFacts(current, status), ...(await configurationFacts(detail, context))];
   // On a single node there is nowhere to replicate to, and HA is worth a line only where it is used.
   const isSingleNode = nodes.length === 1 && answerOf(services)?.length === 0 && answerOf(jobs)?.length === 0;
   if (!isSingleNode)
@@ -152,8 +154,8 @@ export async function showGuest(
   if (guest.tags.length > 0) facts.push({ label: 'Tags', value: guest.tags.join(' ') });
 
   const card: CardWithOffers = {
-    title: `${guestLabel(guest)}: ${status} on ${guest.node}`,
-    tone: toneOf(guest, status),
+    title: `${guestLabel(current)}: ${status} on ${guest.node}`,
+    tone: toneOf(current, status),
     nodes: offline.has(guest.node) ? [guest.node] : undefined,
     facts,
     offers: offline.has(guest.node) ? [] : graphOffers(showCommand),
@@ -165,7 +167,7 @@ export async function showGuest(
 }
 
 function toneOf(guest: Guest, status: string): Card['tone'] {
-  if (status.startsWith('unknown') || guest.lock) return 'warning';
+  if (status.startsWith('unknown') || guest.lock || guest.hasCrashed) return 'warning';
   return status === 'running' ? 'good' : 'plain';
 }
 

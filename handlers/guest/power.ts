@@ -173,13 +173,15 @@ async function planPower(
     requireGuestReachable(found, context, what),
   ]);
   const resumes = verb === 'start' && type === 'qemu' && guest.status === 'paused';
+  if (resumes && guest.hasCrashed) assertNotPaused(guest, what);
   const row = resumes ? RESUME : VERBS[verb];
   // A container that HA moves is stopped only in passing, and the check of HA's state says so.
   if (!resumes && !haIsMoving(service)) refuseWrongState(guest, verb, service, what);
   let intent: PowerIntent = { node: guest.node, seconds: waitsForShutdown(verb) ? seconds : null };
   if (resumes) intent = { ...intent, resumes };
   else if (service && verb === 'start') intent = { ...intent, managed: true };
-  const state = guest.uptime && !resumes ? `${guest.status} for ${formatAge(guest.uptime)}` : guest.status;
+  let state = guest.hasCrashed ? 'crashed' : guest.status;
+  if (guest.uptime && guest.status === 'running') state += ` for ${formatAge(guest.uptime)}`;
   const haState = service ? (service.state ?? service.crmState ?? 'queued') : 'no';
   return {
     refusal: what,
@@ -202,8 +204,8 @@ async function planPower(
 async function withCurrentStatus(guest: Guest, { reader }: PlanContext): Promise<Guest> {
   const detail = await attempt(() => reader.guestDetail(guest));
   if ('failed' in detail) return guest;
-  const { status, uptime, lock } = detail.value;
-  return { ...guest, status, uptime, lock };
+  const { status, hasCrashed, uptime, lock } = detail.value;
+  return { ...guest, status, hasCrashed, uptime, lock };
 }
 
 function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | undefined, what: string): void {

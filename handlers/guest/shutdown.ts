@@ -17,11 +17,16 @@ export const IF_LATE_UNDER_HA = {
 } as const;
 
 /** Proxmox refuses a shutdown and a reboot: a paused guest could not react (qemu-server 9.2, source). */
-export function assertNotPaused({ status, type, vmid }: Guest, what: string): void {
+export function assertNotPaused({ status, hasCrashed, type, vmid }: Guest, what: string): void {
   if (status !== 'paused') return;
+  const [start, stop] = [commandText('vm start', { vmid }), commandText(`${GUEST_NOUN[type]} stop`, { vmid })];
+  if (hasCrashed) {
+    const why = 'It has crashed, and can neither go on nor shut down';
+    fail('conflict', { what, why, next: cardText`force it off: ${stop}, then ${start}` });
+  }
   fail('conflict', {
     what,
     why: 'It is paused, and cannot shut down by itself',
-    next: cardText`first ${commandText('vm start', { vmid })}, or force it off: ${commandText(`${GUEST_NOUN[type]} stop`, { vmid })}`,
+    next: cardText`first ${start}, or force it off: ${stop}`,
   });
 }

@@ -90,6 +90,7 @@ function spaceText({ active, free, total }: Storage): string {
 
 function guestsText(guests: readonly Guest[]): string {
   if (guests.length === 0) return 'none that you may see';
+  if (guests.every(({ status }) => status === 'unknown')) return `${guests.length} unknown: ${joinGuestNames(guests)}`;
   const running = guests.filter((guest) => guest.status === 'running').length;
   return `${running} of ${guests.length} running: ${joinGuestNames(guests)}`;
 }

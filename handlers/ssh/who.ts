@@ -127,7 +127,7 @@ async function readAccounts(
   login: string | undefined,
   { nodes }: ReadContext,
 ): Promise<Partial<GuestAccounts> & { readonly why?: string }> {
-  if (guest.status === 'unknown') return { why: `its node ${guest.node} is offline` };
+  if (guest.status === 'unknown') return { why: `its node ${guest.node} does not report whether it runs` };
   if (guest.status !== 'running') return { why: `it is ${guest.status}` };
   const accounts = await attempt(() => readAccountsAndHomes(guest, nodes, login));
   return 'failed' in accounts ? { why: accounts.failed } : accounts.value;

@@ -7,8 +7,10 @@ export interface Guest {
   readonly type: GuestType;
   readonly name: string;
   readonly node: string;
-  /** It is `unknown` while the guest's node is down, which is not the same as stopped. */
+  /** It is `unknown` while the guest's node is down or does not report, which is not the same as stopped. */
   readonly status: 'running' | 'stopped' | 'paused' | 'unknown';
+  /** It is a `paused` VM that only a stop and a start bring back. */
+  readonly hasCrashed?: true;
   readonly tags: readonly string[];
   readonly pool?: string;
   readonly lock?: string;

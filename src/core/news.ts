@@ -182,8 +182,8 @@ export interface DetectorWorld {
    * stopped it since. `stops` is when a task last began to stop, reboot, move or restore it.
    */
   readonly power: Readonly<Record<'ran' | 'stops', Readonly<Record<number, number>>>>;
-  /** By vmid, whether a running task explains a guest's lock, or is known not to. */
-  readonly locks: Readonly<Record<number, { readonly isExplained?: boolean; readonly isLeft?: boolean }>>;
+  /** By vmid, whether a running task explains a guest's lock, or is known not to. One that hangs does not. */
+  readonly locks: Readonly<Record<number, Readonly<{ isExplained?: boolean; isLeft?: boolean; hangingTask?: object }>>>;
   /** The latest report of each system. */
   readonly systems: readonly SystemReport[];
   /** The open alerts that can explain a missing answer: those of the systems, of offline storages and of HA's state. */

@@ -219,7 +219,7 @@ describe('ssh who', () => {
     world.guests[0] = { ...world.guests[0]!, status: 'stopped' };
     expect((await who(accessGranted(), world)).text).toContain('it is stopped');
     world.guests[0] = { ...world.guests[0]!, status: 'unknown' };
-    expect((await who(accessGranted(), world)).text).toContain('its node ovh1 is offline');
+    expect((await who(accessGranted(), world)).text).toContain('ovh1 does not report whether it runs');
   });
 });
 

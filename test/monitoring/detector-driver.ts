@@ -4,6 +4,7 @@ import { finalNews, newsAsJsonLine, readRecording, replay } from '../../src/cli/
 import type { News, Observation } from '../../src/core/news.ts';
 import {
   blankDetectorMemory,
+  DEFAULT_MONITORING_LIMITS,
   type DetectorMemory,
   detectNews,
   detectTimedNews,
@@ -12,16 +13,17 @@ import {
 /** One watch that lives on, answer by answer; after each it is written down and read back, as over a restart. */
 export class Living {
   memory: DetectorMemory = blankDetectorMemory('off');
+  limits = DEFAULT_MONITORING_LIMITS;
   readonly news: News[] = [];
 
   sees(endpoint: string, data: unknown, at: number, more: Partial<Observation> = {}): News[] {
     return this.#take(
-      detectNews(this.memory, { cluster: 'off', at, via: 'ovh1', endpoint, status: 200, data, ...more }),
+      detectNews(this.memory, { cluster: 'off', at, via: 'ovh1', endpoint, status: 200, data, ...more }, this.limits),
     );
   }
 
   waits(at: number): News[] {
-    return this.#take(detectTimedNews(this.memory, at));
+    return this.#take(detectTimedNews(this.memory, at, this.limits));
   }
 
   #take({ memory, news }: { memory: DetectorMemory; news: readonly News[] }): News[] {

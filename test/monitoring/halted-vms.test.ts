@@ -33,10 +33,21 @@ describe('a VM that QEMU has halted', () => {
     expect(gistOf(seen(watch, 'running', 180))).toEqual(['guest-up info ends']);
   });
 
-  test('that cannot be resumed gets no button, and is posted although its node reports only now and then', () => {
+  test('that has crashed leads to a stop, and is posted although its node reports only now and then', () => {
     const watch = new Living();
     const news = ['internal-error', 'unknown', 'internal-error'].flatMap((state, n) => seen(watch, state, n * 30));
-    expect(news.map(({ kind, offers }) => [kind, offers])).toEqual([['guest-down', undefined]]);
+    expect(news).toMatchObject([{ kind: 'guest-down', offers: [{ command: 'vm stop', options: { vmid: '200' } }] }]);
+  });
+
+  test('still stands after a reset, so its alert stays open', () => {
+    const watch = new Living();
+    const states = ['guest-panicked', 'guest-panicked', 'prelaunch', 'running'];
+    expect(states.map((state, n) => gistOf(seen(watch, state, n * 60)))).toEqual([
+      [],
+      ['guest-down error opens'],
+      [],
+      ['guest-up info ends'],
+    ]);
   });
 
   test('for a moment, or by a person, is no news', () => {

@@ -5,14 +5,16 @@ import { gistOf, Living } from './detector-driver.ts';
 const NOW = 1_795_000_000;
 const LOCKED = 'guest-locked warning opens';
 const DOWN = 'guest-down warning opens';
+const HOURS = 60;
 
-const task = (type: string, id: string, node = 'pve') => ({
-  upid: `UPID:${node}:00001A2B:04D2C3E1:${(NOW - 7200).toString(16)}:${type}:${id}:root@pam:`,
+const task = (type: string, id: string, node = 'pve', age = 3600) => ({
+  upid: `UPID:${node}:00001A2B:04D2C3E1:${(NOW - age).toString(16)}:${type}:${id}:root@pam:`,
 });
 
 /** `polls` lets minutes pass with guest 502 and the list of tasks in that state. */
-function cluster() {
+function cluster(withAgent: string[] = []) {
   const watch = new Living();
+  watch.limits = { ...watch.limits, withAgent };
   let at = NOW;
   function polls(minutes: number, state: object, tasks: Partial<Observation> = {}): string[] {
     const before = watch.news.length;
@@ -24,7 +26,7 @@ function cluster() {
     }
     return gistOf(watch.news.slice(before).filter(({ guest }) => guest?.vmid === 502));
   }
-  return { polls, last: () => watch.news.at(-1)! };
+  return { polls, all: () => watch.news, last: () => watch.news.at(-1)! };
 }
 
 describe('a lock that no running task explains', () => {
@@ -63,6 +65,69 @@ describe('a lock that no running task explains', () => {
     expect(last().text).toContain('pct unmount 502');
     expect(last().offers).toBeUndefined();
   });
+});
+
+describe('a task that does not end', () => {
+  test.each([
+    ['snapshot', 'qmsnapshot', 2],
+    ['migrate', 'qmigrate', 12],
+  ])('is posted when it has held the lock %s for too long, and then hides no crash', (lock, type, limit) => {
+    const { polls, last } = cluster(['pve']);
+    const hanging = task(type, '502');
+    const tasks = { data: [hanging] };
+    expect(polls((limit - 1) * HOURS - 5, { lock }, tasks)).toEqual([]);
+    expect(polls(4, { lock, status: 'stopped' }, tasks)).toEqual([]);
+    expect(polls(2, { lock, status: 'stopped' }, tasks)).toEqual([LOCKED]);
+    expect(last().text).toContain(`Its task (${type}) has been running for ${limit} h`);
+    expect(last().offers).toEqual([{ label: 'Stop the task', command: 'task stop', options: { id: hanging.upid } }]);
+    expect(polls(30, { lock, status: 'stopped' }, tasks)).toEqual([DOWN]);
+    expect(polls(3, { lock, status: 'stopped' }, { status: 500 })).toEqual([]);
+    expect(polls(1, { lock, status: 'stopped' })).toEqual(['guest-locked warning goes-on']);
+    expect(last().offers).toMatchObject([{ command: 'vm unlock' }]);
+  });
+
+  test.each([
+    ['without the node program', [], task('qmmove', '502')],
+    ['of two guests', ['pve'], task('qmmove', '404-scsi0>502-scsi1')],
+  ])('gets no button %s, since task stop would be refused', (_, withAgent, row) => {
+    const { polls, last } = cluster(withAgent);
+    expect(polls(12 * HOURS, { lock: 'disk' }, { data: [row] })).toEqual([LOCKED]);
+    expect(last().text).toContain('stop it in Proxmox');
+    expect(last().offers).toBeUndefined();
+  });
+
+  test('hides no crash after a day if it is a backup, which has an alert of its own', () => {
+    const { polls, all } = cluster();
+    const tasks = { data: [task('vzdump', '')] };
+    polls(1, {});
+    expect(polls(24 * HOURS, { lock: 'backup', status: 'stopped' }, tasks)).toEqual([]);
+    expect(polls(30, { lock: 'backup', status: 'stopped' }, tasks)).toEqual([DOWN]);
+    expect(all().filter(({ kind }) => kind === 'backup-hangs')).toHaveLength(1);
+  });
+
+  test('hides the crash of a guest that the backup has not locked for an hour at most', () => {
+    const { polls } = cluster();
+    const tasks = { data: [task('vzdump', '', 'pve', 0)] };
+    polls(1, {});
+    expect(polls(55, { status: 'stopped' }, tasks)).toEqual([]);
+    expect(polls(10, { status: 'stopped' }, tasks)).toEqual([DOWN]);
+  });
+
+  test('hides no crash of a guest that was first seen running during a backup', () => {
+    const { polls } = cluster();
+    const tasks = { data: [task('vzdump', '')] };
+    polls(3 * HOURS, {}, tasks);
+    expect(polls(5, { status: 'stopped' }, tasks)).toEqual([DOWN]);
+  });
+});
+
+test('a VM that a long backup starts only to copy it is not down afterwards, although the list lags', () => {
+  const { polls } = cluster();
+  const tasks = { data: [task('vzdump', '', 'pve', 7200)] };
+  polls(1, { status: 'stopped' }, tasks);
+  polls(30, { lock: 'backup' }, tasks);
+  polls(1, {}, tasks);
+  expect(polls(30, { status: 'stopped' }, tasks)).toEqual([]);
 });
 
 test.each([

@@ -66,6 +66,17 @@ describe('a guest on two nodes', () => {
     expect(text).toContain('kill $(cat /run/qemu-server/200.pid)');
   });
 
+  test('while its move hangs is posted as locked, and not as running twice', () => {
+    const watch = new Living();
+    const upid = `UPID:ovh3:00001A2B:04D2C3E1:${(NOW - 86_400).toString(16)}:vzmigrate:103:root@pam:`;
+    for (let after = 0; after < 60; after += 10) {
+      watch.sees('/cluster/tasks', [{ upid }], NOW + after);
+      lists(watch, after, guest(103, { lock: 'migrate' }));
+      counts(watch, after + 1, 103);
+    }
+    expect(gistOf(watch.news)).toEqual(['guest-locked warning opens']);
+  });
+
   test('while it moves, or has just moved, is no news', () => {
     const watch = new Living();
     lists(watch, 0, guest(103, { lock: 'migrate' }));

@@ -154,6 +154,88 @@ test('start resumes a halted VM, and fails if it halts again', async () => {
   expect(vm.halted).toBeUndefined();
 });
 
+test.each(['guest-panicked', 'internal-error'] as const)(
+  'a VM in the state %s is not resumed, but stopped from its alert and started again',
+  async (state) => {
+    await open({ ...demoWorld('9.2'), ha: [], haRules: [] });
+    const vm = world.guest(200)!;
+    await goesOn(20);
+    vm.halted = state;
+    await goesOn(120, 40);
+    await world.oscar.says('start 200');
+    await world.oscar.reads('was not started', 'It has crashed', '/pve vm stop vmid:200');
+    await world.oscar.says('reboot 200');
+    await world.oscar.reads('was not rebooted', 'It has crashed', '/pve vm stop vmid:200');
+    await world.oscar.says('vm show 200');
+    await world.oscar.reads('docker-staging: crashed on');
+    await world.oscar.clicks('Stop 200');
+    await approve('vm stop');
+    await world.oscar.says('start 200');
+    await approve('vm start');
+    expect([vm.running, vm.halted]).toEqual([true, undefined]);
+  },
+);
+
+test('a snapshot that hangs is stopped from its alert, which then unlocks the guest', async () => {
+  await open();
+  const vm = world.guest(200)!;
+  vm.lock = 'snapshot';
+  world.simulator.tasks.start({ node: vm.node, type: 'qmsnapshot', id: '200' }, (run) => run.pass(100_000));
+  await goesOn(8400, 1200);
+  await world.oscar.clicks('Stop the task');
+  await approve('task stop');
+  await goesOn(120, 40);
+  await world.oscar.clicks('Unlock 200');
+  await approve('vm unlock');
+  expect(vm.lock).toBeUndefined();
+});
+
+test('on a grey node a guest is what the node itself says, or else unknown, and never taken for stopped', async () => {
+  await open();
+  world.simulator.world.node('ovh3').hasNoReports = true;
+  world.guest(200)!.halted = 'paused';
+  for (const [line, ...answer] of [
+    ['start 110', 'It is already running'],
+    ['start 115', 'State: stopped'],
+    ['ct show 110', 'metabase: running on ovh3'],
+    ['ct show 115', 'matomo: stopped on ovh3'],
+    ['node show ovh3', 'Guests: 2 unknown'],
+    ['cluster status', '7 running, 1 halted, 0 stopped, 2 unknown'],
+    ['ssh who vmid:110', 'could not be checked: its node ovh3 does not report whether it runs'],
+  ] as const) {
+    await world.oscar.says(line);
+    await world.oscar.reads(...answer);
+  }
+});
+
+test('on a silent cluster, a silence of a node or a guest names the line that quiets its alert', async () => {
+  await open();
+  await goesOn(20);
+  for (const node of ['ovh1', 'ovh2', 'ovh3', 'ovh4']) await world.simulator.unplug(node);
+  await goesOn(160, 40);
+  await world.oscar.clicks('Acknowledge', 'NO ANSWER');
+  await world.oscar.reads('NO ANSWER', 'cknowledged');
+  await world.oscar.says('alert silence vmid:110 reason:"sold"');
+  await world.oscar.reads('Nothing was silenced', '/pve alert silence kind:cluster-blind reason:sold');
+  await world.oscar.says('alert silence node:ovh2 for:90m reason:"power cut"');
+  const [, line = ''] =
+    /\/pve (alert silence .*)/.exec(await world.oscar.reads('Nothing was silenced', 'power cut')) ?? [];
+  await world.oscar.says(line);
+  await world.oscar.clicks('Run it', 'for 1 h 30 min');
+  await world.becomes('done', 'alert silence');
+  await goesOn(240, 40);
+  await world.oscar.says('alert list');
+  await world.oscar.reads('NO ANSWER from cluster off: critical', 'silenced: cluster-blind');
+  expect(world.oscar.sees().join()).not.toContain('WORSE');
+});
+
+test('the silence of a single host says that it does not cover the alert about no answer', async () => {
+  const { cluster: _, nodes, ...rest } = demoWorld('9.2');
+  await open({ ...rest, nodes: nodes.slice(0, 1), guests: [], replication: [], ha: [], haRules: [], backupJobs: [] });
+  await world.oscar.says('alert silence node:ovh1 for:4h');
+  await world.oscar.reads('silence node ovh1', 'Still posted', 'kind:cluster-blind');
+});
+
 test('a VM is unlocked only once root’s hanging backup has been stopped', async () => {
   await open();
   const vm = world.guest(200)!;

@@ -130,6 +130,8 @@ async function rebootGuest(context: PowerContext, guest: SimulatedGuest, run: Ta
 async function resumeVm({ world }: PowerContext, guest: SimulatedGuest, run: TaskRun): Promise<void> {
   if (guest.lock !== 'backup') checkLock(guest);
   await run.pass(0.1);
+  if (guest.halted === 'internal-error')
+    throw new Error(`VM ${guest.vmid} qmp command 'cont' failed - Resetting the Virtual Machine is required`);
   const full = world.storagesOf(guest.node).filter((storage) => world.used(guest.node, storage) >= storage.total);
   const cannotWrite = Object.values(guest.config).some((line) => full.some(({ id }) => `${line}`.startsWith(`${id}:`)));
   guest.halted = cannotWrite ? 'io-error' : undefined;

@@ -43,7 +43,7 @@ export interface SimulatedGuest {
   /** Every start fails inside the task with this text. */
   startFails?: string;
   /** The process of this VM runs, and its processor stands still. */
-  halted?: 'io-error' | 'paused';
+  halted?: 'io-error' | 'paused' | 'internal-error' | 'guest-panicked';
   /** Its node has not reported it since it came, which takes up to 10 s: the list of the cluster shows it as stopped. */
   unreported?: boolean;
   /** By the key of a disk, the bytes that are used inside it. */

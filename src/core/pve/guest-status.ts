@@ -13,4 +13,7 @@ export function guestStatusFrom(status: string | undefined, qmp: string | undefi
   return 'paused';
 }
 
+/** QEMU refuses to resume a VM after an error of its own, and after a panic it would resume a dead system (source). */
+export const hasCrashed = (qmp: string | undefined): boolean => qmp === 'internal-error' || qmp === 'guest-panicked';
+
 export const isGuestResource = (row: ResourceRow): row is GuestResource => row.type === 'lxc' || row.type === 'qemu';

@@ -1,6 +1,7 @@
 import { worded } from '../../core/advice.ts';
 import type { Advice } from '../../core/card.ts';
 import { type DetectorWorld, endsAs, NO_LONGER_SEEN } from '../../core/news.ts';
+import { guestStatusFrom, hasCrashed } from '../../core/pve/guest-status.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
@@ -31,8 +32,8 @@ const HALTED_STATES: Readonly<Record<string, Record<'title' | 'meaning' | 'next'
   },
   'guest-panicked': {
     title: 'its system crashed',
-    meaning: 'It stands still until it is reset.',
-    next: 'look at its console in Proxmox, then reset it.',
+    meaning: 'It stands still until it is started anew.',
+    next: 'look at its console in Proxmox, then stop it and start it again.',
   },
 };
 
@@ -57,9 +58,9 @@ function haltedVm({ vmid, type, name, node, lock, status: state }: GuestRow): Tr
   const explanation = HALTED_STATES[state];
   if (!explanation) return [];
   const { title, meaning, next } = explanation;
-  // `vm start` resumes a VM from this state only, and refuses a locked one.
-  const resume = { label: `Resume ${vmid}`, command: 'vm start', options: { vmid: String(vmid) } };
-  const command = state === 'io-error' && !lock ? resume : undefined;
+  const [verb, fix] = hasCrashed(state) ? ['Stop', 'vm stop'] : ['Resume', 'vm start'];
+  // Both commands refuse a locked VM.
+  const command = lock ? undefined : { label: `${verb} ${vmid}`, command: fix, options: { vmid: String(vmid) } };
   const advice: Advice = { id: `fix-${state}`, says: next, needs: [node], command };
   return {
     key: `guest/${vmid}/halted`,
@@ -80,7 +81,8 @@ function endOfHalt({ vmid }: Told, { guests }: DetectorWorld): TroubleEnd | unde
   const noTimes = { startedAt: undefined, endedAt: undefined };
   if (!vm) return { ...NO_LONGER_SEEN, ...noTimes, guest: { vmid }, ...worded(`${vmid}, which was removed`) };
   const { type, name, node, status } = vm;
-  if (status === 'paused') return undefined;
+  // After a reset it is `prelaunch`, and still stands.
+  if (guestStatusFrom(status, undefined) === 'paused') return undefined;
   const runs = status === 'running';
   const title = runs
     ? cardText`${guestPart(vm)} runs again on ${node}`

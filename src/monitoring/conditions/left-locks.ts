@@ -3,33 +3,37 @@ import type { Advice } from '../../core/card.ts';
 import { type DetectorWorld, endsAs, NO_LONGER_SEEN, type Observation } from '../../core/news.ts';
 import { HALF_DONE, HIBERNATED_LOCK, taskExplainsLock } from '../../core/pve/locks.ts';
 import { GUEST_TOOL } from '../../core/pve/type-words.ts';
-import { readUpid } from '../../core/pve/upid.ts';
+import { readUpid, type Upid } from '../../core/pve/upid.ts';
 import { cardText, commandText } from '../../core/text/card-text.ts';
+import { formatDuration } from '../../core/text/format.ts';
 import { guestPart } from '../../core/text/parts.ts';
-import { HOUR, MINUTE } from '../../core/time-units.ts';
+import { DAY, HOUR, MINUTE } from '../../core/time-units.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import { type GuestRow, guestRows } from '../detectors/resources.ts';
 import { hasTaskEnded, TASK_LIST_PATH, taskRows } from '../detectors/task-rows.ts';
 import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
 import { defineCondition } from './condition.ts';
 
-/** Detects guests with a lock that no running task explains. Such a lock never goes by itself. */
+/** Detects guests with a lock that does not go by itself: no running task explains it, or its task hangs. */
 
 interface LockedGuest extends Pick<GuestRow, 'vmid' | 'type' | 'name' | 'node'> {
   readonly lock: string;
-  /** The last list of tasks could be read, and had one that explains the lock. */
+  /** This is when a list of tasks was first read while it had the lock. */
+  seenAt?: number;
+  /** The last list of tasks could be read, and had one that explains the lock and does not hang. */
   isExplained?: boolean;
-  /** This is the time of the first whole list without such a task. */
+  /** This is the time of the first whole list without such a task, or the start of the one that hangs. */
   since?: number;
   /** Whole lists have had no such task for long enough. */
   isLeft?: boolean;
+  hangingTask?: Upid & { readonly upid: string };
 }
 
 export interface LeftLocksMemory {
   locked: Record<number, LockedGuest>;
 }
 
-type Told = Pick<LockedGuest, 'vmid' | 'lock' | 'node'>;
+type Told = Pick<LockedGuest, 'vmid' | 'lock' | 'node'> & { readonly hangs: boolean };
 
 /** This list has only the last tasks that ended, but those that run however old they are. */
 const ALL_TASKS = '/cluster/tasks';
@@ -37,28 +41,35 @@ const ALL_TASKS = '/cluster/tasks';
 /** `pct mount` and `pct fstrim` work without a task, so they get longer. */
 const waitFor = (lock: string): number => (lock === 'mounted' || lock === 'fstrim' ? HOUR : 10 * MINUTE);
 
+/** A task hangs when it has held a lock for this long. Those that copy whole disks do take hours. */
+function hangsAfter(lock: string): number {
+  if (lock === 'backup') return DAY;
+  return ['migrate', 'clone', 'create', 'disk'].includes(lock) ? 12 * HOUR : 2 * HOUR;
+}
+
 export const leftLocksDetector = defineCondition<LeftLocksMemory, Told>({
   name: 'locks',
   kinds: { bad: 'guest-locked', ok: 'guest-up' },
-  postsAgainOn: ['lock', 'node'],
+  postsAgainOn: ['lock', 'node', 'hangs'],
   initialMemory: { locked: {} },
   readsEndpoint(endpoint) {
     const path = pathWithoutQuery(endpoint);
     return path === '/cluster/resources' || TASK_LIST_PATH.test(path);
   },
-  readAnswer(memory, observation, { world }) {
+  readAnswer(memory, observation, { at, world }) {
     if (TASK_LIST_PATH.test(pathWithoutQuery(observation.endpoint))) {
       seeTasks(Object.values(memory.locked), observation);
       return undefined;
     }
     if (observation.status !== 200) return undefined;
     seeLocks(memory, guestRows(observation.data), world);
-    const left = Object.values(memory.locked).filter(({ isLeft }) => isLeft);
-    return { troubles: left.map(leftLock), endOf: (told) => endOfLock(told, world) };
+    // A backup that hangs has an alert of its own by then.
+    const left = Object.values(memory.locked).filter((guest) => guest.isLeft && guest.hangingTask?.type !== 'vzdump');
+    return { troubles: left.map((guest) => leftLock(guest, at, world)), endOf: (told) => endOfLock(told, world) };
   },
 });
 
-/** Returns the lock of a guest as a sign of work on it. One that is known to be left behind excuses nothing. */
+/** Returns the lock of a guest as a sign of work on it. One that was left behind or hangs excuses nothing. */
 export const heldLock = (vmid: number, { guests, locks }: DetectorWorld): string | undefined =>
   locks[vmid]?.isLeft ? undefined : guests[vmid]?.lock;
 
@@ -79,35 +90,55 @@ const isOutOfSight = ({ node, status }: Pick<GuestRow, 'node' | 'status'>, { nod
 function seeTasks(guests: readonly LockedGuest[], { endpoint, status, data, at }: Observation): void {
   if (guests.length === 0) return;
   const rows = status === 200 ? taskRows(data) : [];
-  const running = rows.filter((row) => !hasTaskEnded(row)).map(({ upid }) => readUpid(upid));
+  const running = rows
+    .filter((row) => !hasTaskEnded(row))
+    .map(({ upid = '' }) => {
+      const task = readUpid(upid);
+      return task && { ...task, upid };
+    });
   const isWhole = status === 200 && Array.isArray(data) && rows.length === data.length && running.every(Boolean);
   for (const guest of guests) {
-    const isExplained = running.some((task) => task && taskExplainsLock(task, guest));
+    const { seenAt = at } = guest;
+    guest.seenAt = seenAt;
+    const holders = running.filter((task) => task && taskExplainsLock(task, guest));
+    // A backup of several guests may have begun long before it came to this one.
+    const isExplained = holders.some((task) => task && at - (task.id ? task.start : seenAt) < hangsAfter(guest.lock));
     if (!isExplained && endpoint !== ALL_TASKS) continue;
     guest.isExplained = isExplained;
     if (!isExplained && !isWhole) continue;
-    guest.since = isExplained ? undefined : Math.min(guest.since ?? at, at);
+    guest.hangingTask = isExplained ? undefined : holders[0];
+    guest.since = isExplained ? undefined : Math.min(guest.since ?? at, guest.hangingTask?.start ?? at);
     guest.isLeft = at - (guest.since ?? at) >= waitFor(guest.lock);
   }
 }
 
-function leftLock(locked: LockedGuest): Trouble<Told> {
-  const { vmid, type, name, node, lock, since } = locked;
+function leftLock(locked: LockedGuest, at: number, world: DetectorWorld): Trouble<Told> {
+  const { vmid, type, name, node, lock, since, hangingTask: task } = locked;
   const title = cardText`Guest LOCKED: ${guestPart(locked)} on ${node} (${lock})`;
-  const means = 'No running task holds this lock. Until it is lifted, its backups, snapshots and moves fail.';
+  const why = task
+    ? `Its task (${task.type}) has been running for ${formatDuration(at - task.start)}.`
+    : 'No running task holds this lock.';
+  const means = `${why} Until the lock is lifted, its backups, snapshots and moves fail.`;
   return {
     key: `guest/${vmid}/locked`,
-    told: { vmid, lock, node },
+    told: { vmid, lock, node, hangs: task !== undefined },
     severity: 'warning',
     since,
     guest: { vmid, type, name },
     node,
-    ...worded(title, [means], howToLift(locked)),
+    ...worded(title, [means], howToLift(locked, world)),
     facts: { lock },
   };
 }
 
-function howToLift({ vmid, type, node, lock }: LockedGuest): Advice {
+function howToLift({ vmid, type, node, lock, hangingTask: task }: LockedGuest, { limits }: DetectorWorld): Advice {
+  if (task) {
+    // `task stop` takes the task of a single guest, and stops those of others through the node program.
+    const canStop = task.id === `${vmid}` && limits.withAgent.includes(task.node);
+    const command = canStop ? { label: 'Stop the task', command: 'task stop', options: { id: task.upid } } : undefined;
+    const says = `read the log of that task on ${task.node}. If it stands still, stop it${canStop ? '' : ' in Proxmox'}.`;
+    return { id: 'stop-task', says, needs: [task.node], command };
+  }
   const advice = { id: 'unlock-guest', needs: [node] };
   if (!(lock in HALF_DONE)) {
     const line = `${GUEST_TOOL[type]} ${lock === 'mounted' ? 'unmount' : 'unlock'} ${vmid}`;

@@ -94,6 +94,10 @@ function readEnabledJobs(data: unknown, before: readonly EnabledJob[]): readonly
   });
 }
 
+/** While a guest migrates, both nodes have a network card for it, also if that task hangs. */
+const isMigrating = (vmid: number, world: DetectorWorld): boolean =>
+  (world.locks[vmid]?.hangingTask ? world.guests[vmid]?.lock : heldLock(vmid, world)) === 'migrate';
+
 function assessNetstat(
   memory: RunningTwiceMemory,
   node: string,
@@ -105,8 +109,7 @@ function assessNetstat(
   const confirmed: ListedGuest[] = [];
   for (const vmid of [...runningVmids].sort((a, b) => a - b)) {
     const guest = world.guests[vmid];
-    // While a guest migrates, both nodes have a network card for it.
-    if (guest === undefined || guest.node === node || heldLock(vmid, world) === 'migrate') continue;
+    if (guest === undefined || guest.node === node || isMigrating(vmid, world)) continue;
     const { since = at, looks = 0 } = memory.nodes[node]?.copies[vmid] ?? {};
     copies[vmid] = { since, looks: looks + 1 };
     if (looks + 1 >= POLLS_TO_CONFIRM && at - since >= CONFIRM_AFTER && memory.listedAt > since) confirmed.push(guest);
@@ -115,7 +118,7 @@ function assessNetstat(
   const posted = open[`twice/${node}`]?.told;
   const stillRunning = posted?.guests.filter(({ vmid }) => runningVmids.has(vmid)) ?? [];
   // While a guest moves, a second copy cannot be told from the guest itself. So the alert stays as it is.
-  const isUnclear = stillRunning.some(({ vmid }) => vmid in copies || heldLock(vmid, world) === 'migrate');
+  const isUnclear = stillRunning.some(({ vmid }) => vmid in copies || isMigrating(vmid, world));
   if (isUnclear || Object.keys(copies).length > 0) memory.nodes[node] = { askedAt: at, copies };
   else delete memory.nodes[node];
   return {

@@ -5,7 +5,7 @@ import { HIBERNATED_LOCK } from '../../core/pve/locks.ts';
 import { readUpid, type Upid } from '../../core/pve/upid.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
-import { DAY, MINUTE } from '../../core/time-units.ts';
+import { HOUR, MINUTE } from '../../core/time-units.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import { GUEST_CONFIG_PATH, type GuestRow, guestRows } from '../detectors/resources.ts';
 import { startGuestOffer } from '../detectors/start-offer.ts';
@@ -58,7 +58,8 @@ const ASK_FOR_TASKS_EVERY = 20;
 const QUIET_AFTER_BACKUP = 10 * MINUTE;
 /** A stop still counts if it was asked for up to this long before the guest was last seen running. */
 const STOP_TAKES = 15 * MINUTE;
-const LONGEST_BACKUP = 2 * DAY;
+/** After this time, a running backup excuses only the guest that it has locked. */
+const QUIET_DURING_BACKUP = HOUR;
 
 const STOPPING_TASK =
   /^(vz|qm)(stop|shutdown|destroy|migrate|suspend|reboot|restore|rollback|template)$|^(qmigrate|hastop|hamigrate|stopall|suspendall|migrateall|pbs-restore)$/;
@@ -146,7 +147,11 @@ function seeStartedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world
   const { vmid, node } = row;
   // Proxmox starts a VM that is off only to back it up, and stops it again.
   const wasOff = memory.ran[vmid] === undefined;
-  if (heldLock(vmid, world) === 'backup' && (memory.down[vmid] || wasOff)) return;
+  if (heldLock(vmid, world) === 'backup' && (memory.down[vmid] || wasOff)) {
+    // The list may show it running for a moment after the lock has gone.
+    if (wasOff && world.locks[vmid]?.isExplained) memory.stops[vmid] = at;
+    return;
+  }
   if (wasOff && isInBackupWindow(memory, node, at)) return;
   // A guest that is paused or halted does not count as running again.
   if (row.status !== 'running' && open[`guest/${vmid}`]) return;
@@ -184,7 +189,7 @@ function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world
   if (down.onboot !== true || at - down.since < REPORT_AFTER || down.looks < POLLS_TO_CONFIRM) return [];
   const guest = { vmid, type, name };
   const means = ['It has “Start at boot”, and no task in Proxmox stopped it.'];
-  if (row.lock) means.push(`It is also locked (${row.lock}), and no running task is known to hold that lock.`);
+  if (row.lock) means.push(`It is also locked (${row.lock}), and no task is known to be making progress on it.`);
   const command = startGuestOffer(guest);
   const advice = { id: 'start-guest', says: 'check its log in Proxmox, then start it.', needs: [node], command };
   const words = worded(cardText`Guest DOWN: ${guestPart(row)} on ${node}`, means, advice);
@@ -206,7 +211,7 @@ function isInBackupWindow(memory: StoppedGuestsMemory, node: string, at: number)
   const lastEndedAt = memory.backedUp[node];
   if (lastEndedAt !== undefined && at - lastEndedAt < QUIET_AFTER_BACKUP) return true;
   return Object.entries(memory.backups).some(
-    ([upid, start]) => readUpid(upid)?.node === node && at - start < LONGEST_BACKUP,
+    ([upid, start]) => readUpid(upid)?.node === node && at - start < QUIET_DURING_BACKUP,
   );
 }
 
