@@ -1,11 +1,12 @@
-import { nextStep } from '../core/advice.ts';
-import type { Advice, Card, CardText, Table } from '../core/card.ts';
+import { adviceLines } from '../core/advice.ts';
+import type { Card, CardText, Table } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import type { News } from '../core/news.ts';
 import { isKind, KINDS } from '../core/news-kinds.ts';
+import { cardTextAsString } from '../core/text/card-text.ts';
 import { listFirstNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
-import { titleOf } from './card-text.ts';
+import { shellBlock, titleOf } from './card-text.ts';
 import { ENDING_LABELS, incidentEnding } from './ending.ts';
 import { guestsWithProblem, isFailedBackup } from './kinds.ts';
 import { isSystemNews } from './system-groups.ts';
@@ -14,11 +15,13 @@ import { isSystemNews } from './system-groups.ts';
 
 /** The table names this many members and counts the rest. */
 const MAX_ROWS = 40;
+/** Of steps that are the same action on different things, this many are shown. */
+const MAX_STEPS_ALIKE = 3;
 
 export function groupCard(
   { state }: Pick<Incident, 'state'>,
   members: readonly News[],
-): Pick<Card, 'title' | 'lines' | 'table'> {
+): Pick<Card, 'title' | 'lines' | 'table' | 'code'> {
   const open = members
     .filter(({ phase }) => phase !== 'ends')
     .toSorted((a, b) => Number(isRootCause(b)) - Number(isRootCause(a)));
@@ -28,11 +31,10 @@ export function groupCard(
   const table = membersTable([...openRows, ...endedRows]);
   if (state === 'resolved' || open.length === 0) return { title: endedGroupTitle(members), lines: [], table };
 
-  const lines: CardText[] = commonReasonLines(openRows.map(([, reason]) => reason));
-  const step = commonNextStep(open);
-  if (step) lines.push(nextStep(step));
+  const steps = nextSteps(open);
+  const lines = [...commonReasonLines(openRows.map(([, reason]) => reason)), ...steps.lines];
   const okAgainCount = ended.filter(({ unseen }) => !unseen).length;
-  return { title: openTitle(open, okAgainCount), lines, table };
+  return { title: openTitle(open, okAgainCount), lines, table, code: steps.code };
 }
 
 function commonReasonLines(reasons: readonly string[]): string[] {
@@ -120,11 +122,36 @@ function problemRows(news: News): readonly (readonly [name: string, reason: stri
   return guests.map((guest) => [vmidAndName(guest), guest.error ?? shortReason(news)]);
 }
 
-/** If all members that merely follow from the cause ask for the same step, it is that one. Otherwise it is the cause's. */
-function commonNextStep(open: readonly News[]): Advice | undefined {
-  const [step, ...others] = open.filter((news) => !isRootCause(news)).map(({ advice }) => advice);
-  if (step && others.every((other) => other?.id === step.id)) return step;
-  return open.find((news) => isRootCause(news) && news.advice)?.advice;
+/** What follows from a cause needs no step of its own, unless all of it asks for one action, which then covers the cause. */
+function membersToActOn(open: readonly News[]): readonly News[] {
+  const causes = open.filter((news) => isRootCause(news) && news.advice);
+  const others = open.filter((news) => !isRootCause(news));
+  const action = others[0]?.advice?.id;
+  const isOneAction = action !== undefined && others.every(({ advice }) => advice?.id === action);
+  return causes.length === 0 || (causes.length === 1 && isOneAction) ? others : causes;
+}
+
+const isKeptOff = ({ advice }: News): boolean => advice?.id === 'keep-off';
+
+/** Members with the same step share a line. An order to keep a node off comes first, where a pager never cuts it. */
+function nextSteps(open: readonly News[]): { lines: CardText[]; code: string[] | undefined } {
+  const members = [...new Set([...open.filter(isKeptOff), ...membersToActOn(open)])];
+  const lines: CardText[] = [];
+  const code = new Set<string>();
+  const waiting: News[] = [];
+  for (const ofAction of Map.groupBy(members, ({ advice }) => advice?.id).values()) {
+    const byStep = Map.groupBy(ofAction, ({ advice }) => adviceLines(advice).map(cardTextAsString).join('\n'));
+    const steps = [...byStep.values()];
+    waiting.push(...steps.splice(MAX_STEPS_ALIKE).flat());
+    for (const sharing of steps) {
+      const label = sharing.length === members.length ? undefined : `Next for ${listSubjects(sharing)}: `;
+      lines.push(...adviceLines(sharing[0]?.advice, label));
+      for (const block of sharing.slice(0, MAX_STEPS_ALIKE).flatMap((news) => shellBlock([news]) ?? []))
+        code.add(block);
+    }
+  }
+  if (waiting.length > 0) lines.push(`The steps for ${listSubjects(waiting)} follow here when these are OK.`);
+  return { lines, code: code.size > 0 ? [...code] : undefined };
 }
 
 function shortReason(news: News): string {
