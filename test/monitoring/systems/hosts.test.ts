@@ -36,6 +36,7 @@ const installed = (Package: string, OldVersion = '1', more = {}) => ({
 class Cluster {
   at = T;
   bootedAt = T - 86_400;
+  status = 'online';
   rows: object[] = [];
   others: SystemReport[] = [];
   withAgent = ['a'];
@@ -73,7 +74,7 @@ class Cluster {
     const news: News[] = [];
     for (let n = 0; n < minutes; n += 1) {
       this.at += 60;
-      this.#sees('/cluster/resources', [nodeRow(this.at - this.bootedAt), ...this.rows]);
+      this.#sees('/cluster/resources', [{ ...nodeRow(this.at - this.bootedAt), status: this.status }, ...this.rows]);
       for (const { endpoint } of system.queries(this.memory.own, this)) this.#sees(endpoint, this.answers[endpoint]);
       news.push(...detector.passTime!(this.memory, this.at, this.world).news);
       // As if the bot had been started again.
@@ -159,6 +160,15 @@ describe('after a reboot', () => {
     expect(cluster.lives(1)).toEqual(one('of a: 1 service'));
     cluster.answers[UNITS] = { failed: [] };
     expect(cluster.lives(9)).toEqual(['What was missing after the reboot of a is back']);
+  });
+
+  test('a node whose pvestatd hangs is neither all back nor without its storages', () => {
+    const cluster = new Cluster().reboots();
+    cluster.lives(2);
+    Object.assign(cluster, { status: 'unknown', rows: [nasAway] });
+    expect(cluster.lives(20)).toEqual([]);
+    Object.assign(cluster, { status: 'online', rows: [] });
+    expect(cluster.lives(9)).toEqual(one('^All back'));
   });
 
   test.each([

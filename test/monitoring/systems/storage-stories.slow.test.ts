@@ -83,3 +83,23 @@ test('a worn SSD and a stalled pool are posted and end, and a sleeping disk is n
   await world.oscar.reads('No longer seen: drive ZC1OVH3B on ovh3, which was replaced by ZC1OVH3BN');
   await world.oscar.reads('Resolved: The disks of ovh2 answer in time again');
 });
+
+test('a node whose pvestatd hangs makes no storage unavailable, and none is called fine by its old figures', async () => {
+  await world.close();
+  world = await openWorld({ watch: true, cluster: { alerts: [{ slack: OPS }] } });
+  addShare(world.simulator.world);
+  await minutes(2);
+  world.simulator.world.node('ovh4').hasNoReports = true;
+  await minutes(8);
+  await world.oscar.reads('NOT MONITORED: guests and storages on ovh4');
+  await world.oscar.says('system list');
+  const list = await world.oscar.reads('Shares:', 'Space:');
+  expect.soft(list).toContain('Shares: partly UNKNOWN');
+  expect.soft(list).toContain('Space: partly UNKNOWN');
+  expect(await incidents()).toEqual([]);
+
+  world.simulator.world.node('ovh4').hasNoReports = false;
+  await minutes(2);
+  await world.oscar.says('system list');
+  await world.oscar.reads('Shares: OK, 1 share', 'Space: OK');
+});

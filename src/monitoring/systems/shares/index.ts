@@ -2,7 +2,7 @@ import type { CardText } from '../../../core/card.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { countOf } from '../../../core/text/format.ts';
-import { guestsPart, joinText } from '../../../core/text/parts.ts';
+import { guestsPart, joinText, nodePart } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { accumulateAffected } from '../affected.ts';
@@ -37,6 +37,10 @@ function assess(memory: SharesMemory, context: SystemContext): SystemAssessment 
     .flatMap((share) => usageLines(share, memory, context))
     .slice(0, 8);
   if (!views.some(({ mount }) => mount)) lines.push('As Proxmox lists them, up to 5 min late.');
+  const unknown = describeUnreadNodes('Mounts', memory.nodes, context);
+  const unseen = memory.unreported?.filter((node) => !memory.nodes[node]?.good) ?? [];
+  if (unseen.length > 0)
+    unknown.push(cardText`Shares of ${nodePart(unseen, listFirstNames(unseen, 3))}: Proxmox gets no report from there`);
   return {
     state: summarizeState(shares, broken),
     seenAt: views.reduce((oldest, { at }) => Math.min(oldest, at), context.at),
@@ -48,7 +52,7 @@ function assess(memory: SharesMemory, context: SystemContext): SystemAssessment 
       return share !== undefined && worksOn(concerned[key] ?? [], share, memory);
     },
     ended,
-    unknown: describeUnreadNodes('Mounts', memory.nodes, context),
+    unknown,
     lines,
     table: { columns: ['Share', 'State', 'Nodes OK'], rows },
     advice: shares.flatMap(shareAdvice),

@@ -3,7 +3,7 @@ import type { Observation } from '../../../core/news.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { type MonitoredBackupJob, readMonitoredBackupJobs } from '../../detectors/backups/jobs.ts';
 import { pathWithoutQuery, strictName, strictText } from '../../detectors/read-answers.ts';
-import { storageRows } from '../../detectors/resources.ts';
+import { onlineStateByNode, storageRows } from '../../detectors/resources.ts';
 import type { AffectedByKey } from '../affected.ts';
 import { lastGoodReadings, parseNodeQuestion, type ReadingsByNode, recordNodeReading } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
@@ -30,6 +30,8 @@ export interface SharesMemory {
   /** The shares that Proxmox lists, each with the nodes on which it is available and those on which it is not. */
   listed: { readonly storage: string; readonly ok: string[]; readonly away: string[] }[];
   listedAt: number;
+  /** Proxmox gets no report from these nodes, so it lists their shares as unknown whether they work or not. */
+  unreported?: string[];
   jobs: MonitoredBackupJob[];
   /**
    * By key, the shares that were in trouble at the last assessment. `hadNoDisks`: its alert began while no running
@@ -77,11 +79,14 @@ export function record(memory: SharesMemory, observation: Observation): void {
   }
   if (storageRows(data).length === 0) return;
   const shares = storageRows(data).filter(({ plugintype }) => plugintype === 'nfs' || plugintype === 'cifs');
+  const online = onlineStateByNode(data);
+  const nodes = new Set(shares.map(({ node }) => node));
+  memory.unreported = [...nodes].filter((node) => online[node] === false);
   memory.listedAt = at;
   memory.listed = [...Map.groupBy(shares, ({ storage }) => storage)].map(([storage, rows]) => ({
     storage,
     ok: rows.filter((row) => row.status === 'available').map(({ node }) => node),
-    away: rows.filter((row) => row.status !== 'available').map(({ node }) => node),
+    away: rows.filter((row) => row.status !== 'available' && online[row.node] !== false).map(({ node }) => node),
   }));
 }
 

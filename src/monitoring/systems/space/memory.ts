@@ -13,7 +13,7 @@ export interface StorageGauge extends SpaceGauge {
   readonly content: string;
   /** The last list did not have it. */
   isMissed?: true;
-  /** It is not available on a node that is online. */
+  /** Proxmox lists it without figures: it is not available, or its node does not report. */
   isAway?: boolean;
 }
 

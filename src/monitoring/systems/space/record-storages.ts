@@ -7,7 +7,6 @@ import {
   groupRowsByStorage,
   listsAllResourcesOf,
   nodeRows,
-  onlineStateByNode,
   type StorageRow,
   storageRows,
 } from '../../detectors/resources.ts';
@@ -33,14 +32,13 @@ export function recordStorageLevels(
   context: SystemContext,
 ): void {
   const listed = groupRowsByStorage(storageRows(data));
-  const online = onlineStateByNode(data);
   for (const [id, group] of listed) {
     const row = group.find(({ status, maxdisk = 0 }) => status === 'available' && maxdisk > 0);
     if (row) recordStorage(memory, id, row, context);
     const gauge = memory.storages[id];
     if (!gauge) continue;
     delete gauge.isMissed;
-    gauge.isAway = group.some(({ node, status }) => status !== 'available' && online[node] !== false) || undefined;
+    gauge.isAway = group.some(({ status }) => status !== 'available') || undefined;
   }
   if (!listsAllResourcesOf(endpoint, 'storage')) return;
   const hasServers = context.world.limits.systems.hasPbs !== false;

@@ -91,7 +91,8 @@ export function describeSpaceGaps(
   const away = Object.values(memory.storages).filter(({ isAway, at }) => isAway && at < (memory.seenAt ?? at));
 
   const unknown: CardText[] = [];
-  if (away[0]) unknown.push(`${countOf(away.length, 'storage')}, such as ${away[0].storage}: not available`);
+  if (away[0])
+    unknown.push(`${countOf(away.length, 'storage')}, such as ${away[0].storage}: Proxmox has no figures now`);
   unknown.push(...describeUnreadNodes('Mount points of containers', Object.fromEntries(others), context), ...silent);
 
   const lines: CardText[] = [];
