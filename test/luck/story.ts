@@ -6,6 +6,7 @@ import type { Command } from '../../src/core/command.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
 import { ALL_RULES, type Name, OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
+import { withConfusingNames } from '../support/fakes/confusing-names.ts';
 import type { SlackMessage } from '../support/platforms/slack.ts';
 import { changeInProxmox } from './colleague.ts';
 import { someCommand } from './commands.ts';
@@ -16,6 +17,7 @@ import { type Deed, Promises } from './promises.ts';
  * Three people type random commands into a whole bot and give each request just the approvals that it asks for, while
  * answers get lost, tasks and nodes die, and backup jobs and replication run. Between any two steps of a run a node may
  * fail or return, a backup begin, or a colleague change a guest. The promises are checked after each command.
+ * Its nodes and two guests have names that also occur in the bot's sentences.
  * A seed fixes every choice, but not who wins a race. `BASCULE_STORY=1` prints the story as it goes.
  */
 
@@ -29,13 +31,13 @@ type Fault = (typeof FAULTS)[number];
 const UNDER_WAY: readonly string[] = ['approved', 'running', 'undoing'];
 const DAY = 86_400;
 
-const SERVERS = [101, 102, 103, 104, 110, 117, 120];
+const SERVERS = [101, 102, 104, 117, 120, 404, 502];
 const SCRIPT = { summary: 'Tidy the cache', file: join(import.meta.dirname, 'tidy.sh'), guests: SERVERS };
 const HOUSE = {
-  ct: { replicateTo: ['ovh3', 'ovh1'] },
+  ct: { replicateTo: ['backup', 'pve'] },
   vm: DEMO_VM_SETTINGS,
   rules: ALL_RULES,
-  ssh: { jump: { node: 'ovh1', host: 'gate.example.org' } },
+  ssh: { jump: { node: 'pve', host: 'gate.example.org' } },
   units: [{ guests: SERVERS, restart: ['nginx'] }],
   proxy: {
     vmid: 101,
@@ -47,7 +49,7 @@ const HOUSE = {
 
 /** Resolves how many runs began. It throws the first broken promise, with all that led to it. */
 export async function tellStory(seed: number, steps: number): Promise<number> {
-  const demo = withVmSources(demoWorld('9.2'));
+  const demo = withConfusingNames(withVmSources(demoWorld('9.2')));
   const world = await openWorld({
     ssh: true,
     automations: [],
@@ -75,7 +77,7 @@ function setScene({ config, simulator, tasks }: World): void {
   state.storages.set('tank', { ...state.storages.get('local-zfs')!, id: 'tank' });
   state.backupJobs.get('backup-nightly')!.pruneBackups = { 'keep-last': '2' };
   for (const vmid of [104, 117]) delete state.guests.get(vmid)!.config['protection'];
-  for (const [n, vmid] of [100, 100, 110, 110, 110, 115, 120, 120, 120].entries()) {
+  for (const [n, vmid] of [100, 100, 502, 502, 502, 115, 120, 120, 120].entries()) {
     const ctime = Math.floor(tasks.now() / 1000) - (n + 1) * 9 * DAY;
     const time = new Date(ctime * 1000).toISOString().slice(0, 19).replaceAll(/[-:]/g, '_').replace('T', '-');
     const volid = `backups:backup/vzdump-lxc-${vmid}-${time}.tar.zst`;

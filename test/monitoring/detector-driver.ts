@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { expect } from 'vitest';
 import { finalNews, newsAsJsonLine, readRecording, replay } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/news.ts';
 import {
@@ -9,9 +10,13 @@ import {
   detectNews,
   detectTimedNews,
 } from '../../src/monitoring/detectors/index.ts';
+import { withConfusingNames } from '../support/fakes/confusing-names.ts';
+
+const decisionsIn = (news: readonly News[]) =>
+  news.map(({ kind, severity, phase, unseen, advice }) => [kind, severity, phase, unseen, advice?.id].join()).sort();
 
 /** One watch that lives on, answer by answer; after each it is written down and read back, as over a restart. */
-export class Living {
+export class LivingAlone {
   memory: DetectorMemory = blankDetectorMemory('off');
   limits = DEFAULT_MONITORING_LIMITS;
   readonly news: News[] = [];
@@ -30,6 +35,36 @@ export class Living {
     this.memory = JSON.parse(JSON.stringify(memory)) as DetectorMemory;
     this.news.push(...news);
     return [...news];
+  }
+}
+
+/** A twin sees the same with nodes named pve, proxmox and backup and guests 404 and 502, and must decide the same. */
+export class Living extends LivingAlone {
+  readonly #twin = new LivingAlone();
+  #ownMemory = '';
+
+  override sees(endpoint: string, data: unknown, at: number, more: Partial<Observation> = {}): News[] {
+    const renamed = withConfusingNames({ via: 'ovh1', endpoint, data, ...more });
+    return this.#compare(
+      () => super.sees(endpoint, data, at, more),
+      () => this.#twin.sees(renamed.endpoint, renamed.data, at, renamed),
+    );
+  }
+
+  override waits(at: number): News[] {
+    return this.#compare(
+      () => super.waits(at),
+      () => this.#twin.waits(at),
+    );
+  }
+
+  #compare(step: () => News[], stepOfTwin: () => News[]): News[] {
+    // A test may have changed the memory by hand.
+    if (JSON.stringify(this.memory) !== this.#ownMemory) this.#twin.memory = withConfusingNames(this.memory);
+    const [news, ofTwin] = [step(), stepOfTwin()];
+    this.#ownMemory = JSON.stringify(this.memory);
+    if (news.length + ofTwin.length > 0) expect(decisionsIn(ofTwin), 'with other names').toEqual(decisionsIn(news));
+    return news;
   }
 }
 

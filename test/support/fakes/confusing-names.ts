@@ -10,4 +10,6 @@ const NAMES: Readonly<Record<string, string>> = {
 
 /** Renames the nodes and two guests in a test world, or in anything else that is JSON. */
 export const withConfusingNames = <T>(value: T): T =>
-  JSON.parse(JSON.stringify(value).replace(/ovh[1-4]|\b(?:103|110)\b/gi, (name) => NAMES[name.toLowerCase()]!));
+  JSON.parse(
+    JSON.stringify(value).replace(/ovh[1-4]|(?:\b|(?<=%3A|\\n))(?:103|110)\b/gi, (name) => NAMES[name.toLowerCase()]!),
+  );
