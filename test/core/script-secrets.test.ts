@@ -11,6 +11,8 @@ const COMMAND_LINES = [
   '/usr/bin/mariadb-dump \\\n  -p«hunter2» shop',
   'sshpass -p «hunter2» ssh -p 2222 db1 reboot',
   'redis-cli -h db1 -a «hunter2» flushall',
+  'redis-cli --user ci --pass «hunter2» flushall',
+  'etcdctl --user root:«hunter2» del --prefix /',
   'mongodump -u root -p «hunter2» --db shop',
   'docker login -u ci -p «hunter2» registry.example.org',
   'ipmitool -U root -P «hunter2» power off',

@@ -3,7 +3,7 @@
 const OPTIONS_BY_PROGRAM: Readonly<Record<string, string>> = {
   // After a blank, MySQL's tools ask for the password, and the word is a database.
   'mysql\\w{0,12}|mariadb[\\w-]{0,12}|mariabackup|xtrabackup|7z[ar]?|rar|unrar': '-p',
-  '(?:redis|valkey|keydb)-(?:cli|benchmark)': '-a +',
+  '(?:redis|valkey|keydb)-(?:cli|benchmark)': '(?:-a|--pass) +',
   'mongo(?:sh|dump|restore|export|import|stat|top)?|mydumper|myloader|cqlsh|useradd|usermod': '-p +',
   '(?:docker|podman|skopeo|registry|az|oc) login': '-p +',
   'ipmitool|sqlcmd|mosquitto_[ps]ub|zip|unzip': '-P *',
@@ -12,6 +12,7 @@ const OPTIONS_BY_PROGRAM: Readonly<Record<string, string>> = {
   'smbclient|rpcclient': '(?:-U *|--user[ =])[^\\s%]{1,100}%',
   lftp: '-u +[^\\s,]{1,100},',
   curl: '(?:-[a-zA-Z]{0,6}u *|--(?:proxy-)?user[ =])[^\\s:]{1,100}:',
+  etcdctl: '--user[ =][^\\s:]{1,100}:',
   openssl: '(?:-k +|-pass(?:in|out)? +pass:)',
 };
 
