@@ -194,12 +194,12 @@ function refuseWithoutAccess(
   if (vmid === undefined)
     fail('not-found', {
       what,
-      why: `${name} was given no access on cluster ${reader.name}`,
+      why: `${name} has no access on cluster ${reader.name}`,
       next: `check the name: ${root}person list`,
     });
   return fail('not-found', {
     what,
-    why: `${name} was given no access to guest ${vmid}`,
+    why: `${name} has no access to guest ${vmid}`,
     next: `see who may log in: ${root}ssh who vmid:${vmid}`,
   });
 }
