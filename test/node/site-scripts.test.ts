@@ -63,6 +63,16 @@ test.each([{ vmid }, {}])('a script that hangs is ended with its children: %j', 
   expect((await machine.tries('pgrep -xf "sleep 7121"')).out).toBe('');
 });
 
+test.each([{ vmid }, {}])('a script that somebody stops is ended with its children: %j', async (target) => {
+  const run = `stopped-${Object.keys(target).length}`;
+  const args = { ...hang.args, ...target, run };
+  const running = machine.ask('script.run', args);
+  await machine.until('test $(pgrep -cxf "sleep 7121") = 3', 120);
+  expect(await machine.ssh.ask(NODE, { verb: 'script.run', mode: 'stop', id: run, args })).toEqual({ running: true });
+  expect(await running).toMatchObject({ end: 'stopped', output: { text: expect.stringContaining('on\n') } });
+  expect((await machine.tries('pgrep -xf "sleep 7121"')).out).toBe('');
+});
+
 test('one that floods is ended, and leaves no file', async () => {
   const ran = await machine.ask('script.run', { ...flood.args, vmid });
   expect(ran).toMatchObject({ end: 'flood', output: { bytes: 4 * 2 ** 20, cut: true } });
