@@ -21,7 +21,7 @@ export function nodeUpdateReader(read: ReadVerb, versions: Pick<ProgramVersions,
     refreshUpdates: (node) => ask(node, 'update.refresh', {}).then(withCephObstacle),
     updateStatus: (node, run) => ask(node, 'update.status', { run }),
     async nextBoot(node, upgraded) {
-      if (!(await versions.isAtLeast(node, '1.9'))) return null;
+      if (!(await versions.isAtLeast(node, '1.10'))) return null;
       return ask(node, 'update.list', { boot: true, upgraded }, { schema: nextBootSchema });
     },
     async checkMajorUpgrade(node) {

@@ -55,7 +55,7 @@ export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Cl
         await ssh.ask(node, { verb, mode: 'stop', id: run, args });
       } catch (error) {
         if (!(error instanceof Failed) || error.failure.reason !== 'unknown-mode') throw error;
-        const why = `the program on ${node} is older than 1.9.0, so the script runs until it ends or its time is up`;
+        const why = `the program on ${node} is older than 1.10.0, so the script runs until it ends or its time is up`;
         throw new Failed({
           ...error.failure,
           why,

@@ -166,7 +166,7 @@ export interface NodeUpdateReader {
   refreshUpdates(node: string): Promise<NodeUpdates>;
   /** What became of the installation of that run. It is quick, so it also serves to read the boot id. */
   updateStatus(node: string, run: string): Promise<UpdateStatus>;
-  /** With `upgraded`, it foresees the state after the waiting upgrade. It is null for a program before 1.9.0. */
+  /** With `upgraded`, it foresees the state after the waiting upgrade. It is null for a program before 1.10.0. */
   nextBoot(node: string, upgraded: boolean): Promise<NextBoot | null>;
   /** Runs Proxmox's checker, for four minutes at most. */
   checkMajorUpgrade(node: string): Promise<MajorUpgradeCheck>;

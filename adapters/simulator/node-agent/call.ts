@@ -173,10 +173,13 @@ export type AgentVerbs = {
   >;
 };
 
+export const isOlderThan = (version: string, other: string): boolean =>
+  version.localeCompare(other, 'en', { numeric: true }) < 0;
+
 /** A program from before 1.3.0 neither lists folders nor restricts copies to root. */
-export const isBefore130 = ({ agent }: AgentCall): boolean => /^1\.[0-2]\./.test(agent.version);
+export const isBefore130 = ({ agent }: AgentCall): boolean => isOlderThan(agent.version, '1.3.0');
 
 /** A program from before 1.5.0 identifies a volume by the last part of its data set's name. */
-export const isBefore150 = ({ agent }: AgentCall): boolean => /^1\.[0-4]\./.test(agent.version);
+export const isBefore150 = ({ agent }: AgentCall): boolean => isOlderThan(agent.version, '1.5.0');
 
-export const isBefore190 = ({ agent }: AgentCall): boolean => /^1\.[0-8]\./.test(agent.version);
+export const isBefore190 = ({ agent }: AgentCall): boolean => isOlderThan(agent.version, '1.9.0');

@@ -148,7 +148,7 @@ export const GUEST_VERBS = {
     changes: unlockChanges,
   }),
   'guest.unlock': defineChangingVerb({
-    since: '1.9',
+    since: '1.10',
     subject: 'remove the lock',
     rights: ['vmids'],
     args: { ...guest, lock: arg.text },
@@ -158,7 +158,7 @@ export const GUEST_VERBS = {
     changes: unlockChanges,
   }),
   'task.stop': defineChangingVerb({
-    since: '1.9',
+    since: '1.10',
     subject: 'stop the task',
     rights: ['vmids'],
     args: { vmid, upid: arg.text },
@@ -247,7 +247,7 @@ export const GUEST_VERBS = {
     changes: (call) => takeOverChanges(call, call.node, call.args.to),
   }),
   'guest.rehome': defineChangingVerb({
-    since: '1.9',
+    since: '1.10',
     subject: 'move the guest to its disks',
     rights: ['vmids'],
     args: { ...guest, to: arg.text },

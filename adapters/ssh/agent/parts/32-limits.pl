@@ -1,6 +1,6 @@
 
 # ---- what keeps the bot's key from the node itself: listed texts, privileged containers, addresses -----------------
-# A config from before 1.9.0 lacks scripts, privileged and jumpToNodes. Each limit holds once its setting is there.
+# A config from before 1.10.0 lacks scripts, privileged and jumpToNodes. Each limit holds once its setting is there.
 
 sub must_be_listed_text {
     my ($noun, $text, $config, $what) = @_;
