@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
 
-/** The two answers of a Proxmox Backup Server that the bot reads, over HTTPS. */
+/** The answers of a Proxmox Backup Server that the bot reads, over HTTPS. */
 export class BackupServer {
   readonly token = 'bascule@pbs!watch:11111111-2222-3333-4444-555555555555';
   readonly fingerprint: string;
@@ -32,6 +32,8 @@ export class BackupServer {
     const total = 4_000_000_000_000;
     const used = total * this.used;
     if (url.includes('/status/datastore-usage')) return [{ store: 'vault', total, used, avail: total - used }];
+    if (url.includes('/admin/datastore/vault/namespace')) return [{ ns: '' }];
+    if (url.includes('/admin/datastore/vault/groups')) return [];
     const since = Number(/since=(\d+)/.exec(url)?.[1] ?? 0);
     return this.#tasks.filter(({ starttime }) => starttime >= since).toReversed();
   }
