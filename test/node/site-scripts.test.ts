@@ -68,7 +68,8 @@ test.each([{ vmid }, {}])('a script that somebody stops is ended with its childr
   const args = { ...hang.args, ...target, run };
   const running = machine.ask('script.run', args);
   await machine.until('test $(pgrep -cxf "sleep 7121") = 3', 120);
-  expect(await machine.ssh.ask(NODE, { verb: 'script.run', mode: 'stop', id: run, args })).toEqual({ running: true });
+  const stopped = await machine.ssh.ask(NODE, { verb: 'script.run', mode: 'stop', id: run, args: args as Json });
+  expect(stopped).toEqual({ running: true });
   expect(await running).toMatchObject({ end: 'stopped', output: { text: expect.stringContaining('on\n') } });
   expect((await machine.tries('pgrep -xf "sleep 7121"')).out).toBe('');
 });
