@@ -103,10 +103,12 @@ export const endsAs = (isProvenWell: boolean) => (isProvenWell ? PROVEN_WELL : N
 /** What a detector must say of its news: a bare `phase: 'ends'` does not compile. */
 export type Course = { readonly phase: 'opens' | 'goes-on' | 'note' } | ReturnType<typeof endsAs>;
 
+/** News as a detector writes them. The name of the cluster is added afterwards. */
+export type DetectedNews = Omit<News, 'cluster'> & Course & { readonly facts?: Record<string, unknown> };
+
 /**
- * One part of monitoring. From its memory and an observation it makes its next memory and the news, without any clock
- * or network. It may change `memory` in place. That is stored as JSON, so that a restart neither repeats nor loses
- * news.
+ * One part of monitoring. It finds news in an observation, without any clock or network, and changes `memory` in
+ * place. That is stored as JSON, so that a restart neither repeats nor loses news.
  */
 export interface Detector<M extends object = object> {
   readonly name: string;
@@ -116,14 +118,9 @@ export interface Detector<M extends object = object> {
   readsEndpoint(endpoint: string): boolean;
   /** It also gets the answers of a node without quorum, which report an outdated state. */
   readonly seesWithoutQuorum?: boolean;
-  readAnswer(memory: M, observation: Observation, world: Readonly<DetectorWorld>): DetectorStep<M>;
+  readAnswer(memory: M, observation: Observation, world: Readonly<DetectorWorld>): readonly DetectedNews[];
   /** Lets time pass without an answer, for timeouts and deadlines. It is called at least every 10 s. */
-  passTime?(memory: M, at: number, world: Readonly<DetectorWorld>): DetectorStep<M>;
-}
-
-export interface DetectorStep<M> {
-  readonly memory: M;
-  readonly news: readonly (News & Course)[];
+  passTime?(memory: M, at: number, world: Readonly<DetectorWorld>): readonly DetectedNews[];
 }
 
 /** What the detectors share. Each part is filled by the detector that owns it, in the order in which they run. */

@@ -1,5 +1,5 @@
 import { expect, expectTypeOf, test } from 'vitest';
-import type { Course, DetectorStep, News } from '../../src/core/news.ts';
+import type { Course, Detector, News } from '../../src/core/news.ts';
 import { nodeUpSince } from '../../src/incidents/lost-changes.ts';
 import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
 import { lose, powerLoss, recover, three } from './node-timelines.ts';
@@ -92,5 +92,5 @@ test.each([
 
 test('an end that does not say how does not compile', () => {
   expectTypeOf({ phase: 'ends' } as const).not.toExtend<Course>();
-  expectTypeOf<DetectorStep<object>['news'][number]>().toExtend<Course>();
+  expectTypeOf<ReturnType<Detector['readAnswer']>[number]>().toExtend<Course>();
 });

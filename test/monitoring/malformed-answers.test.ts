@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/conditions/corosync-links.ts';
-import { followUpEndpoints, otherDetectors } from '../../src/monitoring/detectors/detector-list.ts';
+import { allDetectors, followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { isWebhookEndpoint } from '../../src/monitoring/detectors/notification-text.ts';
 import { LivingAlone } from './detector-driver.ts';
 
@@ -130,10 +130,10 @@ test('answers that hold nothing readable are no news', () => {
 });
 
 test('every watcher has a name of its own, and hooks are for those that read them', () => {
-  const names = otherDetectors.map(({ name }) => name);
+  const names = allDetectors.map(({ name }) => name);
   expect(new Set(names).size).toBe(names.length);
   expect(
-    otherDetectors
+    allDetectors
       .filter((watcher) => watcher.readsEndpoint('/hooks/pve/off'))
       .map(({ name }) => name)
       .sort(),

@@ -1,5 +1,4 @@
 import type { Detector, Observation } from '../../core/news.ts';
-import { stepInPlace } from '../detectors/step.ts';
 import type { SystemContext } from '../systems/system.ts';
 import { type Assessment, type OpenTroubles, type TrackingRules, trackTroubles } from '../systems/tracking.ts';
 
@@ -20,13 +19,13 @@ interface Condition<M, T> extends TrackingRules<T>, Pick<Detector, 'name' | 'rea
 export function defineCondition<M extends object, T extends object>(
   condition: Condition<M, T>,
 ): Detector<M & { readonly open: OpenTroubles<T> }> {
-  const track = (memory: M & { open: OpenTroubles<T> }, { at, world }: SystemContext, observation?: Observation) =>
-    stepInPlace(memory, world, ({ open }) => {
-      const assessment = observation
-        ? condition.readAnswer(memory, observation, { at, world, open })
-        : condition.passTime?.(memory, { at, world, open });
-      return assessment ? trackTroubles(condition, open, assessment, at) : [];
-    });
+  const track = (memory: M & { open: OpenTroubles<T> }, { at, world }: SystemContext, observation?: Observation) => {
+    const context = { at, world, open: memory.open };
+    const assessment = observation
+      ? condition.readAnswer(memory, observation, context)
+      : condition.passTime?.(memory, context);
+    return assessment ? trackTroubles(condition, memory.open, assessment, at) : [];
+  };
   return {
     name: condition.name,
     initialMemory: { ...condition.initialMemory, open: {} },

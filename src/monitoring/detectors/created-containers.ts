@@ -1,5 +1,5 @@
 import { worded } from '../../core/advice.ts';
-import type { Detector, DetectorStep, DetectorWorld } from '../../core/news.ts';
+import type { DetectedNews, Detector, DetectorWorld } from '../../core/news.ts';
 import type { FactsToReport } from '../../core/news-kinds.ts';
 import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
 import { TaskStatus } from '../../core/pve/answers/tasks.ts';
@@ -9,7 +9,6 @@ import { quoted } from '../../core/text/parts.ts';
 import { HOUR, MINUTE } from '../../core/time-units.ts';
 import { vmidAndName } from './guest-names.ts';
 import { decodePathPart, pathWithoutQuery } from './read-answers.ts';
-import { type DetectedNews, stepInPlace } from './step.ts';
 import { numberedLogLines } from './task-rows.ts';
 
 /** Reports a new container whose task was followed, with the warnings of that task. Warnings are no failure. */
@@ -41,17 +40,15 @@ export const createdContainersDetector: Detector<CreatedContainersMemory> = {
     const path = pathWithoutQuery(endpoint);
     return CONFIG_PATH.test(path) || (TASK_PATH.test(path) && decodePathPart(path).includes(':vzcreate:'));
   },
-  readAnswer(before, { endpoint, status, data, at }, world): DetectorStep<CreatedContainersMemory> {
-    if (status !== 200) return { memory: before, news: [] };
+  readAnswer(memory, { endpoint, status, data, at }, world) {
+    if (status !== 200) return [];
     const path = pathWithoutQuery(endpoint);
-    return stepInPlace(before, world, (memory) => {
-      const upid = TASK_PATH.exec(path)?.[1];
-      if (upid === undefined) return seeConfig(memory, path, data, at, world);
-      followTask(memory, decodePathPart(upid), data);
-      return [];
-    });
+    const upid = TASK_PATH.exec(path)?.[1];
+    if (upid === undefined) return seeConfig(memory, path, data, at, world);
+    followTask(memory, decodePathPart(upid), data);
+    return [];
   },
-  passTime: (before, at, world) => stepInPlace(before, world, (memory) => stopWaiting(memory, at, world)),
+  passTime: stopWaiting,
 };
 
 function followTask(memory: CreatedContainersMemory, upid: string, data: unknown): void {

@@ -22,14 +22,17 @@ import { haGroupsToAsk } from './ha/failback.ts';
 import { haDetector } from './ha/index.ts';
 import { noAnswerDetector } from './no-answer.ts';
 import { notificationsDetector } from './notifications.ts';
+import { quorumDetector } from './quorum.ts';
 import { replicationDetector, replicationLogsToAsk } from './replication/index.ts';
 import { restartedGuestsDetector } from './restarted-guests.ts';
 import { unansweredDetector } from './unanswered/index.ts';
 import { restartWaits } from './unanswered/memory.ts';
 import { packageVersionsToAsk, updatesDetector } from './updates.ts';
 
-/** These are all detectors but those of nodes, HA and quorum, in the order in which they run. */
-export const otherDetectors: readonly Detector[] = [
+/** The detectors run in this order. */
+export const allDetectors: readonly Detector[] = [
+  quorumDetector,
+  haDetector,
   notificationsDetector,
   backupRunsDetector,
   backupCoverageDetector,
@@ -52,15 +55,12 @@ export const otherDetectors: readonly Detector[] = [
   earlierCephIncidentDetector,
   noAnswerDetector,
   unansweredDetector,
-].map((detector) => detector as unknown as Detector);
+];
 
 /** This holds the memory of each detector under its name. */
 type Memories = Readonly<Record<string, object>>;
 
-function memoryOf<M extends object>(
-  memories: Memories,
-  { name, initialMemory }: Pick<Detector<M>, 'name' | 'initialMemory'>,
-): M {
+export function memoryOf<M extends object>(memories: Memories, { name, initialMemory }: Detector<M>): M {
   return (memories[name] as M | undefined) ?? initialMemory;
 }
 

@@ -1,20 +1,18 @@
 import { runInOneGo, type Stepwise } from '../../core/give-way.ts';
-import type { Detector, DetectorWorld, MonitoringLimits, News, Observation } from '../../core/news.ts';
+import type { DetectedNews, Detector, DetectorWorld, MonitoringLimits, News, Observation } from '../../core/news.ts';
 import { maskFields } from '../../core/text/outside-text.ts';
 import { DAY, HOUR, MINUTE } from '../../core/time-units.ts';
 import { carryOverConditions } from '../conditions/earlier-releases.ts';
-import { type LeftLocksMemory, leftLocksDetector } from '../conditions/left-locks.ts';
-import { type StoppedGuestsMemory, stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
+import { leftLocksDetector } from '../conditions/left-locks.ts';
+import { stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
 import { systemQueries, systemReports } from '../systems/index.ts';
 import { isPostedAsFull } from '../systems/space/earlier-releases.ts';
-import { isPostedAsOffline } from '../systems/storage-availability.ts';
+import { storageAvailabilityDetector } from '../systems/storage-availability.ts';
 import { archiveRows } from './backups/archives.ts';
-import { otherDetectors, postedAlerts } from './detector-list.ts';
+import { allDetectors, memoryOf, postedAlerts } from './detector-list.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
-import { haDetector, nodeSummaries, outageStartByNode } from './ha/index.ts';
-import type { HaMemory } from './ha/memory.ts';
+import { haDetector, nodeTables } from './ha/index.ts';
 import { maskObservation } from './mask-observation.ts';
-import { quorumDetector } from './quorum.ts';
 import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './world.ts';
 
 /**
@@ -34,13 +32,6 @@ export interface DetectorMemory {
   /** This holds the memory of each detector under its name. */
   readonly parts: Record<string, object>;
 }
-
-/** The detectors run in this order. */
-const allDetectors: readonly Detector[] = [
-  quorumDetector as unknown as Detector,
-  haDetector as unknown as Detector,
-  ...otherDetectors,
-];
 
 export const DEFAULT_MONITORING_LIMITS: MonitoringLimits = {
   storageFull: 0.9,
@@ -153,11 +144,7 @@ function detectorsFor(endpoint: string): readonly Detector[] {
   return detectors;
 }
 
-type RunOne = (
-  detector: Detector,
-  ownMemory: object,
-  world: DetectorWorld,
-) => ReturnType<Detector['readAnswer']> | undefined;
+type RunOne = (detector: Detector, ownMemory: object, world: DetectorWorld) => readonly DetectedNews[] | undefined;
 
 function* runDetectors(
   memory: DetectorMemory,
@@ -172,10 +159,11 @@ function* runDetectors(
   for (const detector of detectors) {
     yield;
     try {
-      const step = runOne(detector, parts[detector.name] ?? structuredClone(detector.initialMemory), world);
-      if (!step) continue;
-      parts[detector.name] = step.memory;
-      for (const news of step.news) allNews.push(copyNews(news));
+      const ownMemory = parts[detector.name] ?? structuredClone(detector.initialMemory);
+      const found = runOne(detector, ownMemory, world);
+      if (!found) continue;
+      parts[detector.name] = ownMemory;
+      for (const news of found) allNews.push(copyNews({ ...news, cluster: memory.cluster }));
     } catch (error) {
       onDefect(error);
     }
@@ -216,19 +204,19 @@ class World implements DetectorWorld {
   }
 
   get nodes() {
-    return nodeSummaries(this.#ha);
+    return nodeTables(memoryOf(this.#parts, haDetector)).nodes;
   }
 
   get trouble() {
-    return outageStartByNode(this.#ha);
+    return nodeTables(memoryOf(this.#parts, haDetector)).trouble;
   }
 
   get power() {
-    return (this.#parts[stoppedGuestsDetector.name] ?? stoppedGuestsDetector.initialMemory) as StoppedGuestsMemory;
+    return memoryOf(this.#parts, stoppedGuestsDetector);
   }
 
   get locks() {
-    return (this.#parts[leftLocksDetector.name] as LeftLocksMemory | undefined)?.locked ?? {};
+    return memoryOf(this.#parts, leftLocksDetector).locked;
   }
 
   get systems() {
@@ -240,10 +228,7 @@ class World implements DetectorWorld {
   }
 
   storageAlert(id: string) {
-    return { isFull: isPostedAsFull(this.#parts, id), isOffline: isPostedAsOffline(this.#parts, id) };
-  }
-
-  get #ha() {
-    return (this.#parts[haDetector.name] ?? haDetector.initialMemory) as HaMemory;
+    const { offline } = memoryOf(this.#parts, storageAvailabilityDetector);
+    return { isFull: isPostedAsFull(this.#parts, id), isOffline: offline[id] !== undefined };
   }
 }

@@ -1,6 +1,12 @@
 import { hash } from 'node:crypto';
 import { worded } from '../../core/advice.ts';
-import { type Detector, type DetectorWorld, type Observation, PROVEN_WELL } from '../../core/news.ts';
+import {
+  type DetectedNews,
+  type Detector,
+  type DetectorWorld,
+  type Observation,
+  PROVEN_WELL,
+} from '../../core/news.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { quoted } from '../../core/text/parts.ts';
@@ -8,7 +14,6 @@ import { MINUTE } from '../../core/time-units.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../conditions/corosync-links.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
 import { isWebhookEndpoint } from './notification-text.ts';
-import { type DetectedNews, stepInPlace } from './step.ts';
 import { guestsLastSeen } from './unanswered/news.ts';
 
 /**
@@ -55,30 +60,29 @@ export const noAnswerDetector: Detector<NoAnswerMemory> = {
   seesWithoutQuorum: true,
   readsEndpoint: (endpoint) =>
     endpoint.startsWith('/') && !isWebhookEndpoint(endpoint) && endpoint !== QUORUM_FACTS_ENDPOINT,
-  readAnswer(before, observation, world) {
-    if (observation.via.startsWith('pbs:')) return { memory: before, news: [] };
-    return stepInPlace(before, world, (memory) => {
-      const failure = describeFailure(observation);
-      const news = seeAnyAnswer(memory, observation, failure, world.cluster);
-      if (observation.endpoint !== HA_STATUS_ENDPOINT) return news;
-      memory.ha ??= { stamps: [] };
-      return [...news, ...seeHaAnswer(memory.ha, observation, failure, world.cluster)];
-    });
+  readAnswer(memory, observation, world) {
+    if (observation.via.startsWith('pbs:')) return [];
+    const failure = describeFailure(observation);
+    const news = seeAnyAnswer(memory, observation, failure, world.cluster);
+    if (observation.endpoint !== HA_STATUS_ENDPOINT) return news;
+    memory.ha ??= { stamps: [] };
+    return [...news, ...seeHaAnswer(memory.ha, observation, failure, world.cluster)];
   },
-  passTime(before, at, world) {
-    const silentSince = startOfSilence(before, at);
-    return stepInPlace({ ...before, seenAt: silentSince, passedAt: at }, world, (memory) => {
-      const news: DetectedNews[] = [];
-      const { blind, blindCritical } = world.limits;
-      const isCritical = at - silentSince >= blindCritical && isCertainlySilent(memory);
-      const isDue = isCritical ? !memory.isCritical : memory.since === undefined && at - silentSince >= blind;
-      if (isDue) {
-        if (isCritical) memory.isCritical = true;
-        news.push(noAnswerNews(memory, silentSince, at, world));
-        memory.since = silentSince;
-      }
-      return [...news, ...checkHaProgress(memory, before.passedAt, at, world)];
-    });
+  passTime(memory, at, world) {
+    const silentSince = startOfSilence(memory, at);
+    memory.seenAt = silentSince;
+    const news: DetectedNews[] = [];
+    const { blind, blindCritical } = world.limits;
+    const isCritical = at - silentSince >= blindCritical && isCertainlySilent(memory);
+    const isDue = isCritical ? !memory.isCritical : memory.since === undefined && at - silentSince >= blind;
+    if (isDue) {
+      if (isCritical) memory.isCritical = true;
+      news.push(noAnswerNews(memory, silentSince, at, world));
+      memory.since = silentSince;
+    }
+    news.push(...checkHaProgress(memory, at, world));
+    memory.passedAt = at;
+    return news;
   },
 };
 
@@ -141,17 +145,12 @@ function seeHaAnswer(
   return [endNews('blind/ha', since, at, `HA state of cluster ${cluster} is known again, through ${via}`)];
 }
 
-function checkHaProgress(
-  memory: NoAnswerMemory,
-  previousPassAt: number | undefined,
-  at: number,
-  { cluster, limits }: DetectorWorld,
-): DetectedNews[] {
-  const { ha } = memory;
+function checkHaProgress(memory: NoAnswerMemory, at: number, { cluster, limits }: DetectorWorld): DetectedNews[] {
+  const { ha, passedAt } = memory;
   if (!ha?.unseen || ha.since !== undefined) return [];
   const { from, to, why } = ha.unseen;
   // A cluster that has just started shows for a while what HA wrote before.
-  const wasRunning = previousPassAt !== undefined && hasRunSince(previousPassAt, at);
+  const wasRunning = passedAt !== undefined && hasRunSince(passedAt, at);
   if (!wasRunning || memory.since !== undefined) {
     delete ha.unseen;
     return [];

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { worded } from '../../core/advice.ts';
 import type { CardText } from '../../core/card.ts';
 import {
+  type DetectedNews,
   type Detector,
-  type DetectorStep,
   type DetectorWorld,
   type GuestName,
   type News,
@@ -20,7 +20,6 @@ import { driveCause, readSmartdMail, type SmartdMail } from '../systems/smartd-m
 import { readZedMail } from '../systems/zed-mail.ts';
 import { guestList } from './guest-names.ts';
 import { isWebhookEndpoint, type ProxmoxNotification, readNotification, valueAfterLabel } from './notification-text.ts';
-import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**
  * Reports the webhooks that no other detector reads: fencing, forwarded mail and tests. What cannot be read at all is
@@ -48,21 +47,18 @@ export const notificationsDetector: Detector<NotificationsMemory> = {
   name: 'notifications',
   initialMemory: { heard: [], fenced: {} },
   readsEndpoint: isWebhookEndpoint,
-  readAnswer(before, observation, world): DetectorStep<NotificationsMemory> {
+  readAnswer(memory, observation, world) {
     let notification = readNotification(observation.data);
-    if (notification && isForOtherDetector(notification)) return { memory: before, news: [] };
+    if (notification && isForOtherDetector(notification)) return [];
     // What is left of these types names no node or no job, so nothing can be made of it.
     if (notification?.type === 'vzdump' || notification?.type === 'replication') notification = undefined;
     const digest = shortDigest(notification ?? observation.data);
-    if (before.heard.includes(digest)) return { memory: before, news: [] };
-    return stepInPlace(before, world, (memory) => {
-      memory.heard = [...memory.heard.slice(1 - DIGESTS_KEPT), digest];
-      if (!notification) return [unreadableNews(observation)];
-      return [reportNotification(memory, notification, notification.timestamp ?? observation.at, world)];
-    });
+    if (memory.heard.includes(digest)) return [];
+    memory.heard = [...memory.heard.slice(1 - DIGESTS_KEPT), digest];
+    if (!notification) return [unreadableNews(observation)];
+    return [reportNotification(memory, notification, notification.timestamp ?? observation.at, world)];
   },
-  passTime: (before, at, world) =>
-    stepInPlace(before, world, (memory) => [...endUnseenFencing(memory, at, world), ...endQuietDisks(memory, at)]),
+  passTime: (memory, at, world) => [...endUnseenFencing(memory, at, world), ...endQuietDisks(memory, at)],
 };
 
 /** Says whether another detector reports this type, and finds in the notification what it needs for that. */

@@ -1,6 +1,12 @@
 import { worded } from '../../core/advice.ts';
 import type { Advice } from '../../core/card.ts';
-import { type Detector, type Observation, PROVEN_WELL } from '../../core/news.ts';
+import {
+  type DetectedNews,
+  type Detector,
+  type DetectorWorld,
+  type Observation,
+  PROVEN_WELL,
+} from '../../core/news.ts';
 import type { FactsToReport } from '../../core/news-kinds.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
@@ -8,7 +14,6 @@ import { nodePart } from '../../core/text/parts.ts';
 import { listFirstNames } from './guest-names.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readClusterStatus, readHaCurrent } from './ha/answers.ts';
 import { pathWithoutQuery } from './read-answers.ts';
-import { type DetectedNews, stepInPlace } from './step.ts';
 
 /** Detects that the cluster has lost its quorum. A single node that is cut off gets an alert about that node instead. */
 
@@ -37,13 +42,11 @@ export const quorumDetector: Detector<QuorumMemory> = {
   initialMemory: { members: [], said: [] },
   seesWithoutQuorum: true,
   readsEndpoint: (endpoint) => /^\/cluster\/(status|ha\/status\/.*)$/.test(pathWithoutQuery(endpoint)),
-  readAnswer(before, observation, world) {
-    if (observation.status !== 200) return { memory: before, news: [] };
-    return stepInPlace(before, world, (memory) => seeAnswer(memory, observation, world.cluster));
-  },
+  readAnswer,
 };
 
-function seeAnswer(memory: QuorumMemory, observation: Observation, cluster: string): DetectedNews[] {
+function readAnswer(memory: QuorumMemory, observation: Observation, { cluster }: DetectorWorld): DetectedNews[] {
+  if (observation.status !== 200) return [];
   const path = pathWithoutQuery(observation.endpoint);
   if (path === '/cluster/status') seeMembers(memory, observation);
   // HA knows the members as well, for a client that asks nothing else.

@@ -1,6 +1,13 @@
 import { worded } from '../../core/advice.ts';
 import type { CardText } from '../../core/card.ts';
-import { type Detector, type DetectorWorld, endsAs, type GuestName, type Observation } from '../../core/news.ts';
+import {
+  type DetectedNews,
+  type Detector,
+  type DetectorWorld,
+  endsAs,
+  type GuestName,
+  type Observation,
+} from '../../core/news.ts';
 import type { FactsToReport } from '../../core/news-kinds.ts';
 import { taskSucceeded } from '../../core/pve/upid.ts';
 import { cardText } from '../../core/text/card-text.ts';
@@ -11,7 +18,6 @@ import { guestList } from './guest-names.ts';
 import { isQuorateByAnswer, readStartedTasks } from './ha/answers.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 import { guestRows, nodeRows } from './resources.ts';
-import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**
  * Detects guests that were down while the cluster could not be asked, and run again where they were: the cluster lost
@@ -66,25 +72,25 @@ export const restartedGuestsDetector: Detector<RestartedGuestsMemory> = {
   seesWithoutQuorum: true,
   readsEndpoint: (endpoint) =>
     STATUS_PATH.test(pathWithoutQuery(endpoint)) || /^\/cluster\/(resources|tasks)$/.test(pathWithoutQuery(endpoint)),
-  readAnswer(before, observation, world) {
+  readAnswer(memory, observation) {
     const path = pathWithoutQuery(observation.endpoint);
-    if (STATUS_PATH.test(path)) return { memory: withQuorumAnswer(before, observation), news: [] };
-    // Until some node has quorum again, these answers describe the time before the outage.
-    const isInOutage = before.outage !== undefined && before.outage.backAt === undefined;
-    if (observation.status !== 200 || isInOutage) return { memory: before, news: [] };
-    return stepInPlace(before, world, (memory) => {
-      if (path === '/cluster/tasks') seeStartsAndShutdowns(memory, observation);
-      else seeResources(memory, observation);
-      return [];
-    });
+    // Until some node has quorum again, lists of tasks and resources describe the time before the outage.
+    const isCurrent = observation.status === 200 && !ongoingOutage(memory);
+    if (STATUS_PATH.test(path)) seeQuorumAnswer(memory, observation);
+    else if (isCurrent && path === '/cluster/tasks') seeStartsAndShutdowns(memory, observation);
+    else if (isCurrent) seeResources(memory, observation);
+    return [];
   },
-  passTime(before, at, world) {
-    const { outage, ...withoutOutage } = before;
-    if (!outage) return stepInPlace(before, world, (memory) => endAlertsOfStartedGuests(memory, at, world));
-    if (!isReadyToReport(outage, at)) return { memory: before, news: [] };
-    return stepInPlace<RestartedGuestsMemory>(withoutOutage, world, (memory) => reportOutage(memory, outage, at));
+  passTime(memory, at, world) {
+    const { outage } = memory;
+    if (!outage) return endAlertsOfStartedGuests(memory, at, world);
+    if (!isReadyToReport(outage, at)) return [];
+    delete memory.outage;
+    return reportOutage(memory, outage, at);
   },
 };
+
+const ongoingOutage = ({ outage }: RestartedGuestsMemory) => (outage?.backAt === undefined ? outage : undefined);
 
 function isReadyToReport({ backAt, down, up }: Outage, at: number): boolean {
   if (backAt === undefined || at - backAt < MIN_WAIT_FOR_GUESTS) return false;
@@ -109,22 +115,21 @@ function endAlertsOfStartedGuests({ stillDown = {} }: RestartedGuestsMemory, at:
   return news;
 }
 
-function withQuorumAnswer(before: RestartedGuestsMemory, observation: Observation): RestartedGuestsMemory {
+function seeQuorumAnswer(memory: RestartedGuestsMemory, observation: Observation): void {
   const { at, status } = observation;
   const quorate = isQuorateByAnswer(observation);
-  const { outage, ...withoutOutage } = before;
-  const ongoing = outage?.backAt === undefined ? outage : undefined;
+  const ongoing = ongoingOutage(memory);
   if (quorate === true) {
-    if (!ongoing) return { ...before, quorateAt: at };
-    if (at - ongoing.since < SHORTEST_OUTAGE) return { ...withoutOutage, quorateAt: at };
-    return { ...before, quorateAt: at, outage: { ...ongoing, backAt: at } };
+    memory.quorateAt = at;
+    if (ongoing && at - ongoing.since < SHORTEST_OUTAGE) delete memory.outage;
+    else if (ongoing) ongoing.backAt = at;
+    return;
   }
   const isSignOfOutage = status === 0 || quorate === false;
-  if (before.quorateAt === undefined || !isSignOfOutage) return before;
-  const updated: Outage = { since: at, down: {}, up: {}, reset: [], ordered: [], ...ongoing };
-  if (quorate === false) updated.noQuorum = true;
-  else updated.silentAt ??= at;
-  return { ...before, outage: updated };
+  if (memory.quorateAt === undefined || !isSignOfOutage) return;
+  memory.outage = ongoing ?? { since: at, down: {}, up: {}, reset: [], ordered: [] };
+  if (quorate === false) memory.outage.noQuorum = true;
+  else memory.outage.silentAt ??= at;
 }
 
 function seeResources(memory: RestartedGuestsMemory, { data, at }: Observation): void {

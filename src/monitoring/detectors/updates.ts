@@ -1,12 +1,11 @@
 import { z } from 'zod';
 import { worded } from '../../core/advice.ts';
-import type { Detector, Observation } from '../../core/news.ts';
+import type { DetectedNews, Detector, Observation } from '../../core/news.ts';
 import { countOf } from '../../core/text/format.ts';
 import { HOUR, WEEK } from '../../core/time-units.ts';
 import { listFirstNames } from './guest-names.ts';
 import { isWebhookEndpoint, notificationTableRows, readNotification } from './notification-text.ts';
 import { pathWithoutQuery, readableRows, strictName } from './read-answers.ts';
-import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**
  * Reports the packages that a node can update, from `/nodes/N/apt/update` or from the node's own notification. That is
@@ -38,16 +37,14 @@ export const updatesDetector: Detector<UpdatesMemory> = {
     isWebhookEndpoint(endpoint) ||
     UPDATES_PATH.test(pathWithoutQuery(endpoint)) ||
     VERSIONS_PATH.test(pathWithoutQuery(endpoint)),
-  readAnswer(before, observation, world) {
-    const { refused = [], listed = {} } = before;
-    return stepInPlace({ ...before, refused, listed }, world, (memory) => {
-      const path = pathWithoutQuery(observation.endpoint);
-      const [, nodeOfList] = UPDATES_PATH.exec(path) ?? [];
-      if (nodeOfList) return seeUpdateList(memory, nodeOfList, observation);
-      const [, nodeOfVersions] = VERSIONS_PATH.exec(path) ?? [];
-      if (nodeOfVersions) return seeVersions(memory, nodeOfVersions, observation);
-      return seeUpdatesMail(memory, observation);
-    });
+  readAnswer(stored, observation) {
+    const memory = Object.assign(stored, { refused: stored.refused ?? [], listed: stored.listed ?? {} });
+    const path = pathWithoutQuery(observation.endpoint);
+    const [, nodeOfList] = UPDATES_PATH.exec(path) ?? [];
+    if (nodeOfList) return seeUpdateList(memory, nodeOfList, observation);
+    const [, nodeOfVersions] = VERSIONS_PATH.exec(path) ?? [];
+    if (nodeOfVersions) return seeVersions(memory, nodeOfVersions, observation);
+    return seeUpdatesMail(memory, observation);
   },
 };
 

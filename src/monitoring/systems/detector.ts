@@ -1,6 +1,6 @@
 import { type Wording, worded } from '../../core/advice.ts';
 import type { Advice } from '../../core/card.ts';
-import { type Detector, endsAs, type News } from '../../core/news.ts';
+import { type DetectedNews, type Detector, endsAs, type News } from '../../core/news.ts';
 import type { FactsToReport } from '../../core/news-kinds.ts';
 import { severityRank } from '../../core/severity.ts';
 import type { ReportTable, SystemReport, SystemTrouble } from '../../core/systems.ts';
@@ -8,7 +8,6 @@ import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { guestsPart } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
 import { guestList } from '../detectors/guest-names.ts';
-import { type DetectedNews, stepInPlace } from '../detectors/step.ts';
 import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext } from './system.ts';
 import { type Assessment, type OpenTroubles, type Trouble, type TroubleEnd, trackTroubles } from './tracking.ts';
 
@@ -36,9 +35,11 @@ const LONGEST_SHORT_WAIT = 5 * MINUTE;
 /** Other words only edit the card. Whether people are notified again is decided later, and not by words. */
 const POSTS_AGAIN_ON = ['title', 'severity', 'next', 'adviceId', 'parts'] as const;
 
+export type SystemDetector = Detector<SystemMemory> & Required<Pick<Detector<SystemMemory>, 'passTime'>>;
+
 export const systemMemoryName = ({ title }: MonitoredSystem): string => `system ${title}`;
 
-export const detectorForSystem = (system: MonitoredSystem): Detector<SystemMemory> => ({
+export const detectorForSystem = (system: MonitoredSystem): SystemDetector => ({
   name: systemMemoryName(system),
   initialMemory: { own: system.initialMemory, open: {} },
   seesWithoutQuorum: system.seesWithoutQuorum,
@@ -46,14 +47,13 @@ export const detectorForSystem = (system: MonitoredSystem): Detector<SystemMemor
   readAnswer(memory, observation, world) {
     system.record(memory.own, observation, { at: observation.at, world });
     memory.judgedAt = undefined;
-    return { memory, news: [] };
+    return [];
   },
-  passTime: (before, at, world) =>
-    stepInPlace(before, world, (memory) => {
-      if (memory.judgedAt !== undefined && Math.abs(at - memory.judgedAt) < MINUTE) return [];
-      memory.judgedAt = at;
-      return assessSystem(system, memory, { at, world });
-    }),
+  passTime(memory, at, world) {
+    if (memory.judgedAt !== undefined && Math.abs(at - memory.judgedAt) < MINUTE) return [];
+    memory.judgedAt = at;
+    return assessSystem(system, memory, { at, world });
+  },
 });
 
 /** Whether `systems.ignore` in the config names this key or its first parts. */

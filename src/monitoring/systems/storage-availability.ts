@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { type Wording, worded } from '../../core/advice.ts';
 import {
+  type DetectedNews,
   type Detector,
-  type DetectorStep,
   type DetectorWorld,
   endsAs,
   type News,
@@ -23,7 +23,6 @@ import {
   type StorageRow,
   storageRows,
 } from '../detectors/resources.ts';
-import { type DetectedNews, stepInPlace } from '../detectors/step.ts';
 import { isPostedAsShare } from './shares/troubles.ts';
 import { storageSpaceKey } from './space/memory.ts';
 import { describeGoneStorage } from './space/words.ts';
@@ -61,14 +60,12 @@ export const storageAvailabilityDetector: Detector<StorageAvailabilityMemory> = 
   name: 'storage',
   initialMemory: { full: {}, away: {}, offline: {} },
   readsEndpoint: (endpoint) => ['/cluster/resources', PBS_USAGE].includes(pathWithoutQuery(endpoint)),
-  readAnswer(before, observation, world): DetectorStep<StorageAvailabilityMemory> {
+  readAnswer(memory, observation, world) {
     const { status, data, at, endpoint } = observation;
-    if (pathWithoutQuery(endpoint) === PBS_USAGE)
-      return stepInPlace(before, world, (memory) => readBackupServer(memory, observation, world));
-    if (status !== 200 || !Array.isArray(data)) return { memory: before, news: [] };
-    const poll = { at, world, online: onlineStateByNode(data) };
+    if (pathWithoutQuery(endpoint) === PBS_USAGE) return readBackupServer(memory, observation, world);
+    if (status !== 200 || !Array.isArray(data)) return [];
     const isWhole = data.length > 0 && listsAllResourcesOf(endpoint, 'storage');
-    return stepInPlace(before, world, (memory) => readResources(memory, data, isWhole, poll));
+    return readResources(memory, data, isWhole, { at, world, online: onlineStateByNode(data) });
   },
 };
 
@@ -100,10 +97,6 @@ function readBackupServer(
   }
   return [...news, ...endUnlisted(memory, (key) => key.startsWith(`${via}/`), listed, poll)];
 }
-
-/** `memories` are those of all detectors, by name. */
-export const isPostedAsOffline = (memories: Readonly<Record<string, object>>, key: string): boolean =>
-  (memories[storageAvailabilityDetector.name] as StorageAvailabilityMemory | undefined)?.offline[key] !== undefined;
 
 const isFull = (memory: StorageAvailabilityMemory, key: string, { world }: Poll): boolean =>
   key in memory.full || world.storageAlert(key).isFull;

@@ -1,7 +1,6 @@
 import type { Advice, CardText } from '../../core/card.ts';
-import type { DetectorWorld, News, NewsKind, Observation } from '../../core/news.ts';
+import type { DetectedNews, DetectorWorld, News, NewsKind, Observation } from '../../core/news.ts';
 import type { NodeQuestions, SystemName, SystemReport, SystemTrouble } from '../../core/systems.ts';
-import type { DetectedNews } from '../detectors/step.ts';
 import type { TroubleTiming } from './tracking.ts';
 
 /**

@@ -1,6 +1,5 @@
-import type { endsAs, News, NewsKind } from '../../core/news.ts';
+import type { DetectedNews, endsAs, News, NewsKind } from '../../core/news.ts';
 import { MINUTE } from '../../core/time-units.ts';
-import type { DetectedNews } from '../detectors/step.ts';
 
 /**
  * Turns what a system or a condition finds wrong into news: once the trouble has lasted long enough, when it changes,

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { finalNews, newsAsJsonLine, readRecording, replay } from '../../../src/cli/replay.ts';
-import type { DetectorWorld, News } from '../../../src/core/news.ts';
+import type { DetectedNews, DetectorWorld } from '../../../src/core/news.ts';
 import type { SystemName, SystemReport } from '../../../src/core/systems.ts';
 import { nodePart } from '../../../src/core/text/parts.ts';
 import { blankDetectorMemory, DEFAULT_MONITORING_LIMITS, detectNews } from '../../../src/monitoring/detectors/index.ts';
@@ -71,12 +71,12 @@ class Cluster {
   }
 
   lives(minutes: number): string[] {
-    const news: News[] = [];
+    const news: DetectedNews[] = [];
     for (let n = 0; n < minutes; n += 1) {
       this.at += 60;
       this.#sees('/cluster/resources', [{ ...nodeRow(this.at - this.bootedAt), status: this.status }, ...this.rows]);
       for (const { endpoint } of system.queries(this.memory.own, this)) this.#sees(endpoint, this.answers[endpoint]);
-      news.push(...detector.passTime!(this.memory, this.at, this.world).news);
+      news.push(...detector.passTime(this.memory, this.at, this.world));
       // As if the bot had been started again.
       this.memory = JSON.parse(JSON.stringify(this.memory));
     }

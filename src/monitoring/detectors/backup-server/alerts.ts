@@ -1,5 +1,5 @@
+import type { DetectedNews } from '../../../core/news.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import type { DetectedNews } from '../step.ts';
 import { blankDamage, clearDamagedBackups, isDamageCleared, noteFoundDamage } from './damage.ts';
 import {
   alertsOfDatastore,

@@ -1,11 +1,10 @@
 import { z } from 'zod';
-import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
+import type { DetectedNews, Detector, DetectorWorld, Observation } from '../../../core/news.ts';
 import { flag, maybe } from '../../../core/pve/answers/fields.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { isWebhookEndpoint, readNotification } from '../notification-text.ts';
 import { decodePathPart, pathWithoutQuery, readableRows, strictName, strictText } from '../read-answers.ts';
-import { type DetectedNews, stepInPlace } from '../step.ts';
 import {
   changeDatastoreDamage,
   endPbsAlertsWithoutProof,
@@ -50,20 +49,15 @@ export const pbsDetector: Detector<PbsMemory> = {
   initialMemory: { told: {}, newest: {}, open: [], heard: [] },
   readsEndpoint: (endpoint) =>
     isWebhookEndpoint(endpoint) || ALL_PATHS.some((pattern) => pattern.test(pathWithoutQuery(endpoint))),
-  readAnswer(before, observation, world) {
+  readAnswer(memory, observation, world) {
     const { endpoint, via } = observation;
-    if (isWebhookEndpoint(endpoint))
-      return stepInPlace(before, world, (memory) => seeMail(upgradePbsMemory(memory), observation, world));
-    if (!via.startsWith('pbs:')) return { memory: before, news: [] };
-    return stepInPlace(before, world, (memory) =>
-      seeAnswer(upgradePbsMemory(memory), via.slice('pbs:'.length), observation),
-    );
+    if (isWebhookEndpoint(endpoint)) return seeMail(upgradePbsMemory(memory), observation, world);
+    if (!via.startsWith('pbs:')) return [];
+    return seeAnswer(upgradePbsMemory(memory), via.slice('pbs:'.length), observation);
   },
-  passTime(before, at, world) {
-    if (!before.troubles?.length) return { memory: before, news: [] };
-    return stepInPlace(before, world, (memory) =>
-      endPbsAlertsWithoutProof(upgradePbsMemory(memory), at, (alert) => whyOutOfSight(alert, at, world)),
-    );
+  passTime(memory, at, world) {
+    if (!memory.troubles?.length) return [];
+    return endPbsAlertsWithoutProof(upgradePbsMemory(memory), at, (alert) => whyOutOfSight(alert, at, world));
   },
 };
 

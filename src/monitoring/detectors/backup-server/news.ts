@@ -1,12 +1,11 @@
 import { worded } from '../../../core/advice.ts';
 import type { Advice } from '../../../core/card.ts';
-import { type NewsKind, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
+import { type DetectedNews, type NewsKind, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { capitalize, countOf } from '../../../core/text/format.ts';
 import { quoted } from '../../../core/text/parts.ts';
 import { listFirstNames } from '../guest-names.ts';
-import type { DetectedNews } from '../step.ts';
 import {
   type BackupDamage,
   type PbsAlert,

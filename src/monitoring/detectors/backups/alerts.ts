@@ -1,9 +1,8 @@
 import { type Wording, worded } from '../../../core/advice.ts';
-import { type DetectorWorld, type News, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
+import { type DetectedNews, type DetectorWorld, type News, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { guestList } from '../guest-names.ts';
-import type { DetectedNews } from '../step.ts';
 import {
   type AwaitedBackups,
   addAwaitedBackups,

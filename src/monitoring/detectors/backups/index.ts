@@ -1,11 +1,10 @@
-import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
+import type { DetectedNews, Detector, DetectorWorld, Observation } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { isWebhookEndpoint, readBackupNotification, readNotification } from '../notification-text.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
-import { type DetectedNews, stepInPlace } from '../step.ts';
 import { assignBackupNewsToAlerts, givenUpBackupNews } from './alerts.ts';
 import {
   type AwaitedBackups,
@@ -70,20 +69,16 @@ export const backupRunsDetector: Detector<BackupRunsMemory> = {
   initialMemory: { jobs: [], tasks: {}, told: {}, newest: {}, heard: [] },
   readsEndpoint: (endpoint) =>
     isWebhookEndpoint(endpoint) || pathWithoutQuery(endpoint) === '/cluster/backup' || isBackupTaskEndpoint(endpoint),
-  readAnswer(before, observation, world) {
-    return stepInPlace(before, world, (memory) => {
-      if (isWebhookEndpoint(observation.endpoint)) return reportNotification(memory, observation, world);
-      if (pathWithoutQuery(observation.endpoint) === '/cluster/backup') return seeJobList(memory, observation, world);
-      collectBackupTasks(memory, observation);
-      return reportEndedTasks(memory, observation.at, world);
-    });
+  readAnswer(memory, observation, world) {
+    if (isWebhookEndpoint(observation.endpoint)) return reportNotification(memory, observation, world);
+    if (pathWithoutQuery(observation.endpoint) === '/cluster/backup') return seeJobList(memory, observation, world);
+    collectBackupTasks(memory, observation);
+    return reportEndedTasks(memory, observation.at, world);
   },
-  passTime(before, at, world) {
-    return stepInPlace(before, world, (memory) => [
-      ...reportEndedTasks(memory, at, world),
-      ...endAlertsOfRemovedGuests(memory, at, world),
-    ]);
-  },
+  passTime: (memory, at, world) => [
+    ...reportEndedTasks(memory, at, world),
+    ...endAlertsOfRemovedGuests(memory, at, world),
+  ],
 };
 
 function seeJobList(memory: BackupRunsMemory, { status, data, at }: Observation, world: DetectorWorld): DetectedNews[] {

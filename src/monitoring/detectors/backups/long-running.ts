@@ -1,12 +1,17 @@
 import { worded } from '../../../core/advice.ts';
-import { type DetectorWorld, type GuestName, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
+import {
+  type DetectedNews,
+  type DetectorWorld,
+  type GuestName,
+  NO_LONGER_SEEN,
+  PROVEN_WELL,
+} from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { taskSucceeded } from '../../../core/pve/upid.ts';
 import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { DAY, HOUR } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
-import type { DetectedNews } from '../step.ts';
 import { vzdumpLockCause } from './diagnosis.ts';
 import { type BackupTask, type BackupTasksMemory, backupTaskLogLines } from './tasks.ts';
 

@@ -1,4 +1,4 @@
-import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
+import type { DetectedNews, Detector, DetectorWorld, Observation } from '../../../core/news.ts';
 import {
   noteOthersQuorate,
   seeLrm,
@@ -9,7 +9,6 @@ import {
 import { updateNodeOutages } from '../nodes/index.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
 import { GUEST_CONFIG_PATH } from '../resources.ts';
-import { type DetectedNews, stepInPlace } from '../step.ts';
 import { followFailoverAftermath } from './aftermath.ts';
 import {
   HA_STATUS_ENDPOINT,
@@ -56,21 +55,19 @@ export const haDetector: Detector<HaMemory> = {
     CLUSTER_PATHS.includes(pathWithoutQuery(endpoint)) ||
     GUEST_CONFIG_PATH.test(endpoint) ||
     NODE_REPLICATION_PATH.test(pathWithoutQuery(endpoint)),
-  readAnswer(before, observation, world) {
-    return stepInPlace(before, world, (memory) => {
-      const { endpoint, at, via, status } = observation;
-      const allNews: DetectedNews[] = [];
-      const context: HaContext = { memory, world, at, clusterNow: at, report: (news) => void allNews.push(news) };
-      const quorate = isQuorateByAnswer(observation);
-      seeNodeOwnAnswer(memory, via, status, quorate, at);
-      const isFrozen = quorate === false || (quorate === undefined && memory.nodes[via]?.cutSince !== undefined);
-      const isAnswered = status === 200 || (status >= 400 && GUEST_CONFIG_PATH.test(endpoint));
-      if (endpoint === HA_GROUPS_ENDPOINT) memory.groupsAskedAt = at;
-      if (isAnswered && !isFrozen) seeTrustedAnswer(context, observation, quorate);
-      // What one node says of its guests and jobs changes nothing about which nodes are there.
-      if (!endpoint.startsWith('/nodes/')) cachedTables.delete(memory);
-      return allNews;
-    });
+  readAnswer(memory, observation, world) {
+    const { endpoint, at, via, status } = observation;
+    const allNews: DetectedNews[] = [];
+    const context: HaContext = { memory, world, at, clusterNow: at, report: (news) => void allNews.push(news) };
+    const quorate = isQuorateByAnswer(observation);
+    seeNodeOwnAnswer(memory, via, status, quorate, at);
+    const isFrozen = quorate === false || (quorate === undefined && memory.nodes[via]?.cutSince !== undefined);
+    const isAnswered = status === 200 || (status >= 400 && GUEST_CONFIG_PATH.test(endpoint));
+    if (endpoint === HA_GROUPS_ENDPOINT) memory.groupsAskedAt = at;
+    if (isAnswered && !isFrozen) seeTrustedAnswer(context, observation, quorate);
+    // What one node says of its guests and jobs changes nothing about which nodes are there.
+    if (!endpoint.startsWith('/nodes/')) cachedTables.delete(memory);
+    return allNews;
   },
 };
 
@@ -163,7 +160,7 @@ type NodeTables = Pick<DetectorWorld, 'nodes' | 'trouble'>;
 /** The tables are kept until an answer changes them, since there may be hundreds of nodes, and an answer from each. */
 const cachedTables = new WeakMap<HaMemory, NodeTables>();
 
-function nodeTables(memory: HaMemory): NodeTables {
+export function nodeTables(memory: HaMemory): NodeTables {
   const cached = cachedTables.get(memory);
   if (cached) return cached;
   const nodes: Record<string, NodeSummary> = {};
@@ -175,11 +172,6 @@ function nodeTables(memory: HaMemory): NodeTables {
   cachedTables.set(memory, { nodes, trouble });
   return { nodes, trouble };
 }
-
-export const nodeSummaries = (memory: HaMemory): DetectorWorld['nodes'] => nodeTables(memory).nodes;
-
-/** Returns the nodes with an open incident, each with its start. */
-export const outageStartByNode = (memory: HaMemory): DetectorWorld['trouble'] => nodeTables(memory).trouble;
 
 /** Lists the nodes that were members by the last answer, if that came after `since`. */
 export function nodesOnlineSince(memories: Readonly<Record<string, object>>, since: number): readonly string[] {

@@ -1,6 +1,5 @@
 import type { CardText } from '../../../core/card.ts';
-import type { DataLoss, DetectorWorld, GuestName, News } from '../../../core/news.ts';
-import type { DetectedNews } from '../step.ts';
+import type { DataLoss, DetectedNews, DetectorWorld, GuestName, News } from '../../../core/news.ts';
 import type { FailoverDisk } from './data-loss.ts';
 
 /**

@@ -1,11 +1,10 @@
 import { type Wording, worded } from '../../../core/advice.ts';
-import type { GuestName, Severity } from '../../../core/news.ts';
+import type { DetectedNews, GuestName, Severity } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
-import type { DetectedNews } from '../step.ts';
 import { nodeOutageWording } from './alert-text.ts';
 import { isCutOff, isGraceOver } from './evidence.ts';
 import { guestsLeftDown, noteGuestsRecoveredByHand, willHaveToStayOff } from './guests.ts';

@@ -1,8 +1,8 @@
 import { nextStep, worded } from '../../../core/advice.ts';
 import type { CardText } from '../../../core/card.ts';
 import {
+  type DetectedNews,
   type Detector,
-  type DetectorStep,
   type DetectorWorld,
   NO_LONGER_SEEN,
   type Observation,
@@ -13,7 +13,6 @@ import { HOUR } from '../../../core/time-units.ts';
 import { jobList } from '../guest-names.ts';
 import { isWebhookEndpoint } from '../notification-text.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
-import { type DetectedNews, stepInPlace } from '../step.ts';
 import { logTexts } from '../task-rows.ts';
 import { configuredReplicationJobs } from './configured.ts';
 import { diagnoseReplicationJob, type PolledReplicationJob, readPolledReplicationJobs } from './job.ts';
@@ -56,18 +55,19 @@ export const replicationDetector: Detector<ReplicationMemory> = {
     if (isWebhookEndpoint(path) || path === '/cluster/replication') return true;
     return [NODE_PATH, STATUS_PATH, LOG_PATH].some((pattern) => pattern.test(path));
   },
-  readAnswer(before, observation, world): DetectorStep<ReplicationMemory> {
-    if (observation.status !== 200) return { memory: withUnreadableLog(before, observation), news: [] };
-    return stepInPlace(before, world, (memory) => seeAnswer(memory, observation, world));
+  readAnswer(memory, observation, world) {
+    if (observation.status === 200) return seeAnswer(memory, observation, world);
+    giveUpOnLog(memory, observation);
+    return [];
   },
 };
 
 /** A log that cannot be read is not asked for again before the job's next try. */
-function withUnreadableLog(memory: ReplicationMemory, { endpoint }: Observation): ReplicationMemory {
+function giveUpOnLog(memory: ReplicationMemory, { endpoint }: Observation): void {
   const job = memory.jobs[LOG_PATH.exec(pathWithoutQuery(endpoint))?.[1] ?? ''];
-  if (!job) return memory;
-  const { log: _, ...withoutLog } = job;
-  return { ...memory, jobs: { ...memory.jobs, [job.row.id]: { ...withoutLog, logTry: job.row.last_try } } };
+  if (!job) return;
+  delete job.log;
+  job.logTry = job.row.last_try;
 }
 
 function seeAnswer(memory: ReplicationMemory, observation: Observation, world: DetectorWorld): DetectedNews[] {

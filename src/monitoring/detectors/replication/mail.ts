@@ -1,14 +1,13 @@
 import { DateTime } from 'luxon';
 import { type Wording, worded } from '../../../core/advice.ts';
 import type { CardText } from '../../../core/card.ts';
-import type { DetectorWorld, Observation } from '../../../core/news.ts';
+import type { DetectedNews, DetectorWorld, Observation } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { findReplicationCause, type ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
 import { quoted } from '../../../core/text/parts.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { readNotification, valueAfterLabel } from '../notification-text.ts';
-import type { DetectedNews } from '../step.ts';
 import { isTargetUnreachable, replicationAdvice } from './job.ts';
 import {
   describeFailCount,

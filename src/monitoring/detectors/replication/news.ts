@@ -1,6 +1,13 @@
 import { worded } from '../../../core/advice.ts';
 import type { CardText } from '../../../core/card.ts';
-import { type DetectorWorld, type GuestName, type News, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
+import {
+  type DetectedNews,
+  type DetectorWorld,
+  type GuestName,
+  type News,
+  NO_LONGER_SEEN,
+  PROVEN_WELL,
+} from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { longestGapBetweenRuns } from '../../../core/pve/backup-jobs.ts';
 import type { ReplicationCause } from '../../../core/pve/replication-cause.ts';
@@ -8,7 +15,6 @@ import { capitalize, formatDuration } from '../../../core/text/format.ts';
 import { quoted } from '../../../core/text/parts.ts';
 import { HOUR, MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
-import type { DetectedNews } from '../step.ts';
 import {
   diagnoseReplicationJob,
   isTargetUnreachable,

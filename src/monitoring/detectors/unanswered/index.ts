@@ -1,11 +1,10 @@
-import type { Detector, DetectorWorld } from '../../../core/news.ts';
+import type { DetectedNews, Detector, DetectorWorld } from '../../../core/news.ts';
 import { SITE_LINK_CUT } from '../../../core/systems.ts';
 import { DAY, HOUR } from '../../../core/time-units.ts';
 import { isIgnoredInConfig } from '../../systems/detector.ts';
 import { diskStallKey } from '../../systems/drives/stalls.ts';
 import { isPostedAsShare } from '../../systems/shares/troubles.ts';
 import { isWebhookEndpoint } from '../notification-text.ts';
-import { type DetectedNews, stepInPlace } from '../step.ts';
 import { type AnswerWait, giveUpQuestion, isClusterAnswering, recordOutcome, type UnansweredMemory } from './memory.ts';
 import { answeredAgainNews, unansweredNews } from './news.ts';
 
@@ -27,15 +26,14 @@ export const unansweredDetector: Detector<UnansweredMemory> = {
   readsEndpoint: (endpoint) => !isWebhookEndpoint(endpoint),
   readAnswer(memory, observation, world) {
     recordOutcome(memory, observation, world);
-    return { memory, news: [] };
+    return [];
   },
-  passTime: (before, at, world) =>
-    stepInPlace(before, world, (memory) => {
-      dropExcusedWaits(memory, at, world);
-      memory.passedAt = at;
-      assignAlerts(Object.values(memory.waits));
-      return updateAlerts(memory, at, world);
-    }),
+  passTime(memory, at, world) {
+    dropExcusedWaits(memory, at, world);
+    memory.passedAt = at;
+    assignAlerts(Object.values(memory.waits));
+    return updateAlerts(memory, at, world);
+  },
 };
 
 function dropExcusedWaits(memory: UnansweredMemory, at: number, world: DetectorWorld): void {

@@ -1,11 +1,10 @@
 import { worded } from '../../../core/advice.ts';
 import type { Advice, CardText } from '../../../core/card.ts';
-import { type DetectorWorld, endsAs } from '../../../core/news.ts';
+import { type DetectedNews, type DetectorWorld, endsAs } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { guestPart, nodePart, quoted } from '../../../core/text/parts.ts';
 import { guestList, listFirstNames } from '../guest-names.ts';
-import type { DetectedNews } from '../step.ts';
 import type { AnswerWait, UnansweredAlert } from './memory.ts';
 
 /** Writes the alert about questions without an answer. */

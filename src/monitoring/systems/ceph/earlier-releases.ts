@@ -1,6 +1,6 @@
 import { worded } from '../../../core/advice.ts';
 import { type Detector, PROVEN_WELL } from '../../../core/news.ts';
-import { type SystemMemory, systemMemoryName } from '../detector.ts';
+import { type SystemDetector, systemMemoryName } from '../detector.ts';
 import { cephSystem } from './index.ts';
 import { type CephMemory, isCephStatusEndpoint } from './memory.ts';
 import { cephFacts } from './troubles.ts';
@@ -8,18 +8,17 @@ import { cephFacts } from './troubles.ts';
 /** Keeps what scripts and stores of earlier releases rely on. */
 
 /** A single recorded status is assessed with no time passing, and `ceph-ok` has the same facts as `ceph-health`. */
-export function withImmediateCephAssessment(detector: Detector<SystemMemory>): Detector<SystemMemory> {
+export function withImmediateCephAssessment(detector: SystemDetector): SystemDetector {
   if (detector.name !== systemMemoryName(cephSystem)) return detector;
   return {
     ...detector,
-    readAnswer(before, observation, world) {
-      const step = detector.readAnswer(before, observation, world);
-      if (!isCephStatusEndpoint(observation.endpoint)) return step;
-      if (!detector.passTime) throw new Error('the detector of Ceph has no passTime()');
-      const { memory, news } = detector.passTime(step.memory, observation.at, world);
+    readAnswer(memory, observation, world) {
+      detector.readAnswer(memory, observation, world);
+      if (!isCephStatusEndpoint(observation.endpoint)) return [];
+      const news = detector.passTime(memory, observation.at, world);
       const { good } = memory.own as CephMemory;
       const facts = good && cephFacts(good.status);
-      return { memory, news: news.map((item) => ({ ...item, facts: { ...facts, ...item.facts } })) };
+      return news.map((item) => ({ ...item, facts: { ...facts, ...item.facts } }));
     },
   };
 }
@@ -34,28 +33,17 @@ export const earlierCephIncidentDetector: Detector<{ told?: string; waits?: true
   seesWithoutQuorum: true,
   readsEndpoint: isCephStatusEndpoint,
   readAnswer(memory, { at }, world) {
-    if (memory.told === undefined) return { memory, news: [] };
+    if (memory.told === undefined) return [];
     const report = world.systems.find(({ system, part }) => system === 'ceph' && !part);
-    if (!report || (report.troubles.length === 0 && report.unknown?.length)) return { memory, news: [] };
+    if (!report || (report.troubles.length === 0 && report.unknown?.length)) return [];
     const [gravest] = report.troubles;
-    if (gravest) {
-      const isTakenOver = gravest.key === 'ceph' && !memory.waits;
-      return { memory: isTakenOver ? {} : { ...memory, waits: true }, news: [] };
+    if (gravest && (gravest.key !== 'ceph' || memory.waits)) {
+      memory.waits = true;
+      return [];
     }
-    const { cluster } = world;
-    return {
-      memory: {},
-      news: [
-        {
-          kind: 'ceph-ok',
-          severity: 'info',
-          ...PROVEN_WELL,
-          cluster,
-          incident: 'ceph',
-          at,
-          ...worded('Ceph is OK again'),
-        },
-      ],
-    };
+    delete memory.told;
+    delete memory.waits;
+    if (gravest) return [];
+    return [{ kind: 'ceph-ok', severity: 'info', ...PROVEN_WELL, incident: 'ceph', at, ...worded('Ceph is OK again') }];
   },
 };

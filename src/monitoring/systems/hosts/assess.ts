@@ -1,11 +1,11 @@
 import type { CardText } from '../../../core/card.ts';
+import type { DetectedNews } from '../../../core/news.ts';
 import { readStoredTrouble } from '../../../core/stored-news.ts';
 import { NODES_UNREACHABLE } from '../../../core/systems.ts';
 import { cardText, cardTextParts } from '../../../core/text/card-text.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { nodePart } from '../../../core/text/parts.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
-import type { DetectedNews } from '../../detectors/step.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import { describeUnreadNodes, type LastReading } from '../readings.ts';
 import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';

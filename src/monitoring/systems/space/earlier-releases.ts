@@ -1,6 +1,6 @@
-import type { Detector, DetectorStep, DetectorWorld, News } from '../../../core/news.ts';
+import type { DetectedNews, DetectorWorld } from '../../../core/news.ts';
 import { pathWithoutQuery } from '../../detectors/read-answers.ts';
-import { type SystemMemory, systemMemoryName } from '../detector.ts';
+import { type SystemDetector, type SystemMemory, systemMemoryName } from '../detector.ts';
 import { CLUSTER_RESOURCES_PATH, DATASTORE_USAGE_PATH, spaceSystem } from './index.ts';
 import { type SpaceMemory, storageSpaceKey } from './memory.ts';
 
@@ -8,23 +8,18 @@ import { type SpaceMemory, storageSpaceKey } from './memory.ts';
  * Scripts and stores of earlier releases rely on this: a full storage is posted as soon as a list of storages shows it,
  * and its incident is called `storage/<id>`.
  */
-export function withCompatibleStorageNews(detector: Detector<SystemMemory>): Detector<SystemMemory> {
+export function withCompatibleStorageNews(detector: SystemDetector): SystemDetector {
   if (detector.name !== systemMemoryName(spaceSystem)) return detector;
-  const pass: NonNullable<typeof detector.passTime> = (before, at, world): DetectorStep<SystemMemory> => {
-    if (!detector.passTime) throw new Error('the detector of space has no passTime()');
-    const { memory, news } = detector.passTime(before, at, world);
-    return { memory, news: news.flatMap((item) => inCompatibleForm(item, memory.own as SpaceMemory, world)) };
-  };
+  const passTime: SystemDetector['passTime'] = (memory, at, world) =>
+    detector.passTime(memory, at, world).flatMap((news) => inCompatibleForm(news, memory.own as SpaceMemory, world));
   return {
     ...detector,
-    passTime: pass,
-    readAnswer(before, observation, world) {
-      const step = detector.readAnswer(before, observation, world);
-      const listsStorages = [CLUSTER_RESOURCES_PATH, DATASTORE_USAGE_PATH].includes(
-        pathWithoutQuery(observation.endpoint),
-      );
-      if (listsStorages) return pass(step.memory, observation.at, world);
-      return step;
+    passTime,
+    readAnswer(memory, observation, world) {
+      detector.readAnswer(memory, observation, world);
+      const path = pathWithoutQuery(observation.endpoint);
+      const listsStorages = path === CLUSTER_RESOURCES_PATH || path === DATASTORE_USAGE_PATH;
+      return listsStorages ? passTime(memory, observation.at, world) : [];
     },
   };
 }
@@ -36,7 +31,7 @@ export function isPostedAsFull(memories: Readonly<Record<string, object>>, id: s
   );
 }
 
-function inCompatibleForm(news: News, { storages }: SpaceMemory, world: DetectorWorld): News | [] {
+function inCompatibleForm(news: DetectedNews, { storages }: SpaceMemory, world: DetectorWorld): DetectedNews | [] {
   if (!news.incident.startsWith(storageSpaceKey(''))) return news;
   const id = news.incident.slice(storageSpaceKey('').length);
   if (news.phase === 'ends' && world.storageAlert(id).isOffline) return [];

@@ -1,22 +1,19 @@
 import { worded } from '../../../core/advice.ts';
-import type { GuestName } from '../../../core/news.ts';
+import type { DetectedNews, GuestName } from '../../../core/news.ts';
 import { listFirstNames, vmidAndName } from '../../detectors/guest-names.ts';
-import type { DetectedNews } from '../../detectors/step.ts';
 import type { SystemContext } from '../system.ts';
 import { isProxySite, type WebMemory } from './memory.ts';
 import type { ProxyStatus, SiteStatus } from './status.ts';
 
 /** Sites on a node that is away open no alert. They are notes of that node's alert, whose card names them. */
 
-type Note = DetectedNews;
-
 export function siteNotesForNodeCards(
   sites: readonly SiteStatus[],
   proxy: ProxyStatus | undefined,
   { onNodeCards }: WebMemory,
   { world, at }: SystemContext,
-): Note[] {
-  const notes: Note[] = [];
+): DetectedNews[] {
+  const notes: DetectedNews[] = [];
   const note = (guest: GuestName, names: readonly string[], awayNode: string | undefined, heading: string) => {
     const onCard = onNodeCards[guest.vmid];
     const node = awayNode ?? onCard?.node;

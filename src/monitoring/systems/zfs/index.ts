@@ -1,8 +1,7 @@
-import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
+import type { DetectedNews, Detector, DetectorWorld, Observation } from '../../../core/news.ts';
 import { DAY, MINUTE } from '../../../core/time-units.ts';
 import { isWebhookEndpoint, readNotification } from '../../detectors/notification-text.ts';
 import { pathWithoutQuery } from '../../detectors/read-answers.ts';
-import { stepInPlace } from '../../detectors/step.ts';
 import { isDiskOut } from '../pools/disks.ts';
 import { isKernelPoolsEndpoint } from '../pools/kernel.ts';
 import { nodeOfDiskList, recordDiskLabels } from '../pools/labels.ts';
@@ -10,7 +9,7 @@ import { hasNoZfs, ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../pools/status.ts'
 import { askedNodeOf } from '../readings.ts';
 import { readZedMail } from '../zed-mail.ts';
 import { recordZedMail } from './mails.ts';
-import { completeZfsMemory, type FullZfsMemory, splitPoolKey, type ZfsMemory, type ZfsNews } from './memory.ts';
+import { completeZfsMemory, type FullZfsMemory, splitPoolKey, type ZfsMemory } from './memory.ts';
 import { endPoolAlertsUnseen } from './news.ts';
 import { assumePoolOnline, recordKernelPools, recordPoolDetail, recordPoolList } from './polls.ts';
 
@@ -25,21 +24,17 @@ export const zfsDetector: Detector<ZfsMemory> = {
     ZFS_POOL_PATH.test(pathWithoutQuery(endpoint)) ||
     isKernelPoolsEndpoint(endpoint) ||
     nodeOfDiskList(endpoint) !== undefined,
-  readAnswer: (before, observation, world) =>
-    stepInPlace(completeZfsMemory(before), world, (memory) =>
-      readObservation(memory, observation).map((news) => ({ ...news, at: observation.at })),
-    ),
-  passTime: (before, at, world) =>
-    stepInPlace(completeZfsMemory(before), world, (memory) =>
-      checkDeadlines(memory, at, world).map((news) => ({ ...news, at })),
-    ),
+  readAnswer: (memory, observation) =>
+    readObservation(completeZfsMemory(memory), observation).map((news) => ({ ...news, at: observation.at })),
+  passTime: (memory, at, world) =>
+    checkDeadlines(completeZfsMemory(memory), at, world).map((news) => ({ ...news, at })),
 };
 
 /** The full status of each pool is read once after each list or mail. */
 export const zfsPoolEndpointsDue = ({ ask = [] }: ZfsMemory): string[] =>
   ask.map(splitPoolKey).map(({ node, name }) => `/nodes/${node}/disks/zfs/${encodeURIComponent(name)}`);
 
-function readObservation(memory: FullZfsMemory, observation: Observation): ZfsNews[] {
+function readObservation(memory: FullZfsMemory, observation: Observation): DetectedNews[] {
   const { endpoint, status, data, error, at } = observation;
   if (nodeOfDiskList(endpoint)) {
     recordDiskLabels(memory.labels, observation);
@@ -69,7 +64,7 @@ const TREE_WAIT = 2 * MINUTE;
 /** Errors that were mailed by a host which cannot be asked are forgotten after this long. */
 const MAIL_QUIET = 2 * DAY;
 
-function checkDeadlines(memory: FullZfsMemory, at: number, { nodes }: DetectorWorld): ZfsNews[] {
+function checkDeadlines(memory: FullZfsMemory, at: number, { nodes }: DetectorWorld): DetectedNews[] {
   return Object.keys({ ...memory.unwell, ...memory.damaged }).flatMap((key) => {
     const { node } = splitPoolKey(key);
     const isPolled = node in memory.pools;

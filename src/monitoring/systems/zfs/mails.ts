@@ -1,4 +1,5 @@
 import { worded } from '../../../core/advice.ts';
+import type { DetectedNews } from '../../../core/news.ts';
 import { hasDiskFailed, poolDiskName, readPoolDisks } from '../pools/disks.ts';
 import type { MailedPoolStatus, ZedMail } from '../zed-mail.ts';
 import {
@@ -8,14 +9,13 @@ import {
   requestPoolStatus,
   splitPoolKey,
   trackUnhealthyPool,
-  type ZfsNews,
 } from './memory.ts';
 import { updateDamageAlert, updatePoolAlert } from './news.ts';
 import { recordPoolDetail, recordPoolHealth } from './polls.ts';
 
 /** ZED's mails change the same state as the polls do, so that both report one thing on one card. */
 
-export function recordZedMail(memory: FullZfsMemory, mail: ZedMail, at: number): ZfsNews[] {
+export function recordZedMail(memory: FullZfsMemory, mail: ZedMail, at: number): DetectedNews[] {
   const listed = memory.pools[mail.node];
   const onlyPool = listed?.length === 1 ? listed[0] : undefined;
   const pool = onlyPool !== undefined && isPoolGuid(mail.pool) ? onlyPool : mail.pool;
@@ -37,7 +37,7 @@ function recordDiskState(
   mail: ZedMail,
   condition: Omit<MailedDisk, 'path'>,
   at: number,
-): ZfsNews[] {
+): DetectedNews[] {
   const pool = trackUnhealthyPool(memory, key);
   const roles = memory.roles[key];
   const role = roles && (Object.hasOwn(roles, mail.disk) ? roles[mail.disk] : 'data');
@@ -59,7 +59,7 @@ const TROUBLE_CLASSES =
   /fail|error|fault|deadman|^(delay|data)$|corrupt|unavail|no_replicas|bad_|too_small|authentication|log_replay/;
 
 /** After a scrub, a new disk or an import, the status in the mail decides whether that is good news. */
-function recordEvent(memory: FullZfsMemory, key: string, mail: ZedMail, at: number): ZfsNews[] {
+function recordEvent(memory: FullZfsMemory, key: string, mail: ZedMail, at: number): DetectedNews[] {
   const { node, name: pool } = splitPoolKey(key);
   const { about, disk, pools } = mail;
   const news = pools ? recordMailedStatus(memory, key, pools, at) : [];
@@ -91,7 +91,7 @@ function recordMailedStatus(
   key: string,
   { health, ...status }: MailedPoolStatus,
   at: number,
-): ZfsNews[] {
+): DetectedNews[] {
   // The mail of a finished resilver is written a moment before ZFS lets go of the old disk.
   const isLeaving = readPoolDisks(status.children, status.scan).some(
     (disk) => disk.relief === 'replacing' && disk.isRelieved,

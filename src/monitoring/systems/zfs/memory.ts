@@ -1,4 +1,3 @@
-import type { DetectedNews } from '../../detectors/step.ts';
 import type { PoolDisk, PoolDiskRole } from '../pools/disks.ts';
 import type { DiskLabelsByNode } from '../pools/labels.ts';
 
@@ -50,26 +49,26 @@ export interface PostedPoolAlert {
 
 /** The memory with every field present. */
 export type FullZfsMemory = Required<ZfsMemory>;
-export type ZfsNews = DetectedNews;
 
 /** How earlier versions kept the pools whose alert is open. */
 interface EarlierMemory {
-  readonly bad?: Record<string, string>;
-  readonly disks?: Record<string, string[]>;
-  readonly mailed?: Record<string, number>;
+  bad?: Record<string, string>;
+  disks?: Record<string, string[]>;
+  mailed?: Record<string, number>;
 }
 
-/** Fills in missing fields, and takes over what earlier versions kept. */
-export function completeZfsMemory(before: ZfsMemory & EarlierMemory): FullZfsMemory {
-  const { unwell = {}, roles = {}, damaged = {}, pools = {}, ask = [], labels = {} } = before;
-  for (const [key, health] of Object.entries(before.bad ?? {})) {
-    const mailedAt = before.mailed?.[key];
-    const disks = (before.disks?.[key] ?? []).map((path) => ({ path, state: 'FAULTED', mailedAt }));
+/** Fills in missing fields, and takes over what earlier versions kept. It changes the memory in place. */
+export function completeZfsMemory(memory: ZfsMemory & EarlierMemory): FullZfsMemory {
+  const { unwell = {}, roles = {}, damaged = {}, pools = {}, ask = [], labels = {} } = memory;
+  for (const [key, health] of Object.entries(memory.bad ?? {})) {
+    const mailedAt = memory.mailed?.[key];
+    const disks = (memory.disks?.[key] ?? []).map((path) => ({ path, state: 'FAULTED', mailedAt }));
     const told = { gist: '', details: [], isNameless: true, wasDegraded: true };
     // A mail alone was noted as DEGRADED, also that of a cache disk.
     unwell[key] = { health: mailedAt !== undefined && disks.length > 0 ? 'ONLINE' : health, scan: '', disks, told };
   }
-  return { unwell, roles, damaged, pools, ask, labels };
+  for (const field of ['bad', 'disks', 'mailed'] as const) delete memory[field];
+  return Object.assign(memory, { unwell, roles, damaged, pools, ask, labels });
 }
 
 export function splitPoolKey(key: string): { readonly node: string; readonly name: string } {

@@ -1,5 +1,5 @@
 import { worded } from '../../../core/advice.ts';
-import { NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
+import { type DetectedNews, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { cardTextAsString } from '../../../core/text/card-text.ts';
 import { hasDiskFailed, poolDiskName } from '../pools/disks.ts';
@@ -14,7 +14,7 @@ import {
 } from '../pools/findings.ts';
 import { describeDiskLabel } from '../pools/labels.ts';
 import { describeScanProgress, isResilvering, scanSecondsLeft } from '../pools/status.ts';
-import { type FullZfsMemory, splitPoolKey, type ZfsNews } from './memory.ts';
+import { type FullZfsMemory, splitPoolKey } from './memory.ts';
 
 /** A pool has at most two alerts: one about itself and its disks, and one about damaged data. */
 
@@ -24,7 +24,7 @@ const wordFinding = ({ title, says, next }: PoolFinding, node: string, lines: re
 /**
  * Returns the news about the pool as it is remembered now. `hasShrunk` means that it has fewer data disks than before.
  */
-export function updatePoolAlert(memory: FullZfsMemory, key: string, at: number, hasShrunk = false): ZfsNews[] {
+export function updatePoolAlert(memory: FullZfsMemory, key: string, at: number, hasShrunk = false): DetectedNews[] {
   const pool = memory.unwell[key];
   if (!pool) return [];
   const { health, scan, disks, told: lastPost } = pool;
@@ -80,7 +80,7 @@ export function updatePoolAlert(memory: FullZfsMemory, key: string, at: number, 
   ];
 }
 
-function resolvedNews(key: string, wasDegraded: boolean | undefined, hasShrunk: boolean): ZfsNews {
+function resolvedNews(key: string, wasDegraded: boolean | undefined, hasShrunk: boolean): DetectedNews {
   const { node, name } = splitPoolKey(key);
   const condition = wasDegraded ? 'is ONLINE again' : 'has no failed disk and counts no disk errors any more';
   let text = `ZFS pool ${name} on ${node} ${condition}`;
@@ -88,13 +88,13 @@ function resolvedNews(key: string, wasDegraded: boolean | undefined, hasShrunk: 
   return { ...endNews(`zfs/${key}`, key, text), facts: { pool: name, health: 'ONLINE' } };
 }
 
-function endNews(incident: string, key: string, text: string): ZfsNews {
+function endNews(incident: string, key: string, text: string): DetectedNews {
   const { node, name } = splitPoolKey(key);
   return { kind: 'zfs-ok', severity: 'info', ...PROVEN_WELL, incident, node, ...worded(text), facts: { pool: name } };
 }
 
 /** Ends the alerts of a pool without proof that it is healthy. */
-export function endPoolAlertsUnseen(memory: FullZfsMemory, key: string, why: string): ZfsNews[] {
+export function endPoolAlertsUnseen(memory: FullZfsMemory, key: string, why: string): DetectedNews[] {
   const { node, name } = splitPoolKey(key);
   const open: string[] = [];
   if (memory.unwell[key]?.told) open.push(`zfs/${key}`);
@@ -114,7 +114,7 @@ export function updateDamageAlert(
   key: string,
   errors: number | 'mailed' | undefined,
   at: number,
-): ZfsNews[] {
+): DetectedNews[] {
   const { node, name } = splitPoolKey(key);
   const before = memory.damaged[key];
   const { health = 'ONLINE', scan = '', disks = [] } = memory.unwell[key] ?? {};

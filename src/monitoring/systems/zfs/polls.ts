@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { DetectedNews } from '../../../core/news.ts';
 import { maybe } from '../../../core/pve/answers/fields.ts';
 import { HOUR } from '../../../core/time-units.ts';
 import { readableRows, strictName, strictText } from '../../detectors/read-answers.ts';
@@ -21,7 +22,6 @@ import {
   requestPoolStatus,
   splitPoolKey,
   trackUnhealthyPool,
-  type ZfsNews,
 } from './memory.ts';
 import { endPoolAlertsUnseen, updateDamageAlert, updatePoolAlert } from './news.ts';
 
@@ -35,7 +35,7 @@ const isRecentlyMailed = ({ mailedAt }: MailedDisk, at: number): boolean =>
 
 const poolRow = z.object({ name: strictName, health: strictName });
 
-export function recordPoolList(memory: FullZfsMemory, node: string, data: unknown, at: number): ZfsNews[] {
+export function recordPoolList(memory: FullZfsMemory, node: string, data: unknown, at: number): DetectedNews[] {
   const pools = readableRows(poolRow, data);
   const isWhole = Array.isArray(data) && data.length === pools.length;
   const before = memory.pools[node] ?? [];
@@ -55,7 +55,7 @@ function endUnlistedPools(
   node: string,
   pools: readonly z.output<typeof poolRow>[],
   at: number,
-): ZfsNews[] {
+): DetectedNews[] {
   return Object.keys({ ...memory.unwell, ...memory.damaged }).flatMap((key) => {
     const { node: poolNode, name: poolName } = splitPoolKey(key);
     const isMailed = memory.unwell[key]?.disks.some((disk) => isRecentlyMailed(disk, at));
@@ -68,7 +68,7 @@ function endUnlistedPools(
 }
 
 /** The kernel is asked more often than Proxmox, and answers while `zpool` hangs. */
-export function recordKernelPools(memory: FullZfsMemory, node: string, data: unknown, at: number): ZfsNews[] {
+export function recordKernelPools(memory: FullZfsMemory, node: string, data: unknown, at: number): DetectedNews[] {
   return (kernelPoolsAnswer.safeParse(data).data?.pools ?? []).flatMap(({ name: pool, health }) => {
     const key = `${node}/${pool}`;
     if (health === (memory.unwell[key]?.health ?? 'ONLINE')) return [];
@@ -80,7 +80,7 @@ export function recordKernelPools(memory: FullZfsMemory, node: string, data: unk
 }
 
 /** The health is one word for the whole pool, which says nothing about its cache, its spares or its counters. */
-export function recordPoolHealth(memory: FullZfsMemory, key: string, health: string, at: number): ZfsNews[] {
+export function recordPoolHealth(memory: FullZfsMemory, key: string, health: string, at: number): DetectedNews[] {
   const tracked = memory.unwell[key];
   if (tracked && health !== 'ONLINE') delete tracked.onlineAt;
   if (health === (tracked?.health ?? 'ONLINE')) return [];
@@ -99,7 +99,7 @@ export function recordPoolHealth(memory: FullZfsMemory, key: string, health: str
 }
 
 /** Where the tree cannot be read, the list's ONLINE counts for the disks that the pool's health depends on. */
-export function assumePoolOnline(memory: FullZfsMemory, key: string, at: number): ZfsNews[] {
+export function assumePoolOnline(memory: FullZfsMemory, key: string, at: number): DetectedNews[] {
   const pool = trackUnhealthyPool(memory, key);
   const wasUsable = isPoolUsable(pool.health);
   pool.disks = pool.disks.filter((disk) => isCacheOrSpare(disk) || (wasUsable && !isDiskOut(disk)));
@@ -122,7 +122,7 @@ export function recordPoolDetail(
   data: unknown,
   at: number,
   isMailed = false,
-): ZfsNews[] {
+): DetectedNews[] {
   const parsed = poolDetail.safeParse(data).data;
   if (!parsed) return [];
   const { state, errors, scan, children } = parsed;
