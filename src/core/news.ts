@@ -100,6 +100,18 @@ export const PROVEN_WELL = { phase: 'ends', unseen: undefined } as const;
 export const NO_LONGER_SEEN = { phase: 'ends', unseen: true } as const;
 export const endsAs = (isProvenWell: boolean) => (isProvenWell ? PROVEN_WELL : NO_LONGER_SEEN);
 
+/** The fields of an end besides its proof and its words. With `startedAt`, it says how long the problem lasted. */
+export function endFields(kind: NewsKind, incident: string, at: number, startedAt?: number) {
+  return {
+    kind,
+    severity: 'info',
+    incident,
+    at,
+    startedAt,
+    endedAt: startedAt === undefined ? undefined : at,
+  } as const;
+}
+
 /** What a detector must say of its news: a bare `phase: 'ends'` does not compile. */
 export type Course = { readonly phase: 'opens' | 'goes-on' | 'note' } | ReturnType<typeof endsAs>;
 

@@ -1,6 +1,5 @@
 import { worded } from '../../core/advice.ts';
 import type { DetectedNews, Detector, DetectorWorld } from '../../core/news.ts';
-import type { FactsToReport } from '../../core/news-kinds.ts';
 import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
 import { TaskStatus } from '../../core/pve/answers/tasks.ts';
 import type { GuestConfig } from '../../core/pve/guest-config.ts';
@@ -92,12 +91,7 @@ function createdNews(
   if (exit === undefined || !taskSucceeded(exit)) return [];
   const ip = /(?:^|,)ip=([^,]+)/.exec(net0 ?? '')?.[1];
   const name = hostname || world.guests[vmid]?.name;
-  let title = `Created: ${vmidAndName({ vmid, name })} on ${node}`;
-  const facts: FactsToReport<'ct-created'> = { vmid };
-  if (ip) {
-    title += `, ${ip}`;
-    facts.ip = ip;
-  }
+  const title = `Created: ${vmidAndName({ vmid, name })} on ${node}${ip ? `, ${ip}` : ''}`;
   const lines = warnings.map((warning) => [quoted(warning)]);
   return [
     {
@@ -110,7 +104,7 @@ function createdNews(
       startedAt: start,
       at: Math.max(at, start),
       ...worded(title, lines),
-      facts: { ...facts, warnings },
+      facts: { vmid, ip, warnings },
     },
   ];
 }

@@ -172,13 +172,13 @@ function* runDetectors(
 }
 
 /**
- * News may hold parts of the memory, which goes on changing. The copy also lacks the fields that are undefined, as news
- * from the store do: `replay --json` spreads news over their facts and over defaults, which such a field would hide.
+ * News may hold parts of the memory, which goes on changing. The copy also lacks the fields and facts that are
+ * undefined, as news from the store do: `replay --json` spreads them over defaults, which such a field would hide.
  */
 function copyNews(news: News): News {
   const copy = structuredClone(news);
-  for (const [field, value] of Object.entries(copy)) {
-    if (value === undefined) Reflect.deleteProperty(copy, field);
+  for (const fields of [copy, copy.facts ?? {}]) {
+    for (const [field, value] of Object.entries(fields)) if (value === undefined) Reflect.deleteProperty(fields, field);
   }
   return copy;
 }

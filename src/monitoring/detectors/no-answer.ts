@@ -4,6 +4,7 @@ import {
   type DetectedNews,
   type Detector,
   type DetectorWorld,
+  endFields,
   type Observation,
   PROVEN_WELL,
 } from '../../core/news.ts';
@@ -219,7 +220,7 @@ function noAnswerNews(memory: NoAnswerMemory, startedAt: number, at: number, wor
       needs: [],
     }),
     guests: guests.all,
-    facts: reason ? { reason } : {},
+    facts: { reason },
   };
 }
 
@@ -235,14 +236,6 @@ function haUnknownNews(cluster: string, startedAt: number, at: number, reason: s
 
 function endNews(incident: 'blind' | 'blind/ha', startedAt: number, at: number, title: string): DetectedNews {
   const missed = incident === 'blind' ? 'What failed and recovered' : 'A failover';
-  return {
-    kind: 'cluster-seen',
-    severity: 'info',
-    ...PROVEN_WELL,
-    incident,
-    startedAt,
-    endedAt: at,
-    at,
-    ...worded(title, [`${missed} in those ${formatDuration(Math.max(0, at - startedAt))} may never be posted.`]),
-  };
+  const means = `${missed} in those ${formatDuration(Math.max(0, at - startedAt))} may never be posted.`;
+  return { ...endFields('cluster-seen', incident, at, startedAt), ...PROVEN_WELL, ...worded(title, [means]) };
 }

@@ -5,20 +5,20 @@ import {
   type DetectedNews,
   type Detector,
   type DetectorWorld,
-  type GuestName,
+  endFields,
   type News,
   NO_LONGER_SEEN,
   type Observation,
   PROVEN_WELL,
   type Severity,
 } from '../../core/news.ts';
-import type { FactsToReport } from '../../core/news-kinds.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { DAY, MINUTE } from '../../core/time-units.ts';
 import { driveCause, readSmartdMail, type SmartdMail } from '../systems/smartd-mail.ts';
 import { readZedMail } from '../systems/zed-mail.ts';
 import { guestList } from './guest-names.ts';
+import { guestOfSid } from './ha/memory.ts';
 import { isWebhookEndpoint, type ProxmoxNotification, readNotification, valueAfterLabel } from './notification-text.ts';
 
 /**
@@ -76,17 +76,8 @@ function endUnseenFencing(memory: NotificationsMemory, at: number, world: Detect
     const isOk = world.nodes[node]?.online === true && !(node in world.trouble);
     if (at - since < FENCING_SEEN_WITHIN || !isOk) continue;
     delete memory.fenced[node];
-    news.push({
-      kind: 'node-back',
-      severity: 'info',
-      incident: `node/${node}`,
-      ...PROVEN_WELL,
-      node,
-      startedAt: since,
-      endedAt: at,
-      at,
-      ...worded(`Node ${node} is online; the fencing that a mail announced was not seen`),
-    });
+    const words = worded(`Node ${node} is online; the fencing that a mail announced was not seen`);
+    news.push({ ...endFields('node-back', `node/${node}`, at, since), ...PROVEN_WELL, node, ...words });
   }
   return news;
 }
@@ -97,18 +88,9 @@ function endQuietDisks({ disks = {} }: NotificationsMemory, at: number): Detecte
   for (const [incident, { node, disk, at: lastMailAt }] of Object.entries(disks)) {
     if (at - lastMailAt < FORGET_DISK_AFTER) continue;
     delete disks[incident];
-    news.push({
-      kind: 'system-mail',
-      severity: 'info',
-      incident,
-      ...NO_LONGER_SEEN,
-      node,
-      ...worded(`errors of disk ${disk} on ${node}`, [
-        'SMART has not reported it for 2 days. That does not prove that it is well.',
-      ]),
-      facts: { disk },
-      at,
-    });
+    const means = 'SMART has not reported it for 2 days. That does not prove that it is well.';
+    const words = worded(`errors of disk ${disk} on ${node}`, [means]);
+    news.push({ ...endFields('system-mail', incident, at), ...NO_LONGER_SEEN, node, ...words, facts: { disk } });
   }
   return news;
 }
@@ -191,8 +173,6 @@ function reportDisk(memory: NotificationsMemory, mail: SmartdMail, at: number): 
   memory.disks = { ...memory.disks, [incident]: { node, disk, at } };
 
   const { title, meaning, ...advice } = explainDiskMail(mail);
-  const facts: FactsToReport<'system-mail'> = { disk, what: mail.what };
-  if (model) facts.model = model;
   return {
     at,
     node,
@@ -204,7 +184,7 @@ function reportDisk(memory: NotificationsMemory, mail: SmartdMail, at: number): 
     parts: [serial],
     cause: driveCause(node, serial),
     ...worded(`Disk ${title} on ${node}: ${disk}, ${mail.what}`, [meaning], { ...advice, needs: [node] }),
-    facts,
+    facts: { disk, what: mail.what, model: model || undefined },
   };
 }
 
@@ -273,12 +253,9 @@ function reportFencing(
     phase = 'note';
   }
   const affected = affectedSids(message);
-  const guests = affected.map((sid) => affectedGuest(sid, world));
+  const guests = affected.map((sid) => guestOfSid(sid, world));
   const lines = guests.length > 0 ? [cardText`HA starts on other nodes: ${guestList(guests)}`] : [];
 
-  const facts: FactsToReport<'node-fenced'> = { affected };
-  const status = valueAfterLabel(notification, 'Status');
-  if (status) facts.status = status;
   return {
     kind: isDone ? 'node-fenced' : 'node-fencing-started',
     severity: wasShutDown ? 'info' : 'critical',
@@ -288,16 +265,11 @@ function reportFencing(
     at,
     guests,
     ...worded(headline, lines),
-    facts: { ...facts, source: 'notification' },
+    facts: { affected, status: valueAfterLabel(notification, 'Status'), source: 'notification' },
   };
 }
 
 function affectedSids(message: string): string[] {
   const [aboutFailedNode = message] = message.split(/^The other HA resources/m);
   return [...aboutFailedNode.matchAll(/^- ((?:ct|vm):\d+) \[/gm)].flatMap(([, sid]) => sid ?? []);
-}
-
-function affectedGuest(sid: string, world: DetectorWorld): GuestName {
-  const vmid = Number(sid.slice('ct:'.length));
-  return { vmid, sid, type: sid.startsWith('vm:') ? 'qemu' : 'lxc', name: world.guests[vmid]?.name };
 }

@@ -4,10 +4,10 @@ import {
   type DetectedNews,
   type Detector,
   type DetectorWorld,
+  endFields,
   type Observation,
   PROVEN_WELL,
 } from '../../core/news.ts';
-import type { FactsToReport } from '../../core/news-kinds.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { nodePart } from '../../core/text/parts.ts';
@@ -75,19 +75,9 @@ function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster:
   delete memory.offline;
   memory.said = [];
   if (!lost) return [];
-  return [
-    {
-      kind: 'quorum-restored',
-      severity: 'info',
-      incident: 'quorum',
-      ...PROVEN_WELL,
-      at,
-      startedAt: lost.startedAt,
-      endedAt: at,
-      ...worded(`Cluster ${cluster} has quorum again, after ${formatDuration(at - lost.startedAt)}`),
-      facts: { asked: [via] },
-    },
-  ];
+  const end = endFields('quorum-restored', 'quorum', at, lost.startedAt);
+  const words = worded(`Cluster ${cluster} has quorum again, after ${formatDuration(at - lost.startedAt)}`);
+  return [{ ...end, ...PROVEN_WELL, ...words, facts: { asked: [via] } }];
 }
 
 function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
@@ -102,8 +92,6 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cl
   // Once a majority has answered, the others may just not have been asked yet.
   const presumedOffline = isMajority ? [] : members;
   const unreachable = (memory.offline ?? presumedOffline).filter((node) => !withoutQuorum.includes(node));
-  const facts: FactsToReport<'quorum-lost'> = { asked: withoutQuorum };
-  if (members.length > 0) facts.members = members;
   const means = 'Guests keep running, but nodes with active HA guests reset within 60 s.';
   return [
     {
@@ -115,7 +103,7 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cl
       startedAt: since,
       nodes: unreachable.length > 0 ? unreachable : undefined,
       ...worded(quorumLostTitle(withoutQuorum, isMajority, cluster), [means], howToRegainQuorum(unreachable)),
-      facts,
+      facts: { asked: withoutQuorum, members: members.length > 0 ? members : undefined },
     },
   ];
 }

@@ -4,6 +4,7 @@ import {
   type DetectedNews,
   type Detector,
   type DetectorWorld,
+  endFields,
   endsAs,
   type GuestName,
   type Observation,
@@ -110,7 +111,7 @@ function endAlertsOfStartedGuests({ stillDown = {} }: RestartedGuestsMemory, at:
     const title = allRun
       ? cardText`Running again after the outage: ${guestList(running)}`
       : cardText`${guestList(removed)}, removed after the outage`;
-    news.push({ kind: 'guest-up', severity: 'info', ...endsAs(allRun), incident, guests, at, ...worded(title) });
+    news.push({ ...endFields('guest-up', incident, at), ...endsAs(allRun), guests, ...worded(title) });
   }
   return news;
 }

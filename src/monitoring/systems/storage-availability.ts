@@ -4,6 +4,7 @@ import {
   type DetectedNews,
   type Detector,
   type DetectorWorld,
+  endFields,
   endsAs,
   type News,
   NO_LONGER_SEEN,
@@ -110,7 +111,7 @@ function endAbsence(
 ): DetectedNews {
   delete memory.offline[key];
   const { unseen: _, ...openEnd } = end;
-  const common = { kind: 'storage-ok', severity: 'info', incident: `storage/${key}`, at: poll.at } as const;
+  const common = endFields('storage-ok', `storage/${key}`, poll.at);
   if (!isFull(memory, key, poll)) return { ...common, ...end, ...endsAs(!end.unseen) };
   const troubles = poll.world.systems.flatMap((report) => report.troubles);
   const full = troubles.find((trouble) => trouble.key === storageSpaceKey(key));
@@ -136,15 +137,9 @@ function endUnlisted(
     const wasPosted = key in memory.full || key in memory.offline;
     for (const byKey of [memory.full, memory.offline, memory.away]) delete byKey[key];
     if (!wasPosted || world.storageAlert(key).isFull) continue;
-    news.push({
-      kind: 'storage-ok',
-      severity: 'info',
-      ...NO_LONGER_SEEN,
-      incident: `storage/${key}`,
-      at,
-      ...worded(describeGoneStorage(key)),
-      facts: { storage: key.slice(key.lastIndexOf('/') + 1) },
-    });
+    const end = endFields('storage-ok', `storage/${key}`, at);
+    const facts = { storage: key.slice(key.lastIndexOf('/') + 1) };
+    news.push({ ...end, ...NO_LONGER_SEEN, ...worded(describeGoneStorage(key)), facts });
   }
   return news;
 }
@@ -262,18 +257,10 @@ function endAlertOfEarlierVersion(
   const isTakenOver = world.storageAlert(key).isFull;
   if (hasRoom || isTakenOver) delete memory.full[key];
   if (!hasRoom || isTakenOver || memory.offline[key]) return [];
-  return [
-    {
-      kind: 'storage-ok',
-      severity: 'info',
-      ...PROVEN_WELL,
-      incident: `storage/${key}`,
-      ...nodeFieldOf(row),
-      at,
-      ...worded(`Storage ${storageName(row)} has space again: ${formatBytes(disk)} of ${formatBytes(maxdisk)} used`),
-      facts: { storage: row.storage, shared: row.shared },
-    },
-  ];
+  const end = endFields('storage-ok', `storage/${key}`, at);
+  const title = `Storage ${storageName(row)} has space again: ${formatBytes(disk)} of ${formatBytes(maxdisk)} used`;
+  const facts = { storage: row.storage, shared: row.shared };
+  return [{ ...end, ...PROVEN_WELL, ...nodeFieldOf(row), ...worded(title), facts }];
 }
 
 function isNodeHealthy(node: string, { world, online }: Poll): boolean {

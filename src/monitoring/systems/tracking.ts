@@ -1,4 +1,4 @@
-import type { DetectedNews, endsAs, News, NewsKind } from '../../core/news.ts';
+import { type DetectedNews, endFields, type endsAs, type News, type NewsKind } from '../../core/news.ts';
 import { MINUTE } from '../../core/time-units.ts';
 
 /**
@@ -85,8 +85,7 @@ export function trackTroubles<T extends object>(
   for (const [key, { since, told }] of Object.entries(allOpen)) {
     if (currentKeys.has(key) || assessment.isUnknown?.(key)) continue;
     const end = told && assessment.endOf(told, { key, since });
-    const times = hasNoDuration ? {} : { startedAt: since, endedAt: at };
-    if (end) news.push({ kind: kinds.ok, severity: 'info', incident: key, at, ...times, ...end });
+    if (end) news.push({ ...endFields(kinds.ok, key, at, hasNoDuration ? undefined : since), ...end });
     if (end || !told) delete allOpen[key];
   }
   return news;

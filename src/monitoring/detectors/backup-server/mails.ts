@@ -38,16 +38,14 @@ export function readPbsRunFromMail(notification: ProxmoxNotification, server: st
 }
 
 function mailFacts(notification: ProxmoxNotification, badChunks: number): FactsToReport<'backup-verify-failed'> {
-  const remote = valueAfterLabel(notification, 'Remote');
-  const remoteStore = valueAfterLabel(notification, 'Remote Store');
-  const mediaPool = notification.fields['media-pool'];
-  const facts: FactsToReport<'backup-verify-failed'> = {};
-  if (notification.hostname) facts.hostname = notification.hostname;
-  if (remote) facts.remote = remote;
-  if (remoteStore) facts.remoteStore = remoteStore;
-  if (mediaPool) facts.mediaPool = mediaPool;
-  if (badChunks > 0) facts.stillBadChunks = badChunks;
-  return { ...facts, source: 'notification' };
+  return {
+    hostname: notification.hostname,
+    remote: valueAfterLabel(notification, 'Remote'),
+    remoteStore: valueAfterLabel(notification, 'Remote Store'),
+    mediaPool: notification.fields['media-pool'] || undefined,
+    stillBadChunks: badChunks > 0 ? badChunks : undefined,
+    source: 'notification',
+  };
 }
 
 function failureReason(message: string, failedBackups: readonly string[]): string | undefined {

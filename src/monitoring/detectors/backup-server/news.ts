@@ -1,6 +1,6 @@
 import { worded } from '../../../core/advice.ts';
 import type { Advice } from '../../../core/card.ts';
-import { type DetectedNews, type NewsKind, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
+import { type DetectedNews, endFields, type NewsKind, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { capitalize, countOf } from '../../../core/text/format.ts';
@@ -55,8 +55,7 @@ function jobName({ id, name, work, isUnscheduled }: PbsRun): string | null {
 
 function timesAndJob(run: PbsRun) {
   const { at, startedAt } = run;
-  if (startedAt === undefined) return { at, jobId: jobName(run) };
-  return { at, startedAt, endedAt: at, jobId: jobName(run) };
+  return { at, startedAt, endedAt: startedAt === undefined ? undefined : at, jobId: jobName(run) };
 }
 
 function runFacts(run: PbsRun, way?: string): FactsToReport<'backup-verify-failed'> {
@@ -86,11 +85,8 @@ export function pbsFailureNews(alert: PbsAlert, phase: 'opens' | 'goes-on'): Det
   const reason = describeReason(alert);
   const title = `${JOB_TITLE[run.work]} FAILED: ${describeDatastore(run, way)}`;
 
-  const facts = runFacts(run, way);
   const [direction] = way?.split(' ') ?? [];
-  if (reason) facts.reason = reason;
-  if (direction) facts.direction = direction;
-  if (damage?.backups.length) facts.snapshots = damage.backups.slice(0, MAX_BACKUPS_IN_FACTS);
+  const snapshots = damage?.backups.length ? damage.backups.slice(0, MAX_BACKUPS_IN_FACTS) : undefined;
   return {
     kind: NEWS_KIND[run.work].failed,
     severity: run.doubtful ? 'warning' : 'error',
@@ -100,7 +96,7 @@ export function pbsFailureNews(alert: PbsAlert, phase: 'opens' | 'goes-on'): Det
     cause: sharedCause(run) ?? incident,
     parts: partsAddedLater(alert),
     ...worded(title, reason ? [[quoted(capitalize(reason))]] : [], failureAdvice(alert)),
-    facts,
+    facts: { ...runFacts(run, way), reason: reason || undefined, direction, snapshots },
   };
 }
 
@@ -159,7 +155,7 @@ function sharedCause(run: PbsRun): string | undefined {
 
 function alertEnd({ incident, run }: PbsAlert, at: number) {
   const facts = { server: run.server, datastore: run.datastore, work: runFacts(run).work };
-  return { kind: NEWS_KIND[run.work].ok, severity: 'info', incident, at, jobId: jobName(run), facts } as const;
+  return { ...endFields(NEWS_KIND[run.work].ok, incident, at), jobId: jobName(run), facts };
 }
 
 /** Ends an alert without proof. On the card, the title follows "No longer seen:". */

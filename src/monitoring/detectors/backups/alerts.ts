@@ -1,5 +1,12 @@
 import { type Wording, worded } from '../../../core/advice.ts';
-import { type DetectedNews, type DetectorWorld, type News, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
+import {
+  type DetectedNews,
+  type DetectorWorld,
+  endFields,
+  type News,
+  NO_LONGER_SEEN,
+  PROVEN_WELL,
+} from '../../../core/news.ts';
 import type { VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { guestList } from '../guest-names.ts';
@@ -12,11 +19,10 @@ import {
   storageInVzdumpLog,
   takeEndedBackupAlerts,
 } from './awaited-backups.ts';
-import type { backupRunNews } from './news.ts';
+import type { RunNews } from './news.ts';
 
 /** Decides which alert the news of a backup run open, go on with or end. */
 
-type RunNews = ReturnType<typeof backupRunNews>;
 type GuestResults = NonNullable<News['guests']>;
 
 export interface BackupNewsSource {
@@ -124,7 +130,7 @@ function backedUpAgainWording(guests: GuestResults, { node, lines }: RunNews): W
 function resolvedNews(incident: string, { end, node }: EndedBackupRun, guests: GuestResults): DetectedNews {
   const text =
     guests.length === 0 ? `Backups on ${node} work again` : cardText`Backed up again: ${guestList(guests, 3)}`;
-  return { kind: 'backup-succeeded', severity: 'info', ...PROVEN_WELL, incident, at: end, node, ...worded(text) };
+  return { ...endFields('backup-succeeded', incident, end), ...PROVEN_WELL, node, ...worded(text) };
 }
 
 /** Ends an alert although these guests were not backed up to its storage. */
@@ -140,5 +146,5 @@ export function givenUpBackupNews(
   let reason = 'It was not made good, and no job tries it again.';
   if (areAllRemoved) reason = 'The cluster no longer has what was to be backed up.';
   const wording = worded(cardText`failed backup ${subject}`, [reason]);
-  return { kind: 'backup-recent', severity: 'info', ...NO_LONGER_SEEN, incident, at, ...wording };
+  return { ...endFields('backup-recent', incident, at), ...NO_LONGER_SEEN, ...wording };
 }

@@ -1,11 +1,10 @@
 import type { DetectedNews, Detector, DetectorWorld, Observation } from '../../../core/news.ts';
-import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { isWebhookEndpoint, readBackupNotification, readNotification } from '../notification-text.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
-import { assignBackupNewsToAlerts, givenUpBackupNews } from './alerts.ts';
+import { assignBackupNewsToAlerts, type BackupNewsSource, givenUpBackupNews } from './alerts.ts';
 import {
   type AwaitedBackups,
   type AwaitedBackupsMemory,
@@ -19,7 +18,7 @@ import {
 import { checkFrozenGuests, endAlertsOfStoppedFrozenGuests, type FrozenGuests } from './frozen-guests.ts';
 import { findBackupJobId, readMonitoredBackupJobs } from './jobs.ts';
 import { endHangingBackupAlert, reportHangingBackups } from './long-running.ts';
-import { backupRunNews, classifyBackupRun } from './news.ts';
+import { backupRunNews, classifyBackupRun, type RunNews } from './news.ts';
 import {
   type BackupTask,
   type BackupTasksMemory,
@@ -157,22 +156,11 @@ function reportTask(memory: BackupRunsMemory, task: BackupTask, exit: string, wo
   if (!rememberIfNew(memory, node, end, verdict.kind, log)) return [];
 
   const warnings = Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0);
-  const facts: FactsToReport<'backup-failed'> = { upid: task.upid, user: task.user };
-  if (task.token) facts.token = task.token;
-  if (!task.whole || task.gap) facts.logIncomplete = true;
+  const logIncomplete = !task.whole || task.gap;
+  const facts = { upid: task.upid, user: task.user, token: task.token || undefined, logIncomplete };
   const vmid = Number(readUpid(task.upid)?.id) || undefined;
   const run = { node, vmid, startedAt: start, endedAt: task.end, seconds, warnings, jobId, facts };
-  memory.frozen ??= {};
-  return [
-    ...endAlertsOfDestroyedGuests(memory, end, world),
-    ...assignBackupNewsToAlerts(
-      upgradeAwaitedBackups(memory),
-      backupRunNews(verdict, log, run, world),
-      { log, end, vmid },
-      world,
-    ),
-    ...checkFrozenGuests(memory.frozen, log.guests, { node, at: task.end }, world),
-  ];
+  return reportRun(memory, backupRunNews(verdict, log, run, world), { log, end, vmid }, world);
 }
 
 /** The log's own times count, unless the clocks were changed meanwhile. */
@@ -194,16 +182,15 @@ function reportNotification(memory: BackupRunsMemory, { data, at }: Observation,
   const seconds = log.durationSeconds;
   const startedAt = seconds === undefined ? undefined : endedAt - seconds;
   const run = { node, startedAt, endedAt, seconds, jobId, facts: { source: 'notification' } };
+  return reportRun(memory, backupRunNews(verdict, log, run, world), { log, end: endedAt }, world);
+}
+
+function reportRun(memory: BackupRunsMemory, news: RunNews, source: BackupNewsSource, world: DetectorWorld) {
   memory.frozen ??= {};
   return [
-    ...endAlertsOfDestroyedGuests(memory, endedAt, world),
-    ...assignBackupNewsToAlerts(
-      upgradeAwaitedBackups(memory),
-      backupRunNews(verdict, log, run, world),
-      { log, end: endedAt },
-      world,
-    ),
-    ...checkFrozenGuests(memory.frozen, log.guests, { node, at: endedAt }, world),
+    ...endAlertsOfDestroyedGuests(memory, source.end, world),
+    ...assignBackupNewsToAlerts(upgradeAwaitedBackups(memory), news, source, world),
+    ...checkFrozenGuests(memory.frozen, source.log.guests, { node: news.node, at: news.endedAt }, world),
   ];
 }
 

@@ -6,7 +6,6 @@ import {
   NO_LONGER_SEEN,
   PROVEN_WELL,
 } from '../../../core/news.ts';
-import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { taskSucceeded } from '../../../core/pve/upid.ts';
 import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { formatDuration } from '../../../core/text/format.ts';
@@ -50,8 +49,6 @@ function hangsNews(task: BackupTask, at: number, world: DetectorWorld): Detected
   const storage = log.command?.storage;
   const where = guest ? `${vmidAndName(guest)} on ${task.node}` : task.node;
   const storageWords = storage ? `storage ${storage}` : 'its storage';
-  const facts: FactsToReport<'backup-failed'> = { upid: task.upid };
-  if (storage) facts.storage = storage;
   // `task stop` knows the task's guest by its lock, and stops the tasks of others through the node program.
   const canStop = guest && world.guests[guest.vmid]?.lock === 'backup' && world.limits.withAgent.includes(task.node);
   return {
@@ -73,7 +70,7 @@ function hangsNews(task: BackupTask, at: number, world: DetectorWorld): Detected
         command: canStop ? { label: 'Stop the backup', command: 'task stop', options: { id: task.upid } } : undefined,
       },
     ),
-    facts,
+    facts: { upid: task.upid, storage: storage || undefined },
   };
 }
 

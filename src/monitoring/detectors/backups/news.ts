@@ -106,9 +106,9 @@ export interface BackupRunInfo {
   readonly facts?: FactsToReport<'backup-failed'>;
 }
 
-type RunNews = Pick<News, 'kind' | 'severity' | 'guests' | 'facts' | 'node' | 'jobId'> &
+export type RunNews = Pick<News, 'kind' | 'severity' | 'guests' | 'jobId'> &
   Partial<News> &
-  Wording & { readonly node: string };
+  Wording & { readonly node: string; readonly facts: FactsToReport<'backup-failed'> };
 
 type GuestsAndStorages = Pick<DetectorWorld, 'guests'> & Partial<Pick<DetectorWorld, 'storages'>>;
 type GuestResult = NonNullable<News['guests']>[number];
@@ -140,6 +140,7 @@ export function backupRunNews(
   const faults = diagnoseErrors(verdict, failed, log, { node: run.node, storage, isShared });
   const remarks = collectRemarks(log, guests, run.warnings);
 
+  const errors = log.guests.flatMap(({ vmid, fullError }) => (fullError ? [[vmid, fullError]] : []));
   const lines = detailLines(verdict, run, guests, remarks);
   return {
     kind: verdict.kind,
@@ -152,44 +153,25 @@ export function backupRunNews(
     at: run.endedAt,
     ...causeFields(verdict, faults, run.node),
     ...worded(titleLine(verdict, run, guests), lines, runAdvice(verdict, run, failed, faults)),
-    facts: runFacts(verdict, log, run, { guests, remarks, storage }),
+    facts: {
+      okCount: withResult(guests, 'ok').length,
+      failedCount: failed.length,
+      todoCount: withResult(guests, 'todo').length,
+      durationSeconds: run.seconds,
+      pruned: log.pruned,
+      warnings: Math.max(log.warnings.length, run.warnings ?? 0),
+      warningTexts: log.warnings.length > 0 ? log.warnings : undefined,
+      remarks: remarks.length > 0 ? remarks : undefined,
+      protected: log.protected || undefined,
+      reason: verdict.reason || undefined,
+      nodeDied: verdict.nodeDied,
+      allGuestsMissed: verdict.allGuestsMissed,
+      unfinished: verdict.unfinished && true,
+      storage: storage || undefined,
+      errors: errors.length > 0 ? Object.fromEntries(errors) : undefined,
+      ...run.facts,
+    },
   };
-}
-
-interface RunDetails {
-  readonly guests: readonly GuestResult[];
-  readonly remarks: readonly Remark[];
-  readonly storage: string | undefined;
-}
-
-function runFacts(
-  verdict: BackupRunResult,
-  log: VzdumpLog,
-  run: BackupRunInfo,
-  { guests, remarks, storage }: RunDetails,
-): FactsToReport<'backup-failed'> {
-  const facts: FactsToReport<'backup-failed'> = {
-    okCount: withResult(guests, 'ok').length,
-    failedCount: withResult(guests, 'failed').length,
-    todoCount: withResult(guests, 'todo').length,
-  };
-  if (run.seconds !== undefined) facts.durationSeconds = run.seconds;
-  facts.pruned = log.pruned;
-  facts.warnings = Math.max(log.warnings.length, run.warnings ?? 0);
-  if (log.warnings.length > 0) facts.warningTexts = [...log.warnings];
-  if (remarks.length > 0) facts.remarks = remarks;
-  if (log.protected) facts.protected = true;
-  if (verdict.reason) facts.reason = verdict.reason;
-  if (verdict.nodeDied) facts.nodeDied = true;
-  if (verdict.allGuestsMissed) facts.allGuestsMissed = true;
-  if (verdict.unfinished) facts.unfinished = true;
-  if (storage) facts.storage = storage;
-  const fullErrors: Record<number, string> = {};
-  for (const { vmid, fullError } of log.guests) {
-    if (fullError) fullErrors[vmid] = fullError;
-  }
-  if (Object.keys(fullErrors).length > 0) facts.errors = fullErrors;
-  return { ...facts, ...run.facts };
 }
 
 function guestResult(backup: GuestBackup, verdict: BackupRunResult, world: GuestsAndStorages): GuestResult {

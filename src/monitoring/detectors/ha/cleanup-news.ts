@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { worded } from '../../../core/advice.ts';
 import type { Advice, CardText, CommandOffer } from '../../../core/card.ts';
-import { endsAs, type GuestName } from '../../../core/news.ts';
+import { endFields, endsAs, type GuestName } from '../../../core/news.ts';
 import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { guestList, jobList } from '../guest-names.ts';
 import { willFailBack } from './failback.ts';
@@ -193,12 +193,9 @@ export function endFailoverCleanup(context: HaContext, node: string, aftermath: 
   if (saidCleanup === undefined) return;
   const offers = unproven ? [] : mayGoHome.flatMap((vmid) => moveHomeOffer(context, node, vmid) ?? []);
   context.report({
-    kind: 'failover-cleanup',
-    severity: 'info',
-    incident: `failover/${node}`,
+    ...endFields('failover-cleanup', `failover/${node}`, context.at),
     ...endsAs(!unproven),
     from: node,
-    at: context.at,
     endedAt: context.at,
     ...worded(unproven ?? `nothing is left to do after the outage of ${node}`),
     offers: offers.length > 0 ? offers : undefined,

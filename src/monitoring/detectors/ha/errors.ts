@@ -1,7 +1,6 @@
 import { worded } from '../../../core/advice.ts';
 import type { CardText } from '../../../core/card.ts';
 import { endsAs } from '../../../core/news.ts';
-import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
@@ -48,7 +47,6 @@ export function reportHaError(
   const guest = guestOfSid(sid, world);
   const since = errorSince(sid, service);
   const title = `HA ERROR: ${vmidAndName(guest)} on ${service.node}, HA gave up`;
-  const facts: FactsToReport<'service-error'> = { needsManual: HA_ERROR_MANUAL_STEPS };
   const missing = takeMissingDisksToReport(context, sid);
   const status = world.guests[guest.vmid]?.status;
   let meaning: CardText = 'HA does not start it again by itself.';
@@ -56,7 +54,6 @@ export function reportHaError(
   if (missing) {
     meaning = describeWhereDisksAre(guest, missing);
     advice = adviceToReachDisks(guest, missing);
-    facts.missingDisks = missing;
   } else if (status !== 'stopped') {
     if (status === 'running') meaning = 'It was last seen running, but HA no longer protects it.';
     advice = { ...advice, further: ['If it still runs, disabled STOPS it: choose a time when it may be down.'] };
@@ -71,7 +68,7 @@ export function reportHaError(
     at: since,
     startedAt: since,
     ...worded(title, [meaning], advice),
-    facts,
+    facts: { needsManual: HA_ERROR_MANUAL_STEPS, missingDisks: missing },
   });
 }
 

@@ -1,6 +1,6 @@
 import { worded } from '../../../core/advice.ts';
 import type { CardText } from '../../../core/card.ts';
-import { endsAs } from '../../../core/news.ts';
+import { endFields, endsAs } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { guestPart } from '../../../core/text/parts.ts';
@@ -89,18 +89,14 @@ export function endFailedMoves(context: HaContext, sid: string, service: HaServi
   if (to) title = `${vmidAndName(guest)} moved to ${to}, after ${formatDuration(at - tries.since)}`;
   else if (service.missed) title = `${vmidAndName(guest)} was removed from HA`;
   context.report({
-    kind: 'ha-move-failing',
+    ...endFields('ha-move-failing', `ha/${sid}/move`, at, tries.since),
     severity: 'warning',
-    incident: `ha/${sid}/move`,
     // Only a move proves that the guest can be moved.
     ...endsAs(to !== undefined),
     guest,
     node,
     from: node,
     to,
-    at,
-    startedAt: tries.since,
-    endedAt: at,
     ...worded(title),
   });
 }

@@ -1,6 +1,5 @@
 import { worded } from '../../../core/advice.ts';
-import { PROVEN_WELL } from '../../../core/news.ts';
-import type { FactsToReport } from '../../../core/news-kinds.ts';
+import { endFields, PROVEN_WELL } from '../../../core/news.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import type { HaCurrentAnswer } from './answers.ts';
@@ -70,9 +69,6 @@ function reportDisarmed(context: HaContext, state: 'disarming' | 'disarmed', mod
   const phase = disarm.said === undefined ? 'opens' : 'goes-on';
   disarm.said = summary;
 
-  const facts: FactsToReport<'ha-failover'> = {};
-  if (disarm.disarmedAt !== undefined) facts.disarmedAt = disarm.disarmedAt;
-  if (disarm.mode) facts.mode = disarm.mode;
   context.report({
     kind: 'ha-disarmed',
     severity: 'notice',
@@ -81,7 +77,7 @@ function reportDisarmed(context: HaContext, state: 'disarming' | 'disarmed', mod
     at,
     startedAt: disarm.startedAt,
     ...worded(`HA ${state}: if a node fails, its guests are NOT started elsewhere`),
-    facts,
+    facts: { disarmedAt: disarm.disarmedAt, mode: disarm.mode },
   });
 }
 
@@ -90,14 +86,6 @@ function endDisarmed(context: HaContext): void {
   if (!memory.disarm) return;
   const { startedAt } = memory.disarm;
   delete memory.disarm;
-  context.report({
-    kind: 'ha-armed',
-    severity: 'info',
-    incident: 'ha/armed',
-    ...PROVEN_WELL,
-    at,
-    startedAt,
-    endedAt: at,
-    ...worded(`HA is armed again, after ${formatDuration(at - startedAt)}`),
-  });
+  const words = worded(`HA is armed again, after ${formatDuration(at - startedAt)}`);
+  context.report({ ...endFields('ha-armed', 'ha/armed', at, startedAt), ...PROVEN_WELL, ...words });
 }

@@ -1,5 +1,4 @@
 import { worded } from '../../../core/advice.ts';
-import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { reportFailover, takeMissingDisksToReport } from './failover.ts';
 import { guestOfSid, type HaContext, type HaMove } from './memory.ts';
@@ -26,11 +25,7 @@ function reportOrderlyMove(context: HaContext, sid: string, move: HaMove): void 
   const isFailback = move.kind === 'failback';
   const verb = isFailback ? 'moved back' : 'moved';
   let title = `${vmidAndName(common.guest)} ${verb} from ${from} to ${to}`;
-  const facts: FactsToReport<'ha-failover'> = {};
-  if (by) {
-    title += ` by ${by}`;
-    facts.by = by;
-  }
+  if (by) title += ` by ${by}`;
   const request = context.memory.services[sid]?.request;
   if (request === 'stopped' || request === 'disabled') title += ', stopped as before';
   else if (endedAt !== undefined) title += move.live ? ', live' : ', runs again';
@@ -43,7 +38,7 @@ function reportOrderlyMove(context: HaContext, sid: string, move: HaMove): void 
     endedAt,
     dataLoss: { basis: LOSSLESS_MOVE, seconds: [0, 0] },
     ...worded(title),
-    facts,
+    facts: { by: by || undefined },
   });
 }
 
@@ -53,9 +48,6 @@ function reportMoveAfterFailedStart(context: HaContext, sid: string, move: HaMov
   const progress = endedAt === undefined ? 'HA tries' : 'now runs on';
   const title = `Start FAILED: ${vmidAndName(common.guest)} on ${from}, ${progress} ${to}`;
   const missing = takeMissingDisksToReport(context, sid);
-  const facts: FactsToReport<'ha-failover'> = {};
-  if (by) facts.by = by;
-  if (endedAt !== undefined) facts.runningAgain = endedAt;
   context.report({
     kind: 'service-relocated-after-start-failure',
     severity: 'warning',
@@ -63,6 +55,6 @@ function reportMoveAfterFailedStart(context: HaContext, sid: string, move: HaMov
     phase: endedAt === undefined ? 'opens' : 'goes-on',
     ...common,
     ...worded(title, missing ? [describeWhereDisksAre(common.guest, missing)] : []),
-    facts,
+    facts: { by: by || undefined, runningAgain: endedAt },
   });
 }

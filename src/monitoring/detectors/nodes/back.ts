@@ -1,6 +1,5 @@
 import { worded } from '../../../core/advice.ts';
-import { endsAs, PROVEN_WELL } from '../../../core/news.ts';
-import type { FactsToReport } from '../../../core/news-kinds.ts';
+import { endFields, endsAs, PROVEN_WELL } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { guestList } from '../guest-names.ts';
@@ -18,6 +17,9 @@ export function hasFailedFailover({ memory }: HaContext, name: string): boolean 
       move?.failed && move.from === name && move.endedAt === undefined && !/^(stopped|ignored)$/.test(request),
   );
 }
+
+/** The fact `followed` is set where an alert about the cleanup takes over from that of the node. */
+export const isFollowedUp = ({ memory }: HaContext, name: string) => (memory.aftermath?.[name] ? true : undefined);
 
 /**
  * Reports that an unreachable or shut down node is back. With `staysOpen`, its alert does not end yet, and this is
@@ -46,23 +48,19 @@ export function reportNodeBack(
   if (wasBrief) title = `${name} answers again, after at most ${awayFor}; nothing was moved`;
   else if (ranAllTheTime) title = `${name} has quorum again, after ${awayFor}; it ran all the time`;
 
-  const facts: FactsToReport<'node-lost'> = {};
-  if (wasBrief) facts.instead = ['node-lost'];
-  if (outage.rescue.length > 0) facts.rescue = outage.rescue;
-  if (context.memory.aftermath?.[name]) facts.followed = true;
-  if (staysOpen || ranAllTheTime) facts.stillDown = [];
-  if (staysOpen) facts.up = at;
   context.report({
-    kind: wasBrief ? 'node-unreachable-brief' : 'node-back',
+    ...endFields(wasBrief ? 'node-unreachable-brief' : 'node-back', `node/${name}`, at, startedAt),
     severity: wasBrief ? 'warning' : 'info',
-    incident: `node/${name}`,
     ...(staysOpen ? { phase: 'goes-on' } : endsAs(!outage.givenUp?.length)),
     node: name,
-    at,
-    startedAt,
-    endedAt: at,
     ...worded(title),
-    facts,
+    facts: {
+      instead: wasBrief ? ['node-lost'] : undefined,
+      rescue: outage.rescue.length > 0 ? outage.rescue : undefined,
+      followed: isFollowedUp(context, name),
+      stillDown: staysOpen || ranAllTheTime ? [] : undefined,
+      up: staysOpen ? at : undefined,
+    },
   });
   if (!wasBackBefore) closeOutage(node, at);
   if (staysOpen) node.unsolved = outage;
@@ -79,21 +77,14 @@ export function endNodeMaintenance(context: HaContext, name: string, node: NodeM
 export function endNodeReboot(context: HaContext, name: string, node: NodeMemory, reboot: NodeOutageMemory): void {
   const { at } = context;
   const { startedAt, guests, instead } = reboot;
-  const facts: FactsToReport<'node-lost'> = { movedGuests: [] };
-  if (context.memory.aftermath?.[name]) facts.followed = true;
-  if (instead) facts.instead = instead;
   context.report({
-    kind: 'node-reboot',
+    ...endFields('node-reboot', `node/${name}`, at, startedAt),
     severity: 'notice',
-    incident: `node/${name}`,
     ...PROVEN_WELL,
     node: name,
-    at,
-    startedAt,
-    endedAt: at,
     guests,
     ...worded(`${name} has rebooted, in ${formatDuration(at - startedAt)}`),
-    facts,
+    facts: { movedGuests: [], followed: isFollowedUp(context, name), instead },
   });
   closeOutage(node, at);
 }
@@ -102,16 +93,9 @@ export function endNodeReboot(context: HaContext, name: string, node: NodeMemory
 export function reportBackFromMaintenance(context: HaContext, name: string, node: NodeMemory): void {
   const guests = Object.values(node.movedBack ?? {});
   const lines = guests.length > 0 ? [cardText`Moved back: ${guestList(guests)}`] : [];
-  context.report({
-    kind: 'node-back-from-maintenance',
-    severity: 'info',
-    incident: `node/${name}`,
-    ...PROVEN_WELL,
-    node: name,
-    at: node.backAt ?? context.at,
-    ...worded(`${name} is back from maintenance`, lines),
-    facts: { movedBack: guests },
-  });
+  const end = endFields('node-back-from-maintenance', `node/${name}`, node.backAt ?? context.at);
+  const words = worded(`${name} is back from maintenance`, lines);
+  context.report({ ...end, ...PROVEN_WELL, node: name, ...words, facts: { movedBack: guests } });
 }
 
 function closeOutage(node: NodeMemory, at: number): void {

@@ -1,6 +1,5 @@
 import { worded } from '../../../core/advice.ts';
-import { NO_LONGER_SEEN } from '../../../core/news.ts';
-import type { FactsToReport } from '../../../core/news-kinds.ts';
+import { endFields, NO_LONGER_SEEN } from '../../../core/news.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import {
   type HaContext,
@@ -11,7 +10,7 @@ import {
   type NodeOutageMemory,
   secondsSinceSignOfLife,
 } from '../ha/memory.ts';
-import { endNodeMaintenance, endNodeReboot, hasFailedFailover, reportNodeBack } from './back.ts';
+import { endNodeMaintenance, endNodeReboot, hasFailedFailover, isFollowedUp, reportNodeBack } from './back.ts';
 import { type AbsenceEvidence, ensureNodeMemory, isGivenUpByHa, weighAbsence } from './evidence.ts';
 import { collectGuestsOfOutage } from './guests.ts';
 import { reportNodeOutage } from './news.ts';
@@ -329,18 +328,8 @@ function forgetNode(context: HaContext, name: string, node: NodeMemory): void {
   const outage = node.open ?? node.unsolved;
   delete memory.nodes[name];
   if (!outage) return;
-  const facts: FactsToReport<'node-lost'> = { removed: true };
-  if (memory.aftermath?.[name]) facts.followed = true;
-  context.report({
-    kind: 'node-back',
-    severity: 'info',
-    incident: `node/${name}`,
-    ...NO_LONGER_SEEN,
-    node: name,
-    at,
-    startedAt: outage.startedAt,
-    endedAt: at,
-    ...worded(`${name} is no longer a member of the cluster`),
-    facts,
-  });
+  const end = endFields('node-back', `node/${name}`, at, outage.startedAt);
+  const words = worded(`${name} is no longer a member of the cluster`);
+  const facts = { removed: true, followed: isFollowedUp(context, name) };
+  context.report({ ...end, ...NO_LONGER_SEEN, node: name, ...words, facts });
 }

@@ -134,14 +134,9 @@ function wasJustReversed(mail: FailureMail, job: ReplicationJobMemory | undefine
   return !job && mail.failCount === 1 && isTargetUnreachable(mail.rootCause);
 }
 
-function mailFacts(mail: FailureMail): FactsToReport<'replication-failed'> {
-  const facts: FactsToReport<'replication-failed'> = { failCount: mail.failCount };
-  if (mail.lastSync !== undefined) {
-    facts.lastSync = mail.lastSync;
-    facts.exposureSeconds = mail.at - mail.lastSync;
-  }
-  if (mail.rootCause) facts.rootCause = mail.rootCause.says;
-  return { ...facts, source: 'notification' };
+function mailFacts({ failCount, lastSync, at, rootCause }: FailureMail): FactsToReport<'replication-failed'> {
+  const exposureSeconds = lastSync === undefined ? undefined : at - lastSync;
+  return { failCount, lastSync, exposureSeconds, rootCause: rootCause?.says, source: 'notification' };
 }
 
 function failureWording(mail: FailureMail, subject: string, isSerious: boolean): Wording {

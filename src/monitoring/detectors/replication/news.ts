@@ -3,25 +3,19 @@ import type { CardText } from '../../../core/card.ts';
 import {
   type DetectedNews,
   type DetectorWorld,
+  endFields,
   type GuestName,
   type News,
   NO_LONGER_SEEN,
   PROVEN_WELL,
 } from '../../../core/news.ts';
-import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { longestGapBetweenRuns } from '../../../core/pve/backup-jobs.ts';
 import type { ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
 import { quoted } from '../../../core/text/parts.ts';
 import { HOUR, MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
-import {
-  diagnoseReplicationJob,
-  isTargetUnreachable,
-  type PolledReplicationJob,
-  type ReplicationDiagnosis,
-  replicationAdvice,
-} from './job.ts';
+import { diagnoseReplicationJob, isTargetUnreachable, type PolledReplicationJob, replicationAdvice } from './job.ts';
 
 /** Compares the row of a replication job with what was reported of it before, and writes the news. */
 
@@ -145,6 +139,7 @@ export function reportFailingReplication(job: ReplicationJobMemory, at: number, 
   const lines: CardText[] = state.rootCause ? [[quoted(capitalize(state.rootCause.says))]] : [];
   lines.push(describeCopy(row, state.rootCause, copyAge, world));
   if (phase === 'note') lines.push('It tries again by itself.');
+  const advice = phase === 'note' ? undefined : replicationAdvice(state.rootCause, row.target, row.source);
   return [
     {
       kind: 'replication-failed',
@@ -152,12 +147,15 @@ export function reportFailingReplication(job: ReplicationJobMemory, at: number, 
       phase,
       ...replicationCauseField(state.rootCause, row.source),
       ...common,
-      ...worded(
-        title,
-        lines,
-        phase === 'note' ? undefined : replicationAdvice(state.rootCause, row.target, row.source),
-      ),
-      facts: failureFacts(row, state, lastSync, copyAge),
+      ...worded(title, lines, advice),
+      facts: {
+        failCount: row.fail_count,
+        lastSync: lastSync > 0 ? lastSync : undefined,
+        exposureSeconds: copyAge,
+        nextTry: state.nextTry,
+        rootCause: state.rootCause?.says,
+        error: row.error?.slice(0, 500) || undefined,
+      },
     },
   ];
 }
@@ -170,21 +168,6 @@ function hasNewCause(
   // Until the log of this try is read, its error alone knows less than the log of the last one.
   const waitsForLog = alert.cause !== undefined && logTry !== undefined && logTry !== row.last_try;
   return !waitsForLog && cause !== undefined && cause !== alert.cause;
-}
-
-function failureFacts(
-  row: PolledReplicationJob,
-  state: ReplicationDiagnosis,
-  lastSync: number,
-  copyAge: number | undefined,
-): FactsToReport<'replication-failed'> {
-  const facts: FactsToReport<'replication-failed'> = { failCount: row.fail_count };
-  if (lastSync > 0) facts.lastSync = lastSync;
-  if (copyAge !== undefined) facts.exposureSeconds = copyAge;
-  if (state.nextTry !== undefined) facts.nextTry = state.nextTry;
-  if (state.rootCause) facts.rootCause = state.rootCause.says;
-  if (row.error) facts.error = row.error.slice(0, 500);
-  return facts;
 }
 
 function describeCopy(
@@ -258,16 +241,15 @@ function endNews(
 ): DetectedNews {
   const common = replicationNewsFields(row, at, world);
   const subject = `Replication of ${vmidAndName(common.guest)} to ${row.target}`;
-  const end = { kind: 'replication-recovered', severity: 'info' } as const;
-  const details = { ...common, startedAt: alert.at, endedAt: at };
-  const facts: FactsToReport<'replication-failed'> = row.last_sync > 0 ? { lastSync: row.last_sync, state } : { state };
+  const end = { ...endFields('replication-recovered', common.incident, at, alert.at), ...common };
+  const facts = { lastSync: row.last_sync > 0 ? row.last_sync : undefined, state };
   if (state === 'ok') {
     const age = formatDuration(bySourceClock(row, at, world) - row.last_sync);
-    return { ...end, ...PROVEN_WELL, ...details, ...worded(`${subject} works again, last run ${age} ago`), facts };
+    return { ...end, ...PROVEN_WELL, ...worded(`${subject} works again, last run ${age} ago`), facts };
   }
   // A job that was disabled or is being removed has not run.
   const text = `${subject} is ${state.replace('-', ' ')}, and makes no more copies`;
-  return { ...end, ...NO_LONGER_SEEN, ...details, ...worded(text), facts };
+  return { ...end, ...NO_LONGER_SEEN, ...worded(text), facts };
 }
 
 function reportIfLate(

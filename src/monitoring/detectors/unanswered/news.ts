@@ -1,6 +1,6 @@
 import { worded } from '../../../core/advice.ts';
 import type { Advice, CardText } from '../../../core/card.ts';
-import { type DetectedNews, type DetectorWorld, endsAs } from '../../../core/news.ts';
+import { type DetectedNews, type DetectorWorld, endFields, endsAs } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { guestPart, nodePart, quoted } from '../../../core/text/parts.ts';
@@ -100,15 +100,7 @@ export function guestsLastSeen({ guests }: DetectorWorld, nodes?: readonly strin
 
 export function answeredAgainNews(key: string, alert: UnansweredAlert, at: number, world: DetectorWorld): DetectedNews {
   const { subject, ...about } = subjectOf(alert.questions, world);
-  return {
-    kind: 'monitored-again',
-    severity: 'info',
-    ...endsAs(!alert.isUnproven),
-    ...about,
-    ...worded(alert.isUnproven ? cardText`${subject}, no longer asked for` : cardText`Monitored again: ${subject}`),
-    incident: key,
-    at,
-    startedAt: alert.since,
-    endedAt: at,
-  };
+  const title = alert.isUnproven ? cardText`${subject}, no longer asked for` : cardText`Monitored again: ${subject}`;
+  const end = endFields('monitored-again', key, at, alert.since);
+  return { ...end, ...endsAs(!alert.isUnproven), ...about, ...worded(title) };
 }

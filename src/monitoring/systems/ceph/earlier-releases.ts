@@ -1,5 +1,5 @@
 import { worded } from '../../../core/advice.ts';
-import { type Detector, PROVEN_WELL } from '../../../core/news.ts';
+import { type Detector, endFields, PROVEN_WELL } from '../../../core/news.ts';
 import { type SystemDetector, systemMemoryName } from '../detector.ts';
 import { cephSystem } from './index.ts';
 import { type CephMemory, isCephStatusEndpoint } from './memory.ts';
@@ -44,6 +44,6 @@ export const earlierCephIncidentDetector: Detector<{ told?: string; waits?: true
     delete memory.told;
     delete memory.waits;
     if (gravest) return [];
-    return [{ kind: 'ceph-ok', severity: 'info', ...PROVEN_WELL, incident: 'ceph', at, ...worded('Ceph is OK again') }];
+    return [{ ...endFields('ceph-ok', 'ceph', at), ...PROVEN_WELL, ...worded('Ceph is OK again') }];
   },
 };

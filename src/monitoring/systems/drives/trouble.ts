@@ -1,5 +1,4 @@
 import type { Severity } from '../../../core/news.ts';
-import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { DAY, MINUTE } from '../../../core/time-units.ts';
 import { driveCause } from '../smartd-mail.ts';
@@ -204,9 +203,6 @@ export function driveTrouble(node: string, drive: MonitoredDrive, context: Syste
   });
   let title = `Drive ${word} on ${node}: ${device}`;
   if (figure) title += `, ${figure}`;
-  const facts: FactsToReport<'drive-trouble'> = { disk: device };
-  if (serial) facts.serial = serial;
-  if (model) facts.model = model;
   return {
     key: driveTroubleKey(node, drive),
     severity,
@@ -220,7 +216,7 @@ export function driveTrouble(node: string, drive: MonitoredDrive, context: Syste
     after: gravest.after ?? 0,
     subject: driveSubject(node, drive),
     over: `Drive ${serial ?? device} on ${node} ${describeRecovery(gravest)}`,
-    facts,
+    facts: { disk: device, serial, model },
   };
 }
 

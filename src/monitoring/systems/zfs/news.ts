@@ -1,6 +1,5 @@
 import { worded } from '../../../core/advice.ts';
 import { type DetectedNews, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
-import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { cardTextAsString } from '../../../core/text/card-text.ts';
 import { hasDiskFailed, poolDiskName } from '../pools/disks.ts';
 import {
@@ -63,9 +62,7 @@ export function updatePoolAlert(memory: FullZfsMemory, key: string, at: number, 
   pool.told = { gist, health, details: [...oldDetails, ...newDetails], isNameless, unnamed, meant, wasDegraded };
   const lines = poolDiskLines(state, memory.labels, at);
   if (resilver) lines.push(resilver);
-  const facts: FactsToReport<'zfs-degraded'> = { pool: state.name, health };
   const names = [...new Set(disks.map(poolDiskName))].filter(Boolean);
-  if (names.length > 0) facts.disks = names;
   return [
     {
       kind: finding.kind,
@@ -75,7 +72,7 @@ export function updatePoolAlert(memory: FullZfsMemory, key: string, at: number, 
       node: state.node,
       parts,
       ...wordFinding(finding, state.node, lines),
-      facts,
+      facts: { pool: state.name, health, disks: names.length > 0 ? names : undefined },
     },
   ];
 }
