@@ -86,6 +86,15 @@ describe('a task that does not end', () => {
     expect(last().offers).toMatchObject([{ command: 'vm unlock' }]);
   });
 
+  test('hides no crash either if it is a move that began just before the guest went down', () => {
+    const { polls } = cluster();
+    const tasks = { data: [task('qmigrate', '502', 'pve', 0)] };
+    const down = { lock: 'migrate', status: 'stopped' };
+    polls(2, { lock: 'migrate' }, tasks);
+    expect(polls(11 * HOURS, down, tasks)).toEqual([]);
+    expect(polls(2 * HOURS, down, tasks)).toEqual([LOCKED, DOWN]);
+  });
+
   test.each([
     ['without the node program', [], task('qmmove', '502')],
     ['of two guests', ['pve'], task('qmmove', '404-scsi0>502-scsi1')],

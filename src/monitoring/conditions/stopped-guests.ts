@@ -166,7 +166,10 @@ function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world
   // Of a guest that was never seen running, nothing says that it should run.
   if (ranAt === undefined) return [];
   const previous = memory.down[vmid];
-  const wasStoppedByTask = (memory.stops[vmid] ?? 0) >= ranAt - STOP_TAKES;
+  // A move takes a guest down only in passing, so one that hangs or broke off explains nothing.
+  const isMoving = row.lock === 'migrate';
+  const isMoveStuck = isMoving && world.locks[vmid]?.isLeft;
+  const wasStoppedByTask = !isMoveStuck && (memory.stops[vmid] ?? 0) >= ranAt - STOP_TAKES;
   const isExplained =
     row.lock === HIBERNATED_LOCK ||
     world.locks[vmid]?.isExplained ||
@@ -179,7 +182,7 @@ function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world
   if (isExplained) {
     if (open[key]) return [];
     delete memory.down[vmid];
-    if (wasStoppedByTask) delete memory.ran[vmid];
+    if (wasStoppedByTask && !isMoving) delete memory.ran[vmid];
     return [];
   }
 
