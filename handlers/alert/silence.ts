@@ -7,6 +7,7 @@ import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { formatWholeDuration } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
 import {
   alertKindOption,
   guestOption,
@@ -84,7 +85,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanB
       why: 'Without an end, a reason is needed',
       next: 'add for:4h, or reason:"…"',
     });
-  const scope = await resolveScope(wanted, reader).catch((error) => failIfSilent(error, wanted));
+  const scope = await resolveScope(wanted, reader).catch((error) => failIfSilent(error, wanted, reader));
   const id = silenceId({ cluster: reader.name, ...scope, seconds: seconds ?? null });
   const existing = (await readActiveSilences(kept, reader.name, clock.now())).find((silence) => silence.id === id);
   const before = await kept.entry(SILENCE_RECORDS, id);
@@ -140,8 +141,14 @@ async function resolveScope(wanted: SilenceOptions, reader: PlanContext['reader'
 }
 
 /** The alert of a cluster that does not answer is about no node, guest or storage, so no silence of these covers it. */
-function failIfSilent(error: unknown, { for: seconds, reason }: SilenceOptions): never {
+async function failIfSilent(
+  error: unknown,
+  { for: seconds, reason }: SilenceOptions,
+  reader: PlanContext['reader'],
+): Promise<never> {
   if (!(error instanceof Failed) || error.failure.kind !== 'unavailable') throw error;
+  // A cluster that lists its nodes is not silent: only one question has failed.
+  if (!('failed' in (await attempt(() => reader.nodes())))) throw error;
   const options: Record<string, string> = { kind: 'cluster-blind' };
   if (seconds) options['for'] = formatWholeDuration(seconds).replaceAll(' ', '');
   if (reason) options['reason'] = reason;

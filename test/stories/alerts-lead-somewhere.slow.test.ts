@@ -229,6 +229,16 @@ test('on a silent cluster, a silence of a node or a guest names the line that qu
   expect(world.oscar.sees().join()).not.toContain('WORSE');
 });
 
+test('a silence whose one question fails does not call the cluster silent', async () => {
+  await open();
+  world.simulator.faults.onRequest(
+    { path: /^\/nodes\/ovh2\/storage/, times: 99 },
+    { kind: 'answer', status: 595, reason: 'No route to host' },
+  );
+  await world.oscar.says('alert silence storage:local for:4h');
+  expect(await world.oscar.reads('ovh2')).not.toContain('cluster-blind');
+});
+
 test('the silence of a single host says that it does not cover the alert about no answer', async () => {
   const { cluster: _, nodes, ...rest } = demoWorld('9.2');
   await open({ ...rest, nodes: nodes.slice(0, 1), guests: [], replication: [], ha: [], haRules: [], backupJobs: [] });
