@@ -17,6 +17,7 @@ import { haSid } from '../../src/core/ha.ts';
 import type { HistoryPeriod } from '../../src/core/load-history.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { guestStatusWord } from '../../src/core/pve/guest-status.ts';
 import { GUEST_NOUN, GUEST_WORD } from '../../src/core/pve/type-words.ts';
 import {
   countOf,
@@ -95,7 +96,7 @@ function matchesFilter(guest: Guest, filter: GuestFilter): boolean {
 /** Proxmox goes on listing the last state of guests whose node is unreachable; for minutes none of it is true (VE 9.1). */
 export function guestStatusText(guest: Guest, offline: ReadonlySet<string>): string {
   if (offline.has(guest.node)) return 'unknown (node unreachable)';
-  return guest.hasCrashed ? 'crashed' : guest.status;
+  return guestStatusWord(guest);
 }
 
 function notesOf(guest: Guest): string {

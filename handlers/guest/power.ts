@@ -13,6 +13,7 @@ import { POWER_GUEST, rebootStep, shutdownStep, startStep, stopStep } from '../.
 import { resumeStep, STAYS_RUNNING_SECONDS } from '../../src/core/operations/guest/resume.ts';
 import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { guestStatusWord } from '../../src/core/pve/guest-status.ts';
 import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatAge, formatWholeDuration } from '../../src/core/text/format.ts';
@@ -180,7 +181,7 @@ async function planPower(
   let intent: PowerIntent = { node: guest.node, seconds: waitsForShutdown(verb) ? seconds : null };
   if (resumes) intent = { ...intent, resumes };
   else if (service && verb === 'start') intent = { ...intent, managed: true };
-  let state = guest.hasCrashed ? 'crashed' : guest.status;
+  let state = guestStatusWord(guest);
   if (guest.uptime && guest.status === 'running') state += ` for ${formatAge(guest.uptime)}`;
   const haState = service ? (service.state ?? service.crmState ?? 'queued') : 'no';
   return {

@@ -16,4 +16,6 @@ export function guestStatusFrom(status: string | undefined, qmp: string | undefi
 /** QEMU refuses to resume a VM after an error of its own, and after a panic it would resume a dead system (source). */
 export const hasCrashed = (qmp: string | undefined): boolean => qmp === 'internal-error' || qmp === 'guest-panicked';
 
+export const guestStatusWord = (guest: Guest): string => (guest.hasCrashed ? 'crashed' : guest.status);
+
 export const isGuestResource = (row: ResourceRow): row is GuestResource => row.type === 'lxc' || row.type === 'qemu';

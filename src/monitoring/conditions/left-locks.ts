@@ -73,6 +73,10 @@ export const leftLocksDetector = defineCondition<LeftLocksMemory, Told>({
 export const heldLock = (vmid: number, { guests, locks }: DetectorWorld): string | undefined =>
   locks[vmid]?.isLeft ? undefined : guests[vmid]?.lock;
 
+/** Returns the lock of a guest unless it was left behind: its task may still run, be it one that hangs. */
+export const lockOfRunningTask = (vmid: number, { guests, locks }: DetectorWorld): string | undefined =>
+  locks[vmid]?.isLeft && !locks[vmid].hangingTask ? undefined : guests[vmid]?.lock;
+
 function seeLocks(memory: LeftLocksMemory, rows: readonly GuestRow[], world: DetectorWorld): void {
   const before = memory.locked;
   memory.locked = {};

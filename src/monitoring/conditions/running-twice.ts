@@ -10,7 +10,7 @@ import { pathWithoutQuery, readableRows } from '../detectors/read-answers.ts';
 import { completeReplicationJobs } from '../detectors/replication/configured.ts';
 import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
 import { type ConditionContext, defineCondition } from './condition.ts';
-import { heldLock } from './left-locks.ts';
+import { lockOfRunningTask } from './left-locks.ts';
 
 /**
  * Detects guests that run on a node although they belong to another: they were started elsewhere while that node was cut
@@ -95,8 +95,7 @@ function readEnabledJobs(data: unknown, before: readonly EnabledJob[]): readonly
 }
 
 /** While a guest migrates, both nodes have a network card for it, also if that task hangs. */
-const isMigrating = (vmid: number, world: DetectorWorld): boolean =>
-  (world.locks[vmid]?.hangingTask ? world.guests[vmid]?.lock : heldLock(vmid, world)) === 'migrate';
+const isMigrating = (vmid: number, world: DetectorWorld): boolean => lockOfRunningTask(vmid, world) === 'migrate';
 
 function assessNetstat(
   memory: RunningTwiceMemory,
