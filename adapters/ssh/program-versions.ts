@@ -1,4 +1,5 @@
 import type { Clock } from '../../src/core/clock.ts';
+import { isVersionBefore } from '../../src/core/program-version.ts';
 import { toMs } from '../../src/core/time-units.ts';
 
 /** This is long enough for all reads of one command. */
@@ -38,13 +39,4 @@ export class ProgramVersions {
     this.#seen.set(node, { version, at: this.#clock.now() });
     return version;
   }
-}
-
-/** A version that cannot be read counts as old. */
-export function isVersionBefore(version: string, other: string): boolean {
-  if (!/^\d+\.\d+(?:\.|$)/.test(version)) return true;
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  const [otherMajor = 0, otherMinor = 0] = other.split('.').map(Number);
-  if (major !== otherMajor) return major < otherMajor;
-  return minor < otherMinor;
 }

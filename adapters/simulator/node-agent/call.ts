@@ -1,5 +1,6 @@
 import type { NodeAllowances } from '../../../src/core/node-allowances.ts';
 import type { NextBoot } from '../../../src/core/node-updates.ts';
+import { isVersionBefore } from '../../../src/core/program-version.ts';
 import type { RawVerbAnswer, VerbArgs, VerbName } from '../../../src/core/verbs/index.ts';
 import type { EffectLog } from '../cluster/faults.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
@@ -173,13 +174,10 @@ export type AgentVerbs = {
   >;
 };
 
-export const isOlderThan = (version: string, other: string): boolean =>
-  version.localeCompare(other, 'en', { numeric: true }) < 0;
-
 /** A program from before 1.3.0 neither lists folders nor restricts copies to root. */
-export const isBefore130 = ({ agent }: AgentCall): boolean => isOlderThan(agent.version, '1.3.0');
+export const isBefore130 = ({ agent }: AgentCall): boolean => isVersionBefore(agent.version, '1.3.0');
 
 /** A program from before 1.5.0 identifies a volume by the last part of its data set's name. */
-export const isBefore150 = ({ agent }: AgentCall): boolean => isOlderThan(agent.version, '1.5.0');
+export const isBefore150 = ({ agent }: AgentCall): boolean => isVersionBefore(agent.version, '1.5.0');
 
-export const isBefore190 = ({ agent }: AgentCall): boolean => isOlderThan(agent.version, '1.9.0');
+export const isBefore190 = ({ agent }: AgentCall): boolean => isVersionBefore(agent.version, '1.9.0');

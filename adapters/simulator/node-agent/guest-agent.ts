@@ -1,4 +1,5 @@
 import { isAmongGuests } from '../../../src/core/node-allowances.ts';
+import { isVersionBefore } from '../../../src/core/program-version.ts';
 import { NODE_VERBS, type VerbName } from '../../../src/core/verbs/index.ts';
 import { allowVmsLine } from '../../../src/core/vm-allowance.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
@@ -7,7 +8,7 @@ import type { AgentConfig, AgentState } from './call.ts';
 
 /** The way into a VM: what root allows, and how its guest agent fails. */
 
-export const knowsVms = ({ version }: AgentState): boolean => !/^1\.[0-8]\./.test(version);
+export const knowsVms = ({ version }: AgentState): boolean => !isVersionBefore(version, '1.9.0');
 
 /** Returns the VM that a call is about, or undefined if the verb is to look for a container. */
 export function allowedVm(

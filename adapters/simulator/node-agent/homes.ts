@@ -8,13 +8,13 @@ import {
   usersOf,
 } from './accounts.ts';
 import { fault } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import { type AgentCall, isBefore190 } from './call.ts';
 import { fixedScript, type RunningContainer } from './running-container.ts';
 
 /** A placeholder keeps the uid of a removed account, and a later account of that name gets uid and home back. */
 
 /** A program from before 1.9.0 frees the uid, and does not look at homes. */
-export const keepsUids = ({ agent }: AgentCall): boolean => !/^1\.[0-8]\./.test(agent.version);
+export const keepsUids = (call: AgentCall): boolean => !isBefore190(call);
 
 export const isPlaceholder = ({ name }: ContainerAccount): boolean => /^bascule-former-\d+$/.test(name);
 

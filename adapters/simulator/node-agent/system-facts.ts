@@ -1,3 +1,4 @@
+import { isVersionBefore } from '../../../src/core/program-version.ts';
 import { backupsQuestions } from '../systems/backups.ts';
 import { drivesQuestions } from '../systems/drives.ts';
 import { externalCephQuestions } from '../systems/external-ceph.ts';
@@ -13,7 +14,7 @@ import { copiesQuestions } from '../systems/syncoid.ts';
 import { vpnQuestions } from '../systems/vpn.ts';
 import { webQuestions } from '../systems/web.ts';
 import { badInput, oneLine, utf8Bytes } from './answer.ts';
-import { type AgentVerbs, defineVerb, isOlderThan } from './call.ts';
+import { type AgentVerbs, defineVerb } from './call.ts';
 import { checkedArgs } from './fields.ts';
 
 /** system.facts: each simulated system answers its own questions. */
@@ -59,7 +60,7 @@ export const systemFactsVerbs = {
     needs: { ask: someQuestions },
     may: {},
     run({ ask }, { agent, config }) {
-      const tooNew = ask.find(({ question }) => isOlderThan(agent.version, question.since ?? '1.0.0'));
+      const tooNew = ask.find(({ question }) => isVersionBefore(agent.version, question.since ?? '1.0.0'));
       if (tooNew) badInput(`there is no question ${tooNew.name}`);
       const answers = ask.map(({ name, question, fields }) => [name, question.answer(agent, fields, config)]);
       return { answers: Object.fromEntries(answers) };

@@ -1,3 +1,4 @@
+import { isVersionBefore } from '../../../src/core/program-version.ts';
 import { archiveVerbs } from './archive.ts';
 import { backupJobVerbs } from './backup-jobs.ts';
 import { backupScheduleVerbs } from './backup-schedules.ts';
@@ -50,7 +51,7 @@ function hello(_args: object, call: AgentCall) {
   };
   if (isBefore150(call)) return answer;
   const binds = (config.binds ?? []).toSorted();
-  if (/^1\.[56]\./.test(agent.version)) return { ...answer, binds };
+  if (isVersionBefore(agent.version, '1.7.0')) return { ...answer, binds };
   const siteScripts = (config.siteScripts ?? []).map((entry) => ({
     ...entry,
     args: entry.args.map((argument) => ({ optional: false, ...argument })),
