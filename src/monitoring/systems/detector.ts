@@ -99,10 +99,10 @@ const adviceFor = ({ next, commands, nodes = [] }: DetectedTrouble): Advice => (
   ...next,
 });
 
-function waitOf(after: number | 'shown', { world }: SystemContext) {
-  if (after === 'shown' || after > LONGEST_SHORT_WAIT) return after;
-  const { systemSeconds = LONGEST_SHORT_WAIT } = world.limits;
-  return Math.min(after, systemSeconds);
+/** Applies the setting `systemSeconds` to the time for which something may go away by itself. */
+export function shortenWait(seconds: number, { world }: SystemContext): number {
+  if (seconds > LONGEST_SHORT_WAIT) return seconds;
+  return Math.min(seconds, world.limits.systemSeconds ?? seconds);
 }
 
 function trackedFormOf(
@@ -116,8 +116,8 @@ function trackedFormOf(
   const facts: FactsToReport<'host-trouble'> = { ...trouble.facts, system: system.system, subject };
   if (nature) facts.nature = nature;
   if (shell.length > 0) facts.commands = shell.map(cardTextAsString);
-  const { since, seenAt, excusedFor, cause, explainedBy, offers, picture } = trouble;
-  const timing = { since, seenAt, excusedFor, after: waitOf(trouble.after, context) };
+  const { since, seenAt, after, excusedFor, cause, explainedBy, offers, picture } = trouble;
+  const timing = { since, seenAt, excusedFor, after: after === 'shown' ? after : shortenWait(after, context) };
   const about = { node, guest, parts, cause, explainedBy, picture };
   const title = cardTextAsString(trouble.title);
   return {
@@ -128,7 +128,7 @@ function trackedFormOf(
     ...timing,
     ...about,
     nodes: node === undefined && nodes.length > 0 ? nodes : undefined,
-    guests: trouble.guests?.all.length ? trouble.guests.all.map(vmidAndName) : undefined,
+    guests: trouble.guests?.all.length ? trouble.guests.all.map(numberAndNameOf) : undefined,
     ...troubleWording(trouble),
     ...(offers && { offers }),
     facts,
@@ -142,11 +142,11 @@ function troubleWording(trouble: DetectedTrouble): Wording {
   return worded(title, lines, adviceFor(trouble));
 }
 
-const vmidAndName = ({ vmid, name }: NonNullable<News['guest']>) => (name ? { vmid, name } : { vmid });
+const numberAndNameOf = ({ vmid, name }: NonNullable<News['guest']>) => (name ? { vmid, name } : { vmid });
 
 function reportedFormOf(trouble: DetectedTrouble, since: number): SystemTrouble {
   const { key, severity, title, means, nodes, guest } = trouble;
-  const guests = trouble.guests && { ...trouble.guests, all: trouble.guests.all.map(vmidAndName) };
+  const guests = trouble.guests && { ...trouble.guests, all: trouble.guests.all.map(numberAndNameOf) };
   return { key, severity, title, means, next: adviceFor(trouble), nodes, since, guest, guests };
 }
 

@@ -102,26 +102,30 @@ export function queryEachNode(
     .filter((node) => nodes[node]?.online)
     .map((node) => ({
       endpoint: nodeQuestionEndpoint(node, question),
-      every: isAbsentOrRefused(readings[node]) ? seldom : every,
+      every: isReadingAbsent(readings[node]) || isReadingRefused(readings[node]) ? seldom : every,
     }));
 }
 
-function isAbsentOrRefused(reading: LastReading<unknown> | undefined): boolean {
-  if (!reading) return false;
-  if (reading.failed) return reading.failed.status === NODE_ANSWER_STATUS.refused;
-  return !reading.good;
-}
+/** The node has answered that it has no such thing. */
+export const isReadingAbsent = (reading: LastReading<unknown> | undefined): boolean =>
+  reading !== undefined && !reading.good && !reading.failed;
 
-/** A node that has left the cluster takes its troubles along. While no node is known, all readings count. */
-function readingsOfMembers<T>(
-  readings: ReadingsByNode<T>,
-  { world: { nodes } }: SystemContext,
-): [string, LastReading<T>][] {
-  const all = Object.entries(readings).sort(([a], [b]) => (a < b ? -1 : 1));
-  const members = all.filter(([node]) => nodes[node]);
-  if (members.length > 0 || all.length === 0) return members;
-  return Object.keys(nodes).length > 0 ? members : all;
-}
+export const isReadingRefused = (reading: LastReading<unknown> | undefined): boolean =>
+  reading?.failed?.status === NODE_ANSWER_STATUS.refused;
+
+/** A node that cannot be asked at all does not show that it has such a thing; a program that fails on it does. */
+export const hasFailingProgram = (readings: ReadingsByNode<unknown>): boolean =>
+  Object.values(readings).some(({ failed }) => failed && failed.status >= 500);
+
+/** While no node is known, none counts as gone. */
+export const hasLeftCluster = (node: string, { nodes }: SystemContext['world']): boolean =>
+  !nodes[node] && Object.keys(nodes).length > 0;
+
+/** A node that has left the cluster takes its troubles along. */
+const readingsOfMembers = <T>(readings: ReadingsByNode<T>, { world }: SystemContext): [string, LastReading<T>][] =>
+  Object.entries(readings)
+    .filter(([node]) => !hasLeftCluster(node, world))
+    .sort(([a], [b]) => (a < b ? -1 : 1));
 
 /** The last good answer of each node, however old. */
 export function lastGoodReadings<T>(

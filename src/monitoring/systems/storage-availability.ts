@@ -1,4 +1,3 @@
-import { z } from 'zod';
 import { type Wording, worded } from '../../core/advice.ts';
 import {
   type DetectedNews,
@@ -12,11 +11,10 @@ import {
   PROVEN_WELL,
   type Severity,
 } from '../../core/news.ts';
-import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { capitalize, formatBytes } from '../../core/text/format.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
-import { pathWithoutQuery, readableRows, strictName, strictText } from '../detectors/read-answers.ts';
+import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import {
   groupRowsByStorage,
   listsAllResourcesOf,
@@ -26,6 +24,7 @@ import {
 } from '../detectors/resources.ts';
 import { isPostedAsShare } from './shares/troubles.ts';
 import { storageSpaceKey } from './space/memory.ts';
+import { datastoreRows } from './space/record-storages.ts';
 import { describeGoneStorage } from './space/words.ts';
 import { isUsualAbsence, type PastAbsence } from './usual-absence.ts';
 
@@ -144,23 +143,6 @@ function endUnlisted(
   return news;
 }
 
-const datastoreUsage = z.object({ store: strictName, used: maybe(num), total: maybe(num) });
-
-/** Turns the datastores of a PBS into rows like those of Proxmox's storages. */
-function datastoreRows(data: unknown, via: string): StorageRow[] {
-  return readableRows(datastoreUsage, data).map(({ store, used, total }) => ({
-    type: 'storage',
-    storage: `${via}/${store}`,
-    node: via,
-    status: 'available',
-    shared: true,
-    plugintype: 'datastore',
-    content: 'backup',
-    disk: used,
-    maxdisk: total,
-  }));
-}
-
 interface ServerFailure {
   readonly status: number;
   readonly error: string | undefined;
@@ -195,18 +177,14 @@ function describeServer(server: string, failure: ServerFailure | undefined): Wor
   return worded(`Backup server ${problem}: ${server}`, lines, advice);
 }
 
-const datastoreState = z.object({ store: strictName, total: maybe(num), error: maybe(strictText) });
 /** Somebody switched the datastore off for a while (PBS 3.2: `offline maintenance mode`). */
 const MAINTENANCE_MODE = /maintenance mode/i;
 
 /** A datastore that the server cannot open has no sizes, but the reason (PBS 3.2). */
 function checkDatastores(memory: StorageAvailabilityMemory, data: unknown, via: string, poll: Poll): DetectedNews[] {
-  const { at } = poll;
   const server = via.replace(/^pbs:/, '');
-  return readableRows(datastoreState, data).flatMap(({ store, total, error }): DetectedNews[] => {
-    const key = `${via}/${store}`;
+  return datastoreRows(data, via).flatMap(({ storage: key, store, total, error }): DetectedNews[] => {
     const wasPosted = key in memory.offline;
-    const common = { incident: `storage/${key}`, at };
     const facts = { storage: store, server, shared: true };
     if (error && !MAINTENANCE_MODE.test(error)) {
       if (wasPosted) return [];
@@ -223,7 +201,8 @@ function checkDatastores(memory: StorageAvailabilityMemory, data: unknown, via: 
           severity: 'error',
           phase,
           ...worded(`Datastore NOT AVAILABLE: ${store} on ${server}`, lines, { id: 'check-mount', says, needs: [] }),
-          ...common,
+          incident: `storage/${key}`,
+          at: poll.at,
           facts: { ...facts, error },
         },
       ];

@@ -54,7 +54,7 @@ export interface TrackingRules<T> {
 export type OpenTroubles<T> = Record<string, { since: number; excusedUntil?: number; told?: T }>;
 
 /** How long a node that is back may take to start what runs on it. A trouble with a shorter wait is too urgent for that. */
-const NODE_START_TIME = 5 * MINUTE;
+export const NODE_START_TIME = 5 * MINUTE;
 
 export function trackTroubles<T extends object>(
   { kinds, postsAgainOn, hasNoDuration }: TrackingRules<T>,

@@ -7,13 +7,22 @@ import { cephAdvice, cephLines, cephRecoveryLines, describeCephData, isCephDataS
 import type { CephAlertHistory } from './state.ts';
 import { type CephSnapshot, type CephTrouble, cephTroubles } from './troubles.ts';
 
-/** Builds the report on one Ceph that has answered at least once. */
+/** Builds the report on one Ceph. */
 
 /** Why the newest call brought no status, and the trouble that this is. */
 export interface UnansweredCeph {
   readonly why: string;
   readonly silent: readonly CephTrouble[];
 }
+
+/** The report on a Ceph that has never given its status. */
+export const assessUnreadCeph = (why: string, at: number, silent: readonly CephTrouble[] = []): SystemAssessment => ({
+  state: silent[0]?.state ?? 'unknown',
+  seenAt: at,
+  troubles: silent,
+  isHealthy: () => false,
+  unknown: [`State of Ceph: ${why}`],
+});
 
 export function assessCeph(
   snapshot: CephSnapshot,

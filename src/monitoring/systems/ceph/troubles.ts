@@ -116,16 +116,10 @@ function warningFindingsByKey(
     if (down.length > 0) findings.unshift(downDisksFinding(down, status, place));
     return findings.map((finding) => withAbsentNodes(finding, history, context));
   };
-  const disksKey = `${place.key}/disks`;
-  if (history.areDisksApart) {
-    return [
-      [disksKey, findingsOf(downDisks, [])],
-      [place.key, findingsOf([], others)],
-    ];
-  }
+  const { areDisksApart } = history;
   return [
-    [disksKey, []],
-    [place.key, findingsOf(downDisks, others)],
+    [`${place.key}/disks`, areDisksApart ? findingsOf(downDisks, []) : []],
+    [place.key, findingsOf(areDisksApart ? [] : downDisks, others)],
   ];
 }
 
@@ -221,24 +215,19 @@ function warningTrouble(
   const areNodesAway = findings.every(({ nodes }) => areAllNodesAway(nodes, context));
   const mayBeWire = findings.every(({ wire }) => wire) && !place.isExternal;
   const isOnlyShown = isWorse || findings.every(({ isStarting }) => isStarting);
-  const trouble: CephTrouble = {
+  const isOfDisks = key !== place.key;
+  return {
     ...common,
     key,
-    severity: good.status.health === 'HEALTH_ERR' ? 'error' : 'warning',
+    subject: isOfDisks ? `Disks of ${place.name}` : place.name,
+    severity: good.status.health === 'HEALTH_ERR' && !isOfDisks ? 'error' : 'warning',
     means,
-    over: `${place.name} is OK again`,
+    over: isOfDisks ? `${place.name} has its disks again` : `${place.name} is OK again`,
     nodes: nodesOf(findings),
     isWider: findings.some(({ nodes }) => !nodes),
     excusedFor: areNodesAway ? CEPH_NODE_REBOOT_TIME : undefined,
     nature: mayBeWire ? 'wire' : undefined,
     after: isOnlyShown ? 'shown' : common.after,
-  };
-  if (key === place.key) return trouble;
-  return {
-    ...trouble,
-    subject: `Disks of ${place.name}`,
-    severity: 'warning',
-    over: `${place.name} has its disks again`,
   };
 }
 

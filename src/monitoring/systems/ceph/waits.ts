@@ -1,5 +1,7 @@
 import { MINUTE } from '../../../core/time-units.ts';
+import { shortenWait } from '../detector.ts';
 import type { SystemContext } from '../system.ts';
+import { NODE_START_TIME } from '../tracking.ts';
 
 /**
  * One alert holds several things, and each new one notifies. So each has its own wait: beside a warning that has stood
@@ -18,8 +20,6 @@ export type WaitsByPart = Record<string, { readonly since: number; due: number }
 
 /** How long a server may take to reboot. */
 export const CEPH_NODE_REBOOT_TIME = 15 * MINUTE;
-/** How long a node that is back may take to start what runs on it. */
-const NODE_START_TIME = 5 * MINUTE;
 
 export const areAllNodesAway = (nodes: readonly string[] | undefined, { world }: SystemContext): boolean =>
   nodes !== undefined && nodes.length > 0 && nodes.every((node) => world.nodes[node]?.online === false);
@@ -39,11 +39,9 @@ export function trackPartWaits(
   at: number,
   context: SystemContext,
 ): WaitsByPart {
-  const { systemSeconds = NODE_START_TIME } = context.world.limits;
   const waits: WaitsByPart = {};
   for (const { part, after, nodes } of items) {
-    const patience = after > NODE_START_TIME ? after : Math.min(after, systemSeconds);
-    const { since, due } = before?.[part] ?? { since: at, due: before ? at + patience : at };
+    const { since, due } = before?.[part] ?? { since: at, due: before ? at + shortenWait(after, context) : at };
     const isExcused = due > at && areAllNodesAway(nodes, context);
     waits[part] = {
       since,
@@ -76,9 +74,8 @@ export function trackAwayNodes(
   at: number,
   context: SystemContext,
 ): Record<string, number> {
-  const { limits, nodes } = context.world;
-  const patience = Math.min(NODE_START_TIME, limits.systemSeconds ?? NODE_START_TIME);
-  const away = Object.keys(nodes).filter((node) => areAllNodesAway([node], context));
+  const patience = shortenWait(NODE_START_TIME, context);
+  const away = Object.keys(context.world.nodes).filter((node) => areAllNodesAway([node], context));
   return Object.fromEntries([
     ...Object.entries(before ?? {}).filter(([, awayAt]) => Math.abs(at - awayAt) < patience),
     ...away.map((node) => [node, context.at]),

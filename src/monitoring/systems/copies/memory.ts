@@ -1,5 +1,12 @@
 import type { Observation } from '../../../core/news.ts';
-import { askedNodeOf, type LastReading, NODE_ANSWER_STATUS, nextReading, parseNodeQuestion } from '../readings.ts';
+import {
+  askedNodeOf,
+  hasLeftCluster,
+  type LastReading,
+  NODE_ANSWER_STATUS,
+  nextReading,
+  parseNodeQuestion,
+} from '../readings.ts';
 import type { SystemContext } from '../system.ts';
 import type { PastAbsence } from '../usual-absence.ts';
 import {
@@ -87,9 +94,9 @@ export const COPIES_QUESTION = 'copies';
 export const readsEndpoint = (endpoint: string): boolean => parseNodeQuestion(endpoint)?.question === COPIES_QUESTION;
 
 /** Without a config, a machine is outside if the cluster does not list it. */
-export function isHostOutsideCluster(host: string, { world: { limits, nodes } }: SystemContext): boolean {
-  if (limits.copyHosts) return Object.hasOwn(limits.copyHosts, host);
-  return Object.keys(nodes).length > 0 && !nodes[host];
+export function isHostOutsideCluster(host: string, { world }: SystemContext): boolean {
+  const { copyHosts } = world.limits;
+  return copyHosts ? Object.hasOwn(copyHosts, host) : hasLeftCluster(host, world);
 }
 
 const NO_ZFS: CopiesAnswer = { vmids: [[100, 999_999_999]], suspended: [], guests: [], datasets: [] };
@@ -199,9 +206,8 @@ export function tidyCopiesMemory(memory: CopiesMemory, context: SystemContext): 
   const { at, world } = context;
   const { limits, nodes, guests } = world;
   const asked = limits.copyHosts && new Set([...limits.withAgent, ...Object.keys(limits.copyHosts)]);
-  const hasNodes = Object.keys(nodes).length > 0;
   for (const [name, host] of Object.entries(memory.hosts)) {
-    const hasLeft = hasNodes && !nodes[name] && !isHostOutsideCluster(name, context);
+    const hasLeft = hasLeftCluster(name, world) && !isHostOutsideCluster(name, context);
     if (hasLeft || asked?.has(name) === false) {
       delete memory.hosts[name];
       memory.isFresh = true;

@@ -6,7 +6,7 @@ import { MINUTE, WEEK } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import { KERNEL_POOLS_QUESTION } from '../pools/kernel.ts';
-import { nodeQuestionEndpoint } from '../readings.ts';
+import { hasLeftCluster, nodeQuestionEndpoint } from '../readings.ts';
 import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
 import type { MonitoredDrive } from './drive.ts';
 import { ASLEEP_QUESTION, type DrivesMemory, type NodeDrives, readsEndpoint, record } from './memory.ts';
@@ -103,12 +103,9 @@ interface DriveOnNode {
 }
 
 function assess(memory: DrivesMemory, context: SystemContext): SystemAssessment | undefined {
-  const { nodes } = context.world;
-  const hasMembers = Object.keys(nodes).length > 0;
-  const entriesOfMembers = <T>(byNode: Record<string, T>) =>
-    Object.entries(byNode).filter(([node]) => !hasMembers || nodes[node]);
-  const lists = entriesOfMembers(memory.nodes);
-  const activities = entriesOfMembers(memory.activity);
+  const { world } = context;
+  const lists = Object.entries(memory.nodes).filter(([node]) => !hasLeftCluster(node, world));
+  const activities = Object.entries(memory.activity).filter(([node]) => !hasLeftCluster(node, world));
   const all = lists.flatMap(([node, nodeDrives]): DriveOnNode[] => {
     const onNode = nodeDrives.drives
       .filter((drive) => !isIgnoredInConfig(driveTroubleKey(node, drive), context))
@@ -124,7 +121,7 @@ function assess(memory: DrivesMemory, context: SystemContext): SystemAssessment 
   const faulty = all.filter(({ trouble }) => trouble);
   const unknown = unknownLines(lists, all, context);
   const heard = activities
-    .filter(([node]) => nodes[node]?.online !== false)
+    .filter(([node]) => world.nodes[node]?.online !== false)
     .flatMap(([, { heardAt }]) => heardAt ?? []);
   return {
     state: summarizeState(all.length, faulty.length, stalls.length, unknown.length > 0),

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { readableRows, strictName, strictText } from '../../detectors/read-answers.ts';
+import { nameIfKnown } from '../pools/labels.ts';
 
 /** Reads what a drive says of itself, as `disks/list` and `disks/smart` of Proxmox hand it on (pve-storage 9.1). */
 
@@ -31,7 +32,6 @@ const verdict = maybe(
     .transform((words) => words.trim().slice(0, 100))
     .refine((words) => !/^$|^(UNKNOWN|N\/A|SMART Disabled)/i.test(words)),
 );
-const nameIfKnown = maybe(strictName.refine((words) => words !== 'unknown'));
 
 /** Some drives begin at 200 or 253, which is no percentage. An NVMe drive goes on counting below 0. */
 function wearOf(value: number | undefined, counts?: WearValue['counts']): WearValue | undefined {

@@ -3,9 +3,9 @@ import type { Observation } from '../../../core/news.ts';
 import { RrdRow } from '../../../core/pve/answers/rrd.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { heldLock } from '../../conditions/left-locks.ts';
-import { pathWithoutQuery, readableRows, strictName, strictText } from '../../detectors/read-answers.ts';
+import { pathWithoutQuery, readableRows, strictText } from '../../detectors/read-answers.ts';
 import { taskRows } from '../../detectors/task-rows.ts';
-import { isKernelPoolsEndpoint, kernelPoolsAnswer } from '../pools/kernel.ts';
+import { isKernelPoolsEndpoint, kernelPoolsAnswer, poolRow } from '../pools/kernel.ts';
 import { hasNoZfs, isResilvering, isScrubbing, ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../pools/status.ts';
 import { askedNodeOf, NODE_ANSWER_STATUS } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
@@ -100,7 +100,6 @@ function recordKernelPools(activity: DiskActivity, { status, data, at }: Observa
   if (stuck.length > 0) activity.hasRecovered = stuck.every((pool) => pools.some((entry) => entry.name === pool));
 }
 
-const poolRow = z.object({ name: strictName, health: strictName });
 const poolDetail = z.object({ scan: strictText.catch('') });
 
 /** The status 596 means that the node that was asked gave up waiting for the other one. */

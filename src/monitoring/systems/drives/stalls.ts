@@ -1,5 +1,6 @@
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
+import { shortenWait } from '../detector.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import type { DiskActivity, ObservedPeriod } from './stall-signs.ts';
 
@@ -85,7 +86,7 @@ export function diskStallTrouble(
     unansweredSign(node, activity),
     pressureSign(node, activity, context),
   ].filter((sign) => sign !== undefined);
-  const wait = Math.min(STUCK_FOR, context.world.limits.systemSeconds ?? STUCK_FOR);
+  const wait = shortenWait(STUCK_FOR, context);
   // A sign that has not lasted must neither open the alert nor raise one that is open.
   const sign = signs.find(({ after, lasting }) => after !== 'shown' && lengthOf(lasting) >= Math.min(after, wait));
   const shown = sign ?? signs.find(({ lasting }) => lengthOf(lasting) >= wait);

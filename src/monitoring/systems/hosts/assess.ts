@@ -7,7 +7,7 @@ import { countOf } from '../../../core/text/format.ts';
 import { nodePart } from '../../../core/text/parts.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { isIgnoredInConfig } from '../detector.ts';
-import { describeUnreadNodes, type LastReading } from '../readings.ts';
+import { describeUnreadNodes, isReadingAbsent, isReadingRefused, type LastReading } from '../readings.ts';
 import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
 import {
   allBackNews,
@@ -23,7 +23,7 @@ import { clockTroubles, describeClock, isClockRight } from './clocks.ts';
 import { isLoadProvenLow, loadTroubles, unjudgedMemoryLines } from './load.ts';
 import type { HostsMemory } from './memory.ts';
 import { type NodeReboot, REBOOT_CHECK_LEAD, REBOOT_GRACE } from './reboots.ts';
-import { failedUnitsOf, isNodeUnitFixed, isReadingRefused, knowsAllUnits, nodeServiceTroubles } from './services.ts';
+import { failedUnitsOf, isNodeUnitFixed, knowsAllUnits, nodeServiceTroubles } from './services.ts';
 import { assessNodeVersions } from './versions.ts';
 
 /** Builds the troubles of the nodes themselves, and their report. */
@@ -267,7 +267,7 @@ function nodesWithoutSshAccess({ units }: HostsMemory, nodes: readonly string[],
 function unknownLines(memory: HostsMemory, nodes: readonly string[], context: SystemContext): CardText[] {
   const { units, apiUnits, clocks, versions } = memory;
   const withoutSsh = nodesWithoutSshAccess(memory, nodes, context);
-  const noChrony = nodes.filter((node) => clocks[node] && !clocks[node].good && !clocks[node].failed);
+  const noChrony = nodes.filter((node) => isReadingAbsent(clocks[node]));
   const failures = (
     label: string,
     readings: Record<string, LastReading<unknown>>,

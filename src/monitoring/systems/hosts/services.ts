@@ -1,11 +1,12 @@
 import { z } from 'zod';
 import type { Observation } from '../../../core/news.ts';
 import type { SystemName, SystemTrouble } from '../../../core/systems.ts';
+import { quoteForShell } from '../../../core/text/shell-word.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { strictName } from '../../detectors/read-answers.ts';
 import {
+  isReadingRefused,
   type LastReading,
-  NODE_ANSWER_STATUS,
   nodeQuestionEndpoint,
   type ReadingsByNode,
   recordNodeReading,
@@ -62,9 +63,6 @@ export function recordApiReading<T>(
   if (observation.status !== 200) error ??= `Proxmox answered HTTP ${observation.status}`;
   recordNodeReading(readings, schema, { ...observation, error, endpoint: nodeQuestionEndpoint(node, 'api') });
 }
-
-export const isReadingRefused = (reading: LastReading<unknown> | undefined): boolean =>
-  reading?.failed?.status === NODE_ANSWER_STATUS.refused;
 
 /** While SSH is only out of order its last answer stands: the API would call healthy what it does not know. */
 export const knowsAllUnits = ({ units }: NodeUnitsMemory, node: string): boolean =>
@@ -143,7 +141,7 @@ export function nodeServiceTroubles(
     const short = shortName(unit);
     const key = `nodes/${node}/service/${short}`;
     const isExplained = others.some((other) => explains(other, system, sinceByKey.get(key) ?? at));
-    const argument = /^\w[\w@.:-]*$/.test(unit) ? unit : `-- '${unit.replaceAll("'", "'\\''")}'`;
+    const argument = /^\w[\w@.:-]*$/.test(unit) ? unit : `-- ${quoteForShell(unit)}`;
     return {
       key,
       severity: 'warning',

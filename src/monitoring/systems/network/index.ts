@@ -1,4 +1,3 @@
-import { z } from 'zod';
 import type { Observation } from '../../../core/news.ts';
 import { slowPaceSeconds } from '../../../core/system-paces.ts';
 import { countOf } from '../../../core/text/format.ts';
@@ -7,6 +6,7 @@ import { accumulateAffected } from '../affected.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import {
   describeUnreadNodes,
+  hasFailingProgram,
   lastGoodReadings,
   nodeQuestionEndpoint,
   parseNodeQuestion,
@@ -18,12 +18,11 @@ import { assessBonds, bondTable, listBonds } from './bonds.ts';
 import { assessCorosyncLatency } from './corosync.ts';
 import { assessLargeFrames, largeFrameTargets } from './frames.ts';
 import { interfaceListQueries, isInterfaceListEndpoint, recordInterfaceNames } from './interface-names.ts';
-import { NETWORK_ANSWERS, type NetworkMemory, type NetworkQuestion } from './memory.ts';
+import { ipAddress, NETWORK_ANSWERS, type NetworkMemory, type NetworkQuestion } from './memory.ts';
 import { assessMustAnswer } from './must-answer.ts';
 import { assessSiteLinks, siteLinkTargets } from './sites.ts';
 
 const CLUSTER_STATUS = '/cluster/status';
-const ipAddress = z.union([z.ipv4(), z.ipv6()]);
 
 const TOPICS: Readonly<Record<NetworkQuestion, string>> = {
   bonds: 'Bonds',
@@ -84,11 +83,8 @@ function assess(memory: NetworkMemory, context: SystemContext): SystemAssessment
   const lines = findings.flatMap((part) => part.lines);
   const unknown = findings.flatMap((part) => part.unknown ?? []);
   const questions = Object.keys(TOPICS) as NetworkQuestion[];
-  // A node that cannot be asked at all shows no network; a program that fails on it does.
-  const hasFailingProgram = questions.some((question) =>
-    Object.values(memory[question]).some(({ failed }) => failed && failed.status >= 500),
-  );
-  if (troubles.length + lines.length + unknown.length === 0 && !hasFailingProgram) return undefined;
+  const isFailing = questions.some((question) => hasFailingProgram(memory[question]));
+  if (troubles.length + lines.length + unknown.length === 0 && !isFailing) return undefined;
   unknown.push(...questions.flatMap((question) => describeUnreadNodes(TOPICS[question], memory[question], context)));
   const worst = troubles.find(({ severity }) => severity === 'critical') ?? troubles[0];
   let state = 'OK';

@@ -4,7 +4,7 @@ import type { SystemAdvice } from '../../../core/systems.ts';
 import type { AffectedByKey, TroubleWithAffected } from '../affected.ts';
 import type { ReadingsByNode } from '../readings.ts';
 
-const ip = z.union([z.ipv4(), z.ipv6()]);
+export const ipAddress = z.union([z.ipv4(), z.ipv6()]);
 
 const bonds = z.array(
   z.object({
@@ -34,13 +34,19 @@ export const NETWORK_ANSWERS = {
   ovsbonds: bonds,
   /** `servers` are those of iSCSI, NFS and CIFS in that network. */
   addresses: z.array(
-    z.object({ device: z.string(), address: ip, network: z.string(), mtu: z.int(), servers: z.array(ip) }),
+    z.object({
+      device: z.string(),
+      address: ipAddress,
+      network: z.string(),
+      mtu: z.int(),
+      servers: z.array(ipAddress),
+    }),
   ),
   /** `small`: only small frames pass. `own`: the frame is too large for the node's own device or route. */
   pings: z.array(
     z.object({
-      address: ip,
-      from: ip.optional(),
+      address: ipAddress,
+      from: ipAddress.optional(),
       mtu: z.int().optional(),
       result: z.enum(['ok', 'small', 'own', 'silent']),
     }),

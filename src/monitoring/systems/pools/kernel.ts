@@ -7,16 +7,11 @@ import { parseNodeQuestion } from '../readings.ts';
 
 export const KERNEL_POOLS_QUESTION = 'txgs';
 
-export const kernelPoolsAnswer = z.object({
-  pools: z.array(
-    z.object({
-      name: strictName,
-      health: strictName,
-      /** The number of the transaction group that is being written out, which normally takes seconds. */
-      syncing: maybe(num),
-    }),
-  ),
-});
+/** Proxmox and the kernel both list a pool with these fields. */
+export const poolRow = z.object({ name: strictName, health: strictName });
+
+/** `syncing` is the number of the transaction group that is being written out, which normally takes seconds. */
+export const kernelPoolsAnswer = z.object({ pools: z.array(poolRow.extend({ syncing: maybe(num) })) });
 
 export const isKernelPoolsEndpoint = (endpoint: string): boolean =>
   parseNodeQuestion(endpoint)?.question === KERNEL_POOLS_QUESTION;

@@ -26,7 +26,8 @@ type Label = z.output<typeof label>;
 export type DiskLabelsByNode = Record<string, { readonly at: number; readonly disks: readonly Label[] }>;
 
 const agentAnswer = z.object({ disks: z.array(label) }).transform(({ disks }) => disks);
-const nameIfKnown = maybe(strictName.refine((value) => value !== 'unknown'));
+/** Proxmox writes `unknown` for what a disk does not say of itself. */
+export const nameIfKnown = maybe(strictName.refine((value) => value !== 'unknown'));
 const apiAnswer = z.array(
   z
     .object({ devpath: strictName, by_id_link: nameIfKnown, wwn: nameIfKnown, serial: nameIfKnown })

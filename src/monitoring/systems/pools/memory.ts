@@ -3,6 +3,7 @@ import type { Observation } from '../../../core/news.ts';
 import { strictName, strictText } from '../../detectors/read-answers.ts';
 import { nodeQuestionEndpoint, parseNodeQuestion, type ReadingsByNode, recordNodeReading } from '../readings.ts';
 import { type PoolDisk, readPoolDisks, unhealthyDisks } from './disks.ts';
+import { poolRow } from './kernel.ts';
 import { type DiskLabelsByNode, nodeOfDiskList, recordDiskLabels } from './labels.ts';
 import {
   hasNoZfs,
@@ -41,7 +42,7 @@ export interface PoolsMemory {
   readonly unlabelled: Record<string, true>;
 }
 
-const poolList = z.array(z.object({ name: strictName, health: strictName }));
+const poolList = z.array(poolRow);
 const poolDetail = z.object({
   state: strictName,
   scan: strictText.default(''),

@@ -51,11 +51,8 @@ export function unmatchedServiceRules(world: DetectorWorld): CardText[] {
 }
 
 /** Of a guest that the cluster has not listed yet, only the number is known. */
-export function containerNameOf(vmid: number, { guests }: DetectorWorld) {
-  const name = guests[vmid]?.name;
-  const container = { vmid, type: 'lxc' as const };
-  return name ? { ...container, name } : container;
-}
+export const containerNameOf = (vmid: number, { guests }: DetectorWorld) =>
+  ({ vmid, type: 'lxc', name: guests[vmid]?.name || undefined }) as const;
 
 export function isGuestRemoved(vmid: number, { guests }: DetectorWorld): boolean {
   return guests[vmid] === undefined && Object.keys(guests).length > 0;

@@ -4,7 +4,7 @@ import { formatBytes } from '../../../core/text/format.ts';
 import { HOUR } from '../../../core/time-units.ts';
 import { vmidAndName } from '../../detectors/guest-names.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
-import { askedNodeOf, NODE_ANSWER_STATUS, type ReadingsByNode, recordNodeReading } from '../readings.ts';
+import { askedNodeOf, hasLeftCluster, isReadingRefused, type ReadingsByNode, recordNodeReading } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
 import { containerNameOf, isGuestRemoved } from './configured.ts';
 
@@ -172,27 +172,23 @@ export function forgetShortages(memory: OomKillsMemory, context: SystemContext):
     ended[key] = `memory of ${subject}: ${why}`;
     delete memory.shortages[key];
   }
-  for (const node in memory.counted) if (hasLeft(node, context)) delete memory.counted[node];
+  for (const node in memory.counted) if (hasLeftCluster(node, world)) delete memory.counted[node];
   return ended;
 }
-
-const hasLeft = (node: string, { world: { nodes } }: SystemContext): boolean =>
-  !nodes[node] && Object.keys(nodes).length > 0;
 
 function whyUnseen(
   { counted }: OomKillsMemory,
   { vmid, node, lastAt }: MemoryShortage,
-  context: SystemContext,
+  { at, world }: SystemContext,
 ): string | undefined {
-  const { at, world } = context;
   if (vmid !== undefined && isGuestRemoved(vmid, world)) return 'the container was removed';
   const tag = vmid === undefined ? undefined : tagIgnoringCheck('memory', vmid, world);
   if (tag) return `the container has the tag ${tag}`;
-  if (hasLeft(node, context)) return `${node} is no longer a member of the cluster`;
+  if (hasLeftCluster(node, world)) return `${node} is no longer a member of the cluster`;
   if (at - lastAt < RESOLVED_AFTER) return undefined;
-  const { good, failed } = counted[node] ?? {};
+  const good = counted[node]?.good;
   if (good && good.at - lastAt >= RESOLVED_AFTER) return `it no longer runs on ${node}`;
-  const isAsked = good && world.limits.withAgent.includes(node) && failed?.status !== NODE_ANSWER_STATUS.refused;
+  const isAsked = good && world.limits.withAgent.includes(node) && !isReadingRefused(counted[node]);
   if (isAsked) return undefined;
   return `${node} no longer counts what is killed`;
 }

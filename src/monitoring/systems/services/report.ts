@@ -4,7 +4,7 @@ import { cardText } from '../../../core/text/card-text.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { guestPart } from '../../../core/text/parts.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
-import { describeUnreadNodes } from '../readings.ts';
+import { describeUnreadNodes, isReadingAbsent } from '../readings.ts';
 import type { SystemAssessment, SystemContext } from '../system.ts';
 import { containerNameOf, containersWithConfiguredUnits, unmatchedServiceRules } from './configured.ts';
 import type { OomKillsMemory } from './oom-kills.ts';
@@ -94,9 +94,7 @@ function unknownLines({ asked, containers, counted }: Memory, context: SystemCon
   const byNode = Map.groupBy(named, ({ guest }) => guest.node);
   const withoutSsh = [...byNode.keys()].filter((node) => !world.limits.withAgent.includes(node) && !asked[node]);
   const crowded = [...byNode].filter(([, all]) => all.length > MAX_CONTAINERS_PER_NODE).map(([node]) => node);
-  const uncounted = Object.entries(counted)
-    .filter(([, { good, failed }]) => !good && !failed)
-    .map(([node]) => node);
+  const uncounted = Object.keys(counted).filter((node) => isReadingAbsent(counted[node]));
   const lineAboutNodes = (nodes: readonly string[], says: (names: string) => string) =>
     nodes.length > 0 ? [says(listFirstNames(nodes, 3))] : [];
   const lineAboutContainer = (vmid: number, why: string) =>

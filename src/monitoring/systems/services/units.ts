@@ -6,13 +6,7 @@ import { heldLock } from '../../conditions/left-locks.ts';
 import { vmidAndName } from '../../detectors/guest-names.ts';
 import { guestRows } from '../../detectors/resources.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
-import {
-  askedNodeOf,
-  NODE_ANSWER_STATUS,
-  nextReading,
-  nodeQuestionEndpoint,
-  type ReadingsByNode,
-} from '../readings.ts';
+import { askedNodeOf, isReadingRefused, nextReading, nodeQuestionEndpoint, type ReadingsByNode } from '../readings.ts';
 import type { SystemContext, SystemQuery } from '../system.ts';
 import {
   configuredUnitsOf,
@@ -71,8 +65,7 @@ export function containerUnitQueries({ asked }: ContainerUnitsMemory, { world }:
     .filter(([node]) => world.nodes[node]?.online && withAgent.includes(node))
     .map(([node, all]) => ({
       endpoint: nodeQuestionEndpoint(node, 'ctunits'),
-      every:
-        asked[node]?.failed?.status === NODE_ANSWER_STATUS.refused ? Math.max(pace.systems, pace.health) : pace.systems,
+      every: isReadingRefused(asked[node]) ? Math.max(pace.systems, pace.health) : pace.systems,
       fields: {
         containers: all
           .slice(0, MAX_CONTAINERS_PER_NODE)

@@ -3,6 +3,7 @@ import type { CardText } from '../../../core/card.ts';
 import type { DetectorWorld, Observation } from '../../../core/news.ts';
 import { formatBytes } from '../../../core/text/format.ts';
 import { guestsPart, quoted } from '../../../core/text/parts.ts';
+import { quoteForShell } from '../../../core/text/shell-word.ts';
 import { HOUR } from '../../../core/time-units.ts';
 import { vmidAndName } from '../../detectors/guest-names.ts';
 
@@ -117,8 +118,7 @@ const PLAIN_PATH = /^\/[\w ./@+-]*$/;
 
 function duCommands({ guest: { vmid, type, node }, gauge: { path = '/' } }: GuestDisk): string[] {
   if (!PLAIN_PATH.test(path)) return [];
-  const argument = path.includes(' ') ? `'${path}'` : path;
-  const line = `du -xh -d 2 ${argument} | sort -h | tail`;
+  const line = `du -xh -d 2 ${quoteForShell(path)} | sort -h | tail`;
   if (type === 'qemu') return [`${line}  # in VM ${vmid}`];
   return [`pct exec ${vmid} -- ${line}  # on ${node ?? 'its node'}`];
 }

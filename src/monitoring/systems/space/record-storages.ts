@@ -65,12 +65,22 @@ function forgetUnlisted({ storages }: SpaceMemory, isListed: (id: string) => boo
 
 const datastore = z.object({ store: strictName, used: maybe(num), total: maybe(num), error: maybe(strictName) });
 
+/** Turns the datastores of a PBS into rows like those of Proxmox's storages. */
+export function datastoreRows(data: unknown, via: string): (StorageRow & z.output<typeof datastore>)[] {
+  const common = { type: 'storage', node: via, status: 'available', shared: true, content: 'backup' } as const;
+  return readableRows(datastore, data).map((row) => ({
+    ...row,
+    ...common,
+    storage: `${via}/${row.store}`,
+    disk: row.used,
+    maxdisk: row.total,
+  }));
+}
+
 export function recordDatastoreLevels(memory: SpaceMemory, { data, via }: Observation, context: SystemContext): void {
-  const listed = new Map(readableRows(datastore, data).map((row) => [`${via}/${row.store}`, row]));
-  for (const [id, { used, total = 0, error }] of listed) {
-    const row = { type: 'storage', storage: id, node: via, status: 'available', shared: true } as const;
-    if (!error && total > 0)
-      recordStorage(memory, id, { ...row, content: 'backup', disk: used, maxdisk: total }, context);
+  const listed = new Map(datastoreRows(data, via).map((row) => [row.storage, row]));
+  for (const [id, row] of listed) {
+    if (!row.error && (row.total ?? 0) > 0) recordStorage(memory, id, row, context);
     delete memory.storages[id]?.isMissed;
   }
   forgetUnlisted(memory, (id) => listed.has(id) || !id.startsWith(`${via}/`));

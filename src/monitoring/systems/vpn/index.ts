@@ -5,7 +5,7 @@ import { nodePart } from '../../../core/text/parts.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { accumulateAffected } from '../affected.ts';
 import { isIgnoredInConfig } from '../detector.ts';
-import { describeUnreadNodes, parseNodeQuestion, queryEachNode } from '../readings.ts';
+import { describeUnreadNodes, hasFailingProgram, parseNodeQuestion, queryEachNode } from '../readings.ts';
 import type { MonitoredSystem, SystemAssessment, SystemContext } from '../system.ts';
 import { recordTunnels, VPN_PROGRAMS, type VpnMemory, type VpnProgram } from './memory.ts';
 import { findMeshes, tunnelPairName, type VpnMesh } from './meshes.ts';
@@ -31,13 +31,10 @@ const programs = Object.keys(VPN_PROGRAMS) as VpnProgram[];
 function assess(memory: VpnMemory, context: SystemContext): SystemAssessment | undefined {
   const answers = vpnAnswers(memory, context);
   const tunnels = tunnelsOfNodes(answers, context);
-  // A node that cannot be asked at all shows no VPN; a program that fails on it does.
-  const hasFailingProgram = programs.some((program) =>
-    Object.values(memory[program]).some(({ failed }) => failed && failed.status >= 500),
-  );
+  const isFailing = programs.some((program) => hasFailingProgram(memory[program]));
   const { concerned = {} } = memory;
   memory.concerned = {};
-  if (tunnels.length === 0 && !hasFailingProgram) return undefined;
+  if (tunnels.length === 0 && !isFailing) return undefined;
   for (const [node, { online }] of Object.entries(context.world.nodes)) if (!online) memory.awayAt[node] = context.at;
   const ends = resolveTunnelEnds(tunnels, answers, memory, context);
   const meshes = findMeshes(ends);

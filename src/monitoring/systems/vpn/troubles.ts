@@ -1,6 +1,7 @@
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatAge } from '../../../core/text/format.ts';
 import { nodePart } from '../../../core/text/parts.ts';
+import { quoteForShell } from '../../../core/text/shell-word.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { TroubleWithAffected } from '../affected.ts';
@@ -19,10 +20,6 @@ const distinct = (names: readonly string[]) => [...new Set(names)];
 const latest = (times: readonly number[]) => times.reduce((a, b) => Math.max(a, b));
 const earliest = (times: readonly number[]) => times.reduce((a, b) => Math.min(a, b));
 const nameTunnel = ({ program, name, node }: NodeTunnel) => `${VPN_PROGRAMS[program]} ${name} on ${node}`;
-function quoteForShell(word: string) {
-  if (/^[\w@.-]+$/.test(word)) return word;
-  return `'${word.replaceAll("'", "'\\''")}'`;
-}
 function inspectionCommand({ program, runs, unit }: NodeTunnel) {
   if (program === 'wireguard' && runs) return 'wg show';
   return `journalctl -n 30 -u ${quoteForShell(unit)}`;

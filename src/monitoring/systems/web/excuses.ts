@@ -4,6 +4,7 @@ import { heldLock } from '../../conditions/left-locks.ts';
 import { vmidAndName } from '../../detectors/guest-names.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { bareGuestName } from '../bare-guest-name.ts';
+import { shortenWait } from '../detector.ts';
 import type { SystemContext } from '../system.ts';
 import type { FailureStreak, MonitoredSite } from './memory.ts';
 
@@ -22,9 +23,6 @@ export type DowntimeExcuse =
 const FAILING_FOR = 2 * MINUTE;
 /** How long a guest may take to start its services. */
 const GUEST_START_TIME = 5 * MINUTE;
-
-const cappedWait = (seconds: number, { world }: SystemContext): number =>
-  Math.min(seconds, world.limits.systemSeconds ?? seconds);
 
 /** A lock that was left behind by a snapshot keeps no guest from serving. */
 const BUSY_LOCKS = /^(backup|migrate|rollback|create|suspending)$/;
@@ -45,7 +43,7 @@ export function downtimeExcuseOf(guest: GuestName, context: SystemContext): Down
   const { node, status, hastate = '' } = listed;
   const lock = heldLock(guest.vmid, world) ?? '';
   const isStopped = status === 'stopped' && (world.power.ran[guest.vmid] === undefined || HA_STOPS.test(hastate));
-  const isJustStopped = at - (world.power.stops[guest.vmid] ?? -Infinity) < cappedWait(GUEST_START_TIME, context);
+  const isJustStopped = at - (world.power.stops[guest.vmid] ?? -Infinity) < shortenWait(GUEST_START_TIME, context);
   if (node in world.trouble) return { sort: 'node', node, state: 'node away' };
   if (status === 'unknown' || world.nodes[node]?.online === false) return { sort: 'busy', state: 'node away' };
   if (BUSY_LOCKS.test(lock) || HA_MOVES.test(hastate)) return { sort: 'busy', state: 'guest busy' };
@@ -63,13 +61,13 @@ export function hasFailedLongEnough(
   excusedAt: number | undefined,
   context: SystemContext,
 ) {
-  if (!failing || failing.count < 2 || at - failing.since < cappedWait(FAILING_FOR, context)) return false;
+  if (!failing || failing.count < 2 || at - failing.since < shortenWait(FAILING_FOR, context)) return false;
   return hadTimeToStart(excusedAt, at, context);
 }
 
 /** Whether a guest that was away until then has had its time to start its services. */
 export const hadTimeToStart = (awayAt: number | undefined, at: number, context: SystemContext): boolean =>
-  at - (awayAt ?? -Infinity) >= cappedWait(GUEST_START_TIME, context);
+  at - (awayAt ?? -Infinity) >= shortenWait(GUEST_START_TIME, context);
 
 /**
  * The sites of a guest are posted before the lesser alert that the guest is down, which then joins their card quietly.
@@ -81,7 +79,7 @@ export function hasGuestCrashed({ vmid }: GuestName, context: SystemContext): bo
   const { guests, power } = context.world;
   return (
     guests[vmid]?.status === 'stopped' &&
-    context.at - (power.ran[vmid] ?? context.at) >= cappedWait(CRASHED_AFTER, context)
+    context.at - (power.ran[vmid] ?? context.at) >= shortenWait(CRASHED_AFTER, context)
   );
 }
 

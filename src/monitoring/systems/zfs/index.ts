@@ -6,7 +6,7 @@ import { isDiskOut } from '../pools/disks.ts';
 import { isKernelPoolsEndpoint } from '../pools/kernel.ts';
 import { nodeOfDiskList, recordDiskLabels } from '../pools/labels.ts';
 import { hasNoZfs, ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../pools/status.ts';
-import { askedNodeOf } from '../readings.ts';
+import { askedNodeOf, hasLeftCluster } from '../readings.ts';
 import { readZedMail } from '../zed-mail.ts';
 import { recordZedMail } from './mails.ts';
 import { completeZfsMemory, type FullZfsMemory, splitPoolKey, type ZfsMemory } from './memory.ts';
@@ -64,11 +64,11 @@ const TREE_WAIT = 2 * MINUTE;
 /** Errors that were mailed by a host which cannot be asked are forgotten after this long. */
 const MAIL_QUIET = 2 * DAY;
 
-function checkDeadlines(memory: FullZfsMemory, at: number, { nodes }: DetectorWorld): DetectedNews[] {
+function checkDeadlines(memory: FullZfsMemory, at: number, world: DetectorWorld): DetectedNews[] {
   return Object.keys({ ...memory.unwell, ...memory.damaged }).flatMap((key) => {
     const { node } = splitPoolKey(key);
     const isPolled = node in memory.pools;
-    if (isPolled && !nodes[node] && Object.keys(nodes).length > 0)
+    if (isPolled && hasLeftCluster(node, world))
       return endPoolAlertsUnseen(memory, key, 'whose node has left the cluster');
     const pool = memory.unwell[key];
     if (!pool) return [];

@@ -13,7 +13,7 @@ import {
   unhealthyDisks,
 } from '../pools/disks.ts';
 import { isDegradedWithoutCause, isPoolUsable } from '../pools/findings.ts';
-import { kernelPoolsAnswer } from '../pools/kernel.ts';
+import { kernelPoolsAnswer, poolRow } from '../pools/kernel.ts';
 import { parseDataErrors } from '../pools/status.ts';
 import {
   type FullZfsMemory,
@@ -32,8 +32,6 @@ const MAIL_HOLDS = HOUR;
 
 const isRecentlyMailed = ({ mailedAt }: MailedDisk, at: number): boolean =>
   mailedAt !== undefined && at - mailedAt < MAIL_HOLDS;
-
-const poolRow = z.object({ name: strictName, health: strictName });
 
 export function recordPoolList(memory: FullZfsMemory, node: string, data: unknown, at: number): DetectedNews[] {
   const pools = readableRows(poolRow, data);

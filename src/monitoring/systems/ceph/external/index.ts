@@ -4,7 +4,7 @@ import { nodePart } from '../../../../core/text/parts.ts';
 import { listFirstNames } from '../../../detectors/guest-names.ts';
 import { isIgnoredInConfig } from '../../detector.ts';
 import type { MonitoredSystem, SystemAssessment, SystemContext } from '../../system.ts';
-import { assessCeph } from '../assess.ts';
+import { assessCeph, assessUnreadCeph } from '../assess.ts';
 import type { CephIdentity } from '../identity.ts';
 import { cephSilenceTroubles } from '../troubles.ts';
 import {
@@ -47,7 +47,7 @@ function assess(memory: ExternalCephMemory, context: SystemContext): SystemAsses
     .filter(({ id }) => !externalCephOfStorage(memory, id))
     .map((storage) => ({
       called: storage.id,
-      ...unreadAssessment(whyUnasked(nodesToAskAboutStorage(storage, memory, context), memory, context), context),
+      ...assessUnreadCeph(whyUnasked(nodesToAskAboutStorage(storage, memory, context), memory, context), context.at),
     }));
   const all = [...assessed, ...unread].filter(({ called }) => !isIgnoredInConfig(identityOf(called).key, context));
   const [first] = all;
@@ -76,14 +76,6 @@ function assess(memory: ExternalCephMemory, context: SystemContext): SystemAsses
   };
 }
 
-const unreadAssessment = (why: string, { at }: SystemContext): SystemAssessment => ({
-  state: 'unknown',
-  seenAt: at,
-  troubles: [],
-  isHealthy: () => false,
-  unknown: [`State of Ceph: ${why}`],
-});
-
 function assessCluster(
   ceph: CephIdentity,
   cluster: ExternalCephCluster,
@@ -98,14 +90,10 @@ function assessCluster(
   const troubles = silent
     ? cephSilenceTroubles(ceph, { ...silent, why: `no answer to ${listFirstNames(silentNodes, 3)}` })
     : [];
-  let assessment: SystemAssessment;
-  if (good) {
-    const unanswered = why ? { why, silent: troubles } : undefined;
-    assessment = assessCeph({ place: ceph, good, tree: [] }, unanswered, course, context);
-  } else {
-    const unread = unreadAssessment(why ?? 'not read yet', context);
-    assessment = { ...unread, troubles, state: troubles[0]?.state ?? unread.state };
-  }
+  const unanswered = why ? { why, silent: troubles } : undefined;
+  const assessment = good
+    ? assessCeph({ place: ceph, good, tree: [] }, unanswered, course, context)
+    : assessUnreadCeph(why ?? 'not read yet', context.at, troubles);
 
   const storagesLine = `Storages on it: ${listFirstNames(storages, 6)}.`;
   const hint = `${storagesLine} Type commands on a machine of that Ceph.`;
