@@ -152,26 +152,12 @@ function reportedFormOf(trouble: DetectedTrouble, since: number): SystemTrouble 
 
 function buildReport(
   { system, part, title }: MonitoredSystem,
-  assessment: SystemAssessment,
+  { isHealthy, ended, news, table, advice = [], ...shown }: SystemAssessment,
   troubles: SystemTrouble[],
   context: SystemContext,
 ): SystemReport {
-  const { state, seenAt, lines, unknown, recovery, table, commands, copies, advice = [] } = assessment;
-  return {
-    lines,
-    unknown,
-    recovery,
-    table: table && shortenTable(table),
-    commands,
-    copies,
-    state,
-    seenAt,
-    system,
-    part,
-    title,
-    troubles,
-    advice: advice.filter(({ key }) => !isIgnoredInConfig(key, context)),
-  };
+  const wanted = advice.filter(({ key }) => !isIgnoredInConfig(key, context));
+  return { ...shown, system, part, title, troubles, table: table && shortenTable(table), advice: wanted };
 }
 
 const MAX_TABLE_ROWS = 40;

@@ -1,3 +1,4 @@
+import { countOf } from '../../core/text/format.ts';
 import type { ProxmoxNotification } from '../detectors/notification-text.ts';
 
 /**
@@ -55,7 +56,5 @@ export function readSmartdMail({ type, title, message, hostname }: ProxmoxNotifi
 
 function describeComplaint(complaint: string): string {
   const sectors = /^(\d+) (Currently unreadable|Offline uncorrectable|Total pending)/i.exec(complaint)?.[1];
-  if (!sectors) return complaint.trim();
-  if (sectors === '1') return '1 unreadable sector';
-  return `${sectors} unreadable sectors`;
+  return sectors ? countOf(Number(sectors), 'unreadable sector') : complaint.trim();
 }

@@ -84,3 +84,15 @@ export interface DetectedTrouble
   readonly nature?: 'wire' | 'data';
   readonly facts?: DetectedNews['facts'];
 }
+
+/** Whether the thing of a trouble is proved healthy, and the words for its end if they are not the usual ones. */
+export interface AlertEnd {
+  readonly isHealthy: boolean;
+  readonly says?: CardText;
+}
+
+export function assessEnds(byKey: ReadonlyMap<string, AlertEnd>) {
+  const ended: Record<string, CardText> = {};
+  for (const [key, { says }] of byKey) if (says) ended[key] = says;
+  return { isHealthy: (key: string) => byKey.get(key)?.isHealthy ?? false, ended };
+}

@@ -138,11 +138,7 @@ function unreadLines({ storages, pools, hosts, etcd, store }: OtherBackupsMemory
     'Snapshots of etcd': etcd,
     Store: store,
   };
-  const lines: string[] = [];
-  for (const [label, reading] of Object.entries(readings)) {
-    if (reading?.failed) lines.push(`${label}: ${reading.failed.why}`);
-  }
-  return lines;
+  return Object.entries(readings).flatMap(([label, last]) => (last?.failed ? `${label}: ${last.failed.why}` : []));
 }
 
 /** The daily report names a missing backup once, and again only if there was a backup in between. */

@@ -94,16 +94,9 @@ function followLink(
     return { ...link, shared: found ?? last, sameAt: undefined, gaps: [], hasPast: held.looksScheduled };
   if (!found || found.at < shared.at) return noteIfUnchanged(link, disk);
   if (found.at === shared.at) return noteIfUnchanged({ ...link, shared: found }, disk);
-  return noteIfUnchanged(
-    {
-      ...link,
-      shared: found,
-      movedAt: held.seenAt,
-      gaps: [...gaps, found.at - shared.at].slice(-RENEWAL_GAPS_KEPT),
-      pause: renewalPauseOf(shared.at, found.at, estimateRenewal(gaps).every) ?? before.pause,
-    },
-    disk,
-  );
+  const newGaps = [...gaps, found.at - shared.at].slice(-RENEWAL_GAPS_KEPT);
+  const pause = renewalPauseOf(shared.at, found.at, estimateRenewal(gaps).every) ?? before.pause;
+  return noteIfUnchanged({ ...link, shared: found, movedAt: held.seenAt, gaps: newGaps, pause }, disk);
 }
 
 /** The copy of a disk to which nothing is written does not grow old. */

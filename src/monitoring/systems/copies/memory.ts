@@ -154,18 +154,15 @@ function heldDatasetsOf(
 function recordGuests(memory: CopiesMemory, node: string, answer: CopiesAnswer, { at, world }: SystemContext): void {
   const datasets = new Map(answer.datasets.map((dataset) => [dataset.name, dataset]));
   const kept = new Set<number>();
+  const isUnread = ({ dataset = '' }: ReportedDisk) => answer.suspended.includes(poolOfDatasetName(dataset));
   for (const { vmid, disks: reported } of answer.guests) {
     const disks = reported.map((disk) => {
       const before = memory.guests[vmid]?.disks.find(({ key }) => key === disk.key);
-      const isUnread = disk.dataset !== undefined && answer.suspended.includes(poolOfDatasetName(disk.dataset));
       // The mount of a suspended pool may be gone too, so that its path seems to lie on another data set.
-      const wasOnSuspendedPool =
-        before?.dataset !== undefined && answer.suspended.includes(poolOfDatasetName(before.dataset));
-      if (wasOnSuspendedPool && before.source === disk.source) return before;
-      const dataset = isUnread ? undefined : datasets.get(disk.dataset ?? '');
+      if (before && isUnread(before) && before.source === disk.source) return before;
+      const dataset = isUnread(disk) ? undefined : datasets.get(disk.dataset ?? '');
       return trackDisk(disk, dataset, before, at);
     });
-    const isUnread = ({ dataset = '' }: TrackedDisk) => answer.suspended.includes(poolOfDatasetName(dataset));
     if (!disks.some((disk) => disk.guids.length + disk.links.length > 0 || disk.excluded || isUnread(disk))) continue;
     memory.guests[vmid] = { node, disks };
     kept.add(vmid);

@@ -1,4 +1,5 @@
 import type { Severity } from '../../../core/news.ts';
+import { severityRank } from '../../../core/severity.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { DAY, MINUTE } from '../../../core/time-units.ts';
 import { driveCause } from '../smartd-mail.ts';
@@ -180,8 +181,6 @@ export const driveTroubleKey = (node: string, { id }: Pick<MonitoredDrive, 'id'>
 export const driveSubject = (node: string, { serial, device }: MonitoredDrive): string =>
   `drive ${serial ?? device} on ${node}`;
 
-const GRAVEST_FIRST: readonly Severity[] = ['critical', 'error', 'warning'];
-
 export function driveTrouble(node: string, drive: MonitoredDrive, context: SystemContext): DetectedTrouble | undefined {
   const faults = [
     healthFault(drive),
@@ -191,7 +190,7 @@ export function driveTrouble(node: string, drive: MonitoredDrive, context: Syste
     oldErrorsFault(drive),
   ]
     .filter((fault) => fault !== undefined)
-    .sort((a, b) => GRAVEST_FIRST.indexOf(a.severity) - GRAVEST_FIRST.indexOf(b.severity));
+    .sort((a, b) => severityRank(b.severity) - severityRank(a.severity));
   const [gravest, ...others] = faults;
   if (!gravest) return undefined;
   const { device, serial, model, readAt = drive.listedAt } = drive;

@@ -2,9 +2,9 @@ import type { CardText } from '../../../core/card.ts';
 import type { DetectedNews } from '../../../core/news.ts';
 import { readStoredTrouble } from '../../../core/stored-news.ts';
 import { NODES_UNREACHABLE } from '../../../core/systems.ts';
-import { cardText, cardTextParts } from '../../../core/text/card-text.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { countOf } from '../../../core/text/format.ts';
-import { nodePart } from '../../../core/text/parts.ts';
+import { nodePart, nodesIn } from '../../../core/text/parts.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import { describeUnreadNodes, isReadingAbsent, isReadingRefused, type LastReading } from '../readings.ts';
@@ -20,7 +20,7 @@ import {
   unavailableStorageTroubles,
 } from './all-back.ts';
 import { clockTroubles, describeClock, isClockRight } from './clocks.ts';
-import { isLoadProvenLow, loadTroubles, unjudgedMemoryLines } from './load.ts';
+import { isLoadProvenLow, loadTrouble, unjudgedMemoryLines } from './load.ts';
 import type { HostsMemory } from './memory.ts';
 import { type NodeReboot, REBOOT_CHECK_LEAD, REBOOT_GRACE } from './reboots.ts';
 import { failedUnitsOf, isNodeUnitFixed, knowsAllUnits, nodeServiceTroubles } from './services.ts';
@@ -37,7 +37,7 @@ export function assess(memory: HostsMemory, context: SystemContext): SystemAsses
   const gone = forgetGone(memory, context);
   const { troubles, news, back, ended } = followNodes(memory, nodes, context);
   const { loads = {} } = memory;
-  const overloads = Object.entries(loads).flatMap(([node, load]) => loadTroubles(node, load));
+  const overloads = Object.entries(loads).flatMap(([node, load]) => loadTrouble(node, load) ?? []);
   troubles.push(...overloads.filter(({ key }) => !isIgnoredInConfig(key, context)));
   const troubled = new Set(troubles.flatMap((trouble) => trouble.nodes ?? []));
   const isOnline = (node: string) => members[node]?.online === true;
@@ -63,10 +63,9 @@ export function assess(memory: HostsMemory, context: SystemContext): SystemAsses
     unknown,
     table: {
       columns: ['Node', 'Services', 'Clock'],
-      rows: [...nodes.filter((node) => !isFine(node)), ...nodes.filter(isFine)].map((node) => {
-        if (isOnline(node)) return rowOf(memory, node);
-        return [node, 'unknown', 'unknown'];
-      }),
+      rows: [...nodes.filter((node) => !isFine(node)), ...nodes.filter(isFine)].map((node) =>
+        isOnline(node) ? rowOf(memory, node) : [node, 'unknown', 'unknown'],
+      ),
     },
     recovery: [
       'After a node has started, check in this order: quorum, network, storages, Ceph, guests. A reboot does not end maintenance mode.',
@@ -96,7 +95,10 @@ function followNodes(memory: HostsMemory, nodes: readonly string[], context: Sys
   const ended: Record<string, string> = {};
   for (const node of nodes) {
     const others = otherTroubles.get(node) ?? [];
-    const own = ownTroubles(memory, node, others, began).filter(({ key }) => !isIgnoredInConfig(key, context));
+    const services = nodeServiceTroubles(memory, node, others, Object.keys(memory.up[node]?.away ?? {}), began);
+    const own = [...services, ...clockTroubles(node, memory.clocks[node])].filter(
+      ({ key }) => !isIgnoredInConfig(key, context),
+    );
     const reboot = memory.reboots[node];
     if (!reboot) {
       troubles.push(...own);
@@ -149,16 +151,6 @@ const unreachableTrouble = (away: readonly string[], { at }: SystemContext): Det
   over: 'All nodes are online',
 });
 
-const ownTroubles = (
-  memory: HostsMemory,
-  node: string,
-  others: readonly TroubleAtNode[],
-  began: ReadonlyMap<string, number>,
-): DetectedTrouble[] => [
-  ...nodeServiceTroubles(memory, node, others, Object.keys(memory.up[node]?.away ?? {}), began),
-  ...clockTroubles(node, memory.clocks[node]),
-];
-
 /** `key` is that of a service or a clock. */
 function isServiceOrClockHealthy(memory: HostsMemory, key: string): boolean {
   const [system, node = '', topic, unit] = key.split('/');
@@ -206,9 +198,6 @@ function forgetGone(memory: HostsMemory, { world: { nodes, systems, limits } }: 
   return ended;
 }
 
-const isAboutNode = (line: CardText, node: string): boolean =>
-  cardTextParts(line).some((part) => typeof part !== 'string' && 'nodes' in part && part.nodes.includes(node));
-
 function checkNode(
   memory: HostsMemory,
   node: string,
@@ -228,7 +217,7 @@ function checkNode(
     if (clock?.good || clock?.failed) noteIfStale('Clock', clock);
     const otherReports = world.systems.filter(({ system }) => system !== 'nodes' && isCheckedAfterReboot(system));
     const otherLines = otherReports.flatMap((report) => report.unknown ?? []);
-    unknown.push(...otherLines.filter((line) => isAboutNode(line, node)));
+    unknown.push(...otherLines.filter((line) => nodesIn(line).includes(node)));
   } else {
     noteIfStale('Services', memory.apiUnits[node]);
   }

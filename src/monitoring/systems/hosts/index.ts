@@ -6,7 +6,7 @@ import type { MonitoredSystem, SystemContext, SystemQuery } from '../system.ts';
 import { assess } from './assess.ts';
 import { nodeClockAnswer } from './clocks.ts';
 import { recordHeavyTasks, recordLoads, recordZfsCache, ZFS_CACHE_SIGNS, zfsCacheQueries } from './load-memory.ts';
-import { type HostsMemory, initialMemory } from './memory.ts';
+import type { HostsMemory } from './memory.ts';
 import { guestConfigQueries, isRebootCheckNear, REBOOT_GRACE, recordReboots, recordStartAtBoot } from './reboots.ts';
 import { failedUnitsAnswer, knowsAllUnits, recordApiReading, recordApiUnits } from './services.ts';
 import { aptVersionsAnswer, kernelPinAnswer } from './versions.ts';
@@ -71,7 +71,7 @@ export const hostsSystem: MonitoredSystem<HostsMemory> = {
   system: 'nodes',
   title: 'Nodes',
   kinds: { bad: 'host-trouble', ok: 'host-ok' },
-  initialMemory,
+  initialMemory: { up: {}, reboots: {}, units: {}, apiUnits: {}, clocks: {}, versions: {}, pins: {} },
   readsEndpoint: (endpoint) =>
     [RESOURCES, TASKS].includes(endpoint) ||
     [NODE_QUESTIONS, API_PATHS, GUEST_CONFIG_PATH, ZFS_CACHE_SIGNS].some((pattern) => pattern.test(endpoint)),

@@ -24,34 +24,32 @@ function strainLines(resource: Resource, { fraction, busiest }: Strain): CardTex
   return [line, cardText`Busiest guests by ${resource}: ${guestsPart(busiest, names.join(', '))}.`];
 }
 
-export function loadTroubles(node: string, load: NodeLoad): DetectedTrouble[] {
+export function loadTrouble(node: string, load: NodeLoad): DetectedTrouble | undefined {
   const strains = (['processor', 'memory'] as const).flatMap((resource) => {
     const strain = load[resource];
     return strain?.hasLasted ? [{ resource, strain }] : [];
   });
-  if (strains.length === 0 || load.at === undefined) return [];
+  if (strains.length === 0 || load.at === undefined) return undefined;
   const parts = strains.map(({ resource }) => resource);
-  return [
-    {
-      key: loadKey(node),
-      severity: 'warning',
-      title: `Node OVERLOADED: ${node}, ${parts.join(' and ')} at the limit for over ${formatAge(STRAIN_LASTS)}`,
-      means: strains.flatMap(({ resource, strain }) => strainLines(resource, strain)),
-      next: {
-        id: 'relieve-node',
-        says: `check its busiest guests, and limit or move one. If they do not explain it, run top on ${node}.`,
-      },
-      nodes: [node],
-      parts,
-      // Processes that the kernel then kills join this card.
-      cause: parts.includes('memory') ? `memory/${node}` : undefined,
-      since: Math.min(...strains.map(({ strain }) => strain.since)),
-      seenAt: load.at,
-      after: 0,
-      subject: `load of ${node}`,
-      over: `${node} is no longer overloaded`,
+  return {
+    key: loadKey(node),
+    severity: 'warning',
+    title: `Node OVERLOADED: ${node}, ${parts.join(' and ')} at the limit for over ${formatAge(STRAIN_LASTS)}`,
+    means: strains.flatMap(({ resource, strain }) => strainLines(resource, strain)),
+    next: {
+      id: 'relieve-node',
+      says: `check its busiest guests, and limit or move one. If they do not explain it, run top on ${node}.`,
     },
-  ];
+    nodes: [node],
+    parts,
+    // Processes that the kernel then kills join this card.
+    cause: parts.includes('memory') ? `memory/${node}` : undefined,
+    since: Math.min(...strains.map(({ strain }) => strain.since)),
+    seenAt: load.at,
+    after: 0,
+    subject: `load of ${node}`,
+    over: `${node} is no longer overloaded`,
+  };
 }
 
 export const isLoadProvenLow = (loads: LoadsByNode, key: string): boolean =>

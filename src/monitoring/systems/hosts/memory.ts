@@ -10,13 +10,3 @@ export interface HostsMemory extends RebootsMemory, NodeUnitsMemory, NodeVersion
   /** The memory of earlier versions lacks it. */
   loads?: LoadsByNode;
 }
-
-export const initialMemory: HostsMemory = {
-  up: {},
-  reboots: {},
-  units: {},
-  apiUnits: {},
-  clocks: {},
-  versions: {},
-  pins: {},
-};

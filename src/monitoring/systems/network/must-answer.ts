@@ -26,13 +26,18 @@ export function assessMustAnswer(memory: NetworkMemory, context: SystemContext):
     const silent = asked.filter(({ result }) => result !== 'ok');
 
     const silentNodes = listFirstNames(distinctNodesOf(silent), 4);
-    let trouble: NetworkFindings['troubles'][number] = {
+    const isEverywhere = silent.length === asked.length;
+    const trouble: NetworkFindings['troubles'][number] = {
       key: `network/address/${name}`,
-      severity: 'warning',
+      severity: isEverywhere ? 'error' : 'warning',
       brief: 'Address UNREACHABLE',
       title: `Address UNREACHABLE: ${subject}`,
-      means: [`No answer to ping from ${silentNodes}. The other nodes reach it.`],
-      next: { id: 'check-network', says: `check the network of ${silentNodes}.`, startsNothing: true },
+      means: isEverywhere
+        ? ['No node gets an answer to ping.']
+        : [`No answer to ping from ${silentNodes}. The other nodes reach it.`],
+      next: isEverywhere
+        ? { id: 'check-power', says: `check power and network of ${name}.`, needs: [name] }
+        : { id: 'check-network', says: `check the network of ${silentNodes}.`, startsNothing: true },
       nodes: distinctNodesOf(silent),
       parts: distinctNodesOf(silent),
       seenAt: newestTimeOf(silent),
@@ -41,15 +46,6 @@ export function assessMustAnswer(memory: NetworkMemory, context: SystemContext):
       over: `${subject} answers again`,
       nature: 'wire',
     };
-    if (silent.length === asked.length) {
-      const means = ['No node gets an answer to ping.'];
-      trouble = {
-        ...trouble,
-        severity: 'error',
-        means,
-        next: { id: 'check-power', says: `check power and network of ${name}.`, needs: [name] },
-      };
-    }
     const lines = [`${subject} answers ${asked.length - silent.length} of ${countOf(asked.length, 'node')}.`];
     return {
       troubles: silent.length > 0 ? [trouble] : [],

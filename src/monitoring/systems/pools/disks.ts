@@ -59,9 +59,8 @@ export function readPoolDisks(children: unknown, scan: string): PoolDisk[] {
   const isCopying = isResilvering(scan);
   return readableRows(vdev, children).flatMap((top) => {
     // A pool may be called `cache`, but then it has a state.
-    if (top.state) return leavesOf(top, 'data', isCopying);
-    const role = ROLE_BY_HEADING.get(top.name) ?? 'data';
-    return leavesOf(top, role, isCopying);
+    const role = top.state ? undefined : ROLE_BY_HEADING.get(top.name);
+    return leavesOf(top, role ?? 'data', isCopying);
   });
 }
 
@@ -72,9 +71,7 @@ function leavesOf(parent: Vdev, role: PoolDiskRole, isCopying: boolean): PoolDis
   const [old, ...others] = below;
   if (!relief || !old) return below;
   const isRelieved = !isCopying && others.some(({ state }) => state === 'ONLINE');
-  const relieved = { ...old, relief: old.relief ?? relief };
-  if (isRelieved) relieved.isRelieved = true;
-  return [relieved, ...others];
+  return [{ ...old, relief: old.relief ?? relief, isRelieved: isRelieved || old.isRelieved }, ...others];
 }
 
 function diskOf({ name: path, msg, read, write, cksum }: Vdev, state: string, role: PoolDiskRole): PoolDisk {

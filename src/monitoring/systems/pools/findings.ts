@@ -20,7 +20,8 @@ export interface ZfsPoolState {
 export interface PoolFinding {
   /** The state in a word or two, for a row of a table. */
   readonly word: string;
-  readonly kind: NewsKind;
+  /** The kind of its news, where that is not `zfs-degraded`. */
+  readonly kind?: NewsKind;
   readonly severity: Severity;
   readonly title: string;
   readonly says: string;
@@ -75,12 +76,7 @@ export function gravestPoolFinding(pool: ZfsPoolState): PoolFinding | undefined 
 }
 
 function unusableFinding({ name, node, health }: ZfsPoolState): PoolFinding {
-  const common = {
-    word: health,
-    kind: 'zfs-degraded',
-    severity: 'critical',
-    title: `ZFS pool ${health}: ${name} on ${node}`,
-  } as const;
+  const common = { word: health, severity: 'critical', title: `ZFS pool ${health}: ${name} on ${node}` } as const;
   if (health !== 'SUSPENDED')
     return {
       ...common,
@@ -97,7 +93,6 @@ function unusableFinding({ name, node, health }: ZfsPoolState): PoolFinding {
 function unexplainedFinding({ name, node, scan }: ZfsPoolState): PoolFinding {
   return {
     word: 'DEGRADED',
-    kind: 'zfs-degraded',
     severity: 'error',
     title: `ZFS pool DEGRADED: ${name} on ${node}`,
     says: 'The pool works, but one of its disks does not.',
@@ -114,7 +109,6 @@ function failedDiskFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
   if (health === 'DEGRADED') title = `ZFS pool DEGRADED: ${name} on ${node}, ${namesOf(disks)} failed`;
   return {
     word: 'DEGRADED',
-    kind: 'zfs-degraded',
     severity: 'error',
     title,
     says: isRoleKnown ? LESS_PROTECTED : 'Unless it is a cache, log or spare disk, the pool is less protected now.',
@@ -130,7 +124,6 @@ const backOnlineStep = ({ name, node }: ZfsPoolState, { path }: PoolDisk) => ({
 function offlineDiskFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
   return {
     word: 'disk OFFLINE',
-    kind: 'zfs-degraded',
     severity: 'warning',
     title: `ZFS disk taken OFFLINE: ${nameDisksInPool(pool, disks)}`,
     says: `Somebody took it offline. ${LESS_PROTECTED}`,
@@ -141,13 +134,12 @@ function offlineDiskFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
 function takenOverFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
   const { name, node, health, scan } = pool;
   const { relief, isRelieved, path } = disks[0];
-  const common = { kind: 'zfs-degraded', severity: 'warning' } as const;
   let says = isRelieved ? 'The pool has all its copies.' : 'The pool works.';
   if (isRelieved && health === 'DEGRADED') says += ' ZFS calls it DEGRADED until the old disk has left it.';
   if (relief === 'replacing')
     return {
-      ...common,
       word: 'disk replaced',
+      severity: 'warning',
       title: `ZFS disk REPLACED: ${nameDisksInPool(pool, disks)}`,
       says,
       next: {
@@ -160,8 +152,8 @@ function takenOverFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
     says: `replace the old disk, or keep the spare in its place: zpool detach ${name} ${path} on ${node}.`,
   };
   return {
-    ...common,
     word: 'spare IN USE',
+    severity: 'warning',
     title: `ZFS spare has taken over from ${nameDisksInPool(pool, disks)}`,
     says,
     next: isResilvering(scan) ? WAIT_FOR_RESILVER : replaceOrKeep,
@@ -182,7 +174,6 @@ function auxiliaryDiskFinding(pool: ZfsPoolState, out: readonly PoolDisk[]): Poo
     const { state } = disks.find(hasDiskFailed) ?? disks[0];
     return {
       word: `${role} ${state}`,
-      kind: 'zfs-degraded',
       severity: 'warning',
       title: `ZFS ${role} disk ${state}: ${nameDisksInPool(pool, disks)}`,
       says,
@@ -216,7 +207,6 @@ export function damagedDataFinding(
   if (errors) title += `, ${countOf(errors, 'error')}`;
   return {
     word: 'DAMAGED',
-    kind: 'zfs-degraded',
     severity: 'critical',
     title,
     says: 'Files or disks on it are broken. Backups and replication of their guests fail until that is fixed.',

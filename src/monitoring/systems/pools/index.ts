@@ -9,7 +9,7 @@ import { describeUnreadNodes, lastGoodReadings, nodeQuestionEndpoint } from '../
 import type { MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
 import { type MonitoredPool, type PoolsMemory, readsEndpoint, record } from './memory.ts';
 import { describeScanProgress } from './status.ts';
-import { type PoolOnNode, poolStateWord, poolTroubleKey, poolTroubles } from './troubles.ts';
+import { type PoolOnNode, poolStateWord, poolTrouble, poolTroubleKey } from './troubles.ts';
 
 /** Reports on ZFS pools, from what monitoring asks Proxmox anyway. Only the bays need SSH. */
 
@@ -60,7 +60,7 @@ function assess(memory: PoolsMemory, context: SystemContext): SystemAssessment |
   return {
     state: summarizeState(all, unhealthy, unknown.length > 0),
     seenAt: Math.min(...all.map(({ at }) => at)),
-    troubles: unhealthy.flatMap((pool) => poolTroubles(pool, memory.labels, context.at)),
+    troubles: unhealthy.flatMap((pool) => poolTrouble(pool, memory.labels, context.at) ?? []),
     isHealthy: (key) => healthy.some((pool) => poolTroubleKey(pool) === key),
     unknown,
     lines: [...unhealthy, ...healthy].flatMap(scrubLines).slice(0, 6),

@@ -27,7 +27,6 @@ function stateOf({ node, name, health, status }: PoolOnNode): ZfsPoolState {
 function resilverFinding({ name, node }: ZfsPoolState): PoolFinding {
   return {
     word: 'resilvering',
-    kind: 'zfs-degraded',
     severity: 'notice',
     title: `ZFS pool resilvering: ${name} on ${node}`,
     says: 'The pool works, and may be slower than usual.',
@@ -43,27 +42,25 @@ function gravestFinding(pool: PoolOnNode): PoolFinding | undefined {
 
 export const poolStateWord = (pool: PoolOnNode): string => gravestFinding(pool)?.word ?? 'ONLINE';
 
-export function poolTroubles(pool: PoolOnNode, labels: DiskLabelsByNode, now: number): DetectedTrouble[] {
+export function poolTrouble(pool: PoolOnNode, labels: DiskLabelsByNode, now: number): DetectedTrouble | undefined {
   const finding = gravestFinding(pool);
-  if (!finding) return [];
+  if (!finding) return undefined;
   const { severity, title, says, next } = finding;
   const state = stateOf(pool);
   const progress = describeScanProgress(state.scan);
   const means = [says, ...poolDiskLines(state, labels, now)];
   if (progress) means.push(progress);
   const subject = `ZFS pool ${pool.name} on ${pool.node}`;
-  return [
-    {
-      key: poolTroubleKey(pool),
-      severity,
-      title,
-      means,
-      next,
-      nodes: [pool.node],
-      seenAt: pool.at,
-      after: 'shown',
-      subject,
-      over: `${subject} is ONLINE again`,
-    },
-  ];
+  return {
+    key: poolTroubleKey(pool),
+    severity,
+    title,
+    means,
+    next,
+    nodes: [pool.node],
+    seenAt: pool.at,
+    after: 'shown',
+    subject,
+    over: `${subject} is ONLINE again`,
+  };
 }

@@ -11,7 +11,7 @@ import type { MemoryShortage, OomKillsMemory } from './oom-kills.ts';
 
 export function oomKillTroubles({ shortages }: OomKillsMemory, context: SystemContext): DetectedTrouble[] {
   return Object.entries(shortages).map(([key, shortage]) => {
-    const { since, lastAt } = shortage;
+    const { vmid, since, lastAt } = shortage;
 
     return {
       key,
@@ -19,17 +19,12 @@ export function oomKillTroubles({ shortages }: OomKillsMemory, context: SystemCo
       seenAt: lastAt,
       after: 0,
       commands: ["journalctl -k --no-pager -g 'Killed process' -n 10"],
-      ...describeShortage(shortage, context),
+      ...(vmid === undefined ? describeNodeShortage(shortage) : describeContainerShortage(vmid, shortage, context)),
     };
   });
 }
 
 type ShortageWords = Omit<DetectedTrouble, 'key' | 'seenAt' | 'after'>;
-
-function describeShortage(shortage: MemoryShortage, context: SystemContext): ShortageWords {
-  if (shortage.vmid === undefined) return describeNodeShortage(shortage);
-  return describeContainerShortage(shortage.vmid, shortage, context);
-}
 
 function describeKills({ kills }: MemoryShortage): string {
   if (kills === 1) return 'The kernel killed a process';

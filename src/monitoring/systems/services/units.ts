@@ -90,8 +90,7 @@ export function recordContainerUnits(
     const container = containers[answer.vmid] ?? { node, units: {} };
     containers[answer.vmid] = container;
     container.node = node;
-    if (answer.state === 'ok') container.why = undefined;
-    else container.why = answer.why.slice(0, 200);
+    container.why = answer.state === 'ok' ? undefined : answer.why.slice(0, 200);
     if (answer.state === 'ok') recordUnits(container, answer.facts, at);
   }
 }
@@ -117,8 +116,7 @@ export function recordContainerUptimes({ containers }: ContainerUnitsMemory, { d
     if (!container) continue;
     if (status === 'stopped') container.stoppedAt ??= at;
     else container.stoppedAt = undefined;
-    if (uptime && uptime < CONTAINER_START_TIME) container.startedAt = at - uptime;
-    else container.startedAt = undefined;
+    container.startedAt = uptime && uptime < CONTAINER_START_TIME ? at - uptime : undefined;
   }
 }
 

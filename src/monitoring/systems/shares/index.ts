@@ -10,7 +10,7 @@ import { describeUnreadNodes, queryEachNode } from '../readings.ts';
 import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext } from '../system.ts';
 import { keepOpenBesideWorse } from '../worsened.ts';
 import { listMonitoredShares, type MonitoredShare, readsEndpoint, record, type SharesMemory } from './memory.ts';
-import { backupJobsDueOnShare, describeNextRun, shareStateWord, shareTroubleKey, shareTroubles } from './troubles.ts';
+import { backupJobsDueOnShare, describeNextRun, shareStateWord, shareTrouble, shareTroubleKey } from './troubles.ts';
 
 /** Monitors NFS and CIFS mounts. */
 
@@ -66,15 +66,14 @@ function trackShareTroubles(share: MonitoredShare, memory: SharesMemory, context
   if (!tracked) throw new Error(`the trouble of share ${share.name} was not noted`);
   const storageAlertKey = `storage/${share.name}`;
   const away = memory.listed.find(({ storage }) => storage === share.name)?.away ?? [];
-  return shareTroubles(share, memory, context).flatMap((trouble): DetectedTrouble | DetectedTrouble[] => {
-    tracked.isOffline ||=
-      trouble.key === storageAlertKey && !tracked.hadNoDisks && trouble.seenAt - tracked.since >= AWAY_AFTER;
-    tracked.isOffline &&= trouble.nodes?.some((node) => away.includes(node));
-    if (tracked.isOffline && trouble.nature !== 'data') return { ...trouble, key: storageAlertKey, after: 'shown' };
-    tracked.hadNoDisks ||= trouble.key === key;
-    if (tracked.hadNoDisks && trouble.nature === 'data') return [trouble, keepOpenBesideWorse(key, trouble)];
-    return trouble;
-  });
+  const trouble = shareTrouble(share, memory, context);
+  tracked.isOffline ||=
+    trouble.key === storageAlertKey && !tracked.hadNoDisks && trouble.seenAt - tracked.since >= AWAY_AFTER;
+  tracked.isOffline &&= trouble.nodes?.some((node) => away.includes(node));
+  if (tracked.isOffline && trouble.nature !== 'data') return [{ ...trouble, key: storageAlertKey, after: 'shown' }];
+  tracked.hadNoDisks ||= trouble.key === key;
+  if (tracked.hadNoDisks && trouble.nature === 'data') return [trouble, keepOpenBesideWorse(key, trouble)];
+  return [trouble];
 }
 
 /** From this long on a share was away, and not just slow. */

@@ -97,14 +97,14 @@ function diagnose({ source, views }: MonitoredShare, state: State, where: string
   return { says: 'No other node tells if the server runs.', next };
 }
 
-export function shareTroubles(
+/** The share is broken on at least one node. */
+export function shareTrouble(
   share: MonitoredShare,
   { jobs, troubled, absences }: SharesMemory,
   context: SystemContext,
-): DetectedTrouble[] {
+): DetectedTrouble {
   const { name, views } = share;
   const broken = views.filter(({ isOk }) => !isOk);
-  if (broken.length === 0) return [];
   const state = worstState(broken);
   const nodes = broken.map(({ node }) => node);
   const isEverywhere = broken.length > 1 && broken.length === views.length;
@@ -129,24 +129,22 @@ export function shareTroubles(
   if (state === 'away') key = `storage/${name}`;
   let severity: DetectedTrouble['severity'] = isEverywhere ? 'error' : 'warning';
   if (doGuestsHang) severity = 'critical';
-  return [
-    {
-      key,
-      severity,
-      nature: doGuestsHang ? 'data' : 'wire',
-      title: `Share “${name}” ${STATE_WORDS[state]} on ${where}`,
-      means,
-      guests: doGuestsHang ? { says: 'Disks on it', all: running } : job && { says: 'Backups at risk', all: saved },
-      next,
-      nodes,
-      parts: nodes,
-      seenAt: Math.max(...broken.map(({ at }) => at)),
-      after: isUsualPause ? 'shown' : waitBeforePosting(state, job, context),
-      subject: `Share ${name}`,
-      over: `Share ${name} works again`,
-      facts: { storage: name, nodes, everywhere: isEverywhere },
-    },
-  ];
+  return {
+    key,
+    severity,
+    nature: doGuestsHang ? 'data' : 'wire',
+    title: `Share “${name}” ${STATE_WORDS[state]} on ${where}`,
+    means,
+    guests: doGuestsHang ? { says: 'Disks on it', all: running } : job && { says: 'Backups at risk', all: saved },
+    next,
+    nodes,
+    parts: nodes,
+    seenAt: Math.max(...broken.map(({ at }) => at)),
+    after: isUsualPause ? 'shown' : waitBeforePosting(state, job, context),
+    subject: `Share ${name}`,
+    over: `Share ${name} works again`,
+    facts: { storage: name, nodes, everywhere: isEverywhere },
+  };
 }
 
 function waitBeforePosting(

@@ -3,6 +3,7 @@ import { pathWithoutQuery } from '../../detectors/read-answers.ts';
 import { type SystemDetector, type SystemMemory, systemMemoryName } from '../detector.ts';
 import { CLUSTER_RESOURCES_PATH, DATASTORE_USAGE_PATH, spaceSystem } from './index.ts';
 import { type SpaceMemory, storageSpaceKey } from './memory.ts';
+import { fillFacts } from './words.ts';
 
 /**
  * Scripts and stores of earlier releases rely on this: a full storage is posted as soon as a list of storages shows it,
@@ -37,12 +38,7 @@ function inCompatibleForm(news: DetectedNews, { storages }: SpaceMemory, world: 
   if (news.phase === 'ends' && world.storageAlert(id).isOffline) return [];
   const { system: _, subject: __, ...facts } = news.facts ?? {};
   const gauge = storages[id];
-  const numbers = gauge && {
-    shared: !gauge.node,
-    percent: Math.round((1000 * gauge.used) / gauge.total) / 10,
-    used: gauge.used,
-    total: gauge.total,
-  };
+  const numbers = gauge && { shared: !gauge.node, ...fillFacts(gauge) };
   return {
     ...news,
     incident: `storage/${id}`,

@@ -109,10 +109,7 @@ export interface FillForecast {
 function levelsOf(history: UsageHistory, { period }: Trend): number[] | undefined {
   const samples = samplesUpToNow(history);
   const ends = Array.from({ length: PERIODS + 1 }, (_, index) => history.at - (PERIODS - index) * period);
-  const levels = ends.map((end) => {
-    if (period === DAY) return peakOf(samples, end - DAY, end);
-    return usedAt(samples, end);
-  });
+  const levels = ends.map((end) => (period === DAY ? peakOf(samples, end - DAY, end) : usedAt(samples, end)));
   if (!levels.every((level) => level !== undefined)) return undefined;
   return levels;
 }

@@ -3,7 +3,7 @@ import { pathWithoutQuery } from '../../detectors/read-answers.ts';
 import { parseNodeQuestion } from '../readings.ts';
 import type { MonitoredSystem, SystemAssessment, SystemContext } from '../system.ts';
 import { readSpaceHolders } from './holders.ts';
-import { initialMemory, type SpaceMemory } from './memory.ts';
+import type { SpaceMemory } from './memory.ts';
 import { queries, ZFS_STORAGES_ENDPOINT } from './queries.ts';
 import { forgetGuestSpaces, recordContainerRootDisks, recordContainerVolumes } from './record-containers.ts';
 import {
@@ -27,13 +27,11 @@ const QUESTIONS = ['volumes', 'filesystems', 'holders'];
 
 function readsEndpoint(endpoint: string): boolean {
   const path = pathWithoutQuery(endpoint);
-  if (
+  return (
     [CLUSTER_RESOURCES_PATH, DATASTORE_USAGE_PATH, pathWithoutQuery(ZFS_STORAGES_ENDPOINT)].includes(path) ||
-    POOL_LIST_PATH.test(path) ||
-    GUEST_FSINFO_PATH.test(path)
-  )
-    return true;
-  return QUESTIONS.includes(parseNodeQuestion(endpoint)?.question ?? '');
+    [POOL_LIST_PATH, GUEST_FSINFO_PATH].some((pattern) => pattern.test(path)) ||
+    QUESTIONS.includes(parseNodeQuestion(endpoint)?.question ?? '')
+  );
 }
 
 function record(memory: SpaceMemory, observation: Observation, context: SystemContext): void {
@@ -87,7 +85,7 @@ export const spaceSystem: MonitoredSystem<SpaceMemory> = {
   system: 'space',
   title: 'Space',
   kinds: { bad: 'disk-full', ok: 'disk-ok' },
-  initialMemory,
+  initialMemory: { storages: {}, pools: {}, roots: {}, guests: {}, poolOf: {}, volumes: {}, holders: {}, told: {} },
   queries,
   readsEndpoint,
   record,

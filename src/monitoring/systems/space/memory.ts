@@ -62,17 +62,6 @@ export interface SpaceMemory {
   seenAt?: number;
 }
 
-export const initialMemory: SpaceMemory = {
-  storages: {},
-  pools: {},
-  roots: {},
-  guests: {},
-  poolOf: {},
-  volumes: {},
-  holders: {},
-  told: {},
-};
-
 export const storageSpaceKey = (id: string): string => `space/storage/${id}`;
 export const poolSpaceKey = (node: string, pool: string): string => `space/pool/${node}/${pool}`;
 export const rootSpaceKey = (node: string): string => `space/root/${node}`;

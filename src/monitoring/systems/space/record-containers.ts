@@ -63,19 +63,18 @@ const volumes = z.object({
   containers: z.array(z.object({ vmid: z.int(), disks: z.array(volume).optional(), binds: z.boolean().optional() })),
 });
 
+/** What a node says is kept by container, so its reading only notes that it has answered. */
+const anyVolumes = volumes.transform(() => true as const);
+
 export function recordContainerVolumes(
   memory: SpaceMemory,
   observation: Observation,
   { at, world }: SystemContext,
 ): void {
-  recordNodeReading(
-    memory.volumes,
-    volumes.transform(() => true as const),
-    observation,
-  );
+  recordNodeReading(memory.volumes, anyVolumes, observation);
   const node = askedNodeOf(observation.endpoint);
-  for (const { vmid, disks: listed, binds } of nextReading(undefined, volumes, observation).good?.facts.containers ??
-    []) {
+  const { good } = nextReading(undefined, volumes, observation);
+  for (const { vmid, disks: listed, binds } of good?.facts.containers ?? []) {
     const isMoved = (world.guests[vmid]?.node ?? node) !== node;
     if (!listed || isMoved || tagIgnoringCheck('space', vmid, world)) continue;
     const space = trackGuestSpace(memory, vmid);

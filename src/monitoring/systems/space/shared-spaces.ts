@@ -14,25 +14,15 @@ export type SpaceMember = { readonly key: string; readonly name: string; readonl
 export type SharedSpace = readonly SpaceMember[];
 
 export function listSpaceMembers({ storages, pools, roots }: SpaceMemory): SpaceMember[] {
-  return [
-    ...Object.entries(storages).map(
-      ([id, gauge]): SpaceMember => ({
-        is: 'storage',
-        key: storageSpaceKey(id),
-        name: gauge.storage,
-        node: gauge.node,
-        gauge,
-      }),
-    ),
-    ...Object.entries(pools).flatMap(([node, all]) =>
-      Object.entries(all).map(
-        ([name, gauge]): SpaceMember => ({ is: 'pool', key: poolSpaceKey(node, name), name, node, gauge }),
-      ),
-    ),
-    ...Object.entries(roots).map(
-      ([node, gauge]): SpaceMember => ({ is: 'root', key: rootSpaceKey(node), name: node, node, gauge }),
-    ),
-  ];
+  const members: SpaceMember[] = [];
+  for (const [id, gauge] of Object.entries(storages))
+    members.push({ is: 'storage', key: storageSpaceKey(id), name: gauge.storage, node: gauge.node, gauge });
+  for (const [node, all] of Object.entries(pools))
+    for (const [name, gauge] of Object.entries(all))
+      members.push({ is: 'pool', key: poolSpaceKey(node, name), name, node, gauge });
+  for (const [node, gauge] of Object.entries(roots))
+    members.push({ is: 'root', key: rootSpaceKey(node), name: node, node, gauge });
+  return members;
 }
 
 export const isZfsStorage = (member: SpaceMember): boolean =>

@@ -1,7 +1,13 @@
 import { vmidAndName } from '../../detectors/guest-names.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { isIgnoredInConfig } from '../detector.ts';
-import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
+import {
+  type AlertEnd,
+  assessEnds,
+  type DetectedTrouble,
+  type SystemAssessment,
+  type SystemContext,
+} from '../system.ts';
 import {
   type FullGuestDisk,
   findLimitingStorage,
@@ -52,15 +58,8 @@ export function spaceTroublesAndEnds(
     }
   memory.told = fullByAlert;
 
-  const resolved = new Set<string>();
-  const ended: Record<string, string> = {};
-  for (const [key, full] of Object.entries(before)) {
-    if (fullByAlert[key]) continue;
-    const end = endOf(full, members, memory, context);
-    if (end.isHealthy) resolved.add(key);
-    if (end.words) ended[key] = end.words;
-  }
-  return { troubles, isHealthy: (key) => resolved.has(key), ended };
+  const over = Object.entries(before).filter(([key]) => !fullByAlert[key]);
+  return { troubles, ...assessEnds(new Map(over.map(([key, full]) => [key, endOf(full, members, memory, context)]))) };
 }
 
 type ByNode = ReadonlyMap<string | undefined, readonly SpaceMember[]>;
@@ -111,11 +110,6 @@ function fullDisks(
   });
 }
 
-interface AlertEnd {
-  readonly isHealthy: boolean;
-  readonly words?: string;
-}
-
 /**
  * Only a new measurement of everything that was too full ends an alarm, so what still has a gauge without one is
  * healthy.
@@ -133,12 +127,12 @@ function endOf(
   const current: SpaceMember[] = [];
   for (const key of full) {
     const member = members.find((member) => member.key === key);
-    if (!member) return { isHealthy: false, words: describeGone(key) };
+    if (!member) return { isHealthy: false, says: describeGone(key) };
     current.push(member);
   }
   if (current.some(({ gauge }) => gauge.alarm)) return { isHealthy: false };
   // There is a member for each key, and so for the first.
-  return { isHealthy: true, words: spaceMemberResolvedText(current[0]!) };
+  return { isHealthy: true, says: spaceMemberResolvedText(current[0]!) };
 }
 
 function describeGone(key: string): string {
@@ -150,12 +144,12 @@ function describeGone(key: string): string {
 
 function diskEnd(vmid: number, id: string, memory: SpaceMemory, { world }: SystemContext): AlertEnd {
   if (memory.guests[vmid]?.disks[id])
-    return { isHealthy: true, words: guestDiskResolvedText(measuredGuestDisk(vmid, id, memory, world)) };
+    return { isHealthy: true, says: guestDiskResolvedText(measuredGuestDisk(vmid, id, memory, world)) };
   const guest = world.guests[vmid];
-  if (!guest) return { isHealthy: false, words: `the disk of ${vmid}, which was removed or is hidden from the bot` };
+  if (!guest) return { isHealthy: false, says: `the disk of ${vmid}, which was removed or is hidden from the bot` };
   const tag = tagIgnoringCheck('space', vmid, world);
   const name = vmidAndName(guest);
-  if (tag) return { isHealthy: false, words: `the disk of ${name}, which has the tag ${tag}` };
-  if (guest.status === 'stopped') return { isHealthy: false, words: `the disk of ${name}, which is stopped` };
-  return { isHealthy: false, words: `${id.replace(/^fs:/, '')} of ${name}, which is no longer mounted for writing` };
+  if (tag) return { isHealthy: false, says: `the disk of ${name}, which has the tag ${tag}` };
+  if (guest.status === 'stopped') return { isHealthy: false, says: `the disk of ${name}, which is stopped` };
+  return { isHealthy: false, says: `${id.replace(/^fs:/, '')} of ${name}, which is no longer mounted for writing` };
 }

@@ -1,7 +1,6 @@
-import type { CardText } from '../../../core/card.ts';
 import { guestPart } from '../../../core/text/parts.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
-import type { SystemAssessment, SystemContext } from '../system.ts';
+import { type AlertEnd, assessEnds, type SystemAssessment, type SystemContext } from '../system.ts';
 import { isCertificateNearEnd } from './certificates.ts';
 import { CERTIFICATE_KEY_PREFIX, PROXY_NETWORK_KEY } from './down.ts';
 import type { MonitoredSite, WebMemory } from './memory.ts';
@@ -10,11 +9,6 @@ import type { ProxyStatus, SiteStatus } from './status.ts';
 
 /** Says how each posted trouble would end now: resolved where its very sites are healthy, else as no longer seen. */
 
-interface AlertEnd {
-  readonly isHealthy: boolean;
-  readonly says?: CardText;
-}
-
 export function webAlertEnds(
   posted: WebMemory['posted'],
   sites: readonly SiteStatus[],
@@ -22,17 +16,9 @@ export function webAlertEnds(
   context: SystemContext,
 ): Required<Pick<SystemAssessment, 'isHealthy' | 'ended'>> {
   const byId = new Map(sites.map((standing) => [standing.site.id, standing]));
-  const ends = new Map(
-    Object.entries(posted).map(([key, ids]) => {
-      const isOfNginx = key === PROXY_DOWN_KEY || key === PROXY_CONFIG_KEY;
-      return [key, isOfNginx ? endOfProxy(proxy) : endOfSites(key, ids, byId, proxy, context)];
-    }),
-  );
-  const ended: Record<string, CardText> = {};
-  for (const [key, { says }] of ends) {
-    if (says) ended[key] = says;
-  }
-  return { isHealthy: (key) => ends.get(key)?.isHealthy ?? false, ended };
+  const endOf = (key: string, ids: readonly string[]) =>
+    key === PROXY_DOWN_KEY || key === PROXY_CONFIG_KEY ? endOfProxy(proxy) : endOfSites(key, ids, byId, proxy, context);
+  return assessEnds(new Map(Object.entries(posted).map(([key, ids]) => [key, endOf(key, ids)])));
 }
 
 function endOfProxy(proxy: ProxyStatus | undefined): AlertEnd {

@@ -95,13 +95,6 @@ function diagnoseAddress({ site, twin, guest }: SiteStatus): Diagnosis {
         needs: [],
       },
     };
-  if (guest)
-    return {
-      means: [],
-      next: { id: 'check-service', says: `check the service in ${vmidAndName(guest)}, then the way to it.` },
-    };
-  return {
-    means: [],
-    next: { id: 'check-service', says: `check the service at ${site.address ?? site.name}, then the way to it.` },
-  };
+  const where = guest ? `in ${vmidAndName(guest)}` : `at ${site.address ?? site.name}`;
+  return { means: [], next: { id: 'check-service', says: `check the service ${where}, then the way to it.` } };
 }

@@ -129,10 +129,8 @@ function recordProxy(memory: WebMemory, observation: Observation): void {
   const { proxy } = memory;
   proxy.at = at;
   proxy.unread = undefined;
-  if (answer.valid) proxy.invalid = undefined;
-  else proxy.invalid = countFailure(proxy.invalid, at);
-  if (isNginxDown(answer)) proxy.dead = { ...countFailure(proxy.dead, at), runs: answer.runs };
-  else proxy.dead = undefined;
+  proxy.invalid = answer.valid ? undefined : countFailure(proxy.invalid, at);
+  proxy.dead = isNginxDown(answer) ? { ...countFailure(proxy.dead, at), runs: answer.runs } : undefined;
   if (!answer.valid) return;
   proxy.skipped = answer.skipped;
   if (answer.guests) proxy.guestsAt = at;
@@ -191,8 +189,7 @@ function isDown(site: MonitoredSite, visit: WebVisit): boolean {
 
 function recordVisit(site: MonitoredSite, visit: WebVisit, at: number): void {
   const { status, failure, certificate } = visit;
-  if (isDown(site, visit)) site.failing = countFailure(site.failing, at);
-  else site.failing = undefined;
+  site.failing = isDown(site, visit) ? countFailure(site.failing, at) : undefined;
   Object.assign(site, { at, status, failure });
   if (!site.failing) site.usualStatus = status;
   if (!certificate) return;

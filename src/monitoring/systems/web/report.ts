@@ -24,19 +24,12 @@ export function webReport(
   const unread = proxy && whyUnread(proxy, context);
   const isUnknown = ({ site }: SiteStatus) =>
     site.at === undefined || (isProxySite(site) && (unread !== undefined || proxy?.isOut === true));
-  const wordOf = (standing: SiteStatus) => {
-    if (isUnknown(standing)) return standing.excuse?.state ?? 'UNKNOWN';
-    return answerWord(standing);
-  };
-  const rank = ({ site }: SiteStatus) => {
-    if (site.failing) return 0;
-    return site.certificate?.ends ?? Number.MAX_SAFE_INTEGER;
-  };
+  const rank = ({ site }: SiteStatus) => (site.failing ? 0 : (site.certificate?.ends ?? Number.MAX_SAFE_INTEGER));
   const rows = sites
     .toSorted((a, b) => rank(a) - rank(b))
     .map((standing) => [
       ownedBy(ownerOf(standing, proxy), standing.site.name),
-      wordOf(standing),
+      isUnknown(standing) ? (standing.excuse?.state ?? 'UNKNOWN') : answerWord(standing),
       standing.guest ? vmidAndName(standing.guest) : '',
       standing.site.certificate ? expiryDate(standing.site.certificate.ends) : '',
     ]);

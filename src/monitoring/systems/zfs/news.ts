@@ -17,8 +17,10 @@ import { type FullZfsMemory, splitPoolKey } from './memory.ts';
 
 /** A pool has at most two alerts: one about itself and its disks, and one about damaged data. */
 
-const wordFinding = ({ title, says, next }: PoolFinding, node: string, lines: readonly string[]) =>
-  worded(title, [says, ...lines], { needs: [node], ...next });
+function findingFields(finding: PoolFinding, node: string, lines: readonly string[]) {
+  const { kind = 'zfs-degraded', severity, title, says, next } = finding;
+  return { kind, severity, node, ...worded(title, [says, ...lines], { needs: [node], ...next }) };
+}
 
 /**
  * Returns the news about the pool as it is remembered now. `hasShrunk` means that it has fewer data disks than before.
@@ -65,13 +67,10 @@ export function updatePoolAlert(memory: FullZfsMemory, key: string, at: number, 
   const names = [...new Set(disks.map(poolDiskName))].filter(Boolean);
   return [
     {
-      kind: finding.kind,
-      severity: finding.severity,
       phase: lastPost ? 'goes-on' : 'opens',
       incident: `zfs/${key}`,
-      node: state.node,
       parts,
-      ...wordFinding(finding, state.node, lines),
+      ...findingFields(finding, state.node, lines),
       facts: { pool: state.name, health, disks: names.length > 0 ? names : undefined },
     },
   ];
@@ -134,12 +133,9 @@ export function updateDamageAlert(
   const finding = damagedDataFinding({ node, name }, counted);
   return [
     {
-      kind: finding.kind,
-      severity: finding.severity,
       phase: before === undefined ? 'opens' : 'goes-on',
       incident: damageIncidentKey(key),
-      node,
-      ...wordFinding(finding, node, poolDiskLines({ node, name, health, scan, disks }, memory.labels, at)),
+      ...findingFields(finding, node, poolDiskLines({ node, name, health, scan, disks }, memory.labels, at)),
       facts: { pool: name, isDamaged: true, ...(counted > 0 && { dataErrors: counted }) },
     },
   ];
