@@ -69,6 +69,17 @@ test('a node that was never refreshed is not up to date; a refresh finds what wa
   expect(await machine.sh('ls /var/lib/apt/lists')).not.toContain('127.0.0.1');
 });
 
+test('the next boot takes the kernel that the upgrade brings, and a module that it would lack is named', async () => {
+  afterwards('rm /usr/sbin/dkms');
+  const running = (await machine.sh('uname -r')).trim();
+  await machine.put('/usr/sbin/dkms', `#!/bin/sh\necho 'r8168/8.051, ${running}, x86_64: installed'\n`, '0755');
+  expect(await machine.ask('update.list', { boot: true })).toMatchObject({ kernel: running, missingModules: [] });
+  expect(await machine.ask('update.list', { boot: true, upgraded: true })).toMatchObject({
+    kernel: '99.1.0-1-pve',
+    missingModules: [{ name: 'r8168', lacksHeaders: true }],
+  });
+});
+
 test('a pinned kernel needs no reboot; a full /boot, a full ESP and a lock stand in the way', async () => {
   afterwards(
     'systemctl stop holder; umount /boot; rm -f /etc/kernel/proxmox-boot-{pin,uuids} /dev/disk/by-uuid/AB12-CD34',
