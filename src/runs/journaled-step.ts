@@ -21,6 +21,8 @@ export interface StepWork {
   readonly own?: true;
   /** The call undoes an earlier step. */
   readonly undoes?: true;
+  /** The call ends what an earlier step has changed for a while, as when it sets a protection again. */
+  readonly endsTemporary?: boolean;
   /** It is aborted, with the reason as text, when a node that the step waits for is lost. */
   readonly lost?: AbortSignal | undefined;
   /** Says why the call may not be sent once more, for example because the run was cancelled. */

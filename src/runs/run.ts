@@ -164,6 +164,7 @@ export class PlanRun {
     const row = await this.#journal.perform(n, planned.name, planned.says, {
       ...planned,
       repeat: danger ? 'never' : planned.repeat,
+      endsTemporary: endsTemporaryStep(this.#request.plan, planned),
       againstRepeat: () => this.#objectionToRepeat(n),
       lost: this.#turns.lostNodes?.signalFor(planned),
     });

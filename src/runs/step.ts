@@ -21,7 +21,7 @@ const SETTLE_PAUSE_MS = 1000;
 const LOCKED_BY_REPLICATION = /can't lock file '[^']*pve-migrate-\d+' - got timeout/;
 const REPLICATION_PAUSE_MS = 30_000;
 
-/** A backup job may reach a guest just before it moves, or a copy that this run has made and now wants to remove. */
+/** A backup job may reach a guest just before it moves, or before the run cleans up after itself. */
 const LOCKED_BY_BACKUP = /is locked \(backup\)/;
 const BACKUP_PAUSE_MS = toMs(MINUTE);
 const LONGEST_BACKUP_MS = toMs(6 * HOUR);
@@ -168,7 +168,8 @@ class StepPerformer implements NormalCourse {
     const step = this.#step;
     // The task of a move may end with "migration aborted", and name the lock only in its log.
     const isMove = step.work.probe.kind === 'guest-moved' && step.work.repeat === 'refused';
-    if (!isMove && !step.work.own) return false;
+    const { own, undoes, endsTemporary } = step.work;
+    if (!isMove && !own && !undoes && !endsTemporary) return false;
     if (!LOCKED_BY_BACKUP.test(isMove ? note : exitStatusIn(note))) return false;
     if (step.elapsedMs > LONGEST_BACKUP_MS) return false;
     if (!(await this.#pauseBeforeRepeat('waiting for a backup of it to end', BACKUP_PAUSE_MS))) return false;

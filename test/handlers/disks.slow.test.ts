@@ -188,6 +188,27 @@ test('a disk whose call is lost on the way is not asked for twice, and protectio
   expect(config(117)['mp0']).toBeUndefined();
 });
 
+test.each([
+  ['after the disk was added', 'done', 1],
+  ['before the disk is added', 'failed', 0],
+])('a backup that begins %s delays the protection, and does not cost it', async (_when, state, step) => {
+  await openWithStorages('9.2');
+  const guest = world.guest(117)!;
+  const write = world.store.writeStep;
+  world.store.writeStep = async (row, audit) => {
+    await write.call(world.store, row, audit);
+    if (row.n === step && row.state === 'done') guest.lock = 'backup';
+  };
+  await world.oscar.says('disk add 117 size:5 path:/srv/new');
+  await world.oscar.clicks('Run it', 'add a disk to CT 117');
+  await world.oscar.reads('waiting for a backup of it to end');
+  expect(config(117)['protection']).not.toBe(1);
+  guest.lock = undefined;
+  world.clock.passes(60_000);
+  await world.becomes(state, 'disk add');
+  expect(config(117)['protection']).toBe(1);
+});
+
 test('a bot that is stopped while it deletes a disk sets the protection again, even after a day away', async () => {
   await openWithStorages('9.2', { config: { policy: TWO_OTHERS } });
   config(201)['unused0'] = 'local-zfs:vm-201-disk-7';
