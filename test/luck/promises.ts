@@ -251,7 +251,8 @@ export class Promises {
 
   /** No backup and no newer copy is gone that no approved card named. */
   #lostData(): readonly string[] {
-    const { volumes } = this.#simulator.world;
+    const { world } = this.#simulator;
+    const { volumes } = world;
     const isNamed = (since: number, ...words: readonly (string | RegExp)[]) =>
       this.#deeds
         .slice(since)
@@ -269,7 +270,9 @@ export class Promises {
     const pruned = [...this.#keepsakes].filter(([backup]) => !volumes.includes(backup));
     const replaced = this.#newer.filter(({ disk, sent }) => !volumes.includes(disk) || disk.sent !== sent);
     for (const [backup] of pruned) this.#keepsakes.delete(backup);
-    this.#newer = this.#newer.filter((copy) => !replaced.includes(copy));
+    // A copy on which HA has started the guest again is its disk, and is no longer left behind.
+    const isInUse = ({ disk }: NewerCopy) => world.guest(disk.vmid!)?.node === disk.node;
+    this.#newer = this.#newer.filter((copy) => !replaced.includes(copy) && !isInUse(copy));
     return [
       ...pruned
         .filter(([backup, since]) => !rotatesOut(backup, since) && !isDeleted(backup))
