@@ -1,6 +1,6 @@
 import type { Card, CardText, Tone } from '../../src/core/card.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { alertSince, describeSilence, type Incident, type Silence, withoutAge } from '../../src/core/incident.ts';
+import { alertSince, describeSilence, type Incident, type Silence, withoutAges } from '../../src/core/incident.ts';
 import { keepOffText } from '../../src/core/keep-off.ts';
 import type { Severity } from '../../src/core/news.ts';
 import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
@@ -47,7 +47,7 @@ async function answer(options: ListOptions, context: ReadContext): Promise<Card>
   const incidents = [...open, ...resolved].slice(0, MAX_LISTED);
   const silences = (await Promise.all(clusters.map((name) => alerts.silences(name)))).flat();
   const titled = await Promise.all(
-    incidents.map(async (incident) => ({ incident, title: withoutAge((await alerts.card(incident)).title) })),
+    incidents.map(async (incident) => ({ incident, title: (await alerts.card(withoutAges(incident))).title })),
   );
   const names = new Map((await people()).map(({ id, name }) => [id, name]));
   const nameOf = (id: string) => names.get(id) ?? id;

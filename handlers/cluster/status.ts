@@ -173,7 +173,7 @@ function describeJobsNotOk(
   return jobs
     .map((job) => ({ id: job.id, ...describeJobState(job, byJob.get(job.id), now) }))
     .filter(({ well }) => !well)
-    .map(({ id, text }) => `${id} ${text.replace(/:.*/s, '')}`);
+    .map(({ id, text }) => `${id} ${text}`);
 }
 
 function replicationText(total: number, jobsNotOk: readonly string[], { unreachable }: ReplicationJobStates): string {

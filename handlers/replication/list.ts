@@ -55,7 +55,7 @@ export const replicationList = defineCommand({
         columns: ['Guest', 'State', 'Copy', 'Nodes', 'Schedule', 'Job'],
         rows: rows.map(({ job, state }) => [
           `${job.guest} ${names.get(job.guest) ?? '?'}`,
-          state.text,
+          state.why ? `${state.text}: ${state.why}` : state.text,
           ageText(states.get(job.id), now),
           `${states.get(job.id)?.source ?? job.source ?? '?'} → ${job.target}`,
           describeSchedule(job.schedule),

@@ -1,5 +1,6 @@
 import type { Card, Tone } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
+import { splitLeftovers } from '../../src/core/leftover-lines.ts';
 import { titleInSentence } from '../../src/core/plan-title.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { capitalize } from '../../src/core/text/format.ts';
@@ -19,8 +20,7 @@ export const runShow = defineCommand({
     const found = await records.request(id);
     const run = await records.run(id);
     const upids = run.steps.flatMap((step) => (step.upid ? [step.upid] : []));
-    const commands = run.left.filter((line) => line.startsWith('ssh '));
-    const leftovers = run.left.filter((line) => !line.startsWith('ssh '));
+    const { commands, stillThere: leftovers } = splitLeftovers({ id: found.id, plan: found.plan, left: run.left });
     const code = [commands, upids].filter((block) => block.length > 0).map((block) => block.join('\n'));
 
     const lines: string[] = [];

@@ -1,5 +1,5 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { isMonitoringGap, withoutAge } from '../../src/core/incident.ts';
+import { isMonitoringGap, withoutAges } from '../../src/core/incident.ts';
 import { keepOffText } from '../../src/core/keep-off.ts';
 import { SYSTEM_NAMES } from '../../src/core/systems.ts';
 import { countOf } from '../../src/core/text/format.ts';
@@ -33,7 +33,7 @@ export const systemList = defineCommand({
       ...keepOff.map((order) => keepOffText(order)),
     ];
     const gaps = (await alerts.list({ cluster: reader.name, states: ['open'] })).filter(isMonitoringGap);
-    for (const gap of gaps) lines.push(withoutAge((await alerts.card(gap)).title));
+    for (const gap of gaps) lines.push((await alerts.card(withoutAges(gap))).title);
     const isOnlyGap = gaps.length > 0 && notOk.every(({ grade }) => grade === 'risky');
     const [worstSystem] = toShow[0] ?? [];
     if (isOnlyGap) lines.push(`Next: ${root}alert list`);

@@ -6,7 +6,7 @@ import { type Config, configSchema } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import { fail } from '../core/failure.ts';
-import { type Incident, SILENCE_RECORDS, type Silence, withoutAge } from '../core/incident.ts';
+import { type Incident, SILENCE_RECORDS, type Silence } from '../core/incident.ts';
 import { makeLog } from '../core/log.ts';
 import type { News } from '../core/news.ts';
 import type { Store } from '../core/store.ts';
@@ -15,6 +15,7 @@ import { formatIsoDateTime } from '../core/text/format.ts';
 import { DAY, MINUTE, toMs } from '../core/time-units.ts';
 import { Incidents } from '../incidents/incidents.ts';
 import { isForDailyReport, neverOpensIncident } from '../incidents/kinds.ts';
+import { nodeBackKeyPrefix } from '../incidents/node-fully-back.ts';
 import { clusterAlertRoutes, routeQuietUntil, whyRouteRejects } from '../incidents/routes.ts';
 import { withRoot } from '../messages/command-prefix.ts';
 import { incidentCardKey } from '../messages/keys.ts';
@@ -158,7 +159,7 @@ async function show(store: Store, shown: ShownMessage[], message: ShownMessage):
 function worthShowing(shown: readonly ShownMessage[]): readonly (ShownMessage & { readonly edit: boolean })[] {
   const titles = new Map<string, string>();
   return shown.flatMap((entry, n) => {
-    const title = withoutAge(entry.card.title);
+    const { title } = entry.card;
     const before = titles.get(entry.key);
     const isLast = !shown.slice(n + 1).some(({ key }) => key === entry.key);
     if (before === title && !isLast) return [];
@@ -194,7 +195,7 @@ function explainUnposted(
   const [title = '', ...lines] = withRoot(news.text, '/pve ').split('\n');
   const warnings = news.facts?.remarks?.map(({ words }) => words) ?? [];
   const heading = [`Not posted: ${news.kind}, ${title}`, ...new Set([...lines, ...warnings])].join('\n      ');
-  if (news.kind === 'host-back' && shown.some(({ card }) => news.text.startsWith(card.title))) return [];
+  if (news.kind === 'host-back' && shown.some(({ key }) => key.startsWith(nodeBackKeyPrefix(news)))) return [];
   const incident = incidents.find((entry) => entry.news.some((other) => other.incident === news.incident));
   // An earlier alert may have had the same key, as when last night's run of this job failed.
   const isInAlert = incident?.news.some(({ kind, at }) => kind === news.kind && at === news.at);

@@ -45,7 +45,7 @@ export type CardText = string | readonly CardTextPart[];
 export type CardTextPart = string | CardTime | CardLink | CardName;
 
 /** Words that stand for something. They are drawn as plain words, and rules read their other fields. */
-export type CardName = CardGuests | CardNodes | CardCommand | CardQuote | CardStepLabel;
+export type CardName = CardGuests | CardNodes | CardCommand | CardQuote | CardAge | CardStepLabel;
 
 interface CardWords {
   readonly says: string;
@@ -74,6 +74,11 @@ export interface CardCommand extends CardGuests, Pick<CommandOffer, 'command' | 
 /** Text from outside, such as an error or a line of a log. It may name any guest. */
 export interface CardQuote extends CardWords {
   readonly isQuoted: true;
+}
+
+/** How long something had lasted when the text was written. The text is whole without it. */
+export interface CardAge extends CardWords {
+  readonly isAge: true;
 }
 
 /** The label before a piece of advice, whose words are the rest of the line. */

@@ -8,6 +8,7 @@ import { endStampSchema, readRecords } from './kept-records.ts';
 import type { News, NewsKind, Severity } from './news.ts';
 import { parseStamp } from './plan.ts';
 import type { SystemReport } from './systems.ts';
+import { cardTextParts } from './text/card-text.ts';
 import { toMs } from './time-units.ts';
 
 /** The label of the button with which somebody takes on an alert. Slack also offers it on the message. */
@@ -206,7 +207,11 @@ export interface IncidentStore {
 }
 
 /** Removes an age such as `, for 1 min 3 s`, which was true only when the title was written. */
-export const withoutAge = (title: string): string => title.replace(/,? for \d+ (d|h|min|s)\b( \d+ (h|min|s)\b)?/, '');
+export function withoutAge(news: News): News {
+  return { ...news, title: cardTextParts(news.title).filter((part) => typeof part === 'string' || !('isAge' in part)) };
+}
+
+export const withoutAges = (incident: Incident): Incident => ({ ...incident, news: incident.news.map(withoutAge) });
 
 /** Whether the alert says that something is not monitored. No report is green while it is open. */
 export const isMonitoringGap = ({ kind }: Pick<Incident, 'kind'>): boolean =>

@@ -3,7 +3,7 @@ import type { Advice, CardText } from './card.ts';
 import type { Incident } from './incident.ts';
 import type { News } from './news.ts';
 import type { SystemReport, SystemTrouble } from './systems.ts';
-import { cardTextAsString } from './text/card-text.ts';
+import { cardText, cardTextAsString } from './text/card-text.ts';
 import { guestsPart, quoted } from './text/parts.ts';
 
 /**
@@ -17,6 +17,14 @@ export const STORED_ADVICE = 'stored';
 const COUNTS_GUESTS = /\b\d+ (?:(?:other )?(?:guests?|containers?|VMs?)|more|of \d+|OK)\b/;
 
 const readLine = (line: string): CardText => [COUNTS_GUESTS.test(line) ? guestsPart('unknown', line) : quoted(line)];
+
+const AGE = /(,? for \d+ (?:d|h|min|s)\b(?: \d+ (?:h|min|s)\b)?)/;
+
+function readTitle(line: string): CardText {
+  const [before = '', age, ...after] = line.split(AGE);
+  if (!age) return readLine(line);
+  return cardText`${readLine(before)}${{ says: age, isAge: true }}${readLine(after.join(''))}`;
+}
 
 /** `nodes` are those that the alert is about. */
 export function readStoredAdvice(says: string, nodes: readonly string[] = [], shell: readonly string[] = []): Advice {
@@ -40,7 +48,8 @@ export function readStoredNews<N extends StoredNews>(stored: N): N & Wording {
   const news = isDamaged ? { ...stored, facts: { ...stored.facts, isDamaged } } : stored;
   const shell = news.facts?.commands ?? [];
   const [before = '', ...after] = news.text.split('\nNext: ');
-  const [title = '', ...lines] = before.split('\n').map(readStatement);
+  const [heading = '', ...statements] = before.split('\n');
+  const [title, lines] = [readTitle(heading), statements.map(readStatement)];
   const [says, ...further] = after
     .join('\nNext: ')
     .split('\n')

@@ -4,15 +4,16 @@ import { ACKNOWLEDGE_LABEL, alertSince, type Incident, withoutAge } from '../cor
 import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../core/keep-off.ts';
 import type { News, Severity } from '../core/news.ts';
 import { hasTrait, isKind } from '../core/news-kinds.ts';
-import { cardEndTime, cardText, cardTextAsString, cardTimeNear } from '../core/text/card-text.ts';
+import { cardEndTime, cardText, cardTextAsString, cardTextParts, cardTimeNear } from '../core/text/card-text.ts';
 import { formatDayNear, isSameDay } from '../core/text/format.ts';
+import { isQuote, vmidsIn } from '../core/text/parts.ts';
 import { toMs } from '../core/time-units.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
-import { listFirstNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
+import { listFirstNames, listVmidsAndNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { ENDING_LABELS, hasEndedWithoutProof, incidentEnding, newsHeadline } from './ending.ts';
 import { withoutBackedUpGuests } from './failed-backups.ts';
-import { failoverCard, failoversOf, unmanagedDowntimeLines, unmanagedGuestNames } from './failover-card.ts';
+import { failoverCard, failoversOf, unmanagedDowntimeLines, unmanagedGuests } from './failover-card.ts';
 import { failoverPicture } from './failover-picture.ts';
 import { moveHomeOffers, offersFromDetectors, offersToFix } from './fix-offers.ts';
 import { groupCard } from './group-card.ts';
@@ -158,19 +159,21 @@ type AffectedGuests = ReturnType<typeof guestsWithProblem>;
 function guestsWithUnmentionedError(incident: Incident, news: News): AffectedGuests {
   // When one guest is OK again while the incident goes on, the others still have their errors.
   const problem = news.phase === 'ends' ? (previousProblem(incident, news) ?? news) : news;
-  return guestsWithProblem(problem).filter(
-    ({ vmid, error }) => error !== undefined && !(news.text.includes(error) && mentionsVmid(news.text, vmid)),
-  );
+  const guests = guestsWithProblem(problem);
+  const quoting = news.lines.filter((line) => cardTextParts(line).some(isQuote));
+  // The line with the error of a single guest does not name it.
+  if (problem === news && guests.length === 1 && quoting.length > 0) return [];
+  const explained = new Set(quoting.flatMap(vmidsIn));
+  return guests.filter(({ vmid, error }) => error !== undefined && !explained.has(vmid));
 }
-
-const mentionsVmid = (text: string, vmid: number): boolean => new RegExp(`\\b${vmid}\\b`).test(text);
 
 function unmanagedGuestLines(incident: Incident, news: News): readonly string[] {
   // The news of a reboot or a shutdown says by itself which guests wait for the node.
   if (isKind(news.kind, 'node-reboot', 'node-shutdown')) return [];
-  return unmanagedGuestNames(incident)
-    .filter((names) => !news.text.includes(names))
-    .map((names) => `Not managed by HA, not started elsewhere: ${names}`);
+  const guests = unmanagedGuests(incident);
+  const named = new Set([news.title, ...news.lines].flatMap(vmidsIn));
+  if (guests.every(({ vmid }) => named.has(vmid))) return [];
+  return [`Not managed by HA, not started elsewhere: ${listVmidsAndNames(guests)}`];
 }
 
 const GAP_LABELS: Partial<Record<News['kind'], string>> = {
@@ -205,9 +208,9 @@ function resolvedBody(incident: Incident, news: News, scene: AlertCardContext): 
 
 /** Of headlines that differ only in their age, the last one is kept. */
 function earlierHeadlines(incident: Incident, news: News): readonly string[] {
-  const titles = incident.news.filter((item) => item !== news && item.phase !== 'note').map(newsHeadline);
-  const distinct = new Map(titles.map((title) => [withoutAge(title), title]));
-  distinct.delete(withoutAge(newsHeadline(news)));
+  const earlier = incident.news.filter((item) => item !== news && item.phase !== 'note');
+  const distinct = new Map(earlier.map((item) => [newsHeadline(withoutAge(item)), newsHeadline(item)]));
+  distinct.delete(newsHeadline(withoutAge(news)));
   return [...distinct.values()].slice(-MAX_EARLIER_HEADLINES);
 }
 

@@ -1,6 +1,6 @@
 import { DateTime } from 'luxon';
 import type { Card, CardText } from '../core/card.ts';
-import { alertSince, describeSilence, type Incident, type Silence, withoutAge } from '../core/incident.ts';
+import { alertSince, describeSilence, type Incident, type Silence, withoutAges } from '../core/incident.ts';
 import { type KeepOffOrder, keepOffText } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
@@ -88,13 +88,13 @@ export function dailyReportCard(scene: DailyReportFacts): Card {
 }
 
 const cardTitle = (incident: Incident, scene: DailyReportFacts): string =>
-  incidentCard(incident, { ...scene, disabled: new Set() }).title;
+  incidentCard(withoutAges(incident), { ...scene, disabled: new Set() }).title;
 
 /** Each line links to the card of its alert, where the buttons are. */
 function openLines(open: readonly Incident[], scene: DailyReportFacts): readonly CardText[] {
   const lines = open.slice(0, MAX_OPEN_LINES).map((incident) => {
     const { held, id } = incident;
-    const link = { says: withoutAge(cardTitle(incident, scene)), to: { alert: id } };
+    const link = { says: cardTitle(incident, scene), to: { alert: id } };
     const whyNotPosted = held ? ` (${held})` : '';
     return cardText`${link}, since ${formatDayNear(alertSince(incident), scene.now, scene.zone)}${whyNotPosted}`;
   });

@@ -51,6 +51,6 @@ function narrowToEscalation(incident: Incident, { members }: Escalation): Incide
 /** The jobs of a storm may all have the same title, so a single one is named. A card of several names them in its table. */
 function jobLines(incident: Incident): string[] {
   const [member, ...others] = openMembers(incident);
-  if (!member?.jobId || others.length > 0 || member.text.includes(member.jobId)) return [];
+  if (!member?.jobId || others.length > 0) return [];
   return [`Job: ${member.jobId}`];
 }

@@ -210,7 +210,7 @@ function describeLoss(move: FailoverNews): string {
   const { guest, dataLoss, to } = move;
   const loss = describeDataLoss(dataLoss);
   if (isRecoveredByHand(move)) return `${vmidAndName(guest)}, recovered by hand on ${to ?? 'another node'}: ${loss}.`;
-  if (/^lost (up|only)/.test(loss)) return `${vmidAndName(guest)} ${loss}.`;
+  if (dataLoss?.seconds && !dataLoss.disks) return `${vmidAndName(guest)} ${loss}.`;
   return `${vmidAndName(guest)}: ${loss}.`;
 }
 
@@ -338,8 +338,7 @@ function otherNewsLines({ news, state }: Incident): readonly string[] {
     if (phase === 'note' || isShownElsewhere(kind)) return false;
     return phase !== 'ends' || state !== 'resolved';
   });
-  const titles = others.slice(-4).map(titleOf);
-  return titles.filter((title, index) => !titles.slice(index + 1).some((later) => later.startsWith(title)));
+  return others.slice(-4).map(titleOf);
 }
 
 /** Returns the buttons that stop replication and failback from deleting the changes which only the failed node has. */

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { worded } from '../core/advice.ts';
 import type { Card, CardButton } from '../core/card.ts';
 import type { ChatPlace } from '../core/chat.ts';
-import { type AdviceLine, type Escalation, type Incident, withoutAge } from '../core/incident.ts';
+import { type AdviceLine, type Escalation, type Incident, withoutAges } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { canonicalJson } from '../core/plan.ts';
@@ -330,7 +330,7 @@ const reminderKey = (id: string, place: ChatPlace, number: number): string =>
   `${incidentCardKey(id, place)}/reminder/${number}`;
 
 function reminderCard(incident: Incident, scene: AlertCardContext): Card {
-  const { title, tone } = incidentCard(incident, scene);
+  const { title, tone } = incidentCard(withoutAges(incident), scene);
   const detailsLine = cardText`Details: ${linkToAlert(incident.id)}`;
   if (incident.state === 'resolved') {
     if (tone === 'warning') return { title, tone, lines: ['It is over, but something is left to do', detailsLine] };
@@ -342,7 +342,7 @@ function reminderCard(incident: Incident, scene: AlertCardContext): Card {
   const left = remindersLeft(incident);
   const outlook = left > 0 ? `${countOf(left, 'more reminder')} will follow.` : 'This is the last reminder.';
   return {
-    title: `STILL OPEN after ${formatDuration(secondsUnanswered(incident))}: ${withoutAge(title)}`,
+    title: `STILL OPEN after ${formatDuration(secondsUnanswered(incident))}: ${title}`,
     tone,
     lines: ['Nobody has acknowledged it yet.', outlook, detailsLine],
   };

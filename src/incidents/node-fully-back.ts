@@ -10,6 +10,9 @@ import type { IncidentMessages } from './messages.ts';
 import type { IncidentParts } from './parts.ts';
 import { silenceCovers } from './silences.ts';
 
+export const nodeBackKeyPrefix = ({ cluster, node = '', startedAt = 0 }: News): string =>
+  `back/${cluster}/${node}/${startedAt}/`;
+
 /**
  * That a node is fully back is no alert, but somebody waits to read it. It is posted where a warning about the node would
  * go, and mentions nobody. A check by the API alone adds little to the node's own alert, so it goes into that thread.
@@ -22,7 +25,7 @@ export async function postNodeFullyBack(
   silences: readonly Silence[],
 ): Promise<void> {
   if (silences.some((silence) => silenceCovers(silence, news))) return;
-  const { cluster, node, startedAt, facts } = news;
+  const { cluster, node, facts } = news;
   const now = clock.now();
   const tone = facts?.allBack ? 'good' : 'plain';
   const card = await messages.fit<Card>(cluster, {
@@ -31,8 +34,7 @@ export async function postNodeFullyBack(
     tone,
     footer: `Cluster ${cluster}`,
   });
-  const keyPrefix = `back/${cluster}/${node ?? ''}/${startedAt ?? 0}`;
-  const post = (place: ChatPlace) => outbox.show(`${keyPrefix}/${placeKey(place)}`, place, card);
+  const post = (place: ChatPlace) => outbox.show(`${nodeBackKeyPrefix(news)}${placeKey(place)}`, place, card);
 
   if (facts?.overSsh) {
     const [asWarning] = groupNews([], [{ ...news, severity: 'warning', phase: 'opens' }], now).changed;

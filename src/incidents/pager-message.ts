@@ -6,7 +6,6 @@ import { cardTextAsString } from '../core/text/card-text.ts';
 import { layOutTable } from '../core/text/table.ts';
 import { visibleBlock, visibleLine } from '../core/text/untrusted.ts';
 import { withRoot } from '../messages/command-prefix.ts';
-import { ENDING_LABELS, incidentEnding } from './ending.ts';
 import type { PagerCall } from './pager-calls-due.ts';
 import type { PagerMessage } from './pager-services/format.ts';
 
@@ -28,13 +27,15 @@ export function buildPagerMessage({ pager, incident, call, card, root }: Message
   const blocks = table ? [...code, layOutTable(table).join('\n')] : code;
   const shown = lines.map((line) => splitLines(withRoot(cardTextAsString(line), root)));
   const step = lines.findIndex(adviceOf);
+  // A phone shows the title alone, so that of a quiet message must not read like the alarm.
+  const title = call.state === 'acknowledged' ? `Acknowledged: ${card.title}` : card.title;
   const identity = JSON.stringify([pager, id, openedAt, call.state, call.round, call.count]);
   return {
     id,
     callId: createHash('sha256').update(identity).digest('hex').slice(0, 32),
     state: call.state,
     round: call.round,
-    title: visibleLine(withRoot(titleFor(call, card, incident), root)),
+    title: visibleLine(withRoot(title, root)),
     tone: call.state === 'acknowledged' ? 'plain' : card.tone,
     lines: shown.flat(),
     stepIndex: step < 0 ? undefined : shown.slice(0, step).flat().length,
@@ -44,14 +45,4 @@ export function buildPagerMessage({ pager, incident, call, card, root }: Message
     cluster,
     at: openedAt,
   };
-}
-
-/** A phone shows the title alone, so that of a quiet message must not read like the alarm. */
-function titleFor({ state }: PagerCall, { title, tone }: Card, incident: Incident): string {
-  if (state === 'alerting') return title;
-  if (state === 'acknowledged') return `Acknowledged: ${title}`;
-  const saysEnding = Object.values(ENDING_LABELS).some((label) => title.startsWith(label));
-  // The yellow card of an alert that has ended says what is left to do.
-  if (saysEnding || (incident.state === 'resolved' && tone === 'warning')) return title;
-  return `${ENDING_LABELS[incidentEnding(incident) ?? 'resolved']}: ${title}`;
 }

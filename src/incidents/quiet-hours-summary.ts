@@ -82,6 +82,6 @@ export class QuietSummary {
   async #summaryLines(incident: Incident): Promise<readonly string[]> {
     const { title } = await this.#messages.card(incident);
     const opened = formatWeekdayAndTime(incident.openedAt, this.#messages.zone(incident.cluster));
-    return [`${incident.id} ${opened}: ${title.replace(/^Resolved: /, '')}`, ...failoverCostLines(incident)];
+    return [`${incident.id} ${opened}: ${title}`, ...failoverCostLines(incident)];
   }
 }

@@ -56,7 +56,7 @@ function resolvedTitle(incident: Incident, node: string, safeguards: LostChangeS
   if (wasNodeRemoved(incident)) return `${ENDING_LABELS.unseen}: ${node} was removed from the cluster`;
   const workLeft = describeWorkLeft(incident, safeguards);
   if (workLeft) return `${node} is back, ${workLeft}`;
-  return `${node} is back`;
+  return `${ENDING_LABELS.resolved}: ${node} is back`;
 }
 
 const labelOf = ({ vmid, name }: Guest): string => vmidAndName({ vmid, name: name || undefined });

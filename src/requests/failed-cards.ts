@@ -2,6 +2,7 @@ import { formatCommandLine } from '../commands/parse.ts';
 import type { Card } from '../core/card.ts';
 import { hasStages } from '../core/changes/stages.ts';
 import type { CardWithOffers } from '../core/command.ts';
+import { splitLeftovers } from '../core/leftover-lines.ts';
 import { guestsNotStartedByBoot } from '../core/operations/node/power.ts';
 import { wasLeftAlone } from '../core/own-work.ts';
 import { titleInSentence } from '../core/plan-title.ts';
@@ -51,10 +52,7 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   const { command, options } = request;
   const offersRest = !scene.command?.progress && stops.some(({ body }) => body['stoppedBy'] === 'check');
   if (offersRest) lines.push(`To go on with the rest: ${scene.root}${formatCommandLine(command, options)}`);
-  if (commands.length > 0) {
-    const onlyReads = commands.every((line) => / (?:journalctl|grep|ls|cat) /.test(line));
-    lines.push(onlyReads ? 'To see what happened:' : 'To clear it:');
-  }
+  if (commands.length > 0) lines.push('To check or clear it by hand:');
   return {
     title: `${resultInWords(aftermath, isStopped)}: ${titleInSentence(request.plan)}`,
     tone: aftermath.isClosed ? 'plain' : 'bad',
@@ -149,10 +147,4 @@ export function unknownResultCard(request: RequestRecord, scene: RequestCardCont
     details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),
     footer: requestFooter(request, scene),
   };
-}
-
-/** A request's `left` mixes commands to type on a node with lines about what is still there. */
-function splitLeftovers({ left }: RequestRecord) {
-  const isCommand = (line: string) => line.startsWith('ssh ');
-  return { commands: left.filter(isCommand), stillThere: left.filter((line) => !isCommand(line)) };
 }

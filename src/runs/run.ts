@@ -1,4 +1,5 @@
 import type { GuestLookup } from '../core/guest-lookup.ts';
+import { describeWhatStepsMade, manualCleanupLines } from '../core/leftover-lines.ts';
 import { canUndoAfterLastStep, endsTemporaryStep, type PlannedStep } from '../core/plan.ts';
 import type { RequestRecord, StoppedBy } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
@@ -6,7 +7,6 @@ import { restrictToApprovedPlan } from './approved-writer.ts';
 import { isStepNeedless, waitAtGate } from './gate.ts';
 import { throwIfInterrupted } from './interrupted.ts';
 import { type RunContext, RunJournal } from './journal.ts';
-import { describeWhatStepsMade, manualCleanupLines } from './leftover-lines.ts';
 import { waitUntilListed } from './listed-guests.ts';
 import { noteStoppedGuests } from './own-guests.ts';
 import { groupParallelSteps, type NumberedStep, runStepsInParallel } from './parallel-steps.ts';

@@ -111,8 +111,11 @@ describe('requests', () => {
   });
 
   test('a run shows its steps, its tasks and what it left', async () => {
+    const failed = await records({ state: 'failed' });
+    const { plan, ...found } = await failed.request('r-1');
+    const steps = plan.steps.map((step) => ({ ...step, byHand: ['ssh root@ovh1 pct unlock 112'] }));
     const card = await answerOf('run show', { id: 'r-1' }, fourNodes(), {
-      records: await records({ state: 'failed' }),
+      records: { ...failed, request: async () => ({ ...found, plan: { ...plan, steps } }) },
     });
     expect(card).toMatchObject({
       title: 'Failed: stop CT 117 wiki on ovh2',

@@ -2,14 +2,19 @@ import { describe, expect, test } from 'vitest';
 import { renderEmbedMessage } from '../../adapters/discord/render.ts';
 import { renderCard } from '../../adapters/slack/render.ts';
 import { render } from '../../adapters/web/render.ts';
+import { worded } from '../../src/core/advice.ts';
 import type { Card } from '../../src/core/card.ts';
 import type { Incident } from '../../src/core/incident.ts';
-import { withoutAge } from '../../src/core/incident.ts';
+import { withoutAges } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
+import { readStoredNews } from '../../src/core/stored-news.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
+import { agePart, guestPart, quoted } from '../../src/core/text/parts.ts';
 import { incidentOffers } from '../../src/incidents/card.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
+import { buildPagerMessage } from '../../src/incidents/pager-message.ts';
 import { drawnCard } from '../support/fakes/wording.ts';
-import { failover, news, of, scene, T } from './failover-samples.ts';
+import { failover, moved, news, of, scene, T } from './failover-samples.ts';
 
 /** What the cards of incidents say, and how they look on each platform. */
 
@@ -25,7 +30,8 @@ test('a backup run keeps its own words and shows the errors they leave out', () 
       { vmid: 120, result: 'ok' },
     ],
   });
-  const card = drawnCard(of(run), scene);
+  const lines = [cardText`${guestPart({ vmid: 103, name: 'robotoff' })}: ${quoted('No space left on device')}`];
+  const card = drawnCard(of({ ...run, lines }), scene);
   expect(card).toMatchObject({
     title: 'Backup FAILED: 103 robotoff, 117 wiki (2 of 3 on ovh1)',
     lines: ['103 robotoff: No space left on device'],
@@ -146,8 +152,30 @@ test('a backup that fails is told with the last successful one, while it fails',
 });
 
 test('a title loses how long it had lasted, and nothing else', () => {
-  expect(withoutAge('Node UNREACHABLE: ovh2, for 1 min 3 s, HA is fencing it')).toBe(
-    'Node UNREACHABLE: ovh2, HA is fencing it',
-  );
-  expect(withoutAge('No disk errors for 2 days: /dev/sdb on ovh2')).toBe('No disk errors for 2 days: /dev/sdb on ovh2');
+  const titleOf = (one: News) => drawnCard(withoutAges(of(one)), scene).title;
+  const fencing = worded(cardText`Node UNREACHABLE: ovh2${agePart(63)}, HA is fencing it`);
+  expect(titleOf({ ...news({}), ...fencing })).toBe('Node UNREACHABLE: ovh2, HA is fencing it');
+  const mail = 'Mail from pve: the UPS has power for 5 min';
+  expect(titleOf(news({ text: mail }))).toBe(mail);
+  const stored = { ...news({}), title: undefined, text: fencing.text };
+  expect(titleOf(readStoredNews(stored))).toBe('Node UNREACHABLE: ovh2, HA is fencing it');
+});
+
+test('the guest 502 is not taken as mentioned where an error has that number', () => {
+  const error = 'the server answers 502';
+  const guests = [404, 502].map((vmid) => ({ vmid, result: 'failed', error }));
+  const run = worded('Backup FAILED', [cardText`${guestPart({ vmid: 404 })}: ${quoted(error)}`]);
+  const failed = drawnCard(of({ ...news({ kind: 'backup-failed', guests }), ...run }), scene);
+  expect(failed.table?.rows).toEqual([['502', 'failed', error]]);
+
+  const lost = news({ text: `Node UNREACHABLE: ovh2\nCause: ${error}`, facts: { stillDown: [{ vmid: 502 }] } });
+  expect(drawnCard(of(lost), scene).lines).toContain('Not managed by HA, not started elsewhere: 502');
+});
+
+test('a pager is not told "Resolved" of a failover whose guest never started again', () => {
+  const failed = moved(103, 'robotoff', T, { kind: 'ha-failover-failed', endedAt: undefined, facts: {} });
+  const incident = of(failed, news({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back' }));
+  const call = { state: 'ok', round: 0, count: 2 } as const;
+  const page = buildPagerMessage({ pager: 'phone', incident, call, card: drawnCard(incident, scene), root: '' });
+  expect(page.title).toBe('ovh2 is back, 103 robotoff NOT started again');
 });

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { worded } from '../../src/core/advice.ts';
 import type { News } from '../../src/core/news.ts';
-import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { cardText, cardTextAsString } from '../../src/core/text/card-text.ts';
+import { agePart } from '../../src/core/text/parts.ts';
 import { dailyReportCard, isWeeklyReportDay } from '../../src/incidents/daily-report-card.ts';
 import { addToDailyNotes, emptyDailyNotes, notesAfterReport } from '../../src/incidents/daily-report-notes.ts';
 import { news, of, T } from './failover-samples.ts';
@@ -93,7 +94,7 @@ test('the report names the oldest copies: what would be lost if everything faile
 });
 
 test('open problems stand first, each with its title, and one next step', () => {
-  const open = of(news({ text: 'Node UNREACHABLE: ovh2, for 1 min 3 s\nNext: check power and network of ovh2.' }));
+  const open = of({ ...news({}), title: cardText`Node UNREACHABLE: ovh2${agePart(63)}` });
   const now = (T + 3600) * 1000;
   const scene = { cluster: 'off', zone: 'UTC', now, notes: emptyDailyNotes(0), silences: [], nameOf: String };
   const { title, lines } = dailyReportCard({ ...scene, incidents: [open] });

@@ -219,7 +219,7 @@ test('the trouble of a node that is back goes on until the guest runs whose fail
   expect(last.map(({ phase }) => phase)).toEqual(['goes-on', 'ends']);
   expect(news.at(-1)).toBe(last.at(-1));
   expect(news.at(-2)).toMatchObject({ kind: 'ha-failover', endedAt: T0 + 560 });
-  expect(news.at(-2)!.text).toBe('Failover: 103 robotoff back on ovh2, was down 8 min 33 s\nNo changes lost.');
+  expect(news.at(-2)!.text).toBe('Failover: 103 robotoff back on ovh2, was down 8 min 33 s\nLost no changes.');
 });
 
 test('another death of a node is another incident, also when a guest of the last one was given up', () => {

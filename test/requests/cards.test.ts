@@ -168,10 +168,23 @@ test('failed with something still there: what it is, and what to type', () => {
       "Create failed: the task was killed",
       "Still there:",
       "create: CT 100 is locked (create)",
-      "To clear it:",
+      "To check or clear it by hand:",
       "ssh root@ovh1 pct unlock 100",
     ]
   `);
+});
+
+test('what to type is what the plan gives for that, however it begins', () => {
+  const byHand = ['ceph osd unset noout', 'To end it: {root}node return'];
+  const steps = [{ ...plan.steps[0]!, byHand }];
+  const left = ['ssh access of nina stays', ...byHand];
+  expect(reads({ state: 'failed', note: 'Failed', left, plan: { ...plan, steps } }).slice(2)).toEqual([
+    'Still there:',
+    'ssh access of nina stays',
+    'To end it: /pve node return',
+    'To check or clear it by hand:',
+    'ceph osd unset noout',
+  ]);
 });
 
 test('not run, since a node went down meanwhile: its name stays as it is', () => {

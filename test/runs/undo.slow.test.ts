@@ -76,7 +76,7 @@ describe('what cannot be taken back is named with the commands that clear it', (
     await world.oscar.reads(
       'FAILED, partly done: create CT 100 fresh on ovh1',
       'Still there:',
-      'To clear it:',
+      'To check or clear it by hand:',
       'ssh root@ovh1 pct unlock 100',
       'ssh root@ovh1 pct destroy 100',
     );

@@ -134,7 +134,7 @@ describe('ct unlock', () => {
     world.simulator.onTask({ type: 'vzcreate' }, { stage: 'locked', kill: true });
     await world.oscar.says('ct create hostname:fresh node:ovh1');
     await world.alice.clicks('Approve');
-    expect((await over()).left.join('\n')).toContain('/pve ct unlock 100');
+    expect((await over()).left.join('\n')).toContain('{root}ct unlock 100');
     expect(world.guest(100)).toMatchObject({ lock: 'create' });
     await world.oscar.says('ct unlock 100');
     await world.alice.clicks('Approve', 'unlock CT 100');

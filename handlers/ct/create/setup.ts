@@ -162,7 +162,7 @@ export const setupScriptIntent = ({ name, sha256, bytes }: ContainerSetupScript)
 });
 
 /** An interrupted create leaves a lock, which the program on the node can remove. */
-export function createLockHint({ node, vmid }: PlannedContainer, { nodes, root }: PlanContext): readonly string[] {
+export function createLockHint({ node, vmid }: PlannedContainer, { nodes }: PlanContext): readonly string[] {
   if (!nodes.has(node)) return [];
-  return [`if it is locked (create): ${root}ct unlock ${vmid}, then ${root}ct destroy ${vmid}`];
+  return [`if it is locked (create): {root}ct unlock ${vmid}, then {root}ct destroy ${vmid}`];
 }

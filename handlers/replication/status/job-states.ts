@@ -33,8 +33,8 @@ export function describeJobState(
   job: ReplicationJob,
   state: ReplicationState | undefined,
   now: number,
-): { readonly text: string; readonly well: boolean } {
-  if (!state && !job.removing) return { text: 'unknown: its node does not answer', well: false };
+): { readonly text: string; readonly why?: string; readonly well: boolean } {
+  if (!state && !job.removing) return { text: 'unknown', why: 'its node does not answer', well: false };
   const { failCount = 0, error, nextSync = 0, lastSync = 0, running = false, duration = 0 } = state ?? {};
   const { disabled, removing } = job;
   const failed = failCount === 1 ? 'FAILED once' : `FAILED ${failCount} times`;
@@ -48,7 +48,7 @@ export function describeJobState(
       return { text: 'running now', well: true };
     case 'failing': {
       const offline = nextSync === 0 ? ', target offline' : '';
-      return { text: `${failed}${offline}: ${describeReplicationError({ target: job.target, error })}`, well: false };
+      return { text: `${failed}${offline}`, why: describeReplicationError({ target: job.target, error }), well: false };
     }
     case 'never-synced':
       return { text: 'never run, or the guest has just moved', well: false };

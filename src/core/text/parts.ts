@@ -1,5 +1,6 @@
-import type { CardGuests, CardNodes, CardQuote, CardText, CardTextPart } from '../card.ts';
+import type { CardAge, CardGuests, CardNodes, CardQuote, CardText, CardTextPart } from '../card.ts';
 import { cardText, cardTextParts } from './card-text.ts';
+import { formatDuration } from './format.ts';
 
 /** These build the parts of a text that say what its words stand for. */
 
@@ -27,6 +28,13 @@ export function nodePart(names: string | readonly string[], says?: string): Card
 }
 
 export const quoted = (says: string): CardQuote => ({ says, isQuoted: true });
+
+export const isQuote = (part: CardTextPart): boolean => typeof part !== 'string' && 'isQuoted' in part;
+
+/** Writes `, for 1 min 3 s` in a title. */
+export function agePart(seconds: number, separator = ', '): CardAge {
+  return { says: `${separator}for ${formatDuration(seconds)}`, isAge: true };
+}
 
 export function joinText(texts: readonly (CardText | CardTextPart)[], separator: string): CardText {
   return cardText(['', ...texts.slice(1).map(() => separator)], ...texts);

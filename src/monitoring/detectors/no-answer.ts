@@ -10,7 +10,7 @@ import {
 } from '../../core/news.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
-import { quoted } from '../../core/text/parts.ts';
+import { agePart, quoted } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../conditions/corosync-links.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
@@ -214,7 +214,7 @@ function noAnswerNews(memory: NoAnswerMemory, startedAt: number, at: number, wor
     incident: 'blind',
     startedAt,
     at,
-    ...worded(`NO ANSWER from cluster ${world.cluster} for ${formatDuration(at - startedAt)}`, lines, {
+    ...worded(cardText`NO ANSWER from cluster ${world.cluster}${agePart(at - startedAt, ' ')}`, lines, {
       id: 'reach-cluster',
       says: 'check whether the site has power, then the network between Bascule and the nodes, and its API token.',
       needs: [],
@@ -226,7 +226,7 @@ function noAnswerNews(memory: NoAnswerMemory, startedAt: number, at: number, wor
 
 function haUnknownNews(cluster: string, startedAt: number, at: number, reason: string): DetectedNews {
   const wording = worded(
-    `HA state UNKNOWN on cluster ${cluster} for ${formatDuration(at - startedAt)}`,
+    cardText`HA state UNKNOWN on cluster ${cluster}${agePart(at - startedAt, ' ')}`,
     ['A failover would not be posted here.', cardText`${quoted(reason)}`],
     { id: 'check-ha-services', says: 'check the services pve-cluster, pve-ha-crm and pve-ha-lrm.', needs: [] },
   );

@@ -1,6 +1,5 @@
 import type { Card } from '../../../src/core/card.ts';
 import type { Chat, ChatPlace, PostedMessage } from '../../../src/core/chat.ts';
-import { withoutAge } from '../../../src/core/incident.ts';
 
 /** What people see: one message of a channel, with every state it was ever in. */
 export interface Message {
@@ -46,7 +45,8 @@ export class Channels implements Chat {
 }
 
 /** As it was first, or as it stands now; without how long it had lasted. */
-export const titleOf = ({ states }: Message, state = -1): string => withoutAge(states.at(state)!.card.title);
+export const titleOf = ({ states }: Message, state = -1): string =>
+  states.at(state)!.card.title.replace(/,? for \d+ (d|h|min|s)\b( \d+ (h|min|s)\b)?/, '');
 
 /** Its first post called somebody; an edit calls nobody. */
 export const woke = ({ states }: Message): boolean => (states[0]!.card.mentions ?? []).length > 0;

@@ -79,7 +79,7 @@ export function cloneVmStep(
   let byHand = cleanupLines(template.node, vmid, String(params['storage']));
   if (node !== template.node) {
     cloneParams = { ...cloneParams, target: node };
-    byHand = [...byHand, `if it has arrived on ${node}, type these for that node`];
+    byHand = [...byHand, `# If it has arrived on ${node}, type these for that node.`];
   }
   return {
     name: 'create',

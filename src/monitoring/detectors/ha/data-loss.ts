@@ -98,5 +98,5 @@ const isOnSharedStorage = ({ basis }: Pick<DataLoss, 'basis'>): boolean => basis
 function describeAmount({ basis, seconds }: Pick<DataLoss, 'basis' | 'seconds'>): string {
   if (seconds === null) return `lost changes UNKNOWN (${basis})`;
   const [, atMost] = seconds;
-  return atMost === 0 ? 'no changes lost' : `lost up to ${formatDuration(atMost)} of changes`;
+  return atMost === 0 ? 'lost no changes' : `lost up to ${formatDuration(atMost)} of changes`;
 }

@@ -1,7 +1,9 @@
 import { worded } from '../../../core/advice.ts';
 import type { CardText } from '../../../core/card.ts';
 import { endsAs } from '../../../core/news.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
+import { agePart } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
 import type { HaServiceRow } from './answers.ts';
@@ -121,7 +123,7 @@ export function seeServiceInRecovery(context: HaContext, sid: string, service: H
   if (at - since <= RECOVERY_TAKES || service.stalled) return;
   service.stalled = true;
   const wording = worded(
-    `Failover WAITS: ${vmidAndName(guestOfSid(sid, world))}, for ${formatDuration(at - since)}`,
+    cardText`Failover WAITS: ${vmidAndName(guestOfSid(sid, world))}${agePart(at - since)}`,
     ['HA finds no other node on which its rules allow it to run.'],
     {
       id: 'give-ha-a-node',

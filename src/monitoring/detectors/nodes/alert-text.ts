@@ -2,7 +2,7 @@ import { type Wording, worded } from '../../../core/advice.ts';
 import type { Advice, CardText } from '../../../core/card.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
-import { guestPart } from '../../../core/text/parts.ts';
+import { agePart, guestPart } from '../../../core/text/parts.ts';
 import { copiedDisks, diskCopyStatusOf, findZfsCopyReport, wereCopiesSearched } from '../../../core/zfs-copies.ts';
 import { guestList, jobList } from '../guest-names.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
@@ -56,20 +56,20 @@ function unreachableTitle(
   name: string,
   { startedAt, fencedAt }: NodeOutageMemory,
   state: string,
-): string {
-  const awayFor = formatDuration(at - startedAt);
+): CardText {
+  const awayFor = agePart(at - startedAt);
   switch (state) {
     case 'cut off':
       return `Node CUT OFF: ${name} still runs, without quorum`;
     case 'fencing':
-      return `Node UNREACHABLE: ${name}, for ${awayFor}, HA is fencing it`;
+      return cardText`Node UNREACHABLE: ${name}${awayFor}, HA is fencing it`;
     case 'fenced':
       return `Node FENCED: ${name}, after ${formatDuration((fencedAt ?? at) - startedAt)}`;
     case 'up':
       if (fencedAt === undefined) return `Node ${name} is back, but HA still fences it`;
       return `Node ${name} is back, but not all its guests run yet`;
     default:
-      return `Node UNREACHABLE: ${name}, for ${awayFor}`;
+      return cardText`Node UNREACHABLE: ${name}${awayFor}`;
   }
 }
 

@@ -1,7 +1,9 @@
 import { type Wording, worded } from '../../../core/advice.ts';
 import type { DetectedNews, GuestName, Severity } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
+import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
+import { agePart } from '../../../core/text/parts.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
@@ -130,7 +132,7 @@ function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, o
   if (readAt < (memory.resumedAt ?? 0) && !isGraceOver(context)) return;
   outage.stalledSince = at;
   const wording = worded(
-    `Fencing STUCK: ${name}, for ${formatDuration(at - fenceSince)}`,
+    cardText`Fencing STUCK: ${name}${agePart(at - fenceSince)}`,
     ['HA starts its guests on no other node until it is fenced.'],
     { id: 'switch-off', says: `make sure that ${name} is off.`, needs: [] },
   );

@@ -2,8 +2,7 @@ import { worded } from '../../../core/advice.ts';
 import type { Advice, CardText } from '../../../core/card.ts';
 import { type DetectedNews, type DetectorWorld, endFields, endsAs } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { formatDuration } from '../../../core/text/format.ts';
-import { guestPart, nodePart, quoted } from '../../../core/text/parts.ts';
+import { agePart, guestPart, nodePart, quoted } from '../../../core/text/parts.ts';
 import { guestList, listFirstNames } from '../guest-names.ts';
 import type { AnswerWait, UnansweredAlert } from './memory.ts';
 
@@ -41,7 +40,7 @@ export function unansweredNews(waits: readonly AnswerWait[], at: number, world: 
   if (!first) throw new Error('an alert about no question');
   const questions = waits.map(({ question }) => question);
   const { subject, ...about } = subjectOf(questions, world);
-  const title = cardText`NOT MONITORED: ${subject}, for ${formatDuration(at - first.since)}`;
+  const title = cardText`NOT MONITORED: ${subject}${agePart(at - first.since)}`;
   const isGrey = first.question.source === 'pvestatd';
   const nodes = nodesOf(questions);
   const guests = isGrey ? guestsLastSeen(world, nodes) : undefined;

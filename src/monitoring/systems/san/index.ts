@@ -1,13 +1,13 @@
 import { slowPaceSeconds } from '../../../core/system-paces.ts';
 import { nodePart } from '../../../core/text/parts.ts';
-import { accumulateAffected, type TroubleWithAffected } from '../affected.ts';
+import { accumulateAffected } from '../affected.ts';
 import { askedNodeOf, describeUnreadNodes, NODE_ANSWER_STATUS, queryEachNode } from '../readings.ts';
-import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
+import type { MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
 import { keepOpenBesideWorse } from '../worsened.ts';
 import { sanAlertEnds } from './alert-ends.ts';
 import { isThinPoolActive, lvmLayoutOf, lvmTroubles, thinPoolName } from './lvm.ts';
 import { readsEndpoint, record, type SanMemory } from './memory.ts';
-import { sanPathsOf, sanPathTroubles } from './paths.ts';
+import { type SanTrouble, sanPathsOf, sanPathTroubles } from './paths.ts';
 import { sanReport, summarizeSanState } from './report.ts';
 import { missingSanVolumeTroubles } from './volumes.ts';
 
@@ -63,11 +63,11 @@ function assess(memory: SanMemory, context: SystemContext): SystemAssessment | u
 }
 
 /** A warning that has turned into something graver stays open beside it. */
-function keepOutgrownOpen({ standing }: SanMemory, troubles: readonly DetectedTrouble[]): TroubleWithAffected[] {
+function keepOutgrownOpen({ standing }: SanMemory, troubles: readonly SanTrouble[]): SanTrouble[] {
   const current = new Map(troubles.map((trouble) => [trouble.key, trouble]));
   return Object.keys(standing).flatMap((key) => {
     const worse = current.get(key.replace(/\/paths$/, '/cut-off').replace(/\/(meta)?data$/, '/stopped'));
-    if (worse && !current.has(key)) return { ...keepOpenBesideWorse(key, worse), about: [] };
+    if (worse && !current.has(key)) return { ...keepOpenBesideWorse(key, worse), brief: worse.brief, about: [] };
     return [];
   });
 }

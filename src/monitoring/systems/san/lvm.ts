@@ -1,8 +1,9 @@
 import { countOf, formatBytes } from '../../../core/text/format.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { lastGoodReadings } from '../readings.ts';
-import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { SystemContext } from '../system.ts';
 import type { LvmFacts, SanMemory } from './memory.ts';
+import type { SanTrouble } from './paths.ts';
 import { SWITCH_REBOOT_TIME } from './paths.ts';
 
 /**
@@ -62,7 +63,7 @@ export function lvmTroubles(
   space: ReturnType<typeof lvmLayoutOf>,
   memory: SanMemory,
   { world }: SystemContext,
-): DetectedTrouble[] {
+): SanTrouble[] {
   const before = memory.levels;
   memory.levels = {};
   const levelOf: LevelOf = (key, used) => {
@@ -87,7 +88,7 @@ export function lvmTroubles(
 /** The key holds the uuid, since each node has a group called pve. */
 export const volumeGroupKey = ({ name, uuid }: VolumeGroup): string => `san/group/${name}-${uuid.slice(0, 6)}`;
 
-function incompleteGroupTroubles(group: VolumeGroup): DetectedTrouble[] {
+function incompleteGroupTroubles(group: VolumeGroup): SanTrouble[] {
   const { name, partial, at } = group;
   if (partial.length === 0) return [];
   return [
@@ -95,6 +96,7 @@ function incompleteGroupTroubles(group: VolumeGroup): DetectedTrouble[] {
       key: `${volumeGroupKey(group)}/disks`,
       severity: 'error',
       nature: 'data',
+      brief: 'Volume group INCOMPLETE',
       title: `Volume group INCOMPLETE: ${name} on ${listFirstNames(partial, 3)}`,
       means: [
         `A disk of it is missing on ${countOf(partial.length, 'node')}. What lies only on that disk cannot be used.`,
@@ -111,7 +113,7 @@ function incompleteGroupTroubles(group: VolumeGroup): DetectedTrouble[] {
   ];
 }
 
-function fullGroupTroubles(group: VolumeGroup, levelOf: LevelOf): DetectedTrouble[] {
+function fullGroupTroubles(group: VolumeGroup, levelOf: LevelOf): SanTrouble[] {
   const { name, nodes, free, at, isStorage } = group;
   const key = `${volumeGroupKey(group)}/space`;
   if (!(isStorage || nodes.length > 1) || !levelOf(key, volumeGroupUsedPercent(group))) return [];
@@ -120,6 +122,7 @@ function fullGroupTroubles(group: VolumeGroup, levelOf: LevelOf): DetectedTroubl
     {
       key,
       severity: 'warning',
+      brief: 'Volume group nearly FULL',
       title: `Volume group nearly FULL: ${where}`,
       means: [
         `${formatBytes(free)} of ${formatBytes(group.size)} are free. Guests keep running; new or larger disks may not fit.`,
@@ -145,7 +148,7 @@ const STOPPED_MEANINGS: Readonly<Record<string, string>> = {
   F: 'It has failed.',
 };
 
-function stoppedPoolTroubles(thinPool: ThinPool): DetectedTrouble[] {
+function stoppedPoolTroubles(thinPool: ThinPool): SanTrouble[] {
   const { node, health, at } = thinPool;
   if (!Object.hasOwn(STOPPED_MEANINGS, health)) return [];
   const pool = thinPoolName(thinPool);
@@ -154,6 +157,7 @@ function stoppedPoolTroubles(thinPool: ThinPool): DetectedTrouble[] {
       key: `${thinPoolKey(thinPool)}/stopped`,
       severity: 'critical',
       nature: 'data',
+      brief: 'Thin pool STOPPED',
       title: `Thin pool STOPPED: ${pool}`,
       means: [`${STOPPED_MEANINGS[health] ?? 'It has stopped.'} Guests on it cannot write new data.`],
       next:
@@ -170,7 +174,7 @@ function stoppedPoolTroubles(thinPool: ThinPool): DetectedTrouble[] {
   ];
 }
 
-function fullPoolTroubles(thinPool: ThinPool, part: 'data' | 'metadata', levelOf: LevelOf): DetectedTrouble[] {
+function fullPoolTroubles(thinPool: ThinPool, part: 'data' | 'metadata', levelOf: LevelOf): SanTrouble[] {
   const { node, at, health, isStorage, [part]: used = 0 } = thinPool;
   const key = `${thinPoolKey(thinPool)}/${part}`;
   const severity = levelOf(key, used);
@@ -183,6 +187,7 @@ function fullPoolTroubles(thinPool: ThinPool, part: 'data' | 'metadata', levelOf
     {
       key,
       severity,
+      brief: `Thin pool ${part} nearly FULL`,
       title: `Thin pool ${part} nearly FULL: ${pool}`,
       means: [`${Math.floor(used)} % used. At 100 % its guests cannot write${caveat}.`],
       next: { id: 'free-space', says: `delete old snapshots, or make it larger with ${command}.` },

@@ -15,6 +15,9 @@ import type { SanMemory } from './memory.ts';
 export const SWITCH_REBOOT_TIME = 5 * MINUTE;
 
 /** A volume with its paths, or an iSCSI target with its sessions. */
+/** `brief` is what `system list` shows for it. */
+export type SanTrouble = TroubleWithAffected & { readonly brief: string };
+
 export interface SanConnection {
   readonly name: string;
   /** How many ways work, and `of` how many. */
@@ -60,7 +63,7 @@ export function sanPathsOf(memory: SanMemory, context: SystemContext): NodeSanPa
 
 const ALL_TARGETS = 'the SAN';
 
-export function sanPathTroubles(paths: NodeSanPaths, memory: SanMemory): TroubleWithAffected[] {
+export function sanPathTroubles(paths: NodeSanPaths, memory: SanMemory): SanTrouble[] {
   const { node, volumes, targets } = paths;
   const sessions = { ...paths, at: memory.iscsi[node]?.good?.at ?? paths.at };
   // Many arrays have a target for each port: below multipath, a lost target is only a lost path.
@@ -94,7 +97,7 @@ function affectedNames({ targets }: NodeSanPaths, lost: readonly SanConnection[]
   return ailing.map(({ name }) => name);
 }
 
-function cutOffTroubles(paths: NodeSanPaths, all: readonly SanConnection[], way: Way): TroubleWithAffected[] {
+function cutOffTroubles(paths: NodeSanPaths, all: readonly SanConnection[], way: Way): SanTrouble[] {
   const { node, at } = paths;
   const lost = all.filter(({ up }) => up === 0);
   if (lost.length === 0) return [];
@@ -104,6 +107,7 @@ function cutOffTroubles(paths: NodeSanPaths, all: readonly SanConnection[], way:
       key: `san/${node}/cut-off`,
       severity: 'critical',
       nature: 'data',
+      brief: 'CUT OFF',
       title: `SAN CUT OFF: ${node} has no ${way} to ${listFew(lost.map(({ name }) => name))}`,
       means: [`Guests on ${node} with disks there ${fate}.`, ...failureLines(paths, lost)],
       next: { id: 'check-san', says: `check the SAN, its switches and the cables of ${node}.`, startsNothing: true },
@@ -120,7 +124,7 @@ function cutOffTroubles(paths: NodeSanPaths, all: readonly SanConnection[], way:
   ];
 }
 
-function lostPathTroubles(paths: NodeSanPaths, all: readonly SanConnection[], way: Way): TroubleWithAffected[] {
+function lostPathTroubles(paths: NodeSanPaths, all: readonly SanConnection[], way: Way): SanTrouble[] {
   const { node, at } = paths;
   const lost = all.filter(({ up, of }) => up > 0 && up < of).sort((a, b) => a.up - b.up);
   if (!lost[0]) return [];
@@ -132,6 +136,7 @@ function lostPathTroubles(paths: NodeSanPaths, all: readonly SanConnection[], wa
       key: `san/${node}/paths`,
       severity: 'warning',
       nature: 'wire',
+      brief: `${way}s DOWN`,
       title: `SAN ${way}s DOWN: ${of - up} of ${of} on ${node}`,
       means: [meaning, ...failureLines(paths, lost)],
       next: {

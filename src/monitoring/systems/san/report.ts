@@ -1,10 +1,9 @@
 import type { SystemAdvice } from '../../../core/systems.ts';
-import { cardTextAsString } from '../../../core/text/card-text.ts';
 import { countOf, formatBytes } from '../../../core/text/format.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
-import type { DetectedTrouble, SystemAssessment } from '../system.ts';
+import type { SystemAssessment } from '../system.ts';
 import { type ThinPool, type VolumeGroup, volumeGroupKey, volumeGroupUsedPercent } from './lvm.ts';
-import { type NodeSanPaths, type SanConnection, sumSanWays } from './paths.ts';
+import { type NodeSanPaths, type SanConnection, type SanTrouble, sumSanWays } from './paths.ts';
 
 /** Words what `system show san` says. */
 
@@ -31,14 +30,14 @@ function keepFullest(lines: readonly string[]): string[] {
 
 export function summarizeSanState(
   { paths, pools, groups }: SanLayout,
-  troubles: readonly DetectedTrouble[],
+  troubles: readonly SanTrouble[],
   isKnown: boolean,
 ): string {
   const ways = paths.flatMap(waysOf);
   const worst = troubles.find(({ severity }) => severity !== 'warning');
   if (!worst && countLost(ways) > 0) return `${countLost(ways)} of ${sumSanWays(ways, 'of')} paths DOWN`;
-  const title = (worst ?? troubles[0])?.title;
-  if (title) return cardTextAsString(title).replace(/^SAN |( on |:).*/g, '');
+  const shown = worst ?? troubles[0];
+  if (shown) return shown.brief;
   if (!isKnown) return 'partly unknown';
   if (ways.length > 0) return `OK, ${countOf(sumSanWays(ways, 'of'), 'path')}`;
   if (pools.length > 0) return `OK, ${countOf(pools.length, 'thin pool')}`;

@@ -1,8 +1,8 @@
 import { listFirstNames } from '../../detectors/guest-names.ts';
-import type { TroubleWithAffected } from '../affected.ts';
 import { lastGoodReadings } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
 import type { SanMemory } from './memory.ts';
+import type { SanTrouble } from './paths.ts';
 import { SWITCH_REBOOT_TIME } from './paths.ts';
 
 /**
@@ -51,7 +51,7 @@ export function missingSanVolumeTroubles(
   memory: SanMemory,
   context: SystemContext,
   cutOff: ReadonlySet<string>,
-): TroubleWithAffected[] {
+): SanTrouble[] {
   const volumes = lastGoodReadings(memory.multipath, context).map(({ facts, ...view }) => ({
     ...view,
     sees: facts.maps,
@@ -62,6 +62,7 @@ export function missingSanVolumeTroubles(
   return [...new Map(gaps.map((gap) => [gap.node, gap])).values()].map(({ node, at, names, uuids }) => ({
     key: `san/${node}/volumes`,
     severity: 'warning',
+    brief: 'volume MISSING',
     title: `SAN volume MISSING on ${node}: ${listFirstNames(names, 3)}`,
     means: [`Other nodes see it. Guests with disks on it cannot start on ${node} or move there.`],
     next: { id: 'rescan', says: `check that the SAN gives ${node} access, then scan for new volumes there.` },

@@ -1,11 +1,19 @@
-import { isNodeCall, type PlannedStep } from '../core/plan.ts';
-import type { StoredStep } from '../core/store.ts';
+import { isNodeCall, type PlannedStep } from './plan.ts';
+import type { RequestRecord } from './request.ts';
+import type { StoredStep } from './store.ts';
 
 /** The commands to type after a step went wrong. The node program logs every call of a run and how it ended. */
 export function manualCleanupLines({ byHand = [], call }: PlannedStep, run: string): readonly string[] {
   const lines = byHand.map((line) => line.replaceAll('{run}', run));
   if (isNodeCall(call)) lines.push(`ssh root@${call.node} journalctl -t bascule-node -g ${run}`);
   return lines;
+}
+
+/** A request's `left` mixes what its steps give to type on a node with what people read, such as a command for the chat. */
+export function splitLeftovers({ id, plan, left }: Pick<RequestRecord, 'id' | 'plan' | 'left'>) {
+  const byHand = new Set(plan.steps.flatMap((step) => [...(step.byHand ?? []), ...manualCleanupLines(step, id)]));
+  const isCommand = (line: string) => byHand.has(line) && !line.includes('{root}');
+  return { commands: left.filter(isCommand), stillThere: left.filter((line) => !isCommand(line)) };
 }
 
 /** Describes what a step leaves on purpose. It is undefined if the plan says nothing, or what the step made is not known. */
