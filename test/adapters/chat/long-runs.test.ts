@@ -11,6 +11,7 @@ const moves = Array.from({ length: 500 }, (_, n) => ({
   name: `move-${n}`,
   says: `Moving CT ${1000 + n} guest to ovh3`,
   call: { method: 'POST' },
+  byHand: [`ssh root@ovh3 pct unlock ${1000 + n}`],
   probe: { kind: 'guest-moved' },
 }));
 const SCRIPT = `#!/bin/sh\n${'echo one more line\n'.repeat(900)}reboot`;
@@ -61,9 +62,9 @@ describe.each<[string, (card: Card) => unknown]>([
 
   test('keeps its cause, its offer and its commands when it fails, and has the rest in a file', () => {
     const note = ['No space left', ...moves.map(({ says }) => `${says}: not tried`)].join('\n');
-    const left = moves.map((_move, n) => `ssh root@ovh3 pct unlock ${1000 + n}`);
+    const left = moves.flatMap(({ byHand }) => byHand);
     const card = cardOf({ state: 'failed', note, left });
-    for (const words of ['No space left', 'node update ovh4', 'To clear it:', 'pct unlock 1000', 'SHORTENED'])
+    for (const words of ['No space left', 'node update ovh4', 'clear it by hand:', 'pct unlock 1000', 'SHORTENED'])
       expect(shown(card)).toContain(words);
     expect(card.offers).toEqual(offers);
     for (const whole of [note, left.join('\n')]) expect(card.files?.[0]?.text).toContain(whole);
