@@ -96,7 +96,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const { changed, newsById, notes } = await groupNewsInSlices(known, news, at);
 
     const silences = changed.length > 0 ? await this.silences(cluster) : [];
-    const downtimes = changed.length > 0 ? await this.#readDowntimes(cluster, open, at) : [];
+    const downtimes = changed.length > 0 ? await this.#readDowntimes(cluster, open, silences, at) : [];
     for await (const incident of eachInSlices(changed)) {
       const before = known.find(({ id }) => id === incident.id);
       const change = before && findNotifiableChange(before, incident, at);
@@ -123,8 +123,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     }
   }
 
-  #readDowntimes(cluster: string, open: readonly Incident[], at: number): Promise<readonly PlannedDowntime[]> {
-    return readPlannedDowntimes(this.#parts.store, cluster, open, at, (node) => this.#catchUp.mayBeBack(cluster, node));
+  #readDowntimes(cluster: string, open: readonly Incident[], silences: readonly Silence[], at: number) {
+    const unsilenced = open.filter((incident) => silencedReason(incident, silences) === undefined);
+    const mayBeBack = (node: string) => this.#catchUp.mayBeBack(cluster, node);
+    return readPlannedDowntimes(this.#parts.store, cluster, unsilenced, at, mayBeBack);
   }
 
   /** Whether the alert is from before the start, and monitoring has yet to see that its problem is still there. */
@@ -159,7 +161,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
     await this.#orders.update(cluster, open);
     const silences = open.length > 0 ? await this.silences(cluster) : [];
-    const downtimes = open.length > 0 ? await this.#readDowntimes(cluster, open, at) : [];
+    const downtimes = open.length > 0 ? await this.#readDowntimes(cluster, open, silences, at) : [];
     const overdue = overdueRebootNews(cluster, open, downtimes, at);
     const others = open.filter(({ key }) => !overdue.some(({ incident }) => incident === key));
     for await (const incident of eachInSlices(others)) {

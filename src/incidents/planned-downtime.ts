@@ -11,6 +11,7 @@ import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { isCriticalNow } from './escalation.ts';
 import { newestPerMember } from './grouping.ts';
 import { guestsWithProblem } from './kinds.ts';
+import { isHeldAsExisting } from './monitoring-started.ts';
 
 /**
  * What a run does to the node whose turn it is raises no alarm. That follows from its journal and is stored nowhere, so
@@ -42,23 +43,22 @@ export interface PlannedDowntime {
 const MONITORING_LAG = 2 * MINUTE;
 /** A guest that has come home has this long to answer again. */
 const GUEST_STARTS_WITHIN = 5 * MINUTE;
-const PLANNED_PREFIX = 'planned: ';
 /** This is the key of the alert that the cluster does not answer. */
 const NO_ANSWER_ALERT = 'blind';
 
 /**
- * Runs that are done are read only while one of `incidents` is still held for a run. `mayBeBack` names the nodes about
- * which the journal may be behind.
+ * Runs that are done are read only while an open alert is still held for a run, which is so if nothing else holds it.
+ * `mayBeBack` names the nodes about which the journal may be behind.
  */
 export async function readPlannedDowntimes(
   store: Pick<Store, 'requests' | 'steps'>,
   cluster: string,
-  incidents: readonly Incident[],
+  unsilenced: readonly Incident[],
   now: number,
   mayBeBack: (node: string) => boolean = () => false,
 ): Promise<readonly PlannedDowntime[]> {
   const runs = [...(await store.requests({ states: ['running'], cluster }))];
-  if (incidents.some(({ state, held }) => state === 'open' && held?.startsWith(PLANNED_PREFIX)))
+  if (unsilenced.some((incident) => incident.held !== undefined && !isHeldAsExisting(incident)))
     runs.push(...(await store.requests({ states: ['done'], cluster, limit: 20 })));
   const found = runs
     .filter(({ plan }) => hasStages(plan) || plan.steps.some(isReboot))
@@ -119,7 +119,7 @@ export function plannedReason(
   const covering = members.map((news) => inTime.find((downtime) => isPlanned(news, downtime, now)));
   const [first] = covering;
   if (first === undefined || covering.includes(undefined)) return undefined;
-  return `${PLANNED_PREFIX}${first.node} is being ${first.isUpdate ? 'updated' : 'rebooted'} by run ${first.run}`;
+  return `planned: ${first.node} is being ${first.isUpdate ? 'updated' : 'rebooted'} by run ${first.run}`;
 }
 
 const NODE_AWAY: readonly NewsKind[] = ['node-lost', 'node-reboot', 'node-shutdown', 'node-maintenance'];

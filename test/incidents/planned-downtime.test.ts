@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
 import { configSchema } from '../../src/config/schema.ts';
+import type { Incident } from '../../src/core/incident.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
-import type { StoredStep } from '../../src/core/store.ts';
+import type { Store, StoredStep } from '../../src/core/store.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { CatchUp } from '../../src/incidents/catch-up.ts';
+import { EXISTED_AT_START } from '../../src/incidents/monitoring-started.ts';
 import { readPlannedDowntimes } from '../../src/incidents/planned-downtime.ts';
 import { planOf } from '../support/views/call-command.ts';
 import { fourNodes } from '../support/views/fake-cluster-reader.ts';
@@ -19,6 +21,21 @@ test('a guest that is home again may alarm while the update still waits for the 
 
   expect(await excusedAfter(4)).toEqual([expect.arrayContaining([103])]);
   expect(await excusedAfter(6)).toEqual([[]]);
+});
+
+test('a run that has just ended still excuses an alert that is held for it, whatever the words of the reason', async () => {
+  const plan = await planOf('node update', { node: 'ovh1' }, allowReboots(fourNodes()), { nodes: nodesWithUpdates() });
+  const done = { request: 'run', state: 'done', note: '', sent: 1, ours: true, startedAt: 0, endedAt: 0 } as const;
+  const store: Pick<Store, 'requests' | 'steps'> = {
+    requests: async (filter) => (filter?.states?.includes('done') ? [{ id: 'run', plan } as RequestRecord] : []),
+    steps: async () => plan.steps.map(({ name, says }, n) => ({ ...done, n, name, says })),
+  };
+  const downtimesWith = (held: string | undefined) =>
+    readPlannedDowntimes(store, plan.cluster, [{ state: 'open', held } as Incident], toMs(MINUTE));
+
+  expect(await downtimesWith('lorem ipsum')).toMatchObject([{ node: 'ovh1' }]);
+  expect(await downtimesWith(EXISTED_AT_START)).toEqual([]);
+  expect(await downtimesWith(undefined)).toEqual([]);
 });
 
 test('after a start, a node that monitoring sees online is not overdue while its run has yet to look', async () => {
