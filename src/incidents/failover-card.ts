@@ -269,9 +269,8 @@ function replicaLines(moves: readonly FailoverNews[], zone: string): readonly st
   for (const { dataLoss, guest } of moves) {
     if (dataLoss?.lastSync === undefined) continue;
     if (replicas.length === MAX_GUEST_LINES) return [`Started from replica: ${replicas.join(', ')} …`];
-    const job = /\b\d+-\d+\b/.exec(dataLoss.basis)?.[0];
     const orNewer = dataLoss.orNewer ? ' or newer' : '';
-    replicas.push(`${job ?? guest.vmid} of ${clockWithZone(dataLoss.lastSync, zone)}${orNewer}`);
+    replicas.push(`${guest.vmid} as of ${clockWithZone(dataLoss.lastSync, zone)}${orNewer}`);
   }
   if (replicas.length === 0) return [];
   return [`Started from replica: ${replicas.join(', ')}`];

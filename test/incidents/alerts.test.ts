@@ -181,7 +181,7 @@ describe('the failover thread', () => {
       '110 metabase lost up to 3 min 46 s of changes',
       'Next: keep ovh2 OFF',
       '103 robotoff was down 2 min 3 s',
-      'Started from replica: 103-0',
+      'Started from replica: 103 as of',
       'fenced',
     );
     const top = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === undefined);

@@ -22,7 +22,7 @@ test('a failover says who is down, who runs where, what was lost, and what the r
     '110 metabase was down 2 min 3 s',
     'Not managed by HA, not started elsewhere: 117 wiki',
     'ovh2: unreachable since 13:41:21, fenced 13:43:21 CET',
-    'Started from replica: 103-0 of 13:37:45 CET, 110-0 of 13:37:50 CET',
+    'Started from replica: 103 as of 13:37:45 CET, 110 as of 13:37:50 CET',
   ]);
   expect(incidentOffers(failover, scene, () => true).map(({ label }) => label)).toEqual([
     'Disable replication 103-0',
@@ -186,7 +186,7 @@ test('a replica that may be newer than the one that was seen is called so', () =
   } as const;
   const { lines, details } = drawnCard(of(unreachable, moved(103, 'robotoff', T - 307, { dataLoss })), scene);
   expect(lines).toContain('103 robotoff lost up to 5 min 17 s of changes.');
-  expect(details).toContain('Started from replica: 103-0 of 13:36:14 CET or newer');
+  expect(details).toContain('Started from replica: 103 as of 13:36:14 CET or newer');
 });
 
 test('sixty guests are a table and one line', () => {
