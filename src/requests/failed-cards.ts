@@ -33,14 +33,16 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   const stops = scene.audit?.filter(({ body }) => body['stoppedBy']) ?? [];
   const isStopped = stops.some(({ kind }) => kind === 'undo');
 
-  const noteLines = request.note.split('\n').filter((line) => !stillThere.some((left) => left.endsWith(`: ${line}`)));
+  // The command of a plan in stages says itself what stays.
+  const leftLines = hasStages(request.plan)
+    ? stillThere.filter((line) => !isSaidIn(request.note, line))
+    : aftermathLines(aftermath);
+  // What the note and a leftover both say is shown once.
+  const noteLines = request.note.split('\n').filter((line) => !leftLines.some((left) => left.endsWith(`: ${line}`)));
   const lines = [
     ...noteLines.map(capitalizeUnlessName),
     ...leftDownLines(request, scene),
-    // The command of a plan in stages says itself what stays.
-    ...(hasStages(request.plan)
-      ? stillThere.filter((line) => !isSaidIn(request.note, line))
-      : aftermathLines(aftermath)),
+    ...leftLines,
     ...stepWarningLines(request, scene.steps),
   ];
   if (isStopped && aftermath.keepsIndependentSteps && !hasStages(request.plan)) {

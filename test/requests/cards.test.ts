@@ -187,6 +187,12 @@ test('what to type is what the plan gives for that, however it begins', () => {
   ]);
 });
 
+test('a run in stages shows its cause once where a leftover has the same words', () => {
+  const steps = plan.steps.map((planned) => ({ ...planned, stage: 'ovh1' }));
+  const failed = { state: 'failed', note: 'No quorum', left: ['Rebooting ovh1: No quorum'] } as const;
+  expect(reads({ ...failed, plan: { ...plan, steps } }).slice(1)).toEqual(['No quorum']);
+});
+
 test('not run, since a node went down meanwhile: its name stays as it is', () => {
   const note = 'ovh1 is offline. Nothing was changed\nNext: choose another: node:ovh3';
   expect(reads({ state: 'failed', note })).toMatchInlineSnapshot(`
