@@ -43,7 +43,7 @@ export function startFromZfsCopy(
   member: RecoveryGuest,
   survivors: Survivors,
   state: RecoveryState,
-): Start | { readonly why: string } | undefined {
+): Start | { readonly why: string; readonly copyMade: string } | undefined {
   const { detail, home, jobs } = member;
   const { targets, down } = survivors;
   const replicas = survivors.holdings.jobs.filter(({ id }) => jobs.includes(id)).map(({ target }) => target);
@@ -57,11 +57,13 @@ export function startFromZfsCopy(
     if (copy) chosen.push({ disk, copy });
   }
   if (chosen.length === 0) return undefined;
-  const where = describeCopies(chosen, state);
+  const where = describeCopies(chosen);
+  const copyMade = formatDateAndTime(toMs(Math.min(...chosen.map(({ copy }) => copy.at))), state.zone);
   const withoutCopy = disks.filter(({ copies }) => copies.length === 0);
   if (withoutCopy.length > 0)
     return {
       why: `there is ${describeMissingCopies(withoutCopy, wereCopiesSearched(detail, state.sent))}; the rest has a ${where}`,
+      copyMade,
     };
   const holders = chosen.map(({ copy }) => copy.host).filter((host) => targets.includes(host));
   const candidates = replica ? [replica] : [...holders, ...targets];
@@ -69,7 +71,7 @@ export function startFromZfsCopy(
   const pool = poolFor(detail, state);
   // Another data set cannot take the place of the node's own system.
   if (to === undefined || pool === undefined || disks.some(({ mountpoint }) => mountpoint === '/'))
-    return { why: `no other node can start it as it is; it has a ${where}` };
+    return { why: `no other node can start it as it is; it has a ${where}`, copyMade };
   const { vmid, type, node: from } = detail;
   const start =
     home && !state.disarmed ? linesToMoveInHa(detail, to) : linesToStart({ vmid, type, from, to, jobs }).slice(1);
@@ -78,15 +80,15 @@ export function startFromZfsCopy(
   const doubts = [STOP_THE_JOB];
   if (unknown) doubts.push({ code: 'copy-unknown', says: `Not seen now: ${unknown}.` });
   const isLate = chosen.some(({ copy }) => copy.until < toSeconds(state.at));
-  return { to, lines: [notAMemberLine(from), ...brought, ...start], copy: isLate ? `${where}, LATE` : where, doubts };
+  const copy = `${where}, made ${copyMade}${isLate ? ', LATE' : ''}`;
+  return { to, lines: [notAMemberLine(from), ...brought, ...start], copy, doubts };
 }
 
-function describeCopies(chosen: readonly ChosenCopy[], { zone }: RecoveryState): string {
+function describeCopies(chosen: readonly ChosenCopy[]): string {
   const places = [...new Set(chosen.map(({ copy }) => `${copy.host}:${copy.dataset}`))];
-  const oldest = Math.min(...chosen.map(({ copy }) => copy.at));
   let names = places.slice(0, 3).join(', ');
   if (places.length > 3) names += ' and more';
-  return `ZFS copy in ${names}, made ${formatDateAndTime(toMs(oldest), zone)}`;
+  return `ZFS copy in ${names}`;
 }
 
 const isBindMount = ({ source }: CopiedDisk): boolean => source.startsWith('/');

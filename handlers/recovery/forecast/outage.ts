@@ -44,6 +44,8 @@ export interface StuckAfterOutage {
   readonly kind: 'stuck';
   readonly member: RecoveryGuest;
   readonly why: string;
+  /** When the copy that `why` names last was made. It stands apart, since it differs in every plan. */
+  readonly copyMade?: string;
   /** Other nodes are up, and only its disks are missing there. */
   readonly lacksCopy?: boolean;
   /** HA moves it nevertheless, to where it cannot start. */
@@ -163,7 +165,7 @@ function fateWithZfsCopy(
   const targets = emptiestFirst(holdings.nodes.filter(haStartsGuestsOn).map(nameOf), freeMemory);
   const found = startFromZfsCopy(member, { holdings, targets, down }, state);
   if (found && 'lines' in found) return { kind: 'hand', member, isSent: true, ...found };
-  if (found) return { ...stuck, why: found.why };
+  if (found) return { ...stuck, ...found };
   if (!lacksCopy || wereCopiesSearched(member.detail, state.sent)) return stuck;
   return { ...stuck, why: 'no other node has a replica of its disks, and copies by zfs send are unknown' };
 }

@@ -13,14 +13,12 @@ export type RecoveryEntries = Readonly<Record<string, { readonly says: string; r
 const hashLines = (lines: readonly string[]): string =>
   createHash('sha256').update(lines.join('\n')).digest('base64url').slice(0, 12);
 
-const withoutTimes = (text: string): string => text.replace(/, made \w+ \d+ \w+ \d\d:\d\d/g, '');
-
 /** Times are left out, since they differ in every plan. */
 export async function recoveryEntries({ state, nodes }: RecoveryPlan): Promise<RecoveryEntries> {
   const fates = nodes.flatMap(({ byHa, byHand, stuck }) => [
     ...byHa.map(({ member, to }) => ({ member, says: `HA starts it on ${to.join(' or ')}`, lines: [] })),
     ...byHand.map(({ member, to, lines }) => ({ member, says: `started by hand on ${to}`, lines })),
-    ...stuck.map(({ member, why, lines = [] }) => ({ member, says: `must wait, since ${withoutTimes(why)}`, lines })),
+    ...stuck.map(({ member, why, lines = [] }) => ({ member, says: `must wait, since ${why}`, lines })),
   ]);
   return Object.fromEntries([
     ...(await inSlices(fates, (slice) =>

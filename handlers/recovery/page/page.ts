@@ -228,8 +228,8 @@ function stuckBlocks({ stuck }: OutageForecast): readonly DocumentBlock[] {
   return blocks;
 }
 
-function stuckText({ member, why, astray, lines }: StuckAfterOutage): DocumentText {
-  const reason = [strong(recoveryGuestLabel(member)), `: ${why}.`];
+function stuckText({ member, why, copyMade, astray, lines }: StuckAfterOutage): DocumentText {
+  const reason = [strong(recoveryGuestLabel(member)), copyMade ? `: ${why}, made ${copyMade}.` : `: ${why}.`];
   if (astray) return [...reason, ' HA moves it all the same, and it fails there: see “When the failed node is back”.'];
   if (lines) return reason;
   if (member.isBackupUnknown) return [...reason, ' Whether it has a backup is UNKNOWN.'];
