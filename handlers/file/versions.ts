@@ -15,10 +15,12 @@ import { restoreOffers, versionOptions } from './restore/offers.ts';
 import { fileInBindMountLines, mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
 import { type FoundVersions, findAllVersions, olderVersionsCommand, refuseWithoutVersions } from './versions/find.ts';
 import {
+  isGuessed,
   labelContents,
   notComparedLines,
   oneVersionPerContent,
   type SourcedVersion,
+  shownLabel,
   thinOutVersions,
   withLabels,
 } from './versions/version.ts';
@@ -67,8 +69,10 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
 
   const obstacle = found.obstacle ?? (await findWriteObstacle(guest, path, context));
   const labels = labelContents(versions);
-  const { kept, alike } = thinOutVersions(labels, MAX_LISTED);
-  const listed = withLabels(versions, labels).filter((_, index) => kept.includes(index));
+  const labelled = withLabels(versions, labels);
+  const shownLabels = labelled.map((row) => shownLabel(...row));
+  const { kept, alike } = thinOutVersions(shownLabels, MAX_LISTED);
+  const listed = labelled.filter((_, index) => kept.includes(index));
   const listedVersions = listed.map(([version]) => version);
   const perContent = oneVersionPerContent(
     listedVersions,
@@ -95,7 +99,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
     details.push(`Without it: ${countOf(found.absent, 'snapshot')} or ${found.absent === 1 ? 'backup' : 'backups'}`);
 
   return {
-    title: `${countVersions(labels, unopened)} of ${displayPath(path)} in ${guestLabel(guest)}${limit}`,
+    title: `${countVersions(labelled, unopened)} of ${displayPath(path)} in ${guestLabel(guest)}${limit}`,
     tone: obstacle || found.missing.length > 0 || found.versions[0]?.source !== 'live' ? 'warning' : 'plain',
     lines,
     table: {
@@ -115,10 +119,11 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
 }
 
 /** Counts the contents that differ or may differ, or, when none could be compared, all versions. */
-function countVersions(labels: readonly string[], unopened: number): string {
-  const different = new Set(labels.filter((label) => label !== '' && !label.endsWith('?'))).size;
-  if (different === 0) return countOf(labels.length, 'possible version');
-  const possible = new Set(labels.filter(Boolean).map((label) => label.replace('?', ''))).size + unopened;
+function countVersions(rows: readonly Row[], unopened: number): string {
+  const countContents = (some: readonly Row[]) => new Set(some.map(([, label]) => label).filter(Boolean)).size;
+  const different = countContents(rows.filter(([version]) => !isGuessed(version)));
+  if (different === 0) return countOf(rows.length, 'possible version');
+  const possible = countContents(rows) + unopened;
   return countOf(possible, possible > different ? 'possible version' : 'version');
 }
 
@@ -153,7 +158,7 @@ function versionOffers(
   const canRestore = !obstacle && !failure && nodes.has(guest.node) && mayRun('file restore');
   const offers: CommandOffer[] = [];
   for (const [version, rowLabel] of older.filter((row) => offered.includes(row))) {
-    const label = older.length > 1 ? rowLabel.replace('?', '') : undefined;
+    const label = older.length > 1 ? rowLabel : undefined;
     const options = versionOptions(guest, path, version.name);
     if ((isUnopened(version) || version.type === 'directory') && mayRun('file show'))
       offers.push({ label: `Open ${rowLabel}`, command: 'file show', options });
@@ -192,7 +197,7 @@ function tableRow(version: SourcedVersion, label: string, { clock, zone }: ReadC
   const dayOf = (seconds: number) => formatDayNear(toMs(seconds), clock.now(), zone);
   if (isUnopened(version)) return [label, `before ${dayOf(taken)}`, 'not opened', name];
   return [
-    label || fallbackLabel(version),
+    shownLabel(version, label) || fallbackLabel(version),
     mtime === undefined ? '' : dayOf(mtime),
     version.type === 'directory' ? 'folder' : sizeOf(version),
     source === 'live' ? '' : name,
@@ -208,7 +213,7 @@ function detailLine(version: SourcedVersion, label: string, showsHashes: boolean
     return `current changed ${formatIsoDateTime(toMs(mtime), zone)}${hash}`;
   }
   const saved = taken > 0 ? `, saved ${formatIsoDateTime(toMs(taken), zone)}` : '';
-  return `${name} ${label || fallbackLabel(version)}${saved}, ${kind}${hash}`;
+  return `${name} ${shownLabel(version, label) || fallbackLabel(version)}${saved}, ${kind}${hash}`;
 }
 
 function fallbackLabel({ type }: SourcedVersion): string {
@@ -227,8 +232,7 @@ function describeUnlisted(alike: number, tooOld: number): string {
 
 /** The footer suggests the newest version that differs from the first, or else the last in the list. */
 function suggestedVersion(versions: readonly SourcedVersion[], labels: readonly string[]): string {
-  const contents = labels.map((label) => label.replace('?', ''));
-  const differing = versions.find(({ source }, index) => source !== 'live' && contents[index] !== contents[0]);
+  const differing = versions.find(({ source }, index) => source !== 'live' && labels[index] !== labels[0]);
   const version = differing ?? versions.find(isUnopened) ?? versions.at(-1);
   if (!version) throw new Error('There is no version to suggest');
   return version.name === 'live' ? 'current' : version.name;

@@ -5,9 +5,11 @@ import { decodeIfText } from '../../handlers/file/versions/backups.ts';
 import {
   labelContents,
   type SourcedVersion,
+  shownLabel,
   thinOutVersions,
   toSourcedVersion,
   versionsOnlyOnReplicas,
+  withLabels,
 } from '../../handlers/file/versions/version.ts';
 import {
   displayPath,
@@ -201,7 +203,10 @@ describe('replicas', () => {
 });
 
 describe('names of contents', () => {
-  const marks = (...versions: SourcedVersion[]) => labelContents(versions).join(', ');
+  const marks = (...versions: SourcedVersion[]) =>
+    withLabels(versions, labelContents(versions))
+      .map((row) => shownLabel(...row))
+      .join(', ');
 
   test('are the same for the same text, by hash or by being the very same file', () => {
     expect(

@@ -124,8 +124,8 @@ export function sortVersions(versions: readonly SourcedVersion[]): readonly Sour
 }
 
 /**
- * Labels each version by its content: `current`, `older 1` for the newest content that differs, `older 2`. A label such
- * as `older 1?` rests only on size and time, and an empty one means that the version cannot be compared.
+ * Labels each version by its content: `current`, `older 1` for the newest content that differs, `older 2`. An empty
+ * label means that the version cannot be compared.
  */
 export function labelContents(versions: readonly SourcedVersion[]): readonly string[] {
   const keys = contentKeys(versions);
@@ -150,9 +150,15 @@ export function labelContents(versions: readonly SourcedVersion[]): readonly str
       label = `older ${older}`;
       labels.set(group, label);
     }
-    return version.source === 'backup' ? `${label}?` : label;
+    return label;
   });
 }
+
+/** The label of a backup rests only on size and time. */
+export const isGuessed = (version: SourcedVersion): boolean => version.source === 'backup' && isComparable(version);
+
+export const shownLabel = (version: SourcedVersion, label: string): string =>
+  isGuessed(version) ? `${label}?` : label;
 
 /** Lists the keys by which each comparable version's content is known. A backup borrows those of a version like it. */
 function contentKeys(versions: readonly SourcedVersion[]): ReadonlyMap<SourcedVersion, readonly string[]> {
@@ -200,9 +206,9 @@ export function oneVersionPerContent(
 ): readonly (readonly [SourcedVersion, string])[] {
   const best = new Map<string, readonly [SourcedVersion, string]>();
   for (const [index, [version, label]] of withLabels(versions, labels).entries()) {
-    const key = label === '' ? `only ${index}` : label.replace('?', '');
+    const key = label === '' ? `only ${index}` : label;
     const rival = best.get(key);
-    if (!rival || preference(version, label) > preference(...rival)) best.set(key, [version, label]);
+    if (!rival || preference(version) > preference(rival[0])) best.set(key, [version, label]);
   }
   return [...best.values()];
 }
@@ -219,10 +225,10 @@ export function withLabels(
   });
 }
 
-function preference({ source, kind }: SourcedVersion, label: string): number {
+function preference({ source, kind }: SourcedVersion): number {
   if (source === 'live') return 3;
   if (kind === 'replication') return 1;
-  return label.endsWith('?') ? 0 : 2;
+  return source === 'backup' ? 0 : 2;
 }
 
 /** Folders are not compared, and nothing is known of a link in a backup. */
@@ -269,9 +275,7 @@ export function notComparedLines(
   rows: readonly (readonly [SourcedVersion, string])[],
 ): readonly string[] {
   const shown = rows.map(([version]) => version).filter(({ type }) => type === 'file');
-  const folded = versions.filter(
-    (backup) => backup.source === 'backup' && isComparable(backup) && !shown.includes(backup),
-  );
+  const folded = versions.filter((backup) => isGuessed(backup) && !shown.includes(backup));
   const isAmbiguous = (version: SourcedVersion): boolean =>
     shown.some(
       (other) =>
@@ -280,7 +284,7 @@ export function notComparedLines(
   const ambiguous = rows.filter(([version, label]) => label !== '' && shown.includes(version) && isAmbiguous(version));
   const lines: string[] = [];
   if (ambiguous.length > 0)
-    lines.push(`Same size and time, content not compared: ${ambiguous.map(([, label]) => label).join(', ')}`);
+    lines.push(`Same size and time, content not compared: ${ambiguous.map((row) => shownLabel(...row)).join(', ')}`);
   if (folded.length > 0)
     lines.push(`${countOf(folded.length, 'backup')} matched by size and time only; the content may differ.`);
   return lines;
