@@ -12,6 +12,8 @@ const UNAVAILABLE_SECRET = `${UNAVAILABLE_SECRET_PREFIX}-at-this-terminal`;
 /** Shells, Compose and GitHub write a variable like this. The bot would take it for the value itself. */
 const SHELL_VARIABLE = /\$\{(?!\s*(?:env|file)\s*:)([^}]*)\}|^\$([A-Z][A-Z0-9_]{2,})$/i;
 
+export class UnsetVariable extends Error {}
+
 interface SecretContext {
   /** The last key before the text, such as `botToken`. */
   readonly setting: string;
@@ -46,7 +48,7 @@ export function fillSecrets(text: string, context: SecretContext): string {
     }
     const written = isVariable ? (env[name] ?? '') : readSecretFile(name, folder);
     const value = isVariable ? readVariableValue(setting, written) : readFileValue(setting, written);
-    if (isVariable && value === '') throw new Error(`the environment has no ${name}`);
+    if (isVariable && value === '') throw new UnsetVariable(`the environment has no ${name}`);
     const why = whyNotAValue(setting, value);
     if (why) throw new Error(`in ${name}, ${why}`);
     if (mayEndInComment(setting, written))

@@ -7,19 +7,21 @@ import { configOutline, settingsBelow } from './outline.ts';
 /** Says what is wrong with a config, where, and what it may be instead. */
 
 /** The error for a refused config. Values that came from the environment or a file are masked, wherever they appear. */
-export function refusedConfigError(problems: readonly string[], secrets: readonly string[]): Failed {
+export function refusedConfigError(
+  problems: readonly string[],
+  secrets: readonly string[],
+  unsetVariables = 0,
+): Failed {
   // A shorter value is no secret, and cutting it out would make the messages unreadable.
   const longestFirst = secrets.filter((value) => value.length >= 6).sort((a, b) => b.length - a.length);
   const maskSecrets = (line: string) => longestFirst.reduce((text, value) => text.replaceAll(value, '[secret]'), line);
   const sorted = problems.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   const why = sorted.map(maskSecrets).join('\n');
   let next = 'correct the file; docs/settings.md explains every setting';
-  if (problems.every((line) => MISSING_VARIABLE.test(line)))
+  if (unsetVariables === problems.length)
     next = 'run bascule init, which asks for it, or write it into the .env file beside the config';
   return new Failed(failure('bad-input', { what: 'The config was refused', why, next }));
 }
-
-const MISSING_VARIABLE = /: the environment has no \w+$/;
 
 /** Returns one line for each thing that is wrong, beginning with its position in the file. */
 export function describeConfigIssue(

@@ -7,7 +7,7 @@ import { crossCheckConfig } from './cross-check.ts';
 import { decodeText } from './decode-text.ts';
 import { withEnvFile } from './env-file.ts';
 import { assertConfigFileProtected, assertNamedFilesProtected } from './file-permissions.ts';
-import { fillSecrets } from './fill-secrets.ts';
+import { fillSecrets, UnsetVariable } from './fill-secrets.ts';
 import { withLowerCaseChoices } from './outline.ts';
 import { namesSecretSetting } from './pasted-secrets.ts';
 import { asPlainYaml } from './pasted-yaml.ts';
@@ -107,8 +107,8 @@ export function parseConfigWithRemarks(
     problem: (problem, offset) => problems.push(`${positionOf(offset)}: ${problem}`),
     remark: (remark, offset) => doubts.push(`${positionOf(offset)}: ${remark}`),
   };
-  const secrets = fillDocumentSecrets(document, report, { file, env, needed });
-  if (problems.length > 0) throw refusedConfigError(problems, secrets);
+  const { secrets, unsetVariables } = fillDocumentSecrets(document, report, { file, env, needed });
+  if (problems.length > 0) throw refusedConfigError(problems, secrets, unsetVariables);
   if (written === null)
     throw refusedConfigError([`${file}: is empty; bascule.example.yaml shows what stands in it`], []);
   const result = configSchema.safeParse(withLowerCaseChoices(toPlainValue(document, file)), {
@@ -141,13 +141,10 @@ interface SecretSources {
 
 type Report = Readonly<Record<'problem' | 'remark', (text: string, offset: number | undefined) => void>>;
 
-/** Fills in the secrets of a document, and returns their values. */
-function fillDocumentSecrets(
-  document: Document,
-  report: Report,
-  { file, env, needed }: SecretSources,
-): readonly string[] {
+/** Fills in the secrets of a document, and returns their values and how many variables were not set. */
+function fillDocumentSecrets(document: Document, report: Report, { file, env, needed }: SecretSources) {
   const secrets: string[] = [];
+  let unsetVariables = 0;
   visit(document, {
     Scalar(key, node, path) {
       // Keys are not filled in, since the error about an unknown key would print the secret.
@@ -174,11 +171,12 @@ function fillDocumentSecrets(
           remark,
         });
       } catch (error) {
+        if (error instanceof UnsetVariable) unsetVariables += 1;
         report.problem((error as Error).message, offset);
       }
     },
   });
-  return secrets;
+  return { secrets, unsetVariables };
 }
 
 /** Throws Failed for aliases of aliases that would fill the memory. */

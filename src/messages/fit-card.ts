@@ -1,9 +1,9 @@
 import { nextStep } from '../core/advice.ts';
 import type { ByHand } from '../core/by-hand.ts';
-import type { Card, CardCommand, CommandOffer } from '../core/card.ts';
+import type { Card, CardCommand, CardText, CommandOffer } from '../core/card.ts';
 import { type CardWithOffers, type Command, shownCommandName } from '../core/command.ts';
 import { initCommandLine, type SetupStep } from '../core/init-steps.ts';
-import { cardTextAsString, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
+import { cardTextParts, isCommandPart } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
 import type { SetupObstacle } from './setup-obstacles.ts';
@@ -57,19 +57,20 @@ export function fitCardToSetup<C extends CardWithOffers>(
     if (part.isAside) return '';
     return block.byHand && describeByHand(block.byHand);
   };
-  const lines = (card.lines ?? []).flatMap((line) => {
+  const fitted = (card.lines ?? []).flatMap((line): CardText[] => {
     if (typeof line === 'string') return [line];
     const parts = line.map((part) => (isCommandPart(part) ? fitCommand(part) : part));
-    return parts.every((part) => part !== undefined) && parts.some((part) => part !== '') ? [joinText(parts, '')] : [];
+    return parts.every((part) => part !== undefined) && parts.some((part) => part !== '') ? [parts] : [];
   });
+  const lines = fitted.map((line) => (typeof line === 'string' ? line : joinText(line, '')));
   // Nothing takes the place of a hint.
   const hints = card.hints?.filter((hint) => !cardTextParts(hint).filter(isCommandPart).some(blockOf));
   if (blocked.length === 0) return { ...card, hints };
 
   const ways = blocked.flatMap(({ byHand }) => byHand ?? []);
-  const said = lines.map(cardTextAsString).join('\n');
+  const shownParts = new Set(fitted.flat());
   const inProxmox = ways.filter((way) => 'inProxmox' in way).map(describeByHand);
-  lines.push(...new Set(inProxmox.filter((step) => !said.includes(step)).map((step) => `By hand: ${step}`)));
+  lines.push(...new Set(inProxmox.filter((step) => !shownParts.has(step)).map((step) => `By hand: ${step}`)));
   lines.push(howToAllow(blocked));
   const code = [...new Set([...(card.code ?? []), ...ways.flatMap(blockToType)])];
   return { ...card, lines, offers, hints, code: code.length > 0 ? code : undefined };

@@ -31,6 +31,8 @@ export interface AccountDescription {
   readonly warnings: number;
 }
 
+type Line = string | { readonly toCheck: string };
+
 /** Returns undefined when nobody can log in with the account, and nobody was granted it. */
 export function describeAccount(
   name: string,
@@ -41,11 +43,12 @@ export function describeAccount(
   const { user, grant } = facts;
   const allowsLogin = user !== undefined && (user.keys.length > 0 || hasPassword(user));
   if (!grant && !allowsLogin) return undefined;
-  const lines = [headline(name, facts)];
+  const lines: Line[] = [headline(name, facts)];
   if (grant) lines.push(...grantLines(grant, facts, now, zone));
   if (user) lines.push(...userLines(user, facts, now, zone));
   else if (grant) lines.push(...recordedKeyLines(grant));
-  return { text: lines.join('\n'), warnings: lines.filter((line) => line.startsWith('!')).length };
+  const text = lines.map((line) => (typeof line === 'string' ? line : `! ${line.toCheck}`)).join('\n');
+  return { text, warnings: lines.filter((line) => typeof line !== 'string').length };
 }
 
 /** The password of root is not reported. */
@@ -64,39 +67,38 @@ function headline(name: string, { user, grant, person, ownerKeys }: AccountFacts
   return `${name}: made by hand${sudo}`;
 }
 
-function grantLines(grant: Grant, facts: AccountFacts, now: number, zone: string): readonly string[] {
+function grantLines(grant: Grant, facts: AccountFacts, now: number, zone: string): readonly Line[] {
   const ended = grant.until !== undefined && parseStamp(grant.until) <= now;
   let route = 'without the jump host';
   if (grant.jump) route = `via jump host ${grant.jump.node} to ${grant.jump.address}`;
   if (grant.adopted) route += '; imported';
-  const lines = [
-    `${ended ? '!' : ' '} since ${fullDateOfStamp(grant.from, zone)}, ${describeTimeLimit(grant, now, zone)}`,
-    `  ${route}`,
-  ];
+  const period = `since ${fullDateOfStamp(grant.from, zone)}, ${describeTimeLimit(grant, now, zone)}`;
+  const lines: Line[] = [ended ? { toCheck: period } : `  ${period}`, `  ${route}`];
   if (grant.jump && !ended && facts.addresses && !facts.addresses.includes(grant.jump.address))
-    lines.push(`! the ${containerOrVm(grant)} no longer has that address: grant the access again`);
-  if (facts.isForEarlierGuest) lines.push('! granted for another guest that had this number before');
-  if (facts.queuedKind === 'revoke') lines.push('! removing it is approved, and waits until the bot can reach it');
-  if (facts.queuedKind === 'keys') lines.push('! old keys stay in it until it runs');
+    lines.push({ toCheck: `the ${containerOrVm(grant)} no longer has that address: grant the access again` });
+  if (facts.isForEarlierGuest) lines.push({ toCheck: 'granted for another guest that had this number before' });
+  if (facts.queuedKind === 'revoke')
+    lines.push({ toCheck: 'removing it is approved, and waits until the bot can reach it' });
+  if (facts.queuedKind === 'keys') lines.push({ toCheck: 'old keys stay in it until it runs' });
   if (facts.queuedKind === 'grant') lines.push(`  new access waits until the ${containerOrVm(grant)} runs`);
   if (facts.wasChecked && !facts.user && facts.queuedKind !== 'revoke')
-    lines.push('! the account is missing: somebody removed it');
+    lines.push({ toCheck: 'the account is missing: somebody removed it' });
   return [...lines, ...missingKeyLines(grant, facts.user)];
 }
 
-function missingKeyLines(grant: Grant, user: CtUser | undefined): readonly string[] {
+function missingKeyLines(grant: Grant, user: CtUser | undefined): readonly Line[] {
   if (!user) return [];
   const present = new Set(user.keys.filter((key) => key.marker === grantMarker(grant)).map((key) => key.fingerprint));
   return grant.fingerprints
     .filter((fingerprint) => !present.has(fingerprint))
-    .map((fingerprint) => `! ${fingerprint} was granted, but is missing`);
+    .map((fingerprint) => ({ toCheck: `${fingerprint} was granted, but is missing` }));
 }
 
-function userLines(user: CtUser, { grant, ownerKeys }: AccountFacts, now: number, zone: string): readonly string[] {
-  const lines: string[] = [];
-  if (user.expired) lines.push('! the account has expired: no key works');
-  if (hasPassword(user)) lines.push('! it has a password');
-  for (const trouble of user.troubles) lines.push(`! ${trouble}`);
+function userLines(user: CtUser, { grant, ownerKeys }: AccountFacts, now: number, zone: string): readonly Line[] {
+  const lines: Line[] = [];
+  if (user.expired) lines.push({ toCheck: 'the account has expired: no key works' });
+  if (hasPassword(user)) lines.push({ toCheck: 'it has a password' });
+  for (const trouble of user.troubles) lines.push({ toCheck: trouble });
   for (const key of user.keys) {
     if (ownerKeys?.has(user, key)) lines.push(`  ${keyName(key)}: the owner's, by cloud-init, no end`);
     else lines.push(describeKey(key, grant, now, zone));
@@ -105,16 +107,16 @@ function userLines(user: CtUser, { grant, ownerKeys }: AccountFacts, now: number
   return lines;
 }
 
-function describeKey(key: CtKey, grant: Grant | undefined, now: number, zone: string): string {
+function describeKey(key: CtKey, grant: Grant | undefined, now: number, zone: string): Line {
   const name = keyName(key);
   const end = expiresAt(key);
   const ends = describeKeyExpiry(key, now, zone);
-  if (!key.ours) return `! ${name}${key.comment ? ` (${key.comment})` : ''}: added by hand, ${ends}`;
+  if (!key.ours) return { toCheck: `${name}${key.comment ? ` (${key.comment})` : ''}: added by hand, ${ends}` };
   if (!grant || key.marker !== grantMarker(grant))
-    return `! ${name}: marked as ours (${key.marker ?? 'without a name'}), but not in our records; ${ends}`;
+    return { toCheck: `${name}: marked as ours (${key.marker ?? 'without a name'}), but not in our records; ${ends}` };
   const grantedEnd = grant.until === undefined ? undefined : parseStamp(grant.until);
   if (grantedEnd === end) return `  ${name}`;
-  return `! ${name}: ${ends}, but something else was granted`;
+  return { toCheck: `${name}: ${ends}, but something else was granted` };
 }
 
 function keyName(key: CtKey): string {
