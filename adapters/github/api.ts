@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
 import type { HttpAnswer } from '../../src/core/http.ts';
+import { parseJson } from '../../src/core/json.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { type CachedLogin, MAX_KEYS_PER_LOGIN } from './cache.ts';
 import { type GithubHttp, type GithubUnavailable, isGithubUnavailable } from './http.ts';
@@ -176,12 +177,4 @@ function etagOf(reply: HttpAnswer): string | undefined {
   const etag = reply.header('etag');
   if (etag === undefined || !/^(W\/)?"[\x21\x23-\x7e]{1,200}"$/.test(etag)) return undefined;
   return etag;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined; // The caller's schema refuses it.
-  }
 }

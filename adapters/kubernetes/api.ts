@@ -1,6 +1,7 @@
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import { z } from 'zod';
 import { HttpClient } from '../../src/core/http.ts';
+import { parseJson } from '../../src/core/json.ts';
 import { siteConnector } from '../../src/core/network/connectors.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 
@@ -102,15 +103,6 @@ function parseWith<T>(schema: z.ZodType<T>, data: unknown): T {
   const result = schema.safeParse(data);
   if (!result.success) throw new KubernetesReadError(502, UNKNOWN_ANSWER_FORM);
   return result.data;
-}
-
-/** It returns undefined and does not throw, because the parser's error would quote the text. */
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function earliestExpiry(leaf: DetailedPeerCertificate): number {

@@ -26,3 +26,12 @@ export function asText(value: unknown): string {
   if (value === undefined || value === null) return '';
   return JSON.stringify(value);
 }
+
+/** Returns undefined for what is not JSON. It does not throw, because the parser's error would quote the text. */
+export function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

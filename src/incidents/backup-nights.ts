@@ -58,11 +58,9 @@ export class BackupNightRecorder {
 
     const stored = await this.of(cluster, at);
     // A vmid is given out again, and the new guest must not inherit the history of the deleted one.
-    const histories: Record<string, string> = {};
-    for (const vmid of vmids) {
-      const history = stored.guests[vmid];
-      if (history) histories[vmid] = history;
-    }
+    const histories = Object.entries(stored.guests).filter(
+      ([vmid, history]) => history && lastBackups.has(Number(vmid)),
+    );
 
     const withoutResult = vmids.filter((vmid) => (stored.guests[vmid]?.at(-1) ?? ' ') === ' ');
     const results: NightResult[] = [];
@@ -71,7 +69,7 @@ export class BackupNightRecorder {
       const isBackedUp = lastBackup !== undefined && backupNightOf(toMs(lastBackup), zone) === night;
       results.push({ vmid, night, result: isBackedUp ? 'f' : '-' });
     }
-    await this.#addResults(cluster, { last: stored.last, guests: histories }, results);
+    await this.#addResults(cluster, { last: stored.last, guests: Object.fromEntries(histories) }, results);
     this.#completedNights.set(cluster, night);
   }
 

@@ -160,10 +160,7 @@ function testResult({ passed, checked }: BackupTestResult): string {
 }
 
 function adviceLines({ systems = [] }: DailyReportFacts): readonly string[] {
-  const advised: string[] = [];
-  for (const { title, advice = [] } of systems) {
-    if (advice.length > 0) advised.push(`${title} (${advice.length})`);
-  }
+  const advised = systems.flatMap(({ title, advice }) => (advice?.length ? `${title} (${advice.length})` : []));
   if (advised.length === 0) return [];
   return [`Advice on ${advised.join(', ')}: {root}rules check`];
 }

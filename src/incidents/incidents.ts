@@ -193,7 +193,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     if (incident.state !== before.state || incident.held !== before.held) await this.#save(incident);
     incident = await this.#remindIfDue(incident, at);
     await this.#messages.show(incident);
-    await this.#messages.postDelayedLines(incident);
+    await this.#messages.postInThread(incident, []);
   }
 
   async #showResolved(id: string, cluster: string): Promise<void> {

@@ -194,6 +194,7 @@ export class IncidentMessages {
     return routeQuietUntil(route, severity, this.zone(cluster), now) === undefined;
   }
 
+  /** The lines that had to wait for their card go first. */
   async postInThread(incident: Incident, news: readonly News[]): Promise<void> {
     const { outbox, store } = this.#parts;
     const lines = [...(this.#delayedLines.get(incident.id) ?? []), ...newsForThread(incident, news)];
@@ -217,11 +218,6 @@ export class IncidentMessages {
       }
     }
     if (isCardPending) this.#delayedLines.set(incident.id, lines);
-  }
-
-  /** Posts the thread lines that had to wait for their card. */
-  async postDelayedLines(incident: Incident): Promise<void> {
-    if (this.#delayedLines.has(incident.id)) await this.postInThread(incident, []);
   }
 
   /** Returns the incident with the advice that its thread is about to give, so that this can be corrected later. */

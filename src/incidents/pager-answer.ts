@@ -1,6 +1,6 @@
 import { isPublicPagerField } from '../config/schema-pagers.ts';
 import type { HttpAnswer } from '../core/http.ts';
-import { asText } from '../core/json.ts';
+import { asText, parseJson } from '../core/json.ts';
 import { truncate, visibleLine } from '../core/text/untrusted.ts';
 import { HOUR, toMs } from '../core/time-units.ts';
 import type { PagerTarget } from './pager-services/format.ts';
@@ -16,14 +16,8 @@ const LONGEST_WAIT_MS = toMs(HOUR);
 
 const asObject = (value: unknown): JsonObject => (typeof value === 'object' && value !== null ? { ...value } : {});
 
-function parseObject(text: string): JsonObject {
-  try {
-    return asObject(JSON.parse(text));
-  } catch {
-    // Many services answer with plain text, or with nothing.
-    return {};
-  }
-}
+/** Many services answer with plain text, or with nothing. */
+const parseObject = (text: string): JsonObject => asObject(parseJson(text));
 
 /** Whether the body says that the call failed, whatever its status. */
 export function saysFailure(body: string): boolean {

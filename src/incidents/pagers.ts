@@ -103,8 +103,7 @@ export class Pagers {
   }
 
   /** Sends a test alert at once, and does not try again. It has no kind and no guest, so those filters do not count. */
-  test(incident: Incident | undefined): readonly Promise<TestAlertResult>[] {
-    if (!incident) return [];
+  test(incident: Incident): readonly Promise<TestAlertResult>[] {
     const concerned = this.#pagers().filter(([, pager]) => coversClusterAndSeverity(pager, incident));
     return concerned.map(async ([name, pager]) => {
       const place = `pager ${name}`;

@@ -20,8 +20,6 @@ import { type RecoveredGuest, recoveredGuestsOf } from './recovered-guests.ts';
 const MAX_GUEST_LINES = 4;
 const MAX_BUTTONS = 3;
 
-type Guest = GuestName;
-
 /**
  * The card after a person, not HA, has started guests elsewhere with `ct recover` or `vm recover`. It says which guest
  * runs where and from which copy, what only the node itself still has, and how to keep that.
@@ -59,7 +57,7 @@ function resolvedTitle(incident: Incident, node: string, safeguards: LostChangeS
   return `${ENDING_LABELS.resolved}: ${node} is back`;
 }
 
-const labelOf = ({ vmid, name }: Guest): string => vmidAndName({ vmid, name: name || undefined });
+const labelOf = ({ vmid, name }: GuestName): string => vmidAndName({ vmid, name: name || undefined });
 
 /** An example is `104 mongodb was started on ovh1 from its copy of 13:37:45 CET: lost up to 3 min 46 s of changes.` */
 function describeRecovery(guest: RecoveredGuest, zone: string): string {
@@ -85,7 +83,7 @@ export function recoverGuestOffers(
   const stillDown = unmanagedGuests({ news: [nodeNews] });
   if (nodeState === 'up') return firstThatStand(stillDown.values().map(startGuestOffer), judge);
   const isFenced = lastOutageOfNode(news)?.fencedAt !== undefined;
-  const startOffer = (guest: Guest) => startElsewhereOffer(guest, isFenced);
+  const startOffer = (guest: GuestName) => startElsewhereOffer(guest, isFenced);
   const cannotStart = stillDown.values().filter((guest) => typeof judge(startOffer(guest)) === 'object');
   return [
     ...firstThatStand(stillDown.values().map(startOffer), judge),
@@ -106,13 +104,13 @@ function firstThatStand(offers: Iterable<CommandOffer>, judge: JudgeOffer): read
   return standing.length > 0 ? standing : refused.slice(0, 1);
 }
 
-function restoreOffer({ vmid, type }: Guest): CommandOffer {
+function restoreOffer({ vmid, type }: GuestName): CommandOffer {
   const command = type === 'qemu' ? 'vm restore' : 'ct restore';
   return { label: `Restore ${vmid} from backup`, command, options: { vmid: String(vmid) } };
 }
 
 /** HA's fencing during this outage proves that the node is off. Without it, a person has to say what they saw. */
-function startElsewhereOffer({ vmid, type }: Guest, isFenced: boolean): CommandOffer {
+function startElsewhereOffer({ vmid, type }: GuestName, isFenced: boolean): CommandOffer {
   const command = type === 'qemu' ? 'vm recover' : 'ct recover';
   if (isFenced) return { label: `Start ${vmid} elsewhere`, command, options: { vmid: String(vmid) } };
   return { label: `Start ${vmid} elsewhere…`, command, options: { vmid: String(vmid), seen: '' } };

@@ -5,7 +5,6 @@ import { LostLead } from '../core/store.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { forgetSilenceBeforeStart } from './detectors/detector-list.ts';
 import {
-  blankDetectorMemory,
   type DetectionResult,
   type DetectorMemory,
   detectNewsInSteps,
@@ -115,7 +114,7 @@ export class ClusterMemory {
 
   /** Stores the pending news with the memory that it came from, hands it on, and then forgets it. */
   publishNews(): Promise<void> {
-    return this.#withStoreLock(async () => {
+    return this.#locks.run('store', async () => {
       if (this.#pendingNews.length === 0) return;
       const { store, onNews, log } = this.#parts;
       await this.#writeIfDirty();
@@ -136,7 +135,7 @@ export class ClusterMemory {
   }
 
   save(): Promise<void> {
-    return this.#withStoreLock(() => this.#writeIfDirty());
+    return this.#locks.run('store', () => this.#writeIfDirty());
   }
 
   async saveIfDue(): Promise<void> {
@@ -160,16 +159,12 @@ export class ClusterMemory {
     });
   }
 
-  #withStoreLock(work: () => Promise<void>): Promise<void> {
-    return this.#locks.run('store', work);
-  }
-
   /** Loads what the previous process knew. News that it stored and could not hand on goes out first. */
   async load(): Promise<void> {
     if (this.#memory) return;
     const saved = await this.#parts.store.loadMonitoring(this.#cluster);
     if (this.#memory) return;
-    this.#memory = saved ? readDetectorMemory(saved.memory, this.#cluster) : blankDetectorMemory(this.#cluster);
+    this.#memory = readDetectorMemory(saved?.memory, this.#cluster);
     forgetSilenceBeforeStart(this.#memory.parts);
     this.#storedNews = saved?.untaken ?? [];
     this.#pendingNews = [...this.#storedNews, ...this.#pendingNews];

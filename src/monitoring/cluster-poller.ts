@@ -7,10 +7,11 @@ import { toSeconds } from '../core/time-units.ts';
 import { askInOrder } from './ask-in-order.ts';
 import { ClusterMemory } from './cluster-memory.ts';
 import { corosyncPollInterval } from './conditions/corosync-links.ts';
-import { backupServerListsToAsk, backupServerLogsToAsk, followUpEndpoints } from './detectors/detector-list.ts';
-import { HA_STATUS_ENDPOINT } from './detectors/ha/answers.ts';
+import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from './detectors/backup-server/index.ts';
+import { followUpEndpoints, memoryOf } from './detectors/detector-list.ts';
+import { HA_MANAGER_PATH, HA_STATUS_ENDPOINT } from './detectors/ha/answers.ts';
 import type { DetectorMemory } from './detectors/index.ts';
-import { isHaStatusStale } from './detectors/no-answer.ts';
+import { isHaStatusStale, noAnswerDetector } from './detectors/no-answer.ts';
 import { widenHeapIfManyGuests } from './heap-room.ts';
 import { LateAnswers } from './late-answers.ts';
 import { clusterConfigOf } from './limits.ts';
@@ -18,7 +19,6 @@ import { CorosyncLinkPoller } from './link-poller.ts';
 import { MissingNodes } from './missing-nodes.ts';
 import {
   CLUSTER_STATUS_PATH,
-  HA_MANAGER_PATH,
   isAnswerQuorate,
   type KnownCluster,
   learnFromAnswer,
@@ -238,9 +238,9 @@ export class ClusterPoller {
 
   /** The detectors must have seen the answer already, since they notice when HA stands still. */
   #isCurrent(answer: Observation): boolean {
-    const isHaFrozen =
-      answer.endpoint === HA_STATUS_ENDPOINT && answer.status === 200 && isHaStatusStale(this.#memory.loaded.parts);
-    return isAnswerQuorate(answer) && !isHaFrozen;
+    const isHaStatus = answer.endpoint === HA_STATUS_ENDPOINT && answer.status === 200;
+    if (isHaStatus && isHaStatusStale(memoryOf(this.#memory.loaded.parts, noAnswerDetector))) return false;
+    return isAnswerQuorate(answer);
   }
 
   async #pollBackupServers(): Promise<void> {
@@ -260,10 +260,10 @@ export class ClusterPoller {
     const read = (endpoints: readonly string[]) =>
       Promise.all(endpoints.map((endpoint) => server.read(endpoint, { isSlow: true })));
     await see(await server.observe());
-    await see(await read(backupServerLogsToAsk(this.#memory.loaded.parts, server.name)));
+    await see(await read(pbsLogsToAsk(memoryOf(this.#memory.loaded.parts, pbsDetector), server.name)));
     // This takes two passes, because only the list of namespaces shows which lists of backups there are.
     for (let pass = 0; pass < 2; pass += 1) {
-      const lists = backupServerListsToAsk(this.#memory.loaded.parts, server.name, this.#nowInSeconds());
+      const lists = pbsListsToAsk(memoryOf(this.#memory.loaded.parts, pbsDetector), server.name, this.#nowInSeconds());
       await see(await read(lists.slice(0, MAX_PBS_LISTS)));
     }
   }

@@ -3,11 +3,11 @@ import type { MonitoringRules } from '../config/schema.ts';
 import type { Observation } from '../core/news.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import {
+  HA_MANAGER_PATH,
   HA_STATUS_ENDPOINT,
   type HaCurrentAnswer,
   type HaServiceRow,
   isQuorateByAnswer,
-  type MembershipAnswer,
   readClusterStatus,
   readHaCurrent,
 } from './detectors/ha/answers.ts';
@@ -46,7 +46,6 @@ export interface KnownCluster {
 export const UNKNOWN_CLUSTER: KnownCluster = { nodes: {}, backups: [], replicates: true, ha: undefined, ended: '' };
 
 export const CLUSTER_STATUS_PATH = '/cluster/status';
-export const HA_MANAGER_PATH = '/cluster/ha/status/manager_status';
 
 export function onlineNodes(nodes: KnownCluster['nodes']): string[] {
   return Object.keys(nodes).filter((node) => nodes[node]);
@@ -129,7 +128,7 @@ export class PollSchedule {
     for (const endpoint of this.#dueAt.keys()) if (matches(endpoint)) this.#dueAt.delete(endpoint);
   }
 
-  /** Schedules the next try of a question that got no answer. */
+  /** Schedules the next try of a question that got no answer, unless it is due earlier anyway. */
   noteOutcome(answer: Observation, now: number): void {
     const { endpoint } = answer;
     const isList = ARCHIVE_LIST_PATH.test(endpoint);
@@ -141,13 +140,7 @@ export class PollSchedule {
     const { first, longest } = isList ? LIST_RETRY_PAUSES : RETRY_PAUSES;
     const retryAt = now + toMs(Math.min(longest, first * 2 ** count));
     this.#failures.set(endpoint, { count: count + 1, notBefore: isList ? retryAt : 0 });
-    this.retryAt(endpoint, retryAt);
-  }
-
-  /** Makes an endpoint that got no answer due at `at`, unless it is due earlier anyway. */
-  retryAt(endpoint: string, at: number): void {
-    const due = this.#dueAt.get(endpoint);
-    if (due !== undefined && due > at) this.#dueAt.set(endpoint, at);
+    if ((this.#dueAt.get(endpoint) ?? 0) > retryAt) this.#dueAt.set(endpoint, retryAt);
   }
 }
 
@@ -162,10 +155,12 @@ export function learnFromAnswer(known: KnownCluster, { endpoint, status, data }:
   };
   if (status !== 200) return known;
   switch (endpoint) {
-    case CLUSTER_STATUS_PATH:
-      return withMembers(known, readClusterStatus(data).nodes);
+    case CLUSTER_STATUS_PATH: {
+      const members = readClusterStatus(data).nodes.map(({ name, online }) => [name, online]);
+      return members.length > 0 ? withFact('nodes', Object.fromEntries(members)) : known;
+    }
     case HA_STATUS_ENDPOINT:
-      return withHa(known, readHaCurrent(data));
+      return isSameHa(known.ha, readHaCurrent(data)) ? known : { ...known, ha: readHaCurrent(data) };
     case '/cluster/resources':
       return withFact('backups', backupStoragesIn(known, data));
     case '/cluster/replication':
@@ -175,17 +170,6 @@ export function learnFromAnswer(known: KnownCluster, { endpoint, status, data }:
     default:
       return known;
   }
-}
-
-function withMembers(known: KnownCluster, rows: MembershipAnswer['nodes']): KnownCluster {
-  const isSame =
-    rows.length === Object.keys(known.nodes).length && rows.every((row) => known.nodes[row.name] === row.online);
-  if (isSame || rows.length === 0) return known;
-  return { ...known, nodes: Object.fromEntries(rows.map((row) => [row.name, row.online])) };
-}
-
-function withHa(known: KnownCluster, ha: HaCurrentAnswer): KnownCluster {
-  return isSameHa(known.ha, ha) ? known : { ...known, ha };
 }
 
 function endedBackupTasksIn(data: unknown): string {

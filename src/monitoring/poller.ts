@@ -2,7 +2,8 @@ import type { Observation } from '../core/news.ts';
 import { LostLead } from '../core/store.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { ClusterPoller } from './cluster-poller.ts';
-import { nodesOnlineSince } from './detectors/ha/index.ts';
+import { memoryOf } from './detectors/detector-list.ts';
+import { haDetector, nodesOnlineSince } from './detectors/ha/index.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import { POLL_PATIENCE_MS } from './late-answers.ts';
 import type { PollCounts, PollerParts } from './poller-types.ts';
@@ -28,7 +29,6 @@ export class Poller {
   /** Aborting one of these ends the wait before the next poll of that cluster. */
   readonly #wakeUps = new Map<string, AbortController>();
   #loops: Promise<unknown> = Promise.resolve();
-  #stopped = false;
 
   constructor(parts: PollerParts) {
     this.#parts = parts;
@@ -79,7 +79,8 @@ export class Poller {
 
   /** Lists the nodes that were seen online within the last minute. */
   nodesUp(cluster: string): readonly string[] {
-    return nodesOnlineSince(this.memory(cluster)?.parts ?? {}, toSeconds(this.#parts.clock.now()) - MINUTE);
+    const ha = memoryOf(this.memory(cluster)?.parts ?? {}, haDetector);
+    return nodesOnlineSince(ha, toSeconds(this.#parts.clock.now()) - MINUTE);
   }
 
   /** Finds the oldest replica among the jobs that were seen recently. */
@@ -100,8 +101,7 @@ export class Poller {
 
   /** Resolves when the polls under way have ended and what they found is stored. */
   async stop(): Promise<void> {
-    if (this.#stopped) return;
-    this.#stopped = true;
+    if (this.#stop.signal.aborted) return;
     this.#stop.abort();
     for (const wakeUp of this.#wakeUps.values()) wakeUp.abort();
     await this.#loops;

@@ -1,14 +1,17 @@
 import type { Observation } from '../core/news.ts';
+import type { ReplicationJobRow } from '../core/pve/answers/replication.ts';
 import { MINUTE } from '../core/time-units.ts';
-import { type ConfiguredReplicationJob, configuredReplicationJobs } from './detectors/replication/configured.ts';
-import { type PolledReplicationJob, readPolledReplicationJobs } from './detectors/replication/job.ts';
+import {
+  configuredReplicationJobs,
+  NODE_REPLICATION_PATH,
+  type PolledReplicationJob,
+  readPolledReplicationJobs,
+} from './detectors/replication/job.ts';
 import type { KnownCluster, PollQuestion } from './poll-schedule.ts';
 
 /** With fewer nodes the questions cost little, and a run that somebody starts by hand is seen within the minute. */
 const MANY_NODES = 50;
 const MAX_REST_SECONDS = 5 * MINUTE;
-
-const NODE_REPLICATION = /^\/nodes\/[^/]+\/replication$/;
 
 /**
  * Between two runs a node has nothing new to report about its replication, so in a large cluster it is not asked until its next
@@ -18,7 +21,7 @@ export class RestingNodes {
   /** For each endpoint, the time in which it is not asked, in epoch seconds. */
   readonly #rests = new Map<string, { readonly from: number; readonly until: number }>();
   #known: KnownCluster | undefined;
-  #jobs = new Map<string, ConfiguredReplicationJob>();
+  #jobs = new Map<string, ReplicationJobRow>();
   #isLargeAndAllOnline = false;
 
   /** `known` already includes this answer. */
@@ -31,7 +34,7 @@ export class RestingNodes {
     }
     if (!this.#isLargeAndAllOnline || status !== 200 || !Array.isArray(data)) return;
     if (endpoint === '/cluster/replication') this.#seeJobs(configuredReplicationJobs(data));
-    else if (NODE_REPLICATION.test(endpoint))
+    else if (NODE_REPLICATION_PATH.test(endpoint))
       this.#rests.set(endpoint, { from: at, until: endOfRest(readPolledReplicationJobs(data), at) });
   }
 
@@ -48,14 +51,14 @@ export class RestingNodes {
   }
 
   /** Any change of the jobs ends all rests, but a change of their order does not. */
-  #seeJobs(jobs: readonly ConfiguredReplicationJob[]): void {
+  #seeJobs(jobs: readonly ReplicationJobRow[]): void {
     if (jobs.length === this.#jobs.size && jobs.every((job) => isSameJob(job, this.#jobs.get(job.id)))) return;
     this.#jobs = new Map(jobs.map((job) => [job.id, job]));
     this.wake();
   }
 }
 
-const isSameJob = (job: ConfiguredReplicationJob, known: ConfiguredReplicationJob | undefined): boolean =>
+const isSameJob = (job: ReplicationJobRow, known: ReplicationJobRow | undefined): boolean =>
   job.disable === known?.disable &&
   job.source === known.source &&
   job.target === known.target &&
@@ -63,13 +66,10 @@ const isSameJob = (job: ConfiguredReplicationJob, known: ConfiguredReplicationJo
   job.remove_job === known.remove_job;
 
 function endOfRest(jobs: readonly PolledReplicationJob[], at: number): number {
-  let until = at + MAX_REST_SECONDS;
-  for (const job of jobs) {
-    if (job.disable) continue;
-    const nextChange = isWaitingForNextRun(job, at) ? job.next_sync : at;
-    until = Math.min(until, nextChange);
-  }
-  return until;
+  const nextChanges = jobs
+    .filter((job) => !job.disable)
+    .map((job) => (isWaitingForNextRun(job, at) ? job.next_sync : at));
+  return Math.min(at + MAX_REST_SECONDS, ...nextChanges);
 }
 
 const isWaitingForNextRun = ({ fail_count, pid, last_sync, remove_job }: PolledReplicationJob, at: number): boolean =>

@@ -4,7 +4,8 @@ import { readRecording, replay } from '../../src/cli/replay.ts';
 import { findNotifiableChange } from '../../src/incidents/escalation.ts';
 import { groupCard } from '../../src/incidents/group-card.ts';
 import { groupNews } from '../../src/incidents/grouping.ts';
-import { backupServerListsToAsk, backupServerLogsToAsk } from '../../src/monitoring/detectors/detector-list.ts';
+import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from '../../src/monitoring/detectors/backup-server/index.ts';
+import { memoryOf } from '../../src/monitoring/detectors/detector-list.ts';
 import { readHostBackups } from '../../src/monitoring/host-backups.ts';
 import { gistOf, Living } from './detector-driver.ts';
 
@@ -26,12 +27,12 @@ const task = (type: string, id: string, status: string, start = NOW - 600) => {
 function said(type: string, id: string, status: string, log: readonly string[] | undefined): [string, string] {
   const watch = new Living();
   const [first] = watch.sees('/nodes/localhost/tasks?limit=500', [task(type, id, status)], NOW, PBS);
-  const [endpoint, ...more] = backupServerLogsToAsk(watch.memory.parts, 'Vault');
+  const [endpoint, ...more] = pbsLogsToAsk(memoryOf(watch.memory.parts, pbsDetector), 'Vault');
   expect(more).toEqual([]);
-  expect(backupServerLogsToAsk(watch.memory.parts, 'other')).toEqual([]);
+  expect(pbsLogsToAsk(memoryOf(watch.memory.parts, pbsDetector), 'other')).toEqual([]);
   const lines = log?.map((t, n) => ({ n: n + 1, t }));
   const then = watch.sees(endpoint!, lines, NOW + 1, { ...PBS, ...(log ? {} : { status: 403 }) });
-  expect(backupServerLogsToAsk(watch.memory.parts, 'Vault')).toEqual([]);
+  expect(pbsLogsToAsk(memoryOf(watch.memory.parts, pbsDetector), 'Vault')).toEqual([]);
   return [(then[0] ?? first!).text, first!.text];
 }
 
@@ -132,10 +133,10 @@ function server(watch = new Living(), name = 'Vault') {
     ran: (...tasks: ReturnType<typeof task>[]) => answers('/nodes/localhost/tasks', tasks),
     logs: (...lines: string[]) =>
       answers(
-        backupServerLogsToAsk(watch.memory.parts, name).at(-1)!,
+        pbsLogsToAsk(memoryOf(watch.memory.parts, pbsDetector), name).at(-1)!,
         lines.map((t) => ({ t: `2026-12-11T14:30:00+01:00: ${t}` })),
       ),
-    asks: () => backupServerListsToAsk(watch.memory.parts, name, at),
+    asks: () => pbsListsToAsk(memoryOf(watch.memory.parts, pbsDetector), name, at),
   };
 }
 

@@ -61,8 +61,8 @@ describe('the calendar', () => {
     calendar.takeDue([daily, often], 0);
     calendar.makeDue((endpoint) => endpoint === '/a');
     expect(calendar.takeDue([daily, often], 1)).toEqual([daily]);
-    calendar.retryAt('/a', 60_000);
-    calendar.retryAt('/b', 60_000);
+    for (const { endpoint } of [daily, often])
+      calendar.noteOutcome({ cluster: 'off', via: 'ovh1', at: 0, endpoint, status: 500 }, 0);
     expect(calendar.takeDue([daily, often], 60_000)).toEqual([daily, often]);
   });
 });

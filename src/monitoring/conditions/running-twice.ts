@@ -7,7 +7,7 @@ import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
 import { guestList, jobList } from '../detectors/guest-names.ts';
 import { pathWithoutQuery, readableRows } from '../detectors/read-answers.ts';
-import { completeReplicationJobs } from '../detectors/replication/configured.ts';
+import { completeReplicationJobs } from '../detectors/replication/job.ts';
 import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
 import { type ConditionContext, defineCondition } from './condition.ts';
 import { lockOfRunningTask } from './left-locks.ts';

@@ -8,7 +8,7 @@ import { quoted } from '../../core/text/parts.ts';
 import { HOUR, MINUTE } from '../../core/time-units.ts';
 import { vmidAndName } from './guest-names.ts';
 import { decodePathPart, pathWithoutQuery } from './read-answers.ts';
-import { numberedLogLines } from './task-rows.ts';
+import { numberedLogLines, TASK_PATH } from './task-rows.ts';
 
 /** Reports a new container whose task was followed, with the warnings of that task. Warnings are no failure. */
 
@@ -26,7 +26,6 @@ export interface CreatedContainersMemory {
   making: Record<string, Creation>;
 }
 
-const TASK_PATH = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/(status|log)$/;
 const CONFIG_PATH = /^\/nodes\/([^/]+)\/lxc\/(\d+)\/config$/;
 /** Both count from the start of the task. */
 const WAIT_FOR_CONFIG = 2 * MINUTE;

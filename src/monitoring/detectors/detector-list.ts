@@ -13,7 +13,7 @@ import { systemDetectors } from '../systems/index.ts';
 import { withCompatibleStorageNews } from '../systems/space/earlier-releases.ts';
 import { storageAvailabilityDetector } from '../systems/storage-availability.ts';
 import { zfsDetector, zfsPoolEndpointsDue } from '../systems/zfs/index.ts';
-import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from './backup-server/index.ts';
+import { pbsDetector } from './backup-server/index.ts';
 import { backupRunsDetector } from './backups/index.ts';
 import { backupTasksToAsk } from './backups/tasks.ts';
 import { createdContainersDetector } from './created-containers.ts';
@@ -79,14 +79,6 @@ export function postedAlerts(memories: Memories): DetectorWorld['posted'] {
   if (memoryOf(memories, noAnswerDetector).ha?.since !== undefined) keys.push('blind/ha');
   return [...ofSystems, ...keys.map((key) => ({ key }))];
 }
-
-/** Returns the endpoints of the task logs that are worth one GET from that backup server. */
-export const backupServerLogsToAsk = (memories: Memories, server: string): string[] =>
-  pbsLogsToAsk(memoryOf(memories, pbsDetector), server);
-
-/** Returns the endpoints of the lists that show whether the open alerts of that backup server still hold. */
-export const backupServerListsToAsk = (memories: Memories, server: string, at: number): string[] =>
-  pbsListsToAsk(memoryOf(memories, pbsDetector), server, at);
 
 /**
  * Returns the endpoints that are worth one GET now because of what was seen: the logs of ended backups and failing

@@ -1,7 +1,8 @@
 import type { Stepwise } from '../../core/give-way.ts';
+import { parseJson } from '../../core/json.ts';
 import type { Observation } from '../../core/news.ts';
 import { maskFields, maskLogLines } from '../../core/text/outside-text.ts';
-import { isWebhookEndpoint, parseJson } from './notification-text.ts';
+import { isWebhookEndpoint } from './notification-text.ts';
 
 /** These are large, come every few seconds, and quote no program. */
 const ONLY_STATES = /^\/cluster\/(resources|status|ha\/status)\b/;

@@ -162,8 +162,7 @@ function checkHaProgress(memory: NoAnswerMemory, at: number, { cluster, limits }
 }
 
 /** Says whether HA shows nothing new through the node that was asked. Another node may know more. */
-export function isHaStatusStale(memories: Readonly<Record<string, object>>): boolean {
-  const { ha } = (memories[noAnswerDetector.name] ?? noAnswerDetector.initialMemory) as NoAnswerMemory;
+export function isHaStatusStale({ ha }: NoAnswerMemory): boolean {
   return ha?.unseen !== undefined && ha.unseen.to - ha.unseen.from >= HA_STALE_AFTER;
 }
 

@@ -1,7 +1,9 @@
 import { z } from 'zod';
+import { parseJson } from '../../core/json.ts';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { type GuestBackup, parseVzdumpSize, readVzdumpLog, type VzdumpLog } from '../../core/pve/vzdump-log.ts';
 import { DAY, HOUR, MINUTE, toSeconds } from '../../core/time-units.ts';
+import { readableEntries } from './read-answers.ts';
 
 /** Reads the notifications of PVE and PBS as a webhook brings them. They are written for people, so their words are parsed. */
 
@@ -49,7 +51,7 @@ export function readNotification(data: unknown): ProxmoxNotification | undefined
   if (!body) return undefined;
   const { message = '', severity = 'unknown', timestamp } = body;
   const title = body.title?.trim() ?? '';
-  const fields = fieldsAsText(body.fields);
+  const fields = Object.fromEntries(readableEntries(FieldValue, body.fields));
   const type = fields.type || TYPE_BY_TITLE.find(([pattern]) => pattern.test(title))?.[1];
   if (!type || (!title && !message)) return undefined;
   const fullHostname = fields.hostname || /\(([A-Za-z0-9.-]+)\)(?::|$)/.exec(title)?.[1];
@@ -65,23 +67,6 @@ export function readNotification(data: unknown): ProxmoxNotification | undefined
     jobId: fields['job-id'] || undefined,
     datastore: fields.datastore || undefined,
   };
-}
-
-function fieldsAsText(fields: Readonly<Record<string, unknown>>): Record<string, string> {
-  const readable: [string, string][] = [];
-  for (const [key, value] of Object.entries(fields)) {
-    const parsed = FieldValue.safeParse(value);
-    if (parsed.success) readable.push([key, parsed.data]);
-  }
-  return Object.fromEntries(readable);
-}
-
-export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 export function isWebhookEndpoint(endpoint: string): boolean {
@@ -151,20 +136,20 @@ function withDetailsFromLog(row: GuestBackup, loggedGuests: readonly GuestBackup
   const logged = loggedGuests.find(({ vmid }) => vmid === row.vmid);
   if (!logged) return row;
   const { type, after, notFrozen, notThawed, thawed, warnings } = logged;
-  const guest: GuestBackup = { ...row, type, after, thawed, warnings };
-  if (after) {
-    guest.result = 'ok';
-    guest.archive = logged.archive;
-    guest.bytes = logged.bytes;
-  }
-  if (notFrozen) guest.notFrozen = notFrozen;
-  if (notThawed) guest.notThawed = notThawed;
-  if (row.result === 'failed') {
-    if (logged.error) guest.error = logged.error;
-    if (logged.fullError) guest.fullError = logged.fullError;
-    if (logged.cause) guest.cause = logged.cause;
-  }
-  return guest;
+  const guest = {
+    ...row,
+    type,
+    after,
+    thawed,
+    warnings,
+    notFrozen: notFrozen || undefined,
+    notThawed: notThawed || undefined,
+  };
+  const failure =
+    row.result === 'failed' ? { error: logged.error, fullError: logged.fullError, cause: logged.cause } : {};
+  // What fails after the archive leaves a good backup.
+  if (after) return { ...guest, ...failure, result: 'ok', archive: logged.archive, bytes: logged.bytes };
+  return { ...guest, ...failure };
 }
 
 const SECONDS_PER_UNIT = { d: DAY, h: HOUR, min: MINUTE, m: MINUTE, s: 1, ms: toSeconds(1) };

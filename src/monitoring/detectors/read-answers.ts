@@ -15,32 +15,25 @@ export const strictName = z.string().min(1);
 /** Returns the rows of a list that can be read, and none when the answer is no list. */
 export function readableRows<S extends z.ZodType>(schema: S, data: unknown): z.output<S>[] {
   if (!Array.isArray(data) || data.length === 0) return [];
-  return collectReadable(schemaForRows(schema, data.length), data, []);
+  const reader = schemaForRows(schema, data.length);
+  const found: z.output<S>[] = [];
+  for (const row of data) {
+    const parsed = reader.safeParse(row);
+    if (parsed.success) found.push(parsed.data);
+  }
+  return found;
 }
 
 /** This many rows take a millisecond or two while their code is cold. */
 const ROWS_PER_STEP = 250;
 
-/** Works like {@link rows}, but gives way in between. It is for lists with a row for each guest. */
+/** Works like {@link readableRows}, but gives way in between. It is for lists with a row for each guest. */
 export function* readableRowsInSteps<S extends z.ZodType>(schema: S, data: unknown): Stepwise<z.output<S>[]> {
   if (!Array.isArray(data)) return [];
-  const reader = schemaForRows(schema, data.length);
   const found: z.output<S>[] = [];
   for (let from = 0; from < data.length; from += ROWS_PER_STEP) {
     yield;
-    collectReadable(reader, data.slice(from, from + ROWS_PER_STEP), found);
-  }
-  return found;
-}
-
-function collectReadable<S extends z.ZodType>(
-  reader: S,
-  data: readonly unknown[],
-  found: z.output<S>[],
-): z.output<S>[] {
-  for (const row of data) {
-    const parsed = reader.safeParse(row);
-    if (parsed.success) found.push(parsed.data);
+    found.push(...readableRows(schema, data.slice(from, from + ROWS_PER_STEP)));
   }
   return found;
 }
@@ -73,7 +66,7 @@ export function oncePerAnswer<T>(read: (data: unknown) => T): (data: unknown) =>
   };
 }
 
-/** Works like {@link once}, for a long list. The first caller should use `inSteps`, which gives way in between. */
+/** Works like {@link oncePerAnswer}, for a long list. The first caller should use `inSteps`, which gives way in between. */
 export function oncePerAnswerInSteps<T>(read: (data: unknown) => Stepwise<T>) {
   const cacheFor = oncePerAnswer((): { result?: T } => ({}));
   function* inSteps(data: unknown): Stepwise<T> {

@@ -16,9 +16,10 @@ import { formatDuration } from '../../core/text/format.ts';
 import { guestPart, guestsPart } from '../../core/text/parts.ts';
 import { MINUTE } from '../../core/time-units.ts';
 import { guestList } from './guest-names.ts';
-import { isQuorateByAnswer, readStartedTasks } from './ha/answers.ts';
+import { isQuorateByAnswer } from './ha/answers.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 import { guestRows, nodeRows } from './resources.ts';
+import { readStartedTasks } from './task-rows.ts';
 
 /**
  * Detects guests that were down while the cluster could not be asked, and run again where they were: the cluster lost

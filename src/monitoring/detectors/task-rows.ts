@@ -6,6 +6,9 @@ export const taskRows = oncePerAnswer((data): readonly TaskRow[] => readableRows
 
 export const TASK_LIST_PATH = /^(\/cluster\/tasks|\/nodes\/[^/]+\/tasks)$/;
 
+/** This captures the UPID, and what is asked about that task. */
+export const TASK_PATH = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/(status|log)$/;
+
 export const hasTaskEnded = ({ endtime, status = 'RUNNING' }: TaskRow) => endtime !== undefined || status !== 'RUNNING';
 
 export function tasksWithUpid(data: unknown) {
@@ -22,3 +25,12 @@ export function numberedLogLines(data: unknown) {
 export function logTexts(data: unknown): string[] {
   return readableRows(TaskLogRow, data).flatMap((line) => line.t ?? []);
 }
+
+/** This is a task that says where and when it began. Times are epoch seconds. */
+export type StartedTask = TaskRow & { node: string; type: string; starttime: number };
+
+export const readStartedTasks = oncePerAnswer((data): readonly StartedTask[] =>
+  taskRows(data).filter(
+    (row): row is StartedTask => row.node !== undefined && row.type !== undefined && row.starttime !== undefined,
+  ),
+);

@@ -2,7 +2,7 @@ import type { Stepwise } from '../../core/give-way.ts';
 import type { DetectorWorld, Observation } from '../../core/news.ts';
 import { MINUTE } from '../../core/time-units.ts';
 import { pathWithoutQuery } from './read-answers.ts';
-import { type PolledReplicationJob, readPolledReplicationJobs } from './replication/job.ts';
+import { NODE_REPLICATION_PATH, type PolledReplicationJob, readPolledReplicationJobs } from './replication/job.ts';
 import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts';
 
 /**
@@ -10,17 +10,17 @@ import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts'
  * replication job. Both are still known when their node is gone.
  */
 
-export type GuestsByVmid = DetectorWorld['guests'];
-export type LastSyncsByJob = DetectorWorld['syncs'];
+type WorldGuest = DetectorWorld['guests'][number];
+type LastSync = DetectorWorld['syncs'][string];
 
 export interface WorldMemory {
-  readonly guests: Record<number, GuestsByVmid[number]>;
+  readonly guests: Record<number, WorldGuest>;
   /** This counts the answers in a row that lacked a vmid. A node whose pvestatd restarts gives an empty list once. */
   missed: Readonly<Record<number, number>>;
   /** This is the RAM of each node. */
   memory: DetectorWorld['memory'];
   storages: DetectorWorld['storages'];
-  readonly syncs: Record<string, LastSyncsByJob[string]>;
+  readonly syncs: Record<string, LastSync>;
 }
 
 export const blankWorldMemory = (): WorldMemory => ({ guests: {}, missed: {}, memory: {}, storages: {}, syncs: {} });
@@ -29,7 +29,7 @@ export const blankWorldMemory = (): WorldMemory => ({ guests: {}, missed: {}, me
 export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data, at }: Observation): Stepwise<void> {
   if (status !== 200 || !Array.isArray(data) || data.length === 0) return;
   const path = pathWithoutQuery(endpoint);
-  if (/^\/nodes\/[^/]+\/replication$/.test(path)) updateSyncs(world, data, at);
+  if (NODE_REPLICATION_PATH.test(path)) updateSyncs(world, data, at);
   if (path !== '/cluster/resources') return;
   const guests = yield* guestRows.inSteps(data);
   yield;
@@ -67,7 +67,7 @@ function updateGuests(world: WorldMemory, listed: readonly GuestRow[]): void {
   world.missed = missed;
 }
 
-const isGuestUnchanged = (previous: GuestsByVmid[number], row: GuestRow): boolean =>
+const isGuestUnchanged = (previous: WorldGuest, row: GuestRow): boolean =>
   previous.status === row.status &&
   previous.node === row.node &&
   previous.type === row.type &&
@@ -77,7 +77,7 @@ const isGuestUnchanged = (previous: GuestsByVmid[number], row: GuestRow): boolea
   previous.hastate === row.hastate &&
   previous.tags.join(';') === (row.tags ?? '');
 
-const guestFromRow = (row: GuestRow, previous: GuestsByVmid[number] | undefined): GuestsByVmid[number] => ({
+const guestFromRow = (row: GuestRow, previous: WorldGuest | undefined): WorldGuest => ({
   vmid: row.vmid,
   type: row.type,
   node: row.node,
@@ -93,7 +93,7 @@ const guestFromRow = (row: GuestRow, previous: GuestsByVmid[number] | undefined)
 /** An unchanged sync is written again only this often, since hundreds of nodes report the same each minute. */
 const REWRITE_SYNC_EVERY = 5 * MINUTE;
 
-function isSyncUpToDate(stored: LastSyncsByJob[string] | undefined, row: PolledReplicationJob, at: number): boolean {
+function isSyncUpToDate(stored: LastSync | undefined, row: PolledReplicationJob, at: number): boolean {
   if (stored === undefined || at - stored.at >= REWRITE_SYNC_EVERY || at < stored.at) return false;
   return stored.lastSync === row.last_sync && stored.target === row.target && stored.source === row.source;
 }

@@ -8,8 +8,10 @@ import { GuestConfigAnswer, startsAtBoot } from '../../../src/core/pve/answers/g
 import { replicationJobFrom, replicationStateFrom } from '../../../src/core/pve/replication-jobs.ts';
 import { readMonitoredBackupJobs } from '../../../src/monitoring/detectors/backups/jobs.ts';
 import { readClusterStatus } from '../../../src/monitoring/detectors/ha/answers.ts';
-import { configuredReplicationJobs } from '../../../src/monitoring/detectors/replication/configured.ts';
-import { readPolledReplicationJobs } from '../../../src/monitoring/detectors/replication/job.ts';
+import {
+  configuredReplicationJobs,
+  readPolledReplicationJobs,
+} from '../../../src/monitoring/detectors/replication/job.ts';
 import { guestRows } from '../../../src/monitoring/detectors/resources.ts';
 import { summarizeCephStatus } from '../../../src/monitoring/systems/ceph/answers.ts';
 

@@ -112,11 +112,9 @@ export function settleAwaitedBackups(memory: AwaitedBackups, run: EndedBackupRun
       const currentNode = guests[wait.vmid ?? 0]?.node ?? wait.node;
       return currentNode === wait.node && isCleanRepetition(wait, run, incident);
     };
-    const unfulfilled = waits.filter((wait) => !isFulfilled(wait));
-    noteGivenUp(memory, incident, unfulfilled.filter(isLeftOut));
-    const remaining = unfulfilled.filter((wait) => !isLeftOut(wait));
-    memory.waiting[incident] = remaining;
-    if (remaining.length < waits.length) helped.push(incident);
+    memory.waiting[incident] = waits.filter((wait) => !isFulfilled(wait));
+    giveUpWaits(memory, incident, isLeftOut);
+    if (memory.waiting[incident].length < waits.length) helped.push(incident);
   }
   return helped;
 }
@@ -139,10 +137,15 @@ function isCleanRepetition(wait: AwaitedBackup, run: EndedBackupRun, incident: s
 const isIncidentOfJob = (incident: string, { node }: AwaitedBackup): boolean =>
   incident !== `backup/${node}` && !/^backup\/\d+$/.test(incident);
 
-/** Guests that were only guessed are not noted. */
-function noteGivenUp({ lost }: AwaitedBackups, incident: string, waits: readonly AwaitedBackup[]): void {
-  const vmids = waits.filter(({ by }) => !by).flatMap(({ vmid }) => vmid ?? []);
+/** Stops waiting for the backups of an alert that match, and returns them. Guests that were only guessed are not noted as lost. */
+function giveUpWaits({ waiting, lost }: AwaitedBackups, incident: string, matches: (wait: AwaitedBackup) => boolean) {
+  const { givenUp = [], kept = [] } = Object.groupBy(waiting[incident] ?? [], (wait) =>
+    matches(wait) ? 'givenUp' : 'kept',
+  );
+  waiting[incident] = kept;
+  const vmids = givenUp.filter(({ by }) => !by).flatMap(({ vmid }) => vmid ?? []);
   if (vmids.length > 0) lost[incident] = [...new Set([...(lost[incident] ?? []), ...vmids])];
+  return givenUp;
 }
 
 type MissedBackup = Pick<AwaitedBackup, 'vmid' | 'storage' | 'by'>;
@@ -212,16 +215,13 @@ const WAIT_FOR_MANUAL_RUN = WEEK;
 /** Gives up on guests that were destroyed, and on old runs by hand whose guests were backed up elsewhere since. */
 export function giveUpOnRemovedGuests(memory: AwaitedBackups, at: number, { guests }: DetectorWorld): void {
   const timesPerStorage = Object.values(memory.good);
-  for (const [incident, waits] of Object.entries(memory.waiting)) {
-    const isPointless = (wait: AwaitedBackup) => {
+  for (const incident of Object.keys(memory.waiting)) {
+    giveUpWaits(memory, incident, (wait) => {
       const { vmid, since, existed } = wait;
       if (vmid !== undefined && existed && !(vmid in guests)) return true;
       if (isIncidentOfJob(incident, wait) || since === 0 || at - since < WAIT_FOR_MANUAL_RUN) return false;
       return vmid === undefined || !(vmid in guests) || timesPerStorage.some((times) => (times[vmid] ?? 0) > since);
-    };
-    if (!waits.some(isPointless)) continue;
-    noteGivenUp(memory, incident, waits.filter(isPointless));
-    memory.waiting[incident] = waits.filter((wait) => !isPointless(wait));
+    });
   }
 }
 
@@ -238,23 +238,15 @@ export function giveUpOnDestroyedGuests(
     const at = destroyed[vmid];
     return at !== undefined && since <= at && at <= until;
   };
-  const vmids: number[] = [];
-  for (const [incident, waits] of Object.entries(memory.waiting)) {
-    const pointless = waits.filter(isDestroyed);
-    noteGivenUp(memory, incident, pointless);
-    memory.waiting[incident] = waits.filter((wait) => !isDestroyed(wait));
-    vmids.push(...pointless.flatMap(({ vmid }) => vmid ?? []));
-  }
-  return vmids;
+  const givenUp = Object.keys(memory.waiting).flatMap((incident) => giveUpWaits(memory, incident, isDestroyed));
+  return givenUp.flatMap(({ vmid }) => vmid ?? []);
 }
 
 /** Gives up on the jobs that the cluster no longer has. */
 export function giveUpOnRemovedJobs(memory: AwaitedBackups, previousJobs: readonly MonitoredBackupJob[]): void {
-  for (const [incident, waits] of Object.entries(memory.waiting)) {
+  for (const incident of Object.keys(memory.waiting)) {
     const isItsJob = ({ id }: MonitoredBackupJob) => incident === `backup/${id}`;
-    if (!previousJobs.some(isItsJob) || memory.jobs.some(isItsJob)) continue;
-    noteGivenUp(memory, incident, waits);
-    memory.waiting[incident] = [];
+    if (previousJobs.some(isItsJob) && !memory.jobs.some(isItsJob)) giveUpWaits(memory, incident, () => true);
   }
 }
 

@@ -22,7 +22,6 @@ import { backupRunNews, classifyBackupRun, type RunNews } from './news.ts';
 import {
   type BackupTask,
   type BackupTasksMemory,
-  backupTaskLogLines,
   collectBackupTasks,
   isBackupTaskEndpoint,
   markBackupTaskReported,
@@ -146,7 +145,7 @@ function diedWithNode(task: BackupTask, at: number, world: DetectorWorld): boole
 
 function reportTask(memory: BackupRunsMemory, task: BackupTask, exit: string, world: DetectorWorld): DetectedNews[] {
   const { node, start } = task;
-  const log = readVzdumpLog(backupTaskLogLines(task));
+  const log = readVzdumpLog(Object.values(task.lines));
   const verdict = classifyBackupRun(log, exit, task.whole === true);
   const neverBegan = verdict.allGuestsMissed === true;
   const jobId = findBackupJobId(memory.jobs, { ...task, exit, neverBegan, command: log.command });

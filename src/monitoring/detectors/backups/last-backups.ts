@@ -1,11 +1,11 @@
 import type { GuestName } from '../../../core/news.ts';
-import { type BackupCoverageMemory, backupCoverageDetector } from '../../conditions/backup-coverage.ts';
+import { backupCoverageDetector } from '../../conditions/backup-coverage.ts';
+import { memoryOf } from '../detector-list.ts';
 import type { DetectorMemory } from '../index.ts';
 
 /** Reads from monitoring's memory when guests were last backed up successfully, as the lists of the storages showed. */
 
-const coverageMemory = ({ parts }: DetectorMemory) =>
-  (parts[backupCoverageDetector.name] ?? backupCoverageDetector.initialMemory) as BackupCoverageMemory;
+const coverageMemory = ({ parts }: DetectorMemory) => memoryOf(parts, backupCoverageDetector);
 
 /** All guests but templates should have backups. */
 export function guestsToBackUp(memory: DetectorMemory | undefined): readonly GuestName[] {

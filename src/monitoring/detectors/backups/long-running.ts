@@ -12,7 +12,7 @@ import { formatDuration } from '../../../core/text/format.ts';
 import { DAY, HOUR } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { vzdumpLockCause } from './diagnosis.ts';
-import { type BackupTask, type BackupTasksMemory, backupTaskLogLines } from './tasks.ts';
+import type { BackupTask, BackupTasksMemory } from './tasks.ts';
 
 /**
  * Detects a backup that does not end, mostly because its storage went away. Only one vzdump runs at a time on a node, so
@@ -44,7 +44,7 @@ function runsTooLong({ exit, runsAt = 0, start, grewAt = start }: BackupTask, at
 }
 
 function hangsNews(task: BackupTask, at: number, world: DetectorWorld): DetectedNews {
-  const log = readVzdumpLog(backupTaskLogLines(task));
+  const log = readVzdumpLog(Object.values(task.lines));
   const guest = guestInProgress(log, world);
   const storage = log.command?.storage;
   const where = guest ? `${vmidAndName(guest)} on ${task.node}` : task.node;

@@ -76,11 +76,9 @@ export function classifyBackupRun(log: LogSummary, exit: string, isLogWhole = tr
   return failed;
 }
 
-const firstFailureAfterArchive = ({ guests }: LogSummary) => guests.find(({ after }) => after)?.after;
-
 /** The step counts only if it explains the exit status. Otherwise a guest that the log does not show may have failed. */
 function unfinishedStep(log: LogSummary, exit: string): StepAfterArchive | undefined {
-  const step = firstFailureAfterArchive(log)?.step;
+  const step = log.guests.find(({ after }) => after)?.after?.step;
   if (step && (exit === 'job errors' || failedStepAfterArchive(exit))) return step;
   if (/^command '.* job-end' failed/.test(exit)) return 'hook';
   return undefined;

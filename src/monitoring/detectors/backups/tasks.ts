@@ -5,7 +5,7 @@ import { isVzdumpNoise } from '../../../core/pve/vzdump-log.ts';
 import { hasDestroyedGuest } from '../../../core/tasks.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
 import { decodePathPart, pathWithoutQuery } from '../read-answers.ts';
-import { numberedLogLines, tasksWithUpid } from '../task-rows.ts';
+import { numberedLogLines, TASK_LIST_PATH, TASK_PATH, tasksWithUpid } from '../task-rows.ts';
 
 /** Collects what is known of each backup task, from lists of tasks, its status and the pages of its log. */
 
@@ -18,7 +18,7 @@ export interface BackupTask {
   token?: string;
   /** This is its exit status, which is absent while it runs. */
   exit?: string;
-  /** This is its log by line number, without the noise. */
+  /** This is its log by line number, without the noise. As keys, numbers keep their order. */
   lines: Record<number, string>;
   /** The log was read up to this line. */
   upTo: number;
@@ -67,11 +67,9 @@ const READ_RUNNING_LOG_EVERY = HOUR;
 /** A question to an unreachable node takes many seconds, so it is not repeated soon. */
 const PAUSE_IF_UNREACHABLE = 4 * MINUTE;
 
-const TASK_PATH = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/(status|log)$/;
-
 export function isBackupTaskEndpoint(endpoint: string): boolean {
   const path = pathWithoutQuery(endpoint);
-  if (path === '/cluster/tasks' || /^\/nodes\/[^/]+\/tasks$/.test(path)) return true;
+  if (TASK_LIST_PATH.test(path)) return true;
   const upid = TASK_PATH.exec(path)?.[1];
   return upid !== undefined && readUpid(decodePathPart(upid))?.type === 'vzdump';
 }
@@ -199,12 +197,6 @@ function addLogPage(task: BackupTask, data: unknown, pageSize: number): void {
     // The log of a task that was killed has no such last line.
     task.whole = true;
   }
-}
-
-export function backupTaskLogLines(task: BackupTask): string[] {
-  return Object.entries(task.lines)
-    .sort(([a], [b]) => Number(a) - Number(b))
-    .map(([, line]) => line);
 }
 
 /** After this, nothing of the task is asked for or reported again. */

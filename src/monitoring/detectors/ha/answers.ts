@@ -19,12 +19,12 @@ import {
   rowsOfType,
   strictName,
 } from '../read-answers.ts';
-import { taskRows } from '../task-rows.ts';
 
 /** Reads the answers about the state of HA and the cluster. Each also says whether the node that was asked has quorum. */
 
 /** This endpoint is asked most often of all. */
 export const HA_STATUS_ENDPOINT = '/cluster/ha/status/current';
+export const HA_MANAGER_PATH = '/cluster/ha/status/manager_status';
 
 export interface LrmRow {
   readonly node: string;
@@ -71,7 +71,7 @@ export interface HaManagerAnswer {
   readonly nodes: readonly (readonly [node: string, state: string])[];
   /** Somebody asked these nodes into maintenance. */
   readonly requested: readonly string[];
-  readonly disarm?: { readonly mode?: string | undefined; readonly state?: string | undefined };
+  readonly disarmMode?: string;
   /** These services failed to start on those nodes. */
   readonly failed: readonly (readonly [sid: string, nodes: readonly string[]])[];
   /** These services left that node for its maintenance. */
@@ -93,19 +93,12 @@ export const readClusterStatus = oncePerAnswer(parseClusterStatus);
 
 function* parseCurrent(data: unknown): Stepwise<HaCurrentAnswer> {
   const allRows = yield* readableRowsInSteps(HaStatusRow, data);
-  const {
-    quorum = [],
-    master = [],
-    fencing = [],
-    lrm = [],
-    service = [],
-  } = Object.groupBy(allRows, (row) => row.type ?? '');
-  const [fencingRow] = fencing;
+  const { quorum, master, fencing, lrm = [], service = [] } = Object.groupBy(allRows, (row) => row.type ?? '');
   return {
-    quorate: quorum[0]?.quorate,
-    master: readMaster(master[0]),
-    armed: fencingRow?.['armed-state'],
-    disarmMode: fencingRow?.resource_mode,
+    quorate: quorum?.[0]?.quorate,
+    master: readMaster(master?.[0]),
+    armed: fencing?.[0]?.['armed-state'],
+    disarmMode: fencing?.[0]?.resource_mode,
     lrms: lrm.flatMap((row) => readLrm(row) ?? []),
     services: service.flatMap((row) => readService(row) ?? []),
   };
@@ -122,17 +115,10 @@ function readLrm({ node, status = '', timestamp }: HaStatusRow): LrmRow | undefi
   return { node, mode: parseLrmMode(status), timestamp, masked: /\((old timestamp|detected time)/.test(status) };
 }
 
-function readService({
-  sid = '',
-  node,
-  state,
-  failback,
-  group,
-  crm_state,
-  request_state,
-}: HaStatusRow): HaServiceRow | undefined {
+function readService(row: HaStatusRow): HaServiceRow | undefined {
+  const { sid = '', node, state, failback, group } = row;
   if (!/^(ct|vm):\d+$/.test(sid) || node === undefined || state === undefined) return undefined;
-  return { sid, node, state, failback, group, crm: crm_state, request: request_state };
+  return { sid, node, state, failback, group, crm: row.crm_state, request: row.request_state };
 }
 
 /** Reads `restart` from `ovh2 (restart mode, watchdog standby, …)`. The status of a dead LRM hides its mode (PVE 9.2). */
@@ -161,7 +147,7 @@ function parseManagerStatus(data: unknown): HaManagerAnswer | undefined {
     requested: readableEntries(HaNodeRequestEntry, manager.node_request)
       .filter(([, request]) => request.maintenance === true)
       .map(([node]) => node),
-    disarm: manager.disarm,
+    disarmMode: manager.disarm?.mode,
     failed,
     evacuated,
     targets,
@@ -196,30 +182,9 @@ export function isQuorateByAnswer({ endpoint, status, data }: Observation): bool
       return readClusterStatus(data).quorate;
     case HA_STATUS_ENDPOINT:
       return readHaCurrent(data).quorate;
-    case '/cluster/ha/status/manager_status':
+    case HA_MANAGER_PATH:
       return readHaManager(data)?.quorate;
     default:
       return undefined;
   }
 }
-
-/** This is a task that says where and when it began. Times are epoch seconds. */
-export interface StartedTask {
-  node: string;
-  type: string;
-  id: string;
-  user: string;
-  starttime: number;
-  endtime?: number;
-  status?: string;
-}
-
-/** Reads the answer of `/cluster/tasks`. */
-export const readStartedTasks = oncePerAnswer((data): readonly StartedTask[] => {
-  const tasks: StartedTask[] = [];
-  for (const { node, type, id, user, starttime, endtime, status } of taskRows(data)) {
-    if (node === undefined || type === undefined || starttime === undefined) continue;
-    tasks.push({ node, type, id, user, starttime, endtime, status });
-  }
-  return tasks;
-});

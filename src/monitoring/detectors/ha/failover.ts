@@ -178,25 +178,22 @@ export function reportFailover(context: HaContext, sid: string, move: HaMove): v
 
 function failoverFacts({ memory, world }: HaContext, sid: string, move: HaMove, missing: MissingDisks | undefined) {
   const state = failoverState(move);
-  const facts: FactsToReport<'ha-failover'> = { cause: move.cause ?? 'node lost', state };
-  if (move.fencedAt !== undefined) facts.fencedAt = move.fencedAt;
-  if (move.tried.length > 1 || state === 'failed') facts.tried = move.tried;
-  if (move.endedAt !== undefined) facts.downtime = Math.max(0, move.endedAt - move.startedAt);
-  if (move.rescue?.length) facts.rescue = move.rescue;
-  if (missing) facts.missingDisks = missing;
   const ram = world.memory[move.to];
-  if (ram) facts.memory = { node: move.to, used: ram.used, total: ram.total };
-  if (memory.services[sid]?.failback) facts.failback = true;
-  if (state === 'failed') {
-    facts.instead = ['ha-failover'];
-    facts.needsManual = HA_ERROR_MANUAL_STEPS;
-  } else if (move.failed) {
-    facts.instead = ['ha-failover-failed'];
-  }
-  if (memory.nodes[move.from]?.cutSince === undefined && move.dataLoss?.seconds && !move.ordered) {
-    facts.note = 'if the node was only cut off, its guests wrote up to 60 s longer';
-  }
-  return facts;
+  const mayHaveBeenCutOff = memory.nodes[move.from]?.cutSince === undefined && move.dataLoss?.seconds && !move.ordered;
+  const facts: FactsToReport<'ha-failover'> = {
+    cause: move.cause ?? 'node lost',
+    state,
+    fencedAt: move.fencedAt,
+    tried: move.tried.length > 1 || state === 'failed' ? move.tried : undefined,
+    downtime: move.endedAt === undefined ? undefined : Math.max(0, move.endedAt - move.startedAt),
+    rescue: move.rescue?.length ? move.rescue : undefined,
+    missingDisks: missing,
+    memory: ram && { node: move.to, used: ram.used, total: ram.total },
+    failback: memory.services[sid]?.failback || undefined,
+    note: mayHaveBeenCutOff ? 'if the node was only cut off, its guests wrote up to 60 s longer' : undefined,
+  };
+  if (state === 'failed') return { ...facts, instead: ['ha-failover'], needsManual: HA_ERROR_MANUAL_STEPS };
+  return move.failed ? { ...facts, instead: ['ha-failover-failed'] } : facts;
 }
 
 /** Returns where the disks of a service are if it lacks them, and remembers that as reported. */

@@ -8,9 +8,11 @@ import {
 } from '../nodes/evidence.ts';
 import { updateNodeOutages } from '../nodes/index.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
+import { NODE_REPLICATION_PATH } from '../replication/job.ts';
 import { GUEST_CONFIG_PATH } from '../resources.ts';
 import { followFailoverAftermath } from './aftermath.ts';
 import {
+  HA_MANAGER_PATH,
   HA_STATUS_ENDPOINT,
   type HaCurrentAnswer,
   isQuorateByAnswer,
@@ -31,16 +33,14 @@ import { seeClusterTasks } from './tasks.ts';
  * the times and states of HA.
  */
 
-const MANAGER_STATUS = '/cluster/ha/status/manager_status';
 const CLUSTER_PATHS = [
   '/cluster/status',
   HA_STATUS_ENDPOINT,
-  MANAGER_STATUS,
+  HA_MANAGER_PATH,
   '/cluster/tasks',
   '/cluster/replication',
   HA_GROUPS_ENDPOINT,
 ];
-const NODE_REPLICATION_PATH = /^\/nodes\/([^/]+)\/replication$/;
 
 /** More seconds than these between two answers with quorum are a pause, after which a node's silence proves nothing yet. */
 const LONGEST_GAP = 30;
@@ -91,7 +91,7 @@ function seeQuorateStatus(context: HaContext, path: string, data: unknown): void
   memory.quorateAt = at;
   noteOthersQuorate(memory);
   if (path === '/cluster/status') seeMemberStatus(memory, readClusterStatus(data), at);
-  else if (path === MANAGER_STATUS) seeManagerStatus(context, data);
+  else if (path === HA_MANAGER_PATH) seeManagerStatus(context, data);
   else seeCurrentStatus(context, readHaCurrent(data));
   updateNodeOutages(withClusterTime(context));
 }
@@ -124,7 +124,7 @@ function seeManagerStatus({ memory, world, at }: HaContext, data: unknown): void
     if (service) service.target = target;
   }
   memory.failed = Object.fromEntries(manager.failed.map(([sid, nodes]) => [sid, [...nodes]]));
-  if (manager.disarm?.mode && memory.disarm) memory.disarm.mode ??= manager.disarm.mode;
+  if (manager.disarmMode && memory.disarm) memory.disarm.mode ??= manager.disarmMode;
 }
 
 function seeCurrentStatus(context: HaContext, current: HaCurrentAnswer): void {
@@ -174,8 +174,7 @@ export function nodeTables(memory: HaMemory): NodeTables {
 }
 
 /** Lists the nodes that were members by the last answer, if that came after `since`. */
-export function nodesOnlineSince(memories: Readonly<Record<string, object>>, since: number): readonly string[] {
-  const { nodes } = (memories[haDetector.name] ?? haDetector.initialMemory) as HaMemory;
+export function nodesOnlineSince({ nodes }: HaMemory, since: number): readonly string[] {
   return Object.entries(nodes)
     .filter(([, { online, onlineAt = 0 }]) => online && onlineAt >= since)
     .map(([name]) => name);

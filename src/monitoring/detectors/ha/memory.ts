@@ -240,7 +240,6 @@ export interface HaMemory {
     /** At `movedAt`, the stamp was this many seconds old. */
     age: number;
   };
-  armed?: string;
   /** It is set while HA is disarmed. `said` sums up what was last reported. */
   disarm?: { startedAt: number; disarmedAt?: number; mode?: string; said?: string };
   /** These are the nodes on which each service has failed to start, by sid. */

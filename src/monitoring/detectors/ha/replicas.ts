@@ -1,5 +1,4 @@
-import { completeReplicationJobs } from '../replication/configured.ts';
-import { type PolledReplicationJob, readPolledReplicationJobs } from '../replication/job.ts';
+import { completeReplicationJobs, type PolledReplicationJob, readPolledReplicationJobs } from '../replication/job.ts';
 import { countMissedEndangeredJobs } from './aftermath.ts';
 import { recheckAllDisks, seeMissingVolume } from './disk-checks.ts';
 import { sidOfVmid } from './failback.ts';

@@ -217,12 +217,10 @@ function followState(context: HaContext, row: HaServiceRow, service: HaServiceMe
   expireMove(context, sid, service);
 
   service.state = row.state;
-  if (crm) service.crm = crm;
-  else delete service.crm;
+  service.crm = crm || undefined;
   if (row.request) service.request = row.request;
   if (row.failback !== undefined) service.failback = row.failback;
-  if (row.group) service.group = row.group;
-  else delete service.group;
+  service.group = row.group || undefined;
 }
 
 function expireMove(context: HaContext, sid: string, service: HaServiceMemory): void {

@@ -1,6 +1,6 @@
 import { toBotClock } from '../nodes/evidence.ts';
 import { noteOutageFoundLate } from '../nodes/index.ts';
-import { readStartedTasks, type StartedTask } from './answers.ts';
+import { readStartedTasks, type StartedTask } from '../task-rows.ts';
 import { seeMissingVolume } from './disk-checks.ts';
 import { newFailoverMove } from './failover.ts';
 import { type HaContext, type HaMemory, type HaMove, servicesWithMove, vmidInSid } from './memory.ts';

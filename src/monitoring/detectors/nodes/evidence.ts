@@ -178,19 +178,14 @@ export function weighAbsence(node: NodeMemory, context: HaContext): AbsenceEvide
   };
 }
 
-function newestSignOfLife({ movedAt = 0, alive = 0, online, onlineAt, state, stateSince }: NodeMemory): number {
+function newestSignOfLife({ movedAt = 0, alive = 0, online, onlineAt = 0, state, stateSince = 0 }: NodeMemory): number {
   // What it wrote proves that it lived then, not when the bot read it: it may have died in between.
-  const times = [0, Math.min(movedAt, alive)];
-  if (online && onlineAt !== undefined) times.push(onlineAt);
-  if (state === 'online' && stateSince !== undefined) times.push(stateSince);
-  return Math.max(...times);
+  const wroteAt = Math.min(movedAt, alive);
+  return Math.max(0, wroteAt, online ? onlineAt : 0, state === 'online' ? stateSince : 0);
 }
 
-function newestSignOfAbsence({ online, onlineAt, state, stateAt, stateSince }: NodeMemory): number {
-  const times = [0];
-  if (online === false && onlineAt !== undefined) times.push(onlineAt);
-  if (state === 'unknown' && stateAt !== undefined) times.push(stateAt);
+function newestSignOfAbsence({ online, onlineAt = 0, state, stateAt = 0, stateSince = 0 }: NodeMemory): number {
   // HA keeps `fence` until it has fenced the node, also when that is back. So only the start of this state counts.
-  if (state === 'fence' && stateSince !== undefined) times.push(stateSince);
-  return Math.max(...times);
+  const fenceSince = state === 'fence' ? stateSince : 0;
+  return Math.max(0, fenceSince, online === false ? onlineAt : 0, state === 'unknown' ? stateAt : 0);
 }

@@ -1,5 +1,5 @@
-import { type Wording, worded } from '../../../core/advice.ts';
-import type { DetectedNews, GuestName, Severity } from '../../../core/news.ts';
+import { worded } from '../../../core/advice.ts';
+import type { GuestName, Severity } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
@@ -119,7 +119,7 @@ function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, o
     delete outage.stalledSince;
     outage.fenceSince = at;
     const text = `Node ${name} is fenced now, after ${formatDuration(at - since)}`;
-    context.report(stuckFencingNews(name, outage, { at, startedAt: since, endedAt: at }, worded(text)));
+    context.report({ ...stuckFencingFields(name, outage, at), startedAt: since, endedAt: at, ...worded(text) });
     return;
   }
 
@@ -136,24 +136,11 @@ function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, o
     ['HA starts its guests on no other node until it is fenced.'],
     { id: 'switch-off', says: `make sure that ${name} is off.`, needs: [] },
   );
-  context.report(stuckFencingNews(name, outage, { at, startedAt: fenceSince }, wording));
+  context.report({ ...stuckFencingFields(name, outage, at), startedAt: fenceSince, ...wording });
 }
 
-function stuckFencingNews(
-  name: string,
-  { guests }: NodeOutageMemory,
-  times: Pick<DetectedNews, 'at' | 'startedAt' | 'endedAt'>,
-  wording: Wording,
-): DetectedNews {
-  return {
-    kind: 'fencing-stalled',
-    severity: 'critical',
-    incident: `node/${name}`,
-    phase: 'goes-on',
-    node: name,
-    ...times,
-    guests: guests.filter(({ sid }) => sid !== undefined),
-    ...wording,
-    facts: {},
-  };
+function stuckFencingFields(name: string, outage: NodeOutageMemory, at: number) {
+  const guests = outage.guests.filter(({ sid }) => sid !== undefined);
+  const stuck = { kind: 'fencing-stalled', severity: 'critical', phase: 'goes-on' } as const;
+  return { ...stuck, incident: `node/${name}`, node: name, at, guests, facts: {} };
 }

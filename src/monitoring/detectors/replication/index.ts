@@ -14,8 +14,13 @@ import { jobList } from '../guest-names.ts';
 import { isWebhookEndpoint } from '../notification-text.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
 import { logTexts } from '../task-rows.ts';
-import { configuredReplicationJobs } from './configured.ts';
-import { diagnoseReplicationJob, type PolledReplicationJob, readPolledReplicationJobs } from './job.ts';
+import {
+  configuredReplicationJobs,
+  diagnoseReplicationJob,
+  NODE_REPLICATION_PATH,
+  type PolledReplicationJob,
+  readPolledReplicationJobs,
+} from './job.ts';
 import { type ReplicationMailMemory, reportReplicationMail } from './mail.ts';
 import {
   checkReplicationJob,
@@ -37,7 +42,6 @@ export interface ReplicationMemory extends ReplicationMailMemory {
   begun: boolean;
 }
 
-const NODE_PATH = /^\/nodes\/([^/]+)\/replication$/;
 const STATUS_PATH = /^\/nodes\/[^/]+\/replication\/(\d+-\d+)\/status$/;
 const LOG_PATH = /^\/nodes\/[^/]+\/replication\/(\d+-\d+)\/log$/;
 
@@ -53,7 +57,7 @@ export const replicationDetector: Detector<ReplicationMemory> = {
   readsEndpoint(endpoint) {
     const path = pathWithoutQuery(endpoint);
     if (isWebhookEndpoint(path) || path === '/cluster/replication') return true;
-    return [NODE_PATH, STATUS_PATH, LOG_PATH].some((pattern) => pattern.test(path));
+    return [NODE_REPLICATION_PATH, STATUS_PATH, LOG_PATH].some((pattern) => pattern.test(path));
   },
   readAnswer(memory, observation, world) {
     if (observation.status === 200) return seeAnswer(memory, observation, world);
@@ -90,7 +94,7 @@ interface MovedJob {
 function seeJobStates(memory: ReplicationMemory, path: string, data: unknown, at: number, world: DetectorWorld) {
   const isSingleJob = STATUS_PATH.test(path);
   // A node lists only the jobs that run from it, and may leave out their source.
-  const source = NODE_PATH.exec(path)?.[1];
+  const source = NODE_REPLICATION_PATH.exec(path)?.[1];
   const listed = readPolledReplicationJobs(isSingleJob ? [data] : data).map((row) =>
     row.source ? row : { ...row, source },
   );
@@ -244,11 +248,7 @@ function seeJobLog(memory: ReplicationMemory, id: string, data: unknown, at: num
 
 /** Returns the endpoints of the logs of failing jobs whose last try was not read yet. */
 export function replicationLogsToAsk(memory: ReplicationMemory): string[] {
-  const endpoints: string[] = [];
-  for (const { row, logTry } of Object.values(memory.jobs)) {
-    if (row.fail_count > 0 && row.source && logTry !== row.last_try) {
-      endpoints.push(`/nodes/${row.source}/replication/${row.id}/log?limit=0`);
-    }
-  }
-  return endpoints;
+  return Object.values(memory.jobs)
+    .filter(({ row, logTry }) => row.fail_count > 0 && row.source && logTry !== row.last_try)
+    .map(({ row }) => `/nodes/${row.source}/replication/${row.id}/log?limit=0`);
 }

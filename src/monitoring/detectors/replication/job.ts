@@ -1,11 +1,24 @@
 import type { Advice } from '../../../core/card.ts';
-import { ReplicationStateRow } from '../../../core/pve/answers/replication.ts';
+import { ReplicationJobRow, ReplicationStateRow } from '../../../core/pve/answers/replication.ts';
 import { findReplicationCause, type ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication-health.ts';
 import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { oncePerAnswer, readableRows } from '../read-answers.ts';
 
-/** Reads the rows of `/nodes/N/replication`, and says what state a job is in and why it fails. */
+/** Reads the rows of replication jobs, and says what state a job is in and why it fails. */
+
+/** Reads the answer of `/cluster/replication`. Its id alone is enough for a job to count as existing. */
+export const configuredReplicationJobs = oncePerAnswer((data) => readableRows(ReplicationJobRow, data));
+
+/** Returns the jobs that say which guest they copy, and where to. */
+export const completeReplicationJobs = (data: unknown) =>
+  configuredReplicationJobs(data).filter(
+    (job): job is ReplicationJobRow & { guest: number; target: string } =>
+      job.guest !== undefined && job.target !== undefined,
+  );
+
+/** A node lists the states of its jobs there. This captures the node. */
+export const NODE_REPLICATION_PATH = /^\/nodes\/([^/]+)\/replication$/;
 
 /** A job that has not run yet has a duration of 0. */
 export type PolledReplicationJob = ReplicationStateRow & { target: string; duration: number };
