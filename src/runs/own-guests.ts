@@ -1,3 +1,4 @@
+import { guestsNotStartedByBoot } from '../core/operations/node/power.ts';
 import { LEFT_ALONE, mayBeOwnWork, wasLeftAlone } from '../core/own-work.ts';
 import type { Plan } from '../core/plan.ts';
 import { mapWithLimit } from '../core/slices.ts';
@@ -16,7 +17,12 @@ export async function whyLeftAlone(
   const row = journal.row(n);
   if (row && wasLeftAlone(row)) return 'somebody else had stopped it before the reboot, so this run did not start it';
   const { probe, stage } = plan.steps[n] ?? {};
-  if (probe?.kind === 'guest-running') return whyOutOfReach(await sameGuest.locateGuestOfStep(n), probe.node);
+  if (probe?.kind === 'guest-running') {
+    const hasRun = probe.want && wasStartedByBoot(probe.vmid, n, plan, journal);
+    if (hasRun && (await sameGuest.readGuestOfStep(n))?.status === 'stopped')
+      return 'it ran after the reboot and is STOPPED now, perhaps on purpose, so this run did not start it';
+    return whyOutOfReach(await sameGuest.locateGuestOfStep(n), probe.node);
+  }
   if (probe?.kind !== 'guest-moved') return undefined;
   const away = [...plan.steps.slice(0, n).entries()].findLast(
     ([, step]) => step.stage === stage && step.probe.kind === 'guest-moved' && step.probe.vmid === probe.vmid,
@@ -29,6 +35,14 @@ export async function whyLeftAlone(
   }
   if (place !== probe.target) return whyOutOfReach(place, probe.node);
   return away ? undefined : 'it was there already, and this run did not move it';
+}
+
+/** Whether the last reboot before step `n` ended with the guest seen running. */
+function wasStartedByBoot(vmid: number, n: number, { steps }: Plan, journal: RunJournal): boolean {
+  const rebootNumber = steps.slice(0, n).findLastIndex(({ probe }) => probe.kind === 'node-power' && probe.goes);
+  const [reboot, row] = [steps[rebootNumber]?.probe, journal.row(rebootNumber)];
+  if (reboot?.kind !== 'node-power' || row?.state !== 'done' || row.sent === 0) return false;
+  return reboot.starts.includes(vmid) && !guestsNotStartedByBoot(row.result).includes(vmid);
 }
 
 function whyOutOfReach(place: string | null | undefined, expected: string): string | undefined {
