@@ -249,6 +249,6 @@ function seeJobLog(memory: ReplicationMemory, id: string, data: unknown, at: num
 /** Returns the endpoints of the logs of failing jobs whose last try was not read yet. */
 export function replicationLogsToAsk(memory: ReplicationMemory): string[] {
   return Object.values(memory.jobs)
-    .filter(({ row, logTry }) => row.fail_count > 0 && row.source && logTry !== row.last_try)
-    .map(({ row }) => `/nodes/${row.source}/replication/${row.id}/log?limit=0`);
+    .filter(({ row, logTry }) => row.fail_count > 0 && logTry !== row.last_try)
+    .flatMap(({ row }) => (row.source ? [`/nodes/${row.source}/replication/${row.id}/log?limit=0`] : []));
 }
