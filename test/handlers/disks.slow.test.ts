@@ -191,7 +191,7 @@ test('a disk whose call is lost on the way is not asked for twice, and protectio
 test.each([
   ['after the disk was added', 'done', 1],
   ['before the disk is added', 'failed', 0],
-])('a backup that begins %s delays the protection, and does not cost it', async (_when, state, step) => {
+] as const)('a backup that begins %s delays the protection, and does not cost it', async (_when, state, step) => {
   await openWithStorages('9.2');
   const guest = world.guest(117)!;
   const write = world.store.writeStep;
