@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { IS_FULL_RUN } from './setup/extent.ts';
+import { LongestFirst } from './setup/longest-first.ts';
 import { patience, retry, Shaky } from './setup/shaky.ts';
 
 const MINUTE = 60_000;
@@ -81,6 +82,7 @@ export default defineConfig({
     root,
     globalSetup: ['test/setup/memory-disk.ts', 'test/setup/compile-cache.ts'],
     reporters: ['default', new Shaky()],
+    sequence: { sequencer: LongestFirst },
     projects: projects.map((project, groupOrder) => ({
       extends: false,
       test: { ...project, sequence: { groupOrder } },
