@@ -8,12 +8,13 @@ import {
   stepStartOnNodeMs,
 } from '../../src/core/operations/lookups.ts';
 import type { ProbedCluster } from '../../src/core/operations/operation.ts';
-import { ResourcesAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { ResourcesAnswer, TasksAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { guestIdentityOf, parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { guestStatusFrom, isGuestResource } from '../../src/core/pve/guest-status.ts';
 import { taskSucceeded } from '../../src/core/pve/upid.ts';
 import { mapWithLimit } from '../../src/core/slices.ts';
+import { runningBackupsFrom } from './backup-jobs.ts';
 
 /** The guest's own node is asked, since the cluster's list of guests is up to ten seconds old. */
 export async function readGuestNow(cluster: ProbedCluster, expected: GuestLocation): Promise<CurrentGuest | undefined> {
@@ -60,6 +61,13 @@ export async function wasGuestDestroyed(
   );
   const states = await Promise.all(upids.map((upid) => cluster.taskState(upid, node)));
   return states.some(({ exit }) => taskSucceeded(exit));
+}
+
+/** The lock is read last, since a backup that ends between the two questions takes it away. */
+export async function hasLeftBackupLock(cluster: ProbedCluster, spot: GuestLocation): Promise<boolean> {
+  const tasks = await cluster.read(apiReads.runningBackups(spot.node), TasksAnswer);
+  if (runningBackupsFrom(tasks, cluster.tokenId).some(({ vmid = spot.vmid }) => vmid === spot.vmid)) return false;
+  return (await readGuestNow(cluster, spot))?.lock === 'backup';
 }
 
 /** Guests of a node that reports nothing are left out, since no wait would bring their rows up to date. */

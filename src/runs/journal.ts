@@ -1,5 +1,6 @@
 import type { ClusterWriter, ProbeAnswer, StepTrace } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
+import type { GuestLookup } from '../core/guest-lookup.ts';
 import type { Json } from '../core/json.ts';
 import { LEFT_ALONE } from '../core/own-work.ts';
 import type { PlannedStep } from '../core/plan.ts';
@@ -20,6 +21,7 @@ export interface RunContext {
   readonly parts: RunnerParts & { onLocksFreed(): void };
   readonly request: RequestRecord;
   readonly writer: ClusterWriter;
+  readonly guestLookup: GuestLookup;
   readonly sameGuest: SameGuestCheck;
   readonly signal: AbortSignal;
   /** Why nothing more may begin, if the bot was away for long. What is under way is still followed to its end. */
@@ -86,6 +88,7 @@ export class RunJournal {
       signal: lost ? AbortSignal.any([signal, lost]) : signal,
       write: (step, kind) => this.write(step, kind),
       hasTask: (upid) => this.#parts.store.hasTask(upid),
+      hasLeftBackupLock: (guest) => this.#context.guestLookup.hasLeftBackupLock(guest),
       interruptions: (startedAt) => this.#context.sameGuest.interruptions(n, startedAt),
       onLog: (line) => {
         log.push(line);

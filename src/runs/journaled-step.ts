@@ -1,6 +1,7 @@
 import type { Clock } from '../core/clock.ts';
 import type { ClusterWriter, ProbeAnswer, StepTrace, TaskResult } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
+import type { GuestLookup } from '../core/guest-lookup.ts';
 import { operationOf } from '../core/operations/index.ts';
 import type { Effect, Probe } from '../core/plan.ts';
 import { noteWithWarnings } from '../core/request.ts';
@@ -41,6 +42,7 @@ export interface StepTools {
   onLog(line: string): void;
   /** Says whether any step in the journal has this task. */
   hasTask?(upid: string): Promise<boolean>;
+  hasLeftBackupLock?: GuestLookup['hasLeftBackupLock'];
   /** Describes what the failed step, which began at `startedAt`, has done to running guests. */
   interruptions?(startedAt: number): Promise<readonly string[]>;
 }

@@ -73,11 +73,19 @@ export class PlanRun {
     );
     this.#guestLookup = connection.guestLookup;
     this.#sameGuest = new SameGuestCheck(request, connection.guestLookup, parts, signal);
-    const context = { parts, request, writer, sameGuest: this.#sameGuest, signal, cutOff };
+    const context = {
+      parts,
+      request,
+      writer,
+      guestLookup: this.#guestLookup,
+      sameGuest: this.#sameGuest,
+      signal,
+      cutOff,
+    };
     this.#journal = new RunJournal(context);
     this.#turns = new StepTurns(context, this.#journal, connection);
     this.#partChecks = new PartChecks(context, this.#journal);
-    this.#undoing = new RunUndo(context, this.#journal, connection.guestLookup);
+    this.#undoing = new RunUndo(context, this.#journal);
   }
 
   async finish(): Promise<void> {

@@ -172,10 +172,24 @@ class StepPerformer implements NormalCourse {
     if (!isMove && !own && !undoes && !endsTemporary) return false;
     if (!LOCKED_BY_BACKUP.test(isMove ? note : exitStatusIn(note))) return false;
     if (step.elapsedMs > LONGEST_BACKUP_MS) return false;
+    if (!isMove && !own && (await this.#isLockLeftBehind())) return false;
     if (!(await this.#pauseBeforeRepeat('waiting for a backup of it to end', BACKUP_PAUSE_MS))) return false;
     // The call was refused before anything was done, so this try does not count.
     step.update({ sent: step.row.sent - 1 });
     return true;
+  }
+
+  /** Such a lock never ends by itself, and a run that waited for it would hold up the `unlock` of its guest. */
+  async #isLockLeftBehind(): Promise<boolean> {
+    const { work, tools } = this.#step;
+    if (!('vmid' in work.probe && 'type' in work.probe) || !tools.hasLeftBackupLock) return true;
+    try {
+      return await tools.hasLeftBackupLock(work.probe);
+    } catch (error) {
+      // It is asked again after the next pause.
+      if (error instanceof Failed) return false;
+      throw error;
+    }
   }
 
   /**

@@ -49,7 +49,7 @@ export class RunUndo {
   readonly #clock: Clock;
   readonly #cutOff: string | undefined;
 
-  constructor({ cutOff, parts, request, sameGuest }: RunContext, journal: RunJournal, guestLookup: GuestLookup) {
+  constructor({ cutOff, guestLookup, parts, request, sameGuest }: RunContext, journal: RunJournal) {
     this.#request = request;
     this.#journal = journal;
     this.#sameGuest = sameGuest;

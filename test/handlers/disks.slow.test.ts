@@ -188,25 +188,42 @@ test('a disk whose call is lost on the way is not asked for twice, and protectio
   expect(config(117)['mp0']).toBeUndefined();
 });
 
+/** Adds a disk to the protected CT 117, and calls `meanwhile` when that step of the run is done. */
+async function addsDiskDisturbed(step: number, meanwhile: () => void): Promise<void> {
+  const write = world.store.writeStep;
+  world.store.writeStep = async (row, audit) => {
+    await write.call(world.store, row, audit);
+    if (row.n === step && row.state === 'done') meanwhile();
+  };
+  await world.oscar.says('disk add 117 size:5 path:/srv/new');
+  await world.oscar.clicks('Run it', 'add a disk to CT 117');
+}
+
 test.each([
   ['after the disk was added', 'done', 1],
   ['before the disk is added', 'failed', 0],
 ] as const)('a backup that begins %s delays the protection, and does not cost it', async (_when, state, step) => {
   await openWithStorages('9.2');
   const guest = world.guest(117)!;
-  const write = world.store.writeStep;
-  world.store.writeStep = async (row, audit) => {
-    await write.call(world.store, row, audit);
-    if (row.n === step && row.state === 'done') guest.lock = 'backup';
-  };
-  await world.oscar.says('disk add 117 size:5 path:/srv/new');
-  await world.oscar.clicks('Run it', 'add a disk to CT 117');
+  const backup = Promise.withResolvers<void>();
+  await addsDiskDisturbed(step, () => {
+    guest.lock = 'backup';
+    world.simulator.tasks.start({ node: guest.node, type: 'vzdump', id: '117' }, () => backup.promise);
+  });
   await world.oscar.reads('waiting for a backup of it to end');
   expect(config(117)['protection']).not.toBe(1);
   guest.lock = undefined;
+  backup.resolve();
   world.clock.passes(60_000);
   await world.becomes(state, 'disk add');
   expect(config(117)['protection']).toBe(1);
+});
+
+test('no run waits for the lock of a killed backup, and its card says that the protection is off', async () => {
+  await openWithStorages('9.2');
+  await addsDiskDisturbed(0, () => Object.assign(world.guest(117)!, { lock: 'backup' }));
+  await world.becomes('failed', 'disk add');
+  await world.oscar.reads('Setting the protection of CT 117 wiki did not work: CT is locked (backup)');
 });
 
 test('a bot that is stopped while it deletes a disk sets the protection again, even after a day away', async () => {

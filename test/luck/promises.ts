@@ -227,8 +227,11 @@ export class Promises {
   #leftUnprotected(deeds: readonly Deed[]): readonly string[] {
     // A rollback and a restore bring back the settings of their time.
     if (deeds.some(({ text }) => /unprotect|rollback|restore/.test(text))) return [];
+    // The lock of a killed task keeps the protection off, and then the card has to say so.
+    const isTold = deeds.some(({ result }) => /Setting the protection of .* did not work/.test(result));
     return [...this.#guests]
       .filter(([vmid, { isProtected }]) => isProtected && this.#simulator.world.guest(vmid)?.config['protection'] !== 1)
+      .filter(([vmid]) => !(this.#simulator.world.guest(vmid)?.lock && isTold))
       .map(([vmid]) => `${vmid} has lost its protection`);
   }
 
