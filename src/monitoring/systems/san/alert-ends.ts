@@ -1,21 +1,12 @@
 import { DAY } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { AffectedByKey } from '../affected.ts';
-import type { SystemAssessment } from '../system.ts';
-import { isThinPoolActive, type ThinPool, thinPoolKey, thinPoolName, type VolumeGroup, volumeGroupKey } from './lvm.ts';
+import { type AlertEnd, assessEnds } from '../system.ts';
+import { isThinPoolActive, type SanLayout, type ThinPool, thinPoolKey, thinPoolName, volumeGroupKey } from './lvm.ts';
 import { SAN_FORGOTTEN_AFTER, type SanMemory } from './memory.ts';
-import type { NodeSanPaths, SanConnection } from './paths.ts';
+import type { SanConnection } from './paths.ts';
 
 /** Says whether a trouble that is gone was fixed, or only went out of sight. */
-
-interface SanLayout {
-  readonly paths: readonly NodeSanPaths[];
-  readonly groups: readonly VolumeGroup[];
-  readonly pools: readonly ThinPool[];
-}
-
-/** `why` has the words for an end without proof, where more is known than that it is gone. */
-type AlertEnd = { readonly isHealthy: boolean; readonly why?: string };
 
 /** `ending` has the subjects of the troubles that have just gone, by key. */
 export function sanAlertEnds(
@@ -23,20 +14,14 @@ export function sanAlertEnds(
   concerned: AffectedByKey,
   layout: SanLayout,
   memory: SanMemory,
-): Required<Pick<SystemAssessment, 'isHealthy' | 'ended'>> {
+) {
   const forgotten = memory.forgetful.splice(0).flatMap((node) => [`san/${node}/paths`, `san/${node}/volumes`]);
-  const resolved = new Set<string>();
-  const ended: Record<string, string> = {};
-  for (const [key, subject] of Object.entries(ending)) {
-    if (forgotten.includes(key)) {
-      ended[key] = `${subject}: what is gone for ${SAN_FORGOTTEN_AFTER / DAY} days counts as removed`;
-      continue;
-    }
-    const end = endOf(key, concerned[key] ?? [], layout, memory);
-    if (end.isHealthy) resolved.add(key);
-    if (end.why) ended[key] = end.why;
-  }
-  return { isHealthy: (key) => resolved.has(key), ended };
+  const ends = Object.entries(ending).map(([key, subject]): [string, AlertEnd] => {
+    if (!forgotten.includes(key)) return [key, endOf(key, concerned[key] ?? [], layout, memory)];
+    const says = `${subject}: what is gone for ${SAN_FORGOTTEN_AFTER / DAY} days counts as removed`;
+    return [key, { isHealthy: false, says }];
+  });
+  return assessEnds(new Map(ends));
 }
 
 function endOf(
@@ -59,7 +44,8 @@ function endOf(
 }
 
 function poolEnd(pool: ThinPool, matter: string): AlertEnd {
-  if (!isThinPoolActive(pool)) return { isHealthy: false, why: `Thin pool ${thinPoolName(pool)}, which is not active` };
+  if (!isThinPoolActive(pool))
+    return { isHealthy: false, says: `Thin pool ${thinPoolName(pool)}, which is not active` };
   return { isHealthy: matter !== 'stopped' || pool.health === '-' };
 }
 
@@ -72,5 +58,5 @@ function seesAll(node: string, uuids: readonly string[], { multipath, lvm }: San
 function pathsEnd(node: string, names: readonly string[], listed: readonly SanConnection[]): AlertEnd {
   const gone = names.filter((name) => !listed.some((candidate) => candidate.name === name));
   if (gone.length === 0) return { isHealthy: listed.length > 0 };
-  return { isHealthy: false, why: `${listFirstNames(gone, 3)} on ${node}: removed, or cut off from the SAN` };
+  return { isHealthy: false, says: `${listFirstNames(gone, 3)} on ${node}: removed, or cut off from the SAN` };
 }

@@ -3,8 +3,7 @@ import { listFirstNames } from '../../detectors/guest-names.ts';
 import { lastGoodReadings } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
 import type { LvmFacts, SanMemory } from './memory.ts';
-import type { SanTrouble } from './paths.ts';
-import { SWITCH_REBOOT_TIME } from './paths.ts';
+import { type NodeSanPaths, type SanTrouble, SWITCH_REBOOT_TIME } from './paths.ts';
 
 /**
  * Checks volume groups and thin pools before they fill. What the alert about full storages covers is only shown here.
@@ -16,6 +15,8 @@ const FULL_FROM = { warning: 80, critical: 95 } as const;
 type OnNode<T> = T & { readonly node: string; readonly at: number; readonly isStorage: boolean };
 export type ThinPool = OnNode<LvmFacts['thin'][number]>;
 export type VolumeGroup = OnNode<LvmFacts['groups'][number]> & { readonly nodes: string[]; readonly partial: string[] };
+
+export type SanLayout = ReturnType<typeof lvmLayoutOf> & { readonly paths: readonly NodeSanPaths[] };
 
 export function lvmLayoutOf(memory: SanMemory, context: SystemContext): { groups: VolumeGroup[]; pools: ThinPool[] } {
   const answers = lastGoodReadings(memory.lvm, context);
@@ -59,11 +60,7 @@ export const isThinPoolActive = ({ data }: ThinPool): boolean => data !== undefi
 
 type LevelOf = (key: string, used: number) => keyof typeof FULL_FROM | undefined;
 
-export function lvmTroubles(
-  space: ReturnType<typeof lvmLayoutOf>,
-  memory: SanMemory,
-  { world }: SystemContext,
-): SanTrouble[] {
+export function lvmTroubles({ groups, pools }: SanLayout, memory: SanMemory, { world }: SystemContext): SanTrouble[] {
   const before = memory.levels;
   memory.levels = {};
   const levelOf: LevelOf = (key, used) => {
@@ -76,69 +73,65 @@ export function lvmTroubles(
     return level;
   };
   return [
-    ...space.groups.flatMap((group) => [...incompleteGroupTroubles(group), ...fullGroupTroubles(group, levelOf)]),
-    ...space.pools.flatMap((pool) => [
-      ...stoppedPoolTroubles(pool),
-      ...fullPoolTroubles(pool, 'data', levelOf),
-      ...fullPoolTroubles(pool, 'metadata', levelOf),
+    ...groups.flatMap((group) => [incompleteGroupTrouble(group), fullGroupTrouble(group, levelOf)]),
+    ...pools.flatMap((pool) => [
+      stoppedPoolTrouble(pool),
+      fullPoolTrouble(pool, 'data', levelOf),
+      fullPoolTrouble(pool, 'metadata', levelOf),
     ]),
-  ];
+  ].filter((trouble) => trouble !== undefined);
 }
 
 /** The key holds the uuid, since each node has a group called pve. */
 export const volumeGroupKey = ({ name, uuid }: VolumeGroup): string => `san/group/${name}-${uuid.slice(0, 6)}`;
 
-function incompleteGroupTroubles(group: VolumeGroup): SanTrouble[] {
+function incompleteGroupTrouble(group: VolumeGroup): SanTrouble | undefined {
   const { name, partial, at } = group;
-  if (partial.length === 0) return [];
-  return [
-    {
-      key: `${volumeGroupKey(group)}/disks`,
-      severity: 'error',
-      nature: 'data',
-      brief: 'Volume group INCOMPLETE',
-      title: `Volume group INCOMPLETE: ${name} on ${listFirstNames(partial, 3)}`,
-      means: [
-        `A disk of it is missing on ${countOf(partial.length, 'node')}. What lies only on that disk cannot be used.`,
-      ],
-      next: { id: 'find-disk', says: 'find the missing disk and bring it back. Do not remove it from the group.' },
-      commands: ['pvs'],
-      nodes: partial,
-      parts: partial,
-      seenAt: at,
-      after: SWITCH_REBOOT_TIME / 2,
-      subject: `Volume group ${name}`,
-      over: `Volume group ${name} misses no disk any more`,
-    },
-  ];
+  if (partial.length === 0) return undefined;
+  return {
+    key: `${volumeGroupKey(group)}/disks`,
+    severity: 'error',
+    nature: 'data',
+    brief: 'Volume group INCOMPLETE',
+    title: `Volume group INCOMPLETE: ${name} on ${listFirstNames(partial, 3)}`,
+    means: [
+      `A disk of it is missing on ${countOf(partial.length, 'node')}. What lies only on that disk cannot be used.`,
+    ],
+    next: { id: 'find-disk', says: 'find the missing disk and bring it back. Do not remove it from the group.' },
+    commands: ['pvs'],
+    nodes: partial,
+    parts: partial,
+    seenAt: at,
+    after: SWITCH_REBOOT_TIME / 2,
+    subject: `Volume group ${name}`,
+    over: `Volume group ${name} misses no disk any more`,
+  };
 }
 
-function fullGroupTroubles(group: VolumeGroup, levelOf: LevelOf): SanTrouble[] {
+function fullGroupTrouble(group: VolumeGroup, levelOf: LevelOf): SanTrouble | undefined {
   const { name, nodes, free, at, isStorage } = group;
   const key = `${volumeGroupKey(group)}/space`;
-  if (!(isStorage || nodes.length > 1) || !levelOf(key, volumeGroupUsedPercent(group))) return [];
+  if (!(isStorage || nodes.length > 1) || !levelOf(key, volumeGroupUsedPercent(group))) return undefined;
   const where = nodes.length === 1 ? `${name} on ${group.node}` : name;
-  return [
-    {
-      key,
-      severity: 'warning',
-      brief: 'Volume group nearly FULL',
-      title: `Volume group nearly FULL: ${where}`,
-      means: [
-        `${formatBytes(free)} of ${formatBytes(group.size)} are free. Guests keep running; new or larger disks may not fit.`,
-      ],
-      next: {
-        id: 'free-space',
-        says: 'remove unused disks, or add a volume to the group.',
-        needs: nodes.length > 1 ? [] : nodes,
-      },
-      nodes,
-      seenAt: at,
-      after: isStorage ? 'shown' : 0,
-      subject: `Volume group ${name}`,
-      over: `Volume group ${name} is no longer nearly full`,
+  return {
+    key,
+    severity: 'warning',
+    brief: 'Volume group nearly FULL',
+    title: `Volume group nearly FULL: ${where}`,
+    means: [
+      `${formatBytes(free)} of ${formatBytes(group.size)} are free. Guests keep running; new or larger disks may not fit.`,
+    ],
+    next: {
+      id: 'free-space',
+      says: 'remove unused disks, or add a volume to the group.',
+      needs: nodes.length > 1 ? [] : nodes,
     },
-  ];
+    nodes,
+    seenAt: at,
+    after: isStorage ? 'shown' : 0,
+    subject: `Volume group ${name}`,
+    over: `Volume group ${name} is no longer nearly full`,
+  };
 }
 
 /** What the ninth letter of `lv_attr` means (lvs(8)). */
@@ -148,55 +141,51 @@ const STOPPED_MEANINGS: Readonly<Record<string, string>> = {
   F: 'It has failed.',
 };
 
-function stoppedPoolTroubles(thinPool: ThinPool): SanTrouble[] {
+function stoppedPoolTrouble(thinPool: ThinPool): SanTrouble | undefined {
   const { node, health, at } = thinPool;
-  if (!Object.hasOwn(STOPPED_MEANINGS, health)) return [];
+  if (!Object.hasOwn(STOPPED_MEANINGS, health)) return undefined;
   const pool = thinPoolName(thinPool);
-  return [
-    {
-      key: `${thinPoolKey(thinPool)}/stopped`,
-      severity: 'critical',
-      nature: 'data',
-      brief: 'Thin pool STOPPED',
-      title: `Thin pool STOPPED: ${pool}`,
-      means: [`${STOPPED_MEANINGS[health] ?? 'It has stopped.'} Guests on it cannot write new data.`],
-      next:
-        health === 'D'
-          ? { id: 'extend-pool', says: 'make it larger with lvextend.' }
-          : { id: 'repair-pool', says: 'stop its guests, then repair it as man lvmthin says.' },
-      commands: ['lvs -a'],
-      nodes: [node],
-      seenAt: at,
-      after: 0,
-      subject: `Thin pool ${pool}`,
-      over: `Thin pool ${pool} is no longer stopped`,
-    },
-  ];
+  return {
+    key: `${thinPoolKey(thinPool)}/stopped`,
+    severity: 'critical',
+    nature: 'data',
+    brief: 'Thin pool STOPPED',
+    title: `Thin pool STOPPED: ${pool}`,
+    means: [`${STOPPED_MEANINGS[health] ?? 'It has stopped.'} Guests on it cannot write new data.`],
+    next:
+      health === 'D'
+        ? { id: 'extend-pool', says: 'make it larger with lvextend.' }
+        : { id: 'repair-pool', says: 'stop its guests, then repair it as man lvmthin says.' },
+    commands: ['lvs -a'],
+    nodes: [node],
+    seenAt: at,
+    after: 0,
+    subject: `Thin pool ${pool}`,
+    over: `Thin pool ${pool} is no longer stopped`,
+  };
 }
 
-function fullPoolTroubles(thinPool: ThinPool, part: 'data' | 'metadata', levelOf: LevelOf): SanTrouble[] {
+function fullPoolTrouble(thinPool: ThinPool, part: 'data' | 'metadata', levelOf: LevelOf): SanTrouble | undefined {
   const { node, at, health, isStorage, [part]: used = 0 } = thinPool;
   const key = `${thinPoolKey(thinPool)}/${part}`;
   const severity = levelOf(key, used);
-  if (!severity) return [];
+  if (!severity) return undefined;
   const pool = thinPoolName(thinPool);
   const isData = part === 'data';
   const caveat = isData ? '' : ', even if Proxmox shows free space';
   const command = isData ? 'lvextend' : 'lvextend --poolmetadatasize';
-  return [
-    {
-      key,
-      severity,
-      brief: `Thin pool ${part} nearly FULL`,
-      title: `Thin pool ${part} nearly FULL: ${pool}`,
-      means: [`${Math.floor(used)} % used. At 100 % its guests cannot write${caveat}.`],
-      next: { id: 'free-space', says: `delete old snapshots, or make it larger with ${command}.` },
-      nodes: [node],
-      seenAt: at,
-      after: (isData && isStorage) || Object.hasOwn(STOPPED_MEANINGS, health) ? 'shown' : 0,
-      subject: `Thin pool ${pool}`,
-      over: `Thin pool ${pool}: its ${part} is no longer nearly full`,
-      facts: { percent: used },
-    },
-  ];
+  return {
+    key,
+    severity,
+    brief: `Thin pool ${part} nearly FULL`,
+    title: `Thin pool ${part} nearly FULL: ${pool}`,
+    means: [`${Math.floor(used)} % used. At 100 % its guests cannot write${caveat}.`],
+    next: { id: 'free-space', says: `delete old snapshots, or make it larger with ${command}.` },
+    nodes: [node],
+    seenAt: at,
+    after: (isData && isStorage) || Object.hasOwn(STOPPED_MEANINGS, health) ? 'shown' : 0,
+    subject: `Thin pool ${pool}`,
+    over: `Thin pool ${pool}: its ${part} is no longer nearly full`,
+    facts: { percent: used },
+  };
 }

@@ -117,18 +117,12 @@ function recordAndCountWays(
   observation: Observation,
 ): [string, number][] {
   if (question === 'lvm') return recordLvm(memory, lvm, observation)?.groups.map(({ uuid }) => [uuid, 1]) ?? [];
-  if (question === 'multipath')
-    return (
-      recordNodeReading(memory.multipath, multipath, observation)?.maps.map(({ uuid, paths }) => [
-        uuid,
-        paths.length,
-      ]) ?? []
-    );
-  const targets = Map.groupBy(
-    recordNodeReading(memory.iscsi, iscsi, observation)?.sessions ?? [],
-    ({ target }) => target,
-  );
-  return [...targets].map(([target, sessions]) => [target, sessions.length]);
+  if (question === 'multipath') {
+    const { maps = [] } = recordNodeReading(memory.multipath, multipath, observation) ?? {};
+    return maps.map(({ uuid, paths }) => [uuid, paths.length]);
+  }
+  const { sessions = [] } = recordNodeReading(memory.iscsi, iscsi, observation) ?? {};
+  return [...Map.groupBy(sessions, ({ target }) => target)].map(([target, ways]) => [target, ways.length]);
 }
 
 function trackWayCounts(memory: SanMemory, node: string, now: readonly [string, number][], at: number): void {

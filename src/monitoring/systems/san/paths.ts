@@ -14,10 +14,10 @@ import type { SanMemory } from './memory.ts';
 /** How long a switch may take to reboot. */
 export const SWITCH_REBOOT_TIME = 5 * MINUTE;
 
-/** A volume with its paths, or an iSCSI target with its sessions. */
 /** `brief` is what `system list` shows for it. */
 export type SanTrouble = TroubleWithAffected & { readonly brief: string };
 
+/** A volume with its paths, or an iSCSI target with its sessions. */
 export interface SanConnection {
   readonly name: string;
   /** How many ways work, and `of` how many. */
@@ -70,9 +70,9 @@ export function sanPathTroubles(paths: NodeSanPaths, memory: SanMemory): SanTrou
   const allTargets = { name: ALL_TARGETS, up: sumSanWays(targets, 'up'), of: sumSanWays(targets, 'of'), failed: [] };
   const reached = volumes.length > 0 && targets.length > 0 ? [allTargets] : targets;
   return [
-    ...[...cutOffTroubles(paths, volumes, 'path'), ...cutOffTroubles(sessions, reached, 'session')].slice(0, 1),
-    ...[...lostPathTroubles(paths, volumes, 'path'), ...lostPathTroubles(sessions, reached, 'session')].slice(0, 1),
-  ];
+    cutOffTrouble(paths, volumes, 'path') ?? cutOffTrouble(sessions, reached, 'session'),
+    lostPathTrouble(paths, volumes, 'path') ?? lostPathTrouble(sessions, reached, 'session'),
+  ].filter((trouble) => trouble !== undefined);
 }
 
 export const sumSanWays = (all: readonly SanConnection[], field: 'up' | 'of'): number =>
@@ -97,63 +97,59 @@ function affectedNames({ targets }: NodeSanPaths, lost: readonly SanConnection[]
   return ailing.map(({ name }) => name);
 }
 
-function cutOffTroubles(paths: NodeSanPaths, all: readonly SanConnection[], way: Way): SanTrouble[] {
+function cutOffTrouble(paths: NodeSanPaths, all: readonly SanConnection[], way: Way): SanTrouble | undefined {
   const { node, at } = paths;
   const lost = all.filter(({ up }) => up === 0);
-  if (lost.length === 0) return [];
+  if (lost.length === 0) return undefined;
   const fate = lost.every(({ queues }) => queues) ? 'freeze until a path is back' : 'cannot read or write';
-  return [
-    {
-      key: `san/${node}/cut-off`,
-      severity: 'critical',
-      nature: 'data',
-      brief: 'CUT OFF',
-      title: `SAN CUT OFF: ${node} has no ${way} to ${listFew(lost.map(({ name }) => name))}`,
-      means: [`Guests on ${node} with disks there ${fate}.`, ...failureLines(paths, lost)],
-      next: { id: 'check-san', says: `check the SAN, its switches and the cables of ${node}.`, startsNothing: true },
-      commands: [INSPECTION_COMMANDS[way]],
-      nodes: [node],
-      parts: lost.map(({ name }) => name),
-      about: affectedNames(paths, lost),
-      seenAt: at,
-      // A session logs in again by itself within seconds.
-      after: way === 'path' ? 0 : 30,
-      subject: `SAN at ${node}`,
-      over: `${node} is no longer cut off from the SAN`,
-    },
-  ];
+  return {
+    key: `san/${node}/cut-off`,
+    severity: 'critical',
+    nature: 'data',
+    brief: 'CUT OFF',
+    title: `SAN CUT OFF: ${node} has no ${way} to ${listFew(lost.map(({ name }) => name))}`,
+    means: [`Guests on ${node} with disks there ${fate}.`, ...failureLines(paths, lost)],
+    next: { id: 'check-san', says: `check the SAN, its switches and the cables of ${node}.`, startsNothing: true },
+    commands: [INSPECTION_COMMANDS[way]],
+    nodes: [node],
+    parts: lost.map(({ name }) => name),
+    about: affectedNames(paths, lost),
+    seenAt: at,
+    // A session logs in again by itself within seconds.
+    after: way === 'path' ? 0 : 30,
+    subject: `SAN at ${node}`,
+    over: `${node} is no longer cut off from the SAN`,
+  };
 }
 
-function lostPathTroubles(paths: NodeSanPaths, all: readonly SanConnection[], way: Way): SanTrouble[] {
+function lostPathTrouble(paths: NodeSanPaths, all: readonly SanConnection[], way: Way): SanTrouble | undefined {
   const { node, at } = paths;
   const lost = all.filter(({ up, of }) => up > 0 && up < of).sort((a, b) => a.up - b.up);
-  if (!lost[0]) return [];
+  if (!lost[0]) return undefined;
   const { up, of } = lost[0];
   let meaning = `${node} still reaches ${listFew(lost.map(({ name }) => name))} by ${countOf(up, way)}.`;
   if (up === 1) meaning += ' If that fails too, guests with disks there stop.';
-  return [
-    {
-      key: `san/${node}/paths`,
-      severity: 'warning',
-      nature: 'wire',
-      brief: `${way}s DOWN`,
-      title: `SAN ${way}s DOWN: ${of - up} of ${of} on ${node}`,
-      means: [meaning, ...failureLines(paths, lost)],
-      next: {
-        id: 'check-cable',
-        says: `check cable, switch and SAN port of the failed ${way}. Reboot no other switch until then.`,
-        startsNothing: true,
-      },
-      commands: [INSPECTION_COMMANDS[way]],
-      nodes: [node],
-      // Paths are counted, since their devices get other names at each boot.
-      parts: Array.from({ length: of - up }, (_, index) => `lost path ${index + 1}`),
-      about: affectedNames(paths, lost),
-      seenAt: at,
-      after: SWITCH_REBOOT_TIME,
-      subject: `SAN paths of ${node}`,
-      over: `No SAN path of ${node} is down any more`,
-      facts: { up, of },
+  return {
+    key: `san/${node}/paths`,
+    severity: 'warning',
+    nature: 'wire',
+    brief: `${way}s DOWN`,
+    title: `SAN ${way}s DOWN: ${of - up} of ${of} on ${node}`,
+    means: [meaning, ...failureLines(paths, lost)],
+    next: {
+      id: 'check-cable',
+      says: `check cable, switch and SAN port of the failed ${way}. Reboot no other switch until then.`,
+      startsNothing: true,
     },
-  ];
+    commands: [INSPECTION_COMMANDS[way]],
+    nodes: [node],
+    // Paths are counted, since their devices get other names at each boot.
+    parts: Array.from({ length: of - up }, (_, index) => `lost path ${index + 1}`),
+    about: affectedNames(paths, lost),
+    seenAt: at,
+    after: SWITCH_REBOOT_TIME,
+    subject: `SAN paths of ${node}`,
+    over: `No SAN path of ${node} is down any more`,
+    facts: { up, of },
+  };
 }

@@ -2,16 +2,10 @@ import type { SystemAdvice } from '../../../core/systems.ts';
 import { countOf, formatBytes } from '../../../core/text/format.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { SystemAssessment } from '../system.ts';
-import { type ThinPool, type VolumeGroup, volumeGroupKey, volumeGroupUsedPercent } from './lvm.ts';
+import { type SanLayout, type ThinPool, type VolumeGroup, volumeGroupKey, volumeGroupUsedPercent } from './lvm.ts';
 import { type NodeSanPaths, type SanConnection, type SanTrouble, sumSanWays } from './paths.ts';
 
 /** Words what `system show san` says. */
-
-interface SanLayout {
-  readonly paths: readonly NodeSanPaths[];
-  readonly groups: readonly VolumeGroup[];
-  readonly pools: readonly ThinPool[];
-}
 
 const waysOf = ({ volumes, targets }: NodeSanPaths) => (volumes.length > 0 ? volumes : targets);
 const countLost = (all: readonly SanConnection[]) => sumSanWays(all, 'of') - sumSanWays(all, 'up');

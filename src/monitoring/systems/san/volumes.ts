@@ -2,8 +2,7 @@ import { listFirstNames } from '../../detectors/guest-names.ts';
 import { lastGoodReadings } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
 import type { SanMemory } from './memory.ts';
-import type { SanTrouble } from './paths.ts';
-import { SWITCH_REBOOT_TIME } from './paths.ts';
+import { type SanTrouble, SWITCH_REBOOT_TIME } from './paths.ts';
 
 /**
  * Finds a node that sees fewer volumes, or volume groups, than the others. They are compared by uuid, since names
