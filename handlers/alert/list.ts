@@ -114,23 +114,19 @@ function worstFirst(open: readonly Incident[], keepOffAlerts: ReadonlySet<string
   return open.toSorted((a, b) => rank(a) - rank(b) || b.openedAt - a.openedAt);
 }
 
-/** A line for each cluster, the worst first. */
+/** A line for each cluster, the worst first. `open` must be sorted that way too. */
 function clusterSummaryLines(clusters: readonly string[], open: readonly Incident[]): readonly string[] {
   const rows = clusters.map((cluster) => {
     const own = open.filter((incident) => incident.cluster === cluster);
-    const rank = Math.min(
-      ...own.map(({ severity }) => SEVERITIES_WORST_FIRST.indexOf(severity)),
-      SEVERITIES_WORST_FIRST.length,
-    );
-    return { cluster, problems: own.length, rank };
+    const worst = own[0]?.severity;
+    const rank = worst ? SEVERITIES_WORST_FIRST.indexOf(worst) : SEVERITIES_WORST_FIRST.length;
+    return { cluster, problems: own.length, worst, rank };
   });
   return rows
     .toSorted((a, b) => a.rank - b.rank || b.problems - a.problems || a.cluster.localeCompare(b.cluster, 'en'))
-    .map(({ cluster, problems, rank }) => {
-      if (problems === 0) return `Cluster ${cluster}: no open problem`;
-      const severity = SEVERITIES_WORST_FIRST[rank];
-      if (severity === undefined) throw new Error(`No open problem of cluster ${cluster} has a known severity`);
-      return `Cluster ${cluster}: ${countOf(problems, 'open problem')}, ${severity}`;
+    .map(({ cluster, problems, worst }) => {
+      if (!worst) return `Cluster ${cluster}: no open problem`;
+      return `Cluster ${cluster}: ${countOf(problems, 'open problem')}, ${worst}`;
     });
 }
 

@@ -133,9 +133,9 @@ type Scope = { node?: string; vmid?: number; storage?: string; kind?: string };
 async function resolveScope(wanted: SilenceOptions, reader: PlanContext['reader']): Promise<Scope> {
   const silencedGuest = wanted.vmid === undefined ? undefined : await reader.findGuest(wanted.vmid);
   const scope: Scope = {};
-  if (wanted.node !== undefined) scope.node = await findNode(wanted.node, reader);
+  if (wanted.node !== undefined) scope.node = findAmong('node', await nodeNames(reader), wanted.node);
   if (silencedGuest) scope.vmid = silencedGuest.vmid;
-  if (wanted.storage !== undefined) scope.storage = await findStorage(wanted.storage, reader);
+  if (wanted.storage !== undefined) scope.storage = findAmong('storage', await storageIds(reader), wanted.storage);
   if (wanted.kind !== undefined) scope.kind = wanted.kind;
   return scope;
 }
@@ -156,26 +156,20 @@ async function failIfSilent(
   return fail('unavailable', { what: NOT_SILENCED, why: error.failure.why, next });
 }
 
-async function findNode(wanted: string, reader: PlanContext['reader']): Promise<string> {
-  const names = (await reader.nodes()).map(({ name }) => name);
+const nodeNames = async (reader: PlanContext['reader']) => (await reader.nodes()).map(({ name }) => name);
+
+async function storageIds(reader: PlanContext['reader']): Promise<string[]> {
+  const nodes = (await reader.nodes()).filter(({ online }) => online);
+  const lists = await Promise.all(nodes.map(({ name }) => reader.storages(name)));
+  return [...new Set(lists.flat().map(({ id }) => id))].sort();
+}
+
+function findAmong(option: 'node' | 'storage', names: readonly string[], wanted: string): string {
   const found = findByName(names, wanted, String);
   if (found !== undefined) return found;
   return fail('not-found', {
     what: NOT_SILENCED,
-    why: `There is no node ${wanted}`,
-    next: `choose one of ${names.map((name) => `node:${name}`).join(', ')}`,
-  });
-}
-
-async function findStorage(wanted: string, reader: PlanContext['reader']): Promise<string> {
-  const nodes = (await reader.nodes()).filter(({ online }) => online);
-  const lists = await Promise.all(nodes.map(({ name }) => reader.storages(name)));
-  const ids = [...new Set(lists.flat().map(({ id }) => id))].sort();
-  const found = findByName(ids, wanted, String);
-  if (found !== undefined) return found;
-  return fail('not-found', {
-    what: NOT_SILENCED,
-    why: `There is no storage ${wanted}`,
-    next: `choose one of ${ids.map((id) => `storage:${id}`).join(', ')}`,
+    why: `There is no ${option} ${wanted}`,
+    next: `choose one of ${names.map((name) => `${option}:${name}`).join(', ')}`,
   });
 }

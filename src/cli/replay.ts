@@ -97,17 +97,10 @@ export function readRecording(text: string, name: string): Recording {
     if (item.at !== undefined) at = item.at;
     else if (item.t !== undefined) at = start + item.t;
     if (item.endpoint.startsWith('ssh ') || (item.method ?? 'GET') !== 'GET') continue;
+    const { via = 'replay', endpoint, status, body } = item;
+    const content = isObject(body) && 'data' in body ? { data: body.data } : {};
     const error = errorOf(item.error) ?? item.reason;
-    let observation: Observation = {
-      cluster,
-      at,
-      via: item.via ?? 'replay',
-      endpoint: item.endpoint,
-      status: item.status,
-    };
-    if (isObject(item.body) && 'data' in item.body) observation = { ...observation, data: item.body.data };
-    if (error) observation = { ...observation, error };
-    observations.push(observation);
+    observations.push({ cluster, at, via, endpoint, status, ...content, ...(error ? { error } : {}) });
   }
   return { cluster, zone, observations, polled: 'timeline' in data };
 }

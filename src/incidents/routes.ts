@@ -67,11 +67,7 @@ function mergeByPlace(routes: readonly AlertRoute[]): readonly AlertRoute[] {
   const byPlace = new Map<string, AlertRoute>();
   for (const route of routes) {
     const key = placeKey(route.place);
-    const earlier = byPlace.get(key);
-    if (!earlier) {
-      byPlace.set(key, route);
-      continue;
-    }
+    const earlier = byPlace.get(key) ?? route;
     const mentions = [...new Set([...earlier.mentions, ...route.mentions])];
     const mentionAdmins = earlier.mentionAdmins || route.mentionAdmins;
     byPlace.set(key, { ...earlier, mentions, mentionAdmins, quiet: route.quiet ? earlier.quiet : undefined });
@@ -92,7 +88,7 @@ export function whyRouteRejects(route: RouteFilters, incident: Incident, findGue
 function acceptsKinds(route: RouteFilters, incident: Incident): boolean {
   if (route.kinds.length === 0) return true;
   const kinds = [incident.kind, ...incident.news.map(({ kind }) => kind)].flatMap(kindWithAliases);
-  return kinds.some((kind) => route.kinds.some((pattern) => matchesPattern(pattern, kind)));
+  return kinds.some((kind) => route.kinds.some((pattern) => matchesKindPattern(pattern, kind)));
 }
 
 function acceptsGuests({ tags, pools }: RouteFilters, incident: Incident, findGuest: GuestLookup): boolean {
@@ -106,7 +102,7 @@ function acceptsGuests({ tags, pools }: RouteFilters, incident: Incident, findGu
   });
 }
 
-function matchesPattern(pattern: string, kind: string): boolean {
+export function matchesKindPattern(pattern: string, kind: string): boolean {
   if (pattern.endsWith('*')) return kind.startsWith(pattern.slice(0, -1));
   return pattern === kind;
 }

@@ -4,6 +4,7 @@ import type { News } from '../core/news.ts';
 import { shortUnitName } from '../core/node-allowances.ts';
 import { isScriptTarget, scriptCommandName, type UnitRule } from '../core/site-scripts.ts';
 import { guestsWithProblem } from './kinds.ts';
+import { matchesKindPattern } from './routes.ts';
 
 /** These buttons of an open alert come from the config: the site's own scripts, and the units that chat may restart. */
 
@@ -55,17 +56,14 @@ function unitOffers({ facts, guest }: News, rules: readonly UnitRule[]): readonl
 }
 
 function scriptOffers(name: string, script: DeclaredScript, news: News): readonly CommandOffer[] {
-  const isKind = (kind: string) => (kind.endsWith('*') ? news.kind.startsWith(kind.slice(0, -1)) : news.kind === kind);
-  if (!script.alerts.some(isKind)) return [];
+  if (!script.alerts.some((pattern) => matchesKindPattern(pattern, news.kind))) return [];
   // An empty value makes the button ask for it.
   const required = Object.entries(script.options).filter(([, option]) => option.default === undefined);
   const asked = Object.fromEntries(required.map(([option]) => [option, '']));
   const dots = required.length > 0 ? '…' : '';
   const command = scriptCommandName(name);
-  const inGuests = targetsFor(
-    script.guests,
-    guestsWithProblem(news).map(({ vmid }) => vmid),
-  ).map((vmid) => ({
+  const vmids = guestsWithProblem(news).map(({ vmid }) => vmid);
+  const inGuests = targetsFor(script.guests, vmids).map((vmid) => ({
     label: `Run ${name} in ${vmid}${dots}`,
     command,
     options: { vmid: String(vmid), ...asked },

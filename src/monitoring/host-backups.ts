@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Observation } from '../core/news.ts';
 import type { PbsConnection } from '../core/pbs.ts';
 import type { HostBackup, UnreadBackupSource } from './systems/backups/memory.ts';
+import { UNKNOWN_FORM } from './systems/readings.ts';
 
 const datastoresSchema = z.array(z.object({ store: z.string().regex(/^\w[\w.-]*$/) }));
 const namespacesSchema = z.array(z.object({ ns: z.string() }));
@@ -71,9 +72,7 @@ async function readDatastore(server: PbsConnection, store: string): Promise<Host
 }
 
 async function readList<T>(server: PbsConnection, endpoint: string, schema: z.ZodType<T>): Promise<T> {
-  const { data, error = 'its answer has a form that Bascule does not know' } = await server.read(endpoint, {
-    isSlow: true,
-  });
+  const { data, error = UNKNOWN_FORM } = await server.read(endpoint, { isSlow: true });
   const answer = schema.safeParse(data);
   if (!answer.success) throw new UnreadableError(error);
   return answer.data;

@@ -68,23 +68,21 @@ const LACKING_BY_PRESSURE: Readonly<Record<string, string>> = {
 export function kubernetesPressureTroubles({ nodes }: KubernetesMemory): DetectedTrouble[] {
   const answer = nodes?.good;
   if (!answer) return [];
-  return answer.facts.flatMap(({ name, ready, pressures = [] }): DetectedTrouble[] => {
+  return answer.facts.flatMap(({ name, ready, pressures = [] }): DetectedTrouble | [] => {
     if (pressures.length === 0) return [];
     const lacks = pressures.map((pressure) => LACKING_BY_PRESSURE[pressure] ?? pressure).join(' and ');
-    return [
-      {
-        key: `kubernetes/pressure/${name}`,
-        severity: 'warning',
-        title: `Kubernetes node ${name} LACKS ${lacks}`,
-        means: [`It reports ${pressures.join(', ')}. New pods avoid it, and those on it may be evicted or fail.`],
-        next: { id: 'check-resources', says: `check ${lacks} on ${name}.` },
-        parts: pressures,
-        subject: `resources of Kubernetes node ${name}`,
-        over: `Kubernetes node ${name} lacks nothing any more`,
-        seenAt: answer.at,
-        after: ready === 'True' ? KUBERNETES_HEALING_TIME : 'shown',
-      },
-    ];
+    return {
+      key: `kubernetes/pressure/${name}`,
+      severity: 'warning',
+      title: `Kubernetes node ${name} LACKS ${lacks}`,
+      means: [`It reports ${pressures.join(', ')}. New pods avoid it, and those on it may be evicted or fail.`],
+      next: { id: 'check-resources', says: `check ${lacks} on ${name}.` },
+      parts: pressures,
+      subject: `resources of Kubernetes node ${name}`,
+      over: `Kubernetes node ${name} lacks nothing any more`,
+      seenAt: answer.at,
+      after: ready === 'True' ? KUBERNETES_HEALING_TIME : 'shown',
+    };
   });
 }
 
