@@ -73,8 +73,7 @@ function readResources(memory: StorageAvailabilityMemory, data: unknown, isWhole
   const listed = groupRowsByStorage(storageRows(data));
   const news: DetectedNews[] = [];
   for (const [key, group] of listed) {
-    if (key in memory.full) news.push(...endAlertOfEarlierVersion(memory, key, group, poll));
-    news.push(...checkAvailability(memory, key, group, poll));
+    news.push(...endAlertOfEarlierVersion(memory, key, group, poll), ...checkAvailability(memory, key, group, poll));
   }
   const isOfThisList = (key: string) => !key.startsWith('pbs:') || poll.world.limits.systems.hasPbs === false;
   if (isWhole) news.push(...endUnlisted(memory, isOfThisList, listed, poll));
@@ -92,9 +91,7 @@ function readBackupServer(
 
   const listed = groupRowsByStorage(datastoreRows(data, via));
   const news = [...checkBackupServer(memory, via, undefined, poll), ...checkDatastores(memory, data, via, poll)];
-  for (const [key, group] of listed) {
-    if (key in memory.full) news.push(...endAlertOfEarlierVersion(memory, key, group, poll));
-  }
+  for (const [key, group] of listed) news.push(...endAlertOfEarlierVersion(memory, key, group, poll));
   return [...news, ...endUnlisted(memory, (key) => key.startsWith(`${via}/`), listed, poll)];
 }
 
@@ -183,7 +180,7 @@ const MAINTENANCE_MODE = /maintenance mode/i;
 /** A datastore that the server cannot open has no sizes, but the reason (PBS 3.2). */
 function checkDatastores(memory: StorageAvailabilityMemory, data: unknown, via: string, poll: Poll): DetectedNews[] {
   const server = via.replace(/^pbs:/, '');
-  return datastoreRows(data, via).flatMap(({ storage: key, store, total, error }): DetectedNews[] => {
+  return datastoreRows(data, via).flatMap(({ storage: key, store, total, error }): DetectedNews | [] => {
     const wasPosted = key in memory.offline;
     const facts = { storage: store, server, shared: true };
     if (error && !MAINTENANCE_MODE.test(error)) {
@@ -195,20 +192,18 @@ function checkDatastores(memory: StorageAvailabilityMemory, data: unknown, via: 
       ];
       const says = `check on ${server} that its disk or share is mounted.`;
       const phase = isFull(memory, key, poll) ? 'goes-on' : 'opens';
-      return [
-        {
-          kind: 'storage-offline',
-          severity: 'error',
-          phase,
-          ...worded(`Datastore NOT AVAILABLE: ${store} on ${server}`, lines, { id: 'check-mount', says, needs: [] }),
-          incident: `storage/${key}`,
-          at: poll.at,
-          facts: { ...facts, error },
-        },
-      ];
+      return {
+        kind: 'storage-offline',
+        severity: 'error',
+        phase,
+        ...worded(`Datastore NOT AVAILABLE: ${store} on ${server}`, lines, { id: 'check-mount', says, needs: [] }),
+        incident: `storage/${key}`,
+        at: poll.at,
+        facts: { ...facts, error },
+      };
     }
     if (!wasPosted || error || !total) return [];
-    return [endAbsence(memory, key, { ...worded(`Datastore ${store} on ${server} is available again`), facts }, poll)];
+    return endAbsence(memory, key, { ...worded(`Datastore ${store} on ${server} is available again`), facts }, poll);
   });
 }
 
@@ -228,6 +223,7 @@ function endAlertOfEarlierVersion(
   group: readonly StorageRow[],
   { at, world }: Poll,
 ): DetectedNews[] {
+  if (!(key in memory.full)) return [];
   const row = group.find(
     ({ status, disk, maxdisk = 0 }) => status === 'available' && disk !== undefined && maxdisk > 0,
   );

@@ -33,7 +33,8 @@ export function listBackupNeeds(memory: OtherBackupsMemory, context: SystemConte
   const isUnread = memory.hosts ? hasGaps : context.world.limits.systems.hasPbs;
   const hosts = (memory.hosts?.good?.facts ?? []).filter((entry) => 'id' in entry).sort((a, b) => b.at - a.at);
   const onPbs = [...nodeNeeds(hosts, context), ...cephPoolNeeds(memory, hosts)].map((need) => ({ ...need, isUnread }));
-  return [...encryptionKeyNeeds(memory), ...etcdNeeds(memory), ...onPbs, ...storeNeeds(memory, context)];
+  const needs = [...encryptionKeyNeeds(memory), etcdNeed(memory), ...onPbs, storeNeed(memory, context)];
+  return needs.filter((need) => need !== undefined);
 }
 
 /**
@@ -112,39 +113,35 @@ const encryptionKeyNeeds = ({ storages }: OtherBackupsMemory): BackupNeed[] =>
       how: `copy /etc/pve/priv/storage/${id}.enc to a place outside the cluster`,
     }));
 
-function etcdNeeds({ etcd }: OtherBackupsMemory): BackupNeed[] {
-  if (!etcd) return [];
+function etcdNeed({ etcd }: OtherBackupsMemory): BackupNeed | undefined {
+  if (!etcd) return undefined;
   const { newest, by = 'Kubernetes' } = etcd.good?.facts ?? {};
-  return [
-    {
-      name: 'etcd',
-      what: 'etcd',
-      risk: 'It holds all objects of Kubernetes.',
-      how: 'take snapshots with a CronJob named etcd-backup',
-      last: newest === undefined ? undefined : { at: newest, where: by },
-      tooOld: ETCD_SNAPSHOT_MAX_AGE,
-      isUnread: etcd.failed !== undefined,
-    },
-  ];
+  return {
+    name: 'etcd',
+    what: 'etcd',
+    risk: 'It holds all objects of Kubernetes.',
+    how: 'take snapshots with a CronJob named etcd-backup',
+    last: newest === undefined ? undefined : { at: newest, where: by },
+    tooOld: ETCD_SNAPSHOT_MAX_AGE,
+    isUnread: etcd.failed !== undefined,
+  };
 }
 
-function storeNeeds({ store, guest }: OtherBackupsMemory, { world }: SystemContext): BackupNeed[] {
-  if (!store) return [];
+function storeNeed({ store, guest }: OtherBackupsMemory, { world }: SystemContext): BackupNeed | undefined {
+  if (!store) return undefined;
   const newest = store.good?.facts.newest;
   const found = Object.values(guest)
     .filter(({ vmid }) => vmid === world.limits.systems.backups?.storeGuest)
     .map(({ at }) => ({ at, where: 'the backup of its guest' }));
   if (newest !== undefined) found.push({ at: newest, where: 'the file of bascule backup' });
   const where = [...new Set(found.map((backup) => backup.where))].join(', or ');
-  return [
-    {
-      name: 'store',
-      what: 'Bascule’s store',
-      risk: 'It holds the audit, and when each SSH access ends.',
-      how: 'schedule its backup where the bot runs',
-      command: 'bascule backup FILE',
-      last: found.length > 0 ? { at: Math.max(...found.map(({ at }) => at)), where } : undefined,
-      isUnread: store.failed !== undefined,
-    },
-  ];
+  return {
+    name: 'store',
+    what: 'Bascule’s store',
+    risk: 'It holds the audit, and when each SSH access ends.',
+    how: 'schedule its backup where the bot runs',
+    command: 'bascule backup FILE',
+    last: found.length > 0 ? { at: Math.max(...found.map(({ at }) => at)), where } : undefined,
+    isUnread: store.failed !== undefined,
+  };
 }

@@ -1,8 +1,7 @@
 import { DAY, MINUTE } from '../../../core/time-units.ts';
 import { isUsualAbsence, type PastAbsence } from '../usual-absence.ts';
 import type { CopyLink, TrackedDisk } from './memory.ts';
-import type { SnapshotSchedule } from './rhythm.ts';
-import { allowedRenewalGap, estimateRenewal } from './rhythm.ts';
+import { allowedRenewalGap, estimateRenewal, type SnapshotSchedule } from './rhythm.ts';
 
 /** Says whether snapshots and copies come on time, as of the last answer about them. Times and lengths are seconds. */
 
