@@ -5,8 +5,9 @@ import type { GuestName, News } from '../core/news.ts';
 import { hasTrait, isKind, KINDS } from '../core/news-kinds.ts';
 import { cardTextParts } from '../core/text/card-text.ts';
 import { formatBytes, formatClockTime, formatDuration, formatZoneName } from '../core/text/format.ts';
+import { vmidAndName } from '../core/text/parts.ts';
 import { toMs } from '../core/time-units.ts';
-import { listVmidsAndNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
+import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { describeDataLoss, summarizeDataLosses } from '../monitoring/detectors/ha/data-loss.ts';
 import { HA_ERROR_ADVICE, ORDERLY_SHUTDOWN_CAUSE } from '../monitoring/detectors/ha/failover.ts';
 import {

@@ -2,7 +2,7 @@ import type { Incident } from '../core/incident.ts';
 import type { DataLoss } from '../core/news.ts';
 import type { FailoverRow, FailoverTimeline } from '../core/picture.ts';
 import { countOf, formatClockTime, formatDuration } from '../core/text/format.ts';
-import { vmidAndName } from '../monitoring/detectors/guest-names.ts';
+import { vmidAndName } from '../core/text/parts.ts';
 import {
   type FailoverNews,
   failoversAndRecoveries,

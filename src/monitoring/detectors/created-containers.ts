@@ -4,9 +4,8 @@ import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
 import { TaskStatus } from '../../core/pve/answers/tasks.ts';
 import type { GuestConfig } from '../../core/pve/guest-config.ts';
 import { readUpid, taskSucceeded } from '../../core/pve/upid.ts';
-import { quoted } from '../../core/text/parts.ts';
+import { quoted, vmidAndName } from '../../core/text/parts.ts';
 import { HOUR, MINUTE } from '../../core/time-units.ts';
-import { vmidAndName } from './guest-names.ts';
 import { decodePathPart, pathWithoutQuery } from './read-answers.ts';
 import { numberedLogLines, TASK_PATH } from './task-rows.ts';
 

@@ -2,8 +2,6 @@ import type { CardText } from '../../core/card.ts';
 import type { GuestName } from '../../core/news.ts';
 import { guestsPart, vmidAndName } from '../../core/text/parts.ts';
 
-export { vmidAndName };
-
 /** Writes `103 nutrition, 110 metabase and 3 more`. */
 export function listVmidsAndNames(guests: readonly Pick<GuestName, 'vmid' | 'name'>[], limit = 8): string {
   return listFirstNames(guests.map(vmidAndName), limit);

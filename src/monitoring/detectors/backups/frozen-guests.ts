@@ -2,8 +2,7 @@ import { worded } from '../../../core/advice.ts';
 import { type DetectedNews, type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { GuestBackup } from '../../../core/pve/vzdump-log.ts';
 import { capitalize } from '../../../core/text/format.ts';
-import { quoted } from '../../../core/text/parts.ts';
-import { vmidAndName } from '../guest-names.ts';
+import { quoted, vmidAndName } from '../../../core/text/parts.ts';
 
 /**
  * Detects guests whose file systems a backup froze and could not thaw. Programs that write in them hang, while Proxmox

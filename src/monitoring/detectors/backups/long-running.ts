@@ -9,8 +9,8 @@ import {
 import { taskSucceeded } from '../../../core/pve/upid.ts';
 import { readVzdumpLog, type VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { formatDuration } from '../../../core/text/format.ts';
+import { vmidAndName } from '../../../core/text/parts.ts';
 import { DAY, HOUR } from '../../../core/time-units.ts';
-import { vmidAndName } from '../guest-names.ts';
 import { vzdumpLockCause } from './diagnosis.ts';
 import type { BackupTask, BackupTasksMemory } from './tasks.ts';
 

@@ -12,8 +12,8 @@ import {
 import type { GuestBackup, VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { capitalize, countOf, formatDuration } from '../../../core/text/format.ts';
-import { guestPart, guestsPart, quoted } from '../../../core/text/parts.ts';
-import { guestList, vmidAndName } from '../guest-names.ts';
+import { guestPart, guestsPart, quoted, vmidAndName } from '../../../core/text/parts.ts';
+import { guestList } from '../guest-names.ts';
 import { type BackupDiagnosis, type BackupErrorContext, diagnoseBackupError, VZDUMP_LOCK_ERROR } from './diagnosis.ts';
 
 /** Decides how a backup run has ended, and writes its news. */

@@ -3,9 +3,8 @@ import type { CardText } from '../../../core/card.ts';
 import { endFields, endsAs } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
-import { guestPart } from '../../../core/text/parts.ts';
+import { guestPart, vmidAndName } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { vmidAndName } from '../guest-names.ts';
 import type { HaServiceRow } from './answers.ts';
 import { guestOfSid, type HaContext, type HaServiceMemory } from './memory.ts';
 

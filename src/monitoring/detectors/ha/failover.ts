@@ -3,7 +3,7 @@ import type { Advice, CardText } from '../../../core/card.ts';
 import type { DataLoss, GuestName } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
-import { vmidAndName } from '../guest-names.ts';
+import { vmidAndName } from '../../../core/text/parts.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import { followEndangeredJobs } from './aftermath.ts';
 import { describeDataLoss, noReplicaBasis, refineLossByDisk } from './data-loss.ts';

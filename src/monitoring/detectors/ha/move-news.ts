@@ -1,5 +1,5 @@
 import { worded } from '../../../core/advice.ts';
-import { vmidAndName } from '../guest-names.ts';
+import { vmidAndName } from '../../../core/text/parts.ts';
 import { reportFailover, takeMissingDisksToReport } from './failover.ts';
 import { guestOfSid, type HaContext, type HaMove } from './memory.ts';
 import { describeWhereDisksAre } from './missing-disks.ts';

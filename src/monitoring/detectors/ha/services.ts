@@ -1,5 +1,5 @@
+import { vmidAndName } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { vmidAndName } from '../guest-names.ts';
 import { reportBackFromMaintenance } from '../nodes/back.ts';
 import { ensureNodeMemory } from '../nodes/evidence.ts';
 import { ensureOutageForFailover, isBeingFencedOrRecovered } from '../nodes/index.ts';

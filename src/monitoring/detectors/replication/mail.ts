@@ -5,8 +5,7 @@ import type { DetectedNews, DetectorWorld, Observation } from '../../../core/new
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { findReplicationCause, type ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
-import { quoted } from '../../../core/text/parts.ts';
-import { vmidAndName } from '../guest-names.ts';
+import { quoted, vmidAndName } from '../../../core/text/parts.ts';
 import { readNotification, valueAfterLabel } from '../notification-text.ts';
 import { isTargetUnreachable, replicationAdvice } from './job.ts';
 import {

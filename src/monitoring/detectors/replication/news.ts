@@ -12,9 +12,8 @@ import {
 import { longestGapBetweenRuns } from '../../../core/pve/backup-jobs.ts';
 import type { ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
-import { quoted } from '../../../core/text/parts.ts';
+import { quoted, vmidAndName } from '../../../core/text/parts.ts';
 import { HOUR, MINUTE } from '../../../core/time-units.ts';
-import { vmidAndName } from '../guest-names.ts';
 import { diagnoseReplicationJob, isTargetUnreachable, type PolledReplicationJob, replicationAdvice } from './job.ts';
 
 /** Compares the row of a replication job with what was reported of it before, and writes the news. */

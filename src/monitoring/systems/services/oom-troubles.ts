@@ -1,6 +1,6 @@
 import { MIB } from '../../../core/byte-units.ts';
 import { formatBytes, formatMiB } from '../../../core/text/format.ts';
-import { vmidAndName } from '../../detectors/guest-names.ts';
+import { vmidAndName } from '../../../core/text/parts.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { containerNameOf } from './configured.ts';
 import type { MemoryShortage, OomKillsMemory } from './oom-kills.ts';

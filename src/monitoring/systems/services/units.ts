@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import type { DetectorWorld, Observation } from '../../../core/news.ts';
 import { MAX_CONTAINERS_PER_NODE, MAX_UNITS_PER_CONTAINER } from '../../../core/systemd-units.ts';
+import { vmidAndName } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { heldLock } from '../../conditions/left-locks.ts';
-import { vmidAndName } from '../../detectors/guest-names.ts';
 import { guestRows } from '../../detectors/resources.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { askedNodeOf, isReadingRefused, nextReading, nodeQuestionEndpoint, type ReadingsByNode } from '../readings.ts';

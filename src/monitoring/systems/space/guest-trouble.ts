@@ -2,7 +2,7 @@ import { GIB } from '../../../core/byte-units.ts';
 import type { CommandOffer } from '../../../core/card.ts';
 import type { DetectorWorld, GuestName } from '../../../core/news.ts';
 import { formatBytes } from '../../../core/text/format.ts';
-import { vmidAndName } from '../../detectors/guest-names.ts';
+import { vmidAndName } from '../../../core/text/parts.ts';
 import { bareGuestName } from '../bare-guest-name.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { isCompletelyFull, requireAlarm } from './gauge.ts';

@@ -2,10 +2,9 @@ import { z } from 'zod';
 import type { CardText } from '../../../core/card.ts';
 import type { DetectorWorld, Observation } from '../../../core/news.ts';
 import { formatBytes } from '../../../core/text/format.ts';
-import { guestsPart, quoted } from '../../../core/text/parts.ts';
+import { guestsPart, quoted, vmidAndName } from '../../../core/text/parts.ts';
 import { quoteForShell } from '../../../core/text/shell-word.ts';
 import { HOUR } from '../../../core/time-units.ts';
-import { vmidAndName } from '../../detectors/guest-names.ts';
 
 /**
  * Says what takes the space, as the program on a node reports it. Of folders it knows only a fixed list, such as

@@ -1,4 +1,4 @@
-import { vmidAndName } from '../../detectors/guest-names.ts';
+import { vmidAndName } from '../../../core/text/parts.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import {

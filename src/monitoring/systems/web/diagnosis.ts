@@ -1,4 +1,4 @@
-import { vmidAndName } from '../../detectors/guest-names.ts';
+import { vmidAndName } from '../../../core/text/parts.ts';
 import { startGuestOffer } from '../../detectors/start-offer.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { isDownBehindPassword, type MonitoredSite } from './memory.ts';

@@ -1,7 +1,7 @@
 import type { GuestName } from '../../../core/news.ts';
+import { vmidAndName } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { heldLock } from '../../conditions/left-locks.ts';
-import { vmidAndName } from '../../detectors/guest-names.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { bareGuestName } from '../bare-guest-name.ts';
 import { shortenWait } from '../detector.ts';
