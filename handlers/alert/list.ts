@@ -1,5 +1,5 @@
-import type { Card, CardText, Tone } from '../../src/core/card.ts';
-import { defineCommand, type ReadContext } from '../../src/core/command.ts';
+import type { CardText, Tone } from '../../src/core/card.ts';
+import { defineCommand } from '../../src/core/command.ts';
 import { alertSince, describeSilence, type Incident, type Silence, withoutAges } from '../../src/core/incident.ts';
 import { keepOffText } from '../../src/core/keep-off.ts';
 import type { Severity } from '../../src/core/news.ts';
@@ -26,52 +26,45 @@ export const alertList = defineCommand({
   action: 'alert.list',
   risk: 'read',
   needsCluster: false,
-  answer: (options, context) => answer(options, context),
+  async answer(options, { alerts, clock, clusters: configured, people, root, zone }) {
+    const named = options.cluster?.toLowerCase();
+    const filter = named === undefined ? {} : { cluster: named };
+    const clusters = configured.filter((name) => named === undefined || name === named);
+    const unsorted = await alerts.list({ ...filter, states: ['open'], limit: MAX_READ });
+    const orders = await Promise.all(clusters.map((name) => alerts.orders(name)));
+    const keepOff = orders.flatMap((ofCluster) => ofCluster.keepOff);
+    const open = worstFirst(unsorted, new Set(keepOff.map(({ alert }) => alert)));
+    const resolved =
+      options.state === 'all' ? await alerts.list({ ...filter, states: ['resolved'], limit: MAX_LISTED }) : [];
+    const incidents = [...open, ...resolved].slice(0, MAX_LISTED);
+    const silences = (await Promise.all(clusters.map((name) => alerts.silences(name)))).flat();
+    const titled = await Promise.all(
+      incidents.map(async (incident) => ({ incident, title: (await alerts.card(withoutAges(incident))).title })),
+    );
+    const names = new Map((await people()).map(({ id, name }) => [id, name]));
+    const nameOf = (id: string) => names.get(id) ?? id;
+    const showsAllClusters = named === undefined && clusters.length > 1;
+
+    const listed = titled.map(({ incident, title }) =>
+      incidentLine(incident, title, { showsAllClusters, nameOf, now: clock.now(), zone }),
+    );
+    const [worst] = incidents;
+    const next = worst ? [`Next: ${root}alert show id:${worst.id}`] : [];
+    const isLong = listed.length > SHORT_LIST;
+    const lines = [...listed.slice(0, 1), ...keepOff.map((order) => keepOffText(order))];
+    if (isLong) lines.push(...next);
+    lines.push(...listed.slice(1));
+    if (open.length > MAX_LISTED) lines.push(`and ${open.length - MAX_LISTED} more, none of them worse`);
+    if (showsAllClusters) lines.push(...clusterSummaryLines(clusters, open));
+    for (const silence of silences) lines.push(silenceLine(silence, clock.now(), zone, nameOf));
+    if (!isLong) lines.push(...next);
+
+    const title = open.length === 0 ? 'No open problems' : countOf(open.length, 'open problem');
+    const card = { title, tone: toneOf(open), lines };
+    if (!showsAllClusters) return card;
+    return { ...card, footer: `One cluster: ${root}alert list cluster:${worst?.cluster ?? clusters[0] ?? 'NAME'}` };
+  },
 });
-
-interface ListOptions {
-  readonly state?: 'open' | 'all' | undefined;
-  readonly cluster?: string | undefined;
-}
-
-async function answer(options: ListOptions, context: ReadContext): Promise<Card> {
-  const { alerts, clock, people, root, zone } = context;
-  const named = options.cluster?.toLowerCase();
-  const filter = named === undefined ? {} : { cluster: named };
-  const clusters = context.clusters.filter((name) => named === undefined || name === named);
-  const unsorted = await alerts.list({ ...filter, states: ['open'], limit: MAX_READ });
-  const keepOff = (await Promise.all(clusters.map((name) => alerts.orders(name)))).flatMap((orders) => orders.keepOff);
-  const open = worstFirst(unsorted, new Set(keepOff.map(({ alert }) => alert)));
-  const resolved =
-    options.state === 'all' ? await alerts.list({ ...filter, states: ['resolved'], limit: MAX_LISTED }) : [];
-  const incidents = [...open, ...resolved].slice(0, MAX_LISTED);
-  const silences = (await Promise.all(clusters.map((name) => alerts.silences(name)))).flat();
-  const titled = await Promise.all(
-    incidents.map(async (incident) => ({ incident, title: (await alerts.card(withoutAges(incident))).title })),
-  );
-  const names = new Map((await people()).map(({ id, name }) => [id, name]));
-  const nameOf = (id: string) => names.get(id) ?? id;
-  const showsAllClusters = named === undefined && clusters.length > 1;
-
-  const listed = titled.map(({ incident, title }) =>
-    incidentLine(incident, title, { showsAllClusters, nameOf, now: clock.now(), zone }),
-  );
-  const [worst] = incidents;
-  const next = worst ? [`Next: ${root}alert show id:${worst.id}`] : [];
-  const isLong = listed.length > SHORT_LIST;
-  const lines = [...listed.slice(0, 1), ...keepOff.map((order) => keepOffText(order))];
-  if (isLong) lines.push(...next);
-  lines.push(...listed.slice(1));
-  if (open.length > MAX_LISTED) lines.push(`and ${open.length - MAX_LISTED} more, none of them worse`);
-  if (showsAllClusters) lines.push(...clusterSummaryLines(clusters, open));
-  for (const silence of silences) lines.push(silenceLine(silence, clock.now(), zone, nameOf));
-  if (!isLong) lines.push(...next);
-
-  const title = open.length === 0 ? 'No open problems' : countOf(open.length, 'open problem');
-  const card = { title, tone: toneOf(open), lines };
-  if (!showsAllClusters) return card;
-  return { ...card, footer: `One cluster: ${root}alert list cluster:${worst?.cluster ?? clusters[0] ?? 'NAME'}` };
-}
 
 function toneOf(open: readonly Incident[]): Tone {
   if (open.some(({ severity }) => severity === 'critical' || severity === 'error')) return 'bad';

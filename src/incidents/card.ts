@@ -13,7 +13,13 @@ import { listFirstNames, listVmidsAndNames } from '../monitoring/detectors/guest
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { ENDING_LABELS, hasEndedWithoutProof, incidentEnding, newsHeadline } from './ending.ts';
 import { withoutBackedUpGuests } from './failed-backups.ts';
-import { failoverCard, failoversOf, unmanagedDowntimeLines, unmanagedGuests } from './failover-card.ts';
+import {
+  failoverCard,
+  failoversOf,
+  recoveredGuestsOf,
+  unmanagedDowntimeLines,
+  unmanagedGuests,
+} from './failover-card.ts';
 import { failoverPicture } from './failover-picture.ts';
 import { moveHomeOffers, offersFromDetectors, offersToFix } from './fix-offers.ts';
 import { groupCard } from './group-card.ts';
@@ -22,7 +28,6 @@ import { guestsWithProblem, isFailedBackup, nodeOfAlertKey } from './kinds.ts';
 import { describeWorkLeft, type LostChangeSafeguards, offersAfterNodeReturn } from './lost-changes.ts';
 import { nodeSiteLines } from './node-sites.ts';
 import { recoveredGuestsCard } from './recovered-card.ts';
-import { recoveredGuestsOf } from './recovered-guests.ts';
 import { isSystemNews } from './system-groups.ts';
 import { systemOffers, systemsCard } from './systems-card.ts';
 import { ordersFromOtherAlerts } from './thread-lines.ts';
@@ -282,9 +287,8 @@ export function incidentOffers(
 ): readonly CommandOffer[] {
   const isAvailable = ({ command }: CommandOffer) => hasCommand(command);
   if (incident.state === 'resolved') {
-    return [...offersAfterNodeReturn(incident, scene), ...moveHomeOffers(incident, scene, scene.now)].filter(
-      isAvailable,
-    );
+    const offers = [...offersAfterNodeReturn(incident, scene), ...moveHomeOffers(incident, scene, scene.now)];
+    return offers.filter(isAvailable);
   }
 
   const { id, acknowledged, snoozed } = incident;

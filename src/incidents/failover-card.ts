@@ -28,7 +28,6 @@ import {
   stopFailbackOffers,
   wasNodeRemoved,
 } from './lost-changes.ts';
-import { recoveredGuestsOf } from './recovered-guests.ts';
 
 /** This is the card of a node whose guests HA started elsewhere: which are down, which run where, and what was lost. */
 
@@ -48,6 +47,11 @@ const byVmid = (a: FailoverNews, b: FailoverNews): number => a.guest.vmid - b.gu
 export function failoversOf({ news }: Pick<Incident, 'news'>): readonly FailoverNews[] {
   const newest = new Map(news.filter(isFailover).map((failover) => [failover.guest.vmid, failover]));
   return [...newest.values()].sort(byVmid);
+}
+
+/** Returns the guests of the failed node that a person has started elsewhere. */
+export function recoveredGuestsOf({ news }: Pick<Incident, 'news'>) {
+  return news.findLast(({ facts }) => facts?.recovered)?.facts?.recovered ?? [];
 }
 
 /** Besides HA's failovers, this returns the guests that a person started elsewhere: they lose changes in the same way. */
@@ -266,15 +270,13 @@ function nodeTimeLines(moves: readonly FailoverNews[], node: string, zone: strin
 
 /** Says from which replica each guest runs now. */
 function replicaLines(moves: readonly FailoverNews[], zone: string): readonly string[] {
-  const replicas: string[] = [];
-  for (const { dataLoss, guest } of moves) {
-    if (dataLoss?.lastSync === undefined) continue;
-    if (replicas.length === MAX_GUEST_LINES) return [`Started from replica: ${replicas.join(', ')} …`];
-    const orNewer = dataLoss.orNewer ? ' or newer' : '';
-    replicas.push(`${guest.vmid} as of ${clockWithZone(dataLoss.lastSync, zone)}${orNewer}`);
-  }
+  const replicas = moves.flatMap(({ dataLoss, guest }) => {
+    if (dataLoss?.lastSync === undefined) return [];
+    return `${guest.vmid} as of ${clockWithZone(dataLoss.lastSync, zone)}${dataLoss.orNewer ? ' or newer' : ''}`;
+  });
   if (replicas.length === 0) return [];
-  return [`Started from replica: ${replicas.join(', ')}`];
+  const more = replicas.length > MAX_GUEST_LINES ? ' …' : '';
+  return [`Started from replica: ${replicas.slice(0, MAX_GUEST_LINES).join(', ')}${more}`];
 }
 
 /** Returns the guests of the failed node that HA does not start elsewhere. */

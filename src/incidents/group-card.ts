@@ -39,12 +39,11 @@ export function groupCard(
 }
 
 function commonReasonLines(reasons: readonly string[]): string[] {
-  const counts = new Map<string, number>();
-  for (const reason of reasons) counts.set(reason, (counts.get(reason) ?? 0) + 1);
-  if (counts.size === 1) return [...counts.keys()];
+  const alike = Map.groupBy(reasons, (reason) => reason);
+  if (alike.size === 1) return [...alike.keys()];
   // A reason that only one member has stands in the table alone.
-  const shared = [...counts].filter(([, count]) => count > 1).sort(([, a], [, b]) => b - a);
-  return shared.slice(0, 3).map(([reason, count]) => `${count} × ${reason}`);
+  const shared = [...alike].filter(([, same]) => same.length > 1).sort(([, a], [, b]) => b.length - a.length);
+  return shared.slice(0, 3).map(([reason, same]) => `${same.length} × ${reason}`);
 }
 
 /** A member is called OK only when an answer of the cluster has shown that. */

@@ -9,11 +9,10 @@ import { describeDataLoss } from '../monitoring/detectors/ha/data-loss.ts';
 import { startGuestOffer } from '../monitoring/detectors/start-offer.ts';
 import { clockWithZone } from './card-text.ts';
 import { ENDING_LABELS } from './ending.ts';
-import { unmanagedGuestNames, unmanagedGuests } from './failover-card.ts';
+import { recoveredGuestsOf, unmanagedGuestNames, unmanagedGuests } from './failover-card.ts';
 import { nodeOfAlertKey } from './kinds.ts';
 import { describeWorkLeft, type LostChangeSafeguards, lostChangesLines, wasNodeRemoved } from './lost-changes.ts';
 import { lastOutageOfNode } from './outage.ts';
-import { type RecoveredGuest, recoveredGuestsOf } from './recovered-guests.ts';
 
 /** HA leaves some guests of a failed node to people. Here are the buttons that start them elsewhere, and the card after that. */
 
@@ -60,7 +59,7 @@ function resolvedTitle(incident: Incident, node: string, safeguards: LostChangeS
 const labelOf = ({ vmid, name }: GuestName): string => vmidAndName({ vmid, name: name || undefined });
 
 /** An example is `104 mongodb was started on ovh1 from its copy of 13:37:45 CET: lost up to 3 min 46 s of changes.` */
-function describeRecovery(guest: RecoveredGuest, zone: string): string {
+function describeRecovery(guest: ReturnType<typeof recoveredGuestsOf>[number], zone: string): string {
   const { dataLoss, to } = guest;
   let text = `${labelOf(guest)} was started on ${to}`;
   if (dataLoss?.lastSync !== undefined) text += ` from its copy of ${clockWithZone(dataLoss.lastSync, zone)}`;

@@ -55,14 +55,10 @@ async function readDatastore(server: PbsConnection, store: string): Promise<Host
   const namespaces = await readList(server, `/admin/datastore/${store}/namespace`, namespacesSchema);
   if (namespaces.length > MAX_NAMESPACES) throw new UnreadableError(`it has more than ${MAX_NAMESPACES} namespaces`);
   for (const { ns } of namespaces) {
-    let where = `PBS ${server.name}, ${store}`;
-    let path = `/admin/datastore/${store}/groups`;
-    if (ns !== '') {
-      where += `/${ns}`;
-      path += `?${new URLSearchParams({ ns }).toString()}`;
-    }
+    const where = `PBS ${server.name}, ${store}${ns ? `/${ns}` : ''}`;
+    const query = ns ? `?${new URLSearchParams({ ns }).toString()}` : '';
     // The manifest is written last: without it the backup has not finished.
-    const finished = (await readList(server, path, groupsSchema)).filter(
+    const finished = (await readList(server, `/admin/datastore/${store}/groups${query}`, groupsSchema)).filter(
       (group) => group['backup-type'] === 'host' && group.files.includes('index.json.blob'),
     );
     for (const group of finished)

@@ -130,19 +130,13 @@ export function guestsWithoutBackupJob(
 ): GuestWithoutBackupJob[] {
   const vmidsInNoJob = new Set(inNoJob);
   const hasDisabledJob = jobs.some(({ enabled }) => !enabled);
-  const uncovered: GuestWithoutBackupJob[] = [];
-  for (const guest of guests) {
-    const { vmid, type, node, pool } = guest;
-    if (vmidsInNoJob.has(vmid)) {
-      uncovered.push({ vmid, type, name: guest.name });
-    } else if (hasDisabledJob) {
-      const itsJobs = jobs.filter((job) => backupJobIncludes(job, { vmid, node, pool }));
-      const [firstJob] = itsJobs;
-      if (!firstJob || itsJobs.some(({ enabled }) => enabled)) continue;
-      uncovered.push({ vmid, type, name: guest.name, disabledJob: firstJob.id });
-    }
-  }
-  return uncovered;
+  return guests.flatMap(({ vmid, type, name, node, pool }) => {
+    if (vmidsInNoJob.has(vmid)) return { vmid, type, name };
+    if (!hasDisabledJob) return [];
+    const itsJobs = jobs.filter((job) => backupJobIncludes(job, { vmid, node, pool }));
+    if (!itsJobs[0] || itsJobs.some(({ enabled }) => enabled)) return [];
+    return { vmid, type, name, disabledJob: itsJobs[0].id };
+  });
 }
 
 function missingJobs(

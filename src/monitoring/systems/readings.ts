@@ -145,11 +145,9 @@ export function describeUnreadNodes(
     if (good && context.world.nodes[node]?.online === false) return 'the node is unreachable';
     return failed?.why;
   });
-  const lines: CardText[] = [];
-  for (const [reason, group] of byReason) {
+  return [...byReason].flatMap(([reason, group]) => {
+    if (reason === undefined) return [];
     const nodes = group.map(([node]) => node);
-    if (reason !== undefined)
-      lines.push(cardText`${label} of ${nodePart(nodes, listFirstNames(nodes, 3))}: ${quoted(reason)}`);
-  }
-  return lines;
+    return [cardText`${label} of ${nodePart(nodes, listFirstNames(nodes, 3))}: ${quoted(reason)}`];
+  });
 }

@@ -71,16 +71,13 @@ export function takeNewPbsRuns(memory: FullPbsMemory, server: string, data: unkn
 }
 
 function readEndedTasks(data: unknown): EndedTask[] {
-  const tasks: EndedTask[] = [];
-  for (const row of readableRows(EndedTaskRow, data)) {
+  return readableRows(EndedTaskRow, data).flatMap((row) => {
     const upid = readUpid(row.upid);
     const work = upid && JOB_TYPE_BY_WORKER.get(upid.type);
-    if (!upid || !work) continue;
-    let id = row.worker_id ?? upid.id;
-    if (id.includes('\\x')) id = unescapePbsTaskId(id);
-    tasks.push({ row, upid: { ...upid, id }, work });
-  }
-  return tasks;
+    if (!upid || !work) return [];
+    const id = row.worker_id ?? upid.id;
+    return { row, upid: { ...upid, id: id.includes('\\x') ? unescapePbsTaskId(id) : id }, work };
+  });
 }
 
 function deleteOlderThan(times: Record<string, number>, limit: number): void {

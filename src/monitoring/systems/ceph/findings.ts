@@ -35,6 +35,12 @@ export interface CephFinding {
   readonly wire?: true;
 }
 
+interface CephFacts {
+  readonly status: CephStatusSummary;
+  readonly tree: readonly CephTreeDisk[];
+  readonly place: CephIdentity;
+}
+
 type Check = CephStatusSummary['checks'][number];
 
 const KEEP_DISKS = 'Do not destroy a disk: it may hold the last copy.';
@@ -52,11 +58,7 @@ function nameDisksOfCheck({ disks, says }: Check, tree: readonly CephTreeDisk[])
 }
 
 /** Lists the reasons why guests cannot read or write. */
-export function blockedIoFindings(
-  status: CephStatusSummary,
-  tree: readonly CephTreeDisk[],
-  place: CephIdentity,
-): CephFinding[] {
+export function blockedIoFindings({ status, tree, place }: CephFacts): CephFinding[] {
   const findings: CephFinding[] = [];
   const unusableData = unusableDataFinding(status, place);
   if (unusableData) findings.push(unusableData);
@@ -185,12 +187,6 @@ export function downDisksFinding(
 /** A finding of one check. Its part is its state, unless it has others. */
 type CheckFinding = Omit<CephFinding, 'parts' | 'codes'> & Partial<Pick<CephFinding, 'parts'>>;
 
-interface CephFacts {
-  readonly status: CephStatusSummary;
-  readonly tree: readonly CephTreeDisk[];
-  readonly place: CephIdentity;
-}
-
 function monitorsDownFinding(_: Check, { status, place }: CephFacts): CheckFinding {
   const { names, quorum, total } = status.monitors;
   const away = names.filter((name) => !quorum.includes(name));
@@ -275,12 +271,7 @@ const REPORTED_ELSEWHERE =
 const CAUSED_BY_DOWN_DISKS = /^(PG_DEGRADED|OSD_[A-Z]+_DOWN)$/;
 
 /** Lists what is wrong while guests go on. A check that Bascule does not know is shown in Ceph's words. */
-export function cephWarningFindings(
-  status: CephStatusSummary,
-  tree: readonly CephTreeDisk[],
-  place: CephIdentity,
-  isDown: boolean,
-): CephFinding[] {
+export function cephWarningFindings({ status, tree, place }: CephFacts, isDown: boolean): CephFinding[] {
   const checks = status.checks.filter(
     ({ code }) => !REPORTED_ELSEWHERE.test(code) && !(isDown && CAUSED_BY_DOWN_DISKS.test(code)),
   );

@@ -51,7 +51,7 @@ const SILENT_AFTER = 50;
 const UNRELATED_AFTER = 15 * MINUTE;
 
 export function cephFacts(status: CephStatusSummary) {
-  const usable = blockedIoFindings(status, [], PROXMOX_CEPH).length === 0 && !lostDataFinding(status);
+  const usable = blockedIoFindings({ status, tree: [], place: PROXMOX_CEPH }).length === 0 && !lostDataFinding(status);
   return { status: status.health, checks: status.checks.map(({ code }) => code), osds: { ...status.osds }, usable };
 }
 
@@ -67,7 +67,7 @@ export function cephTroubles(
 ): CephTrouble[] {
   const { place, good, tree } = snapshot;
   const { key, name } = place;
-  const blocked = blockedIoFindings(good.status, tree, place);
+  const blocked = blockedIoFindings({ status: good.status, tree, place });
   const lost = lostDataFinding(good.status);
   const findingsByKey = warningFindingsByKey(snapshot, history, context);
   const causes = findingsByKey.flatMap(([, findings]) => findings).filter(({ isDown }) => isDown);
@@ -98,7 +98,7 @@ function warningFindingsByKey(
     nodes: disk.host && !place.isExternal ? [disk.host] : [],
   }));
   // Every finding of a check has at least one part.
-  const others = cephWarningFindings(status, tree, place, downDisks.length > 0).map((check) => ({
+  const others = cephWarningFindings({ status, tree, place }, downDisks.length > 0).map((check) => ({
     ...check,
     part: check.parts[0]!,
   }));

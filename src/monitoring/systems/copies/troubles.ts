@@ -29,12 +29,10 @@ const vmidOf = ({ owner }: Renewal): number => owner.guest.vmid;
 const guestsOf = (renewals: readonly Renewal[]) => [...new Set(renewals.map(({ owner }) => owner.guest))];
 
 function renewalsOf(owner: GuestWithCopies): Renewal[] {
-  const renewals: Renewal[] = [];
-  for (const { snapshots, copies } of owner.disks) {
-    if (snapshots) renewals.push({ ...snapshots, owner, kind: 'snapshots', host: owner.node });
-    for (const copy of copies) renewals.push({ ...copy, owner, kind: 'copies', host: copy.link.host });
-  }
-  return renewals;
+  return owner.disks.flatMap(({ snapshots, copies }): Renewal[] => {
+    const ofCopies = copies.map((copy): Renewal => ({ ...copy, owner, kind: 'copies', host: copy.link.host }));
+    return snapshots ? [{ ...snapshots, owner, kind: 'snapshots', host: owner.node }, ...ofCopies] : ofCopies;
+  });
 }
 
 const canAlert = ({ isExpected, owner }: Renewal): boolean => isExpected && owner.ignoredBy === undefined;

@@ -92,8 +92,7 @@ function recordList(
   nodeDrives.listedAt = at;
   for (const drive of missing.filter((other) => driveTrouble(node, other, context))) {
     const successor = drives.find(({ device, listedAt }) => device === drive.device && listedAt === at);
-    let fate = 'was removed or has died';
-    if (successor) fate = `was replaced by ${successor.serial ?? 'another'}`;
+    const fate = successor ? `was replaced by ${successor.serial ?? 'another'}` : 'was removed or has died';
     memory.gone[driveTroubleKey(node, drive)] = `${driveSubject(node, drive)}, which ${fate}`;
   }
 }

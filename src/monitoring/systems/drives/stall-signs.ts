@@ -122,8 +122,7 @@ function recordZpool(activity: DiskActivity, pool: string, observation: Observat
     const scan = poolDetail.safeParse(data).data?.scan ?? '';
     const scanning = (activity.scanning ?? []).filter((entry) => entry !== pool);
     if (activity.scanning?.includes(pool)) activity.busyAt = at;
-    if (isScrubbing(scan) || isResilvering(scan)) activity.scanning = [...scanning, pool];
-    else activity.scanning = scanning;
+    activity.scanning = isScrubbing(scan) || isResilvering(scan) ? [...scanning, pool] : scanning;
     return;
   }
   const pools = readableRows(poolRow, data);

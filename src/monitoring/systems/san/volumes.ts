@@ -51,11 +51,8 @@ export function missingSanVolumeTroubles(
   context: SystemContext,
   cutOff: ReadonlySet<string>,
 ): SanTrouble[] {
-  const volumes = lastGoodReadings(memory.multipath, context).map(({ facts, ...view }) => ({
-    ...view,
-    sees: facts.maps,
-  }));
-  const groups = lastGoodReadings(memory.lvm, context).map(({ facts, ...view }) => ({ ...view, sees: facts.groups }));
+  const volumes = lastGoodReadings(memory.multipath, context).map((view) => ({ ...view, sees: view.facts.maps }));
+  const groups = lastGoodReadings(memory.lvm, context).map((view) => ({ ...view, sees: view.facts.groups }));
   // If a node misses both, the volume is the cause.
   const gaps = [...findMissing(groups, memory, context), ...findMissing(volumes, memory, context)];
   return [...new Map(gaps.map((gap) => [gap.node, gap])).values()].map(({ node, at, names, uuids }) => ({

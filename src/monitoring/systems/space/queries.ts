@@ -18,15 +18,9 @@ type Guest = DetectorWorld['guests'][number];
 export function queries(memory: SpaceMemory, context: SystemContext): SystemQuery[] {
   const { pace } = context.world.limits;
   const hasSeveralPools = Object.values(memory.pools).some((pools) => Object.keys(pools).length > 1);
-  const due: SystemQuery[] = [];
+  const due = [fullPoolQueries, guestQueries, holderQueries].flatMap((list) => list(memory, context));
   // With one pool on each node it is clear where a storage lies.
-  if (hasSeveralPools) due.push({ endpoint: ZFS_STORAGES_ENDPOINT, every: 4 * pace.health });
-  return [
-    ...due,
-    ...fullPoolQueries(memory, context),
-    ...guestQueries(memory, context),
-    ...holderQueries(memory, context),
-  ];
+  return hasSeveralPools ? [{ endpoint: ZFS_STORAGES_ENDPOINT, every: 4 * pace.health }, ...due] : due;
 }
 
 const isAlarmed = ({ alarm }: SpaceGauge): boolean => alarm !== undefined;
