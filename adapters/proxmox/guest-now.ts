@@ -47,19 +47,22 @@ function currentValues(settings: GuestSettings): Record<string, string> {
   return values;
 }
 
-/** Every destroy leaves a task on its node, also that of somebody at a shell. */
-export async function wasGuestDestroyed(
+/** Every destroy and start leaves a task on its node, also that of somebody at a shell. */
+export async function wasDoneToGuest(
   cluster: ProbedCluster,
+  action: 'destroy' | 'start',
   { node, vmid }: GuestLocation,
   since: StepTimes,
 ): Promise<boolean> {
   const upids = await cluster.guestTasks(
     node,
     vmid,
-    ['vzdestroy', 'qmdestroy'],
+    [`vz${action}`, `qm${action}`],
     await stepStartOnNodeMs(cluster, node, since),
   );
-  const states = await Promise.all(upids.map((upid) => cluster.taskState(upid, node)));
+  // A guest whose last start failed is not off by anybody's wish.
+  const counted = action === 'start' ? upids.slice(0, 1) : upids;
+  const states = await Promise.all(counted.map((upid) => cluster.taskState(upid, node)));
   return states.some(({ exit }) => taskSucceeded(exit));
 }
 

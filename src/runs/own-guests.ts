@@ -1,4 +1,3 @@
-import { guestsNotStartedByBoot } from '../core/operations/node/power.ts';
 import { LEFT_ALONE, mayBeOwnWork, wasLeftAlone } from '../core/own-work.ts';
 import type { Plan } from '../core/plan.ts';
 import { mapWithLimit } from '../core/slices.ts';
@@ -18,8 +17,8 @@ export async function whyLeftAlone(
   if (row && wasLeftAlone(row)) return 'somebody else had stopped it before the reboot, so this run did not start it';
   const { probe, stage } = plan.steps[n] ?? {};
   if (probe?.kind === 'guest-running') {
-    const hasRun = probe.want && wasStartedByBoot(probe.vmid, n, plan, journal);
-    if (hasRun && (await sameGuest.readGuestOfStep(n))?.status === 'stopped')
+    const rebootedAt = probe.want ? rebootThatStarts(probe.vmid, n, plan, journal) : undefined;
+    if (rebootedAt !== undefined && (await sameGuest.hasStoppedAgain(n, rebootedAt)))
       return 'it ran after the reboot and is STOPPED now, perhaps on purpose, so this run did not start it';
     return whyOutOfReach(await sameGuest.locateGuestOfStep(n), probe.node);
   }
@@ -37,12 +36,13 @@ export async function whyLeftAlone(
   return away ? undefined : 'it was there already, and this run did not move it';
 }
 
-/** Whether the last reboot before step `n` ended with the guest seen running. */
-function wasStartedByBoot(vmid: number, n: number, { steps }: Plan, journal: RunJournal): boolean {
-  const rebootNumber = steps.slice(0, n).findLastIndex(({ probe }) => probe.kind === 'node-power' && probe.goes);
-  const [reboot, row] = [steps[rebootNumber]?.probe, journal.row(rebootNumber)];
-  if (reboot?.kind !== 'node-power' || row?.state !== 'done' || row.sent === 0) return false;
-  return reboot.starts.includes(vmid) && !guestsNotStartedByBoot(row.result).includes(vmid);
+/** When the reboot began, before step `n`, after which the node starts this guest by itself. */
+function rebootThatStarts(vmid: number, n: number, { steps }: Plan, journal: RunJournal): number | undefined {
+  const reboot = steps
+    .slice(0, n)
+    .findLastIndex(({ probe }) => probe.kind === 'node-power' && probe.starts.includes(vmid));
+  const row = journal.row(reboot);
+  return row && row.sent > 0 ? row.startedAt : undefined;
 }
 
 function whyOutOfReach(place: string | null | undefined, expected: string): string | undefined {

@@ -90,6 +90,18 @@ export class SameGuestCheck {
     return checked && this.#tryReadGuest(n, checked.guest);
   }
 
+  /** Whether the guest of step `n` is known to have started after `since`, and to be off again. */
+  async hasStoppedAgain(n: number, since: number): Promise<boolean> {
+    const [checked] = this.#checkedChanges(n);
+    try {
+      if (!checked || !(await this.#guestLookup.wasDone('start', checked.guest, since))) return false;
+      return (await this.#readGuest(n, checked.guest))?.status === 'stopped';
+    } catch (error) {
+      if (error instanceof Failed) return false;
+      throw error;
+    }
+  }
+
   /** Resolves the node that has the guest of step `n`: null if the guest is gone, and undefined if that is unknown. */
   async locateGuestOfStep(n: number): Promise<string | null | undefined> {
     const [checked] = this.#checkedChanges(n);
@@ -195,7 +207,8 @@ export class SameGuestCheck {
       .flatMap(({ values }) => Object.keys(values));
     if (found.identity !== guest.identity && !keysSet.some((key) => key.startsWith('net'))) return isAnother;
     // A container without a network card has no MAC address by which to know it.
-    if (guest.identity === undefined && (await this.#guestLookup.wasDestroyed(guest, createdAt))) return isAnother;
+    if (guest.identity === undefined && (await this.#guestLookup.wasDone('destroy', guest, createdAt)))
+      return isAnother;
     const isRenamed = guest.name !== '' && found.name !== '' && found.name !== guest.name;
     if (!isRenamed || keysSet.includes('hostname') || keysSet.includes('name')) return undefined;
     return `${guestLabel(guest)} has another name now, so it may not be the guest that was approved`;

@@ -180,18 +180,25 @@ test('a guest that somebody else has stopped is not started after the reboot, al
   expect([ended.state, world.guest(110)!.running]).toEqual(['done', false]);
 });
 
-test('a guest that has started with its node, and that somebody stops just then, is not started again', async () => {
-  await open();
-  world.guest(110)!.config['onboot'] = 1;
-  const write = world.store.writeStep;
-  world.store.writeStep = async (row, audit) => {
-    await write.call(world.store, row, audit);
-    if (row.name.startsWith('reboot') && row.state === 'done') world.guest(110)!.running = false;
-  };
-  const ended = await ends(await begins('node update ovh3 move:no down:yes'));
-  expect(ended.card).toMatch(/CT 110 .*it ran after the reboot and is STOPPED now/);
-  expect([ended.state, world.guest(110)!.running]).toEqual(['done', false]);
-});
+test.each(['node update ovh3 move:no', 'node reboot ovh3'])(
+  '%s does not start a guest that somebody stops just after the boot',
+  async (command) => {
+    await open();
+    world.guest(110)!.config['onboot'] = 1;
+    const write = world.store.writeStep;
+    world.store.writeStep = async (row, audit) => {
+      await write.call(world.store, row, audit);
+      if (!row.name.startsWith('reboot') || row.state !== 'done') return;
+      const tasks = () => world.simulator.tasks.of('ovh3');
+      await comes('the start', () => world.guest(110)!.running && tasks().every(({ status }) => status === 'stopped'));
+      world.guest(110)!.running = false;
+    };
+    const ended = await ends(await begins(`${command} down:yes`));
+    expect(ended.card).toMatch(/CT 110 .*it ran after the reboot and is STOPPED now/);
+    expect(ended.card).not.toContain('All guests');
+    expect([ended.state, world.guest(110)!.running]).toEqual(['done', false]);
+  },
+);
 
 test('a reboot that is stopped half way names the guests that it leaves down', async () => {
   await open();

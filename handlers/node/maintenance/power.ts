@@ -13,6 +13,7 @@ import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
 import { nodeMaintenanceLock } from '../../../src/core/locks.ts';
 import { POWER_GUEST } from '../../../src/core/operations/guest/power.ts';
 import { countUnplannedStops, POWER_NODE } from '../../../src/core/operations/node/power.ts';
+import { wasLeftAlone } from '../../../src/core/own-work.ts';
 import type { Plan, PlanRisk } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
@@ -182,7 +183,8 @@ function rebootResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
   const seconds = Math.ceil(toSeconds(endedAt - startedAt));
   const title = `Rebooted: ${name} is back after ${formatDuration(seconds)}`;
   const lines: CardText[] = [...lateGuestLines(plan, run), ...startedByBootLines(plan, run)];
-  if (plan.intent.guests.length > 0) lines.push('All guests that ran there run again.');
+  if (run.steps.some(wasLeftAlone)) lines.push('The other guests that ran there run again.');
+  else if (plan.intent.guests.length > 0) lines.push('All guests that ran there run again.');
   else if (countUnplannedStops(result) === 0) lines.push('No guest was down.');
   if (!plan.intent.emptied) return resultCard(title, run, lines);
   lines.push(cardText`Next: bring its guests home: ${commandText('node return', { node: name }, 'bare')}`);
