@@ -47,23 +47,35 @@ function currentValues(settings: GuestSettings): Record<string, string> {
   return values;
 }
 
-/** Every destroy and start leaves a task on its node, also that of somebody at a shell. */
-export async function wasDoneToGuest(
+/** Every destroy leaves a task on its node, also that of somebody at a shell. */
+export async function wasGuestDestroyed(
   cluster: ProbedCluster,
-  action: 'destroy' | 'start',
   { node, vmid }: GuestLocation,
   since: StepTimes,
 ): Promise<boolean> {
   const upids = await cluster.guestTasks(
     node,
     vmid,
-    [`vz${action}`, `qm${action}`],
+    ['vzdestroy', 'qmdestroy'],
     await stepStartOnNodeMs(cluster, node, since),
   );
-  // A guest whose last start failed is not off by anybody's wish.
-  const counted = action === 'start' ? upids.slice(0, 1) : upids;
-  const states = await Promise.all(counted.map((upid) => cluster.taskState(upid, node)));
+  const states = await Promise.all(upids.map((upid) => cluster.taskState(upid, node)));
   return states.some(({ exit }) => taskSucceeded(exit));
+}
+
+/** A node that starts its guests at boot does so with a task for each. */
+export async function findLastStart(
+  cluster: ProbedCluster,
+  { node, vmid }: GuestLocation,
+  since: StepTimes,
+): Promise<string | undefined> {
+  const [upid] = await cluster.guestTasks(
+    node,
+    vmid,
+    ['vzstart', 'qmstart'],
+    await stepStartOnNodeMs(cluster, node, since),
+  );
+  return upid !== undefined && taskSucceeded((await cluster.taskState(upid, node)).exit) ? upid : undefined;
 }
 
 /** The lock is read last, since a backup that ends between the two questions takes it away. */

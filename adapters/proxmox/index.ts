@@ -1,7 +1,7 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterConnection } from '../../src/core/cluster.ts';
 import { ProxmoxClient, type ProxmoxEvent, type ProxmoxTimeouts } from './client.ts';
-import { findOutdatedInList, hasLeftBackupLock, readGuestNow, wasDoneToGuest } from './guest-now.ts';
+import { findLastStart, findOutdatedInList, hasLeftBackupLock, readGuestNow, wasGuestDestroyed } from './guest-now.ts';
 import { probedCluster } from './probe.ts';
 import { RawReader } from './raw-reader.ts';
 import { ProxmoxReader } from './reader.ts';
@@ -45,8 +45,8 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
       find: (expected) => readGuestNow(probed, expected),
       findOutdatedInList: (vmids) => findOutdatedInList(probed, vmids),
       hasLeftBackupLock: (spot) => hasLeftBackupLock(probed, spot),
-      wasDone: (action, spot, since) =>
-        wasDoneToGuest(probed, action, spot, { intentAt: since, now: options.clock.now() }),
+      lastStart: (spot, since) => findLastStart(probed, spot, { intentAt: since, now: options.clock.now() }),
+      wasDestroyed: (spot, since) => wasGuestDestroyed(probed, spot, { intentAt: since, now: options.clock.now() }),
     },
     close: () => client.close(),
   };

@@ -19,8 +19,10 @@ export interface CurrentGuest extends GuestLocation, Pick<Guest, 'name' | 'statu
 export interface GuestLookup {
   /** Searches the expected node first, and then the whole cluster. */
   find(expected: GuestLocation): Promise<CurrentGuest | undefined>;
-  /** Whether a guest with this vmid was destroyed or started on that node after `since`, in epoch milliseconds. */
-  wasDone(action: 'destroy' | 'start', location: GuestLocation, since: number): Promise<boolean>;
+  /** Whether a guest with this vmid was destroyed on that node after `since`, which is in epoch milliseconds. */
+  wasDestroyed(location: GuestLocation, since: number): Promise<boolean>;
+  /** The UPID of the guest's newest start on that node after `since`, unless that start failed. */
+  lastStart(location: GuestLocation, since: number): Promise<string | undefined>;
   /** Whether the guest has the lock of a backup although none runs, as after a backup that was killed. */
   hasLeftBackupLock(location: GuestLocation): Promise<boolean>;
   /** Of these vmids, those that the list of the cluster still shows with another name or state than their nodes do. */

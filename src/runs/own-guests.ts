@@ -64,6 +64,7 @@ export async function noteStoppedGuests(
     ([later, { probe }]) => later > n && probe.kind === 'guest-running' && reboot.goes?.includes(probe.vmid),
   );
   await mapWithLimit(starts, async ([later, start]) => {
+    await sameGuest.noteStartBeforeReboot(later);
     const found = await sameGuest.readGuestOfStep(later);
     if (found?.status === 'stopped') await journal.noteAhead(later, start, LEFT_ALONE);
     // Somebody has started it again while the bot was restarted.

@@ -9,7 +9,7 @@ import { hasMarker } from '../core/pve/guest-config.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { mapWithLimit } from '../core/slices.ts';
-import { toMs } from '../core/time-units.ts';
+import { MINUTE, toMs } from '../core/time-units.ts';
 import type { RunnerParts } from './runner-hooks.ts';
 
 /** A guest whose node does not answer is read again after each of these pauses. */
@@ -35,6 +35,7 @@ export class SameGuestCheck {
   readonly #changes: readonly (readonly GuestChange[])[];
   /** Each guest, by vmid, as it was before the latest step that changes it. */
   readonly #before = new Map<number, CurrentGuest>();
+  readonly #startsBeforeReboot = new Set<string>();
 
   constructor(request: RequestRecord, guestLookup: GuestLookup, { clock, store }: RunnerParts, signal: AbortSignal) {
     this.#request = request;
@@ -90,14 +91,25 @@ export class SameGuestCheck {
     return checked && this.#tryReadGuest(n, checked.guest);
   }
 
-  /** Whether the guest of step `n` is known to have started after `since`, and to be off again. */
-  async hasStoppedAgain(n: number, since: number): Promise<boolean> {
+  /** Clocks are compared with some slack, so a start just before a reboot could pass for one after it. */
+  async noteStartBeforeReboot(n: number): Promise<void> {
+    const upid = await this.#tryLastStart(n, this.#clock.now() - toMs(MINUTE));
+    if (upid !== undefined) this.#startsBeforeReboot.add(upid);
+  }
+
+  /** Whether the guest of step `n` is known to have started since the reboot, and to be off again. */
+  async hasStoppedAgain(n: number, rebootedAt: number): Promise<boolean> {
+    const upid = await this.#tryLastStart(n, rebootedAt);
+    if (upid === undefined || this.#startsBeforeReboot.has(upid)) return false;
+    return (await this.readGuestOfStep(n))?.status === 'stopped';
+  }
+
+  async #tryLastStart(n: number, since: number): Promise<string | undefined> {
     const [checked] = this.#checkedChanges(n);
     try {
-      if (!checked || !(await this.#guestLookup.wasDone('start', checked.guest, since))) return false;
-      return (await this.#readGuest(n, checked.guest))?.status === 'stopped';
+      return checked && (await this.#guestLookup.lastStart(checked.guest, since));
     } catch (error) {
-      if (error instanceof Failed) return false;
+      if (error instanceof Failed) return undefined;
       throw error;
     }
   }
@@ -207,8 +219,7 @@ export class SameGuestCheck {
       .flatMap(({ values }) => Object.keys(values));
     if (found.identity !== guest.identity && !keysSet.some((key) => key.startsWith('net'))) return isAnother;
     // A container without a network card has no MAC address by which to know it.
-    if (guest.identity === undefined && (await this.#guestLookup.wasDone('destroy', guest, createdAt)))
-      return isAnother;
+    if (guest.identity === undefined && (await this.#guestLookup.wasDestroyed(guest, createdAt))) return isAnother;
     const isRenamed = guest.name !== '' && found.name !== '' && found.name !== guest.name;
     if (!isRenamed || keysSet.includes('hostname') || keysSet.includes('name')) return undefined;
     return `${guestLabel(guest)} has another name now, so it may not be the guest that was approved`;
