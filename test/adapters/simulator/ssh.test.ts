@@ -70,6 +70,20 @@ describe('a node', () => {
     expect(existsSync(folder)).toBe(false);
   });
 
+  test('keeps no copy of the files for replication snapshots that are gone', () => {
+    const { world } = simulator;
+    writeFileSync(`${simulator.files(103)}/note`, 'changed');
+    const { volid } = simulator.disks.root(world.guest(103)!).volume;
+    const { id, target } = world.state.jobs.get('103-0')!;
+    const foldersAfterRun = (at: number) => {
+      for (const send of world.onReplicated) send(id, volid, world.guest(103)!.node, target, at);
+      return readdirSync(simulator.disks.folder!).length;
+    };
+    const first = foldersAfterRun(1);
+    expect(first).toBeGreaterThan(1);
+    expect([2, 3].map(foldersAfterRun)).toEqual([first, first]);
+  });
+
   test('goes dark with its plug, and comes back on the same port', async () => {
     await shell.hello('ovh2');
     const { port } = simulator.ssh('ovh2');
