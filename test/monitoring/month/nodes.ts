@@ -4,7 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { NodeProgramTransport } from '../../../src/core/nodes.ts';
 
 /** The programs on the nodes, without SSH between: a real connection waits real seconds, which are days here. */
-export function nodePrograms(simulator: Simulator): NodeProgramTransport {
+export function nodePrograms(simulator: Simulator, isCutOff = () => false): NodeProgramTransport {
   const unused = () => {
     throw new Error('monitoring only asks');
   };
@@ -13,6 +13,8 @@ export function nodePrograms(simulator: Simulator): NodeProgramTransport {
     async ask(node, request) {
       if (!simulator.world.node(node).powered)
         fail('unavailable', { what: `${node} was not asked`, why: 'it is off', next: 'wait', sent: 'no' });
+      if (isCutOff())
+        fail('unavailable', { what: `${node} was not asked`, why: 'no answer in time', next: 'wait', sent: 'no' });
       const { code, stdout } = await simulator.agent(node).answer(Buffer.from(JSON.stringify({ v: 1, ...request })));
       const { verb, id } = request;
       return readNodeResult(
