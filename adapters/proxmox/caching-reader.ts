@@ -1,6 +1,8 @@
 import type { z } from 'zod';
+import { awaitAnswer } from '../../src/core/bystanders.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Node } from '../../src/core/cluster.ts';
+import type { Respondent } from '../../src/core/deadline.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { findNodeByName } from '../../src/core/find-node.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
@@ -9,6 +11,7 @@ import type { ReadOnlyClient } from './client.ts';
 import { hiddenListFailure } from './errors.ts';
 import { parseProxmoxAnswerInSlices } from './fetch-answer.ts';
 import { nodesFrom } from './guests.ts';
+import { subjectOfPath } from './hanging-nodes.ts';
 import { holdsPrivilege, privilegesByPathFrom } from './missing-privileges.ts';
 
 /** A reader of a cluster asks each question at most once. Only one that failed may be asked again. */
@@ -17,6 +20,7 @@ export class CachingReader {
   protected readonly client: ReadOnlyClient;
   protected readonly clock: Clock;
   readonly #answers = new Map<string, Promise<unknown>>();
+  readonly #answered = new Set<string>();
 
   constructor(client: ReadOnlyClient, clock: Clock) {
     this.name = client.name;
@@ -69,9 +73,32 @@ export class CachingReader {
   }
 
   protected get<S extends z.ZodType>(read: ApiRead, answerSchema: S): Promise<z.output<S>> {
-    return this.askOnce(`${read.path}?${JSON.stringify(read.query)}`, async () =>
-      parseProxmoxAnswerInSlices(answerSchema, (await this.client.get(read)).data, this.client.attempt(read)),
-    );
+    const key = `${read.path}?${JSON.stringify(read.query)}`;
+    const ask = () =>
+      this.askOnce(key, async () => {
+        const { data } = await this.client.get(read);
+        const answer = await parseProxmoxAnswerInSlices(answerSchema, data, this.client.attempt(read));
+        this.#answered.add(key);
+        return answer;
+      });
+    // Each caller waits by itself, since one may need the answer that another can do without.
+    return this.#answered.has(key) ? ask() : this.withinDeadline(subjectOfPath(read.path), ask);
+  }
+
+  /** Waits for a question to this node or storage for as long as the command's deadline allows. */
+  protected withinDeadline<T>(
+    { node, storage }: Pick<Respondent, 'node' | 'storage'>,
+    ask: () => Promise<T>,
+  ): Promise<T> {
+    if (node === undefined) return awaitAnswer({ cluster: this.name }, ask);
+    const respondent = {
+      cluster: this.name,
+      node,
+      storage,
+      ping: () => this.client.get(apiReads.nodeVersion(node)),
+      isKnownToHang: this.client.hangingNodes.has(node),
+    };
+    return awaitAnswer(respondent, ask);
   }
 
   protected askOnce<T>(key: string, question: () => Promise<T>): Promise<T> {

@@ -12,6 +12,7 @@ import {
   unansweredCallFailure,
   unreadableAnswerFailure,
 } from './errors.ts';
+import { HangingNodes } from './hanging-nodes.ts';
 import {
   type ApiParams,
   type ApiResponse,
@@ -77,6 +78,8 @@ const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
  * each, so that a stale one can never leave them in doubt, and go to the next URL only if nothing of them left.
  */
 export class ProxmoxClient {
+  /** Monitoring and commands share this client, so each knows what the other has waited for in vain. */
+  readonly hangingNodes = new HangingNodes();
   readonly #options: ProxmoxClientOptions;
   readonly #timings: ProxmoxTimeouts;
   readonly #urls: readonly string[];
@@ -306,7 +309,9 @@ export class ProxmoxClient {
     dispatcher: Dispatcher,
     timeoutMs?: number,
   ): Promise<ApiResponse> {
-    return dispatchApiCall(dispatcher, this.#requestOptions(base, attempt, params, timeoutMs));
+    const answer = dispatchApiCall(dispatcher, this.#requestOptions(base, attempt, params, timeoutMs));
+    if (attempt.method === 'GET') this.hangingNodes.watch(attempt.path, answer);
+    return answer;
   }
 
   /** What comes after the limit is not waited for. */
@@ -387,7 +392,7 @@ export class ProxmoxClient {
 /** This part of a client only reads. */
 export type ReadOnlyClient = Pick<
   ProxmoxClient,
-  'name' | 'tokenId' | 'urls' | 'closing' | 'prefer' | 'attempt' | 'get' | 'download' | 'stream'
+  'name' | 'tokenId' | 'urls' | 'closing' | 'prefer' | 'attempt' | 'get' | 'download' | 'stream' | 'hangingNodes'
 >;
 
 /** The answer may have any status. Without one, `error` says why. */

@@ -1,3 +1,4 @@
+import { asNeeded } from '../../src/core/bystanders.ts';
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { CephSummary } from '../../src/core/ceph.ts';
 import type { Clock } from '../../src/core/clock.ts';
@@ -103,7 +104,7 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
   }
 
   membership(): Promise<Membership> {
-    return this.askOnce('membership', () => readMembership(this.client, this.clock));
+    return this.withinDeadline({}, () => this.askOnce('membership', () => readMembership(this.client, this.clock)));
   }
 
   async stillAnswers(name: string): Promise<boolean> {
@@ -141,7 +142,8 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
   }
 
   async tasks(node: string, filter: TaskFilter): Promise<NodeTasks> {
-    return fetchNodeTasks(this.client, (await this.findNode(node)).name, filter);
+    const { name } = await this.findNode(node);
+    return this.withinDeadline({ node: name }, () => fetchNodeTasks(this.client, name, filter));
   }
 
   taskWithLog(upid: string): Promise<TaskWithLog> {
@@ -348,7 +350,7 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
   }
 
   ceph(): Promise<CephSummary | undefined> {
-    return this.askOnce('ceph', () => this.#readCeph());
+    return this.askOnce('ceph', () => asNeeded(() => this.#readCeph()));
   }
 
   async #readCeph(): Promise<CephSummary | undefined> {
@@ -380,7 +382,9 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
   async guestCreatedAt({ node, vmid }: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined> {
     // The task of a clone has the number of its original.
     const types = ['vzcreate', 'vzrestore', 'qmcreate', 'qmrestore'];
-    const [newest] = await listGuestTasks(this.client, node, vmid, types, toMs(since));
+    const [newest] = await this.withinDeadline({ node }, () =>
+      listGuestTasks(this.client, node, vmid, types, toMs(since)),
+    );
     return readUpid(newest)?.start;
   }
 
@@ -417,10 +421,8 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
 
   async clockAheadMs(node: string): Promise<number> {
     const { name } = await this.findNode(node);
-    return this.askOnce(`clock of ${name}`, async () => {
-      const { time } = await this.get(apiReads.nodeTime(name), schema.NodeTimeAnswer);
-      return toMs(time) - this.clock.now();
-    });
+    const { time } = await this.get(apiReads.nodeTime(name), schema.NodeTimeAnswer);
+    return this.askOnce(`clock of ${name}`, async () => toMs(time) - this.clock.now());
   }
 
   async permissions(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {

@@ -1,4 +1,5 @@
 import type { Backup } from '../core/backups.ts';
+import { involve } from '../core/bystanders.ts';
 import { cachePerObject } from '../core/cache-per-object.ts';
 import type { ClusterReader, Guest, Node, VisibleCluster } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
@@ -180,7 +181,11 @@ function guestReads(reader: ClusterReader, scope: Scope) {
     guests: () => scope.guests(),
     guestsOf: async (node) => scope.filterGuests(await reader.guestsOf(await scope.nodeName(node))),
     guestTemplates: async () => scope.filterGuests(await reader.guestTemplates()),
-    findGuest: async (wanted, type) => pickGuest(await scope.guests(), wanted, type),
+    async findGuest(wanted, type) {
+      const guest = pickGuest(await scope.guests(), wanted, type);
+      involve([guest.node]);
+      return guest;
+    },
     findDestroyedGuest: (wanted, type, node) => scope.findDestroyed(wanted, type, node),
     guestHistory: (guest, period) => scope.ifGuestVisible(guest, () => reader.guestHistory(guest, period)),
     guestDetail: (guest) => scope.ifGuestVisible(guest, () => reader.guestDetail(guest)),

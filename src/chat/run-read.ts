@@ -1,4 +1,5 @@
 import { checkOptions } from '../commands/parse.ts';
+import { describeMissed, namesInOptions, withDeadline } from '../core/bystanders.ts';
 import { type CardWithOffers, type ReadCommand, shownCommandName } from '../core/command.ts';
 import { applyOrdersToCard } from '../core/keep-off.ts';
 import type { PolicyVerdict } from '../core/policy.ts';
@@ -57,10 +58,13 @@ async function getAnswer(
 ): Promise<CardWithOffers> {
   const { ask, cluster, parsed, person } = asked;
   const values = checkOptions(parsed, tools.root);
-  const answered = await command.answer(
-    values as never,
-    tools.contexts.readContext(command, person, ask.place, cluster, progressFor(asked, tools.parts)),
-  );
+  const context = tools.contexts.readContext(command, person, ask.place, cluster, progressFor(asked, tools.parts));
+  const { value, missed } = await withDeadline(() => command.answer(values as never, context), namesInOptions(values));
+  let answered = value;
+  if (missed.length > 0) {
+    const names = tools.parts.planning.namesFor({ person, place: ask.place }, missed);
+    answered = { ...value, lines: [...(value.lines ?? []), describeMissed(names)] };
+  }
   // The card of an alert already respects the orders to keep a node off, and may be the one that gives them.
   if (command.needsCluster === false) return answered;
   const { offerChecks, planning, setups } = tools.parts;

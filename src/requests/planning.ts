@@ -16,6 +16,7 @@ import { visibleClusterOf } from '../access/visible-cluster.ts';
 import { visibleRecords } from '../access/visible-records.ts';
 import { botHome } from '../config/bot-home.ts';
 import type { Config } from '../config/schema.ts';
+import { describeMissed, namesInOptions, withDeadline } from '../core/bystanders.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { PlanCheck } from '../core/changes/check.ts';
 import { checkNextSteps, type NextSteps } from '../core/changes/checked-part.ts';
@@ -25,6 +26,7 @@ import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import type { ChangeCommand, PlanContext, RequestHistory, ShowProgress } from '../core/command.ts';
 import type { PlanUnderWay } from '../core/command-contexts.ts';
+import type { Awaited } from '../core/deadline.ts';
 import type { Defaults } from '../core/defaults.ts';
 import { fail } from '../core/failure.ts';
 import type { Github } from '../core/github.ts';
@@ -74,6 +76,7 @@ interface Asking {
   readonly except?: string;
   readonly previous?: Plan;
   readonly showProgress?: ShowProgress;
+  readonly onLongWait?: (awaited: readonly Awaited[]) => void;
 }
 
 /** Works out what a person may see, the plan of a command, and what the policies say of both. It changes nothing. */
@@ -176,16 +179,31 @@ export class Planning {
   async plan(command: ChangeCommand, values: Readonly<Record<string, unknown>>, asking: Asking): Promise<Plan> {
     const { checks, judge } = this.#parts;
     const context = await this.#planContext(asking);
-    const checked = await makeCheckedPlan(command, values, context, checks);
-    const plan = await withUnseenPools(checked, judge.pools, context.everything);
-    // Nobody reads the plan of a schedule before it runs.
-    if (asking.person.automation) return plan;
+    const makePlan = async () =>
+      withUnseenPools(await makeCheckedPlan(command, values, context, checks), judge.pools, context.everything);
+    // Nobody waits for the plan of a schedule, or reads it before it runs.
+    if (asking.person.automation) return makePlan();
+    const { value: plan, missed } = await withDeadline(makePlan, namesInOptions(values), asking.onLongWait);
     const scene = this.scene(asking.person, asking.place, asking.cluster);
     const { action, risk } = command;
     const reason = typeof values['reason'] === 'string' ? values['reason'] : '';
     const request = { plan, action, risk, requester: asking.person.id, fingerprint: '', options: { reason } };
     const facts = windowEndFacts(plan, scene, (now) => this.#judgeIn({ ...scene, now }, request, []));
-    return { ...plan, observations: [...facts, ...plan.observations] };
+    const observed = { ...plan, observations: [...facts, ...plan.observations] };
+    if (missed.length === 0) return observed;
+    return { ...observed, notes: [...(plan.notes ?? []), describeMissed(this.namesFor(asking, missed))] };
+  }
+
+  /** Names nodes and storages that keep a command waiting, without giving away a node that is hidden from the person. */
+  namesFor({ person, place }: Pick<Asking, 'person' | 'place'>, awaited: readonly Awaited[]): readonly string[] {
+    const sees = (cluster: string, node: string) =>
+      this.#parts.judge.allows(
+        policyQuestion(this.scene(person, place, cluster), 'node.see', 'read', { type: 'Node', cluster, node }),
+      );
+    const names = awaited.map(({ cluster, name, node }) =>
+      node === undefined || sees(cluster, node) ? name : 'a node that you may not see',
+    );
+    return [...new Set(names)].sort();
   }
 
   /**
@@ -211,7 +229,9 @@ export class Planning {
   async checkNextSteps({ cluster, id, place, plan }: RequestRecord, next: NextSteps, person: Person): Promise<Plan> {
     const { checks, judge } = this.#parts;
     const context = await this.#planContext({ person, place, cluster, except: id, previous: plan });
-    return withUnseenPools(await checkNextSteps(plan, next, context, checks), judge.pools, context.everything);
+    const check = async () =>
+      withUnseenPools(await checkNextSteps(plan, next, context, checks), judge.pools, context.everything);
+    return person.automation ? check() : (await withDeadline(check)).value;
   }
 
   async #planContext(asking: Asking): Promise<PlanContext> {

@@ -28,6 +28,8 @@ export const guestTypeAndVmid = (type: GuestType, vmid: number): string => `${ty
 
 export const apiReads = {
   version: () => read('the version', ['version']),
+  /** Every token may ask this, and the node answers it without touching a storage. */
+  nodeVersion: (node: string) => read(`the version of ${node}`, ['nodes', node, 'version']),
   permissions: () => read('our own rights', ['access', 'permissions']),
   clusterStatus: () => read('the cluster status', ['cluster', 'status']),
   clusterNodes: () => read('the vote list', ['cluster', 'config', 'nodes']),
