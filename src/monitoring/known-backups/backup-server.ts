@@ -45,7 +45,10 @@ export async function listOnBackupServer(
 const hexDigitsOf = (fingerprint: string): string => fingerprint.replaceAll(':', '').toLowerCase();
 
 /** The name of the datastore proves nothing: a second server that copies it mostly calls it the same. */
-export function isServerOf({ settings }: BackupStorage, { url, fingerprints = [] }: ConfiguredBackupServer): boolean {
+export function isServerOf(
+  { settings }: BackupStorage,
+  { url, fingerprints = [] }: Omit<ConfiguredBackupServer, 'connection'>,
+): boolean {
   const { server = '', port = '8007', fingerprint } = settings;
   if (fingerprint && fingerprints.map(hexDigitsOf).includes(hexDigitsOf(fingerprint))) return true;
   const host = server.includes(':') && !server.startsWith('[') ? `[${server}]` : server;
