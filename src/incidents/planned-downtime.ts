@@ -114,8 +114,11 @@ export function plannedReason(
   if (downtimes.length === 0) return undefined;
   // Lines that only inform, as of a replication that has turned round, say nothing about what is wrong.
   const members = newestPerMember(incident.news.filter(({ severity }) => severity !== 'info'));
-  // Monitoring recognises a plain reboot by itself, as long as another node can report it.
-  const inTime = downtimes.filter(({ isUpdate, isSole, isOverdue }) => (isUpdate || isSole) && !isOverdue);
+  // Monitoring recognises a plain reboot by itself, if another node reports it before the node is missed.
+  const isTakenForLoss = incident.news[0]?.kind === 'node-lost';
+  const inTime = downtimes.filter(
+    ({ isUpdate, isSole, isOverdue }) => (isUpdate || isSole || isTakenForLoss) && !isOverdue,
+  );
   const covering = members.map((news) => inTime.find((downtime) => isPlanned(news, downtime, now)));
   const [first] = covering;
   if (first === undefined || covering.includes(undefined)) return undefined;
@@ -134,7 +137,7 @@ function isPlanned(news: News, downtime: PlannedDowntime, now: number): boolean 
   const mayLookAway = hasRebooted && now - (backAt ?? now) <= toMs(MONITORING_LAG);
   if (NODE_AWAY.includes(kind) && news.node === node) {
     // Its services restart during an installation, but a node that is proved lost then was reset or has crashed.
-    if (severity === 'critical') return hasRebooted && backAt === undefined;
+    if (severity === 'critical') return mayLookAway && toMs(news.startedAt ?? news.at) <= (backAt ?? now);
     // That is how the loss of an emptied node is reported.
     return severity !== 'error' || mayLookAway;
   }

@@ -39,11 +39,12 @@ async function liveForAWeek(reboot: () => Promise<void>) {
   await live(4 * MINUTE, MINUTE);
   const created = await change('ct create hostname:hello', 'Created: CT');
   const guest = [...site.simulator.world.state.guests.values()].find(({ config }) => config['hostname'] === 'hello');
-  await live(DAY);
+  // What is due a day after monitoring first saw the container has come by then, whichever round saw it first.
+  await live(DAY + 4 * HOUR);
   await change('ct shutdown hello', 'hello is shut down');
   await live(4 * HOUR);
   await change('ct start hello', 'Starting CT');
-  await live(2 * DAY);
+  await live(2 * DAY - 4 * HOUR);
   await reboot();
   await live(20 * MINUTE, 2 * MINUTE);
   await live(4 * DAY);
@@ -87,7 +88,6 @@ test('three nodes with Ceph, VLANs and a vnet, behind a proxy', async () => {
         "✅ Daily report, cluster office: no open problems",
         "✅ Daily report, cluster office: no open problems",
         "✅ Rebooted: pve3 is back",
-        "✅ Resolved: pve3 is back",
         "✅ Daily report, cluster office: no open problems",
         "✅ Daily report, cluster office: no open problems",
         "✅ Daily report, cluster office: no open problems",
@@ -156,7 +156,6 @@ test('the cluster of the demo', async () => {
   const { guest } = await liveForAWeek(async () => {
     await change('node reboot ovh4 down:yes', 'Rebooted', 20);
   });
-  expect(await site.alice.reads('Resolved: ovh4 is back')).toMatch(/is back, after \d min/);
   expect(guest?.config['net0']).toMatch(/bridge=vmbr0,gw=10\.1\.0\.254,.*ip=10\.1\.0\.100\/24/);
   expect(titles()).toMatchInlineSnapshot(`
     [
@@ -170,7 +169,6 @@ test('the cluster of the demo', async () => {
       "Daily report, cluster off: 1 open problem",
       "Daily report, cluster off: 1 open problem",
       "✅ Rebooted: ovh4 is back",
-      "✅ Resolved: ovh4 is back",
       "Daily report, cluster off: 1 open problem",
       "Daily report, cluster off: 1 open problem",
       "⚠️ 1 guest without a known current copy on another node: cluster off",

@@ -130,6 +130,33 @@ test('a single host that is not back 15 minutes after its reboot is critical', a
   expect(await alerts('blind')).toMatchObject([{ state: 'open', severity: 'critical' }]);
 });
 
+/** Without HA, only the task `stopall` tells a reboot from a loss, and the other nodes do not hear of it. */
+async function rebootUnannounced(): Promise<void> {
+  await open({ ...demoWorld('9.2'), ha: [], haRules: [] });
+  packagesOf(world.simulator.world, 'ovh4').rebootFault = 'stays-off';
+  await approve('node reboot ovh4 down:yes', 'reboot node ovh4');
+  await goesOff('ovh4');
+  for (const task of world.simulator.tasks.of('ovh4'))
+    if (task.type === 'stopall') Object.assign(task, { type: 'srvstop' });
+  await timePasses(3, 0.25);
+}
+
+test('a node that the bot reboots is not called unreachable, although the others missed its shutdown', async () => {
+  await rebootUnannounced();
+  expect(await alerts('node/ovh4')).toMatchObject([{ held: expect.stringContaining('planned: ovh4') }]);
+  world.simulator.mendFailedBoot('ovh4');
+  await world.oscar.reads('Rebooted: ovh4');
+  await timePasses(3);
+  expect(await alerts('node/ovh4')).toMatchObject([{ state: 'resolved' }]);
+  expect(posted()).not.toMatch(/UNREACHABLE|Resolved: ovh4/);
+});
+
+test('such a node is critical if it is not back 15 minutes after its reboot', async () => {
+  await rebootUnannounced();
+  await timePasses(14, 2);
+  await world.oscar.reads('ovh4', 'critical');
+});
+
 test('the quorum that two nodes lose by an approved update raises no alarm', async () => {
   const spec = demoWorld('9.2');
   const guests = spec.guests?.filter(({ node }) => node === 'ovh1');
