@@ -132,12 +132,12 @@ const FOLLOWS_REBOOT: readonly NewsKind[] = ['link-down', 'replication-failed', 
 
 function isPlanned(news: News, downtime: PlannedDowntime, now: number): boolean {
   const { node, vmids, rebootedAt, backAt } = downtime;
-  const { kind, severity, facts = {} } = news;
+  const { kind, severity, facts = {}, startedAt = toSeconds(now) } = news;
   const hasRebooted = rebootedAt !== undefined;
   const mayLookAway = hasRebooted && now - (backAt ?? now) <= toMs(MONITORING_LAG);
   if (NODE_AWAY.includes(kind) && news.node === node) {
     // Its services restart during an installation, but a node that is proved lost then was reset or has crashed.
-    if (severity === 'critical') return mayLookAway && toMs(news.startedAt ?? news.at) <= (backAt ?? now);
+    if (severity === 'critical') return mayLookAway && toMs(startedAt) <= (backAt ?? now);
     // That is how the loss of an emptied node is reported.
     return severity !== 'error' || mayLookAway;
   }
