@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { copyDescription } from '../../handlers/guest/restore/copy-notes.ts';
 import { nodeWith } from './storage-node.ts';
 
 /** The configs are written as pve-container 6 and qemu-server 9 read them. */
@@ -10,6 +11,8 @@ const card = (ip: string) => `name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:01,ip
 const configsAmong = (files: Record<string, string>) => nodeWith({ ...QUORATE, ...files })('configs');
 
 test('the guests of all nodes are told with what is pending, without snapshots, notes or secrets', async () => {
+  const notes = copyDescription({ type: 'qemu', vmid: 110, name: 'db' }, '12 Jan 02:00', 'olga');
+  const copyNotes = notes.replaceAll(':', '%3A').replaceAll('\n', '\n#');
   const answer = await configsAmong({
     '/etc/pve/nodes/a/lxc/101.conf': `#Made for olga by Bascule%3A secret
 #net3: secret
@@ -31,6 +34,7 @@ net0: ${card('10.0.0.2')}
     '/etc/pve/nodes/a/lxc/103.conf.tmp.77': 'hostname: half\n',
     '/etc/pve/nodes/b/qemu-server/102.conf': `#secret
 #Made for olga by Bascule
+#${copyNotes}
 cipassword: secret
 ipconfig0: ip=10.0.0.3/24
 name: db
@@ -54,7 +58,7 @@ ipconfig0: ip=10.0.0.8/24
       next: { hostname: 'web', net0: card('10.0.0.2'), onboot: '1' },
     },
     { vmid: 103, type: 'lxc', ours: false, now: {} },
-    { vmid: 102, type: 'qemu', ours: false, now: vm, next: { ...vm, onboot: '1' } },
+    { vmid: 102, type: 'qemu', ours: false, copyOf: 110, now: vm, next: { ...vm, onboot: '1' } },
   ]);
 });
 
@@ -69,11 +73,10 @@ test('a guest that the node does not allow is left out, and so is a config that 
   expect(answer.facts.guests).toMatchObject([{ vmid: 104 }]);
 });
 
-test('the answer stays below 1 MiB', async () => {
-  const large = Array.from({ length: 32 }, (_, n) => `net${n}: ${'x'.repeat(1000)}\n`).join('');
-  const files = Array.from({ length: 40 }, (_, n) => [`/etc/pve/nodes/a/lxc/${100 + n}.conf`, large]);
-  const { facts } = await configsAmong(Object.fromEntries(files));
-  expect(facts.guests).toHaveLength(32);
+test('the answer ends before its limit', async () => {
+  const files = [101, 102, 103].map((vmid) => [`/etc/pve/nodes/a/lxc/${vmid}.conf`, `net0: ${'x'.repeat(400)}\n`]);
+  const { facts } = await nodeWith({ ...QUORATE, ...Object.fromEntries(files) }, { configsBytes: 1000 })('configs');
+  expect(facts.guests).toHaveLength(2);
 });
 
 test('a node without quorum or cluster file system tells nothing, and one outside a cluster tells its own', async () => {

@@ -10,6 +10,11 @@ function networkSettings(guest: SimulatedGuest, current: boolean): Record<string
   return Object.fromEntries(settings.map(([key, value]) => [key, String(value)]));
 }
 
+function originInNotes(notes: string) {
+  const original = /^(?:CT|VM) (\d{1,9}) (?:\S+ )?as of .+, restored for .+ by Bascule/m.exec(notes)?.[1];
+  return { ours: /^Made for \S+ by Bascule\b/.test(notes), ...(original && { copyOf: Number(original) }) };
+}
+
 export const configsQuestions: FactsQuestions = {
   configs: {
     since: '1.11.0',
@@ -21,7 +26,7 @@ export const configsQuestions: FactsQuestions = {
         type: guest.kind,
         now: networkSettings(guest, true),
         ...(Object.keys(guest.pending ?? {}).length > 0 && { next: networkSettings(guest, false) }),
-        ours: /^Made for \S+ by Bascule\b/.test(String(guest.config['description'] ?? '')),
+        ...originInNotes(String(guest.config['description'] ?? '')),
       }));
       return { state: 'ok', facts: { guests } };
     },

@@ -5,9 +5,9 @@
 my $NETWORK_SETTING = qr/onboot|hostname|name|(?:net|ipconfig)[0-9]{1,2}/x;
 
 # The answer ends before it has this many bytes, which is enough for about 5,000 guests.
-my $CONFIGS_BYTES = 1_048_576;
+our $CONFIGS_BYTES = 1_048_576;
 
-# Returns {now, [next], ours} of a config. It returns nothing where Proxmox might read the text otherwise, so the API is asked.
+# Returns {now, [next], ours, [copyOf]} of a config. It returns nothing where Proxmox might read the text otherwise, so the API is asked.
 sub network_settings {
     my ($text, $type) = @_;
     my ($current, %section) = split /^\[([^\]\n]*)\][^\S\n]*$/mx, "\n$text", -1;
@@ -21,9 +21,16 @@ sub network_settings {
     my %next = (%{$now}, %{$changed});
     my $deleted = ($changes =~ /^delete:(.*)$/gmx)[-1] // '';
     delete @next{ $deleted =~ /[^\s,;!]+/gx };
-    my ($first_note) = $current =~ /^\#(.*)$/mx;
-    my $is_ours = uri_decoded($first_note // '') =~ /\AMade[ ]for[ ]\S+[ ]by[ ]Bascule\b/x;
-    return { now => $now, (@pending ? (next => \%next) : ()), ours => flag($is_ours) };
+    return { now => $now, (@pending ? (next => \%next) : ()), origin_in_notes($current) };
+}
+
+# The notes stay on the node. Bascule writes into them that it has made a guest, or of which guest it is a restored copy.
+sub origin_in_notes {
+    my ($current) = @_;
+    my $notes = uri_decoded(join "\n", $current =~ /^(?:\#|description:[^\S\n]*)(.*)$/gmx);
+    my ($original) = $notes =~ /^(?:CT|VM)[ ]([0-9]{1,9})[ ](?:\S+[ ])?as[ ]of[ ].+,[ ]restored[ ]for[ ].+[ ]by[ ]Bascule/mx;
+    my $is_ours = $notes =~ /\AMade[ ]for[ ]\S+[ ]by[ ]Bascule\b/x;
+    return (ours => flag($is_ours), (defined $original ? (copyOf => 0 + $original) : ()));
 }
 
 # Every node has the configs of all nodes, but without quorum they may be old. A node outside a cluster lists no `cluster`.
