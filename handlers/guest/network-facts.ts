@@ -3,7 +3,8 @@ import type { ClusterReader, GuestDetail, NetworkCard } from '../../src/core/clu
 import { canonicalIp } from '../../src/core/ip-addresses.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
-import { asksForAddress, readLeasedAddresses } from './taken-addresses.ts';
+import { asksForAddress } from './guest-networks.ts';
+import { readLeasedAddresses } from './taken-addresses.ts';
 import { readAgentAddresses } from './vm-addresses.ts';
 
 /** Describes each network card of a guest, with the addresses that a running container got from its network. */

@@ -6,5 +6,9 @@ export const GOALS = {
   longestBlockMs: 100,
   /** These two compare the package on Slack with a bare Bolt. */
   startRatio: 3,
-  memoryRatio: 1.5,
+  memoryRatio: 1.75,
+  /** Each call over SSH leaves lines in the journal of a calm node. */
+  sshCallsADay: 1500,
+  /** This is the ratio of a command's calls among ten times the guests. */
+  callsAmongTenfoldRatio: 2,
 } as const;

@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util';
 import { notHere } from '../system/node/real-node.ts';
 import { discordAck, slackHttp, slackSocket } from './acks.ts';
 import { openCluster } from './bots.ts';
+import { callRows } from './calls.ts';
 import { type Duel, type Sides, WIDTH } from './duel.ts';
 import { firstLook, watching } from './estates.ts';
 import { benchFiles } from './files.ts';
@@ -33,6 +34,7 @@ const parts = {
   schedules: () => rowsOf('test/bench/schedules.ts', folder),
   watching: () => watching(folder, quick),
   requests: requestRows,
+  calls: callRows,
   'first-look': () => firstLook(folder, quick),
   openssh,
   files,

@@ -131,7 +131,7 @@ export async function checkAddressFits(
 
 /** Where people address their guests otherwise, the containers that the default has misplaced prove nothing. */
 function withoutOwnMistakes(neighbours: readonly NeighbourCard[], isDefault: boolean): readonly NeighbourCard[] {
-  const byHand = neighbours.filter(({ guest }) => !/^Made for \S+ by Bascule\b/.test(guest.description));
+  const byHand = neighbours.filter(({ guest }) => !guest.isMadeByBascule);
   return isDefault && byHand.some(({ card }) => card.ip !== undefined) ? byHand : neighbours;
 }
 

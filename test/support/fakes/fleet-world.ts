@@ -8,7 +8,7 @@ import { ManualClock } from '../../../adapters/simulator/index.ts';
 import { createSlack } from '../../../adapters/slack/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { connectNodes } from '../../../adapters/ssh/cluster.ts';
-import { openStore } from '../../../adapters/store/index.ts';
+import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
 import { assembleBot, connectBackupServers, connectClusters } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
@@ -97,15 +97,17 @@ export async function openFleetWorld(options: FleetWorldOptions) {
   const config = configOf(fleet, folder, pager.port, options);
   const logged: string[] = [];
   let bot: Bot | undefined;
+  let store: SqlStore | undefined;
 
   async function startBot(): Promise<void> {
     const log = makeLog('error', { write: (line) => logged.push(line) });
     const { botToken, appToken, apiUrl } = slack;
     const { now } = clock;
+    store = await openStore(config.store);
     bot = assembleBot({
       config,
       chats: [createSlack({ botToken, appToken, apiUrl, root: '/pve', log: () => undefined, now, editEveryMs: 1 })],
-      store: await openStore(config.store),
+      store,
       clusters: connectClusters(config, clock, log),
       pbs: connectBackupServers(config, clock),
       ssh: fleet.names.map((name) =>
@@ -185,6 +187,10 @@ export async function openFleetWorld(options: FleetWorldOptions) {
     get bot(): Bot {
       if (!bot) throw new Error('the bot does not run');
       return bot;
+    },
+    get store(): SqlStore {
+      if (!store) throw new Error('the bot has never run');
+      return store;
     },
     startBot,
     stopBot,
