@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { outsideDeadline } from '../../src/core/bystanders.ts';
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { ClusterReader, Guest, GuestDetail, NetworkCard } from '../../src/core/cluster.ts';
@@ -120,7 +121,7 @@ async function askNodes(
 
 async function askNode(node: string, programs: Pick<NodeReader, 'systemFacts'>) {
   try {
-    const { configs } = await programs.systemFacts(node, { configs: {} });
+    const { configs } = await outsideDeadline(() => programs.systemFacts(node, { configs: {} }));
     return configs?.state === 'ok' ? configsAnswer.safeParse(configs.facts).data?.guests : undefined;
   } catch (error) {
     if (error instanceof Failed) return undefined;

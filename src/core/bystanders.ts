@@ -40,6 +40,9 @@ export const asBystander = <T>(read: () => Promise<T>): Promise<T> => withNeed('
 /** This read is waited for in full, also within `attempt`: data is at stake, or others share its result. */
 export const asNeeded = <T>(read: () => Promise<T>): Promise<T> => withNeed('needed', read);
 
+/** This read has a time limit of its own and another way to its answer, so people are not told whom it waits for. */
+export const outsideDeadline = <T>(read: () => Promise<T>): Promise<T> => current.exit(read);
+
 function withNeed<T>(need: Need, read: () => Promise<T>): Promise<T> {
   const deadline = currentDeadline();
   return deadline ? current.run({ deadline, need }, read) : read();
