@@ -56,11 +56,11 @@ test('among ten times the guests, start, migrate and ct create take at most twic
 
 test('the plans are the same if the node program tells all guests, some, none, or never answers', async () => {
   const { world, simulator, agents } = await openCluster();
-  const configOf = (vmid: number) => simulator.world.guest(vmid).config;
+  const configOf = (vmid: number) => simulator.world.guest(vmid)!.config;
   const manual = (vmid: number) => String(configOf(vmid)['net0']).replace(/gw=[^,]+,(.*)ip=[^,]+/, '$1ip=manual');
   const [twin, pending, original, copy] = [103_101, 103_102, 103_116, 103_108];
   configOf(twin)['net0'] = configOf(103_104)['net0']!;
-  simulator.world.guest(pending).pending = { net0: 'name=eth0,bridge=vmbr0,ip=10.4.9.9/16' };
+  simulator.world.guest(pending)!.pending = { net0: 'name=eth0,bridge=vmbr0,ip=10.4.9.9/16' };
   configOf(103_103)['net0'] = 'name=eth0,bridge=vmbr0,gw=10.4.1.7,ip=10.4.1.4/16';
   for (const vmid of [original, copy]) configOf(vmid)['net0'] = manual(vmid);
   configOf(copy)['description'] = copyDescription({ type: 'lxc', vmid: original, name: 'z3-g16' }, 'today', 'alice');
