@@ -1,10 +1,11 @@
 import { guestsToBackUp, lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
 import type { Poller } from '../monitoring/poller.ts';
+import { remoteStoragesOf } from '../monitoring/systems/backups/index.ts';
 import type { IncidentParts } from './parts.ts';
 
 /** Incidents ask monitoring for these facts, besides getting its news. */
 export type MonitoringFacts = Required<
-  Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'systems' | 'nodesUp'>
+  Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'systems' | 'nodesUp' | 'remoteStorages'>
 >;
 
 export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
@@ -12,6 +13,7 @@ export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
   marks: (cluster, vmid) => poller.guest(cluster, vmid),
   systems: (cluster) => poller.systems(cluster),
   nodesUp: (cluster) => poller.nodesUp(cluster),
+  remoteStorages: (cluster) => remoteStoragesOf(poller.memory(cluster)?.parts),
   size: (cluster) => poller.size(cluster),
   guests: (cluster) => guestsToBackUp(poller.memory(cluster)),
   vitals: (cluster) => ({ ...oldestBackup(poller.memory(cluster)), ...poller.vitals(cluster) }),

@@ -18,6 +18,7 @@ interface Pulse {
   readonly size?: ReturnType<MonitoringFacts['size']>;
   readonly nodesUp?: ReturnType<MonitoringFacts['nodesUp']>;
   readonly systems?: ReturnType<MonitoringFacts['systems']>;
+  readonly remoteStorages?: ReturnType<MonitoringFacts['remoteStorages']>;
   readonly vitals?: ReturnType<MonitoringFacts['vitals']>;
 }
 
@@ -43,6 +44,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     looks: poller.counts().get(cluster)?.looks,
     size: facts.size(cluster),
     nodesUp: facts.nodesUp(cluster),
+    remoteStorages: facts.remoteStorages(cluster),
     vitals: facts.vitals(cluster),
     systems: facts.systems(cluster),
   };
@@ -74,6 +76,7 @@ export class ClusterSummaries {
     nodesUp: (cluster) => this.#byCluster.get(cluster)?.pulse.nodesUp,
     guests: (cluster) => [...(this.#byCluster.get(cluster)?.guests.values() ?? [])].filter(({ template }) => !template),
     systems: (cluster) => this.#byCluster.get(cluster)?.pulse.systems?.map(readStoredReport),
+    remoteStorages: (cluster) => this.#byCluster.get(cluster)?.pulse.remoteStorages,
     vitals: (cluster) => this.#byCluster.get(cluster)?.pulse.vitals,
   };
 

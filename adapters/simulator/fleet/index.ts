@@ -109,6 +109,15 @@ export class Fleet {
     return this.backupServer.switchLine(on);
   }
 
+  /** This share of its datastore is in use, as the Backup Server and every cluster report it. */
+  fillBackupServer(share: number): void {
+    this.backupServer.used = share;
+    for (const { world } of this.simulators.values()) {
+      const storage = world.state.storages.get('pbs');
+      if (storage) storage.used = Math.round(storage.total * share);
+    }
+  }
+
   /** Does what is due by the time of day, such as the backup jobs. Whoever moves the clock calls it each minute. */
   async round(): Promise<void> {
     const time = nowInSeconds(this.#parts.clock) % DAY;

@@ -116,7 +116,7 @@ export function assessBackupAges(
     severity: 'warning',
     guests: oldGuests.map(({ vmid, type, name }) => ({ vmid, type, name })),
     ...describeOldBackups(oldGuests, oldBackups, jobsByStorage.size > 1, at),
-    facts: { count: vmids.length, lastGood },
+    facts: { count: vmids.length, lastGood, oldOn: [...new Set(oldBackups.map(({ storage }) => storage))] },
   };
   return { troubles: old.size > 0 ? [trouble] : [], endOf: (told) => endOfOldBackups(told, left, world) };
 }

@@ -46,13 +46,18 @@ const hexDigitsOf = (fingerprint: string): string => fingerprint.replaceAll(':',
 
 /** The name of the datastore proves nothing: a second server that copies it mostly calls it the same. */
 export function isServerOf(
-  { settings }: BackupStorage,
+  storage: Pick<BackupStorage, 'settings'>,
   { url, fingerprints = [] }: Omit<ConfiguredBackupServer, 'connection'>,
 ): boolean {
-  const { server = '', port = '8007', fingerprint } = settings;
+  const { fingerprint } = storage.settings;
   if (fingerprint && fingerprints.map(hexDigitsOf).includes(hexDigitsOf(fingerprint))) return true;
+  return pbsOriginOf(storage) === new URL(url).origin;
+}
+
+export function pbsOriginOf({ settings }: Pick<BackupStorage, 'settings'>): string | undefined {
+  const { server = '', port = '8007' } = settings;
   const host = server.includes(':') && !server.startsWith('[') ? `[${server}]` : server;
-  return URL.parse(`https://${host}:${port}`)?.origin === new URL(url).origin;
+  return URL.parse(`https://${host}:${port}`)?.origin;
 }
 
 /** The manifest is written last: without it the backup has not finished. */
