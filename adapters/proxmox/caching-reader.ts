@@ -2,7 +2,6 @@ import type { z } from 'zod';
 import { awaitAnswer } from '../../src/core/bystanders.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Node } from '../../src/core/cluster.ts';
-import type { Respondent } from '../../src/core/deadline.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { findNodeByName } from '../../src/core/find-node.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
@@ -11,7 +10,8 @@ import type { ReadOnlyClient } from './client.ts';
 import { hiddenListFailure } from './errors.ts';
 import { parseProxmoxAnswerInSlices } from './fetch-answer.ts';
 import { nodesFrom } from './guests.ts';
-import { subjectOfPath } from './hanging-nodes.ts';
+import { getPastHangingEntry } from './hanging-entry.ts';
+import { respondentOf, type Subject, subjectOfPath } from './hanging-nodes.ts';
 import { holdsPrivilege, privilegesByPathFrom } from './missing-privileges.ts';
 
 /** A reader of a cluster asks each question at most once. Only one that failed may be asked again. */
@@ -76,7 +76,7 @@ export class CachingReader {
     const key = `${read.path}?${JSON.stringify(read.query)}`;
     const ask = () =>
       this.askOnce(key, async () => {
-        const { data } = await this.client.get(read);
+        const { data } = await getPastHangingEntry(this.client, read);
         const answer = await parseProxmoxAnswerInSlices(answerSchema, data, this.client.attempt(read));
         this.#answered.add(key);
         return answer;
@@ -86,19 +86,8 @@ export class CachingReader {
   }
 
   /** Waits for a question to this node or storage for as long as the command's deadline allows. */
-  protected withinDeadline<T>(
-    { node, storage }: Pick<Respondent, 'node' | 'storage'>,
-    ask: () => Promise<T>,
-  ): Promise<T> {
-    if (node === undefined) return awaitAnswer({ cluster: this.name }, ask);
-    const respondent = {
-      cluster: this.name,
-      node,
-      storage,
-      ping: () => this.client.get(apiReads.nodeVersion(node)),
-      isKnownToHang: this.client.hangingNodes.has(node),
-    };
-    return awaitAnswer(respondent, ask);
+  protected withinDeadline<T>(subject: Subject, ask: () => Promise<T>): Promise<T> {
+    return awaitAnswer(respondentOf(this.client, subject), ask);
   }
 
   protected askOnce<T>(key: string, question: () => Promise<T>): Promise<T> {

@@ -109,7 +109,7 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
 
   async stillAnswers(name: string): Promise<boolean> {
     const { members } = await this.membership();
-    return nodeStillAnswers(this.client, name, members.find((member) => member.name === name)?.address);
+    return nodeStillAnswers(this.client, name, members);
   }
 
   async node(name: string): Promise<NodeDetail> {

@@ -8,6 +8,7 @@ import { assertRolesKnownUnlessStopping } from './command-guards.ts';
 import type { ChatParts } from './dependencies.ts';
 import { type CommandInvocation, type DispatchTools, progressFor } from './invocation.ts';
 import { earlyDenial, refuseByPolicy, replyNotAllowed } from './policy-refusals.ts';
+import { withWaitingNote } from './waiting-note.ts';
 
 export async function runChangeCommand(
   command: ChangeCommand,
@@ -26,12 +27,15 @@ export async function runChangeCommand(
   const reply = asked.isFromButton ? undefined : ask.reply;
   const submitter = { person, actor: ask.actor, place: ask.place, reply };
   const submitted = await againIfReservationLost(async () => {
-    const plan = await planning.plan(command, values, {
-      person,
-      place: ask.place,
-      cluster: asked.cluster ?? '',
-      showProgress: progressFor(asked, tools.parts),
-    });
+    const plan = await withWaitingNote(asked, tools.parts, (onLongWait) =>
+      planning.plan(command, values, {
+        person,
+        place: ask.place,
+        cluster: asked.cluster ?? '',
+        showProgress: progressFor(asked, tools.parts),
+        onLongWait,
+      }),
+    );
     if (plan.target.vmid !== undefined) {
       const exceeded = tools.limits.countGuestChange(person.id, plan.cluster, plan.target.vmid);
       if (exceeded) throw new Failed(exceeded.failure);

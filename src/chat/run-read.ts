@@ -1,6 +1,7 @@
 import { checkOptions } from '../commands/parse.ts';
 import { describeMissed, namesInOptions, withDeadline } from '../core/bystanders.ts';
 import { type CardWithOffers, type ReadCommand, shownCommandName } from '../core/command.ts';
+import type { OnLongWait } from '../core/deadline.ts';
 import { applyOrdersToCard } from '../core/keep-off.ts';
 import type { PolicyVerdict } from '../core/policy.ts';
 import type { ChatParts } from './dependencies.ts';
@@ -15,6 +16,7 @@ import {
 } from './invocation.ts';
 import { storeOfferButtons, withActions } from './offer-buttons.ts';
 import { earlyDenial, refuseByPolicy } from './policy-refusals.ts';
+import { withWaitingNote } from './waiting-note.ts';
 import { withWholeOutput } from './whole-output.ts';
 
 export async function runReadCommand(
@@ -25,7 +27,10 @@ export async function runReadCommand(
   if (command.everyCluster && asked.cluster === undefined) return runReadOnEveryCluster(command, asked, tools);
   const denial = earlyDenial(command, asked, tools.parts);
   if (denial) return refuseByPolicy(asked, denial, tools.parts);
-  await sendAnswer(command, asked, await getAnswer(command, asked, tools), tools.parts);
+  const answer = await withWaitingNote(asked, tools.parts, (onLongWait) =>
+    getAnswer(command, asked, tools, onLongWait),
+  );
+  await sendAnswer(command, asked, answer, tools.parts);
 }
 
 /** Asks each cluster that the person may ask this about. If that is only one, it answers as if they had named it. */
@@ -47,19 +52,27 @@ async function runReadOnEveryCluster(
     return refuseByPolicy(asked, firstDenial, tools.parts);
   }
   if (allowedClusters.length === 1) return runReadCommand(command, { ...asked, cluster: first }, tools);
-  const answerFor = (cluster: string) => getAnswer(command, { ...asked, cluster }, tools);
-  await sendAnswer(command, asked, await askEveryCluster(command, allowedClusters, answerFor, tools.root), tools.parts);
+  const answer = await withWaitingNote(asked, tools.parts, (onLongWait) => {
+    const answerFor = (cluster: string) => getAnswer(command, { ...asked, cluster }, tools, onLongWait);
+    return askEveryCluster(command, allowedClusters, answerFor, tools.root);
+  });
+  await sendAnswer(command, asked, answer, tools.parts);
 }
 
 async function getAnswer(
   command: ReadCommand,
   asked: CommandInvocation,
   tools: DispatchTools,
+  onLongWait: OnLongWait,
 ): Promise<CardWithOffers> {
   const { ask, cluster, parsed, person } = asked;
   const values = checkOptions(parsed, tools.root);
   const context = tools.contexts.readContext(command, person, ask.place, cluster, progressFor(asked, tools.parts));
-  const { value, missed } = await withDeadline(() => command.answer(values as never, context), namesInOptions(values));
+  const { value, missed } = await withDeadline(
+    () => command.answer(values as never, context),
+    namesInOptions(values),
+    onLongWait,
+  );
   let answered = value;
   if (missed.length > 0) {
     const names = tools.parts.planning.namesFor({ person, place: ask.place }, missed);

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { type Awaited, Deadline, type Need, type Respondent } from './deadline.ts';
+import { type Awaited, Deadline, type Need, type OnLongWait, type Respondent } from './deadline.ts';
 
 /**
  * A command waits only for what it needs. Handlers mark the reads that they can do without, readers pass each question
@@ -14,7 +14,7 @@ const current = new AsyncLocalStorage<{ readonly deadline: Deadline; readonly ne
 export async function withDeadline<T>(
   work: () => Promise<T>,
   involved: readonly string[] = [],
-  onLongWait?: (awaited: readonly Awaited[]) => void,
+  onLongWait?: OnLongWait,
 ): Promise<{ readonly value: T; readonly missed: readonly Awaited[] }> {
   const deadline = new Deadline(onLongWait);
   deadline.involve(involved);

@@ -36,6 +36,8 @@ export interface Card {
   readonly wholePlan?: WholePlan;
   /** Only the person who asked may see it, because it holds addresses, keys or a refusal. */
   readonly private?: boolean;
+  /** This private card only bridges a wait. A chat that can do so takes it away when the next answer comes. */
+  readonly isPassing?: true;
   /** The unreachable nodes that its title or table is about. If one must stay off, the card says so. */
   readonly nodes?: NeededNodes;
 }

@@ -12,6 +12,8 @@ export interface Respondent {
   readonly ping?: () => Promise<unknown>;
   /** The node has lately left questions unanswered, mostly those of monitoring. */
   readonly isKnownToHang?: boolean;
+  /** Whether the bot itself has not sent the question yet, since it has too many. That time does not count. */
+  readonly isKeptBack?: () => boolean;
 }
 
 /** A node or a storage that keeps a command waiting. */
@@ -22,6 +24,8 @@ export interface Awaited {
   /** The node that the name gives away. */
   readonly node?: string | undefined;
 }
+
+export type OnLongWait = (awaited: readonly Awaited[]) => void;
 
 /** How much a command wants an answer. `bystanders.ts` says what each means. */
 export type Need = 'needed' | 'optional' | 'bystander';
@@ -52,7 +56,7 @@ interface Question {
   readonly need: Need;
   readonly host: Party;
   readonly storage: Party | undefined;
-  readonly askedAt: number;
+  askedAt: number;
   /** It is only the ping to a node that is known to hang. */
   readonly isComeback: boolean;
   readonly giveUp: (error: Failed) => void;
@@ -68,20 +72,24 @@ export class Deadline {
   readonly #involved = new Set<string>();
   readonly #missed = new Set<Party>();
   readonly #timer = setInterval(() => this.#tick(), TICK_MS).unref();
-  #onLongWait: ((awaited: readonly Awaited[]) => void) | undefined;
+  #onLongWait: OnLongWait | undefined;
   #now = 0;
   #lostMs = 0;
   #firstAnswerMs: number | undefined;
   #hasEnded = false;
 
   /** `onLongWait` is called at most once, when the command is two seconds old and still waits for somebody. */
-  constructor(onLongWait?: (awaited: readonly Awaited[]) => void) {
+  constructor(onLongWait?: OnLongWait) {
     this.#onLongWait = onLongWait;
   }
 
   /** The bystanders that the command went on without. */
   get missed(): readonly Awaited[] {
-    return [...this.#missed];
+    const all = [...this.#missed];
+    // That a node does not answer says enough about its SSH and its storages.
+    const isImplied = ({ cluster, name, node }: Party) =>
+      name !== node && all.some((other) => other.cluster === cluster && other.name === node);
+    return all.filter((party) => !isImplied(party));
   }
 
   /** These nodes or storages are what the command is about, so they are no bystanders. */
@@ -151,6 +159,7 @@ export class Deadline {
   #tick(): void {
     this.#now += TICK_MS;
     for (const question of this.#open) {
+      if (question.to.isKeptBack?.()) question.askedAt += TICK_MS;
       const culprit = this.#findCulprit(question);
       if (!culprit) continue;
       if (!question.isComeback) this.noteLoss(this.#now - question.askedAt);

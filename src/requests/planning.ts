@@ -26,7 +26,7 @@ import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import type { ChangeCommand, PlanContext, RequestHistory, ShowProgress } from '../core/command.ts';
 import type { PlanUnderWay } from '../core/command-contexts.ts';
-import type { Awaited } from '../core/deadline.ts';
+import type { Awaited, OnLongWait } from '../core/deadline.ts';
 import type { Defaults } from '../core/defaults.ts';
 import { fail } from '../core/failure.ts';
 import type { Github } from '../core/github.ts';
@@ -76,7 +76,7 @@ interface Asking {
   readonly except?: string;
   readonly previous?: Plan;
   readonly showProgress?: ShowProgress;
-  readonly onLongWait?: (awaited: readonly Awaited[]) => void;
+  readonly onLongWait?: OnLongWait;
 }
 
 /** Works out what a person may see, the plan of a command, and what the policies say of both. It changes nothing. */
