@@ -7,7 +7,7 @@ import type { ReadOnlyClient, SuccessfulAnswer } from './client.ts';
 import { fetchAnswer } from './fetch-answer.ts';
 
 /**
- * The node that the bot talks to may hang too, and any other address would do as well. So a command does not wait for
+ * The node that the bot talks to may hang too, and any other address would do as well. So a reader does not wait for
  * its timeout: it leaves an address that is silent while another one answers.
  */
 
@@ -30,11 +30,11 @@ export async function getPastHangingEntry(client: ReadOnlyClient, read: ApiRead)
 /** Returns the answer that was asked at `url`, or HANGS once the client has gone over to another address. */
 export async function unlessEntryHangs<T>(client: ReadOnlyClient, url: string, answer: Promise<T>) {
   const deadline = currentDeadline();
-  if (!deadline || client.urls.length < 2) return answer;
+  if (client.urls.length < 2) return answer;
   const left = Promise.withResolvers<typeof HANGS>();
   const suspect = async () => {
     if (!(await sharedVerdict(client, url))) return;
-    deadline.noteLoss(SUSPECT_AFTER_MS + HEAD_START_MS);
+    deadline?.noteLoss(SUSPECT_AFTER_MS + HEAD_START_MS);
     left.resolve(HANGS);
   };
   const timer = setTimeout(() => void suspect(), SUSPECT_AFTER_MS);
@@ -68,6 +68,8 @@ async function leaveIfSilent(client: ReadOnlyClient, url: string): Promise<boole
   clearTimeout(timer);
   if (first === url) return false;
   client.prefer(first);
+  const node = client.nodeNames.get(url);
+  if (node !== undefined) client.hangingNodes.add(node);
   return true;
 }
 

@@ -7,7 +7,7 @@ import type { ApiResponse } from './http.ts';
 import { isTimeoutAnswer, isTimeoutError } from './retry.ts';
 
 /** A node that has answered nothing for this long, although it was asked, hangs. */
-const HANGS_AFTER_MS = 3_000;
+const HANGS_AFTER_MS = 2_000;
 
 /** Which node must answer a question, and whether a storage must too. */
 export type Subject = Pick<Respondent, 'node' | 'storage'>;
@@ -55,6 +55,11 @@ export class HangingNodes {
   has(node: string): boolean {
     const since = this.#unansweredSince.get(node);
     return since !== undefined && performance.now() - since >= HANGS_AFTER_MS;
+  }
+
+  /** The node's own address is silent while the others answer. */
+  add(node: string): void {
+    this.#unansweredSince.set(node, Number.NEGATIVE_INFINITY);
   }
 
   /** Returns the answer that it is given. */

@@ -1,4 +1,4 @@
-import { asNeeded } from '../../src/core/bystanders.ts';
+import { askAnyOf, asNeeded } from '../../src/core/bystanders.ts';
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { CephSummary } from '../../src/core/ceph.ts';
 import type { Clock } from '../../src/core/clock.ts';
@@ -361,12 +361,14 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
     if (!status) return undefined;
     const noout = await nooutFlag;
     // Only a node that has Ceph can say the rest; monitors are named after theirs.
-    const node = (await this.nodes()).find(({ name, online }) => online && status.quorum_names?.includes(name));
-    if (!node) return { ...cephFrom(status, [], ''), noout };
-    const [pools, crushMap] = await Promise.all([
-      this.get(apiReads.cephPools(node.name), schema.CephPoolsAnswer),
-      this.get(apiReads.cephMap(node.name), schema.CrushMapAnswer),
-    ]);
+    const monitors = (await this.nodes()).filter(({ name, online }) => online && status.quorum_names?.includes(name));
+    if (monitors.length === 0) return { ...cephFrom(status, [], ''), noout };
+    const [pools, crushMap] = await askAnyOf(monitors, ({ name }) =>
+      Promise.all([
+        this.get(apiReads.cephPools(name), schema.CephPoolsAnswer),
+        this.get(apiReads.cephMap(name), schema.CrushMapAnswer),
+      ]),
+    );
     return { ...cephFrom(status, pools, crushMap), noout };
   }
 

@@ -58,13 +58,19 @@ export const sameAddressCheck = defineCheck({
       if (dangers.length === 0) return [];
       return [{ guest: starting.guest, says: [...dangers, ...rebootLines(starting, context), HARM].join(' ') }];
     });
+    // What was approved as no routine stays so, and a node that falls silent or answers again changes no plan.
+    const dangers = [...found.flat().map(({ guest }) => guest), ...approvedDangers(context)];
+    const noRoutine = startingGuests.filter(({ guest }) => dangers.some(({ vmid }) => vmid === guest.vmid));
     return {
       risks: found.flat().map(({ guest, says }) => ({ code: 'same-address', says, vmid: guest.vmid })),
-      actions: found.flat().map(({ guest }) => ({ action: START_ACTION[guest.type], risk: 'disruptive', guest })),
+      actions: noRoutine.map(({ guest }) => ({ action: START_ACTION[guest.type], risk: 'disruptive', guest })),
       observations: notComparedFacts(unknown + unreadable.length + skipped + leasesLeftOut.size),
     };
   },
 });
+
+const approvedDangers = ({ previous }: CheckContext) =>
+  previous?.risks.filter(({ code }) => code === 'same-address') ?? [];
 
 const START_ACTION = { lxc: 'ct.start', qemu: 'vm.start' } as const;
 const HARM = 'While both run, they take each other’s traffic.';

@@ -1,4 +1,6 @@
+import { asOptional } from '../../src/core/bystanders.ts';
 import type { ClusterReader, Guest } from '../../src/core/cluster.ts';
+import type { PlanContext } from '../../src/core/command.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { canonicalIp } from '../../src/core/ip-addresses.ts';
 import { reachableAddresses } from '../../src/core/networks.ts';
@@ -46,6 +48,22 @@ export const NO_TAKEN_ADDRESSES: TakenAddresses = {
 };
 
 /**
+ * When a plan is made again with the same addresses, a node that was read for its approval and has only fallen silent
+ * since is no reason to ask people again. This returns the other nodes among the `unread`.
+ */
+export async function withoutReadForApproval(
+  unread: readonly string[],
+  cidrs: readonly (string | undefined)[],
+  { everything, previous }: Pick<PlanContext, 'everything' | 'previous'>,
+): Promise<readonly string[]> {
+  const approved = Object.values(previous?.intent ?? {});
+  if (!previous || !cidrs.every((cidr) => cidr !== undefined && approved.includes(cidr))) return unread;
+  const members = (await everything.nodes()).filter(({ online }) => online).map(({ name }) => name);
+  const wasUnread = (node: string) => previous.risks.some(({ code }) => code === `addresses-unread:${node}`);
+  return unread.filter((node) => !members.includes(node) || wasUnread(node));
+}
+
+/**
  * Reads the fixed addresses of every guest, running or not, and what containers got by DHCP. An address that follows
  * from a vmid needs no more. For any other, `thorough` adds pending settings and all interfaces of the nodes.
  */
@@ -57,7 +75,10 @@ export async function readTakenAddresses(sources: NetworkSources, thorough = fal
     const told = await readNetworksAtOnce(guests, sources);
     return mapWithLimit(guests, async (guest) => {
       if (!onlineNodes.has(guest.node) && !told.has(guest.vmid)) return { guest, read: 'unreachable' as const };
-      return { guest, read: await readGuestAddresses(guest, told.get(guest.vmid), everything, thorough) };
+      return {
+        guest,
+        read: await asOptional(() => readGuestAddresses(guest, told.get(guest.vmid), everything, thorough)),
+      };
     });
   };
   const [found, ofNodes] = await Promise.all([readGuests(), readAddressesOfNodes(thorough ? nodes : [], everything)]);

@@ -76,7 +76,8 @@ async function getAnswer(
   let answered = value;
   if (missed.length > 0) {
     const names = tools.parts.planning.namesFor({ person, place: ask.place }, missed);
-    answered = { ...value, lines: [...(value.lines ?? []), describeMissed(names)] };
+    const tone = value.tone === 'good' ? 'warning' : value.tone;
+    answered = { ...value, tone, lines: [...(value.lines ?? []), describeMissed(names)] };
   }
   // The card of an alert already respects the orders to keep a node off, and may be the one that gives them.
   if (command.needsCluster === false) return answered;

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { type Awaited, Deadline, type Need, type OnLongWait, type Respondent } from './deadline.ts';
+import { type Awaited, Deadline, isAnswered, type Need, type OnLongWait, type Respondent } from './deadline.ts';
 
 /**
  * A command waits only for what it needs. Handlers mark the reads that they can do without, readers pass each question
@@ -42,6 +42,16 @@ export const asNeeded = <T>(read: () => Promise<T>): Promise<T> => withNeed('nee
 
 /** This read has a time limit of its own and another way to its answer, so people are not told whom it waits for. */
 export const outsideDeadline = <T>(read: () => Promise<T>): Promise<T> => current.exit(read);
+
+/** Asks nodes that would all say the same, until one answers. Only the last one is waited for in full. */
+export async function askAnyOf<N, T>(nodes: readonly N[], ask: (node: N) => Promise<T>): Promise<T> {
+  for (const node of nodes.slice(0, -1)) {
+    const answer = asOptional(() => ask(node));
+    if (await isAnswered(answer)) return answer;
+  }
+  // Callers give at least one node.
+  return ask(nodes.at(-1)!);
+}
 
 function withNeed<T>(need: Need, read: () => Promise<T>): Promise<T> {
   const deadline = currentDeadline();

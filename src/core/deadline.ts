@@ -32,7 +32,8 @@ export type Need = 'needed' | 'optional' | 'bystander';
 
 /** Time is counted in ticks, which are late when the bot itself is busy. So its own load is not held against a node. */
 const TICK_MS = 100;
-const PATIENCE_MS = 2_000;
+/** A little under two seconds leaves a command the time to bring its card within three. */
+const PATIENCE_MS = 1_800;
 /** What is left for a node that has not answered yet, once the command has lost its two seconds to another. */
 const LEAST_PATIENCE_MS = 500;
 /** A node that is known to hang is only pinged, in case it has just come back. */
@@ -40,8 +41,8 @@ const COMEBACK_MS = 200;
 const PING_AFTER_MS = 300;
 /** On a site where even the first answer is slow, a bystander gets this many times as long. */
 const SLOW_SITE_FACTOR = 3;
-/** People are told of a question that has been open for this long. */
-const WORTH_TELLING_MS = 1_000;
+/** When a command is this old, people are told of each question that has been open for half as long. */
+const TELL_AFTER_MS = 2_000;
 
 interface Party extends Awaited {
   answeredAt?: number;
@@ -219,11 +220,11 @@ export class Deadline {
   }
 
   #tellOfLongWait(): void {
-    if (!this.#onLongWait || this.#now < PATIENCE_MS) return;
+    if (!this.#onLongWait || this.#now < TELL_AFTER_MS) return;
     // A bystander that is about to be given up is not worth a message.
     const isWorthTelling = (question: Question) => {
       const isAboutToEnd = this.#mayLeaveHost(question) || (question.storage && this.#mayLeaveStorage(question));
-      return this.#now - question.askedAt >= (isAboutToEnd ? PATIENCE_MS : WORTH_TELLING_MS);
+      return this.#now - question.askedAt >= (isAboutToEnd ? TELL_AFTER_MS : TELL_AFTER_MS / 2);
     };
     const awaited = new Set([...this.#open].filter(isWorthTelling).map((question) => this.#suspectOf(question)));
     if (awaited.size === 0) return;
