@@ -11,8 +11,9 @@ import { hiddenListFailure } from './errors.ts';
 import { parseProxmoxAnswerInSlices } from './fetch-answer.ts';
 import { nodesFrom } from './guests.ts';
 import { getPastHangingEntry } from './hanging-entry.ts';
-import { respondentOf, type Subject, subjectOfPath } from './hanging-nodes.ts';
+import { type Subject, subjectOfPath } from './hanging-nodes.ts';
 import { holdsPrivilege, privilegesByPathFrom } from './missing-privileges.ts';
+import { respondentOf } from './respondents.ts';
 
 /** A reader of a cluster asks each question at most once. Only one that failed may be asked again. */
 export class CachingReader {

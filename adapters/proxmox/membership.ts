@@ -9,7 +9,8 @@ import { naturalOrder } from '../../src/core/text/order.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { fetchAnswer } from './fetch-answer.ts';
 import { HANGS, unlessEntryHangs } from './hanging-entry.ts';
-import { askBystander } from './hanging-nodes.ts';
+import { askBystander } from './respondents.ts';
+import { isAddressOf } from './still-answers.ts';
 
 type NodeRow = ClusterStatusRow & { readonly name: string };
 
@@ -99,7 +100,7 @@ async function confirmQdevice(
 function peerAt(url: string, report: NodeReport, { nodeNames }: ReadOnlyClient): string {
   const { host, hostname } = new URL(url);
   const peers = nodeRows(report).filter(({ local }) => !local);
-  const [peer, ...more] = peers.length === 1 ? peers : peers.filter(({ name, ip }) => [name, ip].includes(hostname));
+  const [peer, ...more] = peers.length === 1 ? peers : peers.filter(({ name, ip }) => isAddressOf(hostname, name, ip));
   return peer && more.length === 0 ? peer.name : (nodeNames.get(url) ?? host);
 }
 

@@ -4,7 +4,7 @@ import { ClusterStatusAnswer } from '../../src/core/pve/answers/for-commands.ts'
 import { apiReads } from '../../src/core/pve/api-reads.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { fetchAnswer } from './fetch-answer.ts';
-import { askBystander } from './hanging-nodes.ts';
+import { askBystander } from './respondents.ts';
 
 /**
  * A node that is only cut off still answers, whatever the others say of it, and its guests run. So every address is
@@ -41,5 +41,5 @@ async function answersAs(client: ReadOnlyClient, url: string, node: string, isIt
   }
 }
 
-const isAddressOf = (host: string, node: string, address: string | undefined): boolean =>
+export const isAddressOf = (host: string, node: string, address: string | undefined): boolean =>
   host === address || host.split('.')[0]?.toLowerCase() === node.toLowerCase();

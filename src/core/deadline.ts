@@ -103,6 +103,11 @@ export class Deadline {
     this.#lostMs = Math.max(this.#lostMs, ms);
   }
 
+  /** The command tells people itself why it takes long. */
+  keepQuiet(): void {
+    this.#onLongWait = undefined;
+  }
+
   end(): void {
     this.#hasEnded = true;
     clearInterval(this.#timer);
