@@ -239,6 +239,10 @@ export function describeAlerts(alerts: readonly Incident[]): string {
 export const isMonitoringGap = ({ kind }: Pick<Incident, 'kind'>): boolean =>
   kind === 'cluster-blind' || kind === 'not-monitored';
 
+/** Whether the alert says that its whole cluster does not answer. */
+export const isAboutSilentCluster = ({ kind, key }: Pick<Incident, 'kind' | 'key'>): boolean =>
+  kind === 'cluster-blind' && key === 'blind';
+
 /** An alert counts from its opening, but a gap in monitoring from the first missing answer. It is in epoch milliseconds. */
 export function alertSince(incident: Incident): number {
   const startedAt = isMonitoringGap(incident) ? incident.news[0]?.startedAt : undefined;

@@ -73,7 +73,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     this.#saver = new AlertSaver(parts, this.#shared, this.#messages);
     this.#monitoringStarted = new MonitoringStarted(parts, this.#orders);
     this.#nights = new BackupNightRecorder(parts);
-    this.#dailyReport = new DailyReport(parts, this.#nights, this.#orders);
+    this.#dailyReport = new DailyReport(parts, this.#nights, this.#orders, this.#catchUp, this.#clusterQueue);
     this.#quietSummary = new QuietSummary(parts, this.#messages);
   }
 
@@ -158,6 +158,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     for await (const cluster of eachInSlices(Object.keys(this.#parts.config.clusters))) {
       await this.#clusterQueue.run(cluster, () => this.#tickCluster(cluster));
     }
+    await this.#runIsolated('the daily report', () => this.#dailyReport.postIfDue());
   }
 
   /** The open incidents are read once for the whole tick, since news wait in the queue meanwhile. */
@@ -184,7 +185,6 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     // Monitoring has yet to see the backups of a night in which the bot was down.
     if (this.#catchUp.awaitsCheck(cluster)) return;
     await this.#runIsolated('the backups of the night', () => this.#nights.recordMissing(cluster, at));
-    await this.#runIsolated('the daily report', () => this.#dailyReport.postIfDue(cluster, at));
   }
 
   async #tickIncident(
