@@ -193,7 +193,7 @@ export class Bot {
       selftests,
       aliases: parts.aliases,
     });
-    this.schedules = new Schedules({ ...chatParts, automations: parts.automations, onBroken });
+    this.schedules = new Schedules({ ...chatParts, outbox, automations: parts.automations, onBroken });
   }
 
   /** What the runner needs from the rest of the bot. */
