@@ -23,7 +23,8 @@ export function nodePrograms(simulator: Simulator, isCutOff = () => false): Node
     pull() {
       throw new Error('nobody here fetches files');
     },
-    hello: async (node) => (await ask(node, { verb: 'hello', mode: 'run', id: 'hello', args: {} })) as NodeProgramInfo,
+    hello: async (node) =>
+      (await ask(node, { verb: 'hello', mode: 'run', id: 'hello', args: {} })) as unknown as NodeProgramInfo,
     close: async () => undefined,
   };
 }
