@@ -45,7 +45,7 @@ export function hasSharedCause(known: News, news: News, parts: SharedCauseParts)
   if (trouble === undefined || trouble !== storageTroubleOf(known)) return false;
   const one = locate(known, parts);
   const other = locate(news, parts);
-  if (!one || !other || !one.servers.some((server) => other.servers.includes(server))) return false;
+  if (!one || !other || !isSameServer(one, other)) return false;
 
   if (trouble !== 'away' && one.datastore !== other.datastore) return false;
   // A datastore is as full for one cluster as for another, whenever each has said so.
@@ -69,22 +69,27 @@ function isAboutWholeBackupServer({ incident }: News): boolean {
 }
 
 interface StoragePlace {
-  /** These are the addresses and fingerprints by which its server is known. */
-  readonly servers: readonly string[];
+  /** Its server is known by these. */
+  readonly addresses: readonly string[];
+  readonly fingerprint?: string | undefined;
   readonly datastore: string | undefined;
+}
+
+function isSameServer(one: StoragePlace, other: StoragePlace): boolean {
+  if (one.fingerprint && other.fingerprint) return one.fingerprint === other.fingerprint;
+  return one.addresses.some((address) => other.addresses.includes(address));
 }
 
 function locate({ cluster, incident, facts }: News, parts: SharedCauseParts): StoragePlace | undefined {
   const { pbs = {} } = parts.config;
   const [, name = '', datastore] = BACKUP_SERVER_KEY.exec(incident) ?? [];
-  if (pbs[name]) return { servers: [new URL(pbs[name].url).origin], datastore };
+  if (pbs[name]) return { addresses: [new URL(pbs[name].url).origin], datastore };
 
   const storage = parts.remoteStorages?.(cluster)?.find(({ id }) => id === facts?.storage);
   if (!storage) return undefined;
   const { server = '', fingerprint } = storage.settings;
-  if (storage.type !== 'pbs') return { servers: [server.toLowerCase()], datastore: undefined };
+  if (storage.type !== 'pbs') return { addresses: [server.toLowerCase()], datastore: undefined };
   const configured = Object.values(pbs).filter((candidate) => isServerOf(storage, candidate));
-  const ownName = fingerprint?.toLowerCase() ?? pbsOriginOf(storage) ?? server;
-  const servers = [ownName, ...configured.map(({ url }) => new URL(url).origin)];
-  return { servers, datastore: storage.settings['datastore'] };
+  const addresses = [pbsOriginOf(storage) ?? server, ...configured.map(({ url }) => new URL(url).origin)];
+  return { addresses, fingerprint: fingerprint?.toLowerCase(), datastore: storage.settings['datastore'] };
 }

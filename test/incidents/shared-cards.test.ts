@@ -96,6 +96,14 @@ describe('one cause in several clusters', () => {
     ]);
   });
 
+  test('is known by the address of the server where only some clusters have its fingerprint', async () => {
+    const site = await openClusters({
+      storage: (cluster) => ({ server: 'pbs', ...(cluster === 'a' && { fingerprint: 'AB' }) }),
+    });
+    await site.report(CLUSTERS, offline);
+    expect(site.titles()).toEqual(['Storage NOT AVAILABLE (3 clusters)']);
+  });
+
   test('calls the people of a cluster whom the card has not mentioned', async () => {
     const site = await openClusters({
       alerts: (cluster) => [{ slack: ALL, mentions: [cluster === 'a' ? 'S000AAAA' : 'S000REST'] }],
