@@ -392,11 +392,12 @@ export class Simulator {
     this.world.fill(node, storage, free);
   }
 
-  /** The server behind a storage goes away, or is back. */
-  switchStorage(id: string, on: boolean): void {
+  /** The server behind a storage goes away, or is back. With `hang`, calls that activate it get no answer. */
+  switchStorage(id: string, on: boolean, how: 'refuse' | 'hang' = 'refuse'): void {
     const storage = this.world.state.storages.get(id);
     if (!storage) throw new Error(`this world has no storage ${id}`);
     storage.offline = !on;
+    storage.hangs = !on && how === 'hang';
     if (on) delete storage.offlineSince;
     else storage.offlineSince = this.world.clock.now();
   }

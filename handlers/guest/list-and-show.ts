@@ -1,7 +1,6 @@
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { Card, Fact } from '../../src/core/card.ts';
 import type {
-  Backup,
   Guest,
   GuestDetail,
   GuestType,
@@ -29,6 +28,7 @@ import {
 } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { copiedDisks, diskCopyStatusOf, wereCopiesSearched } from '../../src/core/zfs-copies.ts';
+import { type GuestBackups, nameStorages } from '../backup/inventory/guest-backups.ts';
 import { describeLastKnownBackup } from '../backup/inventory/known-backups.ts';
 import { bindMountWarning } from '../cards/bind-mounts.ts';
 import { graphCard, graphOffers } from '../cards/graphs.ts';
@@ -261,9 +261,13 @@ function replicationText(
     .join('; ');
 }
 
-export function describeLastBackup(backups: readonly Backup[], now: number): string {
+export function describeLastBackup({ backups, unread }: GuestBackups, now: number): string {
   const newest = newestUsableBackup(backups);
-  if (newest) return `${formatAge(now - newest.at)} ago on ${newest.storage}, ${formatBytes(newest.size)}`;
+  if (newest) {
+    const found = `${formatAge(now - newest.at)} ago on ${newest.storage}, ${formatBytes(newest.size)}`;
+    return unread.length > 0 ? `${found}; ${nameStorages(unread)} could not be read` : found;
+  }
+  if (unread.length > 0) return `unknown: ${nameStorages(unread)} could not be read`;
   return backups.length > 0 ? 'only DAMAGED ones: their verification failed' : 'none found';
 }
 

@@ -154,7 +154,8 @@ function nodeReads(reader: ClusterReader, scope: Scope) {
     nodeHistory: async (node, period) => reader.nodeHistory(await scope.nodeName(node), period),
     canMigrateConntrack: async (node) => reader.canMigrateConntrack(await scope.nodeName(node)),
     poolFill: async (node) => reader.poolFill(await scope.nodeName(node)),
-    storages: async (node) => reader.storages(await scope.nodeName(node)),
+    storages: async (node, needed) => reader.storages(await scope.nodeName(node), needed),
+    unreadStorages: async (node) => reader.unreadStorages(await scope.nodeName(node)),
     templates: async (node) => reader.templates(await scope.nodeName(node)),
     offeredTemplates: async (node) => reader.offeredTemplates(await scope.nodeName(node)),
     bridges: async (node) => reader.bridges(await scope.nodeName(node)),
@@ -199,7 +200,7 @@ function guestReads(reader: ClusterReader, scope: Scope) {
     canSnapshot: (guest) => scope.ifGuestVisible(guest, () => reader.canSnapshot(guest)),
     snapshotSetup: (guest, name) => scope.ifGuestVisible(guest, () => reader.snapshotSetup(guest, name)),
     snapshotVolumes: (guest) => scope.ifGuestVisible(guest, () => reader.snapshotVolumes(guest)),
-    disksOf: (guest) => scope.ifGuestVisible(guest, () => reader.disksOf(guest)),
+    disksOf: (guest, only) => scope.ifGuestVisible(guest, () => reader.disksOf(guest, only)),
   } satisfies Partial<VisibleCluster>;
 }
 

@@ -80,7 +80,13 @@ export const apiReads = {
     only: 9,
   }),
   interfaces: (node: string) => read(`the interfaces of ${node}`, ['nodes', node, 'network']),
-  storages: (node: string) => read(`the storages of ${node}`, ['nodes', node, 'storage']),
+  /** This activates every storage that takes such content. */
+  storages: (node: string, content: string) => read(`the storages of ${node}`, ['nodes', node, 'storage'], { content }),
+  /** This activates one storage, and has little or nothing to list. */
+  storageAnswers: (node: string, storage: string) =>
+    read(`whether ${storage} answers on ${node}`, ['nodes', node, 'storage', storage, 'content'], {
+      content: 'snippets',
+    }),
   zfsPools: (node: string) => read(`the ZFS pools of ${node}`, ['nodes', node, 'disks', 'zfs']),
   storageConfig: () => read('how the storages are configured', ['storage']),
   content: (node: string, storage: string, content: 'vztmpl') =>
