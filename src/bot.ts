@@ -191,6 +191,7 @@ export class Bot {
       ...chatParts,
       notices: { stillShows: isStillOffered },
       selftests,
+      memories: seen,
       aliases: parts.aliases,
     });
     this.schedules = new Schedules({ ...chatParts, outbox, automations: parts.automations, onBroken });

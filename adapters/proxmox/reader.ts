@@ -25,7 +25,7 @@ import { Failed } from '../../src/core/failure.ts';
 import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import type { GuestSetup } from '../../src/core/guests.ts';
 import type { HistoryPeriod, LoadSample } from '../../src/core/load-history.ts';
-import type { ContainerInterface, DnsSettings, NodeInterface, Subnet } from '../../src/core/networks.ts';
+import type { ContainerInterface, DnsSettings, NodeInterface, Subnet, VmInterface } from '../../src/core/networks.ts';
 import { unlessNotFound } from '../../src/core/operations/lookups.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
@@ -51,7 +51,7 @@ import { haHomesFrom, haManagerFrom, haSetupFrom } from './ha.ts';
 import { historySamplesFrom } from './history.ts';
 import { readMembership } from './membership.ts';
 import { privilegesByPathFrom } from './missing-privileges.ts';
-import { ContainerInterfacesAnswer, nodeInterfaceFrom, SubnetsAnswer } from './networks.ts';
+import { ContainerInterfacesAnswer, nodeInterfaceFrom, SubnetsAnswer, VmInterfacesAnswer } from './networks.ts';
 import { guestSettingsFrom } from './settings.ts';
 import { snapshotsFrom } from './snapshots.ts';
 import { nodeStillAnswers } from './still-answers.ts';
@@ -270,6 +270,10 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
 
   containerInterfaces({ node, vmid }: Pick<Guest, 'node' | 'vmid'>): Promise<readonly ContainerInterface[]> {
     return this.get(apiReads.containerInterfaces(node, vmid), ContainerInterfacesAnswer);
+  }
+
+  vmInterfaces({ node, vmid }: Pick<Guest, 'node' | 'vmid'>): Promise<readonly VmInterface[]> {
+    return this.get(apiReads.vmInterfaces(node, vmid), VmInterfacesAnswer);
   }
 
   async nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number> {

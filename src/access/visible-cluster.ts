@@ -194,6 +194,7 @@ function guestReads(reader: ClusterReader, scope: Scope) {
     settings: (guest) => scope.ifGuestVisible(guest, () => reader.settings(guest)),
     pendingSettings: (guest) => scope.ifGuestVisible(guest, () => reader.pendingSettings(guest)),
     containerInterfaces: (guest) => scope.ifGuestVisible(guest, () => reader.containerInterfaces(guest)),
+    vmInterfaces: (guest) => scope.ifGuestVisible(guest, () => reader.vmInterfaces(guest)),
     migrationObstacles: (guest) => scope.ifGuestVisible(guest, () => reader.migrationObstacles(guest)),
     snapshots: (guest) => scope.ifGuestVisible(guest, () => reader.snapshots(guest)),
     guestCreatedAt: (guest, since) => scope.ifGuestVisible(guest, () => reader.guestCreatedAt(guest, since)),

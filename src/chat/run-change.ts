@@ -1,6 +1,6 @@
 import { checkOptions } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
-import type { ChangeCommand } from '../core/command.ts';
+import { ALL_CLUSTERS, type ChangeCommand } from '../core/command.ts';
 import { Failed, fail } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
 import { againIfReservationLost } from '../requests/reservation-lost.ts';
@@ -22,7 +22,8 @@ export async function runChangeCommand(
   const { ask, person } = asked;
   const values = checkOptions(asked.parsed, tools.root);
   const options = { ...asked.parsed.options };
-  if (asked.cluster !== undefined && clusters.size > 1) options[CLUSTER_OPTION] = asked.cluster;
+  const isForAll = command.spansClusters && options[CLUSTER_OPTION]?.toLowerCase() === ALL_CLUSTERS;
+  if (asked.cluster !== undefined && clusters.size > 1 && !isForAll) options[CLUSTER_OPTION] = asked.cluster;
   await assertBelowWaitingLimit(person, tools.parts);
   const reply = asked.isFromButton ? undefined : ask.reply;
   const submitter = { person, actor: ask.actor, place: ask.place, reply };

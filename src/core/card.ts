@@ -196,6 +196,8 @@ export interface CardFact extends Omit<Fact, 'value'> {
 export interface Table {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly string[])[];
+  /** The indexes of the rows that show a problem. In the joined table of several clusters, they come first. */
+  readonly problems?: readonly number[];
 }
 
 export interface CardProgress {

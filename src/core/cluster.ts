@@ -19,7 +19,7 @@ import type { HaManager, HaPlacement, HaService, HaSetup } from './ha.ts';
 import type { Json } from './json.ts';
 import type { HistoryPeriod, LoadSample } from './load-history.ts';
 import type { Membership, Node, NodeDetail } from './membership.ts';
-import type { ContainerInterface, DnsSettings, NodeInterface, Subnet } from './networks.ts';
+import type { ContainerInterface, DnsSettings, NodeInterface, Subnet, VmInterface } from './networks.ts';
 import type { Observation } from './news.ts';
 import type { Probe, ProbeAnswer, StepTrace } from './probe.ts';
 import type { BackupRetention } from './pve/retention.ts';
@@ -121,6 +121,8 @@ export interface ClusterReader {
   vnetSubnets(vnet: string): Promise<readonly Subnet[]>;
   /** The interfaces inside a container. One that does not run has none. */
   containerInterfaces(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly ContainerInterface[]>;
+  /** Asks a VM's guest agent, which may hang. It needs VM.GuestAgent.Audit, or VM.Monitor on Proxmox VE 8. */
+  vmInterfaces(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly VmInterface[]>;
   /**
    * The smallest free vmid that is not in `skip`, within `range` if one is given. It asks Proxmox, since guests may be
    * hidden from the bot's token.

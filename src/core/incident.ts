@@ -104,7 +104,7 @@ export interface Silence {
   readonly by: string;
 }
 
-/** The collection of silences, by id. Only `alert silence` and `alert unsilence` write it. */
+/** The collection of silences, by id. One for all clusters has several records, whose keys begin with its id. Only `alert silence` and `alert unsilence` write it. */
 export const SILENCE_RECORDS = 'silences';
 
 /** A silence as it is stored. `until` is a stamp, which was filled in at the approval. */
@@ -119,6 +119,28 @@ const silenceSchema = z.strictObject({
   reason: z.string(),
   by: z.string(),
 });
+
+/** In a silence, a Backup Server as a whole counts as a storage of this name. No storage id has a colon. */
+export const serverAsStorage = (server: string): string => `pbs:${server}`;
+export const serverOfSilence = ({ storage }: Pick<Silence, 'storage'>): string | undefined =>
+  /^pbs:(.+)/.exec(storage ?? '')?.[1];
+
+/** The records of one silence, in force or not, each with its cluster. */
+export async function readSilenceRecords(kept: Pick<KeptRecords, 'entries'>, id: string) {
+  const records = (await kept.entries(SILENCE_RECORDS)).filter(({ key }) => key === id || key.startsWith(`${id}/`));
+  const silences = await readRecords({ entries: async () => records }, SILENCE_RECORDS, silenceSchema);
+  return records.map(({ key, value }, index) => ({ key, value, silence: toSilence(silences[index]!) }));
+}
+
+/** Each silence once. Of the records that share an id, that of a Backup Server says best what they cover. */
+export function distinctSilences(
+  silences: readonly Silence[],
+): readonly (Silence & { readonly clusters: readonly string[] })[] {
+  return [...Map.groupBy(silences, ({ id }) => id).values()].map((records) => ({
+    ...(records.find(serverOfSilence) ?? records[0]!),
+    clusters: [...new Set(records.map(({ cluster }) => cluster))],
+  }));
+}
 
 /** The silences of a cluster that are in force at `now`, which is in epoch milliseconds. */
 export async function readActiveSilences(
@@ -153,7 +175,8 @@ export function describeSilence({
   const parts: string[] = [];
   if (node !== undefined) parts.push(`node ${node}`);
   if (vmid !== undefined) parts.push(`guest ${vmid}`);
-  if (storage !== undefined) parts.push(`storage ${storage}`);
+  const server = serverOfSilence({ storage });
+  if (storage !== undefined) parts.push(server === undefined ? `storage ${storage}` : `backup server ${server}`);
   if (kind !== undefined) parts.push(kind);
   return parts.join(', ');
 }

@@ -1,6 +1,13 @@
 import { DateTime } from 'luxon';
 import type { Card, CardText } from '../core/card.ts';
-import { alertSince, describeSilence, type Incident, type Silence, withoutAges } from '../core/incident.ts';
+import {
+  alertSince,
+  describeSilence,
+  distinctSilences,
+  type Incident,
+  type Silence,
+  withoutAges,
+} from '../core/incident.ts';
 import { type KeepOffOrder, keepOffText } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
@@ -199,7 +206,7 @@ export function oldestCopyLines({ vitals, now }: DailyReportFacts): readonly str
 
 /** A silence with no end is easily forgotten, so every report names it. */
 function silenceLines({ silences, nameOf }: DailyReportFacts): readonly string[] {
-  return silences
+  return distinctSilences(silences)
     .filter(({ until }) => until === undefined)
     .map((silence) => {
       const { by, reason, id } = silence;

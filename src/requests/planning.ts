@@ -41,6 +41,7 @@ import type { RequestRecord, Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import type { SystemReport } from '../core/systems.ts';
 import { findZfsCopyReport } from '../core/zfs-copies.ts';
+import { isServerOf } from '../monitoring/known-backups/backup-server.ts';
 import { nodesWithoutSsh } from '../runs/nodes-without-ssh.ts';
 import { whyNodeMayBeOn } from './node-still-off.ts';
 import { readNodeOutage } from './outages.ts';
@@ -140,6 +141,13 @@ export class Planning {
         policyQuestion(this.scene(person, place, cluster), 'cluster.see', 'read', { type: 'Cluster', cluster }),
       ),
     );
+  }
+
+  /** Whether the policies deny this action in that cluster, whatever its details are. */
+  isDenied(person: Person, place: ChatPlace, cluster: string, action: string, risk: string): boolean {
+    const scene = this.scene(person, place, cluster);
+    const question = policyQuestion(scene, action, risk, { type: 'Cluster', cluster }, { early: risk !== 'read' });
+    return this.#parts.judge.decide(question).answer === 'denied';
   }
 
   /** Gives the stored requests and the audit, as far as this person may see them. */
@@ -246,6 +254,7 @@ export class Planning {
       });
     const everything = connection.reader();
     const kept = recordsWithCurrentIds(store, people);
+    const visible = this.visibleClusters(asking.person, asking.place);
     let underWay: Promise<readonly PlanUnderWay[]> | undefined;
     return {
       asker: asking.person,
@@ -272,10 +281,14 @@ export class Planning {
       rolesOf: (person) => people.roleSourcesOf(person),
       findPerson: personFinder(people, kept, asking.place.platform, asking.person.id),
       people: () => listKnownPeople(people, kept),
-      clusters: this.visibleClusters(asking.person, asking.place).flatMap((name) => {
+      backupServers: Object.entries(config.pbs)
+        .filter(([, server]) => visible.includes(server.cluster))
+        .map(([name, server]) => ({ name, serves: (storage) => isServerOf(storage, server) })),
+      clusters: visible.flatMap((name) => {
         const other = name === asking.cluster ? everything : clusters.get(name)?.reader();
         if (!other) return [];
-        return [{ name, reader: this.viewFor(asking.person, asking.place, other), nodes: this.nodes(name) }];
+        const isDenied = (action: string) => this.isDenied(asking.person, asking.place, name, action, 'routine');
+        return [{ name, reader: this.viewFor(asking.person, asking.place, other), nodes: this.nodes(name), isDenied }];
       }),
     };
   }

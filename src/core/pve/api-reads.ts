@@ -73,6 +73,15 @@ export const apiReads = {
   subnets: (vnet: string) => read(`the subnets of ${vnet}`, ['cluster', 'sdn', 'vnets', vnet, 'subnets']),
   containerInterfaces: (node: string, vmid: number) =>
     read(`the addresses of ${guestTypeAndVmid('lxc', vmid)}`, ['nodes', node, 'lxc', vmid, 'interfaces']),
+  vmInterfaces: (node: string, vmid: number) =>
+    read(`the addresses of ${guestTypeAndVmid('qemu', vmid)}`, [
+      'nodes',
+      node,
+      'qemu',
+      vmid,
+      'agent',
+      'network-get-interfaces',
+    ]),
   machineMove: (node: string, vmid: number) =>
     read(`where ${guestTypeAndVmid('qemu', vmid)} can move`, ['nodes', node, 'qemu', vmid, 'migrate']),
   containerMove: (node: string, vmid: number): ApiRead => ({

@@ -125,6 +125,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   vnets: [[]],
   subnets: [['office']],
   containerInterfaces: [['ovh1', 103]],
+  vmInterfaces: [['ovh1', 200]],
   machineMove: [['pve1', 200]],
   containerMove: [['pve1', 110]],
   snapshotConfig: [['ovh1', 'lxc', 103, 'before-upgrade']],

@@ -466,6 +466,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     },
     vnetSubnets: async () => [],
     containerInterfaces: async () => [],
+    vmInterfaces: async () => fail('no-privilege', { what: 'Not read', why: 'The token may not ask', next: '' }),
     async bridges(name) {
       nodeUp(name);
       return world.bridges[name] ?? [];
