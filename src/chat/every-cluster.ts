@@ -13,6 +13,8 @@ import { MAX_CLUSTER_BUTTONS } from './which-cluster.ts';
 const TIMEOUT = 6;
 /** Up to this many clusters, each has a line of its own. Beyond it, a line is shared, or left to the table. */
 const FEW_CLUSTERS = 4;
+/** A chat may cut a longer table, so that the last clusters would not be on the card at all without their lines. */
+const SHORT_TABLE_ROWS = 50;
 
 /** What is kept of one cluster's own answer. */
 interface ClusterSummary extends Pick<Card, 'tone' | 'table' | 'private'> {
@@ -33,9 +35,10 @@ export async function askEveryCluster(
     (a, b) => rank(b) - rank(a) || a.cluster.localeCompare(b.cluster, 'en', { numeric: true }),
   );
   const troubled = sorted.filter(isTroubled).map(({ cluster }) => cluster);
-  const joined = command.everyCluster === 'rows' ? sorted.filter(({ table }) => table?.rows.length) : [];
-  const isLeftToTable = (one: ClusterSummary) =>
-    sorted.length > FEW_CLUSTERS && !isTroubled(one) && joined.includes(one);
+  const joined = command.everyCluster === 'rows' ? sorted.filter((one) => one.table?.rows.length) : [];
+  const table = joinTables(joined);
+  const isTableEnough = sorted.length > FEW_CLUSTERS && (table?.rows.length ?? 0) <= SHORT_TABLE_ROWS;
+  const isLeftToTable = (one: ClusterSummary) => isTableEnough && !isTroubled(one) && joined.includes(one);
   const name = shownCommandName(command);
   const total = countOf(summaries.length, 'cluster');
   let title = sorted.every(({ tone }) => tone === 'good') ? `No problem on ${total}: ${name}` : `All ${total}: ${name}`;
@@ -46,7 +49,7 @@ export async function askEveryCluster(
     title,
     tone: sorted[0]?.tone ?? 'plain',
     lines: linesOf(sorted.filter((one) => !isLeftToTable(one))),
-    table: joinTables(joined),
+    table,
     footer: `One cluster in full: ${root}${formatCommandLine(name, optionsFor(sorted[0]?.cluster ?? 'NAME'))}`,
     offers: sorted.slice(0, MAX_CLUSTER_BUTTONS).map(({ cluster }) => ({
       label: `Cluster ${cluster}`,

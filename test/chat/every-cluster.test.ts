@@ -58,6 +58,17 @@ describe('a question to every cluster', () => {
     expect(lines).toEqual(['Cluster z5: NO quorum', 'Clusters z1, z2, z3, z4, z10: Quorum OK']);
   });
 
+  test('leaves the lines to a joined table only while that is too short to be cut', async () => {
+    const listOf = (length: number) => {
+      const table = { columns: ['Guest', 'Status'], rows: Array.from({ length }, () => ['100', 'running']) };
+      const answer = async (): Promise<Card> => ({ title: `${length} guests`, tone: 'plain', table });
+      const list = { command: { ...command, everyCluster: 'rows' }, options: {} } as const;
+      return askEveryCluster(list, ['a', 'b', 'c', 'd', 'e'], answer, '/pve ');
+    };
+    expect((await listOf(2)).lines).toEqual([]);
+    expect((await listOf(30)).lines).toEqual(['Clusters a, b, c, d, e: 30 guests']);
+  });
+
   test('says so when all is well', async () => {
     const good = card('Quorum OK', 'good');
     expect((await says({ attic: good, barn: good })).title).toBe('No problem on 2 clusters: quorum');
