@@ -1,3 +1,4 @@
+import { withDeadline } from '../core/bystanders.ts';
 import { type CardWithOffers, type Command, shownCommandName } from '../core/command.ts';
 import { Failed } from '../core/failure.ts';
 import { applyOrdersToCard } from '../core/keep-off.ts';
@@ -15,6 +16,7 @@ import { runAlertCommand, runControlCommand, runSwitchCommand } from './run-cont
 import { runReadCommand } from './run-read.ts';
 import { obstacleToCommand, refusalForSetup } from './setup-refusal.ts';
 import { readOrRemember } from './silent-cluster.ts';
+import { withWaitingNote } from './waiting-note.ts';
 
 /** Hands a parsed command to the file that runs its kind. Whatever fails on the way is audited here, and thrown on. */
 export class CommandDispatcher {
@@ -60,7 +62,9 @@ export class CommandDispatcher {
       parsed: await toLongForm(parsed, asker, this.#parts, this.#contexts, seen),
       seen,
     });
-    return readOrRemember(typed, this.#parts, resolve, resolve);
+    const lookUp = () => readOrRemember(typed, this.#parts, resolve, resolve);
+    const { value } = await withWaitingNote(typed, this.#parts, (onLongWait) => withDeadline(lookUp, [], onLongWait));
+    return value;
   }
 
   /** Audits the failure, and returns it with its buttons. */
