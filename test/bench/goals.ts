@@ -4,6 +4,8 @@ export const GOALS = {
   acknowledgementRatio: 1.3,
   /** Nothing may keep the process from answering for longer, even at 500 nodes. */
   longestBlockMs: 100,
+  /** A card comes within this time while an unrelated node or storage hangs. `recover` may take this much longer. */
+  cardWhileHangingMs: 3_000,
   /** These two compare the package on Slack with a bare Bolt. */
   startRatio: 3,
   memoryRatio: 1.75,

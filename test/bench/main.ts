@@ -11,6 +11,7 @@ import { firstLook, watching } from './estates.ts';
 import { benchFiles } from './files.ts';
 import { footprintRows } from './footprint.ts';
 import { GOALS } from './goals.ts';
+import { hangRows } from './hangs.ts';
 import { rowsOf } from './in-process.ts';
 import { benchOpenSsh, noOpenSsh } from './openssh.ts';
 import { quorumAnswer } from './quorum.ts';
@@ -30,6 +31,7 @@ const parts = {
   quorum,
   store: () => rowsOf('test/bench/store.ts', folder),
   'round-trips': roundTripRows,
+  hangs: hangRows,
   lists: () => rowsOf('test/bench/lists.ts', folder),
   schedules: () => rowsOf('test/bench/schedules.ts', folder),
   watching: () => watching(folder, quick),
