@@ -17,7 +17,7 @@ import type { KeepOffOrders } from './keep-off-orders.ts';
 import { hasSeverityAtLeast } from './kinds.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 import { reminderCard } from './reminder-card.ts';
-import { FIRST_REMINDER_MS } from './reminders.ts';
+import { FIRST_REMINDER_MS, remindersLeft } from './reminders.ts';
 import {
   type AlertRoute,
   clusterAlertRoutes,
@@ -327,6 +327,7 @@ export class IncidentMessages {
     const scene = await this.scene(incident);
     for (const { route } of toRemind) {
       const view = await this.#viewAt(incident, route, scene);
+      if (remindersLeft(incident, view.alerts) < 0) continue;
       // The reminders of a shared card are numbered together, so the first alert that is due posts each.
       if (await this.#parts.store.message(reminderKey(incident, route.place, incident.reminders))) continue;
       const { reminders, remindedAt } = incident;

@@ -19,7 +19,7 @@ export function reminderCard(incident: Incident, alerts: readonly Incident[], sc
   if (incident.acknowledged) {
     return { title, tone, lines: [`Acknowledged by ${scene.nameOf(incident.acknowledged.by)}`, detailsLine] };
   }
-  const left = remindersLeft(incident);
+  const left = remindersLeft(incident, alerts);
   const outlook = left > 0 ? `${countOf(left, 'more reminder')} will follow.` : 'This is the last reminder.';
   return {
     title: `STILL OPEN after ${formatDuration(secondsUnanswered(incident))}: ${title}`,

@@ -58,7 +58,7 @@ export function withAllAlerts(card: Card, lead: Incident, alerts: readonly Incid
 }
 
 /** Returns the clusters that do not answer, or at the end those that did not. It is empty if `lead` is about another thing. */
-function silentClusters(lead: Incident, alerts: readonly Incident[]): string[] {
+export function silentClusters(lead: Incident, alerts: readonly Incident[]): string[] {
   const isSilent = (alert: Incident) => (isOpen(lead) ? openMembers(alert) : alert.news).some(isClusterSilence);
   return isSilent(lead) && !hasEndedWithoutProof(lead) ? clustersOf(alerts.filter(isSilent)) : [];
 }

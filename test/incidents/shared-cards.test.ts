@@ -67,6 +67,14 @@ describe('one cause in several clusters', () => {
     expect(site.titles().filter((title) => title.startsWith('STILL OPEN'))).toHaveLength(3);
   });
 
+  test('has one reminder where several clusters do not answer', async () => {
+    const site = await openClusters();
+    await site.report(CLUSTERS, silent(site.seconds(), { severity: 'critical' }));
+    for (let step = 0; step < 80; step += 1) await site.pass(5);
+    const reminders = site.cards().filter(({ title }) => title.startsWith('STILL OPEN'));
+    expect(reminders.map(({ lines }) => lines?.[1])).toEqual(['This is the last reminder.']);
+  });
+
   test('calls nobody again for a cluster that joins after the acknowledgement', async () => {
     const site = await openClusters();
     await site.report(['a'], full);

@@ -130,6 +130,17 @@ test('the bot is cut off from all sites: at most three messages and one page', a
   expect(heard.messages[0]?.title).toContain(`Resolved: ${CLUSTERS} clusters answer again`);
 });
 
+test('cut off for a night, it is still three messages, and no backup that it cannot see is called too old', async () => {
+  await openCalm({ at: '2027-01-13T21:00', clusters: ['s2', 's3'], automations: [] });
+  const heard = await world.hears(async () => {
+    await world.fleet.switchLines(false);
+    await world.passes(8);
+    await world.until('02:30', 40);
+  });
+  expect(heard.messages.map(({ title }) => title)).toEqual(Array(3).fill(expect.stringContaining('NO ANSWER from 2')));
+  expect(heard.replies).toEqual([]);
+});
+
 test('its uplink was away, and later the bot itself: one message each, which calls nobody', async () => {
   await openCalm({ at: '2027-01-12T09:00' });
   const afterUplink = await world.hears(async () => {
