@@ -1,5 +1,5 @@
 import type { Card, CardFile, CardText } from '../core/card.ts';
-import { alertSince, isAboutSilentCluster } from '../core/incident.ts';
+import { alertSince, cardIdOf, isAboutSilentCluster } from '../core/incident.ts';
 import { keepOffText } from '../core/keep-off.ts';
 import { severityRank } from '../core/severity.ts';
 import { cardText, cardTextAsString, cardTextParts } from '../core/text/card-text.ts';
@@ -31,7 +31,8 @@ export function sharedReportCard(scenes: readonly [DailyReportFacts, ...DailyRep
   const reports = scenes.map((scene) => ({ ...reportSections(scene), scene }));
   const silent = reports.filter(isSilent);
   const healthy = reports.filter((report) => !isSilent(report) && report.open.length + report.unproven.length === 0);
-  const openCount = reports.reduce((sum, { open }) => sum + open.length, 0);
+  // Alerts that share a card have one cause.
+  const openCount = new Set(reports.flatMap(({ open }) => open.map(cardIdOf))).size;
 
   const problems = [
     ...withClusters(reports, ({ scene }) => (scene.keepOff ?? []).map((order) => keepOffText(order))),

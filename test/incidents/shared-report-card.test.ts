@@ -45,6 +45,12 @@ test('the worst comes first, clusters with the same problem share a line, and so
   expect(card.files).toBeUndefined();
 });
 
+test('alerts that share a card count as one problem', () => {
+  const [first, second] = [scene('a', [['error', 'Storage away']]), scene('b', [['error', 'Storage away']])];
+  const incidents = second.incidents.map((alert) => ({ ...alert, sharesCardOf: first.incidents[0]!.id }));
+  expect(sharedReportCard([first, { ...second, incidents }]).title).toBe('Daily report, 2 clusters: 1 open problem');
+});
+
 test('on a bad morning Discord cuts nothing, and what finds no room is attached', async () => {
   const titlesOf = (cluster: number) => [1, 2, 3, 4].map((disk) => `Disk_${disk} of (guest-${cluster}) is 91.5 % full`);
   const clusters = Array.from({ length: 16 }, (_, index) => index);
