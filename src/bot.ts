@@ -16,7 +16,6 @@ import { Heartbeat } from './health/heartbeat.ts';
 import { metricsText } from './health/metrics.ts';
 import { Incidents } from './incidents/incidents.ts';
 import { type MonitoringFacts, monitoringFactsFrom } from './incidents/monitoring-facts.ts';
-import { postMonitoringGap } from './incidents/monitoring-gap.ts';
 import { Pagers } from './incidents/pagers.ts';
 import { chatWithPrefix } from './messages/command-prefix.ts';
 import { createFallbackFinder } from './messages/fallback.ts';
@@ -35,7 +34,7 @@ import { commandPrefixAt, type Planning } from './requests/planning.ts';
 import { Reminders } from './requests/reminders.ts';
 import type { Requests } from './requests/requests.ts';
 import { ResultRechecks } from './requests/result-rechecks.ts';
-import { DowntimeTracker } from './runs/downtime.ts';
+import { DowntimeTracker, type MonitoringGap, monitoringGapNotice } from './runs/downtime.ts';
 import { Runner } from './runs/runner.ts';
 import type { RunnerHooks } from './runs/runner-hooks.ts';
 import { Schedules } from './schedules/schedules.ts';
@@ -172,7 +171,8 @@ export class Bot {
       notices,
       clock,
       log,
-      ...incidents.forPagers,
+      card: (incident, escalation) => incidents.card(incident, escalation),
+      isStale: (incident) => incidents.isStale(incident),
       marks: seen.marks,
       // A reader in no channel of ours gets the first card that has a public address.
       findLink: (alert) => links({ alert }, { platform: 'slack', channel: '' }),
@@ -191,10 +191,9 @@ export class Bot {
       ...chatParts,
       notices: { stillShows: isStillOffered },
       selftests,
-      memories: seen,
       aliases: parts.aliases,
     });
-    this.schedules = new Schedules({ ...chatParts, outbox, automations: parts.automations, onBroken });
+    this.schedules = new Schedules({ ...chatParts, automations: parts.automations, onBroken });
   }
 
   /** What the runner needs from the rest of the bot. */
@@ -322,7 +321,7 @@ export class Bot {
     });
     await this.#messages.redraw();
     await this.outbox.resume();
-    await postMonitoringGap(gap, this.#parts.config, this.outbox);
+    await this.#postMonitoringGap(gap);
     await this.incidents.resume();
     await this.requests.expire();
     await this.requests.recount();
@@ -340,6 +339,12 @@ export class Bot {
     this.#anchors.start();
     const { signal } = this.#stopping;
     await registerMenus({ ...this.#parts, menu: this.receiver.menu, notices: this.#notices, signal });
+  }
+
+  async #postMonitoringGap(gap: MonitoringGap | undefined): Promise<void> {
+    if (!gap) return;
+    for (const [name, { zone, watch }] of Object.entries(this.#parts.config.clusters))
+      if (watch.enabled) await this.#notices.post(name, monitoringGapNotice(name, gap, zone));
   }
 
   async #tryToLead(): Promise<boolean> {
@@ -370,7 +375,7 @@ export class Bot {
     let cleanedUpAt = Number.NEGATIVE_INFINITY;
     while (!this.#stopping.signal.aborted) {
       try {
-        await postMonitoringGap(this.#downtime.gapSinceLastTick(), this.#parts.config, this.outbox);
+        await this.#postMonitoringGap(this.#downtime.gapSinceLastTick());
         await this.#downtime.writeSignOfLife();
         if (await this.#readOnly.tick()) await this.#messages.redraw();
         await this.requests.expire();

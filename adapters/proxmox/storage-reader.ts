@@ -8,6 +8,7 @@ import type {
   CtTemplate,
   Guest,
   OfferedTemplate,
+  Storage,
 } from '../../src/core/cluster.ts';
 import type { StoredVolume } from '../../src/core/guest-settings.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
@@ -26,19 +27,33 @@ import { weighBackupOnce } from './archive-size.ts';
 import { backupDownloadAsTar } from './backup-archive.ts';
 import { backupFilesFrom, encodeArchivePath, findContainerArchive } from './backup-files.ts';
 import { backupLimitFrom } from './backup-jobs.ts';
+import { CachingReader } from './caching-reader.ts';
 import { storedVolumesFrom } from './settings.ts';
-import { StorageStateReader } from './storage-state-reader.ts';
-import { backupPlacesFrom, offeredTemplateFrom, templatesFrom } from './storages.ts';
+import { backupPlacesFrom, offeredTemplateFrom, storageFrom, templatesFrom } from './storages.ts';
 import { openVmBackup } from './vm-backup.ts';
 
 const newestFirst = (a: { readonly name: string }, b: { readonly name: string }): number =>
   naturalOrder(b.name, a.name);
 
 /** This part of the reader asks what storages hold: disks, templates, and backups with what is in them. */
-export class StorageReader extends StorageStateReader {
+export class StorageReader extends CachingReader {
+  async storages(node: string): Promise<readonly Storage[]> {
+    const { name } = await this.findNode(node);
+    const read = apiReads.storages(name);
+    const rows = await this.get(read, schema.StoragesAnswer);
+    if (rows.length === 0) await this.assertMayList(read, ['Datastore.Audit', 'Datastore.AllocateSpace'], ['/storage']);
+    const storages = rows.map(storageFrom).sort((a, b) => a.id.localeCompare(b.id, 'en'));
+    if (storages.every(({ type }) => type !== 'lvm')) return storages;
+    const configs = await this.get(apiReads.storageConfig(), schema.StorageConfigAnswer);
+    const chained = configs
+      .filter((row) => row.type === 'lvm' && row['snapshot-as-volume-chain'])
+      .map((row) => row.storage);
+    return storages.map((storage) => (chained.includes(storage.id) ? { ...storage, hasVolumeChains: true } : storage));
+  }
+
   async contents(node: string, storage: string): Promise<readonly StoredVolume[]> {
-    const name = await this.nodeToList(node, storage);
-    return storedVolumesFrom(await this.list(name, storage, apiReads.contents(name, storage)));
+    const { name } = await this.findNode(node);
+    return storedVolumesFrom(await this.get(apiReads.contents(name, storage), schema.StorageContentAnswer));
   }
 
   async imageDiskBytes(node: string, storage: string, volid: string): Promise<number | undefined> {
@@ -48,11 +63,12 @@ export class StorageReader extends StorageStateReader {
 
   async templates(node: string): Promise<readonly CtTemplate[]> {
     const { name } = await this.findNode(node);
-    const [storages, machine] = await Promise.all([this.activeStorages(name, 'vztmpl'), this.#readMachine(name)]);
+    const [all, machine] = await Promise.all([this.storages(name), this.#readMachine(name)]);
+    const storages = all.filter(({ active, content }) => active && content.includes('vztmpl'));
     const lists = await Promise.all(
       storages.map(async ({ id }) => {
         const read = apiReads.content(name, id, 'vztmpl');
-        const rows = await this.listOrSkip(name, id, read);
+        const rows = await this.get(read, schema.StorageContentAnswer);
         // With Datastore.AllocateSpace alone the list is there and empty (PVE 8.4 and 9.2).
         if (rows.length === 0) await this.assertMayList(read, ['Datastore.Audit'], [`/storage/${id}`], false);
         return templatesFrom(id, rows);
@@ -77,19 +93,12 @@ export class StorageReader extends StorageStateReader {
     return Array.isArray(status) ? undefined : status['current-kernel']?.machine;
   }
 
-  async disksOf(
-    { node, vmid, type = 'lxc' }: Parameters<ClusterReader['disksOf']>[0],
-    only?: readonly string[],
-  ): Promise<readonly string[]> {
+  async disksOf({ node, vmid, type = 'lxc' }: Parameters<ClusterReader['disksOf']>[0]): Promise<readonly string[]> {
     const { name } = await this.findNode(node);
-    const storages = (await this.activeStorages(name, diskContentType(type))).filter(
-      ({ id }) => only?.includes(id) ?? true,
-    );
+    const kind = diskContentType(type);
+    const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes(kind));
     const lists = await Promise.all(
-      storages.map(({ id }) => {
-        const read = apiReads.disks(name, id, vmid);
-        return only ? this.listOrFail(name, id, read) : this.listOrSkip(name, id, read);
-      }),
+      storages.map(({ id }) => this.getIfAllowed(apiReads.disks(name, id, vmid), schema.StorageContentAnswer)),
     );
     return lists
       .flat()
@@ -100,10 +109,10 @@ export class StorageReader extends StorageStateReader {
 
   async backups(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly Backup[]> {
     const { name } = await this.findNode(guest.node);
-    const storages = await this.activeStorages(name, 'backup');
+    const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes('backup'));
     const lists = await Promise.all(
       storages.map(async ({ id }) => {
-        const rows = await this.listOrSkip(name, id, apiReads.backups(name, id, guest.vmid));
+        const rows = await this.getIfAllowed(apiReads.backups(name, id, guest.vmid), schema.StorageContentAnswer);
         return backupsFrom(id, rows);
       }),
     );
@@ -113,8 +122,8 @@ export class StorageReader extends StorageStateReader {
   }
 
   async storedBackups(node: string, storage: string): Promise<readonly Backup[]> {
-    const name = await this.nodeToList(node, storage);
-    const rows = await this.list(name, storage, apiReads.storedBackups(name, storage));
+    const { name } = await this.findNode(node);
+    const rows = await this.get(apiReads.storedBackups(name, storage), schema.StorageContentAnswer);
     return inSlices(rows, (slice) => backupsFrom(storage, slice), 1000);
   }
 

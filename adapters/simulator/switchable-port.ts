@@ -1,15 +1,12 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 
-/** Connections are refused, accepted and never served, or accepted and broken at once. Only `refuse` frees the port. */
-export type PortOutage = 'refuse' | 'hang' | 'reset';
-
-/** A TCP port that can stop answering and come back on the same number. */
+/** A TCP port that can stop answering (refuse or hang) and come back on the same number. */
 export class SwitchablePort {
   readonly #host: string;
   readonly #onConnection: (socket: Socket) => void;
   readonly #sockets = new Set<Socket>();
   #tcp: Server | undefined;
-  #outage: PortOutage | undefined;
+  #hanging = false;
   #lastSwitch: Promise<void> = Promise.resolve();
   #port: number;
 
@@ -37,7 +34,7 @@ export class SwitchablePort {
 
   async listen(): Promise<void> {
     if (this.#tcp) return;
-    this.#outage = undefined;
+    this.#hanging = false;
     const tcp = createServer({ noDelay: true }, (socket) => this.#accept(socket));
     this.#tcp = tcp;
     await new Promise<void>((resolve, reject) => {
@@ -51,8 +48,7 @@ export class SwitchablePort {
     this.#sockets.add(socket);
     socket.on('close', () => this.#sockets.delete(socket));
     socket.on('error', () => socket.destroy());
-    if (this.#outage === 'reset') socket.resetAndDestroy();
-    else if (!this.#outage) this.#onConnection(socket);
+    if (!this.#hanging) this.#onConnection(socket);
   }
 
   /** Drops every connection without closing it properly. */
@@ -60,15 +56,16 @@ export class SwitchablePort {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  goDark(how: PortOutage): Promise<void> {
+  /** Stops answering: connections are refused, or accepted and never served. */
+  goDark(how: 'refuse' | 'hang'): Promise<void> {
     return this.#enqueue(() => this.#stopAnswering(how));
   }
 
-  async #stopAnswering(how: PortOutage): Promise<void> {
-    this.#outage = how;
+  async #stopAnswering(how: 'refuse' | 'hang'): Promise<void> {
+    this.#hanging = how === 'hang';
     this.cut();
     const tcp = this.#tcp;
-    if (how !== 'refuse' || !tcp) return;
+    if (how === 'hang' || !tcp) return;
     this.#tcp = undefined;
     await new Promise<void>((resolve) => tcp.close(() => resolve()));
   }
@@ -78,8 +75,8 @@ export class SwitchablePort {
   }
 
   async #resumeAnswering(): Promise<void> {
-    if (this.#outage) this.cut();
-    this.#outage = undefined;
+    if (this.#hanging) this.cut();
+    this.#hanging = false;
     await this.listen();
   }
 

@@ -1,6 +1,5 @@
 import { DateTime } from 'luxon';
 import { defineCommand } from '../../src/core/command.ts';
-import { describeAlerts } from '../../src/core/incident.ts';
 import { formatDayNear } from '../../src/core/text/format.ts';
 import { HOUR, toMs } from '../../src/core/time-units.ts';
 import { alertIdOption, optional, reasonOption, snoozeForOption } from '../options/index.ts';
@@ -22,12 +21,12 @@ export const alertSnooze = defineCommand({
   risk: 'control',
   incident: 'id',
   needsCluster: false,
-  async actOnAlerts({ for: length = HOUR, reason = '' }, { clock, writer, zone }) {
+  async actOnAlerts({ for: length = HOUR, reason = '' }, { clock, writer, incident, zone }) {
     const now = clock.now();
     const until = length === 'morning' ? nextMorning(now, zone) : now + toMs(length);
-    const alerts = await writer.snooze(until, reason);
+    await writer.snooze(until, reason);
     return {
-      title: `Snoozed until ${formatDayNear(until, now, zone)}: ${describeAlerts(alerts)}`,
+      title: `Snoozed until ${formatDayNear(until, now, zone)}: ${incident.id}`,
       tone: 'good',
       lines: ['Reminders start again then. Its card still shows what happens.'],
     };

@@ -12,7 +12,6 @@ import {
   readReplicationJobStates,
 } from '../replication/status/job-states.ts';
 import { findJobsOfNewGuests } from '../replication/status/new-jobs.ts';
-import { lastSeenNodeList } from './last-seen/cards.ts';
 import { nodesThatMayFail } from './quorum/votes.ts';
 import { answerOf, attempt, describeAttempt } from './reading/attempt.ts';
 
@@ -104,7 +103,6 @@ export const clusterStatus = defineCommand({
       nodes: membership.quorate ? [...unreachable] : 'any',
     };
   },
-  answerFromMemory: (_options, seen, context) => lastSeenNodeList(seen, context),
 });
 
 function nodeFact(node: Node): Fact {

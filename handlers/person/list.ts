@@ -23,7 +23,6 @@ export const personList = defineCommand({
   action: 'person.list',
   risk: 'read',
   private: true,
-  everyCluster: true,
   answer: (_options, context) => answer(context),
 });
 

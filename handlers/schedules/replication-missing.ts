@@ -1,6 +1,7 @@
 import { DateTime } from 'luxon';
 import { z } from 'zod';
 import type { CardText, CommandOffer } from '../../src/core/card.ts';
+import { Failed } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -19,7 +20,14 @@ export const replicationMissingWeekly = defineSchedule({
   schedule: '*/5 * * * *',
   budget: 0,
   after: ['replication add', 'ha add', 'ha remove'],
-  run: (context) => run(context),
+  async run(context) {
+    try {
+      await runRound(context);
+    } catch (error) {
+      // Monitoring reports a cluster that does not answer, and the next round checks again.
+      if (!(error instanceof Failed && error.failure.kind === 'unavailable')) throw error;
+    }
+  },
 });
 
 const memorySchema = z.strictObject({
@@ -40,7 +48,7 @@ const MAX_BUTTONS = 5;
 const MAX_LINES = 15;
 
 /** All guests are read only for the list, and otherwise those that may have news: most rounds take two requests. */
-async function run(context: ScheduleContext): Promise<void> {
+async function runRound(context: ScheduleContext): Promise<void> {
   const { clock, reader, zone } = context;
   const now = DateTime.fromMillis(clock.now(), { zone });
   const week = now.minus({ hours: MONDAY_HOUR }).toFormat('kkkk-WW');
@@ -138,8 +146,7 @@ async function postList(
   const addable = listed.filter(({ canAdd }) => canAdd).map(({ guest }) => guest);
   if (listed.length === 0) {
     const title = `Resolved: every guest that can be replicated has a copy on another node: cluster ${cluster}`;
-    const inShort = { lines: [{ says: 'Resolved, every guest that can be replicated has a copy' }] };
-    if (isPosted) await context.postNotice({ whole: true, key, card: { title, tone: 'good' }, inShort });
+    if (isPosted) await context.postNotice({ whole: true, key, card: { title, tone: 'good' } });
     return undefined;
   }
   const lines = listed
@@ -160,15 +167,6 @@ async function postList(
       footer: `All: ${root}replication missing`,
     },
     offers: addable.slice(0, MAX_BUTTONS).map((guest) => offerFor(guest, context)),
-    inShort: {
-      lines: [
-        {
-          says: 'Guests without a known current copy on another node',
-          count: listed.length,
-          command: 'replication missing',
-        },
-      ],
-    },
   });
   return { key, vmids: addable.map(({ vmid }) => vmid) };
 }

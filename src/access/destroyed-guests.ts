@@ -1,4 +1,3 @@
-import { asOptional } from '../core/bystanders.ts';
 import type { Backup, ClusterReader, Guest, GuestType } from '../core/cluster.ts';
 import { Failed, fail } from '../core/failure.ts';
 import type { PolicyJudge } from '../core/policy.ts';
@@ -81,7 +80,7 @@ async function readGuestFromBackup(reader: ClusterReader, backup: BackupOnNode):
 
 async function tryRead<T>(read: () => Promise<T>): Promise<T | undefined> {
   try {
-    return await asOptional(read);
+    return await read();
   } catch (error) {
     if (error instanceof Failed) return undefined;
     throw error;

@@ -48,9 +48,10 @@ export function planAspects(
   if (planRisk !== own.risk) ownContext = { ...ownContext, ...CONFIRMED };
 
   const whole = { action: own.action, resource: targetResource(plan), context: { ...ownContext, ...found, sizes } };
-  const otherActions = (plan.also ?? []).map(({ action, risk, cluster = plan.cluster }) => ({
+  const cluster = { type: 'Cluster', cluster: plan.cluster } as const;
+  const otherActions = (plan.also ?? []).map(({ action, risk }) => ({
     action,
-    resource: { type: 'Cluster', cluster } as const,
+    resource: cluster,
     context: { risk, ...found },
   }));
   const ofGuests = (plan.guests ?? []).flatMap((guest) =>

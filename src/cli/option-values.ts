@@ -15,6 +15,7 @@ export interface OptionValues extends InitValues {
   readonly memory?: string;
   readonly disk?: string;
   readonly channel?: string;
+  readonly cluster?: string;
   readonly script?: boolean;
   readonly json?: boolean;
   readonly ansible?: string;

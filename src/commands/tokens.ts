@@ -1,5 +1,4 @@
 import { fail } from '../core/failure.ts';
-import { parseIpAddress } from '../core/ip-addresses.ts';
 
 /** What somebody typed, cut into bare words and `name:value` pairs. */
 export interface CommandWords {
@@ -66,9 +65,7 @@ export function tokenizeCommand(
   const tokens: CommandToken[] = [];
   let from = skipBlanks(text, 0);
   while (from < text.length) {
-    const rest = text.slice(from);
-    // The address `fd00::5` is no option.
-    const prefix = parseIpAddress(rest.split(/\s/, 1)[0] ?? '') ? undefined : readOptionPrefix(rest, isOption);
+    const prefix = readOptionPrefix(text.slice(from), isOption);
     const at = from + (prefix?.length ?? 0);
     const token = { ...readValue(text, at), from, at };
     if (prefix) tokens.push({ name: prefix.name, endsFreeText: prefix.ends, ...token });

@@ -8,13 +8,12 @@ import type { OfferChecks } from '../messages/offer-checks.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import type { OldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
 import type { AdminLookup, GuestRoutingFacts } from './routes.ts';
-import type { SharedCauseParts } from './shared-causes.ts';
 
 /** These types say what the classes of this folder need from the rest of the bot. */
 
 export interface IncidentMessagesParts {
-  readonly config: Pick<Config, 'clusters' | ChatService> & Partial<Pick<Config, 'scripts' | 'pbs'>>;
-  readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents' | 'incident'>;
+  readonly config: Pick<Config, 'clusters' | ChatService> & Partial<Pick<Config, 'scripts'>>;
+  readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents'>;
   readonly outbox: Pick<Outbox, 'show' | 'firstTryResult'>;
   readonly clock: { now(): number };
   /** Whether the bot has a command of this name. */
@@ -36,7 +35,7 @@ export interface OldestCopies {
   readonly backup?: OldestBackup;
 }
 
-export interface IncidentParts extends IncidentMessagesParts, Pick<SharedCauseParts, 'remoteStorages'> {
+export interface IncidentParts extends IncidentMessagesParts {
   readonly store: Store;
   readonly log: Log;
   /** Returns the guests as monitoring last saw them, without templates. */

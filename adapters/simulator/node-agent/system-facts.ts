@@ -1,6 +1,5 @@
 import { isVersionBefore } from '../../../src/core/program-version.ts';
 import { backupsQuestions } from '../systems/backups.ts';
-import { configsQuestions } from '../systems/configs.ts';
 import { drivesQuestions } from '../systems/drives.ts';
 import { externalCephQuestions } from '../systems/external-ceph.ts';
 import { hostsQuestions } from '../systems/hosts.ts';
@@ -33,7 +32,6 @@ const questions: FactsQuestions = {
   ...servicesQuestions,
   ...copiesQuestions,
   ...backupsQuestions,
-  ...configsQuestions,
 };
 
 function anObject(name: string, value: unknown): Readonly<Record<string, unknown>> {

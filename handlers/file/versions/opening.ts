@@ -1,4 +1,3 @@
-import { currentDeadline } from '../../../src/core/bystanders.ts';
 import type { Card } from '../../../src/core/card.ts';
 import type { CommandContext } from '../../../src/core/command.ts';
 import { formatDuration, formatPercent } from '../../../src/core/text/format.ts';
@@ -24,7 +23,6 @@ export async function whileOpening<T>(
     done = `, ${formatPercent(fraction)} read`;
   };
   if (!showProgress) return open(onProgress);
-  currentDeadline()?.keepQuiet();
   const ended = new AbortController();
   const report = async () => {
     const began = clock.now();

@@ -1,5 +1,4 @@
 import type { ArchivedGuest } from '../../../src/core/backups.ts';
-import type { Fact } from '../../../src/core/card.ts';
 import type { Backup, Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -31,7 +30,7 @@ import { disksOnStorages, restoredDiskSetting } from './copy-parameters.ts';
 import type { BaseRestoreIntent, GuestRestoreIntent, InPlaceIntent } from './intent.ts';
 import { displayRawLines, emptyDisks, rawLinesAddedSince, rawLinesNotRestored } from './left-out.ts';
 import { jobsBrokenByRestore, oldCopiesIntent, planKeepingOldCopies } from './old-copies.ts';
-import { findNodeWithBackup, pickBackup, unreadBackupFacts } from './pick-backup.ts';
+import { findNodeWithBackup, pickBackup } from './pick-backup.ts';
 import { damagedBackupRisks, type RestoreRequest } from './plan-copy.ts';
 import { planSafetyBackup, prefetchForSafetyBackup } from './safety-backup.ts';
 import { chooseRestoreStorage } from './storage.ts';
@@ -44,7 +43,6 @@ interface Source {
   readonly node: string;
   readonly archived: ArchivedGuest;
   readonly backup: Backup;
-  readonly unread: readonly Fact[];
   readonly storage: Storage;
   readonly guards: readonly PlanGuard[];
   readonly risks: readonly PlanRisk[];
@@ -110,7 +108,7 @@ async function planOverGuest(
     title: `Replace ${guestLabel(guest)} on ${guest.node} with its backup of ${backupTime}`,
     intent: { ...intent, ...oldCopiesIntent(copies) },
     guards: [...source.guards, ...guards, ...safety.guards],
-    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }, ...source.unread],
+    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }],
     risks: [...losses, ...source.risks],
     steps,
     reserves: [],
@@ -153,7 +151,7 @@ async function planForDestroyedGuest(
     title: `Restore ${guestLabel(guest)} on ${copy.node}, with its old number`,
     intent: { ...intentOf({ ...guest, node: copy.node }, source, wanted), back: true, ...oldCopiesIntent(copies) },
     guards: [...source.guards, { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` }],
-    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }, ...source.unread],
+    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }],
     risks,
     steps,
     reserves: [`vmid/${reader.name}/${vmid}`, `hostname/${reader.name}/${name.toLowerCase()}`],
@@ -215,7 +213,6 @@ async function chooseSource(
     node: node.name,
     archived,
     backup,
-    unread: await unreadBackupFacts({ vmid: guest.vmid, node: node.name }, wanted.from, context),
     storage: room.storage,
     guards: [onlineGuard, ...room.guards],
     risks: [...room.risks, ...damagedBackupRisks(backup)],

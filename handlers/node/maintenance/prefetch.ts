@@ -1,4 +1,3 @@
-import { asOptional } from '../../../src/core/bystanders.ts';
 import type { ClusterReader } from '../../../src/core/cluster.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 
@@ -24,5 +23,5 @@ export function prefetchForDrainMoves(node: string, reader: ClusterReader): void
       mapWithLimit(nodesToAsk, ({ name }) => reader.canMigrateConntrack(name)),
     ]);
   };
-  void Promise.allSettled([asOptional(read)]);
+  void Promise.allSettled([read()]);
 }

@@ -7,9 +7,7 @@ function nodeWith(version: string) {
     node.asked += 1;
     return node.version;
   };
-  const versions = new ProgramVersions(ask, { now: () => node.now, wait: async () => undefined }, (_, asking) =>
-    asking(),
-  );
+  const versions = new ProgramVersions(ask, { now: () => node.now, wait: async () => undefined });
   return { node, isNew: () => versions.isAtLeast('ovh1', '1.5') };
 }
 

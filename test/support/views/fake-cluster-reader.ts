@@ -45,8 +45,6 @@ export interface FakeWorld {
   guests: FakeGuest[];
   /** By node. */
   storages: Record<string, Storage[]>;
-  /** Only a storage that is asked itself shows that it is not active any more. */
-  haveStoragesJustFailed?: boolean;
   templates: Record<string, CtTemplate[]>;
   /** Templates that any node could download. */
   offered?: OfferedTemplate[];
@@ -436,17 +434,10 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         )
       );
     },
-    async storages(name, needed = []) {
+    async storages(name) {
       nodeUp(name);
-      const hasFailed = ({ id }: Storage) => world.haveStoragesJustFailed && needed.includes(id);
-      return (world.storages[name] ?? []).map((storage) =>
-        hasFailed(storage) ? { ...storage, active: false } : storage,
-      );
+      return world.storages[name] ?? [];
     },
-    unreadStorages: async (name) =>
-      (world.storages[name] ?? [])
-        .filter(({ active, disabled }) => !active && !disabled)
-        .map((storage) => ({ ...storage, why: `Storage ${storage.id} is not active on ${name}` })),
     async offeredTemplates() {
       return world.offered ?? [];
     },
@@ -466,7 +457,6 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     },
     vnetSubnets: async () => [],
     containerInterfaces: async () => [],
-    vmInterfaces: async () => fail('no-privilege', { what: 'Not read', why: 'The token may not ask', next: '' }),
     async bridges(name) {
       nodeUp(name);
       return world.bridges[name] ?? [];
