@@ -46,6 +46,10 @@ export function attributesRead(policy: PolicyJson): readonly string[] {
   return names.flat().filter((name) => typeof name === 'string');
 }
 
+/** Any way to read the time names one of these two attributes. A text that happens to hold such a word does no harm. */
+export const mayReadTime = (policy: PolicyJson): boolean =>
+  /weekday|minuteOfDay/.test(JSON.stringify(policy.conditions));
+
 /**
  * True when the answer may differ between two resources of one type: the policy reads the resource, or asks which one
  * it is. `resource is Guest` alone does not.

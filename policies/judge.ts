@@ -9,10 +9,10 @@ import {
   type PolicyVerdict,
 } from '../src/core/policy.ts';
 import { AnswerCache } from './answer-cache.ts';
-import { cedar } from './cedar.ts';
+import { authorizer } from './authorize.ts';
 import { actionUid, contextFor, entitiesFor, principalUid, resourceUid } from './entities.ts';
 import { GuestEquivalence } from './guest-equivalence.ts';
-import { appliesToAction, attributesRead, mentionsOf } from './inspect.ts';
+import { appliesToAction, attributesRead, mayReadTime, mentionsOf } from './inspect.ts';
 import { findNeeds, withEverythingGiven } from './needs.ts';
 import { PreparsedPolicies } from './preparsed.ts';
 import type { LoadedPolicies, Policy } from './read.ts';
@@ -73,6 +73,8 @@ export class CedarJudge implements PolicyJudge {
   readonly #riskByAction: ReadonlyMap<string, string>;
   /** The actions for which some policy reads whether a guest is protected. */
   readonly #actionsReadingProtection: ReadonlySet<string>;
+  /** Where no policy reads the time, every question names the same one, so that answers can be used again. */
+  readonly #fixedTime: Partial<PolicyCircumstances>;
   readonly #equivalence: GuestEquivalence;
   readonly #cache: AnswerCache;
   readonly #preparsed: PreparsedPolicies;
@@ -93,6 +95,7 @@ export class CedarJudge implements PolicyJudge {
     );
     this.#actionsReadingProtection = new Set(affectedActions.map(({ action }) => action));
 
+    this.#fixedTime = policies.some(({ json }) => mayReadTime(json)) ? {} : { weekday: 1, minuteOfDay: 0 };
     this.#equivalence = new GuestEquivalence(policies);
     this.#cache = new AnswerCache(policies, actions);
     this.#preparsed = new PreparsedPolicies(policies, [...roles.keys()], actions);
@@ -111,7 +114,7 @@ export class CedarJudge implements PolicyJudge {
   ): Decision<A> {
     const parts = this.#distinctAspects(aspects).map((aspect): AspectQuestion<A> => {
       const question = { person, ...aspect, context: { ...context, ...aspect.context } };
-      const ask = memoise(this.#prepare(question, aspect.permitted));
+      const ask = this.#prepare(question, aspect.permitted);
       return { aspect, question, ask: (shared) => ask({ ...shared, ...aspect.context }) };
     });
     const bestCase = withEverythingGiven(context, this.#roles.keys());
@@ -231,18 +234,18 @@ export class CedarJudge implements PolicyJudge {
         policies: [],
         errors: [`The config has no ${action.replace('.', ' ')} any more.`],
       });
-    const call = {
+    const authorize = authorizer({
       principal: principalUid(question.person),
       action: actionUid(question.action),
       resource: resourceUid(question.resource),
       entities: entitiesFor(question, this.#roles),
       ...this.#preparsed.forAction(question.action, question.context.risk),
       validateRequest: true,
-    };
+    });
     return (circumstances) => {
       try {
-        const context = contextFor(circumstances, this.#roles.keys());
-        const answer = readAnswer(cedar().statefulIsAuthorized({ ...call, context }));
+        const context = contextFor({ ...circumstances, ...this.#fixedTime }, this.#roles.keys());
+        const answer = readAnswer(authorize(context));
         if (answer.allowed && this.#isAccidentalOverride(question, answer))
           return { allowed: false, policies: [], errors: [] };
         return answer;
@@ -282,17 +285,6 @@ function firstOfEach<T>(items: readonly T[], keyOf: (item: T) => string): readon
     if (!firstByKey.has(key)) firstByKey.set(key, item);
   }
   return [...firstByKey.values()];
-}
-
-/** The search for missing approvals reaches the same circumstances in several ways. */
-function memoise(ask: Ask): Ask {
-  const answers = new Map<string, Answer>();
-  return (circumstances) => {
-    const key = JSON.stringify(circumstances);
-    const answer = answers.get(key) ?? ask(circumstances);
-    answers.set(key, answer);
-    return answer;
-  };
 }
 
 /** Explains a no that comes from no forbid. */

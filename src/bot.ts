@@ -16,6 +16,7 @@ import { Heartbeat } from './health/heartbeat.ts';
 import { metricsText } from './health/metrics.ts';
 import { Incidents } from './incidents/incidents.ts';
 import { type MonitoringFacts, monitoringFactsFrom } from './incidents/monitoring-facts.ts';
+import { postMonitoringGap } from './incidents/monitoring-gap.ts';
 import { Pagers } from './incidents/pagers.ts';
 import { chatWithPrefix } from './messages/command-prefix.ts';
 import { createFallbackFinder } from './messages/fallback.ts';
@@ -34,7 +35,7 @@ import { commandPrefixAt, type Planning } from './requests/planning.ts';
 import { Reminders } from './requests/reminders.ts';
 import type { Requests } from './requests/requests.ts';
 import { ResultRechecks } from './requests/result-rechecks.ts';
-import { DowntimeTracker, type MonitoringGap, monitoringGapNotice } from './runs/downtime.ts';
+import { DowntimeTracker } from './runs/downtime.ts';
 import { Runner } from './runs/runner.ts';
 import type { RunnerHooks } from './runs/runner-hooks.ts';
 import { Schedules } from './schedules/schedules.ts';
@@ -171,8 +172,7 @@ export class Bot {
       notices,
       clock,
       log,
-      card: (incident, escalation) => incidents.card(incident, escalation),
-      isStale: (incident) => incidents.isStale(incident),
+      ...incidents.forPagers,
       marks: seen.marks,
       // A reader in no channel of ours gets the first card that has a public address.
       findLink: (alert) => links({ alert }, { platform: 'slack', channel: '' }),
@@ -191,9 +191,10 @@ export class Bot {
       ...chatParts,
       notices: { stillShows: isStillOffered },
       selftests,
+      memories: seen,
       aliases: parts.aliases,
     });
-    this.schedules = new Schedules({ ...chatParts, automations: parts.automations, onBroken });
+    this.schedules = new Schedules({ ...chatParts, outbox, automations: parts.automations, onBroken });
   }
 
   /** What the runner needs from the rest of the bot. */
@@ -321,7 +322,7 @@ export class Bot {
     });
     await this.#messages.redraw();
     await this.outbox.resume();
-    await this.#postMonitoringGap(gap);
+    await postMonitoringGap(gap, this.#parts.config, this.outbox);
     await this.incidents.resume();
     await this.requests.expire();
     await this.requests.recount();
@@ -339,12 +340,6 @@ export class Bot {
     this.#anchors.start();
     const { signal } = this.#stopping;
     await registerMenus({ ...this.#parts, menu: this.receiver.menu, notices: this.#notices, signal });
-  }
-
-  async #postMonitoringGap(gap: MonitoringGap | undefined): Promise<void> {
-    if (!gap) return;
-    for (const [name, { zone, watch }] of Object.entries(this.#parts.config.clusters))
-      if (watch.enabled) await this.#notices.post(name, monitoringGapNotice(name, gap, zone));
   }
 
   async #tryToLead(): Promise<boolean> {
@@ -375,7 +370,7 @@ export class Bot {
     let cleanedUpAt = Number.NEGATIVE_INFINITY;
     while (!this.#stopping.signal.aborted) {
       try {
-        await this.#postMonitoringGap(this.#downtime.gapSinceLastTick());
+        await postMonitoringGap(this.#downtime.gapSinceLastTick(), this.#parts.config, this.outbox);
         await this.#downtime.writeSignOfLife();
         if (await this.#readOnly.tick()) await this.#messages.redraw();
         await this.requests.expire();

@@ -26,7 +26,7 @@ const ALSO_ON_POSTGRES = [
 
 const onLoopback = {
   root,
-  setupFiles: ['test/setup/fixed-moment.ts', 'test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
+  setupFiles: ['fixed-moment', 'seed', 'no-garbled-text', 'cheap-handshakes'].map((name) => `test/setup/${name}.ts`),
   retry,
   expect: patience,
   // Files share a process, since loading the bot costs more than most files do. So a test leaves nothing behind.
@@ -60,7 +60,7 @@ const projects = [
     exclude: IS_FULL_RUN ? [] : [REAL_DAEMONS],
     // These start processes of their own. Those that change the machine wait for each other (system/node/real-node.ts).
     isolate: true,
-    maxWorkers: 3,
+    maxWorkers: 4,
   },
   {
     root,

@@ -59,6 +59,9 @@ export function createDiscordApi(apiUrl: string, botToken: string, log: DiscordL
     async deleteOriginal(interaction: InteractionHandle): Promise<void> {
       await rest.delete(answerRoute(interaction, '@original'), withoutBotToken);
     },
+    async deleteFollowUp(interaction: InteractionHandle, id: string): Promise<void> {
+      await rest.delete(answerRoute(interaction, id), withoutBotToken);
+    },
     async followUp(
       interaction: InteractionHandle,
       message: DiscordMessageBody,

@@ -50,6 +50,7 @@ export function createCommandReply({
   warn,
 }: Conversation): Reply {
   let isThinking = true;
+  const followUps = privateFollowUps(interaction, api);
   let answerCount = 0;
   let previousAnswer: Promise<unknown> = Promise.resolve();
 
@@ -63,19 +64,20 @@ export function createCommandReply({
 
   async function answerPrivately(card: Card): Promise<undefined> {
     if (!isThinking) {
-      await api.followUp(interaction, renderEmbedMessage(card));
+      await followUps.send(card);
       return;
     }
     if (deferral.private) {
       await api.editAnswer(interaction, '@original', renderEmbedMessage(card));
-      isThinking = false;
+      // A passing note stands in for "thinking…", and gives way to the answer as that would.
+      isThinking = card.isPassing === true;
       return;
     }
     // The first follow-up would fill the public "thinking…" message, for all to read. So a placeholder fills it first,
     // and the answer stays private even if that message cannot be removed afterwards.
     await api.editAnswer(interaction, '@original', renderEmbedMessage(ANSWERED_PRIVATELY));
     isThinking = false;
-    await api.followUp(interaction, renderEmbedMessage(card));
+    await followUps.send(card);
     await removeThinking();
   }
 
@@ -125,14 +127,34 @@ export function createCommandReply({
   return (card, key) => {
     answerCount++;
     const messageKey = key ?? `${interaction.id}-${answerCount}`;
-    const answer = previousAnswer.then(() => {
-      if (card.private) return answerPrivately(card);
-      return answerPublicly(card, messageKey, key !== undefined);
-    });
+    const answer = previousAnswer.then(() =>
+      followUps.inPlaceOfNote(() =>
+        card.private ? answerPrivately(card) : answerPublicly(card, messageKey, key !== undefined),
+      ),
+    );
     previousAnswer = answer.catch(() => {});
     return answer.catch((error: unknown) => {
       throw failedFromDiscordError(error, NOT_SHOWN);
     });
+  };
+}
+
+/** Sends private cards, and takes a passing note away once the next answer is there. */
+function privateFollowUps(interaction: InteractionHandle, api: DiscordApi) {
+  let noteId: string | undefined;
+  return {
+    async send(card: Card): Promise<void> {
+      const { id } = await api.followUp(interaction, renderEmbedMessage(card));
+      if (card.isPassing) noteId = id;
+    },
+    async inPlaceOfNote<T>(answer: () => Promise<T>): Promise<T> {
+      const shownNote = noteId;
+      noteId = undefined;
+      const answered = await answer();
+      // A note that stays does no harm, and its reader may have dismissed it already.
+      if (shownNote !== undefined) await api.deleteFollowUp(interaction, shownNote).catch(() => undefined);
+      return answered;
+    },
   };
 }
 
@@ -142,9 +164,10 @@ const isForbidden = (error: unknown): boolean =>
 
 /** Answers a click or a form, so that only the person who clicked sees it. */
 export function createClickReply(interaction: InteractionHandle, api: DiscordApi): Reply {
+  const followUps = privateFollowUps(interaction, api);
   return async (card) => {
     try {
-      await api.followUp(interaction, renderEmbedMessage(card));
+      await followUps.inPlaceOfNote(() => followUps.send(card));
     } catch (error) {
       throw failedFromDiscordError(error, NOT_SHOWN);
     }

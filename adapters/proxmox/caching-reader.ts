@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import { awaitAnswer } from '../../src/core/bystanders.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Node } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
@@ -9,7 +10,10 @@ import type { ReadOnlyClient } from './client.ts';
 import { hiddenListFailure } from './errors.ts';
 import { parseProxmoxAnswerInSlices } from './fetch-answer.ts';
 import { nodesFrom } from './guests.ts';
+import { getPastHangingEntry } from './hanging-entry.ts';
+import { type Subject, subjectOfPath } from './hanging-nodes.ts';
 import { holdsPrivilege, privilegesByPathFrom } from './missing-privileges.ts';
+import { respondentOf } from './respondents.ts';
 
 /** A reader of a cluster asks each question at most once. Only one that failed may be asked again. */
 export class CachingReader {
@@ -17,6 +21,7 @@ export class CachingReader {
   protected readonly client: ReadOnlyClient;
   protected readonly clock: Clock;
   readonly #answers = new Map<string, Promise<unknown>>();
+  readonly #answered = new Set<string>();
 
   constructor(client: ReadOnlyClient, clock: Clock) {
     this.name = client.name;
@@ -69,9 +74,21 @@ export class CachingReader {
   }
 
   protected get<S extends z.ZodType>(read: ApiRead, answerSchema: S): Promise<z.output<S>> {
-    return this.askOnce(`${read.path}?${JSON.stringify(read.query)}`, async () =>
-      parseProxmoxAnswerInSlices(answerSchema, (await this.client.get(read)).data, this.client.attempt(read)),
-    );
+    const key = `${read.path}?${JSON.stringify(read.query)}`;
+    const ask = () =>
+      this.askOnce(key, async () => {
+        const { data } = await getPastHangingEntry(this.client, read);
+        const answer = await parseProxmoxAnswerInSlices(answerSchema, data, this.client.attempt(read));
+        this.#answered.add(key);
+        return answer;
+      });
+    // Each caller waits by itself, since one may need the answer that another can do without.
+    return this.#answered.has(key) ? ask() : this.withinDeadline(subjectOfPath(read.path), ask);
+  }
+
+  /** Waits for a question to this node or storage for as long as the command's deadline allows. */
+  protected withinDeadline<T>(subject: Subject, ask: () => Promise<T>): Promise<T> {
+    return awaitAnswer(respondentOf(this.client, subject), ask);
   }
 
   protected askOnce<T>(key: string, question: () => Promise<T>): Promise<T> {

@@ -12,6 +12,7 @@ import {
   unansweredCallFailure,
   unreadableAnswerFailure,
 } from './errors.ts';
+import { HangingNodes, subjectOfPath } from './hanging-nodes.ts';
 import {
   type ApiParams,
   type ApiResponse,
@@ -21,6 +22,7 @@ import {
   statusLineOf,
 } from './http.ts';
 import { type PrivilegesByPath, parsePermissionError, privilegesByPathFrom, tokenIdOf } from './missing-privileges.ts';
+import { MAX_READ_CONNECTIONS, ReadSlots } from './read-slots.ts';
 import {
   isEntryNodeBroken,
   isPmxcfsDown,
@@ -77,6 +79,11 @@ const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
  * each, so that a stale one can never leave them in doubt, and go to the next URL only if nothing of them left.
  */
 export class ProxmoxClient {
+  /** Monitoring and commands share this client, so each knows what the other has waited for in vain. */
+  readonly hangingNodes = new HangingNodes();
+  readonly slots = new ReadSlots();
+  /** The node behind each base URL, as far as monitoring has learnt it. */
+  readonly nodeNames = new Map<string, string>();
   readonly #options: ProxmoxClientOptions;
   readonly #timings: ProxmoxTimeouts;
   readonly #urls: readonly string[];
@@ -104,7 +111,7 @@ export class ProxmoxClient {
       ...common,
       headersTimeout: this.#timings.read,
       keepAliveTimeout: 3_500,
-      connections: 32,
+      connections: MAX_READ_CONNECTIONS,
     });
     this.#streamAgent = new Agent({
       ...common,
@@ -306,7 +313,10 @@ export class ProxmoxClient {
     dispatcher: Dispatcher,
     timeoutMs?: number,
   ): Promise<ApiResponse> {
-    return dispatchApiCall(dispatcher, this.#requestOptions(base, attempt, params, timeoutMs));
+    const send = () => dispatchApiCall(dispatcher, this.#requestOptions(base, attempt, params, timeoutMs));
+    if (attempt.method !== 'GET') return send();
+    const subject = subjectOfPath(attempt.path);
+    return this.slots.run(subject.node, () => this.hangingNodes.watch(subject, send()));
   }
 
   /** What comes after the limit is not waited for. */
@@ -387,7 +397,18 @@ export class ProxmoxClient {
 /** This part of a client only reads. */
 export type ReadOnlyClient = Pick<
   ProxmoxClient,
-  'name' | 'tokenId' | 'urls' | 'closing' | 'prefer' | 'attempt' | 'get' | 'download' | 'stream'
+  | 'name'
+  | 'tokenId'
+  | 'urls'
+  | 'closing'
+  | 'prefer'
+  | 'attempt'
+  | 'get'
+  | 'download'
+  | 'stream'
+  | 'hangingNodes'
+  | 'slots'
+  | 'nodeNames'
 >;
 
 /** The answer may have any status. Without one, `error` says why. */

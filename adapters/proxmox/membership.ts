@@ -8,6 +8,9 @@ import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { fetchAnswer } from './fetch-answer.ts';
+import { HANGS, unlessEntryHangs } from './hanging-entry.ts';
+import { askBystander } from './respondents.ts';
+import { isAddressOf } from './still-answers.ts';
 
 type NodeRow = ClusterStatusRow & { readonly name: string };
 
@@ -82,12 +85,23 @@ async function confirmQdevice(
   const offlineNodes = nodeRows(report).filter(({ online }) => !online);
   const offlineHosts = new Set(offlineNodes.flatMap(({ name, ip }) => [name, ip]));
   const others = client.urls.filter((url) => url !== report.url && !offlineHosts.has(new URL(url).hostname));
-  const opinion = await firstOpinion(client, others, witness);
+  const [only, ...more] = others;
+  const ask = () => firstOpinion(client, others, witness);
+  // Among several addresses, one that hangs holds up nothing. The only one is a bystander like any other.
+  const opinion = await (only && more.length === 0 ? askBystander(client, peerAt(only, report, client), ask) : ask());
   if (!opinion) return { ...report, isUnconfirmed: true };
   const { url, qdevice } = opinion;
   WITNESSES.set(client, url);
   if (qdevice.State === undefined) return report;
   return { ...report, qdevice, hasStoppedDaemon: true };
+}
+
+/** Names the other node that has this address, or else the address. */
+function peerAt(url: string, report: NodeReport, { nodeNames }: ReadOnlyClient): string {
+  const { host, hostname } = new URL(url);
+  const peers = nodeRows(report).filter(({ local }) => !local);
+  const [peer, ...more] = peers.length === 1 ? peers : peers.filter(({ name, ip }) => isAddressOf(hostname, name, ip));
+  return peer && more.length === 0 ? peer.name : (nodeNames.get(url) ?? host);
 }
 
 /**
@@ -118,7 +132,8 @@ async function firstToAnswer(client: ReadOnlyClient): Promise<NodeReport> {
   let firstError: unknown;
   for (const url of client.urls) {
     try {
-      const report = await askNode(client, url);
+      const report = await unlessEntryHangs(client, url, askNode(client, url));
+      if (report === HANGS) return await askNode(client, client.urls[0] ?? url);
       client.prefer(url);
       return report;
     } catch (error) {

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { ContainerInterface, NodeInterface, Subnet } from '../../src/core/networks.ts';
+import type { ContainerInterface, NodeInterface, Subnet, VmInterface } from '../../src/core/networks.ts';
 import { maybe, name, num, text } from '../../src/core/pve/answers/fields.ts';
 import type { NetworkInterfaceRow } from '../../src/core/pve/answers/node.ts';
 
@@ -46,4 +46,19 @@ export const ContainerInterfacesAnswer = z
       const all = row['ip-addresses']?.map((address) => `${address['ip-address']}/${address.prefix}`);
       return { name: row.name, addresses: all ?? [row.inet, row.inet6].filter((cidr) => cidr !== undefined) };
     }),
+  );
+
+/** An agent that is set to refuse the question gives an error in place of the list. */
+export const VmInterfacesAnswer = z
+  .object({
+    result: z.array(
+      z.object({ name: text, 'hardware-address': maybe(text), 'ip-addresses': maybe(z.array(AddressRow)) }),
+    ),
+  })
+  .transform(({ result }): readonly VmInterface[] =>
+    result.map((row) => ({
+      name: row.name,
+      mac: row['hardware-address'],
+      addresses: (row['ip-addresses'] ?? []).map((address) => `${address['ip-address']}/${address.prefix}`),
+    })),
   );

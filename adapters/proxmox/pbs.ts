@@ -20,6 +20,26 @@ export interface PbsOptions {
   readonly timings?: { readonly connect: number; readonly read: number };
 }
 
+/**
+ * These lines make a token that only reads. A token has only the rights that both it and its user have. One that is
+ * there already may be in use, so a new one gets a free name.
+ */
+export const PBS_TOKEN_LINES = String.raw`bash <<'BASCULE_END'
+{
+set -euo pipefail
+USERS=$(proxmox-backup-manager user list --output-format json)
+case "$USERS" in *'"bascule@pbs"'*) ;; *) proxmox-backup-manager user create bascule@pbs --comment 'Bascule, the chat bot' ;; esac
+TOKENS=$(proxmox-backup-manager user list-tokens bascule@pbs --output-format json)
+NAME=watch; N=2
+while [[ "$TOKENS" == *'!'"$NAME"'"'* ]]; do NAME=watch-$N; N=$((N+1)); done
+ID='bascule@pbs!'"$NAME"
+SECRET=$(proxmox-backup-manager user generate-token bascule@pbs "$NAME" | sed -nE 's/.*"value" *: *"([^"]*)".*/\1/p')
+proxmox-backup-manager acl update / Audit --auth-id bascule@pbs
+proxmox-backup-manager acl update / Audit --auth-id "$ID"
+printf '\nPaste this line where bascule init asks for it:\n%s:%s\n' "$ID" "$SECRET"
+} </dev/null
+BASCULE_END`;
+
 type PbsObservation = Omit<Observation, 'cluster'>;
 
 const MAX_BODY_BYTES = 16 * 1024 * 1024;

@@ -15,25 +15,25 @@ const QUICK_ENDPOINTS = /^\/cluster\/(status|tasks|ha\/)/;
 const SLOW_TIMEOUT_MS = 35_000;
 /** Proxmox gives a backup server 120 s to list its snapshots. */
 export const BACKUP_LIST_TIMEOUT_MS = 125_000;
-/** Nodes that hang must not take all 32 connections, or the question about the cluster's status would queue. */
+/** Questions to nodes leave some of the client's slots free, so that the one about the cluster's status never queues. */
 const MAX_NODE_QUESTIONS = 20;
 
 /** Monitoring gets answers from here as they come, with the name of the node that gave them. */
 export class RawReader {
-  readonly #client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls'>;
+  readonly #client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls' | 'nodeNames'>;
   readonly #clock: Clock;
-  /** This names the node behind each base URL. */
-  readonly #nodeNames = new Map<string, string>();
   #freeTurns = MAX_NODE_QUESTIONS;
   readonly #waiting: (() => void)[] = [];
 
-  constructor(client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls'>, clock: Clock) {
+  constructor(client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls' | 'nodeNames'>, clock: Clock) {
     this.#client = client;
     this.#clock = clock;
   }
 
   async look(endpoint: string, { not = [] }: { readonly not?: readonly string[] } = {}): Promise<Observation> {
-    const skip = new Set(this.#client.urls.filter((url) => not.includes(this.#nodeNames.get(url) ?? hostOf(url))));
+    const skip = new Set(
+      this.#client.urls.filter((url) => not.includes(this.#client.nodeNames.get(url) ?? hostOf(url))),
+    );
     const timeoutMs = timeoutOf(endpoint);
     const ask = () => this.#client.raw(parseEndpoint(endpoint), skip, timeoutMs, { isSlow: timeoutMs > TIMEOUT_MS });
     return this.#toObservation(endpoint, await (endpoint.startsWith('/nodes/') ? this.#inTurn(ask) : ask()));
@@ -68,7 +68,14 @@ export class RawReader {
     const { name: cluster } = this.#client;
     const at = toSeconds(this.#clock.now());
     if (!answer)
-      return { cluster, at, via: this.#nodeNames.get(url) ?? hostOf(url), endpoint, status: 0, error: error ?? '' };
+      return {
+        cluster,
+        at,
+        via: this.#client.nodeNames.get(url) ?? hostOf(url),
+        endpoint,
+        status: 0,
+        error: error ?? '',
+      };
     const via = await this.#nodeAt(url, endpoint, answer);
     return { cluster, at, via, endpoint, ...contentOf(answer) };
   }
@@ -80,14 +87,14 @@ export class RawReader {
   async #nodeAt(url: string, endpoint: string, answer: ApiResponse): Promise<string> {
     if (endpoint === '/cluster/status') {
       const name = localNode(answer);
-      if (name !== undefined) this.#nodeNames.set(url, name);
+      if (name !== undefined) this.#client.nodeNames.set(url, name);
     }
-    const known = this.#nodeNames.get(url);
+    const known = this.#client.nodeNames.get(url);
     if (known !== undefined) return known;
     const others = new Set(this.#client.urls.filter((other) => other !== url));
     const asked = await this.#client.raw(apiReads.clusterStatus(), others, TIMEOUT_MS);
     const node = asked.answer && localNode(asked.answer);
-    if (node !== undefined) this.#nodeNames.set(url, node);
+    if (node !== undefined) this.#client.nodeNames.set(url, node);
     return node ?? hostOf(url);
   }
 }

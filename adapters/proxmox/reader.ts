@@ -1,3 +1,4 @@
+import { askAnyOf, asNeeded } from '../../src/core/bystanders.ts';
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { CephSummary } from '../../src/core/ceph.ts';
 import type { Clock } from '../../src/core/clock.ts';
@@ -24,7 +25,7 @@ import { Failed } from '../../src/core/failure.ts';
 import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import type { GuestSetup } from '../../src/core/guests.ts';
 import type { HistoryPeriod, LoadSample } from '../../src/core/load-history.ts';
-import type { ContainerInterface, DnsSettings, NodeInterface, Subnet } from '../../src/core/networks.ts';
+import type { ContainerInterface, DnsSettings, NodeInterface, Subnet, VmInterface } from '../../src/core/networks.ts';
 import { unlessNotFound } from '../../src/core/operations/lookups.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
@@ -50,7 +51,7 @@ import { haHomesFrom, haManagerFrom, haSetupFrom } from './ha.ts';
 import { historySamplesFrom } from './history.ts';
 import { readMembership } from './membership.ts';
 import { privilegesByPathFrom } from './missing-privileges.ts';
-import { ContainerInterfacesAnswer, nodeInterfaceFrom, SubnetsAnswer } from './networks.ts';
+import { ContainerInterfacesAnswer, nodeInterfaceFrom, SubnetsAnswer, VmInterfacesAnswer } from './networks.ts';
 import { guestSettingsFrom } from './settings.ts';
 import { snapshotsFrom } from './snapshots.ts';
 import { nodeStillAnswers } from './still-answers.ts';
@@ -103,12 +104,12 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
   }
 
   membership(): Promise<Membership> {
-    return this.askOnce('membership', () => readMembership(this.client, this.clock));
+    return this.withinDeadline({}, () => this.askOnce('membership', () => readMembership(this.client, this.clock)));
   }
 
   async stillAnswers(name: string): Promise<boolean> {
     const { members } = await this.membership();
-    return nodeStillAnswers(this.client, name, members.find((member) => member.name === name)?.address);
+    return nodeStillAnswers(this.client, name, members);
   }
 
   async node(name: string): Promise<NodeDetail> {
@@ -141,7 +142,8 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
   }
 
   async tasks(node: string, filter: TaskFilter): Promise<NodeTasks> {
-    return fetchNodeTasks(this.client, (await this.findNode(node)).name, filter);
+    const { name } = await this.findNode(node);
+    return this.withinDeadline({ node: name }, () => fetchNodeTasks(this.client, name, filter));
   }
 
   taskWithLog(upid: string): Promise<TaskWithLog> {
@@ -270,6 +272,10 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
     return this.get(apiReads.containerInterfaces(node, vmid), ContainerInterfacesAnswer);
   }
 
+  vmInterfaces({ node, vmid }: Pick<Guest, 'node' | 'vmid'>): Promise<readonly VmInterface[]> {
+    return this.get(apiReads.vmInterfaces(node, vmid), VmInterfacesAnswer);
+  }
+
   async nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number> {
     const taken = new Set((await this.resources()).filter(isGuestResource).map(({ vmid }) => vmid));
     const first = range?.[0] ?? (await this.get(apiReads.nextVmid(), schema.NextVmidAnswer));
@@ -348,7 +354,7 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
   }
 
   ceph(): Promise<CephSummary | undefined> {
-    return this.askOnce('ceph', () => this.#readCeph());
+    return this.askOnce('ceph', () => asNeeded(() => this.#readCeph()));
   }
 
   async #readCeph(): Promise<CephSummary | undefined> {
@@ -359,12 +365,14 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
     if (!status) return undefined;
     const noout = await nooutFlag;
     // Only a node that has Ceph can say the rest; monitors are named after theirs.
-    const node = (await this.nodes()).find(({ name, online }) => online && status.quorum_names?.includes(name));
-    if (!node) return { ...cephFrom(status, [], ''), noout };
-    const [pools, crushMap] = await Promise.all([
-      this.get(apiReads.cephPools(node.name), schema.CephPoolsAnswer),
-      this.get(apiReads.cephMap(node.name), schema.CrushMapAnswer),
-    ]);
+    const monitors = (await this.nodes()).filter(({ name, online }) => online && status.quorum_names?.includes(name));
+    if (monitors.length === 0) return { ...cephFrom(status, [], ''), noout };
+    const [pools, crushMap] = await askAnyOf(monitors, ({ name }) =>
+      Promise.all([
+        this.get(apiReads.cephPools(name), schema.CephPoolsAnswer),
+        this.get(apiReads.cephMap(name), schema.CrushMapAnswer),
+      ]),
+    );
     return { ...cephFrom(status, pools, crushMap), noout };
   }
 
@@ -380,7 +388,9 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
   async guestCreatedAt({ node, vmid }: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined> {
     // The task of a clone has the number of its original.
     const types = ['vzcreate', 'vzrestore', 'qmcreate', 'qmrestore'];
-    const [newest] = await listGuestTasks(this.client, node, vmid, types, toMs(since));
+    const [newest] = await this.withinDeadline({ node }, () =>
+      listGuestTasks(this.client, node, vmid, types, toMs(since)),
+    );
     return readUpid(newest)?.start;
   }
 
@@ -417,10 +427,8 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
 
   async clockAheadMs(node: string): Promise<number> {
     const { name } = await this.findNode(node);
-    return this.askOnce(`clock of ${name}`, async () => {
-      const { time } = await this.get(apiReads.nodeTime(name), schema.NodeTimeAnswer);
-      return toMs(time) - this.clock.now();
-    });
+    const { time } = await this.get(apiReads.nodeTime(name), schema.NodeTimeAnswer);
+    return this.askOnce(`clock of ${name}`, async () => toMs(time) - this.clock.now());
   }
 
   async permissions(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {

@@ -8,7 +8,6 @@ import type {
   CtTemplate,
   Guest,
   OfferedTemplate,
-  Storage,
 } from '../../src/core/cluster.ts';
 import type { StoredVolume } from '../../src/core/guest-settings.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
@@ -27,33 +26,19 @@ import { weighBackupOnce } from './archive-size.ts';
 import { backupDownloadAsTar } from './backup-archive.ts';
 import { backupFilesFrom, encodeArchivePath, findContainerArchive } from './backup-files.ts';
 import { backupLimitFrom } from './backup-jobs.ts';
-import { CachingReader } from './caching-reader.ts';
 import { storedVolumesFrom } from './settings.ts';
-import { backupPlacesFrom, offeredTemplateFrom, storageFrom, templatesFrom } from './storages.ts';
+import { StorageStateReader } from './storage-state-reader.ts';
+import { backupPlacesFrom, offeredTemplateFrom, templatesFrom } from './storages.ts';
 import { openVmBackup } from './vm-backup.ts';
 
 const newestFirst = (a: { readonly name: string }, b: { readonly name: string }): number =>
   naturalOrder(b.name, a.name);
 
 /** This part of the reader asks what storages hold: disks, templates, and backups with what is in them. */
-export class StorageReader extends CachingReader {
-  async storages(node: string): Promise<readonly Storage[]> {
-    const { name } = await this.findNode(node);
-    const read = apiReads.storages(name);
-    const rows = await this.get(read, schema.StoragesAnswer);
-    if (rows.length === 0) await this.assertMayList(read, ['Datastore.Audit', 'Datastore.AllocateSpace'], ['/storage']);
-    const storages = rows.map(storageFrom).sort((a, b) => a.id.localeCompare(b.id, 'en'));
-    if (storages.every(({ type }) => type !== 'lvm')) return storages;
-    const configs = await this.get(apiReads.storageConfig(), schema.StorageConfigAnswer);
-    const chained = configs
-      .filter((row) => row.type === 'lvm' && row['snapshot-as-volume-chain'])
-      .map((row) => row.storage);
-    return storages.map((storage) => (chained.includes(storage.id) ? { ...storage, hasVolumeChains: true } : storage));
-  }
-
+export class StorageReader extends StorageStateReader {
   async contents(node: string, storage: string): Promise<readonly StoredVolume[]> {
-    const { name } = await this.findNode(node);
-    return storedVolumesFrom(await this.get(apiReads.contents(name, storage), schema.StorageContentAnswer));
+    const name = await this.nodeToList(node, storage);
+    return storedVolumesFrom(await this.list(name, storage, apiReads.contents(name, storage)));
   }
 
   async imageDiskBytes(node: string, storage: string, volid: string): Promise<number | undefined> {
@@ -63,12 +48,11 @@ export class StorageReader extends CachingReader {
 
   async templates(node: string): Promise<readonly CtTemplate[]> {
     const { name } = await this.findNode(node);
-    const [all, machine] = await Promise.all([this.storages(name), this.#readMachine(name)]);
-    const storages = all.filter(({ active, content }) => active && content.includes('vztmpl'));
+    const [storages, machine] = await Promise.all([this.activeStorages(name, 'vztmpl'), this.#readMachine(name)]);
     const lists = await Promise.all(
       storages.map(async ({ id }) => {
         const read = apiReads.content(name, id, 'vztmpl');
-        const rows = await this.get(read, schema.StorageContentAnswer);
+        const rows = await this.listOrSkip(name, id, read);
         // With Datastore.AllocateSpace alone the list is there and empty (PVE 8.4 and 9.2).
         if (rows.length === 0) await this.assertMayList(read, ['Datastore.Audit'], [`/storage/${id}`], false);
         return templatesFrom(id, rows);
@@ -93,12 +77,19 @@ export class StorageReader extends CachingReader {
     return Array.isArray(status) ? undefined : status['current-kernel']?.machine;
   }
 
-  async disksOf({ node, vmid, type = 'lxc' }: Parameters<ClusterReader['disksOf']>[0]): Promise<readonly string[]> {
+  async disksOf(
+    { node, vmid, type = 'lxc' }: Parameters<ClusterReader['disksOf']>[0],
+    only?: readonly string[],
+  ): Promise<readonly string[]> {
     const { name } = await this.findNode(node);
-    const kind = diskContentType(type);
-    const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes(kind));
+    const storages = (await this.activeStorages(name, diskContentType(type))).filter(
+      ({ id }) => only?.includes(id) ?? true,
+    );
     const lists = await Promise.all(
-      storages.map(({ id }) => this.getIfAllowed(apiReads.disks(name, id, vmid), schema.StorageContentAnswer)),
+      storages.map(({ id }) => {
+        const read = apiReads.disks(name, id, vmid);
+        return only ? this.listOrFail(name, id, read) : this.listOrSkip(name, id, read);
+      }),
     );
     return lists
       .flat()
@@ -109,10 +100,10 @@ export class StorageReader extends CachingReader {
 
   async backups(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly Backup[]> {
     const { name } = await this.findNode(guest.node);
-    const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes('backup'));
+    const storages = await this.activeStorages(name, 'backup');
     const lists = await Promise.all(
       storages.map(async ({ id }) => {
-        const rows = await this.getIfAllowed(apiReads.backups(name, id, guest.vmid), schema.StorageContentAnswer);
+        const rows = await this.listOrSkip(name, id, apiReads.backups(name, id, guest.vmid));
         return backupsFrom(id, rows);
       }),
     );
@@ -122,8 +113,8 @@ export class StorageReader extends CachingReader {
   }
 
   async storedBackups(node: string, storage: string): Promise<readonly Backup[]> {
-    const { name } = await this.findNode(node);
-    const rows = await this.get(apiReads.storedBackups(name, storage), schema.StorageContentAnswer);
+    const name = await this.nodeToList(node, storage);
+    const rows = await this.list(name, storage, apiReads.storedBackups(name, storage));
     return inSlices(rows, (slice) => backupsFrom(storage, slice), 1000);
   }
 

@@ -1,37 +1,61 @@
 import type { z } from 'zod';
+import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { BackupStorage, CtTemplate, OfferedTemplate, Storage } from '../../src/core/cluster.ts';
 import type {
   AppliancesAnswer,
+  ResourceRow,
   StorageConfigAnswer,
   StorageContentAnswer,
-  StoragesAnswer,
 } from '../../src/core/pve/answers/for-commands.ts';
 import { StorageLocation } from '../../src/core/pve/answers/storage.ts';
 
-function splitContent(content = ''): string[] {
-  return content
+function splitList(list = ''): string[] {
+  return list
     .split(',')
-    .map((kind) => kind.trim())
+    .map((item) => item.trim())
     .filter(Boolean);
 }
 
-export function storageFrom(row: z.output<typeof StoragesAnswer>[number]): Storage {
-  return {
-    id: row.storage,
-    type: row.type ?? '',
-    content: splitContent(row.content).sort(),
-    shared: row.shared,
-    active: row.active,
-    disabled: row.enabled ? undefined : true,
-    // An inactive storage reports zeroes, which would read as full.
-    free: row.active ? row.avail : undefined,
-    total: row.active ? row.total : undefined,
-  };
+/** Proxmox takes these for shared whatever their settings say (pve-storage 9.1, source). */
+const SHARED_TYPES = ['cephfs', 'cifs', 'glusterfs', 'iscsi', 'iscsidirect', 'nfs', 'pbs', 'rbd', 'zfs'];
+
+/** Any other storage is shared only because somebody says so. */
+export const isSameEverywhere = ({ type }: Storage): boolean => SHARED_TYPES.includes(type);
+
+const reportsByPlace = cachePerObject((rows: readonly ResourceRow[]) => {
+  const available = rows.filter((row) => row.type === 'storage').filter(({ status }) => status === 'available');
+  return new Map(available.map((row) => [`${row.node}/${row.storage}`, row]));
+});
+
+/** Joins the settings of the storages with what pvestatd last reported from one node. */
+export function storagesOfNode(
+  node: string,
+  config: z.output<typeof StorageConfigAnswer>,
+  resources: readonly ResourceRow[],
+): readonly Storage[] {
+  const storages = config.map((row): Storage => {
+    const { storage: id, type = '' } = row;
+    const isDisabled = row.disable || (row.nodes !== undefined && !splitList(row.nodes).includes(node));
+    const report = isDisabled ? undefined : reportsByPlace(resources).get(`${node}/${id}`);
+    const { disk: used, maxdisk: total } = report ?? {};
+    return {
+      id,
+      type,
+      content: splitList(row.content).sort(),
+      shared: row.shared || SHARED_TYPES.includes(type),
+      active: report !== undefined,
+      disabled: isDisabled || undefined,
+      hasVolumeChains: (type === 'lvm' && row['snapshot-as-volume-chain']) || undefined,
+      free: total === undefined || used === undefined ? undefined : Math.max(0, total - used),
+      total,
+    };
+  });
+  return storages.sort((a, b) => a.id.localeCompare(b.id, 'en'));
 }
 
 export function backupPlacesFrom(rows: z.output<typeof StorageConfigAnswer>): readonly BackupStorage[] {
   return rows
-    .filter(({ content }) => splitContent(content).includes('backup'))
+    .filter(({ content }) => splitList(content).includes('backup'))
     .map((row) => ({
       id: row.storage,
       type: row.type ?? '',

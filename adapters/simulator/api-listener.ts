@@ -5,7 +5,7 @@ import { type ApiRouter, errorAnswer, type RouterAnswer } from './api/router.ts'
 import type { TlsKeyPair } from './certificate.ts';
 import type { RequestFault } from './cluster/faults.ts';
 import type { Simulation } from './simulation.ts';
-import { SwitchablePort } from './switchable-port.ts';
+import { type PortOutage, SwitchablePort } from './switchable-port.ts';
 
 /** One request as it came in, for tests. */
 export interface SeenRequest {
@@ -76,8 +76,7 @@ export class ApiListener {
     this.#https.setSecureContext({ key, cert });
   }
 
-  /** Stops answering: connections are refused, or accepted and never served. */
-  goDark(how: 'refuse' | 'hang'): Promise<void> {
+  goDark(how: PortOutage): Promise<void> {
     return this.#port.goDark(how);
   }
 

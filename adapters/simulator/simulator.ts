@@ -29,6 +29,7 @@ import { notificationBody, type PveNotification, postNotification } from './noti
 import type { Simulation } from './simulation.ts';
 import type { SshNodes } from './ssh-nodes.ts';
 import type { SeenSshCall, SshAddress, SshListener } from './ssh-server.ts';
+import type { PortOutage } from './switchable-port.ts';
 import { packagesOf } from './systems/packages.ts';
 
 /** A running simulated cluster, with the controls through which tests and the demo inspect and break it. */
@@ -52,7 +53,7 @@ export class Simulator {
   readonly disks: SimulatedDisks;
   readonly #ssh: SshNodes | undefined;
   readonly #github: SimulatedGithub | undefined;
-  #outageMode: 'refuse' | 'hang' = 'refuse';
+  #outageMode: PortOutage = 'refuse';
 
   constructor(parts: {
     sim: Simulation;
@@ -193,7 +194,7 @@ export class Simulator {
     return listener;
   }
 
-  async #goDark(node: string, how: 'refuse' | 'hang'): Promise<void> {
+  async #goDark(node: string, how: PortOutage): Promise<void> {
     await Promise.all([this.#listener(node).goDark(how), this.#ssh?.of(node).goDark(how)]);
   }
 
@@ -302,7 +303,7 @@ export class Simulator {
   }
 
   /** Pulls a node's plug: guests stop, tasks die, its address refuses connections or (`hang`) never answers. */
-  async unplug(node: string, how: 'refuse' | 'hang' = 'refuse'): Promise<void> {
+  async unplug(node: string, how: PortOutage = 'refuse'): Promise<void> {
     this.#outageMode = how;
     this.world.unplug(node);
     await this.#goDark(node, how);
@@ -353,6 +354,12 @@ export class Simulator {
     await this.#comeBack(node);
   }
 
+  /** The line to the whole site goes down, or is back. The nodes still reach each other. */
+  async switchLine(on: boolean): Promise<void> {
+    const running = this.nodes.filter((node) => this.world.node(node).powered);
+    await Promise.all(running.map((node) => (on ? this.#comeBack(node) : this.#goDark(node, 'reset'))));
+  }
+
   failNext(match: RequestMatch, answer: { status: number; reason: string; body?: unknown }): void {
     this.faults.onRequest(match, { kind: 'answer', ...answer });
   }
@@ -385,11 +392,12 @@ export class Simulator {
     this.world.fill(node, storage, free);
   }
 
-  /** The server behind a storage goes away, or is back. */
-  switchStorage(id: string, on: boolean): void {
+  /** The server behind a storage goes away, or is back. With `hang`, calls that activate it get no answer. */
+  switchStorage(id: string, on: boolean, how: 'refuse' | 'hang' = 'refuse'): void {
     const storage = this.world.state.storages.get(id);
     if (!storage) throw new Error(`this world has no storage ${id}`);
     storage.offline = !on;
+    storage.hangs = !on && how === 'hang';
     if (on) delete storage.offlineSince;
     else storage.offlineSince = this.world.clock.now();
   }

@@ -4,7 +4,7 @@ import { sshKeyFingerprint } from '../../src/core/ssh-key-fingerprint.ts';
 import type { Faults, SshFault } from './cluster/faults.ts';
 import { encodeAnswer, FAULT_EXIT_CODES, type FaultKind } from './node-agent/answer.ts';
 import { type AgentAnswer, type NodeAgent, splitRequestAndArchive } from './node-agent/index.ts';
-import { SwitchablePort } from './switchable-port.ts';
+import { type PortOutage, SwitchablePort } from './switchable-port.ts';
 
 /** One request that came in over SSH, for tests. */
 export interface SeenSshCall {
@@ -79,7 +79,7 @@ export class SshListener {
     return this.#port.listen();
   }
 
-  goDark(how: 'refuse' | 'hang'): Promise<void> {
+  goDark(how: PortOutage): Promise<void> {
     return this.#port.goDark(how);
   }
 

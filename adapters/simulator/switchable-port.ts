@@ -1,12 +1,15 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 
-/** A TCP port that can stop answering (refuse or hang) and come back on the same number. */
+/** Connections are refused, accepted and never served, or accepted and broken at once. Only `refuse` frees the port. */
+export type PortOutage = 'refuse' | 'hang' | 'reset';
+
+/** A TCP port that can stop answering and come back on the same number. */
 export class SwitchablePort {
   readonly #host: string;
   readonly #onConnection: (socket: Socket) => void;
   readonly #sockets = new Set<Socket>();
   #tcp: Server | undefined;
-  #hanging = false;
+  #outage: PortOutage | undefined;
   #lastSwitch: Promise<void> = Promise.resolve();
   #port: number;
 
@@ -34,7 +37,7 @@ export class SwitchablePort {
 
   async listen(): Promise<void> {
     if (this.#tcp) return;
-    this.#hanging = false;
+    this.#outage = undefined;
     const tcp = createServer({ noDelay: true }, (socket) => this.#accept(socket));
     this.#tcp = tcp;
     await new Promise<void>((resolve, reject) => {
@@ -48,7 +51,8 @@ export class SwitchablePort {
     this.#sockets.add(socket);
     socket.on('close', () => this.#sockets.delete(socket));
     socket.on('error', () => socket.destroy());
-    if (!this.#hanging) this.#onConnection(socket);
+    if (this.#outage === 'reset') socket.resetAndDestroy();
+    else if (!this.#outage) this.#onConnection(socket);
   }
 
   /** Drops every connection without closing it properly. */
@@ -56,16 +60,15 @@ export class SwitchablePort {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** Stops answering: connections are refused, or accepted and never served. */
-  goDark(how: 'refuse' | 'hang'): Promise<void> {
+  goDark(how: PortOutage): Promise<void> {
     return this.#enqueue(() => this.#stopAnswering(how));
   }
 
-  async #stopAnswering(how: 'refuse' | 'hang'): Promise<void> {
-    this.#hanging = how === 'hang';
+  async #stopAnswering(how: PortOutage): Promise<void> {
+    this.#outage = how;
     this.cut();
     const tcp = this.#tcp;
-    if (how === 'hang' || !tcp) return;
+    if (how !== 'refuse' || !tcp) return;
     this.#tcp = undefined;
     await new Promise<void>((resolve) => tcp.close(() => resolve()));
   }
@@ -75,8 +78,8 @@ export class SwitchablePort {
   }
 
   async #resumeAnswering(): Promise<void> {
-    if (this.#hanging) this.cut();
-    this.#hanging = false;
+    if (this.#outage) this.cut();
+    this.#outage = undefined;
     await this.listen();
   }
 

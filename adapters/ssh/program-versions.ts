@@ -5,14 +5,19 @@ import { toMs } from '../../src/core/time-units.ts';
 /** This is long enough for all reads of one command. */
 const CACHE_MS = toMs(30);
 
+type WaitForNode = <T>(node: string, ask: () => Promise<T>) => Promise<T>;
+
 /** Remembers which version of the program each node has, to save a request before each read. */
 export class ProgramVersions {
   readonly #ask: (node: string) => Promise<string>;
+  readonly #wait: WaitForNode;
   readonly #clock: Clock;
   readonly #seen = new Map<string, { readonly version: string; readonly at: number }>();
   readonly #asking = new Map<string, Promise<string>>();
 
-  constructor(ask: (node: string) => Promise<string>, clock: Clock) {
+  /** Commands share a question that is under way, and each waits for it through `wait`. */
+  constructor(ask: (node: string) => Promise<string>, clock: Clock, wait: WaitForNode) {
+    this.#wait = wait;
     this.#ask = ask;
     this.#clock = clock;
   }
@@ -25,7 +30,7 @@ export class ProgramVersions {
     const seen = this.#seen.get(node);
     const isRecent = seen !== undefined && Math.abs(this.#clock.now() - seen.at) < CACHE_MS;
     if (isRecent && !isVersionBefore(seen.version, wanted)) return true;
-    return !isVersionBefore(await this.#askOnce(node), wanted);
+    return !isVersionBefore(await this.#wait(node, () => this.#askOnce(node)), wanted);
   }
 
   #askOnce(node: string): Promise<string> {

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { awaitAnswer } from '../../src/core/bystanders.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { FilePath, NodeProgramTransport, NodeReader } from '../../src/core/nodes.ts';
@@ -29,8 +30,11 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     if (ssh?.has(node)) return ssh;
     return failNoAccess(cluster, node, wouldSee);
   }
-  const hello = async (node: string) => requireAccess(node, 'which program is there').hello(node);
-  const versions = new ProgramVersions(async (node) => (await hello(node)).version, clock);
+  const greet = async (node: string) => requireAccess(node, 'which program is there').hello(node);
+  const withinDeadline = <T>(node: string, ask: () => Promise<T>) =>
+    awaitAnswer({ cluster, node, isOverSsh: true, ping: () => greet(node) }, ask);
+  const hello = (node: string) => withinDeadline(node, () => greet(node));
+  const versions = new ProgramVersions(async (node) => (await greet(node)).version, clock, withinDeadline);
   const isVersion13OrLater = (node: string) => versions.isAtLeast(node, '1.3');
   const isVersion15OrLater = (node: string) => versions.isAtLeast(node, '1.5');
   const read: ReadVerb = async (node, verb, args, options = {}) => {
@@ -39,7 +43,9 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     const access = requireAccess(node, shows);
     const request = { verb, mode: 'run', id: randomId('look'), args } as const;
     const schema = (options.schema ?? NODE_VERBS[verb].schema) as NonNullable<typeof options.schema>;
-    const answer = schema.safeParse(await access.ask(node, request, { looks: true, ...READ_LIMITS, seconds }));
+    const answer = schema.safeParse(
+      await withinDeadline(node, () => access.ask(node, request, { looks: true, ...READ_LIMITS, seconds })),
+    );
     if (answer.success) return answer.data;
     const [issue] = answer.error.issues;
     return fail('unavailable', {
@@ -118,7 +124,7 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
       const { args } = fillPlaceholders(call as unknown as Json, { run: id, approvedAt: clock.now() }) as {
         args: Json;
       };
-      return access.ask(node, { verb, mode: 'dry-run', id, args }, READ_LIMITS);
+      return withinDeadline(node, () => access.ask(node, { verb, mode: 'dry-run', id, args }, READ_LIMITS));
     },
   };
 }

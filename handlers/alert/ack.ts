@@ -1,4 +1,5 @@
 import { defineCommand } from '../../src/core/command.ts';
+import { describeAlerts } from '../../src/core/incident.ts';
 import { alertIdOption } from '../options/index.ts';
 
 export const alertAck = defineCommand({
@@ -11,10 +12,10 @@ export const alertAck = defineCommand({
   risk: 'control',
   incident: 'id',
   needsCluster: false,
-  async actOnAlerts(_options, { writer, incident }) {
-    await writer.acknowledge();
+  async actOnAlerts(_options, { writer }) {
+    const alerts = await writer.acknowledge();
     return {
-      title: `Acknowledged: you take care of ${incident.id}`,
+      title: `Acknowledged: you take care of ${describeAlerts(alerts)}`,
       tone: 'good',
       lines: ['Reminders stop. Its card still shows what happens.'],
     };

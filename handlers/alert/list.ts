@@ -1,6 +1,13 @@
 import type { CardText, Tone } from '../../src/core/card.ts';
-import { defineCommand } from '../../src/core/command.ts';
-import { alertSince, describeSilence, type Incident, type Silence, withoutAges } from '../../src/core/incident.ts';
+import { ALL_CLUSTERS, defineCommand } from '../../src/core/command.ts';
+import {
+  alertSince,
+  describeSilence,
+  distinctSilences,
+  type Incident,
+  type Silence,
+  withoutAges,
+} from '../../src/core/incident.ts';
 import { keepOffText } from '../../src/core/keep-off.ts';
 import type { Severity } from '../../src/core/news.ts';
 import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
@@ -27,7 +34,8 @@ export const alertList = defineCommand({
   risk: 'read',
   needsCluster: false,
   async answer(options, { alerts, clock, clusters: configured, people, root, zone }) {
-    const named = options.cluster?.toLowerCase();
+    const typed = options.cluster?.toLowerCase();
+    const named = typed === ALL_CLUSTERS && !configured.includes(typed) ? undefined : typed;
     const filter = named === undefined ? {} : { cluster: named };
     const clusters = configured.filter((name) => named === undefined || name === named);
     const unsorted = await alerts.list({ ...filter, states: ['open'], limit: MAX_READ });
@@ -56,7 +64,7 @@ export const alertList = defineCommand({
     lines.push(...listed.slice(1));
     if (open.length > MAX_LISTED) lines.push(`and ${open.length - MAX_LISTED} more, none of them worse`);
     if (showsAllClusters) lines.push(...clusterSummaryLines(clusters, open));
-    for (const silence of silences) lines.push(silenceLine(silence, clock.now(), zone, nameOf));
+    for (const silence of distinctSilences(silences)) lines.push(silenceLine(silence, clock.now(), zone, nameOf));
     if (!isLong) lines.push(...next);
 
     const title = open.length === 0 ? 'No open problems' : countOf(open.length, 'open problem');
@@ -133,8 +141,13 @@ function describeState({ state, held, acknowledged, snoozed }: Incident, now: nu
   return acknowledged ? `acknowledged by ${nameOf(acknowledged.by)}` : 'open';
 }
 
-function silenceLine(silence: Silence, now: number, zone: string, nameOf: NameOf): CardText {
-  const { id, until, reason, by, cluster } = silence;
+function silenceLine(
+  silence: Silence & { readonly clusters: readonly string[] },
+  now: number,
+  zone: string,
+  nameOf: NameOf,
+): CardText {
+  const { id, until, reason, by, clusters } = silence;
   const end = until === undefined ? 'with no end' : cardText`until ${cardEndTime(until, now, zone)}`;
-  return cardText`Silenced ${end} on ${cluster}: ${describeSilence(silence)} by ${nameOf(by)}: ${reason} (${id})`;
+  return cardText`Silenced ${end} on ${clusters.join(', ')}: ${describeSilence(silence)} by ${nameOf(by)}: ${reason} (${id})`;
 }

@@ -1,11 +1,12 @@
-import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import type { Fact } from '../../src/core/card.ts';
+import { ALL_CLUSTERS, defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
-import { describeSilence, readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
+import { describeSilence, readSilenceRecords, SILENCE_RECORDS, serverAsStorage } from '../../src/core/incident.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
-import { formatWholeDuration } from '../../src/core/text/format.ts';
+import { countOf, formatWholeDuration } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import {
@@ -17,6 +18,7 @@ import {
   silenceForOption,
   storageOption,
 } from '../options/index.ts';
+import { actionsElsewhere, clustersWithRight, findStorageEverywhere } from './silences/all-clusters.ts';
 import { silenceId } from './silences/id.ts';
 
 /** A silence changes no cluster. It only changes what is posted, and only until it ends. */
@@ -35,6 +37,7 @@ export const alertSilence = defineCommand({
     'alert silence node:ovh2 for:4h reason:"new RAM"',
     'alert silence storage:nas reason:"only on at night"',
     'alert silence vmid:117 kind:backup-not-covered reason:"scratch"',
+    'alert silence storage:backups cluster:all for:4h reason:"new disks"',
   ],
   options: {
     node: optional(nodeOption),
@@ -47,6 +50,7 @@ export const alertSilence = defineCommand({
   action: 'alert.silence',
   risk: 'routine',
   version: 1,
+  spansClusters: true,
   plan: (options, context): Promise<PlanBody<SilenceIntent>> => plan(options, context),
   preview(plan) {
     let atTheEnd = 'Problems that are still open when it ends are posted then.';
@@ -55,7 +59,7 @@ export const alertSilence = defineCommand({
   },
   result: (plan, run) =>
     resultCard(`Silenced: ${plan.intent.what}`, run, [
-      cardText`To end it earlier: ${commandText('alert unsilence', { id: plan.intent.id })}`,
+      cardText`To end it earlier: ${commandText('alert unsilence', { id: plan.intent.id, ...(plan.also && { cluster: ALL_CLUSTERS }) })}`,
     ]),
 });
 
@@ -66,6 +70,8 @@ interface SilenceOptions {
   readonly for: number | undefined;
   readonly reason: string | undefined;
   readonly storage: string | undefined;
+  /** The bot adds this option where it has several clusters. */
+  readonly cluster?: string | undefined;
 }
 
 const NOT_SILENCED = 'Nothing was silenced';
@@ -85,46 +91,96 @@ async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanB
       why: 'Without an end, a reason is needed',
       next: 'add for:4h, or reason:"…"',
     });
-  const scope = await resolveScope(wanted, reader).catch((error) => failIfSilent(error, wanted, reader));
-  const id = silenceId({ cluster: reader.name, ...scope, seconds: seconds ?? null });
-  const existing = (await readActiveSilences(kept, reader.name, clock.now())).find((silence) => silence.id === id);
-  const before = await kept.entry(SILENCE_RECORDS, id);
+  const isForAll = wanted.cluster?.toLowerCase() === ALL_CLUSTERS && reader.name !== ALL_CLUSTERS;
+  const cover = isForAll ? await coverAllClusters(wanted, context) : await coverOneCluster(wanted, context);
+  const { id, what, where, records } = cover;
+  const stored = await readSilenceRecords(kept, id);
+  const existing = stored.find(({ silence: { until } }) => until === undefined || until > clock.now())?.silence;
   if (existing)
     fail('conflict', {
       what: NOT_SILENCED,
       why: `It is silenced already (${id}, by ${existing.by})`,
-      next: cardText`to end that, ${commandText('alert unsilence', { id })}`,
+      next: cardText`to end that, ${commandText('alert unsilence', { id, ...(isForAll && { cluster: ALL_CLUSTERS }) })}`,
     });
-  const what = describeSilence(scope as Parameters<typeof describeSilence>[0]);
   const until: { readonly [key: string]: Json } = seconds === undefined ? {} : { until: `{until:${seconds}}` };
-  const value: Json = {
-    id,
-    cluster: reader.name,
-    ...scope,
-    ...until,
-    reason: reason.replace(/[{}]/g, ''),
-    by: asker.id,
-  };
+  const steps = records.map(({ key, cluster, scope }, index) => {
+    const value: Json = { id, cluster, ...scope, ...until, reason: reason.replace(/[{}]/g, ''), by: asker.id };
+    const before = stored.find((record) => record.key === key)?.value ?? null;
+    return recordStep({ shelf: SILENCE_RECORDS, key, value }, before, {
+      name: index === 0 ? 'silence' : `silence-${index}`,
+      says: isForAll ? `Saving the silence for ${cluster}` : 'Saving the silence',
+    });
+  });
   const length = seconds === undefined ? 'with no end' : `for ${formatWholeDuration(seconds)}`;
-  const observations = reason === '' ? [] : [{ label: 'Reason', value: reason }];
-  if (Object.keys(scope).join() === 'node' && (await reader.nodes()).length === 1)
-    observations.push({ label: 'Still posted', value: 'that it does not answer at all, which is kind:cluster-blind' });
+  const clusters = [...new Set(records.map(({ cluster }) => cluster))];
   return {
     target: { kind: 'cluster', id: reader.name, name: reader.name },
-    title: `Silence ${what} on cluster ${reader.name}, ${length}`,
-    intent: { id, what, seconds: seconds ?? null, reason },
+    title: `Silence ${what} on ${where}, ${length}`,
+    intent: { id, what: isForAll ? `${what} on ${where}` : what, seconds: seconds ?? null, reason },
     guards: [],
-    observations,
+    observations: [...(reason === '' ? [] : [{ label: 'Reason', value: reason }]), ...cover.facts],
     risks: seconds === undefined ? [{ code: 'no-end', says: 'It has no end.' }] : [],
-    steps: [
-      recordStep({ shelf: SILENCE_RECORDS, key: id, value }, before?.value ?? null, {
-        name: 'silence',
-        says: 'Saving the silence',
-      }),
-    ],
+    steps,
     reserves: [],
     locks: [`silence/${id}`],
+    ...actionsElsewhere('alert.silence', clusters, context),
   };
+}
+
+/** What a silence covers, and the records that it takes. */
+interface Cover {
+  readonly id: string;
+  readonly what: string;
+  readonly where: string;
+  readonly records: readonly { readonly key: string; readonly cluster: string; readonly scope: Scope }[];
+  readonly facts: readonly Fact[];
+}
+
+const describeScope = (scope: Scope): string => describeSilence(scope as Parameters<typeof describeSilence>[0]);
+
+async function coverOneCluster(wanted: SilenceOptions, { reader }: PlanContext): Promise<Cover> {
+  const scope = await resolveScope(wanted, reader).catch((error) => failIfSilent(error, wanted, reader));
+  const cluster = reader.name;
+  const id = silenceId({ cluster, ...scope, seconds: wanted.for ?? null });
+  const facts: Fact[] = [];
+  if (Object.keys(scope).join() === 'node' && (await reader.nodes()).length === 1)
+    facts.push({ label: 'Still posted', value: 'that it does not answer at all, which is kind:cluster-blind' });
+  return { id, what: describeScope(scope), where: `cluster ${cluster}`, records: [{ key: id, cluster, scope }], facts };
+}
+
+async function coverAllClusters(wanted: SilenceOptions, context: PlanContext): Promise<Cover> {
+  if (wanted.node !== undefined || wanted.vmid !== undefined)
+    fail('bad-input', {
+      what: NOT_SILENCED,
+      why: 'A node or guest is in one cluster',
+      next: 'leave out cluster:all, or silence a storage: or kind:',
+    });
+  const { allowed, denied } = clustersWithRight('alert.silence', context);
+  const names = allowed.map(({ name }) => name);
+  const kind = wanted.kind === undefined ? {} : { kind: wanted.kind };
+  const found =
+    wanted.storage === undefined
+      ? undefined
+      : await findStorageEverywhere(wanted.storage, allowed, context, storageIds);
+  const scope: Scope = found ? { storage: found.server ? serverAsStorage(found.server) : found.name, ...kind } : kind;
+  const id = silenceId({ clusters: names, ...scope, seconds: wanted.for ?? null });
+  const records = names.flatMap((cluster): Cover['records'] =>
+    found
+      ? found
+          .storagesIn(cluster)
+          .map((storage) => ({ key: `${id}/${cluster}/${storage}`, cluster, scope: { storage, ...kind } }))
+      : [{ key: `${id}/${cluster}`, cluster, scope }],
+  );
+  const facts: Fact[] = [{ label: 'Clusters', value: names.join(', ') }];
+  if (found?.server) {
+    const hidesBackups = wanted.for !== undefined && wanted.kind === undefined;
+    const value = hidesBackups ? 'its storages, and backups that fail because of it' : 'its storages';
+    facts.push({ label: 'Also silenced', value });
+  }
+  if (denied.length > 0)
+    facts.push({ label: 'NOT silenced', value: `${denied.join(', ')}, where you may not do so now` });
+  const where = names.length === 1 ? `cluster ${names.join()}` : countOf(names.length, 'cluster');
+  return { id, what: describeScope(scope), where, records, facts };
 }
 
 /** What a silence is about. It is recorded, so what was not named stays out. */

@@ -1,5 +1,6 @@
 import { DateTime } from 'luxon';
 import { defineCommand } from '../../src/core/command.ts';
+import { describeAlerts } from '../../src/core/incident.ts';
 import { formatDayNear } from '../../src/core/text/format.ts';
 import { HOUR, toMs } from '../../src/core/time-units.ts';
 import { alertIdOption, optional, reasonOption, snoozeForOption } from '../options/index.ts';
@@ -21,12 +22,12 @@ export const alertSnooze = defineCommand({
   risk: 'control',
   incident: 'id',
   needsCluster: false,
-  async actOnAlerts({ for: length = HOUR, reason = '' }, { clock, writer, incident, zone }) {
+  async actOnAlerts({ for: length = HOUR, reason = '' }, { clock, writer, zone }) {
     const now = clock.now();
     const until = length === 'morning' ? nextMorning(now, zone) : now + toMs(length);
-    await writer.snooze(until, reason);
+    const alerts = await writer.snooze(until, reason);
     return {
-      title: `Snoozed until ${formatDayNear(until, now, zone)}: ${incident.id}`,
+      title: `Snoozed until ${formatDayNear(until, now, zone)}: ${describeAlerts(alerts)}`,
       tone: 'good',
       lines: ['Reminders start again then. Its card still shows what happens.'],
     };

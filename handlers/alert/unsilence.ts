@@ -1,10 +1,12 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { describeSilence, readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
+import { describeSilence, distinctSilences, readSilenceRecords, SILENCE_RECORDS } from '../../src/core/incident.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { silenceIdOption } from '../options/index.ts';
+import { actionsElsewhere, clustersWithRight } from './silences/all-clusters.ts';
 
 type UnsilenceIntent = { readonly id: string; readonly what: string };
 
@@ -17,6 +19,8 @@ export const alertUnsilence = defineCommand({
   action: 'alert.unsilence',
   risk: 'routine',
   version: 1,
+  spansClusters: true,
+  findClusters: async ({ id }, kept) => (await readSilenceRecords(kept, id)).map(({ silence }) => silence.cluster),
   plan: ({ id }, context): Promise<PlanBody<UnsilenceIntent>> => plan(id, context),
   preview: (plan) => previewCard(plan, ['Open problems there are posted at once.']),
   result: (plan, run) => resultCard(`Silence ended: ${plan.intent.what}`, run),
@@ -24,31 +28,40 @@ export const alertUnsilence = defineCommand({
 
 async function plan(id: string, context: PlanContext): Promise<PlanBody<UnsilenceIntent>> {
   const { kept, clock, root, reader } = context;
-  const silences = await readActiveSilences(kept, reader.name, clock.now());
-  const found = silences.find((candidate) => candidate.id === id);
-  const entry = await kept.entry(SILENCE_RECORDS, id);
-  if (!found || !entry || (await isGuestHidden(found.vmid, context)))
+  const stored = await readSilenceRecords(kept, id);
+  const active = stored.filter(({ silence: { until } }) => until === undefined || until > clock.now());
+  const { allowed, denied } = clustersWithRight('alert.unsilence', context);
+  const ended = active.filter(({ silence }) => allowed.some(({ name }) => name === silence.cluster));
+  const [found] = distinctSilences(ended.map(({ silence }) => silence));
+  if (!found?.clusters.includes(reader.name) || (await isGuestHidden(found.vmid, context)))
     return fail('not-found', {
       what: 'No silence was ended',
       why: `There is no silence ${id} on ${reader.name}`,
       next: `${root}alert list shows them`,
     });
+  const { clusters } = found;
+  const where = clusters.length === 1 ? `cluster ${reader.name}` : countOf(clusters.length, 'cluster');
   const what = describeSilence(found);
+  const observations = [{ label: 'Reason', value: found.reason || 'none given' }];
+  const staying = denied.filter((name) => active.some(({ silence }) => silence.cluster === name));
+  if (staying.length > 0)
+    observations.push({ label: 'Stays on', value: `${staying.join(', ')}, where you may not end it now` });
   return {
     target: { kind: 'cluster', id: reader.name, name: reader.name },
-    title: `End the silence about ${what} on cluster ${reader.name}`,
-    intent: { id, what },
+    title: `End the silence about ${what} on ${where}`,
+    intent: { id, what: clusters.length === 1 ? what : `${what} on ${where}` },
     guards: [],
-    observations: [{ label: 'Reason', value: found.reason || 'none given' }],
+    observations,
     risks: [],
-    steps: [
-      recordStep({ shelf: SILENCE_RECORDS, key: id, value: null }, entry.value, {
-        name: 'end',
-        says: 'Ending the silence',
+    steps: ended.map(({ key, value, silence }, index) =>
+      recordStep({ shelf: SILENCE_RECORDS, key, value: null }, value, {
+        name: index === 0 ? 'end' : `end-${index}`,
+        says: key === id ? 'Ending the silence' : `Ending the silence for ${silence.cluster}`,
       }),
-    ],
+    ),
     reserves: [],
     locks: [`silence/${id}`],
+    ...actionsElsewhere('alert.unsilence', clusters, context),
   };
 }
 

@@ -11,6 +11,7 @@ import { isUsableBackup } from '../guest/backups.ts';
 import { readArchivedGuest } from '../guest/restore/archive.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { backupVolumeOption, guestOption, nodeOption, optional } from '../options/index.ts';
+import { readNeededBackups } from './inventory/guest-backups.ts';
 
 const options = {
   vmid: guestOption,
@@ -48,7 +49,12 @@ async function plan(
   const nodes = await reader.nodes();
   const storageNode = requireNode(nodes, wanted.node ?? found.node, what);
   const onlineGuard = requireNodeOnline(storageNode, nodes, what);
-  const backups = await reader.backups({ vmid: found.vmid, node: storageNode.name });
+  const { backups } = await readNeededBackups(
+    reader,
+    { vmid: found.vmid, node: storageNode.name },
+    wanted.volume,
+    what,
+  );
   const backup =
     backups.find(({ volid }) => volid === wanted.volume) ??
     fail('not-found', {

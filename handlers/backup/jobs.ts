@@ -20,6 +20,7 @@ export const backupJobs = defineCommand({
   action: 'backup.jobs',
   aliases: ['pvesh get /cluster/backup', 'cat /etc/pve/jobs.cfg'],
   risk: 'read',
+  everyCluster: 'rows',
   async answer(_options, context) {
     const { reader } = context;
     const [jobs, guests] = await Promise.all([reader.backupJobs(), reader.guests()]);

@@ -9,6 +9,7 @@ import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { bindMountWarning, bindMountWarningOfAll } from '../cards/bind-mounts.ts';
+import { lastSeenCopies } from '../cluster/last-seen/cards.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import {
   disksNotBackedUp,
@@ -38,6 +39,7 @@ export const backupList = defineCommand({
   action: 'backup.list',
   risk: 'read',
   everyCluster: true,
+  findsDestroyed: true,
   async answer({ vmid }, context) {
     if (vmid === undefined) return overviewCard(await readBackupInventory(context), context);
     const { guest, gone } = await findGuestOrDestroyed(context, vmid);
@@ -45,6 +47,8 @@ export const backupList = defineCommand({
     if (gone) return destroyedGuestCard(guest, inventory, context);
     return guestCard(guest, inventory, context);
   },
+  answerFromMemory: ({ vmid }, seen, context) =>
+    lastSeenCopies(vmid === undefined ? seen.guests : [seen.findGuest(vmid)], seen, context),
 });
 
 interface GuestBackupState {

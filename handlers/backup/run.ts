@@ -96,7 +96,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   );
   const [idleGuard, stored] = await Promise.all([
     assertNoBackupRuns(found.node, context, what),
-    listStoredBackups(found.vmid, found.node, chosen, context),
+    listStoredBackups(found.vmid, found.node, chosen, context, what),
     // The limit is needed below. Asking for it here saves a round trip.
     attempt(() => everything.backupLimit(found.node, chosen.id)),
   ]);

@@ -1,3 +1,4 @@
+import { asOptional } from '../../src/core/bystanders.ts';
 import { readGuestsWithDetail } from '../../src/core/changes/changed-guests.ts';
 import type { ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { dataBindMountsOf } from '../guest/bind-mounts.ts';
@@ -44,7 +45,8 @@ export async function readBindMountWarning(
 ): Promise<readonly string[]> {
   const vmids = new Set(guests.filter(({ type }) => type === 'lxc').map(({ vmid }) => vmid));
   if (vmids.size > MAX_CONFIGS_READ) return [`${WARNINGS[topic]}: bind mounts, where a container has any.`];
-  const details = [...(await readGuestsWithDetail(vmids, reader)).values()].flatMap(({ detail }) => detail ?? []);
+  const read = await asOptional(() => readGuestsWithDetail(vmids, reader));
+  const details = [...read.values()].flatMap(({ detail }) => detail ?? []);
   return bindMountWarningOfAll(details, topic);
 }
 

@@ -4,6 +4,7 @@ import type { Guest, GuestDetail } from '../../src/core/cluster.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { type GuestNamer, visibleGuestNamer } from '../cards/guest-names.ts';
+import type { NetworkedGuest } from '../guest/guest-networks.ts';
 import { interruptedBy, isOnlyMoved } from './changes/interruptions.ts';
 import { addressesOfCard, areOnSameNetwork, connectedCards, gatewaysOfCard } from './network/cards.ts';
 import { nodeHasAddress, readNeighbours, readNodeAddresses } from './network/neighbours.ts';
@@ -59,7 +60,7 @@ interface GatewayUse {
   readonly address: string;
 }
 
-function usersOfGuest(router: GuestDetail, others: readonly GuestDetail[]): readonly GatewayUse[] {
+function usersOfGuest(router: GuestDetail, others: readonly NetworkedGuest[]): readonly GatewayUse[] {
   const offered = connectedCards(router).flatMap((card) => addressesOfCard(card).map((address) => ({ card, address })));
   return others
     .filter(({ vmid }) => vmid !== router.vmid)
@@ -77,7 +78,7 @@ function usersOfGuest(router: GuestDetail, others: readonly GuestDetail[]): read
 /** Each node may have the same address for its own guests, as with NAT. Then a guest uses that of the node that it is on. */
 async function usersOfNode(
   node: string,
-  others: readonly GuestDetail[],
+  others: readonly NetworkedGuest[],
   context: CheckContext,
 ): Promise<readonly GatewayUse[]> {
   const { addresses } = await readNodeAddresses(node, context);

@@ -45,6 +45,7 @@ import { sizesFitCheck } from './sizes-fit.ts';
 import { sizesForHaCheck } from './sizes-for-ha.ts';
 import { snapshotsEndCheck } from './snapshots-end.ts';
 import { startsAtBootCheck } from './starts-at-boot.ts';
+import { storageAnswersCheck } from './storage-answers.ts';
 import { unplannedGuestsCheck } from './unplanned-guests.ts';
 import { usedNumberCheck } from './used-number.ts';
 import { vmLayoutCheck } from './vm-layout.ts';
@@ -62,6 +63,7 @@ export const checks: readonly PlanCheck[] = [
   nodeOnlineCheck,
   unplannedGuestsCheck,
   lockCheck,
+  storageAnswersCheck,
   disksThereCheck,
   haStateCheck,
   productionCheck,

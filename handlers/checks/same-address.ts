@@ -1,12 +1,12 @@
 import type { Fact } from '../../src/core/card.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
-import type { Guest, GuestDetail, NetworkCard } from '../../src/core/cluster.ts';
+import type { Guest, NetworkCard } from '../../src/core/cluster.ts';
 import { haIsStarting, haServiceFor } from '../../src/core/ha.ts';
 import { mapWithLimit } from '../../src/core/slices.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
-import { readOriginalOfCopy } from '../guest/restore/copy-notes.ts';
+import { mayHoldLease, type NetworkedGuest } from '../guest/guest-networks.ts';
 import { readLeasedAddresses } from '../guest/taken-addresses.ts';
 import { makesHaStart } from './changes/ha-state.ts';
 import { describeAddressClash } from './network/address-clash.ts';
@@ -14,7 +14,7 @@ import { addressesOfCard, areOnSameNetwork, connectedCards } from './network/car
 import { readNeighbours } from './network/neighbours.ts';
 import { readStartingGuest, type StartingGuest } from './network/starting-guest.ts';
 
-/** At most this many other guests are read, since a start is routine and each costs its node a question. */
+/** At most this many other guests are read one by one, since a start is routine and each costs its node a question. */
 const MOST_GUESTS_READ = 200;
 
 /** Two guests with one address take each other's traffic. So the start of the second one is no routine. */
@@ -41,10 +41,14 @@ export const sameAddressCheck = defineCheck({
       context,
     );
     const fixedCards = startingGuests.flatMap(connectedCards).filter((card) => addressesOfCard(card).length > 0);
+    const withLeaseNearby = read.filter((guest) =>
+      mayHoldLease({ ...guest, networks: nearbyCards(guest, fixedCards) }),
+    );
+    const leasesLeftOut = new Set(withLeaseNearby.slice(MOST_GUESTS_READ));
     const others = await mapWithLimit(read, async (guest) => ({
       ...guest,
       guest,
-      networks: await withLeases(guest, fixedCards, context),
+      networks: leasesLeftOut.has(guest) ? guest.networks : await withLeases(guest, fixedCards, context),
     }));
     const found = await mapWithLimit(startingGuests, async (starting) => {
       const dangers = [
@@ -54,25 +58,33 @@ export const sameAddressCheck = defineCheck({
       if (dangers.length === 0) return [];
       return [{ guest: starting.guest, says: [...dangers, ...rebootLines(starting, context), HARM].join(' ') }];
     });
+    // What was approved as no routine stays so, and a node that falls silent or answers again changes no plan.
+    const dangers = [...found.flat().map(({ guest }) => guest), ...approvedDangers(context)];
+    const noRoutine = startingGuests.filter(({ guest }) => dangers.some(({ vmid }) => vmid === guest.vmid));
     return {
       risks: found.flat().map(({ guest, says }) => ({ code: 'same-address', says, vmid: guest.vmid })),
-      actions: found.flat().map(({ guest }) => ({ action: START_ACTION[guest.type], risk: 'disruptive', guest })),
-      observations: notComparedFacts(unknown + unreadable.length + skipped),
+      actions: noRoutine.map(({ guest }) => ({ action: START_ACTION[guest.type], risk: 'disruptive', guest })),
+      observations: notComparedFacts(unknown + unreadable.length + skipped + leasesLeftOut.size),
     };
   },
 });
 
+const approvedDangers = ({ previous }: CheckContext) =>
+  previous?.risks.filter(({ code }) => code === 'same-address') ?? [];
+
 const START_ACTION = { lxc: 'ct.start', qemu: 'vm.start' } as const;
 const HARM = 'While both run, they take each other’s traffic.';
 
+const nearbyCards = ({ networks }: NetworkedGuest, fixedCards: readonly NetworkCard[]): readonly NetworkCard[] =>
+  networks.filter((card) => fixedCards.some((fixed) => areOnSameNetwork(card, fixed)));
+
 /** A fixed address also clashes with one that a container got by DHCP. So each lease counts as one more card. */
 async function withLeases(
-  guest: GuestDetail,
+  guest: NetworkedGuest,
   fixedCards: readonly NetworkCard[],
   { everything }: CheckContext,
 ): Promise<readonly NetworkCard[]> {
-  const nearby = guest.networks.filter((card) => fixedCards.some((fixed) => areOnSameNetwork(card, fixed)));
-  const leased = nearby.map(async (card) => {
+  const leased = nearbyCards(guest, fixedCards).map(async (card) => {
     const leases = answerOf(await attempt(() => readLeasedAddresses(guest, everything, [card]))) ?? [];
     return leases.map((ip) => ({ ...card, ip }));
   });
@@ -85,7 +97,7 @@ async function likeliestFirst(
   { everything }: CheckContext,
 ): Promise<readonly Guest[]> {
   const stem = ({ name }: Guest) => name.toLowerCase().replace(/[-.][^-.]*$/, '');
-  const originals = new Set(startingGuests.map(({ description }) => readOriginalOfCopy(description)?.vmid));
+  const originals = new Set(startingGuests.map(({ copyOf }) => copyOf));
   const ownGuests = startingGuests.map(({ guest }) => guest);
   const [vmids, nodes] = [new Set(ownGuests.map(({ vmid }) => vmid)), new Set(ownGuests.map(({ node }) => node))];
   const names = new Set(ownGuests.map(({ name }) => name.toLowerCase()));
@@ -143,7 +155,7 @@ function unreadOriginalLines(
   unreadable: readonly Guest[],
   { label }: CheckContext,
 ): readonly string[] {
-  const original = unreadable.find(({ vmid }) => vmid === readOriginalOfCopy(starting.description)?.vmid);
+  const original = unreadable.find(({ vmid }) => vmid === starting.copyOf);
   if (!original) return [];
   return [
     `${capitalize(label(starting.guest))} may have the SAME ADDRESS as its original, ${label(original)}, which cannot be read.`,

@@ -12,6 +12,7 @@ import {
   readReplicationJobStates,
 } from '../replication/status/job-states.ts';
 import { findJobsOfNewGuests } from '../replication/status/new-jobs.ts';
+import { lastSeenNodeList } from './last-seen/cards.ts';
 import { nodesThatMayFail } from './quorum/votes.ts';
 import { answerOf, attempt, describeAttempt } from './reading/attempt.ts';
 
@@ -103,6 +104,7 @@ export const clusterStatus = defineCommand({
       nodes: membership.quorate ? [...unreachable] : 'any',
     };
   },
+  answerFromMemory: (_options, seen, context) => lastSeenNodeList(seen, context),
 });
 
 function nodeFact(node: Node): Fact {

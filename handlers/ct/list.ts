@@ -1,5 +1,5 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { listGuests } from '../guest/list-and-show.ts';
+import { listGuests, listLastSeenGuests } from '../guest/list-and-show.ts';
 import { nodeOption, optional, tagOption } from '../options/index.ts';
 
 export const ctList = defineCommand({
@@ -11,5 +11,7 @@ export const ctList = defineCommand({
   action: 'ct.list',
   aliases: ['ct', 'ct ls', 'cts', 'lxc', 'lxc ls', 'pct list'],
   risk: 'read',
+  everyCluster: 'rows',
   answer: (filter, context) => listGuests('lxc', filter, context),
+  answerFromMemory: (filter, seen, context) => listLastSeenGuests('lxc', filter, seen, context),
 });

@@ -1,5 +1,7 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { graphOption } from '../cards/graphs.ts';
+import { lastSeenGuestCard } from '../cluster/last-seen/cards.ts';
+import { findByAddress, orAddress } from '../guest/by-address.ts';
 import { showGuest } from '../guest/list-and-show.ts';
 import { ctOption } from '../options/index.ts';
 
@@ -7,11 +9,13 @@ export const ctShow = defineCommand({
   name: 'ct show',
   summary: 'One container: state, size, addresses, disks, HA, replication, backup',
   examples: ['ct show 103', 'ct show 103 graph:week'],
-  options: { vmid: ctOption, graph: graphOption },
+  options: { vmid: orAddress(ctOption), graph: graphOption },
   positional: ['vmid'],
   action: 'ct.show',
   aliases: ['pct config {vmid}', 'pct status {vmid}', 'pct show {vmid}'],
   risk: 'read',
   private: true,
   answer: ({ vmid, graph: period }, context) => showGuest('lxc', vmid, period, context),
+  findByAddress,
+  answerFromMemory: ({ vmid }, seen, context) => lastSeenGuestCard(seen.findGuest(vmid, 'lxc'), seen, context),
 });

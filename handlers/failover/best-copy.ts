@@ -8,7 +8,7 @@ import type { GuestReplica } from './replicas.ts';
 
 /**
  * Chooses among the `candidates`: first a node where the guest can run and may stay, then the newest copy, then the
- * node where its backups are safest. An obstacle refuses that node only if another one has the same data, or newer, and
+ * approved node, then the one where its backups are safest. An obstacle refuses that node only if another one has the same data, or newer, and
  * can run the guest. `copies` are all that were read.
  */
 export async function chooseBestReplica(
@@ -16,7 +16,7 @@ export async function chooseBestReplica(
   candidates: readonly GuestReplica[],
   copies: readonly GuestReplica[],
   what: string,
-  context: PlanContext,
+  context: PlanContext<{ readonly to: string }>,
 ): Promise<GuestReplica | undefined> {
   const { everything, nodes } = context;
   const [first] = candidates;
@@ -29,11 +29,13 @@ export async function chooseBestReplica(
   ]);
   const harmOn = (node: string) => harm?.get(guest.vmid)?.get(node) ?? 0;
   const obstaclesOn = (node: string) => verdicts.get(node)?.against ?? [];
+  const approved = context.previous?.intent.to;
   const [best = first] = candidates.toSorted(
     (a, b) =>
       obstaclesOn(a.node).length - obstaclesOn(b.node).length ||
       Number(emptied.has(a.node)) - Number(emptied.has(b.node)) ||
       (b.taken ?? 0) - (a.taken ?? 0) ||
+      Number(b.node === approved) - Number(a.node === approved) ||
       harmOn(a.node) - harmOn(b.node),
   );
   const { taken } = best;

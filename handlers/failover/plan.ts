@@ -1,3 +1,4 @@
+import { asOptional, involve } from '../../src/core/bystanders.ts';
 import type { Guest, Node, ReplicationJob } from '../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../src/core/command.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
@@ -65,6 +66,7 @@ export async function planRecovery(
   assertNoJobBeingRemoved(jobs, from, what);
   const { copy, newer } = await chooseCopy(guest, wanted.target, jobs, nodes, what, context);
   const to = copy.node;
+  involve([to]);
   const lock = requireHarmlessLock(copy, guest, what);
   const { since, ...proven } = await requireProofNodeIsOff(guest, wanted.seen, what, context);
   const whileOff = { node: from, since };
@@ -112,7 +114,7 @@ async function chooseCopy(
   jobs: readonly ReplicationJob[],
   nodes: readonly Node[],
   what: string,
-  context: PlanContext,
+  context: PlanContext<RecoverIntent>,
 ): Promise<{ readonly copy: GuestReplica; readonly newer: readonly PlanRisk[] }> {
   const { node: from } = guest;
   const named = wanted === undefined ? undefined : requireNode(nodes, wanted, what, 'target');
@@ -158,10 +160,12 @@ async function readCopies(
   const copies: GuestReplica[] = [];
   const failures: Failed[] = [];
   const reached = nodes.filter((name) => context.nodes.has(name));
+  // With a single node to start from, that one is no bystander.
+  if (required.length === 1) involve(required);
   await Promise.all(
     reached.map(async (name) => {
       try {
-        copies.push(await readReplicaOn(name, { vmid, type, from }, context));
+        copies.push(await asOptional(() => readReplicaOn(name, { vmid, type, from }, context)));
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
         if (required.includes(name)) failures.push(error);

@@ -21,11 +21,14 @@ export interface GuestReplica {
 
 export async function readReplicaOn(node: string, lost: LostGuestArgs, context: PlanContext): Promise<GuestReplica> {
   const { nodes, everything } = context;
-  const [guest, zfs, storages] = await Promise.all([
+  const [guest, zfs, reported] = await Promise.all([
     nodes.lostGuest(node, lost),
     nodes.zfsSnapshots(node, lost.vmid),
     everything.storages(node),
   ]);
+  // No copy stands in for a disk on a shared storage, so that storage itself must answer.
+  const shared = disksOf(guest).flatMap(({ storage }) => (isShared(reported, storage) ? storage : []));
+  const storages = await everything.storages(node, shared);
   const disks = disksOf(guest).filter(({ storage }) => !isShared(storages, storage));
   // Each storage numbers its disks by itself. Where the node reports no storages, each disk of a name needs a copy.
   const reportsStorages = zfs.snapshots.every(({ storage }) => storage !== undefined);

@@ -2,7 +2,8 @@ import type { ClusterReader, GuestDetail } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { canonicalIp, type IpFamily } from '../../src/core/ip-addresses.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
-import { asksForAddress, readLeasedAddresses, readTakenAddresses } from './taken-addresses.ts';
+import { asksForAddress } from './guest-networks.ts';
+import { readLeasedAddresses, readTakenAddresses } from './taken-addresses.ts';
 import { readAgentAddresses } from './vm-addresses.ts';
 
 /** Where a guest is reached, or why that is not known. A leased address came by DHCP or SLAAC, and may change. */

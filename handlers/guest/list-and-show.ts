@@ -1,7 +1,6 @@
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { Card, Fact } from '../../src/core/card.ts';
 import type {
-  Backup,
   Guest,
   GuestDetail,
   GuestType,
@@ -14,6 +13,7 @@ import type {
 import type { CardWithOffers, ReadContext } from '../../src/core/command.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha.ts';
+import type { LastSeenCluster } from '../../src/core/last-seen.ts';
 import type { HistoryPeriod } from '../../src/core/load-history.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
@@ -29,9 +29,11 @@ import {
 } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { copiedDisks, diskCopyStatusOf, wereCopiesSearched } from '../../src/core/zfs-copies.ts';
+import { type GuestBackups, nameStorages } from '../backup/inventory/guest-backups.ts';
 import { describeLastKnownBackup } from '../backup/inventory/known-backups.ts';
 import { bindMountWarning } from '../cards/bind-mounts.ts';
 import { graphCard, graphOffers } from '../cards/graphs.ts';
+import { lastSeenGuestList, requireLastSeenNode } from '../cluster/last-seen/cards.ts';
 import { type Attempt, answerOf, attempt, describeAttempt } from '../cluster/reading/attempt.ts';
 import { requireNode } from '../operations/preconditions.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
@@ -51,10 +53,12 @@ export async function listGuests(type: GuestType, filter: GuestFilter, context: 
   const offline = new Set(nodes.filter((node) => !node.online).map((node) => node.name));
   const shown = guests.filter((guest) => guest.type === type && matchesFilter(guest, filter));
   let [running, unknown] = [0, 0];
-  const rows = shown.map((guest) => {
+  const problems: number[] = [];
+  const rows = shown.map((guest, index) => {
     const status = guestStatusText(guest, offline);
     if (status === 'running') running += 1;
     else if (status.startsWith('unknown')) unknown += 1;
+    if (toneOf(guest, status) === 'warning' || guest.hastate === 'error') problems.push(index);
     const memory = status === 'running' ? formatUsedOfTotal(guest.memoryUsed, guest.memoryTotal) : '';
     return [`${guest.vmid} ${guest.name || '?'}`, status, guest.node, memory, notesOf(guest)];
   });
@@ -66,9 +70,20 @@ export async function listGuests(type: GuestType, filter: GuestFilter, context: 
     title: `${counts}: cluster ${reader.name}`,
     nodes: unknown > 0 ? [...new Set(shown.map(({ node }) => node))] : undefined,
     tone: unknown > 0 ? 'warning' : 'plain',
-    table: { columns: ['Guest', 'Status', 'Node', 'Memory', 'Notes'], rows },
+    table: { columns: ['Guest', 'Status', 'Node', 'Memory', 'Notes'], rows, problems },
     footer: `${root}${GUEST_NOUN[type]} show ${first.vmid} for more`,
   };
+}
+
+export function listLastSeenGuests(
+  type: GuestType,
+  filter: GuestFilter,
+  seen: LastSeenCluster,
+  context: ReadContext,
+): Card {
+  if (filter.node !== undefined) requireLastSeenNode(seen, filter.node);
+  const shown = seen.guests.filter((guest) => guest.type === type && matchesFilter(guest, filter));
+  return lastSeenGuestList(type, shown, seen, context);
 }
 
 /** An empty list must not come from a misspelt node. */
@@ -192,7 +207,7 @@ async function configurationFacts(
   const facts: Fact[] = [
     { label: 'Size', value: sizeText(guest) },
     ...(await readNetworkFacts(guest, reader)),
-    ...(await readAgentAddressFacts(guest, nodes)),
+    ...(await readAgentAddressFacts(guest, { reader, nodes })),
     ...guest.volumes.map(volumeFact),
     { label: 'Options', value: optionsText(guest) },
   ];
@@ -261,9 +276,13 @@ function replicationText(
     .join('; ');
 }
 
-export function describeLastBackup(backups: readonly Backup[], now: number): string {
+export function describeLastBackup({ backups, unread }: GuestBackups, now: number): string {
   const newest = newestUsableBackup(backups);
-  if (newest) return `${formatAge(now - newest.at)} ago on ${newest.storage}, ${formatBytes(newest.size)}`;
+  if (newest) {
+    const found = `${formatAge(now - newest.at)} ago on ${newest.storage}, ${formatBytes(newest.size)}`;
+    return unread.length > 0 ? `${found}; ${nameStorages(unread)} could not be read` : found;
+  }
+  if (unread.length > 0) return `unknown: ${nameStorages(unread)} could not be read`;
   return backups.length > 0 ? 'only DAMAGED ones: their verification failed' : 'none found';
 }
 

@@ -74,7 +74,7 @@ export async function assertDiskExists(
   what: string,
 ): Promise<void> {
   const { everything } = context;
-  const storage = (await everything.storages(detail.node)).find(({ id }) => id === disk.storage);
+  const storage = (await everything.storages(detail.node, [disk.storage])).find(({ id }) => id === disk.storage);
   if (!storage?.active)
     return fail('unavailable', {
       what,
@@ -122,7 +122,7 @@ export async function locateMissingDisks(detail: GuestDetail, context: Context):
   const answers = await Promise.all(
     others.map(async ({ name, online }) => {
       if (!online) return { name, hasCopy: undefined };
-      const disks = await attempt(() => context.everything.disksOf({ ...detail, node: name }));
+      const disks = await attempt(() => context.everything.disksOf({ ...detail, node: name }, storagesOf(local)));
       if ('failed' in disks) return { name, hasCopy: undefined };
       return {
         name,
@@ -152,9 +152,11 @@ async function missingOnOwnNode(detail: GuestDetail, { everything }: Context) {
       storage !== undefined && localIds.has(storage) && !/^unused|:iso\//.test(`${key} ${volid}`),
   );
   if (localDisks.length === 0) return { local: [], missing: [] };
-  const listed = await everything.disksOf(detail);
+  const listed = await everything.disksOf(detail, storagesOf(localDisks));
   return { local: localDisks, missing: localDisks.filter((disk) => !isAmong(disk, listed)) };
 }
+
+const storagesOf = (disks: readonly Volume[]): string[] => [...new Set(disks.flatMap(({ storage }) => storage ?? []))];
 
 /** A linked clone is listed with or without the disk that it is based on. */
 const isAmong = ({ volid }: Volume, disks: readonly string[]): boolean =>
@@ -168,9 +170,8 @@ function withoutBaseDisk(volid: string): string {
 
 async function maySeeDisks(detail: GuestDetail, missing: readonly Volume[], context: Context): Promise<boolean> {
   if (await tokenHasPrivilege(context, 'Datastore.Allocate', '/storage')) return true;
-  const storages = [...new Set(missing.flatMap(({ storage }) => storage ?? []))];
   const audits = await Promise.all(
-    storages.map((id) => tokenHasPrivilege(context, 'Datastore.Audit', `/storage/${id}`)),
+    storagesOf(missing).map((id) => tokenHasPrivilege(context, 'Datastore.Audit', `/storage/${id}`)),
   );
   return audits.every(Boolean) && tokenHasPrivilege(context, 'VM.Config.Disk', `/vms/${detail.vmid}`, detail.pool);
 }

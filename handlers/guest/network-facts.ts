@@ -1,10 +1,14 @@
 import type { Fact } from '../../src/core/card.ts';
 import type { ClusterReader, GuestDetail, NetworkCard } from '../../src/core/cluster.ts';
+import type { ReadContext } from '../../src/core/command.ts';
 import { canonicalIp } from '../../src/core/ip-addresses.ts';
-import type { NodeReader } from '../../src/core/nodes.ts';
+import { listFirstNames } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
-import { asksForAddress, readLeasedAddresses } from './taken-addresses.ts';
-import { readAgentAddresses } from './vm-addresses.ts';
+import { asksForAddress } from './guest-networks.ts';
+import { readLeasedAddresses } from './taken-addresses.ts';
+import { askGuestAgent } from './vm-addresses.ts';
+
+const MAX_ADDRESSES = 8;
 
 /** Describes each network card of a guest, with the addresses that a running container got from its network. */
 export const readNetworkFacts = (
@@ -22,13 +26,20 @@ export const readNetworkFacts = (
     }),
   );
 
-/** Proxmox knows the address of a VM only where cloud-init sets a fixed one. */
-export async function readAgentAddressFacts(guest: GuestDetail, nodes: NodeReader): Promise<readonly Fact[]> {
-  if (guest.type !== 'qemu' || guest.status !== 'running' || !nodes.has(guest.node)) return [];
-  if (guest.networks.every(({ ip }) => canonicalIp(ip) !== undefined)) return [];
-  const reported = await readAgentAddresses(guest, nodes);
-  if ('failed' in reported) return [{ label: 'Address', value: `unknown: ${reported.failed}` }];
-  return [{ label: 'Address', value: `${reported.value.join(', ') || 'none for IPv4'}, says its guest agent` }];
+/** Proxmox knows the address of a VM only where cloud-init sets a fixed one, and the VM may have taken another. */
+export async function readAgentAddressFacts(
+  guest: GuestDetail,
+  sources: Pick<ReadContext, 'reader' | 'nodes'>,
+): Promise<readonly Fact[]> {
+  if (guest.type !== 'qemu' || guest.status !== 'running' || guest.networks.length === 0) return [];
+  const reported = await askGuestAgent(guest, sources);
+  if ('value' in reported) {
+    return [
+      { label: 'Address', value: `${listFirstNames(reported.value, MAX_ADDRESSES) || 'none'}, says its guest agent` },
+    ];
+  }
+  const isFixed = guest.networks.every(({ ip }) => canonicalIp(ip) !== undefined);
+  return [{ label: 'Address', value: `${isFixed ? 'not checked' : 'unknown'}: ${reported.failed}` }];
 }
 
 function networkFact(

@@ -1,11 +1,19 @@
-import type { ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
+import { asOptional } from '../../src/core/bystanders.ts';
+import type { ClusterReader, Guest } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { type NetworkCard, setupAtNextStart } from '../../src/core/guests.ts';
 import { canonicalIp } from '../../src/core/ip-addresses.ts';
 import { reachableAddresses } from '../../src/core/networks.ts';
 import { mapWithLimit } from '../../src/core/slices.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import {
+  asksForAddress,
+  mayHoldLease,
+  type NetworkedGuest,
+  type NetworkSources,
+  networkedGuestOf,
+  readNetworksAtOnce,
+} from './guest-networks.ts';
 import type { RoutedAddresses } from './routed-addresses.ts';
 
 /** This file reads which addresses guests and nodes have. It sees hidden guests too, so its answers are not for cards. */
@@ -24,7 +32,7 @@ export interface TakenAddresses {
   /** Nodes of which only the address in the cluster is known, although all were asked for. */
   readonly unreadInterfaces: readonly string[];
   /** The settings of the guests that were read. */
-  readonly guests: readonly GuestDetail[];
+  readonly guests: readonly NetworkedGuest[];
   /** It is read only for a new guest whose address does not follow from its vmid. */
   readonly routed?: RoutedAddresses;
 }
@@ -39,29 +47,45 @@ export const NO_TAKEN_ADDRESSES: TakenAddresses = {
   guests: [],
 };
 
-/** Whether the card gets an address from its network, by DHCP or SLAAC. */
-export const asksForAddress = ({ ip, ip6 }: Pick<NetworkCard, 'ip' | 'ip6'>): boolean =>
-  ip === 'dhcp' || ip6 === 'dhcp' || ip6 === 'auto';
+/**
+ * When a plan is made again with the same addresses, a node that was read for its approval and has only fallen silent
+ * since is no reason to ask people again. This returns the other nodes among the `unread`.
+ */
+export async function withoutReadForApproval(
+  unread: readonly string[],
+  cidrs: readonly (string | undefined)[],
+  { everything, previous }: Pick<PlanContext, 'everything' | 'previous'>,
+): Promise<readonly string[]> {
+  const approved = Object.values(previous?.intent ?? {});
+  if (!previous || !cidrs.every((cidr) => cidr !== undefined && approved.includes(cidr))) return unread;
+  const members = (await everything.nodes()).filter(({ online }) => online).map(({ name }) => name);
+  const wasUnread = (node: string) => previous.risks.some(({ code }) => code === `addresses-unread:${node}`);
+  return unread.filter((node) => !members.includes(node) || wasUnread(node));
+}
 
 /**
  * Reads the fixed addresses of every guest, running or not, and what containers got by DHCP. An address that follows
  * from a vmid needs no more. For any other, `thorough` adds pending settings and all interfaces of the nodes.
  */
-export async function readTakenAddresses(
-  { everything }: Pick<PlanContext, 'everything'>,
-  thorough = false,
-): Promise<TakenAddresses> {
+export async function readTakenAddresses(sources: NetworkSources, thorough = false): Promise<TakenAddresses> {
+  const { everything } = sources;
   const [guests, nodes] = await Promise.all([everything.guests(), everything.nodes()]);
   const onlineNodes = new Set(nodes.filter((node) => node.online).map((node) => node.name));
-  const unread = new Set(guests.filter((guest) => !onlineNodes.has(guest.node)).map((guest) => guest.node));
-  const readable = guests.filter((guest) => onlineNodes.has(guest.node));
-  const [found, ofNodes] = await Promise.all([
-    mapWithLimit(readable, async (guest) => ({ guest, read: await readGuestAddresses(guest, everything, thorough) })),
-    readAddressesOfNodes(thorough ? nodes : [], everything),
-  ]);
+  const readGuests = async () => {
+    const told = await readNetworksAtOnce(guests, sources);
+    return mapWithLimit(guests, async (guest) => {
+      if (!onlineNodes.has(guest.node) && !told.has(guest.vmid)) return { guest, read: 'unreachable' as const };
+      return {
+        guest,
+        read: await asOptional(() => readGuestAddresses(guest, told.get(guest.vmid), everything, thorough)),
+      };
+    });
+  };
+  const [found, ofNodes] = await Promise.all([readGuests(), readAddressesOfNodes(thorough ? nodes : [], everything)]);
+  const unread = new Set<string>();
   const byIp = new Map<string, Guest>();
   const shared = new Set<string>();
-  const details: GuestDetail[] = [];
+  const details: NetworkedGuest[] = [];
   for (const { guest, read } of found) {
     if (read === 'unreachable') unread.add(guest.node);
     if (typeof read === 'string') continue;
@@ -77,11 +101,18 @@ export async function readTakenAddresses(
 }
 
 /** A node may go down between two answers; a guest destroyed meanwhile has no address any more. */
-async function readGuestAddresses(guest: Guest, everything: ClusterReader, thorough: boolean) {
+async function readGuestAddresses(
+  guest: Guest,
+  told: NetworkedGuest | undefined,
+  everything: ClusterReader,
+  thorough: boolean,
+) {
   try {
     const mayBePending = thorough && guest.status !== 'stopped';
-    const detail = await (mayBePending ? everything.guestDetail(guest) : everything.guestDetailFromConfig(guest));
-    const cards = [...detail.networks, ...setupAtNextStart(detail).networks];
+    const askApi = () => (mayBePending ? everything.guestDetail(guest) : everything.guestDetailFromConfig(guest));
+    // The list may be old, and a container that has just stopped tells no lease.
+    const detail = told && !(thorough && mayHoldLease(told)) ? told : networkedGuestOf(await askApi());
+    const cards = [...detail.networks, ...(detail.nextNetworks ?? [])];
     const written = cards.flatMap(({ ip, ip6 }) => [ip, ip6]);
     const readLeases = () => readLeasedAddresses(detail, everything);
     written.push(...(thorough ? await readLeases() : (answerOf(await attempt(readLeases)) ?? [])));
@@ -97,7 +128,7 @@ async function readGuestAddresses(guest: Guest, everything: ClusterReader, thoro
 
 /** Reads what a running container got from its networks, with prefix lengths. Throws Failed if it cannot be read. */
 export async function readLeasedAddresses(
-  guest: GuestDetail,
+  guest: Guest & Pick<NetworkedGuest, 'networks'>,
   reader: Pick<ClusterReader, 'containerInterfaces'>,
   cards = guest.networks,
 ): Promise<readonly string[]> {

@@ -1,7 +1,12 @@
 import { z } from 'zod';
-import type { Guest } from '../../src/core/cluster.ts';
-import { networkHolds, parseIpAddress, parseIpInNetwork } from '../../src/core/ip-addresses.ts';
+import type { Guest, GuestDetail } from '../../src/core/cluster.ts';
+import type { ReadContext } from '../../src/core/command.ts';
+import { Failed } from '../../src/core/failure.ts';
+import { canonicalIp, networkHolds, parseIpAddress, parseIpInNetwork } from '../../src/core/ip-addresses.ts';
+import { reachableAddresses } from '../../src/core/networks.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
+import { toMs } from '../../src/core/time-units.ts';
+import { within } from '../../src/core/within.ts';
 import { type Attempt, attempt } from '../cluster/reading/attempt.ts';
 
 /** Loopback, link-local, "this network", multicast and above: the first two are where a machine keeps its own secrets. */
@@ -29,4 +34,35 @@ export async function readAgentAddresses(
   const facts = factsSchema.safeParse(answer.facts);
   if (!facts.success) return { failed: `the answer of ${node} has an unknown form` };
   return { value: facts.data.addresses.filter((address) => !isInNetworks(address, NO_MACHINES)) };
+}
+
+/** A card waits this many seconds for a guest agent. */
+const AGENT_PATIENCE = 2;
+
+const MAY_NOT_ASK_AGENT =
+  'the bot may not ask its guest agent. That needs VM.GuestAgent.Audit on Proxmox VE 9, or SSH to the node';
+
+/** Finds the addresses of a running VM for a card: with the token if that may ask, and else through the node's program. */
+export async function askGuestAgent(
+  vm: GuestDetail,
+  { reader, nodes }: Pick<ReadContext, 'reader' | 'nodes'>,
+): Promise<Attempt<readonly string[]>> {
+  const ask = async (): Promise<Attempt<readonly string[]>> => {
+    try {
+      const macs = vm.networks.flatMap(({ mac }) => mac?.toLowerCase() ?? []);
+      // Docker's bridges and tunnels have other MAC addresses than the cards that Proxmox gave the VM.
+      const cards = (await reader.vmInterfaces(vm)).filter(({ mac = '' }) => macs.includes(mac.toLowerCase()));
+      const written = cards.flatMap((card) => reachableAddresses([card], card.name));
+      return { value: [...new Set(written.flatMap((cidr) => canonicalIp(cidr) ?? []))] };
+    } catch (error) {
+      if (!(error instanceof Failed)) throw error;
+      if (error.failure.kind !== 'no-privilege') return { failed: error.failure.why };
+      return nodes.has(vm.node) ? readAgentAddresses(vm, nodes) : { failed: MAY_NOT_ASK_AGENT };
+    }
+  };
+  return (
+    (await within(toMs(AGENT_PATIENCE), ask())) ?? {
+      failed: `its guest agent gave no answer within ${AGENT_PATIENCE} s`,
+    }
+  );
 }

@@ -8,6 +8,7 @@ import { allInSlices, inSlices } from '../../src/core/slices.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
+import { lastSeenHaList } from '../cluster/last-seen/cards.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import {
   describePreference,
@@ -27,6 +28,7 @@ export const haList = defineCommand({
   action: 'ha.list',
   aliases: ['ha', 'ha status'],
   risk: 'read',
+  everyCluster: 'rows',
   async answer(_options, context) {
     const { reader } = context;
     const [services, homes, manager, membership] = await Promise.all([
@@ -60,10 +62,12 @@ export const haList = defineCommand({
       table: {
         columns: ['Guest', 'If its node fails', 'State', 'Node', 'May run on'],
         rows: rows.map(({ cells }) => cells),
+        problems: rows.flatMap(({ rank }, index) => (rank < PROTECTED ? [index] : [])),
       },
       facts: managerFacts(manager),
     };
   },
+  answerFromMemory: (_options, seen, context) => lastSeenHaList(seen, context),
 });
 
 /** These problems keep HA from helping any guest. */

@@ -1,6 +1,7 @@
 import type { Guest, Node } from '../../src/core/cluster.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { countOf, formatAge, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
+import { lastSeenNodeList } from '../cluster/last-seen/cards.ts';
 
 export const nodeList = defineCommand({
   name: 'node list',
@@ -10,6 +11,7 @@ export const nodeList = defineCommand({
   action: 'node.list',
   aliases: ['node', 'nodes', 'uptime', 'pvecm nodes …'],
   risk: 'read',
+  everyCluster: 'rows',
   async answer(_options, { reader, root }) {
     const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);
     const [firstNode] = nodes;
@@ -20,6 +22,7 @@ export const nodeList = defineCommand({
     const table = {
       columns: ['Node', 'State', 'CPU', 'Memory', 'Up', 'Guests'],
       rows: nodes.map((node) => nodeRow(node, guestsByNode.get(node.name) ?? [])),
+      problems: nodes.flatMap(({ online, isUnreported }, index) => (!online || isUnreported ? [index] : [])),
     };
     const footer = `${root}node show ${firstNode.name} for more`;
     const unreported = nodes.filter(({ isUnreported }) => isUnreported).map(({ name }) => name);
@@ -35,6 +38,7 @@ export const nodeList = defineCommand({
       footer,
     };
   },
+  answerFromMemory: (_options, seen, context) => lastSeenNodeList(seen, context),
 });
 
 function nodeRow(node: Node, guests: readonly Guest[]): readonly string[] {

@@ -4,6 +4,7 @@ import type { Guest, Node, NodeDetail, Storage } from '../../src/core/cluster.ts
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { countOf, formatAge, formatBytes, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { graphCard, graphOffers, graphOption } from '../cards/graphs.ts';
+import { lastSeenNodeCard } from '../cluster/last-seen/cards.ts';
 import { type Attempt, attempt, describeAttempt } from '../cluster/reading/attempt.ts';
 import { requireNode } from '../operations/preconditions.ts';
 import { nodeOption } from '../options/index.ts';
@@ -46,6 +47,7 @@ export const nodeShow = defineCommand({
       offers: graphOffers(shown),
     };
   },
+  answerFromMemory: ({ node }, seen, context) => lastSeenNodeCard(node, seen, context),
 });
 
 function unreachableCard(name: string, guests: readonly Guest[], { root }: ReadContext): Card {

@@ -23,6 +23,7 @@ export const personList = defineCommand({
   action: 'person.list',
   risk: 'read',
   private: true,
+  everyCluster: true,
   answer: (_options, context) => answer(context),
 });
 

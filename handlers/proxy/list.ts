@@ -21,6 +21,7 @@ export const proxyList = defineCommand({
   aliases: ['proxy'],
   risk: 'read',
   needsSsh: true,
+  everyCluster: 'rows',
   async answer(_options, context) {
     const { rules, nginx, label } = await readWebProxy(context, 'The web sites were not listed');
     const guests = await context.reader.guests();
@@ -40,7 +41,10 @@ export const proxyList = defineCommand({
     if (troubled[0]?.remedy) card = { ...card, lines: [cardText`Next: ${troubled[0].remedy}`] };
     if (rows.length > 0) {
       const cells = [...troubled, ...working].map((row) => row.cells);
-      card = { ...card, table: { columns: ['Domain', 'State', 'Guest', 'Port'], rows: cells } };
+      card = {
+        ...card,
+        table: { columns: ['Domain', 'State', 'Guest', 'Port'], rows: cells, problems: [...troubled.keys()] },
+      };
     }
     if (others.length > 0) card = { ...card, details: ['Made by others, and never changed by Bascule:', ...others] };
     const templates = siteTemplateNames(rules);

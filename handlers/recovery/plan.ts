@@ -1,5 +1,6 @@
 import type { Card } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
+import { lastSeenCopies } from '../cluster/last-seen/cards.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { readRecoveryState } from './forecast/cluster-state.ts';
 import { recoveryPlanCard } from './page/card.ts';
@@ -23,4 +24,9 @@ export const recoveryPlan = defineCommand({
     if (broken.length === 0) return card;
     return { ...card, tone: 'warning', lines: [...broken, ...(card.lines ?? [])] };
   },
+  answerFromMemory: (_options, seen, context) =>
+    lastSeenCopies(seen.guests, seen, context, [
+      'Before you start a guest elsewhere, SEE that its own node is off: otherwise it runs twice and its data is damaged.',
+      'Next: follow the page that was posted or printed while the cluster answered. A new one cannot be made now.',
+    ]),
 });

@@ -5,6 +5,7 @@ import { commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
+import { lastSeenReplicas } from '../cluster/last-seen/cards.ts';
 import { guestOption, optional } from '../options/index.ts';
 import { describeJobState, readReplicationJobStates } from './status/job-states.ts';
 
@@ -17,6 +18,7 @@ export const replicationList = defineCommand({
   action: 'replication.list',
   aliases: ['pvesr', 'pvesr list', 'pvesr status'],
   risk: 'read',
+  everyCluster: 'rows',
   async answer({ vmid }, context) {
     const { reader, clock } = context;
     const wantedGuest = vmid === undefined ? undefined : await reader.findGuest(vmid);
@@ -53,6 +55,7 @@ export const replicationList = defineCommand({
       ...(bindMountLines.length > 0 ? { lines: bindMountLines } : {}),
       table: {
         columns: ['Guest', 'State', 'Copy', 'Nodes', 'Schedule', 'Job'],
+        problems: rows.flatMap(({ state }, index) => (state.well ? [] : [index])),
         rows: rows.map(({ job, state }) => [
           `${job.guest} ${names.get(job.guest) ?? '?'}`,
           state.why ? `${state.text}: ${state.why}` : state.text,
@@ -64,6 +67,8 @@ export const replicationList = defineCommand({
       },
     };
   },
+  answerFromMemory: ({ vmid }, seen, context) =>
+    lastSeenReplicas(vmid === undefined ? seen.guests : [seen.findGuest(vmid)], seen, context),
 });
 
 function ageText(state: ReplicationState | undefined, now: number): string {

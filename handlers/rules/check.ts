@@ -21,6 +21,7 @@ export const rulesCheck = defineCommand({
   action: 'rules.check',
   private: true,
   risk: 'read',
+  everyCluster: true,
   async answer(_options, context) {
     // Who can log in where is not for everybody who sees the cluster.
     const seesLogins = context.may('ssh.who');

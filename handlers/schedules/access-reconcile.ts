@@ -33,6 +33,7 @@ export const accessReconcile = defineSchedule({
   summary: 'Checks every night who can really log in, and reports what was not granted',
   schedule: '40 3 * * *',
   budget: 50,
+  isCheck: true,
   run: (context) => run(context),
 });
 

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { canonicalJson, formatStamp } from '../../src/core/plan.ts';
-import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
+import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { inSlices } from '../../src/core/slices.ts';
 import { formatDate } from '../../src/core/text/format.ts';
 import { DAY, toMs, WEEK } from '../../src/core/time-units.ts';
 import { haStartsGuestsOn } from '../failover/ha-forecast.ts';
 import { readRecoveryState } from '../recovery/forecast/cluster-state.ts';
-import { recoveryPlanCard } from '../recovery/page/card.ts';
+import { recoveryPlanCard, recoveryPlanInShort } from '../recovery/page/card.ts';
 import { describeRecoveryChanges, recoveryEntries } from '../recovery/page/changes.ts';
 import { buildRecoveryPlan } from '../recovery/page/page.ts';
 import { systemRecoveryNotes } from '../recovery/page/systems-section.ts';
@@ -59,24 +59,30 @@ async function run(context: ScheduleContext): Promise<void> {
   const shown = await hash(names.map((name) => [name, entries[name]]));
   const changes = memory ? describeRecoveryChanges(memory.posted, entries) : [];
   const since = memory && formatDate(memory.at, zone);
+  const post = async (key: string) => {
+    const card = await recoveryPlanCard(plan, changes, since);
+    await postNotice({ whole: true, key, card, inShort: recoveryPlanInShort(plan, changes) });
+  };
   if (!memory || isDue) {
     const key = `recovery-plan/${formatStamp(now)}`;
-    await postNotice({ whole: true, key, card: await recoveryPlanCard(plan, changes, since) });
+    await post(key);
     await remember({ key, at: now, posted: entries, shown, brief, readAt: now });
-    if (memory) await postNotice({ whole: true, key: memory.key, card: outdatedCard(cluster, formatDate(now, zone)) });
+    if (memory) await postNotice(outdatedNotice(memory.key, cluster, formatDate(now, zone)));
     return;
   }
-  if (memory.shown !== shown)
-    await postNotice({ whole: true, key: memory.key, card: await recoveryPlanCard(plan, changes, since) });
+  if (memory.shown !== shown) await post(memory.key);
   await remember({ ...memory, shown, brief, readAt: now });
 }
 
-const outdatedCard = (cluster: string, day: string) => ({
-  title: `Recovery plan OUTDATED: cluster ${cluster}`,
-  tone: 'plain' as const,
-  lines: [`Use the newer one of ${day}, further down in this channel.`],
-  files: [],
-});
+function outdatedNotice(key: string, cluster: string, day: string): Notice {
+  const advice = `Use the newer one of ${day}, further down in this channel.`;
+  return {
+    whole: true,
+    key,
+    card: { title: `Recovery plan OUTDATED: cluster ${cluster}`, tone: 'plain', lines: [advice], files: [] },
+    inShort: { heading: 'Recovery plans OUTDATED', lines: [{ says: 'Outdated', advice }] },
+  };
+}
 
 async function hash(rows: readonly unknown[]): Promise<string> {
   const texts = await inSlices(rows, (slice) => [canonicalJson(slice)]);

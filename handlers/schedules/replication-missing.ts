@@ -1,7 +1,6 @@
 import { DateTime } from 'luxon';
 import { z } from 'zod';
 import type { CardText, CommandOffer } from '../../src/core/card.ts';
-import { Failed } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -20,14 +19,7 @@ export const replicationMissingWeekly = defineSchedule({
   schedule: '*/5 * * * *',
   budget: 0,
   after: ['replication add', 'ha add', 'ha remove'],
-  async run(context) {
-    try {
-      await runRound(context);
-    } catch (error) {
-      // Monitoring reports a cluster that does not answer, and the next round checks again.
-      if (!(error instanceof Failed && error.failure.kind === 'unavailable')) throw error;
-    }
-  },
+  run: (context) => run(context),
 });
 
 const memorySchema = z.strictObject({
@@ -48,7 +40,7 @@ const MAX_BUTTONS = 5;
 const MAX_LINES = 15;
 
 /** All guests are read only for the list, and otherwise those that may have news: most rounds take two requests. */
-async function runRound(context: ScheduleContext): Promise<void> {
+async function run(context: ScheduleContext): Promise<void> {
   const { clock, reader, zone } = context;
   const now = DateTime.fromMillis(clock.now(), { zone });
   const week = now.minus({ hours: MONDAY_HOUR }).toFormat('kkkk-WW');
@@ -146,7 +138,8 @@ async function postList(
   const addable = listed.filter(({ canAdd }) => canAdd).map(({ guest }) => guest);
   if (listed.length === 0) {
     const title = `Resolved: every guest that can be replicated has a copy on another node: cluster ${cluster}`;
-    if (isPosted) await context.postNotice({ whole: true, key, card: { title, tone: 'good' } });
+    const inShort = { lines: [{ says: 'Resolved, every guest that can be replicated has a copy' }] };
+    if (isPosted) await context.postNotice({ whole: true, key, card: { title, tone: 'good' }, inShort });
     return undefined;
   }
   const lines = listed
@@ -167,6 +160,15 @@ async function postList(
       footer: `All: ${root}replication missing`,
     },
     offers: addable.slice(0, MAX_BUTTONS).map((guest) => offerFor(guest, context)),
+    inShort: {
+      lines: [
+        {
+          says: 'Guests without a known current copy on another node',
+          count: listed.length,
+          command: 'replication missing',
+        },
+      ],
+    },
   });
   return { key, vmids: addable.map(({ vmid }) => vmid) };
 }

@@ -7,7 +7,7 @@ import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { HOUR, toMs } from '../../src/core/time-units.ts';
 import { findZfsCopyReport } from '../../src/core/zfs-copies.ts';
-import { checkGuestRules, checkGuestRulesWithObstacles } from '../rules/breaches/all-guests.ts';
+import { checkGuestRules, checkGuestRulesWithObstacles, hasGuestRules } from '../rules/breaches/all-guests.ts';
 import { checkNodeRules } from '../rules/breaches/node-logins.ts';
 import { publicBreachText } from '../rules/report/cards.ts';
 
@@ -53,9 +53,10 @@ async function run(context: ScheduleContext): Promise<void> {
   const now = clock.now();
   const memory = memorySchema.safeParse(await recall()).data;
   // Without a rule no guest needs to be read, once the messages about earlier rules are closed.
-  const hasRules = Object.values(context.defaults.rules).includes(true);
-  if (!hasRules && !memory?.told.length) return;
-  const { due, last } = guestsOfThisRound(await context.reader.guests(), memory, now);
+  const { rules } = context.defaults;
+  const readsGuests = hasPostedGuestRules(context.defaults) || !!memory?.told.length;
+  if (!readsGuests && !rules.rootLogin && !rules.sudo) return;
+  const { due, last } = guestsOfThisRound(readsGuests ? await context.reader.guests() : [], memory, now);
   const { subjects, isConclusive } = await checkSubjects(context, due);
   await giveWay();
   const { since, known = [], told: openMessages = [] }: Partial<Memory> = memory ?? {};
@@ -100,6 +101,10 @@ async function run(context: ScheduleContext): Promise<void> {
   if (last !== undefined) updated.last = last;
   await remember(updated);
 }
+
+/** Guests without a backup job have an alert of their own, and no guest can lack replication to nowhere. */
+const hasPostedGuestRules = ({ ct, rules }: ScheduleContext['defaults']): boolean =>
+  hasGuestRules({ rules: { ...rules, backup: false, replication: rules.replication && ct.replicateTo.length > 0 } });
 
 /** New guests and those in an open message are checked in each round. */
 function guestsOfThisRound(all: readonly Guest[], memory: Memory | undefined, now: number) {

@@ -50,5 +50,8 @@ async function run(context: ScheduleContext): Promise<void> {
       table: breachTable(broken, publicBreachText, rows),
     },
     offers: ruleFixOffers(broken),
+    inShort: {
+      lines: [{ says: 'Guests and nodes that differ from the house rules', count: total, command: 'rules check' }],
+    },
   });
 }

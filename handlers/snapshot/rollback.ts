@@ -11,6 +11,7 @@ import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { quoteForShell } from '../../src/core/text/shell-word.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
+import { readGuestBackups } from '../backup/inventory/guest-backups.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt, describeAttempt } from '../cluster/reading/attempt.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
@@ -93,7 +94,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Roll
     reader.snapshots(found),
     readJobsWithState(found, context),
     readHaService(context, found),
-    attempt(() => reader.backups(found)),
+    attempt(() => readGuestBackups(reader, found)),
     readSnapshotsOnNode(context.nodes, found),
   ]);
   assertNotHidden(node, wanted.snapshot, 'rollback', found, what);

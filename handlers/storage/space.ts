@@ -29,6 +29,7 @@ export const storageSpace = defineCommand({
   aliases: ['pvesm status'],
   privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'read',
+  everyCluster: true,
   async answer(wanted, context) {
     const place = await findFullestStorage(wanted, context);
     const [holders, outside, unlisted, pool] = await Promise.all([

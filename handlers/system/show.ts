@@ -26,6 +26,7 @@ export const systemShow = defineCommand({
   // It names addresses, peers and pods.
   private: true,
   risk: 'read',
+  everyCluster: true,
   async answer({ system: name }, context) {
     const statuses = (await readSystemStatuses(context))?.filter(({ report }) => report.system === name);
     if (!statuses) return notCheckedCard(context, SYSTEM_DESCRIPTIONS[name].title);

@@ -50,6 +50,7 @@ export const taskList = defineCommand({
     { typed: 'pvenode task list --errors', sets: { failed: 'yes' } },
   ],
   risk: 'read',
+  everyCluster: 'rows',
   async answer(wanted, context) {
     const { reader, root, clock, zone } = context;
     const filter = await readFilter(wanted, context);
@@ -75,13 +76,14 @@ export const taskList = defineCommand({
       task.node,
       handleOfTask(task),
     ]);
+    const problems = shown.flatMap((task, index) => (taskWentWrong(task) ? [index] : []));
     let tone: Tone = 'plain';
     if (failed.length > 0 || gaps.length > 0) tone = 'warning';
     return {
       title: `${countTasks(tasks.length, failed.length, filter, gaps)} since ${when(filter.since)}: cluster ${reader.name}`,
       tone,
       lines,
-      table: rows.length > 0 ? { columns: ['When', 'Task', 'Result', 'Who', 'Node', 'Id'], rows } : undefined,
+      table: rows.length > 0 ? { columns: ['When', 'Task', 'Result', 'Who', 'Node', 'Id'], rows, problems } : undefined,
       offers: [...showOffers([...failed, ...shown], when), ...olderOffers(wanted, filter, tasks, zone)],
       footer: rows.length > 0 ? `Newest ${rows.length}. Cause and log of one: ${root}task show ID` : undefined,
     };

@@ -19,6 +19,7 @@ export const updateList = defineCommand({
   byHand: updateListByHand,
   needsSsh: true,
   risk: 'read',
+  everyCluster: true,
   async answer({ node: wanted }, context) {
     const { reader, records, clock } = context;
     const [all, keepsLists] = await Promise.all([reader.nodes(), isUpdateOpen(reader.name, records)]);

@@ -1,5 +1,5 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { listGuests } from '../guest/list-and-show.ts';
+import { listGuests, listLastSeenGuests } from '../guest/list-and-show.ts';
 import { nodeOption, optional, tagOption } from '../options/index.ts';
 
 export const vmList = defineCommand({
@@ -11,5 +11,7 @@ export const vmList = defineCommand({
   action: 'vm.list',
   aliases: ['vm', 'vm ls', 'vms', 'qm list'],
   risk: 'read',
+  everyCluster: 'rows',
   answer: (filter, context) => listGuests('qemu', filter, context),
+  answerFromMemory: (filter, seen, context) => listLastSeenGuests('qemu', filter, seen, context),
 });

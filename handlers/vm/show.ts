@@ -1,5 +1,7 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { graphOption } from '../cards/graphs.ts';
+import { lastSeenGuestCard } from '../cluster/last-seen/cards.ts';
+import { findByAddress, orAddress } from '../guest/by-address.ts';
 import { showGuest } from '../guest/list-and-show.ts';
 import { vmOption } from '../options/index.ts';
 
@@ -7,11 +9,13 @@ export const vmShow = defineCommand({
   name: 'vm show',
   summary: 'One VM: state, size, addresses, disks, HA, replication, backup',
   examples: ['vm show 200', 'vm show 200 graph:week'],
-  options: { vmid: vmOption, graph: graphOption },
+  options: { vmid: orAddress(vmOption), graph: graphOption },
   positional: ['vmid'],
   action: 'vm.show',
   aliases: ['qm config {vmid}', 'qm status {vmid}', 'qm show {vmid}'],
   risk: 'read',
   private: true,
   answer: ({ vmid, graph: period }, context) => showGuest('qemu', vmid, period, context),
+  findByAddress,
+  answerFromMemory: ({ vmid }, seen, context) => lastSeenGuestCard(seen.findGuest(vmid, 'qemu'), seen, context),
 });

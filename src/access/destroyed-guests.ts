@@ -1,3 +1,4 @@
+import { asOptional } from '../core/bystanders.ts';
 import type { Backup, ClusterReader, Guest, GuestType } from '../core/cluster.ts';
 import { Failed, fail } from '../core/failure.ts';
 import type { PolicyJudge } from '../core/policy.ts';
@@ -80,7 +81,7 @@ async function readGuestFromBackup(reader: ClusterReader, backup: BackupOnNode):
 
 async function tryRead<T>(read: () => Promise<T>): Promise<T | undefined> {
   try {
-    return await read();
+    return await asOptional(read);
   } catch (error) {
     if (error instanceof Failed) return undefined;
     throw error;

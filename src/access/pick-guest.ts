@@ -10,23 +10,31 @@ const NUMBER_AND_NAME = /^(?:(?:ct|vm|lxc)[\s:-]?|#)?(\d+)(?: (\S+))?$/;
 
 const MAX_SUGGESTIONS = 3;
 
+/** The guests that somebody may mean by a number or a name. */
+export function guestsCalled<G extends Guest>(guests: readonly G[], wanted: string): readonly G[] {
+  const typed = wanted.trim().toLowerCase();
+  const named = guests.filter((guest) => String(guest.vmid) === typed || guest.name.toLowerCase() === typed);
+  // A guest may be called vm101, so other spellings of a number count only where no name matches.
+  if (named.length > 0) return named;
+  const [, number, name] = NUMBER_AND_NAME.exec(typed) ?? [];
+  return guests.filter((guest) => String(guest.vmid) === number && (!name || guest.name.toLowerCase() === name));
+}
+
 /** Finds the guest that somebody means by a number or a name, or throws Failed. It never hints at any but these guests. */
-export function pickGuest(guests: readonly Guest[], wanted: string, type?: GuestType): Guest {
+export function pickGuest<G extends Guest>(guests: readonly G[], wanted: string, type?: GuestType): G {
   const typed = wanted.trim().toLowerCase();
   const hasType = (guest: Guest) => type === undefined || guest.type === type;
-  const matches = guests.filter((guest) => String(guest.vmid) === typed || guest.name.toLowerCase() === typed);
+  const matches = guestsCalled(guests, wanted);
 
-  // A guest may be called vm101, so other spellings of a number count only where no name matches.
   if (matches.length === 0) {
     const [, number, name] = NUMBER_AND_NAME.exec(typed) ?? [];
     const numbered = guests.find(({ vmid }) => String(vmid) === number);
-    if (numbered && name !== undefined && numbered.name.toLowerCase() !== name)
+    if (numbered && name !== undefined)
       return fail('bad-input', {
         what: `Which guest is meant: ${wanted}?`,
         why: `${numbered.vmid} is called ${numbered.name}, not ${name}`,
         next: `give the number or the name alone; if ${name} belongs to what follows, put that in quotes`,
       });
-    if (numbered && typed !== number) return pickGuest(guests, String(numbered.vmid), type);
   }
 
   const found = matches.filter(hasType);

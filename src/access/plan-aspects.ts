@@ -48,10 +48,9 @@ export function planAspects(
   if (planRisk !== own.risk) ownContext = { ...ownContext, ...CONFIRMED };
 
   const whole = { action: own.action, resource: targetResource(plan), context: { ...ownContext, ...found, sizes } };
-  const cluster = { type: 'Cluster', cluster: plan.cluster } as const;
-  const otherActions = (plan.also ?? []).map(({ action, risk }) => ({
+  const otherActions = (plan.also ?? []).map(({ action, risk, cluster = plan.cluster }) => ({
     action,
-    resource: cluster,
+    resource: { type: 'Cluster', cluster } as const,
     context: { risk, ...found },
   }));
   const ofGuests = (plan.guests ?? []).flatMap((guest) =>

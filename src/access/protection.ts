@@ -1,3 +1,4 @@
+import { asOptional } from '../core/bystanders.ts';
 import { readGuestsWithDetail } from '../core/changes/changed-guests.ts';
 import type { ClusterReader, Guest } from '../core/cluster.ts';
 
@@ -6,7 +7,7 @@ import type { ClusterReader, Guest } from '../core/cluster.ts';
  * is done only for a site whose policies ask about protection.
  */
 export async function withProtection(guests: readonly Guest[], reader: ClusterReader): Promise<readonly Guest[]> {
-  const read = await readGuestsWithDetail(new Set(guests.map(({ vmid }) => vmid)), reader);
+  const read = await asOptional(() => readGuestsWithDetail(new Set(guests.map(({ vmid }) => vmid)), reader));
   return guests.map((guest) => {
     const detail = read.get(guest.vmid)?.detail;
     return detail ? { ...guest, protection: detail.protection } : guest;

@@ -1,4 +1,5 @@
 import type { Backup } from '../core/backups.ts';
+import { involve } from '../core/bystanders.ts';
 import { cachePerObject } from '../core/cache-per-object.ts';
 import type { ClusterReader, Guest, Node, VisibleCluster } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
@@ -153,7 +154,8 @@ function nodeReads(reader: ClusterReader, scope: Scope) {
     nodeHistory: async (node, period) => reader.nodeHistory(await scope.nodeName(node), period),
     canMigrateConntrack: async (node) => reader.canMigrateConntrack(await scope.nodeName(node)),
     poolFill: async (node) => reader.poolFill(await scope.nodeName(node)),
-    storages: async (node) => reader.storages(await scope.nodeName(node)),
+    storages: async (node, needed) => reader.storages(await scope.nodeName(node), needed),
+    unreadStorages: async (node) => reader.unreadStorages(await scope.nodeName(node)),
     templates: async (node) => reader.templates(await scope.nodeName(node)),
     offeredTemplates: async (node) => reader.offeredTemplates(await scope.nodeName(node)),
     bridges: async (node) => reader.bridges(await scope.nodeName(node)),
@@ -180,7 +182,11 @@ function guestReads(reader: ClusterReader, scope: Scope) {
     guests: () => scope.guests(),
     guestsOf: async (node) => scope.filterGuests(await reader.guestsOf(await scope.nodeName(node))),
     guestTemplates: async () => scope.filterGuests(await reader.guestTemplates()),
-    findGuest: async (wanted, type) => pickGuest(await scope.guests(), wanted, type),
+    async findGuest(wanted, type) {
+      const guest = pickGuest(await scope.guests(), wanted, type);
+      involve([guest.node]);
+      return guest;
+    },
     findDestroyedGuest: (wanted, type, node) => scope.findDestroyed(wanted, type, node),
     guestHistory: (guest, period) => scope.ifGuestVisible(guest, () => reader.guestHistory(guest, period)),
     guestDetail: (guest) => scope.ifGuestVisible(guest, () => reader.guestDetail(guest)),
@@ -188,13 +194,14 @@ function guestReads(reader: ClusterReader, scope: Scope) {
     settings: (guest) => scope.ifGuestVisible(guest, () => reader.settings(guest)),
     pendingSettings: (guest) => scope.ifGuestVisible(guest, () => reader.pendingSettings(guest)),
     containerInterfaces: (guest) => scope.ifGuestVisible(guest, () => reader.containerInterfaces(guest)),
+    vmInterfaces: (guest) => scope.ifGuestVisible(guest, () => reader.vmInterfaces(guest)),
     migrationObstacles: (guest) => scope.ifGuestVisible(guest, () => reader.migrationObstacles(guest)),
     snapshots: (guest) => scope.ifGuestVisible(guest, () => reader.snapshots(guest)),
     guestCreatedAt: (guest, since) => scope.ifGuestVisible(guest, () => reader.guestCreatedAt(guest, since)),
     canSnapshot: (guest) => scope.ifGuestVisible(guest, () => reader.canSnapshot(guest)),
     snapshotSetup: (guest, name) => scope.ifGuestVisible(guest, () => reader.snapshotSetup(guest, name)),
     snapshotVolumes: (guest) => scope.ifGuestVisible(guest, () => reader.snapshotVolumes(guest)),
-    disksOf: (guest) => scope.ifGuestVisible(guest, () => reader.disksOf(guest)),
+    disksOf: (guest, only) => scope.ifGuestVisible(guest, () => reader.disksOf(guest, only)),
   } satisfies Partial<VisibleCluster>;
 }
 

@@ -36,8 +36,8 @@ export async function checkCommandForm(
   const parsed = parseStructuredCommand(command, options, parts.registry, root);
   try {
     checkOptions(parsed, root);
-    const cluster = chooseCluster(parsed, place, parts, () => contexts.visibleClusters(person, place));
-    const long = await toLongForm(parsed, { person, place, cluster }, parts, contexts);
+    const { cluster, parsed: meant = parsed } = await chooseCluster(parsed, { person, place }, parts);
+    const long = await toLongForm(meant, { person, place, cluster }, parts, contexts);
     // Refusals are audited, so the command itself has to run into them.
     if (!('plan' in long.command) || !cluster || !contexts.mayRun(long.command, person, place, cluster)) return {};
     await parts.planning.plan(long.command, checkOptions(long, root), { person, place, cluster });

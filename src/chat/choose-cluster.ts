@@ -1,18 +1,20 @@
-import type { ParsedCommand } from '../commands/parse.ts';
+import { checkOptions, type ParsedCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
 import type { ChatPlace } from '../core/chat.ts';
-import { shownCommandName } from '../core/command.ts';
+import { ALL_CLUSTERS, type ChangeCommand, shownCommandName } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import type { PolicyResource } from '../core/policy.ts';
+import { commandPrefixAt } from '../requests/planning.ts';
+import type { Asker } from './cluster-contents.ts';
 import type { ChatParts } from './dependencies.ts';
-
-type ClusterParts = Pick<ChatParts, 'clusters' | 'config'>;
+import { addressSearchOf, findGuestByAddress } from './find-by-address.ts';
+import { type ClusterChoice, findClusterByName, findClusterOutsideChannel } from './find-by-name.ts';
+import { namedTargets } from './named-targets.ts';
+import { failWhichCluster, howToNameCluster } from './which-cluster.ts';
 
 /** The cluster that a channel belongs to. */
-export const clusterOfChannel = (
-  { channel }: ChatPlace,
-  { config }: Pick<ClusterParts, 'config'>,
-): string | undefined => Object.entries(config.clusters).find(([, entry]) => entry.channels.includes(channel))?.[0];
+export const clusterOfChannel = ({ channel }: ChatPlace, { config }: Pick<ChatParts, 'config'>): string | undefined =>
+  Object.entries(config.clusters).find(([, entry]) => entry.channels.includes(channel))?.[0];
 
 /** The name of the bot's cluster, if it has exactly one. */
 export function onlyClusterName(clusters: ChatParts['clusters']): string | undefined {
@@ -26,53 +28,93 @@ export function clusterOrBot(cluster: string | undefined): PolicyResource {
   return { type: 'Cluster', cluster };
 }
 
-/** The advice when the cluster is not clear. It names only clusters that the person may see anyway. */
-export function howToNameCluster(visible: readonly string[]): string {
-  if (visible.length === 0) return 'ask an admin for a role; {root}whoami shows yours';
-  return `add cluster:${visible.join(' or cluster:')}`;
+/**
+ * The cluster that a command is for: the named one, else the channel's, else the one that has the guest or node that it
+ * names. There is none for a command that is for all clusters or needs none. It throws Failed if that is not clear.
+ */
+export async function chooseCluster(parsed: ParsedCommand, asker: Asker, parts: ChatParts): Promise<ClusterChoice> {
+  const { command, options } = parsed;
+  const named = options[CLUSTER_OPTION]?.toLowerCase();
+  const isForAll = named === ALL_CLUSTERS && ('switchMode' in command || !parts.clusters.has(named));
+  const cluster = named === undefined || isForAll ? undefined : checkNamedCluster(named, parsed, asker, parts);
+  const ofChannel = isForAll ? undefined : clusterOfChannel(asker.place, parts);
+  const addressSearch = addressSearchOf(parsed);
+  if (addressSearch) {
+    const visible = parts.planning.visibleClusters(asker.person, asker.place);
+    const searched = visible.filter((name) => cluster === undefined || name === cluster);
+    return findGuestByAddress(addressSearch, searched, ofChannel, asker, parts);
+  }
+  if (cluster !== undefined) return { cluster };
+  const only = onlyClusterName(parts.clusters);
+  if (command.needsCluster === false) return { cluster: isForAll ? undefined : (ofChannel ?? only) };
+  if (only !== undefined) return { cluster: only };
+  if (isForAll && command.risk !== 'read' && !('spansClusters' in command)) failForOneCluster(parsed);
+  return chooseAmongSeveral(parsed, { isForAll, ofChannel }, asker, parts);
 }
 
-/**
- * The cluster that a command is for: the named one, else the channel's, else the only one that the person may see.
- * Returns undefined for a command that is for all clusters or needs none, and throws Failed if it is not clear.
- */
-export function chooseCluster(
+async function chooseAmongSeveral(
   parsed: ParsedCommand,
-  place: ChatPlace,
-  { clusters, config }: ClusterParts,
-  listVisible: () => readonly string[],
+  { isForAll, ofChannel }: { readonly isForAll: boolean; readonly ofChannel: string | undefined },
+  asker: Asker,
+  parts: ChatParts,
+): Promise<ClusterChoice> {
+  const { command } = parsed;
+  const visible = parts.planning.visibleClusters(asker.person, asker.place);
+  const targets = namedTargets(parsed);
+  if (ofChannel !== undefined) return findClusterOutsideChannel(ofChannel, { parsed, targets, visible, asker }, parts);
+  // A person who sees one cluster can mean no other.
+  if (visible.length === 1) return { cluster: visible[0] };
+  if (visible.length === 0) return failWhichCluster(parsed, visible);
+  // What is wrong in any cluster is said first.
+  const values = checkOptions(parsed, commandPrefixAt(asker.place, parts.config));
+  if ('plan' in command && (isForAll || command.findClusters)) {
+    const concerned = await command.findClusters?.(values as never, {
+      entries: (name) => parts.store.keptRecords(name),
+    });
+    const candidates = visible.filter((name) => concerned?.includes(name) ?? true);
+    return { cluster: clusterToHoldRequest(command, candidates.length > 0 ? candidates : visible, asker, parts) };
+  }
+  if ('everyCluster' in command && (isForAll || targets.length === 0)) return { cluster: undefined };
+  if (targets.length > 0) return findClusterByName({ parsed, targets, visible, asker }, parts);
+  return failWhichCluster(parsed, visible);
+}
+
+/** A request for several clusters belongs to one in which the person may make it: the channel's, or else one that answers. */
+function clusterToHoldRequest(
+  { action, risk }: ChangeCommand,
+  candidates: readonly string[],
+  { person, place }: Asker,
+  parts: ChatParts,
 ): string | undefined {
-  const ofChannel = clusterOfChannel(place, { config });
-  const named = parsed.options[CLUSTER_OPTION]?.toLowerCase();
-  if (named === 'all' && 'switchMode' in parsed.command) return undefined;
-  if (named !== undefined && !clusters.has(named)) {
+  const allowed = candidates.filter((name) => !parts.planning.isDenied(person, place, name, action, risk));
+  const ofChannel = allowed.find((name) => name === clusterOfChannel(place, parts));
+  return ofChannel ?? allowed.find((name) => !parts.memories.isSilent(name)) ?? allowed[0] ?? candidates[0];
+}
+
+function checkNamedCluster(named: string, { command }: ParsedCommand, { person, place }: Asker, parts: ChatParts) {
+  if (!parts.clusters.has(named)) {
     fail('not-found', {
-      what: `${shownCommandName(parsed.command)} was not run: no cluster ${named}`,
+      what: `${shownCommandName(command)} was not run: no cluster ${named}`,
       why: 'The config names no such cluster',
-      next: howToNameCluster(listVisible()),
+      next: howToNameCluster(parts.planning.visibleClusters(person, place)),
     });
   }
-  if (named !== undefined && ofChannel !== undefined && named !== ofChannel && 'plan' in parsed.command) {
+  const ofChannel = clusterOfChannel(place, parts);
+  if (ofChannel !== undefined && named !== ofChannel && 'plan' in command) {
     fail('bad-input', {
-      what: `${shownCommandName(parsed.command)} was not run: wrong channel`,
+      what: `${shownCommandName(command)} was not run: wrong channel`,
       why: `This channel belongs to cluster ${ofChannel}, the command names ${named}`,
       next: `ask in a channel of ${named}`,
     });
   }
-  const chosen = named ?? ofChannel ?? onlyClusterName(clusters);
-  if (chosen !== undefined || parsed.command.needsCluster === false) return chosen;
-  const visible = listVisible();
-  if (isForEveryCluster(parsed) && visible.length > 0) return undefined;
-  // A person who sees one cluster can mean no other.
-  if (visible.length === 1) return visible[0];
-  return fail('bad-input', {
-    what: `${shownCommandName(parsed.command)} was not run: which cluster?`,
-    why: 'There are several clusters',
-    next: howToNameCluster(visible),
-    parameters: { [CLUSTER_OPTION]: 'Which one? There are several clusters' },
-  });
+  return named;
 }
 
-/** A command with an option is about one guest, or asks for more than one line for each cluster can say. */
-const isForEveryCluster = ({ command, options }: ParsedCommand): boolean =>
-  'everyCluster' in command && command.everyCluster === true && Object.keys(options).length === 0;
+function failForOneCluster({ command }: ParsedCommand): never {
+  return fail('bad-input', {
+    what: `${shownCommandName(command)} was not run: it is for one cluster at a time`,
+    why: 'cluster:all is for lists, silences and read-only mode',
+    next: 'name one cluster, or leave cluster: out',
+    parameters: { [CLUSTER_OPTION]: 'Name one cluster' },
+  });
+}

@@ -130,7 +130,7 @@ function findPossiblySamePerson(request: RequestRecord, person: Person, people: 
   const { also = [], target } = request.plan;
   const involved = [request.requester, ...approvers];
   if (target.kind === 'person') involved.push(target.id);
-  involved.push(...also.map((subject) => subject.person));
+  involved.push(...also.flatMap((subject) => subject.person ?? []));
   return involved.find((id) => id !== person.id && !people.areDifferentHumans(id, person.id));
 }
 

@@ -1,19 +1,29 @@
 import { distance } from 'fastest-levenshtein';
 import { listKnownPeople, recordsWithCurrentIds } from '../access/github-links.ts';
 import { guestResource, policyQuestion, readingContext } from '../access/policy-questions.ts';
-import { commandNamed } from '../commands/registry.ts';
+import type { ParsedCommand } from '../commands/parse.ts';
+import { CLUSTER_OPTION, commandNamed } from '../commands/registry.ts';
 import { cachePerObject } from '../core/cache-per-object.ts';
 import type { CompletionChoice, CompletionQuery } from '../core/chat.ts';
 import type { ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
-import { type CommandOption, shownCommandName } from '../core/command.ts';
+import { ALL_CLUSTERS, type Command, type CommandOption, shownCommandName } from '../core/command.ts';
 import { shortUnitName } from '../core/node-allowances.ts';
 import type { Person } from '../core/person.ts';
 import { describeRequestState } from '../core/request.ts';
 import { toMs } from '../core/time-units.ts';
 import { clusterOfChannel } from './choose-cluster.ts';
+import { type Asker, readClusterContents } from './cluster-contents.ts';
+import {
+  guestChoicesAcross,
+  listsGuestsOrNodes,
+  nodeChoicesAcross,
+  suggestInEach,
+  withoutTwins,
+} from './complete-across.ts';
 import { PathCompleter, type ReadableContainer } from './complete-paths.ts';
 import type { ChatParts } from './dependencies.ts';
 import type { HandlerContexts } from './handler-contexts.ts';
+import { clustersWith, namedTargets } from './named-targets.ts';
 import { narrowSuggestions } from './narrow-suggestions.ts';
 
 /** Keystrokes come fast, so those within this time share one reader and the answers that it has got. */
@@ -50,16 +60,26 @@ export function makeCompleter(parts: ChatParts, contexts: HandlerContexts): Comp
     return shared;
   };
 
-  const viewOfCluster = ({ options, place }: CompletionQuery, person: Person): VisibleCluster | undefined => {
-    const visible = contexts.visibleClusters(person, place);
-    const cluster = options['cluster']?.toLowerCase() ?? clusterOfChannel(place, parts) ?? visible[0];
-    if (cluster === undefined || !visible.includes(cluster)) return undefined;
+  const viewOfCluster = (cluster: string, { person, place }: Asker): VisibleCluster | undefined => {
     const shared = sharedReaderOf(cluster);
     if (!shared) return undefined;
     const key = JSON.stringify(readingContext(parts.planning.scene(person, place, shared.reader.name)));
     const view = shared.views.get(key) ?? parts.planning.viewFor(person, place, shared.reader);
     shared.views.set(key, view);
     return view;
+  };
+
+  /** The typed cluster, else the channel's, else all. Among several, the guests and nodes typed so far narrow the choice. */
+  const viewsMeant = async (typed: ParsedCommand, asker: Asker): Promise<readonly VisibleCluster[]> => {
+    const visible = contexts.visibleClusters(asker.person, asker.place);
+    const named = typed.options[CLUSTER_OPTION]?.toLowerCase() ?? clusterOfChannel(asker.place, parts);
+    const isForAll = named === undefined || (named === ALL_CLUSTERS && !parts.clusters.has(named));
+    const names = visible.filter((name) => isForAll || name === named);
+    const views = names.flatMap((name) => viewOfCluster(name, asker) ?? []);
+    const targets = namedTargets(typed);
+    if (views.length < 2 || targets.length === 0) return views;
+    const having = clustersWith(targets, await readClusterContents(views, asker, parts));
+    return having.length > 0 ? views.filter(({ name }) => having.some(({ cluster }) => cluster === name)) : views;
   };
 
   return async (query) => {
@@ -70,25 +90,45 @@ export function makeCompleter(parts: ChatParts, contexts: HandlerContexts): Comp
     const source = option.completes;
     if (!source) return [];
     const { person } = await parts.people.identify(query.actor);
-    const { isSuggested } = option;
-    const suggest = async (choices: readonly CompletionChoice[]) => {
+    const asker = { person, place: query.place };
+    const { [query.option]: _, ...others } = query.options;
+    const { isSuggested, suggestsOnly } = option;
+    const suggest = async (found: readonly CompletionChoice[], reader: VisibleCluster | undefined) => {
+      const choices = suggestsOnly ? found.filter(({ value }) => suggestsOnly.includes(value)) : found;
       if (!isSuggested) return bestMatches(choices, query);
-      const view = viewOfCluster(query, person);
-      if (!view) return [];
+      if (!reader) return [];
       const all = bestMatches(choices, { ...query, limit: choices.length });
-      return narrowSuggestions(all, isSuggested, { command, query, person, reader: view }, parts, contexts);
+      return narrowSuggestions(all, isSuggested, { command, query, person, reader }, parts, contexts);
     };
-    if (isBotSource(source)) return suggest(await choicesFromBot[source]({ parts, contexts, query, person }));
-    const reader = viewOfCluster(query, person);
-    if (!reader) return [];
-    const lookup = { parts, query, person, reader, files };
-    const found = await choicesFromCluster[source](lookup);
-    const { suggestsOnly } = option;
-    const wanted = suggestsOnly ? found.filter(({ value }) => suggestsOnly.includes(value)) : found;
-    const matches = await suggest(wanted);
+    const readViews = () => viewsMeant({ command, options: others }, asker);
+    if (isBotSource(source)) {
+      const found = await choicesFromBot[source]({ parts, contexts, command, query, person });
+      return suggest(found, isSuggested && (await readViews())[0]);
+    }
+    const views = await readViews();
     const takesNodeToo = source === 'guest' && command.shortFor?.some((name) => name.startsWith('node '));
+    if (views.length > 1 && listsGuestsOrNodes(source)) {
+      const contents = await readClusterContents(views, asker, parts);
+      const all = source === 'node' ? nodeChoicesAcross(contents) : guestChoicesAcross(contents, source);
+      const byCluster = Map.groupBy(all, ({ cluster }) => cluster);
+      const keep = async (view: VisibleCluster, index: number) => {
+        const own = byCluster.get(view.name) ?? [];
+        if (!isSuggested && !suggestsOnly) return own;
+        const kept = new Set(await suggest(own, contents[index]?.source === 'answer' ? view : undefined));
+        return own.filter((choice) => kept.has(choice));
+      };
+      const kept = (await Promise.all(views.map(keep))).flat();
+      if (takesNodeToo) kept.push(...nodeChoicesAcross(contents, 'node '));
+      return bestMatches(withoutTwins(kept), query);
+    }
+    const suggestIn = async (reader: VisibleCluster) =>
+      suggest(await choicesFromCluster[source]({ parts, query, person, reader, files }), reader);
+    const [reader] = views;
+    if (!reader) return [];
+    if (views.length > 1) return bestMatches(await suggestInEach(views, suggestIn, parts), query);
+    const matches = await suggestIn(reader);
     if (!takesNodeToo) return matches;
-    const nodes = (await choicesFromCluster.node(lookup)).map(({ label, value }) => ({
+    const nodes = (await choicesFromCluster.node({ parts, query, person, reader, files })).map(({ label, value }) => ({
       label: `node ${label}`,
       value,
     }));
@@ -102,10 +142,18 @@ interface Lookup {
   readonly person: Person;
 }
 
-const choicesFromBot: Readonly<
-  Record<BotSource, (lookup: Lookup & { readonly contexts: HandlerContexts }) => Promise<readonly CompletionChoice[]>>
-> = {
-  cluster: async ({ contexts, person, query }) => contexts.visibleClusters(person, query.place).map(plainChoice),
+interface BotLookup extends Lookup {
+  readonly contexts: HandlerContexts;
+  readonly command: Command;
+}
+
+const choicesFromBot: Readonly<Record<BotSource, (lookup: BotLookup) => Promise<readonly CompletionChoice[]>>> = {
+  async cluster({ command, contexts, person, query }) {
+    const visible = contexts.visibleClusters(person, query.place);
+    const takesAll =
+      ['everyCluster', 'spansClusters'].some((trait) => trait in command) || command.needsCluster === false;
+    return (takesAll && visible.length > 1 ? [ALL_CLUSTERS, ...visible] : visible).map(plainChoice);
+  },
   async command({ contexts, person, query }) {
     const [first] = contexts.visibleClusters(person, query.place);
     return (await contexts.runnableCommands(person, query.place, first)).map((command) =>

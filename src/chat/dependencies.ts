@@ -1,6 +1,7 @@
 import type { SecondFactor } from '../access/second-factor.ts';
 import type { AliasResolver } from '../commands/parse.ts';
 import type { CommandRegistry } from '../commands/registry.ts';
+import type { ClusterMemories } from '../core/last-seen.ts';
 import type { Log } from '../core/log.ts';
 import type { Incidents } from '../incidents/incidents.ts';
 import type { ClusterSetups } from '../messages/cluster-setups.ts';
@@ -20,6 +21,7 @@ export interface ChatParts extends PlanningParts {
   readonly requests: Requests;
   readonly secondFactor: SecondFactor;
   readonly incidents: Incidents;
+  readonly memories: ClusterMemories;
   readonly aliases: AliasResolver;
   readonly messages: RequestMessages;
   readonly override: EmergencyOverride;

@@ -1,6 +1,8 @@
+import { withDeadline } from '../core/bystanders.ts';
 import { type CardWithOffers, type Command, shownCommandName } from '../core/command.ts';
 import { Failed } from '../core/failure.ts';
 import { applyOrdersToCard } from '../core/keep-off.ts';
+import type { VisibleLastSeen } from '../core/last-seen.ts';
 import { failureCard } from '../requests/failures.ts';
 import { assertRolesKnownUnlessStopping } from './command-guards.ts';
 import type { ChatParts } from './dependencies.ts';
@@ -13,6 +15,8 @@ import { runChangeCommand } from './run-change.ts';
 import { runAlertCommand, runControlCommand, runSwitchCommand } from './run-control.ts';
 import { runReadCommand } from './run-read.ts';
 import { obstacleToCommand, refusalForSetup } from './setup-refusal.ts';
+import { readOrRemember } from './silent-cluster.ts';
+import { withWaitingNote } from './waiting-note.ts';
 
 /** Hands a parsed command to the file that runs its kind. Whatever fails on the way is audited here, and thrown on. */
 export class CommandDispatcher {
@@ -53,7 +57,14 @@ export class CommandDispatcher {
     if (!command.shortFor) return typed;
     if ('plan' in command) assertRolesKnownUnlessStopping(command, doubt);
     const asker = { person, place: ask.place, cluster };
-    return { ...typed, parsed: await toLongForm(parsed, asker, this.#parts, this.#contexts) };
+    const resolve = async (seen?: VisibleLastSeen) => ({
+      ...typed,
+      parsed: await toLongForm(parsed, asker, this.#parts, this.#contexts, seen),
+      seen,
+    });
+    const lookUp = () => readOrRemember(typed, this.#parts, resolve, resolve);
+    const { value } = await withWaitingNote(typed, this.#parts, (onLongWait) => withDeadline(lookUp, [], onLongWait));
+    return value;
   }
 
   /** Audits the failure, and returns it with its buttons. */

@@ -25,11 +25,12 @@ import { inSlices } from '../core/slices.ts';
 import { concernsHiddenGuests, visibleIncident } from '../incidents/visible-incident.ts';
 import { visibleSystemReport } from '../incidents/visible-system-report.ts';
 import { commandPrefixAt } from '../requests/planning.ts';
-import { clusterOrBot, howToNameCluster, onlyClusterName } from './choose-cluster.ts';
+import { clusterOrBot, onlyClusterName } from './choose-cluster.ts';
 import type { ChatParts } from './dependencies.ts';
 import { monitoringSettingsOf } from './monitoring-settings.ts';
 import { personalMenu } from './personal-menu.ts';
 import { viewerOf } from './viewer.ts';
+import { howToNameCluster } from './which-cluster.ts';
 
 /** The policies are asked about this many commands before other work gets a turn. */
 const COMMANDS_PER_SLICE = 5;

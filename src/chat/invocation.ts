@@ -2,6 +2,7 @@ import type { ParsedCommand } from '../commands/parse.ts';
 import type { IncomingCommand } from '../core/chat.ts';
 import type { ShowProgress } from '../core/command.ts';
 import { NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
+import type { VisibleLastSeen } from '../core/last-seen.ts';
 import type { Person } from '../core/person.ts';
 import type { NewAuditEntry } from '../core/store.ts';
 import type { ChatParts } from './dependencies.ts';
@@ -17,6 +18,10 @@ export interface CommandInvocation {
   readonly doubt?: string;
   readonly parsed: ParsedCommand;
   readonly cluster: string | undefined;
+  /** Lines for the answer, which say what could not be searched for the name that was typed. */
+  readonly unsearched?: readonly string[];
+  /** It is there once the cluster has turned out to be silent, so that nobody waits for it again. */
+  readonly seen?: VisibleLastSeen | undefined;
   /** It came from a button, so only that person sees the answer, and a request's card is posted as a message of its own. */
   readonly isFromButton?: true;
 }

@@ -7,11 +7,15 @@ import { shownCommandName } from '../core/command.ts';
 import { Failed, fail } from '../core/failure.ts';
 import { findNodeByName } from '../core/find-node.ts';
 import { asText } from '../core/json.ts';
+import type { LastSeenCluster } from '../core/last-seen.ts';
 import type { Person } from '../core/person.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
 import { commandPrefixAt } from '../requests/planning.ts';
 import type { ChatParts } from './dependencies.ts';
 import type { HandlerContexts } from './handler-contexts.ts';
+
+/** Where the guests and nodes come from. A silent cluster has only what was last seen. */
+type Names = Pick<VisibleCluster, 'guests' | 'nodes' | 'findDestroyedGuest'>;
 
 interface Asker {
   readonly person: Person;
@@ -47,6 +51,7 @@ export async function toLongForm(
   { person, place, cluster = '' }: Asker,
   { clusters, config, planning, registry }: ChatParts,
   contexts: HandlerContexts,
+  seen?: LastSeenCluster,
 ): Promise<ParsedCommand> {
   const { command, options } = parsed;
   if (!command.shortFor) return parsed;
@@ -57,11 +62,18 @@ export async function toLongForm(
     return parseStructuredCommand(command.name, options, registry, root);
   const target = asText(checkOptions(parsed, root)['vmid']);
   const line = { ...parsed, verb: shownCommandName(command), target, root };
-  const [name, longOptions] = await chooseLongLine(line, planning.viewFor(person, place, connection.reader()));
+  const names = seen ? namesIn(seen) : planning.viewFor(person, place, connection.reader());
+  const [name, longOptions] = await chooseLongLine(line, names);
   return parseStructuredCommand(name, longOptions, registry, root);
 }
 
-async function chooseLongLine(line: ShortLine, reader: VisibleCluster): Promise<LongLine> {
+const namesIn = ({ guests, nodes }: LastSeenCluster): Names => ({
+  guests: async () => guests,
+  nodes: async () => nodes,
+  findDestroyedGuest: async () => undefined,
+});
+
+async function chooseLongLine(line: ShortLine, reader: Names): Promise<LongLine> {
   const { target, verb } = line;
   const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
   const node = findNodeByName(nodes, target)?.name;

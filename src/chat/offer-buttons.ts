@@ -8,7 +8,7 @@ import type { CommandInvocation } from './invocation.ts';
 /** Stores what an answer or a failure offers, and makes its buttons. If one offer is for no known cluster, there are none. */
 export async function storeOfferButtons(
   offers: readonly CommandOffer[],
-  { ask, cluster }: CommandInvocation,
+  { ask, cluster }: Pick<CommandInvocation, 'ask' | 'cluster'>,
   { clock, clusters, store }: ChatParts,
 ): Promise<readonly CardButton[]> {
   const at = clock.now();

@@ -11,7 +11,7 @@ const RECENT_CARDS = 100;
 
 /**
  * The values that nobody has to type into a form: the person themselves where people mostly ask for themselves, the
- * guest of the card in whose thread the form opens, and the channel's cluster. People see them before they send the form.
+ * guest of the card in whose thread the form opens, and its cluster or the channel's. People see them before they send the form.
  */
 export async function prefilledOptions(
   { options }: Command,
@@ -21,12 +21,10 @@ export async function prefilledOptions(
   const values: Record<string, string> = {};
   const personId = parts.people.handleOf(`${actor.platform}:${actor.id}`);
   for (const [name, option] of Object.entries(options)) if (option.defaultsToAsker) values[name] = personId;
-  if ('vmid' in options) {
-    const vmid = await visibleVmidOfThread(actor, place, parts);
-    if (vmid !== undefined) values['vmid'] = String(vmid);
-  }
+  const guest = 'vmid' in options ? await visibleGuestOfThread(actor, place, parts) : undefined;
+  if (guest) values['vmid'] = String(guest.vmid);
   if (CLUSTER_OPTION in options) {
-    const cluster = clusterOfChannel(place, parts);
+    const cluster = guest?.cluster ?? clusterOfChannel(place, parts);
     if (cluster !== undefined) values[CLUSTER_OPTION] = cluster;
   }
   return values;
@@ -37,12 +35,16 @@ interface ThreadGuest {
   readonly vmid: number | undefined;
 }
 
-async function visibleVmidOfThread(actor: Actor, place: ChatPlace, parts: ChatParts): Promise<number | undefined> {
+async function visibleGuestOfThread(
+  actor: Actor,
+  place: ChatPlace,
+  parts: ChatParts,
+): Promise<ThreadGuest | undefined> {
   const guest = await guestOfThread(place, parts);
   if (guest?.vmid === undefined) return undefined;
   const { person } = await parts.people.identify(actor);
   const sight = await viewerOf(person, place, parts).sight(guest.cluster);
-  return sight.hides(guest.vmid) ? undefined : guest.vmid;
+  return sight.hides(guest.vmid) ? undefined : guest;
 }
 
 /** The guest of the card that began the thread, if that is a request or an alert about one guest. */

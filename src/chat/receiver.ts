@@ -32,7 +32,7 @@ import { CommandDispatcher } from './dispatch.ts';
 import { type ButtonCommand, type ButtonMeaning, ChatForms } from './forms.ts';
 import { HandlerContexts } from './handler-contexts.ts';
 import { homeTabRequests } from './home-tab.ts';
-import { FailedWithButtons, withActions } from './offer-buttons.ts';
+import { FailedWithButtons, storeOfferButtons, withActions } from './offer-buttons.ts';
 import { EventLoopQueue, type RateLimitKind, RateLimits } from './rate-limits.ts';
 import { deliveryId, refusalRecord } from './refusals.ts';
 import { handleRequestClick } from './request-buttons.ts';
@@ -78,11 +78,11 @@ export class ChatReceiver implements ChatListener {
       if (!(await this.#admit('commands', ask))) return;
       const root = commandPrefixAt(ask.place, this.#parts.config);
       const { person, doubt } = await this.#parts.people.identify(ask.actor);
-      const { parsed, cluster } = await this.#parseOrAudit(ask, person, root);
-      if (parsed.command.needsCluster !== false) about = cluster;
-      await this.#dispatch.run({ ask, person, doubt, parsed, cluster }, root);
+      const meant = await this.#parseOrAudit(ask, person, root);
+      if (meant.parsed.command.needsCluster !== false) about = meant.cluster;
+      await this.#dispatch.run({ ask: this.#namingCluster(ask, about), person, doubt, ...meant }, root);
     };
-    const reply = (card: Card) => this.#replyFitted(ask.reply, about, card);
+    const reply = (card: Card) => this.#replyFitted(this.#namingCluster(ask, about).reply, about, card);
     await this.#replyToErrors(reply, work, (failure) => this.#forms.retryButtons(failure, ask.actor, ask.input));
   }
 
@@ -109,8 +109,16 @@ export class ChatReceiver implements ChatListener {
       if (!meaning) return [];
       return this.#forms.retryButtons(failure, click.actor, meaning);
     };
-    const reply = (card: Card) => this.#replyFitted(click.reply, about, card);
+    const reply = (card: Card) => this.#replyFitted(this.#namingCluster(click, about).reply, about, card);
     await this.#replyToErrors(reply, work, retryButtons);
+  }
+
+  /** Every reply about a cluster passes here, whoever has written it. */
+  #namingCluster<T extends Pick<IncomingCommand, 'place' | 'reply'>>(ask: T, cluster: string | undefined): T {
+    if (cluster === undefined) return ask;
+    const { config, setups } = this.#parts;
+    const root = commandPrefixAt(ask.place, config);
+    return { ...ask, reply: (card: Card, key?: string) => ask.reply(setups.nameCluster(cluster, card, root), key) };
   }
 
   /** The next step of a failure must not start a node that must stay off, nor be a command that this set-up refuses. */
@@ -142,9 +150,13 @@ export class ChatReceiver implements ChatListener {
     const root = commandPrefixAt(place, config);
     const parsed = parseStructuredCommand(command, options, registry, root);
     const ask: IncomingCommand = { delivery, actor, place, input: { command, options }, reply };
-    const cluster = this.#chooseCluster(parsed, person, place);
-    if (parsed.command.needsCluster !== false) onCluster(cluster);
-    await this.#dispatch.run({ ask, person, doubt, parsed, cluster, isFromButton: true }, root);
+    const meant = await this.#chooseCluster(parsed, person, ask);
+    const about = parsed.command.needsCluster === false ? undefined : meant.cluster;
+    onCluster(about);
+    await this.#dispatch.run(
+      { ask: this.#namingCluster(ask, about), person, doubt, ...meant, isFromButton: true },
+      root,
+    );
   }
 
   async #isStillOffered(offer: StoredOffer): Promise<boolean> {
@@ -275,8 +287,7 @@ export class ChatReceiver implements ChatListener {
   /** A command that cannot be parsed, or whose cluster is not clear, is audited as it was typed. */
   async #parseOrAudit(ask: IncomingCommand, person: Person, root: string) {
     try {
-      const parsed = this.#parse(ask, root);
-      return { parsed, cluster: this.#chooseCluster(parsed, person, ask.place) };
+      return await this.#chooseCluster(this.#parse(ask, root), person, ask);
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       const { clock, store } = this.#parts;
@@ -294,8 +305,15 @@ export class ChatReceiver implements ChatListener {
     return parseStructuredCommand(ask.input.command, ask.input.options, registry, root);
   }
 
-  #chooseCluster(parsed: ParsedCommand, person: Person, place: ChatPlace): string | undefined {
-    return chooseCluster(parsed, place, this.#parts, () => this.#contexts.visibleClusters(person, place));
+  /** The question which cluster is meant has a button for each. */
+  async #chooseCluster(parsed: ParsedCommand, person: Person, ask: IncomingCommand) {
+    try {
+      return { parsed, ...(await chooseCluster(parsed, { person, place: ask.place }, this.#parts)) };
+    } catch (error) {
+      if (!(error instanceof Failed)) throw error;
+      const buttons = await storeOfferButtons(error.offers, { ask, cluster: undefined }, this.#parts);
+      throw new FailedWithButtons(error.failure, buttons);
+    }
   }
 }
 

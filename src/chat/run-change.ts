@@ -1,6 +1,6 @@
 import { checkOptions } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
-import type { ChangeCommand } from '../core/command.ts';
+import { ALL_CLUSTERS, type ChangeCommand } from '../core/command.ts';
 import { Failed, fail } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
 import { againIfReservationLost } from '../requests/reservation-lost.ts';
@@ -8,6 +8,7 @@ import { assertRolesKnownUnlessStopping } from './command-guards.ts';
 import type { ChatParts } from './dependencies.ts';
 import { type CommandInvocation, type DispatchTools, progressFor } from './invocation.ts';
 import { earlyDenial, refuseByPolicy, replyNotAllowed } from './policy-refusals.ts';
+import { withWaitingNote } from './waiting-note.ts';
 
 export async function runChangeCommand(
   command: ChangeCommand,
@@ -21,17 +22,21 @@ export async function runChangeCommand(
   const { ask, person } = asked;
   const values = checkOptions(asked.parsed, tools.root);
   const options = { ...asked.parsed.options };
-  if (asked.cluster !== undefined && clusters.size > 1) options[CLUSTER_OPTION] = asked.cluster;
+  const isForAll = command.spansClusters && options[CLUSTER_OPTION]?.toLowerCase() === ALL_CLUSTERS;
+  if (asked.cluster !== undefined && clusters.size > 1 && !isForAll) options[CLUSTER_OPTION] = asked.cluster;
   await assertBelowWaitingLimit(person, tools.parts);
   const reply = asked.isFromButton ? undefined : ask.reply;
   const submitter = { person, actor: ask.actor, place: ask.place, reply };
   const submitted = await againIfReservationLost(async () => {
-    const plan = await planning.plan(command, values, {
-      person,
-      place: ask.place,
-      cluster: asked.cluster ?? '',
-      showProgress: progressFor(asked, tools.parts),
-    });
+    const plan = await withWaitingNote(asked, tools.parts, (onLongWait) =>
+      planning.plan(command, values, {
+        person,
+        place: ask.place,
+        cluster: asked.cluster ?? '',
+        showProgress: progressFor(asked, tools.parts),
+        onLongWait,
+      }),
+    );
     if (plan.target.vmid !== undefined) {
       const exceeded = tools.limits.countGuestChange(person.id, plan.cluster, plan.target.vmid);
       if (exceeded) throw new Failed(exceeded.failure);

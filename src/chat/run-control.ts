@@ -121,6 +121,9 @@ export async function runAlertCommand(
   if (incident && (await tools.contexts.coversHiddenGuests(incident.id, person, ask.place)))
     failAlertCoversHiddenGuests(command);
   const requireIncident = () => incident ?? failIncidentMissing(command);
+  // If nothing on the card is left to change, the alert that was named says why.
+  const changeEach = (alerts: readonly Incident[], change: (id: string) => Promise<Incident>) =>
+    changeAlerts(alerts.length > 0 ? alerts : [requireIncident()], change);
   const card = await command.actOnAlerts(values as never, {
     ...tools.contexts.askContext(person, ask.place, cluster),
     cluster,
@@ -128,13 +131,61 @@ export async function runAlertCommand(
       return requireIncident();
     },
     writer: {
-      acknowledge: async () => incidents.acknowledge(requireIncident().id, person.id),
-      snooze: async (until, reason) => incidents.snooze(requireIncident().id, person.id, until, reason),
+      acknowledge: async () => {
+        const alerts = await allowedOnCard(command, requireIncident(), asked, tools);
+        const waiting = alerts.filter(({ acknowledged }) => !acknowledged);
+        return changeEach(waiting, (id) => incidents.acknowledge(id, person.id));
+      },
+      snooze: async (until, reason) => {
+        const alerts = await allowedOnCard(command, requireIncident(), asked, tools);
+        return changeEach(alerts, (id) => incidents.snooze(id, person.id, until, reason));
+      },
     },
     test: (severity) => incidents.test(cluster, severity, person.id),
   });
   // Only the person who pressed gets a reply. Everybody else sees the change on the incident's own card.
   await ask.reply(asked.isFromButton ? { ...card, private: true } : card);
+}
+
+/** Returns the open alerts on the card of `named` that the person may change. Each is judged on its own cluster. */
+async function allowedOnCard(
+  command: AlertCommand,
+  named: Incident,
+  { ask, person, parsed }: CommandInvocation,
+  { parts, contexts }: DispatchTools,
+): Promise<readonly Incident[]> {
+  const { clock, incidents, judge, planning, store } = parts;
+  const visible = contexts.visibleClusters(person, ask.place);
+  const allowed: Incident[] = [];
+  for (const alert of incidents.onCardOf(await incidents.get(named.id), ask.place)) {
+    const { id, cluster, state } = alert;
+    if (state !== 'open' || !visible.includes(cluster)) continue;
+    if (id !== named.id) {
+      const scene = planning.scene(person, ask.place, cluster);
+      const verdict = judge.decide(policyQuestion(scene, command.action, command.risk, { type: 'Cluster', cluster }));
+      if (verdict.answer !== 'allowed' || (await contexts.coversHiddenGuests(id, person, ask.place))) continue;
+      const { policies } = verdict;
+      const body = { command: command.name, options: parsed.options, cluster, actor: { ...ask.actor }, policies };
+      await store.audit([{ at: clock.now(), id, kind: 'control', who: person.id, body }]);
+    }
+    allowed.push(alert);
+  }
+  return allowed;
+}
+
+/** An alert that has ended or was acknowledged meanwhile must not keep the others from being changed. */
+async function changeAlerts(
+  alerts: readonly Incident[],
+  change: (id: string) => Promise<Incident>,
+): Promise<readonly Incident[]> {
+  const results = await Promise.allSettled(alerts.map(({ id }) => change(id)));
+  const changed = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+  for (const result of results) {
+    if (result.status === 'fulfilled') continue;
+    const isConflict = result.reason instanceof Failed && result.reason.failure.kind === 'conflict';
+    if (!isConflict || changed.length === 0) throw result.reason;
+  }
+  return changed;
 }
 
 /** A switch of read-only mode is judged on its cluster, or on the bot if it is for all clusters. */

@@ -15,7 +15,6 @@ export interface OptionValues extends InitValues {
   readonly memory?: string;
   readonly disk?: string;
   readonly channel?: string;
-  readonly cluster?: string;
   readonly script?: boolean;
   readonly json?: boolean;
   readonly ansible?: string;

@@ -18,7 +18,7 @@ import { isForDailyReport, neverOpensIncident } from '../incidents/kinds.ts';
 import { nodeBackKeyPrefix } from '../incidents/node-fully-back.ts';
 import { clusterAlertRoutes, routeQuietUntil, whyRouteRejects } from '../incidents/routes.ts';
 import { withRoot } from '../messages/command-prefix.ts';
-import { incidentCardKey } from '../messages/keys.ts';
+import { alertCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
 import { blankDetectorMemory, type DetectorMemory } from '../monitoring/detectors/index.ts';
@@ -201,7 +201,7 @@ function explainUnposted(
   const isInAlert = incident?.news.some(({ kind, at }) => kind === news.kind && at === news.at);
   if (!incident || (news.phase === 'note' && !isInAlert)) return [`${heading}\n    It is only in the daily report.`];
   return clusterAlertRoutes(config, news.cluster).flatMap((route) => {
-    if (shown.some(({ key }) => key === incidentCardKey(incident.id, route.place))) return [];
+    if (shown.some(({ key }) => key === alertCardKey(incident, route.place))) return [];
     const quiet = routeQuietUntil(route, incident.severity, zone, incident.openedAt);
     const explain = (why: string) => [`${heading}\n    ${placeKey(route.place)}: ${why}`];
     if (isForDailyReport(news) || neverOpensIncident(news)) return explain('it is only in the daily report');

@@ -199,7 +199,7 @@ const NULL_FIELDS = { guest: null, from: null, to: null, node: null, startedAt: 
 
 /** The facts stand at the top level of the line. Where names collide, the fields of the news itself win. */
 export function newsAsJsonLine({ facts, title: _title, lines: _lines, advice: _advice, ...news }: News): string {
-  const { instead: _instead, work: _work, isDamaged: _isDamaged, ...shown } = facts ?? {};
+  const { instead: _instead, work: _work, isDamaged: _isDamaged, oldOn: _oldOn, ...shown } = facts ?? {};
   const fields = { ...news, guests: news.guests ?? [] };
   return JSON.stringify({ ...fields, ...NULL_FIELDS, ...shown, ...fields });
 }

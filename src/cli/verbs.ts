@@ -128,9 +128,14 @@ const setupVerbs: Readonly<Record<string, CliVerb> & Record<`setup ${ChatService
   init: {
     group: SETUP,
     says: 'Asks what the bot needs, writes the config, checks it and starts the bot.',
-    more: 'Start here. At any question you can type back, or stop and go on later. With the answers as options it asks nothing.\nAn option without a value says yes; with no- before it, such as --no-wake, it says no.',
-    options: { config, cluster, ...initFlags },
-    examples: ['bascule init', 'bascule init --changes', 'bascule init --service'],
+    more: 'Start here. At any question you can type back, or stop and go on later. With the answers as options it asks nothing.\nAn option without a value says yes; with no- before it, such as --no-wake, it says no. An option that is not used is an error.',
+    options: { config, ...initFlags },
+    examples: [
+      'bascule init',
+      'bascule init --changes',
+      'bascule init --pve-address 192.0.2.21',
+      'bascule init --service',
+    ],
     run: async (_, options) => (await import('./init/index.ts')).runInit(options),
   },
   'setup slack': {

@@ -37,6 +37,7 @@ export function makeShortForms(commands: ReadonlyMap<string, Command>): Readonly
       .filter(([name]) => !(name in forContainers.options))
       .map(([name, option]) => [name, { ...option, summary: `For a node: ${option.summary}` }]);
     let targets = 'Number or name of the guest';
+    if ('findByAddress' in forContainers) targets = 'Number, name or address of the guest';
     if (shortFor.includes(`node ${verb}`)) targets += ', or name of the node';
     shortForms.set(verb, {
       ...forContainers,

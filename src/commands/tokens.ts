@@ -1,4 +1,5 @@
 import { fail } from '../core/failure.ts';
+import { parseIpAddress } from '../core/ip-addresses.ts';
 
 /** What somebody typed, cut into bare words and `name:value` pairs. */
 export interface CommandWords {
@@ -65,7 +66,9 @@ export function tokenizeCommand(
   const tokens: CommandToken[] = [];
   let from = skipBlanks(text, 0);
   while (from < text.length) {
-    const prefix = readOptionPrefix(text.slice(from), isOption);
+    const rest = text.slice(from);
+    // The address `fd00::5` is no option.
+    const prefix = parseIpAddress(rest.split(/\s/, 1)[0] ?? '') ? undefined : readOptionPrefix(rest, isOption);
     const at = from + (prefix?.length ?? 0);
     const token = { ...readValue(text, at), from, at };
     if (prefix) tokens.push({ name: prefix.name, endsFreeText: prefix.ends, ...token });

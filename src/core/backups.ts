@@ -41,6 +41,9 @@ export interface BackupStorage {
   readonly encrypted: boolean;
 }
 
+/** A storage on a server, which other clusters may use too. */
+export type RemoteStorage = Pick<BackupStorage, 'id' | 'type' | 'settings'>;
+
 export interface BackupJob {
   readonly id: string;
   readonly enabled: boolean;

@@ -36,6 +36,8 @@ export interface Card {
   readonly wholePlan?: WholePlan;
   /** Only the person who asked may see it, because it holds addresses, keys or a refusal. */
   readonly private?: boolean;
+  /** This private card only bridges a wait. A chat that can do so takes it away when the next answer comes. */
+  readonly isPassing?: true;
   /** The unreachable nodes that its title or table is about. If one must stay off, the card says so. */
   readonly nodes?: NeededNodes;
 }
@@ -194,6 +196,8 @@ export interface CardFact extends Omit<Fact, 'value'> {
 export interface Table {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly string[])[];
+  /** The indexes of the rows that show a problem. In the joined table of several clusters, they come first. */
+  readonly problems?: readonly number[];
 }
 
 export interface CardProgress {

@@ -19,7 +19,7 @@ import type { HaManager, HaPlacement, HaService, HaSetup } from './ha.ts';
 import type { Json } from './json.ts';
 import type { HistoryPeriod, LoadSample } from './load-history.ts';
 import type { Membership, Node, NodeDetail } from './membership.ts';
-import type { ContainerInterface, DnsSettings, NodeInterface, Subnet } from './networks.ts';
+import type { ContainerInterface, DnsSettings, NodeInterface, Subnet, VmInterface } from './networks.ts';
 import type { Observation } from './news.ts';
 import type { Probe, ProbeAnswer, StepTrace } from './probe.ts';
 import type { BackupRetention } from './pve/retention.ts';
@@ -92,8 +92,14 @@ export interface ClusterReader {
   canMigrateConntrack(node: string): Promise<boolean>;
   /** How many guests Proxmox itself works on at once, which is a setting of the datacenter. */
   maxWorkers(): Promise<number>;
-  /** Every storage of one node, with its content types and its free space there. */
-  storages(node: string): Promise<readonly Storage[]>;
+  /**
+   * Every storage of one node as Proxmox last reported it, which touches none of them. One that has failed counts as
+   * active for five more minutes. Those that are `needed` are asked themselves, and their lists are waited for from then
+   * on. Any other list fails after about two seconds if its storage shows no sign of life.
+   */
+  storages(node: string, needed?: readonly (string | undefined)[]): Promise<readonly Storage[]>;
+  /** What `backups`, `templates` and `disksOf` have left out so far: the storages that are not active or have failed. */
+  unreadStorages(node: string): Promise<readonly UnreadStorage[]>;
   /** Every volume on a storage that the bot's token may see, as that node sees it. */
   contents(node: string, storage: string): Promise<readonly StoredVolume[]>;
   /** The size of the disk in an image to import. It is undefined if the storage has no such file. */
@@ -115,6 +121,8 @@ export interface ClusterReader {
   vnetSubnets(vnet: string): Promise<readonly Subnet[]>;
   /** The interfaces inside a container. One that does not run has none. */
   containerInterfaces(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly ContainerInterface[]>;
+  /** Asks a VM's guest agent, which may hang. It needs VM.GuestAgent.Audit, or VM.Monitor on Proxmox VE 8. */
+  vmInterfaces(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly VmInterface[]>;
   /**
    * The smallest free vmid that is not in `skip`, within `range` if one is given. It asks Proxmox, since guests may be
    * hidden from the bot's token.
@@ -185,9 +193,13 @@ export interface ClusterReader {
   snapshotVolumes(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<readonly Volume[]>;
   /**
    * The volume ids of all disks on the node that carry this guest's vmid, whether its configuration names them or not.
-   * The list is also empty where the token may not see disks.
+   * The list is also empty where the token may not see disks. With `only`, it asks these storages and no others, and
+   * throws if one of them fails.
    */
-  disksOf(guest: Pick<Guest, 'vmid' | 'node'> & { readonly type?: GuestType }): Promise<readonly string[]>;
+  disksOf(
+    guest: Pick<Guest, 'vmid' | 'node'> & { readonly type?: GuestType },
+    only?: readonly string[],
+  ): Promise<readonly string[]>;
   /** The node's own DNS settings, as those of a guest are written. The token needs Sys.Audit there. */
   nodeDns(node: string): Promise<DnsSettings>;
   /** By how many milliseconds a node's clock is ahead of the bot's. The token needs Sys.Audit there. */
@@ -308,6 +320,10 @@ export interface Storage {
   /** Both are in bytes. */
   readonly free?: number;
   readonly total?: number;
+}
+
+export interface UnreadStorage extends Storage {
+  readonly why: string;
 }
 
 /** What stands in the way of migrating a guest. Devices are named by their keys, such as `hostpci0`. */

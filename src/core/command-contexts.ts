@@ -2,7 +2,7 @@ import type { AuditFilter } from './audit-chain.ts';
 import type { Card } from './card.ts';
 import type { MenuEntry } from './chat.ts';
 import type { Clock } from './clock.ts';
-import type { ClusterReader, Guest, GuestDetail, VisibleCluster } from './cluster.ts';
+import type { BackupStorage, ClusterReader, Guest, GuestDetail, VisibleCluster } from './cluster.ts';
 import type { Defaults } from './defaults.ts';
 import type { Github } from './github.ts';
 import type { JudgedGuest } from './guests.ts';
@@ -147,7 +147,17 @@ export interface PlanContext<I extends Intent = AnyIntent> extends CommandContex
   /** Everybody who is listed in the config or linked to a GitHub login, as schedules see them. */
   people(): Promise<readonly { readonly id: string; readonly name: string; readonly github?: string }[]>;
   /** Every configured cluster that the asker may see, for plans that reach beyond one, such as `person remove`. */
-  readonly clusters: readonly { readonly name: string; readonly reader: VisibleCluster; readonly nodes: NodeReader }[];
+  readonly clusters: readonly ReachableCluster[];
+  /** The Backup Servers of the config, if the asker may see their cluster. */
+  readonly backupServers?: readonly { readonly name: string; readonly serves: (storage: BackupStorage) => boolean }[];
+}
+
+export interface ReachableCluster {
+  readonly name: string;
+  readonly reader: VisibleCluster;
+  readonly nodes: NodeReader;
+  /** Whether the policies deny the asker this routine action there, so that a plan had better leave the cluster out. */
+  readonly isDenied?: (action: string) => boolean;
 }
 
 export interface ControlContext extends CommandContext {

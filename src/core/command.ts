@@ -9,6 +9,9 @@ import type {
   SuggestionContext,
   SwitchContext,
 } from './command-contexts.ts';
+import type { Guest } from './guests.ts';
+import type { KeptRecords } from './kept-records.ts';
+import type { VisibleLastSeen } from './last-seen.ts';
 import type { AnyIntent, Intent, Plan, PlanBody } from './plan.ts';
 import type { RunRecord } from './request.ts';
 
@@ -16,6 +19,9 @@ export type * from './command-contexts.ts';
 export type { BotLocation, ClusterSite } from './locations.ts';
 export type { PlanBody } from './plan.ts';
 export type { RiskLevel } from './risk-level.ts';
+
+/** The value of `cluster:` that stands for every cluster that the person may see. */
+export const ALL_CLUSTERS = 'all';
 
 /** Where the suggested values of an option come from. */
 export type CompletionSource =
@@ -150,22 +156,38 @@ interface CommandBase<O extends CommandOptions> {
   readonly private?: boolean;
   /** The default is true. It is false for commands such as `help`, `whoami` and `approval list`. */
   readonly needsCluster?: boolean;
+  /** Its guest may have been destroyed, and then no list of guests tells its cluster. */
+  readonly findsDestroyed?: true;
 }
 
 /** A command that answers without changing anything. */
 export interface ReadCommand<O extends CommandOptions = CommandOptions> extends CommandBase<O> {
   readonly risk: 'read';
   /**
-   * If it is typed without options and several clusters could be meant, it asks each of them. The title of each answer
-   * becomes one line.
+   * If it names no guest or node and several clusters could be meant, it asks each of them. The title of each answer
+   * becomes one line. With `rows`, their tables are also joined into one.
    */
-  readonly everyCluster?: true;
+  readonly everyCluster?: true | 'rows';
   /**
    * `answer` asks the policies itself (`may`), once it knows the guest or node. So somebody who is allowed its action
    * for some guests only is not refused beforehand.
    */
   readonly judgesItsTarget?: true;
   answer(options: ParsedOptions<O>, context: ReadContext): Promise<CardWithOffers>;
+  /** The answer while the cluster is silent. `seen` holds only what the asker may see. */
+  answerFromMemory?(options: ParsedOptions<O>, seen: VisibleLastSeen, context: ReadContext): Card;
+  /** With this, `vmid` may be an address. It finds which of these guests of one cluster have it. */
+  readonly findByAddress?: (
+    address: string,
+    guests: readonly Guest[],
+    sources: Pick<ReadContext, 'reader' | 'nodes'>,
+  ) => Promise<AddressHolders>;
+}
+
+export interface AddressHolders {
+  readonly found: readonly Guest[];
+  /** So many guests may have the address too, but theirs could not be read. */
+  readonly unread: number;
 }
 
 /** A card that may offer commands as buttons. A person who presses one is judged as if they had typed the command. */
@@ -176,6 +198,10 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
   extends CommandBase<O> {
   /** Its plan reads whole archives or package lists, so none is made just to check a button. */
   readonly plansSlowly?: true;
+  /** It takes `cluster:all`. The request then belongs to one of the clusters, and its plan covers the others too. */
+  readonly spansClusters?: true;
+  /** The clusters that its options concern, where the bot's own records tell. */
+  findClusters?(options: ParsedOptions<O>, kept: Pick<KeptRecords, 'entries'>): Promise<readonly string[]>;
   readonly risk: 'routine' | 'disruptive' | 'destructive';
   /** Raise it when the same options come to mean something else. Approvals of older versions then do not count. */
   readonly version: number;

@@ -9,6 +9,7 @@ import type { News, NewsKind, Severity } from './news.ts';
 import { parseStamp } from './plan.ts';
 import type { SystemReport } from './systems.ts';
 import { cardTextParts } from './text/card-text.ts';
+import { listFirstNames } from './text/format.ts';
 import { toMs } from './time-units.ts';
 
 /** The label of the button with which somebody takes on an alert. Slack also offers it on the message. */
@@ -43,6 +44,14 @@ export interface Incident {
   readonly remindedAt?: number;
   /** How often it was resolved and opened again within the flapping time. */
   readonly flaps: number;
+  /** The id of an earlier alert with the same cause, mostly of another cluster. Channels show both on one card. */
+  readonly sharesCardOf?: string;
+  /** Its link has dropped for a short time before. `count` includes this time. */
+  readonly drops?: {
+    readonly count: number;
+    /** Until this time and up to this severity it is like those before, and is held back. */
+    readonly usual?: { readonly until: number; readonly severity: Severity };
+  };
   /** The most recent times that it notified again, oldest first. */
   readonly escalations?: readonly Escalation[];
   /** The lines of its thread that ask people to do something. They are corrected when that is no longer right. */
@@ -73,7 +82,12 @@ export interface Escalation {
   readonly places: readonly string[];
   /** How many reminders there had been by then. They start over after a critical escalation. */
   readonly reminders: number;
+  /** The ids of the alerts on the same card that had said as much. Where one of them is shown, it notifies nobody. */
+  readonly toldBy?: readonly string[];
 }
+
+/** Returns the id under which the messages of an alert's card are stored. */
+export const cardIdOf = ({ id, sharesCardOf }: Pick<Incident, 'id' | 'sharesCardOf'>): string => sharesCardOf ?? id;
 
 /** The alerts that a silence covers are not posted. */
 export interface Silence {
@@ -90,7 +104,7 @@ export interface Silence {
   readonly by: string;
 }
 
-/** The collection of silences, by id. Only `alert silence` and `alert unsilence` write it. */
+/** The collection of silences, by id. One for all clusters has several records, whose keys begin with its id. Only `alert silence` and `alert unsilence` write it. */
 export const SILENCE_RECORDS = 'silences';
 
 /** A silence as it is stored. `until` is a stamp, which was filled in at the approval. */
@@ -105,6 +119,28 @@ const silenceSchema = z.strictObject({
   reason: z.string(),
   by: z.string(),
 });
+
+/** In a silence, a Backup Server as a whole counts as a storage of this name. No storage id has a colon. */
+export const serverAsStorage = (server: string): string => `pbs:${server}`;
+export const serverOfSilence = ({ storage }: Pick<Silence, 'storage'>): string | undefined =>
+  /^pbs:(.+)/.exec(storage ?? '')?.[1];
+
+/** The records of one silence, in force or not, each with its cluster. */
+export async function readSilenceRecords(kept: Pick<KeptRecords, 'entries'>, id: string) {
+  const records = (await kept.entries(SILENCE_RECORDS)).filter(({ key }) => key === id || key.startsWith(`${id}/`));
+  const silences = await readRecords({ entries: async () => records }, SILENCE_RECORDS, silenceSchema);
+  return records.map(({ key, value }, index) => ({ key, value, silence: toSilence(silences[index]!) }));
+}
+
+/** Each silence once. Of the records that share an id, that of a Backup Server says best what they cover. */
+export function distinctSilences(
+  silences: readonly Silence[],
+): readonly (Silence & { readonly clusters: readonly string[] })[] {
+  return [...Map.groupBy(silences, ({ id }) => id).values()].map((records) => ({
+    ...(records.find(serverOfSilence) ?? records[0]!),
+    clusters: [...new Set(records.map(({ cluster }) => cluster))],
+  }));
+}
 
 /** The silences of a cluster that are in force at `now`, which is in epoch milliseconds. */
 export async function readActiveSilences(
@@ -139,7 +175,8 @@ export function describeSilence({
   const parts: string[] = [];
   if (node !== undefined) parts.push(`node ${node}`);
   if (vmid !== undefined) parts.push(`guest ${vmid}`);
-  if (storage !== undefined) parts.push(`storage ${storage}`);
+  const server = serverOfSilence({ storage });
+  if (storage !== undefined) parts.push(server === undefined ? `storage ${storage}` : `backup server ${server}`);
   if (kind !== undefined) parts.push(kind);
   return parts.join(', ');
 }
@@ -174,12 +211,12 @@ export interface AlertReader {
   systems(cluster: string): Promise<readonly SystemReport[] | undefined>;
 }
 
-/** Changes the one incident for which a command was allowed. */
+/** Changes the incident for which a command was allowed, and those on its card. Each method returns what it changed. */
 export interface AlertWriter {
   /** Stops the reminders. */
-  acknowledge(): Promise<Incident>;
+  acknowledge(): Promise<readonly Incident[]>;
   /** Nothing new is posted about the incident before `until`, which is in epoch milliseconds. */
-  snooze(until: number, reason: string): Promise<Incident>;
+  snooze(until: number, reason: string): Promise<readonly Incident[]>;
 }
 
 /** What became of a test alert in one place. */
@@ -213,9 +250,21 @@ export function withoutAge(news: News): News {
 
 export const withoutAges = (incident: Incident): Incident => ({ ...incident, news: incident.news.map(withoutAge) });
 
+/** Names the alerts that one command has changed: `k3f9w`, or `3 alerts with one cause, on a, b`. */
+export function describeAlerts(alerts: readonly Incident[]): string {
+  const [first] = alerts;
+  if (first && alerts.length === 1) return first.id;
+  const clusters = [...new Set(alerts.map(({ cluster }) => cluster))].sort();
+  return `${alerts.length} alerts with one cause, on ${listFirstNames(clusters, 5)}`;
+}
+
 /** Whether the alert says that something is not monitored. No report is green while it is open. */
 export const isMonitoringGap = ({ kind }: Pick<Incident, 'kind'>): boolean =>
   kind === 'cluster-blind' || kind === 'not-monitored';
+
+/** Whether the alert says that its whole cluster does not answer. */
+export const isAboutSilentCluster = ({ kind, key }: Pick<Incident, 'kind' | 'key'>): boolean =>
+  kind === 'cluster-blind' && key === 'blind';
 
 /** An alert counts from its opening, but a gap in monitoring from the first missing answer. It is in epoch milliseconds. */
 export function alertSince(incident: Incident): number {

@@ -15,6 +15,11 @@ export class KeyedQueue {
     }
   }
 
+  /** Runs `work` while no other work for any of these keys runs. All callers must name the keys in the same order. */
+  runForAll<T>([first, ...others]: readonly string[], work: () => Promise<T>): Promise<T> {
+    return first === undefined ? work() : this.run(first, () => this.runForAll(others, work));
+  }
+
   /** Resolves when all work has ended, including what was added in the meantime. */
   async settled(): Promise<void> {
     while (this.#lastByKey.size > 0) await Promise.allSettled(this.#lastByKey.values());

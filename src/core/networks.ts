@@ -32,6 +32,11 @@ export interface ContainerInterface {
   readonly addresses: readonly string[];
 }
 
+/** An interface inside a VM, as its guest agent tells it. Root in that VM decides what it shows. */
+export interface VmInterface extends ContainerInterface {
+  readonly mac?: string | undefined;
+}
+
 /** Returns the addresses at which others can reach a card: IPv4 first, and none that is link-local, loopback or multicast. */
 export function reachableAddresses(interfaces: readonly ContainerInterface[], card: string): readonly string[] {
   const usable = (interfaces.find(({ name }) => name === card)?.addresses ?? []).filter((cidr) => {

@@ -139,6 +139,8 @@ export interface Detector<M extends object = object> {
 export interface DetectorWorld {
   readonly cluster: string;
   readonly limits: MonitoringLimits;
+  /** The alert that the cluster does not answer is open. */
+  readonly isSilent?: boolean;
   /**
    * The key is the name. `online` is as a node with quorum reports it, and `lastAlive` is the last sign of life in
    * epoch seconds. If the node's clock is wrong, `skew` is how many seconds it is behind the bot's.

@@ -97,7 +97,9 @@ export interface AdditionalAction {
   readonly action: string;
   readonly risk: 'routine' | 'disruptive' | 'destructive';
   /** The person whom the action is about. */
-  readonly person: string;
+  readonly person?: string;
+  /** The cluster in which it is taken, if that is not the plan's own. */
+  readonly cluster?: string;
 }
 
 /** A plan as its command writes it. The bot adds the command, the cluster and the changed guests. */

@@ -23,6 +23,11 @@ export interface Schedule {
   readonly schedule: string;
   /** How many requests it may make each day in each cluster. The config can override it. */
   readonly budget: number;
+  /**
+   * It requests changes only to tidy up after its check. So, like one without a budget, it waits without a word for a
+   * cluster that does not answer.
+   */
+  readonly isCheck?: true;
   /** It runs only if the config names it under `automations:`. */
   readonly optIn?: true;
   /**
@@ -87,6 +92,28 @@ export interface Notice {
    * The notice names guests of any pool and tag, so it is not posted in channels that get alerts of only some guests.
    */
   readonly whole?: true;
+  /**
+   * The notice is a weekly list. In a channel of several clusters this stands for it, on the one card that all
+   * such lists share. Its files are joined with those of the other clusters.
+   */
+  readonly inShort?: ShortNotice;
+}
+
+export interface ShortNotice {
+  /** It goes into the title of the shared card. Default: `Weekly lists`. */
+  readonly heading?: string;
+  readonly lines: readonly ShortLine[];
+}
+
+/** Clusters that have the same words share a line: `Guests without a copy: z1 (2), z4 (1). See /pve replication missing`. */
+export interface ShortLine {
+  readonly says: string;
+  /** It stands behind the cluster's name. */
+  readonly count?: number;
+  /** This command shows the whole list. */
+  readonly command?: string;
+  /** This sentence follows the line. */
+  readonly advice?: string;
 }
 
 export function defineSchedule(schedule: Schedule): Schedule {

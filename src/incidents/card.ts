@@ -248,10 +248,16 @@ function lastBackupLines(incident: Incident, { now, zone, lastBackupAt }: AlertC
 }
 
 function stateLines(incident: Incident, { zone, nameOf, now }: AlertCardContext): readonly CardText[] {
-  const { acknowledged, snoozed, flaps, state, openedAt, resolvedAt } = incident;
+  const { acknowledged, snoozed, flaps, drops, state, openedAt, resolvedAt } = incident;
   const lines: CardText[] = [];
   if (isFlapping(incident) && state === 'open') {
     lines.push(`Comes and goes: opened ${flaps + 1} times. Muted until it is OK for 30 min.`);
+  }
+  if (drops && !isFlapping(incident)) {
+    const outlook = drops.usual
+      ? 'This one is longer or worse.'
+      : 'The next ones are posted if they are longer or worse.';
+    lines.push(`Comes and goes: ${drops.count} drops within a day. ${outlook}`);
   }
   if (acknowledged) {
     lines.push(cardText`Acknowledged by ${nameOf(acknowledged.by)} ${cardTimeNear(acknowledged.at, now, zone)}`);

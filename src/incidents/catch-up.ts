@@ -35,6 +35,11 @@ export class CatchUp {
     return this.#isMonitored(cluster) && !this.#checkedClusters.has(cluster);
   }
 
+  /** Whether the first check is still worth waiting for. */
+  expectsCheck(cluster: string): boolean {
+    return this.awaitsCheck(cluster) && this.#isUnderWay(cluster);
+  }
+
   /** Whether the problem may have ended unseen. Systems are asked beside the polls, so the first check is not enough. */
   isStale({ id, cluster, news }: Incident): boolean {
     if (!this.#openAtStart.has(id) || !this.#isUnderWay(cluster)) return false;

@@ -25,8 +25,12 @@ const explains = ({ incident }: News, { explainedBy = [] }: News): boolean => ex
 export function followsFromFailedBackups(news: News, open: readonly News[]): boolean {
   const old = guestsWithProblem(news);
   if (news.kind !== 'backup-too-old' || old.length === 0) return false;
-  const failed = new Set(open.filter(({ kind }) => isFailedBackup(kind)).flatMap(affectedVmids));
-  return old.every(({ vmid }) => failed.has(vmid));
+  const failures = open.filter(({ kind }) => isFailedBackup(kind));
+  const failed = new Set(failures.flatMap(affectedVmids));
+  if (old.every(({ vmid }) => failed.has(vmid))) return true;
+  // A job that could not use its storage has failed before its first guest, and names none.
+  const unusable = failures.filter((run) => affectedVmids(run).length === 0).map(({ facts }) => facts?.storage);
+  return news.facts?.oldOn?.every((storage) => unusable.includes(storage)) ?? false;
 }
 
 const affectedVmids = (news: News): number[] => guestsWithProblem(news).map(({ vmid }) => vmid);

@@ -1,6 +1,13 @@
 import { DateTime } from 'luxon';
 import type { Card, CardText } from '../core/card.ts';
-import { alertSince, describeSilence, type Incident, type Silence, withoutAges } from '../core/incident.ts';
+import {
+  alertSince,
+  describeSilence,
+  distinctSilences,
+  type Incident,
+  type Silence,
+  withoutAges,
+} from '../core/incident.ts';
 import { type KeepOffOrder, keepOffText } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
@@ -42,6 +49,8 @@ export interface DailyReportFacts {
   /** These are the open incidents, and those that were resolved since the last daily report. */
   readonly incidents: readonly Incident[];
   readonly silences: readonly Silence[];
+  /** Monitoring has not completed a check of the cluster since the bot started. */
+  readonly isUnchecked?: boolean;
   readonly keepOff?: readonly KeepOffOrder[];
   readonly vitals?: OldestCopies;
   /** These tests ran since the last daily report. */
@@ -52,53 +61,69 @@ export interface DailyReportFacts {
   readonly nameOf: (person: string) => string;
 }
 
-export function dailyReportCard(scene: DailyReportFacts): Card {
-  const { cluster, incidents, now, zone, notes } = scene;
+/** What a cluster's report says, in the sections that a report of several clusters arranges in its own way. */
+export function reportSections(scene: DailyReportFacts) {
+  const { incidents, notes } = scene;
   const open = incidents.filter(({ state }) => state === 'open');
   const ended = incidents.filter(({ state, resolvedAt = 0 }) => state === 'resolved' && resolvedAt >= notes.since);
-  const unproven = ended.filter(hasEndedWithoutProof);
   const resolved = ended.filter((incident) => !hasEndedWithoutProof(incident));
   const recentNews = incidents.flatMap(({ news }) => news).filter((news) => happenedSince(news, notes.since));
+  return {
+    open,
+    unproven: endedLines(ended.filter(hasEndedWithoutProof), 'ended without proof', scene),
+    backups: backupSummary(notes, recentNews, open),
+    remarks: [
+      ...backupWarningLines(notes, recentNews),
+      ...testLines(scene),
+      ...silenceLines(scene),
+      ...dailyNoteLines(notes, 'lines'),
+    ],
+    history: [...endedLines(resolved, 'resolved', scene), ...dailyNoteLines(notes, 'details')],
+  };
+}
 
+export function dailyReportCard(scene: DailyReportFacts): Card {
+  const { cluster, isUnchecked, now, zone, notes } = scene;
+  const { open, unproven, backups, remarks, history } = reportSections(scene);
   const lines = [
     ...(scene.keepOff ?? []).map((order) => keepOffText(order)),
     ...openLines(open, scene),
-    ...endedLines(unproven, 'ended without proof', scene),
-    backupSummary(notes, recentNews, open),
-    ...backupWarningLines(notes, recentNews),
-    ...testLines(scene),
-    ...silenceLines(scene),
-    ...dailyNoteLines(notes, 'lines'),
+    ...unproven,
+    backups.line,
+    ...remarks,
   ];
   if (isWeeklyReportDay(now, zone)) lines.push(...Object.values(notes.updates), ...adviceLines(scene));
   if (open.length > 0) lines.push('Next: {root}alert list');
 
-  const problems = open.length === 0 ? 'no open problems' : countOf(open.length, 'open problem');
   return {
-    title: `Daily report, cluster ${cluster}: ${problems}`,
-    tone: open.length + unproven.length === 0 ? 'good' : 'plain',
+    title: `Daily report, cluster ${cluster}: ${isUnchecked ? 'state UNKNOWN' : openProblems(open.length)}`,
+    tone: open.length + unproven.length === 0 && !isUnchecked ? 'good' : 'plain',
     lines,
-    details: [
-      ...endedLines(resolved, 'resolved', scene),
-      ...dailyNoteLines(notes, 'details'),
-      ...oldestCopyLines(scene),
-    ],
+    details: [...history, ...oldestCopyLines(scene)],
     picture: scene.backups,
-    footer: `${formatDate(now, zone)} · since ${formatWeekdayAndTime(notes.since, zone)}`,
+    footer: reportFooter(scene),
   };
 }
+
+export const openProblems = (count: number): string =>
+  count === 0 ? 'no open problems' : countOf(count, 'open problem');
+
+export const reportFooter = ({ now, notes, zone }: DailyReportFacts): string =>
+  `${formatDate(now, zone)} · since ${formatWeekdayAndTime(notes.since, zone)}`;
 
 const cardTitle = (incident: Incident, scene: DailyReportFacts): string =>
   incidentCard(withoutAges(incident), { ...scene, disabled: new Set() }).title;
 
-/** Each line links to the card of its alert, where the buttons are. */
+/** The line links to the card of its alert, where the buttons are. */
+export function openLine(incident: Incident, scene: DailyReportFacts): CardText {
+  const { held, id } = incident;
+  const link = { says: cardTitle(incident, scene), to: { alert: id } };
+  const whyNotPosted = held ? ` (${held})` : '';
+  return cardText`${link}, since ${formatDayNear(alertSince(incident), scene.now, scene.zone)}${whyNotPosted}`;
+}
+
 function openLines(open: readonly Incident[], scene: DailyReportFacts): readonly CardText[] {
-  const lines = open.slice(0, MAX_OPEN_LINES).map((incident) => {
-    const { held, id } = incident;
-    const link = { says: cardTitle(incident, scene), to: { alert: id } };
-    const whyNotPosted = held ? ` (${held})` : '';
-    return cardText`${link}, since ${formatDayNear(alertSince(incident), scene.now, scene.zone)}${whyNotPosted}`;
-  });
+  const lines = open.slice(0, MAX_OPEN_LINES).map((incident) => openLine(incident, scene));
   if (open.length > MAX_OPEN_LINES) lines.push(`and ${open.length - MAX_OPEN_LINES} more`);
   return lines;
 }
@@ -120,7 +145,7 @@ function distinctAffectedGuests(news: readonly News[]) {
   return [...new Map(news.flatMap(guestsWithProblem).map((guest) => [guest.vmid, guest])).values()];
 }
 
-function backupSummary(notes: DailyNotes, recentNews: readonly News[], open: readonly Incident[]): string {
+function backupSummary(notes: DailyNotes, recentNews: readonly News[], open: readonly Incident[]) {
   const failedRuns = recentNews.filter(({ kind }) => isFailedBackup(kind));
   const failed = distinctAffectedGuests(failedRuns);
   const failedVmids = new Set(failed.map(({ vmid }) => vmid));
@@ -142,8 +167,11 @@ function backupSummary(notes: DailyNotes, recentNews: readonly News[], open: rea
   if (failed.length > 0) parts.push(`${failed.length} FAILED (${listVmidsAndNames(failed)})`);
   if (tooOld.length > 0) parts.push(`${tooOld.length} too old (${listVmidsAndNames(tooOld)})`);
   if (withoutJob.length > 0) parts.push(`${withoutJob.length} without a backup job (${listVmidsAndNames(withoutJob)})`);
-  if (parts.length === 0) return 'Backups: none seen';
-  return `Backups: ${parts.join(', ')}`;
+  return {
+    line: `Backups: ${parts.join(', ') || 'none seen'}`,
+    backedUp: backedUp.size,
+    hasProblems: failed.length + tooOld.length + withoutJob.length > 0,
+  };
 }
 
 function testLines({ tests = [], zone }: DailyReportFacts): readonly string[] {
@@ -167,7 +195,7 @@ function adviceLines({ systems = [] }: DailyReportFacts): readonly string[] {
 }
 
 /** The oldest replica and the oldest backup show what would be lost if everything failed now. */
-function oldestCopyLines({ vitals, now }: DailyReportFacts): readonly string[] {
+export function oldestCopyLines({ vitals, now }: DailyReportFacts): readonly string[] {
   const { replication, backup } = vitals ?? {};
   const age = (at: number) => `${formatDuration(toSeconds(now) - at)} old`;
   const lines: string[] = [];
@@ -178,7 +206,7 @@ function oldestCopyLines({ vitals, now }: DailyReportFacts): readonly string[] {
 
 /** A silence with no end is easily forgotten, so every report names it. */
 function silenceLines({ silences, nameOf }: DailyReportFacts): readonly string[] {
-  return silences
+  return distinctSilences(silences)
     .filter(({ until }) => until === undefined)
     .map((silence) => {
       const { by, reason, id } = silence;

@@ -6,6 +6,8 @@ import { capitalize } from '../core/text/format.ts';
 import { type AlertCardContext, incidentCard } from './card.ts';
 import { linkToAlert } from './card-text.ts';
 import { openMembers, worstKindAndSeverity } from './grouping.ts';
+import { sharedTitle, withAllAlerts } from './shared-card.ts';
+import { mayHaveSharedCause } from './shared-causes.ts';
 
 /** An escalation is a new message about a change of an open alert. Its title is what a phone shows. */
 
@@ -17,16 +19,26 @@ export function isEscalationCurrent(incident: Incident, { members }: Escalation)
 }
 
 /** The card says what is true now, and not what was true when it was posted: an old order must not stay in the channel. */
-export function escalationCard(incident: Incident, escalation: Escalation, scene: AlertCardContext): Card {
+export function escalationCard(
+  incident: Incident,
+  escalation: Escalation,
+  scene: AlertCardContext,
+  alerts: readonly Incident[] = [incident],
+): Card {
   const narrowed = narrowToEscalation(incident, escalation);
   const { title, tone, lines = [], table, code, footer } = incidentCard(narrowed, scene);
   const detailsLine = cardText`Details: ${linkToAlert(incident.id)}`;
-  if (!isEscalationCurrent(incident, escalation)) return { title, tone, lines: [detailsLine] };
+  if (!isEscalationCurrent(incident, escalation)) {
+    const whole = alerts.every(({ state }) => state === 'resolved') ? sharedTitle(title, incident, alerts) : title;
+    return { title: whole, tone, lines: [detailsLine] };
+  }
 
   const urgent = escalation.why === 'asks' && lines.map((line) => adviceOf(line)?.urgent).find(Boolean);
   const prefix = urgent ? `${capitalize(urgent)}.` : `${TITLE_PREFIXES[escalation.why]}:`;
   const job = narrowed === incident ? [] : jobLines(narrowed);
-  return { title: `${prefix} ${title}`, tone, lines: [...job, ...lines, detailsLine], table, code, footer };
+  const card = { title: `${prefix} ${title}`, tone, lines: [...job, ...lines, detailsLine], table, code, footer };
+  if (!openMembers(narrowed).some(mayHaveSharedCause)) return card;
+  return withAllAlerts(card, narrowed, alerts, `${prefix} `);
 }
 
 /** Once a later escalation says it all, an earlier one only links to the alert. */
@@ -54,3 +66,6 @@ function jobLines(incident: Incident): string[] {
   if (!member?.jobId || others.length > 0) return [];
   return [`Job: ${member.jobId}`];
 }
+
+export const supersedes = (later: Escalation, earlier: Escalation): boolean =>
+  later.number > earlier.number && earlier.members.every((member) => later.members.includes(member));

@@ -26,7 +26,7 @@ const MAX_ESCALATIONS = 10;
 const MAX_POINTS = 200;
 
 /** This is what an alert had not reported before. */
-export type AlertChange = Pick<Escalation, 'why' | 'severity' | 'title' | 'members' | 'points'>;
+export type AlertChange = Pick<Escalation, 'why' | 'severity' | 'title' | 'members' | 'points' | 'toldBy'>;
 
 /** A point is one statement of a news item: a severity, an affected thing, or a next step. */
 interface Point {
@@ -221,6 +221,7 @@ const mergeChanges = (pending: AlertChange, change: AlertChange): AlertChange =>
   severity: higherSeverity(pending.severity, change.severity),
   members: [...new Set([...pending.members, ...change.members])],
   points: [...pending.points, ...change.points].slice(0, MAX_POINTS),
+  toldBy: pending.toldBy?.filter((id) => change.toldBy?.includes(id)),
 });
 
 function endOfPause(past: readonly Escalation[], severity: Severity, at: number): number {
@@ -257,4 +258,21 @@ export function isEscalationAnswered(
   const since = escalation?.at ?? 0;
   const isSnoozed = snoozed !== undefined && snoozed.until > now && snoozed.at >= since;
   return isSnoozed || (acknowledged !== undefined && acknowledged.at >= since);
+}
+
+/** Returns those of `alerts` that had already said what the escalation says. */
+export const tellersOf = (escalation: Escalation | undefined, alerts: readonly Incident[]): readonly Incident[] =>
+  alerts.filter(({ id }) => escalation?.toldBy?.includes(id));
+
+/** Whether somebody has answered the alert, or another of `alerts` that had said as much before it. */
+export function isAnsweredOnCard(
+  incident: Incident,
+  alerts: readonly Incident[],
+  minimum: Severity,
+  now: number,
+): boolean {
+  const tellers = tellersOf(lastDueEscalation(incident, minimum, now), alerts);
+  return [incident, ...tellers].some((alert) =>
+    isEscalationAnswered(alert, lastDueEscalation(alert, minimum, now), now),
+  );
 }

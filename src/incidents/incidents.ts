@@ -1,4 +1,4 @@
-import { worded } from '../core/advice.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import { fail } from '../core/failure.ts';
 import {
   type AlertReader,
@@ -13,27 +13,30 @@ import type { News, Severity } from '../core/news.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { LostLead, type StoredOffer } from '../core/store.ts';
 import { readStoredNews } from '../core/stored-news.ts';
-import { toSeconds } from '../core/time-units.ts';
-import { incidentCardKey, incidentKeyPrefix } from '../messages/keys.ts';
+import { incidentKeyPrefix } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
+import { AlertSaver } from './alert-saver.ts';
 import { BackupNightRecorder } from './backup-nights.ts';
 import { CatchUp } from './catch-up.ts';
 import { DailyReport } from './daily-report.ts';
-import { addEscalation, findNotifiableChange, withoutPendingEscalation } from './escalation.ts';
-import { FLAP_WINDOW_MS, groupNews, groupNewsInSlices, resolveIfExpired } from './grouping.ts';
+import { findNotifiableChange, withoutPendingEscalation } from './escalation.ts';
+import { FLAP_WINDOW_MS, groupNewsInSlices, resolveIfExpired } from './grouping.ts';
 import { KeepOffOrders } from './keep-off-orders.ts';
 import { guestsWithProblem } from './kinds.ts';
+import { usualDropReason } from './link-drops.ts';
 import { replicasAtRisk } from './lost-changes.ts';
 import { IncidentMessages } from './messages.ts';
 import { heldAsExistingReason, isHeldAsExisting, MonitoringStarted, type StartUpPhase } from './monitoring-started.ts';
 import { postNodeFullyBack } from './node-fully-back.ts';
-import type { Pagers } from './pagers.ts';
+import type { Pagers, PagersParts } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
 import { overdueRebootNews, type PlannedDowntime, plannedReason, readPlannedDowntimes } from './planned-downtime.ts';
 import { QuietSummary } from './quiet-hours-summary.ts';
 import { isReminderDue } from './reminders.ts';
-import { type GuestRoutingFacts, routeQuietUntil, withRouteMentions } from './routes.ts';
+import type { GuestRoutingFacts } from './routes.ts';
+import { SharedAlerts } from './shared-alerts.ts';
 import { silencedReason } from './silences.ts';
+import { postTestAlert, testIncident } from './test-alert.ts';
 
 export interface KnownGuest extends GuestRoutingFacts {
   readonly vmid: number;
@@ -50,6 +53,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   readonly #orders: KeepOffOrders;
   /** The changes of one cluster happen one after the other. */
   readonly #clusterQueue = new KeyedQueue();
+  readonly #shared: SharedAlerts;
+  readonly #saver: AlertSaver;
   readonly #monitoringStarted: MonitoringStarted;
   readonly #dailyReport: DailyReport;
   readonly #quietSummary: QuietSummary;
@@ -63,10 +68,12 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     this.#parts = parts;
     this.#catchUp = new CatchUp(parts);
     this.#orders = new KeepOffOrders(parts);
-    this.#messages = new IncidentMessages(parts, this.#orders);
+    this.#shared = new SharedAlerts(parts);
+    this.#messages = new IncidentMessages(parts, this.#orders, this.#shared);
+    this.#saver = new AlertSaver(parts, this.#shared, this.#messages);
     this.#monitoringStarted = new MonitoringStarted(parts, this.#orders);
     this.#nights = new BackupNightRecorder(parts);
-    this.#dailyReport = new DailyReport(parts, this.#nights, this.#orders);
+    this.#dailyReport = new DailyReport(parts, this.#nights, this.#orders, this.#catchUp, this.#clusterQueue);
     this.#quietSummary = new QuietSummary(parts, this.#messages);
   }
 
@@ -97,16 +104,15 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
     const silences = changed.length > 0 ? await this.silences(cluster) : [];
     const downtimes = changed.length > 0 ? await this.#readDowntimes(cluster, open, silences, at) : [];
-    for await (const incident of eachInSlices(changed)) {
-      const before = known.find(({ id }) => id === incident.id);
+    for await (const grouped of eachInSlices(changed)) {
+      const before = known.find(({ id }) => id === grouped.id);
+      const incident = before ? grouped : await this.#saver.withEarlierDrops(grouped);
       const change = before && findNotifiableChange(before, incident, at);
       const hasChangedSinceStart = change !== undefined && at >= baseline.until;
       const heldAsExisting = hasChangedSinceStart ? undefined : heldAsExistingReason(incident, before, baseline, at);
       const withAdvice = this.#messages.withThreadAdvice(incident, newsById.get(incident.id) ?? []);
-      const held = heldAsExisting ?? silencedReason(incident, silences) ?? plannedReason(incident, downtimes, at);
-      let next = withHeldReason(withAdvice, held);
-      if (change) next = addEscalation(before, next, change, await this.#messages.postedPlaceKeys(incident), at);
-      await this.#save(next);
+      const held = heldAsExisting ?? heldReason(incident, silences, downtimes, at);
+      await this.#saver.saveChange(before, withHeldReason(withAdvice, held), change, at);
     }
     await this.#dailyReport.note(cluster, notes, at);
     await this.#nights.recordRuns(cluster, news, at);
@@ -152,6 +158,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     for await (const cluster of eachInSlices(Object.keys(this.#parts.config.clusters))) {
       await this.#clusterQueue.run(cluster, () => this.#tickCluster(cluster));
     }
+    await this.#runIsolated('the daily report', () => this.#dailyReport.postIfDue());
   }
 
   /** The open incidents are read once for the whole tick, since news wait in the queue meanwhile. */
@@ -178,7 +185,6 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     // Monitoring has yet to see the backups of a night in which the bot was down.
     if (this.#catchUp.awaitsCheck(cluster)) return;
     await this.#runIsolated('the backups of the night', () => this.#nights.recordMissing(cluster, at));
-    await this.#runIsolated('the daily report', () => this.#dailyReport.postIfDue(cluster, at));
   }
 
   async #tickIncident(
@@ -187,10 +193,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     downtimes: readonly PlannedDowntime[],
     at: number,
   ): Promise<void> {
-    const silenced = silencedReason(before, silences) ?? plannedReason(before, downtimes, at);
-    const held = isHeldAsExisting(before) ? before.held : silenced;
+    const held = isHeldAsExisting(before) ? before.held : heldReason(before, silences, downtimes, at);
     let incident = withHeldReason(resolveIfExpired(before, at), held);
-    if (incident.state !== before.state || incident.held !== before.held) await this.#save(incident);
+    if (incident.state !== before.state || incident.held !== before.held)
+      incident = await this.#saver.saveChange(before, incident, undefined, at);
     incident = await this.#remindIfDue(incident, at);
     await this.#messages.show(incident);
     await this.#messages.postInThread(incident, []);
@@ -219,7 +225,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     if (outcome === 'later') return incident;
     // An alert that nobody can read yet is posted once when the platform is back, and not together with its reminder.
     const next = outcome === 'sent' ? reminded : { ...incident, remindedAt: at };
-    await this.#save(next);
+    await this.#saver.save(next);
     return next;
   }
 
@@ -249,7 +255,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       if (incident.state === 'resolved') refuse(action, 'it is resolved');
       const at = this.#parts.clock.now();
       const next = change(withoutPendingEscalation(incident, at), at);
-      await this.#save(next);
+      await this.#saver.save(next);
       await this.#messages.show(next);
       return next;
     });
@@ -257,24 +263,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   /** Posts an alert of that severity wherever a real one would go. */
   async test(cluster: string, severity: Severity, person: string): Promise<readonly TestAlertResult[]> {
-    const { clock, outbox, nameOf, store } = this.#parts;
-    const now = clock.now();
-    const incident = testIncident(cluster, severity, nameOf(person), now);
-    const results: Promise<TestAlertResult>[] = [];
-    for (const route of this.#messages.routes(incident)) {
-      const place = placeKey(route.place);
-      const quietUntil = routeQuietUntil(route, severity, this.#messages.zone(cluster), now);
-      if (quietUntil !== undefined) {
-        results.push(Promise.resolve({ place, quietUntil }));
-        continue;
-      }
-      const key = incidentCardKey(incident.id, route.place);
-      if (!(await store.message(key))) {
-        const card = withRouteMentions(await this.card(incident), route, severity, this.#parts.adminsOn);
-        await outbox.show(key, route.place, card);
-      }
-      results.push(outbox.firstTryResult(key).then(({ posted, why }) => ({ place, note: posted?.note, failed: why })));
-    }
+    const incident = testIncident(cluster, severity, this.#parts.nameOf(person), this.#parts.clock.now());
+    const results = await postTestAlert(incident, this.#messages, this.#parts);
     return Promise.all([...results, ...(this.pagers?.test(incident) ?? [])]);
   }
 
@@ -311,6 +301,22 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     return this.#messages.card(incident, escalation);
   }
 
+  /** Returns the alerts that share a card with this one, itself among them. At one of its channels, only those shown there. */
+  onCardOf(incident: Incident, place?: ChatPlace): readonly Incident[] {
+    const isAlertChannel =
+      place && this.#messages.routes(incident).some((route) => placeKey(route.place) === placeKey(place));
+    return isAlertChannel ? this.#messages.shownAt(incident, place) : this.#shared.onCardOf(incident);
+  }
+
+  get forPagers(): Pick<PagersParts, 'card' | 'onCardOf' | 'isStale' | 'isUndelivered'> {
+    return {
+      card: (incident, escalation, alerts) => this.#messages.card(incident, escalation, alerts),
+      onCardOf: (incident) => this.#shared.onCardOf(incident),
+      isStale: (incident) => this.isStale(incident),
+      isUndelivered: (incident) => this.#messages.isUndelivered(incident),
+    };
+  }
+
   orders(cluster: string) {
     return this.#orders.of(cluster);
   }
@@ -339,6 +345,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const open = await store.incidents({ states: ['open'], limit: 5000 });
     const resolved = await store.incidents({ states: ['resolved'], limit: 5000 });
     this.#catchUp.begin(open);
+    this.#shared.load([...open, ...resolved], this.#parts.clock.now());
     const withLostChanges = resolved.filter((incident) => replicasAtRisk(incident).length > 0);
     for await (const { id, cluster } of eachInSlices([...open, ...withLostChanges]))
       await this.#clusterQueue.run(cluster, async () => {
@@ -359,26 +366,15 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   settled(): Promise<void> {
     return this.#clusterQueue.settled();
   }
-
-  #save(incident: Incident): Promise<void> {
-    return this.#parts.store.saveIncident(incident);
-  }
 }
 
-function testIncident(cluster: string, severity: Severity, askedBy: string, now: number): Incident {
-  const words = worded(`TEST ALERT, ${severity}: nothing is wrong`, [`Asked for by ${askedBy}.`]);
-  const news: News = {
-    kind: 'test',
-    severity,
-    cluster,
-    incident: 'test',
-    phase: 'opens',
-    at: toSeconds(now),
-    ...words,
-  };
-  const [incident] = groupNews([], [news], now).changed;
-  if (!incident) throw new Error('a test alert became no incident');
-  return { ...incident, id: `test-${now.toString(36)}` };
+function heldReason(
+  incident: Incident,
+  silences: readonly Silence[],
+  downtimes: readonly PlannedDowntime[],
+  at: number,
+) {
+  return silencedReason(incident, silences) ?? plannedReason(incident, downtimes, at) ?? usualDropReason(incident, at);
 }
 
 /** `held` says why the incident is not posted. Undefined lets it be posted. */

@@ -1,37 +1,47 @@
-import { createHash } from 'node:crypto';
 import { worded } from '../core/advice.ts';
 import type { Card, CardButton } from '../core/card.ts';
 import type { ChatPlace } from '../core/chat.ts';
-import { type AdviceLine, type Escalation, type Incident, withoutAges } from '../core/incident.ts';
-import type { News } from '../core/news.ts';
-import { hasTrait, isKind } from '../core/news-kinds.ts';
-import { canonicalJson } from '../core/plan.ts';
+import { cardIdOf, type Escalation, type Incident } from '../core/incident.ts';
+import { KeyedQueue } from '../core/keyed-queue.ts';
+import type { News, Severity } from '../core/news.ts';
 import type { StoredOffer } from '../core/store.ts';
-import { cardText } from '../core/text/card-text.ts';
-import { countOf, formatDuration } from '../core/text/format.ts';
-import { incidentCardKey, incidentKeyPrefix } from '../messages/keys.ts';
+import { alertCardKey, incidentCardKey, incidentKeyPrefix, reminderKey } from '../messages/keys.ts';
 import { storedOffer } from '../messages/notices.ts';
 import { withoutRefusedOffers } from '../messages/offer-checks.ts';
 import { placeKey } from '../messages/places.ts';
-import { type AlertCardContext, incidentCard, incidentOffers, incidentTone } from './card.ts';
-import { linkToAlert } from './card-text.ts';
-import { newsHeadline } from './ending.ts';
-import { isEscalationAnswered } from './escalation.ts';
-import { escalationCard, isEscalationCurrent, outdatedEscalationCard } from './escalation-card.ts';
+import { type AlertCardContext, incidentCard, incidentOffers } from './card.ts';
+import { CardDeliveries } from './card-deliveries.ts';
+import { isAnsweredOnCard, isEscalationAnswered, tellersOf } from './escalation.ts';
+import { escalationCard, isEscalationCurrent, outdatedEscalationCard, supersedes } from './escalation-card.ts';
 import type { KeepOffOrders } from './keep-off-orders.ts';
-import { groupOfKind, hasSeverityAtLeast } from './kinds.ts';
+import { hasSeverityAtLeast } from './kinds.ts';
 import type { IncidentMessagesParts } from './parts.ts';
-import { FIRST_REMINDER_MS, remindersLeft, secondsUnanswered } from './reminders.ts';
+import { reminderCard } from './reminder-card.ts';
+import { FIRST_REMINDER_MS, remindersLeft } from './reminders.ts';
 import {
   type AlertRoute,
   clusterAlertRoutes,
+  joinRoutes,
+  reachesSamePeople,
   routeQuietUntil,
   routesForIncident,
   withRouteMentions,
 } from './routes.ts';
+import type { SharedAlerts } from './shared-alerts.ts';
+import { leadOf, withAllAlerts, withClusterLabels } from './shared-card.ts';
 import { offersFromConfig } from './site-offers.ts';
-import { isNetworkFault } from './system-groups.ts';
-import { currentThreadLines, withAdvisingLines } from './thread-lines.ts';
+import { newsForThread, threadLineCard, threadLineHash } from './thread-cards.ts';
+import { withAdvisingLines } from './thread-lines.ts';
+
+/** This is what the card of an alert shows at one place. Mostly that is the alert alone. */
+interface CardView {
+  readonly alerts: readonly Incident[];
+  /** The one that speaks for them. The scene is its own. */
+  readonly lead: Incident;
+  readonly scene: AlertCardContext;
+  /** It mentions the people of all of them. */
+  readonly route: AlertRoute;
+}
 
 /** The offers say which command each button of the card stands for. */
 interface CardWithOffers {
@@ -49,10 +59,16 @@ export class IncidentMessages {
   readonly #resolvedWithWorkLeft = new Set<string>();
   /** These thread lines came before the card of their incident was posted. The key is the incident's id. */
   readonly #delayedLines = new Map<string, News[]>();
+  readonly #shared: SharedAlerts;
+  readonly #deliveries: CardDeliveries;
+  /** Several clusters write to a shared card, and an older state of it must not come last. */
+  readonly #cardQueue = new KeyedQueue();
 
-  constructor(parts: IncidentMessagesParts, orders: KeepOffOrders) {
+  constructor(parts: IncidentMessagesParts, orders: KeepOffOrders, shared: SharedAlerts) {
     this.#parts = parts;
     this.#orders = orders;
+    this.#shared = shared;
+    this.#deliveries = new CardDeliveries(parts);
   }
 
   zone(cluster: string): string {
@@ -75,18 +91,24 @@ export class IncidentMessages {
   }
 
   /** Posts the card where it may be posted by now, and edits it wherever it was posted. */
-  async show(incident: Incident): Promise<void> {
+  show(incident: Incident): Promise<void> {
+    return this.#cardQueue.run(cardIdOf(incident), () => this.#show(incident));
+  }
+
+  async #show(incident: Incident): Promise<void> {
     const scene = await this.scene(incident);
-    const routedPlaces = new Set(this.routes(incident).map(({ place }) => placeKey(place)));
-    for (const route of this.#clusterRoutes(incident.cluster)) {
-      const key = incidentCardKey(incident.id, route.place);
-      const card = withRouteMentions(incidentCard(incident, scene), route, incident.severity, this.#parts.adminsOn);
-      const shown = await this.#withOffers(incident, scene, card);
-      const mayPost = routedPlaces.has(placeKey(route.place)) && this.mayPost(incident, route, scene.now);
-      const hasChanged = await this.#showIfChanged(key, shown, mayPost ? route.place : undefined);
-      if (hasChanged) await this.#editReminders(incident, route);
+    for (const clusterRoute of this.#clusterRoutes(incident.cluster)) {
+      const { place } = clusterRoute;
+      const view = await this.#viewAt(incident, clusterRoute, scene);
+      const { alerts, lead } = view;
+      const card = this.#withMentions(withAllAlerts(incidentCard(lead, view.scene), lead, alerts), view);
+      const route = this.#routeTo(incident, place);
+      const postAt = route && this.mayPost(incident, route, scene.now) ? place : undefined;
+      const key = alertCardKey(incident, place);
+      if (await this.#showIfChanged(key, await this.#withOffers(view, card), postAt)) await this.#editReminders(view);
+      // Alerts that have ended get no tick, so the last one on a card puts the escalations of all right.
+      for (const alert of lead.state === 'resolved' ? alerts : [incident]) await this.#showEscalations(alert, view);
     }
-    await this.#showEscalations(incident, scene);
     await this.#correctThread(incident, scene);
     if (incident.state !== 'resolved') return;
 
@@ -94,8 +116,34 @@ export class IncidentMessages {
       this.#resolvedWithWorkLeft.add(incident.id);
     } else {
       this.#resolvedWithWorkLeft.delete(incident.id);
-      this.#forgetShownCards(incident.id);
+      this.#forgetShownCards(incident);
     }
+  }
+
+  /** Returns the alerts that the card of this one shows at a place. A channel sees only those that are routed to it. */
+  shownAt(incident: Incident, place: ChatPlace): readonly Incident[] {
+    const routed = this.#shared.onCardOf(incident).filter((alert) => this.#routeTo(alert, place));
+    return routed.length > 0 ? routed : [incident];
+  }
+
+  async #viewAt(incident: Incident, route: AlertRoute, scene: AlertCardContext): Promise<CardView> {
+    const alerts = this.shownAt(incident, route.place);
+    const lead = leadOf(alerts, scene.now);
+    return {
+      alerts,
+      lead,
+      scene: lead.id === incident.id ? scene : await this.scene(lead),
+      route: alerts.map((alert) => this.#routeTo(alert, route.place) ?? route).reduce(joinRoutes),
+    };
+  }
+
+  #routeTo(incident: Incident, place: ChatPlace): AlertRoute | undefined {
+    return this.routes(incident).find((route) => placeKey(route.place) === placeKey(place));
+  }
+
+  /** A card that could not be posted in time arrives when all is over, and must call nobody then. */
+  #withMentions(card: Card, { lead, route }: CardView, severity: Severity = lead.severity): Card {
+    return lead.state === 'resolved' ? card : withRouteMentions(card, route, severity, this.#parts.adminsOn);
   }
 
   /**
@@ -115,51 +163,66 @@ export class IncidentMessages {
   }
 
   /** Returns the places whose platform has the incident's card, so that a change of it is only an edit there. */
-  async postedPlaceKeys({ id, cluster }: Incident): Promise<readonly string[]> {
+  async postedPlaceKeys(incident: Incident): Promise<readonly string[]> {
     const keys: string[] = [];
-    for (const { place } of this.#clusterRoutes(cluster)) {
-      const message = await this.#parts.store.message(incidentCardKey(id, place));
+    for (const { place } of this.#clusterRoutes(incident.cluster)) {
+      const message = await this.#parts.store.message(alertCardKey(incident, place));
       if (message?.posted || message?.perhaps) keys.push(placeKey(place));
     }
     return keys;
   }
 
+  /** Whether the alert's card waits at every place, so that the chat is most likely out of reach. */
+  isUndelivered(incident: Incident): Promise<boolean> {
+    return this.#deliveries.areAllWaiting(this.routes(incident).map(({ place }) => alertCardKey(incident, place)));
+  }
+
   /** At each place the newest escalation says it all, and has the buttons. */
-  async #showEscalations(incident: Incident, scene: AlertCardContext): Promise<void> {
-    const due = (incident.escalations ?? []).filter(({ at }) => at <= scene.now);
-    if (due.length === 0) return;
-    for (const route of this.routes(incident)) {
-      const dueHere = due.filter(
-        ({ places, severity }) =>
-          places.includes(placeKey(route.place)) && hasSeverityAtLeast(severity, route.severity),
-      );
-      for (const escalation of dueHere) {
-        const isOutdated = dueHere.some((other) => supersedes(other, escalation));
-        await this.#showEscalation(incident, escalation, route, scene, isOutdated);
-      }
+  async #showEscalations(incident: Incident, view: CardView): Promise<void> {
+    const route = incident.escalations && this.#routeTo(incident, view.route.place);
+    if (!route) return;
+    const due = (incident.escalations ?? [])
+      .filter(({ at, places }) => at <= view.scene.now && places.includes(placeKey(route.place)))
+      .filter(({ severity }) => hasSeverityAtLeast(severity, route.severity))
+      .filter((escalation) => !tellersOf(escalation, view.alerts).some((by) => this.#hasTold(by, escalation, route)));
+    for (const escalation of due) {
+      const isOutdated = due.some((other) => supersedes(other, escalation));
+      await this.#showEscalation(incident, escalation, route, view, isOutdated);
     }
+  }
+
+  /** Another cluster may call other people in the same channel, or have had quiet hours then. */
+  #hasTold(teller: Incident, { severity, at }: Escalation, route: AlertRoute): boolean {
+    const own = this.#routeTo(teller, route.place);
+    if (!own || !reachesSamePeople(own, route)) return false;
+    const isQuiet = (one: AlertRoute) => routeQuietUntil(one, severity, this.zone(teller.cluster), at) !== undefined;
+    return !isQuiet(own) || isQuiet(route);
   }
 
   async #showEscalation(
     incident: Incident,
     escalation: Escalation,
     route: AlertRoute,
-    scene: AlertCardContext,
+    view: CardView,
     isOutdated: boolean,
   ): Promise<void> {
+    const { alerts, lead } = view;
     const key = `${incidentCardKey(incident.id, route.place)}/escalation/${escalation.number}`;
-    const card = isOutdated
-      ? outdatedEscalationCard(incident, escalation)
-      : escalationCard(incident, escalation, scene);
+    const scene = lead.id === incident.id ? view.scene : await this.scene(incident);
     if (isOutdated || !isEscalationCurrent(incident, escalation)) {
+      // The end of one cluster's part must not read like the end of all.
+      const isOver = !isOutdated && (alerts.length === 1 || lead.state === 'resolved');
+      const card = isOver
+        ? escalationCard(incident, escalation, scene, alerts)
+        : outdatedEscalationCard(incident, escalation);
       await this.#showIfChanged(key, { card, offers: [] });
       return;
     }
-    const mentioning = withRouteMentions(card, route, escalation.severity, this.#parts.adminsOn);
-    const shown = await this.#withOffers(incident, scene, mentioning);
+    const card = this.#withMentions(escalationCard(incident, escalation, scene, alerts), view, escalation.severity);
     const isQuiet = routeQuietUntil(route, escalation.severity, scene.zone, scene.now) !== undefined;
-    const mayPost = incident.held === undefined && !isQuiet && !isEscalationAnswered(incident, escalation, scene.now);
-    await this.#showIfChanged(key, shown, mayPost ? route.place : undefined);
+    const isWanted = incident.held === undefined && !isQuiet && !isEscalationAnswered(incident, escalation, scene.now);
+    const mayPost = isWanted && !(await this.#deliveries.isLate(alertCardKey(incident, route.place)));
+    await this.#showIfChanged(key, await this.#withOffers(view, card), mayPost ? route.place : undefined);
   }
 
   /** Returns the ids of resolved incidents whose card will change once somebody has done what it asks for. */
@@ -167,9 +230,12 @@ export class IncidentMessages {
     return [...this.#resolvedWithWorkLeft];
   }
 
-  async card(incident: Incident, escalation?: Escalation): Promise<Card> {
+  /** `alerts` are those that the reader gets on one card. */
+  async card(incident: Incident, escalation?: Escalation, alerts: readonly Incident[] = [incident]): Promise<Card> {
     const scene = await this.scene(incident);
-    const card = escalation ? escalationCard(incident, escalation, scene) : incidentCard(incident, scene);
+    const card = escalation
+      ? escalationCard(incident, escalation, scene, alerts)
+      : withAllAlerts(incidentCard(incident, scene), incident, alerts);
     const offers = incidentOffers(incident, scene, this.#parts.known);
     const { offers: _, ...fitted } = await this.fit(incident.cluster, { ...card, offers });
     return fitted;
@@ -204,8 +270,9 @@ export class IncidentMessages {
     let isCardPending = false;
     const scene = await this.scene(incident);
     for (const { place } of this.routes(incident)) {
-      const cardKey = incidentCardKey(incident.id, place);
-      const message = await store.message(cardKey);
+      // A shared card has a row for each alert instead.
+      if (this.shownAt(incident, place).length > 1) continue;
+      const message = await store.message(alertCardKey(incident, place));
       if (!message) continue;
       if (!message.posted) {
         isCardPending = true;
@@ -214,7 +281,7 @@ export class IncidentMessages {
       const thread: ChatPlace = { ...place, thread: message.posted.thread ?? message.posted.message };
       for (const line of lines) {
         const card = await this.fit(incident.cluster, threadLineCard(incident, line, scene));
-        await outbox.show(`${cardKey}/${threadLineHash(line)}`, thread, card);
+        await outbox.show(`${incidentCardKey(incident.id, place)}/${threadLineHash(line)}`, thread, card);
       }
     }
     if (isCardPending) this.#delayedLines.set(incident.id, lines);
@@ -247,8 +314,9 @@ export class IncidentMessages {
     const now = this.#parts.clock.now();
     const cards: { route: AlertRoute; ageMs: number; isPosted: boolean }[] = [];
     for (const route of this.routes(incident)) {
-      const message = await this.#parts.store.message(incidentCardKey(incident.id, route.place));
-      if (message && this.mayPost(incident, route, now)) {
+      const message = await this.#parts.store.message(alertCardKey(incident, route.place));
+      const isAnswered = isAnsweredOnCard(incident, this.shownAt(incident, route.place), 'critical', now);
+      if (message && this.mayPost(incident, route, now) && !isAnswered) {
         cards.push({ route, ageMs: now - message.at, isPosted: message.posted !== undefined });
       }
     }
@@ -256,35 +324,44 @@ export class IncidentMessages {
     // A place that got the card a little later, since it was not critical at first, is reminded with the others.
     const toRemind = cards.filter(({ ageMs, isPosted }) => isPosted && ageMs >= FIRST_REMINDER_MS / 3);
     if (toRemind.length === 0) return 'undelivered';
-    for (const { route } of toRemind) await this.#showReminder(incident, route, incident.reminders);
+    const scene = await this.scene(incident);
+    for (const { route } of toRemind) {
+      const view = await this.#viewAt(incident, route, scene);
+      if (remindersLeft(incident, view.alerts) < 0) continue;
+      // The reminders of a shared card are numbered together, so the first alert that is due posts each.
+      if (await this.#parts.store.message(reminderKey(incident, route.place, incident.reminders))) continue;
+      const { reminders, remindedAt } = incident;
+      await this.#showReminder({ ...view, lead: { ...view.lead, reminders, remindedAt } }, reminders);
+    }
     return 'sent';
   }
 
-  async #editReminders(incident: Incident, route: AlertRoute): Promise<void> {
-    for (let number = 1; number <= incident.reminders; number += 1) {
-      const message = await this.#parts.store.message(reminderKey(incident.id, route.place, number));
-      if (message) await this.#showReminder(incident, route, number);
+  async #editReminders(view: CardView): Promise<void> {
+    const count = Math.max(...view.alerts.map(({ reminders }) => reminders));
+    for (let number = 1; number <= count; number += 1) {
+      const message = await this.#parts.store.message(reminderKey(view.lead, view.route.place, number));
+      if (message) await this.#showReminder(view, number);
     }
   }
 
-  async #showReminder(incident: Incident, route: AlertRoute, number: number): Promise<void> {
+  async #showReminder(view: CardView, number: number): Promise<void> {
     const { outbox, store } = this.#parts;
-    const scene = await this.scene(incident);
-    const card = withRouteMentions(reminderCard(incident, scene), route, incident.severity, this.#parts.adminsOn);
-    const isUnanswered = incident.state === 'open' && incident.acknowledged === undefined;
-    const shown = isUnanswered ? await this.#withOffers(incident, scene, card) : { card, offers: [] };
+    const { alerts, lead, scene, route } = view;
+    const card = this.#withMentions(reminderCard(lead, alerts, scene), view);
+    const isUnanswered = lead.state === 'open' && lead.acknowledged === undefined;
+    const shown = isUnanswered ? await this.#withOffers(view, card) : { card, offers: [] };
     await store.saveOffers(shown.offers);
-    await outbox.show(reminderKey(incident.id, route.place, number), route.place, shown.card);
+    await outbox.show(reminderKey(lead, route.place, number), route.place, shown.card);
   }
 
-  async #withOffers(incident: Incident, scene: AlertCardContext, written: Card): Promise<CardWithOffers> {
+  async #withOffers({ alerts, lead: incident, scene }: CardView, written: Card): Promise<CardWithOffers> {
     const judge = this.#parts.offerChecks?.judgeFor(incident.cluster, incident.id);
     const wanted = { ...written, offers: incidentOffers(incident, scene, this.#parts.known, judge) };
     const checked = judge ? withoutRefusedOffers(wanted, judge) : wanted;
     const { offers: possible, ...card } = await this.fit(incident.cluster, checked);
     const offers: StoredOffer[] = [];
     const actions: CardButton[] = [];
-    for (const offer of possible) {
+    for (const offer of withClusterLabels(possible, incident, alerts)) {
       const stored = { ...storedOffer(incident.cluster, incidentKeyPrefix(incident.id), offer), at: scene.now };
       offers.push(stored);
       actions.push({ ref: stored.ref, label: offer.label, style: offer.style });
@@ -296,9 +373,10 @@ export class IncidentMessages {
   /** Whether a message of the incident still shows this button. */
   async showsOffer({ cluster, notice, ref }: StoredOffer): Promise<boolean> {
     const id = notice.slice(incidentKeyPrefix('').length);
+    const incident = (await this.#parts.store.incident(id)) ?? { id };
     for (const { place } of this.#clusterRoutes(cluster)) {
-      const reminderKeys = [1, 2, 3].map((number) => reminderKey(id, place, number));
-      for (const key of [incidentCardKey(id, place), ...reminderKeys]) {
+      const reminderKeys = [1, 2, 3].map((number) => reminderKey(incident, place, number));
+      for (const key of [alertCardKey(incident, place), ...reminderKeys]) {
         const message = await this.#parts.store.message(key);
         if (message?.card.actions?.some((action) => action.ref === ref)) return true;
       }
@@ -312,66 +390,10 @@ export class IncidentMessages {
     return [...new Map(routes.map((route) => [placeKey(route.place), route])).values()];
   }
 
-  #forgetShownCards(id: string): void {
+  #forgetShownCards(incident: Incident): void {
+    const prefixes = [incident.id, cardIdOf(incident)].map((id) => `${incidentKeyPrefix(id)}/`);
     for (const key of this.#shownCards.keys()) {
-      if (key.startsWith(`${incidentKeyPrefix(id)}/`)) this.#shownCards.delete(key);
+      if (prefixes.some((prefix) => key.startsWith(prefix))) this.#shownCards.delete(key);
     }
   }
 }
-
-const supersedes = (later: Escalation, earlier: Escalation): boolean =>
-  later.number > earlier.number && earlier.members.every((member) => later.members.includes(member));
-
-const reminderKey = (id: string, place: ChatPlace, number: number): string =>
-  `${incidentCardKey(id, place)}/reminder/${number}`;
-
-function reminderCard(incident: Incident, scene: AlertCardContext): Card {
-  const { title, tone } = incidentCard(withoutAges(incident), scene);
-  const detailsLine = cardText`Details: ${linkToAlert(incident.id)}`;
-  if (incident.state === 'resolved') {
-    if (tone === 'warning') return { title, tone, lines: ['It is over, but something is left to do', detailsLine] };
-    return { title, tone, lines: [detailsLine] };
-  }
-  if (incident.acknowledged) {
-    return { title, tone, lines: [`Acknowledged by ${scene.nameOf(incident.acknowledged.by)}`, detailsLine] };
-  }
-  const left = remindersLeft(incident);
-  const outlook = left > 0 ? `${countOf(left, 'more reminder')} will follow.` : 'This is the last reminder.';
-  return {
-    title: `STILL OPEN after ${formatDuration(secondsUnanswered(incident))}: ${title}`,
-    tone,
-    lines: ['Nobody has acknowledged it yet.', outlook, detailsLine],
-  };
-}
-
-/** News after the first go into the thread. Problems that come and go in numbers stand in the card's table instead. */
-function newsForThread(incident: Incident, news: readonly News[]): readonly News[] {
-  const isSharedNetworkCard =
-    incident.news.some(isNetworkFault) && incident.news.some((item) => item.incident !== incident.key);
-  if (groupOfKind(incident.kind) !== undefined || isSharedNetworkCard) return [];
-  const [first] = incident.news;
-  const isFirst = (item: News) => first !== undefined && threadLineHash(item) === threadLineHash(first);
-  return news.filter((item) => !isFirst(item) && !isRedundantFencingMail(incident, item));
-}
-
-function threadLineCard(incident: Incident, line: Omit<AdviceLine, 'print'>, scene: AlertCardContext): Card {
-  const lines = currentThreadLines(incident, line, scene);
-  return { title: newsHeadline(line), tone: threadLineTone(line), lines: lines.length > 0 ? lines : undefined };
-}
-
-function threadLineTone({ phase, severity, unseen }: Omit<AdviceLine, 'print'>): Card['tone'] {
-  if (phase !== 'ends') return incidentTone({ state: 'open', severity, news: [] });
-  return unseen ? 'plain' : 'good';
-}
-
-/** A line with the same hash is edited, not posted again. A guest's line keeps its hash when its times are known better. */
-function threadLineHash({ title: _title, lines: _lines, advice: _advice, ...news }: News): string {
-  const { kind, incident, guest, from, to, endedAt, startedAt } = news;
-  const hash = (value: unknown) => createHash('sha256').update(canonicalJson(value)).digest('hex').slice(0, 12);
-  if (!hasTrait(kind, 'failover') && kind !== 'replication-followup-of-failover') return hash(news);
-  return hash([kind, incident, guest?.vmid, from, to, endedAt === undefined, startedAt].map((part) => part ?? null));
-}
-
-/** Proxmox sends mails about a fencing, but monitoring reports that itself, with more detail. */
-const isRedundantFencingMail = ({ news }: Incident, { kind }: News): boolean =>
-  isKind(kind, 'node-fencing-started', 'node-fenced') && news.some((item) => item.kind === 'node-lost');

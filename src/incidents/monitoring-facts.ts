@@ -1,17 +1,24 @@
+import type { ClusterMemories } from '../core/last-seen.ts';
 import { guestsToBackUp, lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
+import { isSilentIn, lastSeenIn } from '../monitoring/last-seen.ts';
 import type { Poller } from '../monitoring/poller.ts';
+import { remoteStoragesOf } from '../monitoring/systems/backups/index.ts';
 import type { IncidentParts } from './parts.ts';
 
-/** Incidents ask monitoring for these facts, besides getting its news. */
-export type MonitoringFacts = Required<
-  Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'systems' | 'nodesUp'>
->;
+/** Incidents and commands ask monitoring for these facts, besides getting its news. */
+export type MonitoringFacts = ClusterMemories &
+  Required<
+    Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'systems' | 'nodesUp' | 'remoteStorages'>
+  >;
 
 export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
   lastGood: (cluster, vmid) => lastBackupTime(poller.memory(cluster), vmid),
   marks: (cluster, vmid) => poller.guest(cluster, vmid),
+  lastSeen: (cluster) => lastSeenIn(poller.memory(cluster)),
+  isSilent: (cluster) => isSilentIn(poller.memory(cluster)),
   systems: (cluster) => poller.systems(cluster),
   nodesUp: (cluster) => poller.nodesUp(cluster),
+  remoteStorages: (cluster) => remoteStoragesOf(poller.memory(cluster)?.parts),
   size: (cluster) => poller.size(cluster),
   guests: (cluster) => guestsToBackUp(poller.memory(cluster)),
   vitals: (cluster) => ({ ...oldestBackup(poller.memory(cluster)), ...poller.vitals(cluster) }),

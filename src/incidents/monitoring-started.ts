@@ -1,18 +1,16 @@
 import { z } from 'zod';
-import type { Card } from '../core/card.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import { type Incident, isMonitoringGap } from '../core/incident.ts';
-import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../core/keep-off.ts';
+import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { News } from '../core/news.ts';
-import { countOf } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
 import { placeKey } from '../messages/places.ts';
-import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { openMembers } from './grouping.ts';
 import type { KeepOffOrders } from './keep-off-orders.ts';
 import { guestsWithProblem, type MonitoringStart, predatesMonitoring } from './kinds.ts';
+import { type FirstLook, sharedStartCard, startCard } from './monitoring-started-card.ts';
 import type { IncidentParts } from './parts.ts';
 import { clusterAlertRoutes } from './routes.ts';
-import { isSystemNews } from './system-groups.ts';
 
 /**
  * When monitoring of a cluster starts, it finds problems that have existed for days. They share one card, and from then
@@ -32,8 +30,6 @@ const EXISTED_IN_EARLIER_RELEASES = 'as found at the first look';
 
 export const isHeldAsExisting = ({ held }: Pick<Incident, 'held'>): boolean =>
   held === EXISTED_AT_START || held === EXISTED_IN_EARLIER_RELEASES;
-
-const MAX_ROWS = 30;
 
 /**
  * Returns the reason to hold back an incident that existed when monitoring started. It is held until it gets worse,
@@ -67,58 +63,6 @@ function widens(before: Incident, news: News): boolean {
   return !wasOpen || guestsWithProblem(news).some(({ vmid }) => !knownVmids.has(vmid));
 }
 
-const ONLY_CHANGES = 'From now on, only changes are posted here.';
-
-/** This is the bot's first message, so it suggests three commands that change nothing. */
-function commandsToTry(size: ClusterSize): string {
-  const overview = size?.nodes === 1 ? 'cluster status' : 'quorum';
-  return `Try: {root}${overview}, {root}backup list, {root}help`;
-}
-
-type ClusterSize = ReturnType<NonNullable<IncidentParts['size']>>;
-
-/** Problems of systems are listed one by one, even when they share a card. */
-function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[] {
-  const { id } = incident;
-  const open = openMembers(incident);
-  if (open.some(isSystemNews)) return open.map((news) => ({ ...news, id }));
-  // An open member comes first, since the very last news may be good news about another guest or node.
-  const newest = open.at(-1) ?? incident.news.at(-1);
-  if (!newest) throw new Error(`alert ${id} has no news`);
-  return [{ ...newest, id, severity: incident.severity }];
-}
-
-function startCard(cluster: string, incidents: readonly Incident[], size: ClusterSize, orders: NodeOrders): Card {
-  const problems = incidents.filter(isHeldAsExisting).flatMap(problemsOf);
-  const intro = [ONLY_CHANGES];
-  if (size) intro.unshift(`The bot sees ${countOf(size.nodes, 'node')} and ${countOf(size.guests, 'guest')}.`);
-  const [first] = problems;
-  if (!first && incidents.some(isMonitoringGap))
-    return { title: `Monitoring started: state of cluster ${cluster} UNKNOWN`, tone: 'warning', lines: intro };
-  if (!first) {
-    const title = `Monitoring started: no problems on cluster ${cluster}`;
-    return { title, tone: 'good', lines: [...intro, commandsToTry(size)] };
-  }
-
-  const title = `Monitoring started: ${countOf(problems.length, 'existing problem')} on cluster ${cluster}`;
-  const nodes = nodesOfNews(problems);
-  // A single problem is shown whole, with its own next step.
-  if (problems.length === 1) {
-    const whole = applyOrdersToNews(first, orders);
-    const lines = [whole.title, ...bodyOf(whole), ...intro, commandsToTry(size)];
-    return { title, tone: 'warning', nodes, lines, code: shellBlock([whole]) };
-  }
-  const rows = problems.slice(0, MAX_ROWS).map((problem) => [problem.id, problem.severity, titleOf(problem)]);
-  if (problems.length > MAX_ROWS) rows.push([`… ${problems.length - MAX_ROWS} more`, '', '']);
-  return {
-    title,
-    tone: 'warning',
-    nodes,
-    lines: [...intro, `Next: {root}alert show id:${first.id}`, commandsToTry(size)],
-    table: { columns: ['Id', 'Severity', 'Problem'], rows },
-  };
-}
-
 /**
  * A clock that was ahead at the start, and is set right, would make the start-up phase last for hours, and all that
  * happens in them would count as old. Nobody knows how much of the phase is left then, so it ends at once.
@@ -130,11 +74,14 @@ function correctForClockSetBack(baseline: StartUpPhase, at: number): StartUpPhas
   return { since: since - shiftMs, until: at, looked: looked && looked - shiftMs };
 }
 
-/** Tracks each cluster's start-up phase, and posts the one card that lists its existing problems. */
+/** Tracks each cluster's start-up phase, and posts the one card of each channel that lists the existing problems. */
 export class MonitoringStarted {
   readonly #parts: IncidentParts;
   readonly #orders: KeepOffOrders;
   readonly #baselines = new Map<string, StartUpPhase>();
+  /** Each cluster renews its own entry, so that a card about many clusters does not read them all again. */
+  readonly #looks = new Map<string, FirstLook>();
+  readonly #placeQueue = new KeyedQueue();
 
   constructor(parts: IncidentParts, orders: KeepOffOrders) {
     this.#parts = parts;
@@ -178,12 +125,64 @@ export class MonitoringStarted {
     if (!this.#baselines.has(cluster)) return;
     const { until } = await this.baseline(cluster, at);
     if (at >= until) return;
-    const { config, outbox, setups, size, store } = this.#parts;
-    const open = await store.incidents({ cluster, states: ['open'] });
-    const orders = await this.#orders.of(cluster);
-    const written = applyOrdersToCard(startCard(cluster, open, size?.(cluster), orders), orders);
-    const card = (await setups?.fit(cluster, written)) ?? written;
+    this.#looks.set(cluster, await this.#readLook(cluster));
+    const { config } = this.#parts;
     const placesByKey = new Map(clusterAlertRoutes(config, cluster).map(({ place }) => [placeKey(place), place]));
-    for (const [key, place] of placesByKey) await outbox.show(`baseline/${cluster}/${key}`, place, card);
+    for (const [key, place] of placesByKey) await this.#placeQueue.run(key, () => this.#showAt(place, cluster));
   }
+
+  async #showAt(place: ChatPlace, cluster: string): Promise<void> {
+    const { config, outbox, setups } = this.#parts;
+    const looks: FirstLook[] = [];
+    for (const [name, { watch }] of Object.entries(config.clusters)) {
+      const isHere = clusterAlertRoutes(config, name).some((route) => placeKey(route.place) === placeKey(place));
+      if (!isHere || (!watch.enabled && name !== cluster)) continue;
+      const look = this.#looks.get(name) ?? (await this.#readLook(name));
+      if (!this.#looks.has(name)) this.#looks.set(name, look);
+      looks.push(look);
+    }
+    const together = groupByStart(looks).find((group) => group.some((look) => look.cluster === cluster)) ?? [];
+    const [first, ...others] = looks.filter((look) => together.includes(look));
+    if (!first) return;
+    const written = others.length > 0 ? sharedStartCard([first, ...others]) : startCard(first);
+    const card = (await setups?.fit(cluster, written)) ?? written;
+    await outbox.show(await this.#cardKey(place, cluster, together), place, card);
+  }
+
+  /** The card has the key of the cluster that came to post it first. */
+  async #cardKey(place: ChatPlace, cluster: string, together: readonly FirstLook[]): Promise<string> {
+    const keyOf = (name: string) => `baseline/${name}/${placeKey(place)}`;
+    for (const look of together) if (await this.#parts.store.message(keyOf(look.cluster))) return keyOf(look.cluster);
+    return keyOf(cluster);
+  }
+
+  async #readLook(cluster: string): Promise<FirstLook> {
+    const { size, store } = this.#parts;
+    const open = await store.incidents({ cluster, states: ['open'] });
+    return {
+      cluster,
+      since: (this.#baselines.get(cluster) ?? (await this.#load(cluster)))?.since,
+      existing: open.filter(isHeldAsExisting),
+      hasGap: open.some(isMonitoringGap),
+      size: size?.(cluster),
+      orders: await this.#orders.of(cluster),
+    };
+  }
+}
+
+/**
+ * Clusters share a card if they began during the start-up phase of the first of them. Those that have yet to begin
+ * are expected on the newest card.
+ */
+function groupByStart(looks: readonly FirstLook[]): readonly FirstLook[][] {
+  const groups: FirstLook[][] = [];
+  let until = Number.NEGATIVE_INFINITY;
+  for (const look of looks.toSorted((a, b) => (a.since ?? Number.MAX_VALUE) - (b.since ?? Number.MAX_VALUE))) {
+    if (look.since !== undefined && look.since >= until) {
+      groups.push([]);
+      until = look.since + START_UP_MS;
+    }
+    groups.at(-1)?.push(look);
+  }
+  return groups;
 }

@@ -1,7 +1,7 @@
 import { isOneWayChat } from '../config/schema-pagers.ts';
 import type { Escalation, Incident } from '../core/incident.ts';
 import type { Severity } from '../core/news.ts';
-import { isEscalationAnswered } from './escalation.ts';
+import { isAnsweredOnCard, lastDueEscalation, tellersOf } from './escalation.ts';
 import type { Pager, PagerMessage } from './pager-services/format.ts';
 
 /** This is what a service learns about an alert from one call. */
@@ -28,19 +28,40 @@ export function parsePagerCall(stored: string | undefined): LastPagerCall | unde
   return { state: state as LastPagerCall['state'], round: Number(round), count: Number(count) };
 }
 
-/** Returns undefined where the service is up to date, or the alert is silenced or snoozed. */
+/** The newest change that the service must hear of, and the alert that it is about. */
+export interface PagerNews {
+  readonly incident: Incident;
+  readonly escalation: Escalation;
+}
+
+/** Returns each alert's last change, unless another of them had said as much. The newest comes last. */
+export function pagerNewsOf(alerts: readonly Incident[], least: Severity, now: number): readonly PagerNews[] {
+  const news = alerts.flatMap((incident) => {
+    const escalations = incident.escalations?.filter((escalation) => tellersOf(escalation, alerts).length === 0);
+    const escalation = lastDueEscalation({ ...incident, escalations }, least, now);
+    return escalation ? [{ incident, escalation }] : [];
+  });
+  return news.sort((one, other) => one.escalation.at - other.escalation.at);
+}
+
+/**
+ * The alerts of one card are one alert to a service. Returns undefined where it is up to date, or where they are silenced
+ * or snoozed.
+ */
 export function nextPagerCall(
-  incident: Incident,
-  escalation: Escalation | undefined,
+  alerts: readonly Incident[],
+  least: Severity,
   lastCall: LastPagerCall | undefined,
   now: number,
 ): PagerCall | undefined {
-  if (incident.state === 'resolved') return stateChange(lastCall, 'ok');
-  if (isEscalationAnswered(incident, escalation, now)) {
-    return incident.acknowledged ? stateChange(lastCall, 'acknowledged') : undefined;
+  const open = alerts.filter(({ state }) => state === 'open');
+  if (open.length === 0) return stateChange(lastCall, 'ok');
+  const isAnswered = (alert: Incident) => isAnsweredOnCard(alert, alerts, least, now);
+  if (!open.some((alert) => alert.held === undefined && !isAnswered(alert))) {
+    const isAcknowledged = open.some((alert) => alert.acknowledged && isAnswered(alert));
+    return isAcknowledged ? stateChange(lastCall, 'acknowledged') : undefined;
   }
-  if (incident.held !== undefined) return undefined;
-  const round = escalation?.number ?? 0;
+  const round = pagerNewsOf(alerts, least, now).reduce((sum, { escalation }) => sum + escalation.number, 0);
   if (!lastCall || round > lastCall.round) return { state: 'alerting', round, count: (lastCall?.count ?? 0) + 1 };
   return stateChange(lastCall, 'alerting');
 }

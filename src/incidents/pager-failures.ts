@@ -10,6 +10,7 @@ interface FailuresParts {
   readonly notices: Pick<Notices, 'post'>;
   readonly clock: Pick<Clock, 'now'>;
   readonly log: Log;
+  readonly isUndelivered?: (incident: Incident) => Promise<boolean>;
 }
 
 /** The wait after a failed call begins with this, and doubles. */
@@ -39,8 +40,9 @@ export class PagerFailures {
     return (this.#streaks.get(name)?.retryAt ?? 0) > this.#parts.clock.now();
   }
 
-  async recordFailure(name: string, { cluster, severity }: Incident, { says, waitMs = 0 }: PagerResult): Promise<void> {
+  async recordFailure(name: string, incident: Incident, { says, status, waitMs = 0 }: PagerResult): Promise<void> {
     const { clock, log, notices } = this.#parts;
+    const { cluster, severity } = incident;
     const before = this.#streaks.get(name);
     const count = (before?.count ?? 0) + 1;
     const retryAt = clock.now() + Math.max(waitMs, Math.min(FIRST_RETRY_MS * 2 ** (count - 1), LONGEST_RETRY_MS));
@@ -49,6 +51,8 @@ export class PagerFailures {
     // People must not wait for the third failure of a service that wants to be left alone for long.
     const isWorthNotice = count >= FAILURES_UNTIL_NOTICE || waitMs > LONGEST_RETRY_MS;
     if (!isWorthNotice || before?.notice) return;
+    // While the chat is out of reach too, the notice would only arrive when it is no longer true.
+    if (status === undefined && (await this.#parts.isUndelivered?.(incident))) return;
 
     const key = `pager/${name}/${clock.now()}`;
     this.#streaks.set(name, { count, retryAt, notice: { cluster, key } });

@@ -1,14 +1,13 @@
 import type { Config } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
 import type { Clock } from '../core/clock.ts';
-import type { Escalation, Incident, TestAlertResult } from '../core/incident.ts';
+import { cardIdOf, type Escalation, type Incident, type TestAlertResult } from '../core/incident.ts';
 import type { Log } from '../core/log.ts';
 import type { Severity } from '../core/news.ts';
 import { severityRank } from '../core/severity.ts';
 import type { Store } from '../core/store.ts';
 import { DAY, toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';
-import { lastDueEscalation } from './escalation.ts';
 import { hasSeverityAtLeast } from './kinds.ts';
 import type { PagerResult } from './pager-call.ts';
 import {
@@ -16,6 +15,8 @@ import {
   leastSeverityOf,
   nextPagerCall,
   type PagerCall,
+  type PagerNews,
+  pagerNewsOf,
   parsePagerCall,
   serializePagerCall,
 } from './pager-calls-due.ts';
@@ -24,6 +25,7 @@ import { buildPagerMessage } from './pager-message.ts';
 import type { Pager, PagerMessage } from './pager-services/format.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 import { routeQuietUntil, whyRouteRejects } from './routes.ts';
+import { leadOf } from './shared-card.ts';
 
 export interface PagersParts extends Pick<IncidentMessagesParts, 'marks'> {
   readonly config: Pick<Config, 'pagers' | 'clusters'>;
@@ -31,7 +33,11 @@ export interface PagersParts extends Pick<IncidentMessagesParts, 'marks'> {
   readonly notices: Pick<Notices, 'post'>;
   readonly clock: Clock;
   readonly log: Log;
-  readonly card: (incident: Incident, escalation?: Escalation) => Promise<Card>;
+  readonly card: (incident: Incident, escalation?: Escalation, alerts?: readonly Incident[]) => Promise<Card>;
+  /** Returns the alerts that share a card with this one, itself among them. */
+  readonly onCardOf?: (incident: Incident) => readonly Incident[];
+  /** Whether no chat has taken the alert's card yet. */
+  readonly isUndelivered?: (incident: Incident) => Promise<boolean>;
   /** Returns the address of the alert's card in a chat, once that is posted. */
   readonly findLink?: (alert: string) => Promise<string | undefined>;
   /** Whether the alert is from before the start, and its problem may have ended unseen. */
@@ -48,9 +54,11 @@ interface DueCall {
   /** The last call is stored under this key. */
   readonly key: string;
   readonly incident: Incident;
+  /** These are the alerts on its card that the service wants. */
+  readonly alerts?: readonly Incident[];
   readonly call: PagerCall;
   readonly lastCall?: LastPagerCall;
-  readonly escalation?: Escalation;
+  readonly news?: PagerNews;
 }
 
 /**
@@ -150,24 +158,43 @@ export class Pagers {
   }
 
   async #findDueCalls(name: string, pager: Pager, incidents: readonly Incident[]): Promise<DueCall[]> {
-    const { clock, store } = this.#parts;
     const dueCalls: DueCall[] = [];
-    for (const incident of incidents.filter((one) => coversClusterAndSeverity(pager, one))) {
-      const key = `paged/${name}/${incident.id}`;
-      if (!this.#lastCalls.has(key)) this.#lastCalls.set(key, parsePagerCall(await store.setting(key)));
-      const lastCall = this.#lastCalls.get(key);
-      const escalation = lastDueEscalation(incident, leastSeverityOf(pager), clock.now());
-      const call = nextPagerCall(incident, escalation, lastCall, clock.now());
-      // A service that has heard of an alert hears all the rest of it, also if the tags of its guest change.
-      if (!call || (!lastCall && !this.#passesFilters(pager, incident))) continue;
-      const { severity } = (lastCall && escalation) ?? incident;
-      // Quiet hours that ended while no bot ran last until monitoring has looked again.
-      const times = this.#parts.isStale?.(incident) ? [clock.now(), incident.changedAt] : [clock.now()];
-      const isQuiet = times.some((at) => this.#quietUntil(pager, incident.cluster, severity, at) !== undefined);
-      if (call.state !== 'alerting' || !isQuiet) dueCalls.push({ key, incident, call, lastCall, escalation });
+    const covered = incidents.filter((one) => coversClusterAndSeverity(pager, one));
+    for (const [incident] of Map.groupBy(covered, cardIdOf).values()) {
+      const due = incident && (await this.#findDueCall(name, pager, this.#parts.onCardOf?.(incident) ?? [incident]));
+      if (due) dueCalls.push(due);
     }
     const refusedAt = ({ key }: DueCall) => this.#refusedAt.get(key) ?? 0;
     return dueCalls.sort((one, other) => refusedAt(one) - refusedAt(other));
+  }
+
+  /** A service knows the alerts of one card by the id of the first that it was called for. */
+  async #findDueCall(name: string, pager: Pager, onCard: readonly Incident[]): Promise<DueCall | undefined> {
+    const { clock, store } = this.#parts;
+    const keyOf = ({ id }: Incident) => `paged/${name}/${id}`;
+    const covered = onCard.filter((alert) => coversClusterAndSeverity(pager, alert));
+    for (const key of covered.map(keyOf))
+      if (!this.#lastCalls.has(key)) this.#lastCalls.set(key, parsePagerCall(await store.setting(key)));
+    // A service that has heard of an alert hears all the rest of it, also if the tags of its guest change.
+    const called = covered.find((alert) => this.#lastCalls.get(keyOf(alert)));
+    const alerts = covered.filter((alert) => alert === called || this.#passesFilters(pager, alert));
+    const incident = called ?? alerts.find(({ state }) => state === 'open');
+    if (!incident) return undefined;
+
+    const now = clock.now();
+    const key = keyOf(incident);
+    const lastCall = this.#lastCalls.get(key);
+    const call = nextPagerCall(alerts, leastSeverityOf(pager), lastCall, now);
+    if (!call) return undefined;
+    const news = pagerNewsOf(alerts, leastSeverityOf(pager), now).at(-1);
+    const { severity } = (lastCall && news?.escalation) ?? leadOf(alerts, now);
+    const isQuiet = (alert: Incident) => {
+      // Quiet hours that ended while no bot ran last until monitoring has looked again.
+      const times = this.#parts.isStale?.(alert) ? [now, alert.changedAt] : [now];
+      return times.some((at) => this.#quietUntil(pager, alert.cluster, severity, at) !== undefined);
+    };
+    if (call.state === 'alerting' && alerts.filter(({ state }) => state === 'open').every(isQuiet)) return undefined;
+    return { key, incident, alerts, call, lastCall, news };
   }
 
   #passesFilters(pager: Pager, incident: Incident): boolean {
@@ -186,16 +213,18 @@ export class Pagers {
 
   async #send(name: string, pager: Pager, due: Omit<DueCall, 'key'>): Promise<PagerResult> {
     const { clock, findLink, root = '' } = this.#parts;
-    const { incident, call, lastCall } = due;
+    const { incident, alerts = [incident], call, lastCall } = due;
     const replaces = lastCall && call.round > lastCall.round ? lastCall.round : undefined;
     // A change alone is sent only to a service that knows the alert.
-    const escalation = replaces !== undefined && lastCall?.state !== 'tried' ? due.escalation : undefined;
-    const card = await this.#parts.card(incident, escalation);
+    const news = replaces !== undefined && lastCall?.state !== 'tried' ? due.news : undefined;
+    const lead = leadOf(alerts, clock.now());
+    const card = await this.#parts.card(news?.incident ?? lead, news?.escalation, alerts);
     const page: PagerMessage = {
       ...buildPagerMessage({ pager: name, incident, call, card, root }),
+      severity: (news?.incident ?? lead).severity,
       replaces,
       link: await findLink?.(incident.id),
-      at: escalation?.at ?? incident.openedAt,
+      at: news?.escalation.at ?? incident.openedAt,
     };
     const { callPager } = await import('./pager-call.ts');
     return callPager(pager, page, { signal: this.#stop.signal, now: clock.now() });

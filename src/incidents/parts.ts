@@ -8,12 +8,13 @@ import type { OfferChecks } from '../messages/offer-checks.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import type { OldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
 import type { AdminLookup, GuestRoutingFacts } from './routes.ts';
+import type { SharedCauseParts } from './shared-causes.ts';
 
 /** These types say what the classes of this folder need from the rest of the bot. */
 
 export interface IncidentMessagesParts {
-  readonly config: Pick<Config, 'clusters' | ChatService> & Partial<Pick<Config, 'scripts'>>;
-  readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents'>;
+  readonly config: Pick<Config, 'clusters' | ChatService> & Partial<Pick<Config, 'scripts' | 'pbs'>>;
+  readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents' | 'incident'>;
   readonly outbox: Pick<Outbox, 'show' | 'firstTryResult'>;
   readonly clock: { now(): number };
   /** Whether the bot has a command of this name. */
@@ -35,7 +36,7 @@ export interface OldestCopies {
   readonly backup?: OldestBackup;
 }
 
-export interface IncidentParts extends IncidentMessagesParts {
+export interface IncidentParts extends IncidentMessagesParts, Pick<SharedCauseParts, 'remoteStorages'> {
   readonly store: Store;
   readonly log: Log;
   /** Returns the guests as monitoring last saw them, without templates. */

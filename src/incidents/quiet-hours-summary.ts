@@ -3,7 +3,7 @@ import type { ChatPlace } from '../core/chat.ts';
 import type { Incident } from '../core/incident.ts';
 import { formatWeekdayAndTime } from '../core/text/format.ts';
 import { DAY, toMs } from '../core/time-units.ts';
-import { incidentCardKey } from '../messages/keys.ts';
+import { alertCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { hasEndedWithoutProof } from './ending.ts';
 import { failoverCostLines } from './failover-card.ts';
@@ -52,12 +52,12 @@ export class QuietSummary {
     const byMessage = new Map<string, MissedAlerts>();
     const resolved = await store.incidents({ cluster, states: ['resolved'], since: now - LOOK_BACK_MS });
     for (const incident of resolved.toReversed()) {
-      const { id, severity, held, resolvedAt } = incident;
+      const { severity, held, resolvedAt } = incident;
       if (severity !== 'critical' || held !== undefined || resolvedAt === undefined) continue;
       for (const route of this.#messages.routes(incident)) {
         const { place } = route;
         const quietEnd = routeQuietUntil(route, severity, zone, resolvedAt);
-        if (quietEnd === undefined || quietEnd > now || (await store.message(incidentCardKey(id, place)))) continue;
+        if (quietEnd === undefined || quietEnd > now || (await store.message(alertCardKey(incident, place)))) continue;
         const key = `quiet/${cluster}/${quietEnd}/${placeKey(place)}`;
         const missed = byMessage.get(key);
         if (missed) missed.incidents.push(incident);

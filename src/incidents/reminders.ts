@@ -1,6 +1,7 @@
 import type { Incident } from '../core/incident.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { isCriticalNow } from './escalation.ts';
+import { silentClusters } from './shared-card.ts';
 
 const FIRST_DELAY = 15 * MINUTE;
 /** The first delay counts from the opening of the alert, and each other from the reminder before. No more follow. */
@@ -24,7 +25,14 @@ export function isReminderDue(incident: Incident, now: number): boolean {
 const remindersSent = (incident: Incident): number =>
   incident.reminders - (newestCriticalEscalation(incident)?.reminders ?? 0);
 
-export const remindersLeft = (incident: Incident): number => REMINDER_DELAYS.length - remindersSent(incident);
+/**
+ * `alerts` are those on its card. A card of several silent clusters has called people twice before its first reminder, and
+ * is most likely about the bot's own line, so it gets no second one. The result is negative for a reminder too many.
+ */
+export function remindersLeft(incident: Incident, alerts: readonly Incident[]): number {
+  const allowed = silentClusters(incident, alerts).length > 1 ? 1 : REMINDER_DELAYS.length;
+  return allowed - remindersSent(incident);
+}
 
 const newestCriticalEscalation = ({ escalations = [] }: Incident) =>
   escalations.findLast(({ severity }) => severity === 'critical');

@@ -67,13 +67,20 @@ function mergeByPlace(routes: readonly AlertRoute[]): readonly AlertRoute[] {
   const byPlace = new Map<string, AlertRoute>();
   for (const route of routes) {
     const key = placeKey(route.place);
-    const earlier = byPlace.get(key) ?? route;
-    const mentions = [...new Set([...earlier.mentions, ...route.mentions])];
-    const mentionAdmins = earlier.mentionAdmins || route.mentionAdmins;
-    byPlace.set(key, { ...earlier, mentions, mentionAdmins, quiet: route.quiet ? earlier.quiet : undefined });
+    byPlace.set(key, joinRoutes(byPlace.get(key) ?? route, route));
   }
   return [...byPlace.values()];
 }
+
+export function joinRoutes(earlier: AlertRoute, route: AlertRoute): AlertRoute {
+  const mentions = [...new Set([...earlier.mentions, ...route.mentions])];
+  const mentionAdmins = earlier.mentionAdmins || route.mentionAdmins;
+  return { ...earlier, mentions, mentionAdmins, quiet: route.quiet ? earlier.quiet : undefined };
+}
+
+/** Whether `one` mentions everybody whom `other` mentions. */
+export const reachesSamePeople = (one: AlertRoute, other: AlertRoute): boolean =>
+  other.mentions.every((id) => one.mentions.includes(id)) && (one.mentionAdmins === true || !other.mentionAdmins);
 
 /** Says why the route does not accept the incident, or returns undefined if it does. */
 export function whyRouteRejects(route: RouteFilters, incident: Incident, findGuest: GuestLookup): string | undefined {

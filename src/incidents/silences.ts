@@ -1,4 +1,4 @@
-import { describeSilence, type Incident, type Silence } from '../core/incident.ts';
+import { describeSilence, type Incident, type Silence, serverAsStorage, serverOfSilence } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { KINDS } from '../core/news-kinds.ts';
 import { openMembers } from './grouping.ts';
@@ -10,25 +10,46 @@ export function silencedReason(incident: Incident, silences: readonly Silence[])
   if (silences.length === 0) return undefined;
   const open = openMembers(incident);
   const members = open.length > 0 ? open : incident.news;
-  const covering = members.map((news) => silences.find((silence) => silenceCovers(silence, news)));
+  const covering = members.map(
+    (news) => silences.find((silence) => silenceCovers(silence, news)) ?? workOnServer(news, members, silences),
+  );
   const [first] = covering;
   if (first === undefined || covering.includes(undefined)) return undefined;
   return `silenced: ${describeSilence(first)}, ${first.reason}`;
+}
+
+/**
+ * Whoever works on a Backup Server expects the backups to it to fail, and to grow old. Only a silence with an end covers
+ * those, since they are posted then.
+ */
+function workOnServer(news: News, members: readonly News[], silences: readonly Silence[]): Silence | undefined {
+  if (KINDS[news.kind].topic !== 'backup') return undefined;
+  const causes = news.kind === 'backup-too-old' ? members : [news];
+  const storages = causes
+    .filter(({ blames }) => blames?.includes('storage') ?? true)
+    .map(({ facts }) => facts?.storage);
+  return silences.find(
+    (server) =>
+      serverOfSilence(server) !== undefined &&
+      server.until !== undefined &&
+      server.kind === undefined &&
+      silences.some(({ id, storage }) => id === server.id && storages.includes(storage)),
+  );
 }
 
 /** Everything that the silence names must match. A guest matches only when no other guest has the problem too. */
 export function silenceCovers({ node, vmid, storage, kind }: Silence, news: News): boolean {
   if (kind !== undefined && !kindWithAliases(news.kind).includes(kind)) return false;
   if (node !== undefined && ![news.node, news.from, nodeOfAlertKey(news.incident)].includes(node)) return false;
-  if (storage !== undefined && storage !== storageOf(news)) return false;
+  if (storage !== undefined && !storagesOf(news).includes(storage)) return false;
   if (vmid === undefined) return true;
   const guests = guestsWithProblem(news);
   return guests.length > 0 && guests.every((guest) => guest.vmid === vmid);
 }
 
 /** A backup server as a whole counts as the storage `pbs:<name>`. A backup that only names its storage has none. */
-function storageOf(news: News): string | undefined {
-  if (!isSystemNews(news) && KINDS[news.kind].topic !== 'storage') return undefined;
+function storagesOf(news: News): readonly string[] {
+  if (!isSystemNews(news) && KINDS[news.kind].topic !== 'storage') return [];
   const { storage, server } = news.facts ?? {};
-  return storage ?? (server && `pbs:${server}`);
+  return [storage, server && serverAsStorage(server)].filter((name) => name !== undefined);
 }

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Config } from '../config/schema.ts';
 import type { ByHandFacts, ByHandGuest } from '../core/by-hand.ts';
+import type { Card } from '../core/card.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader } from '../core/cluster.ts';
 import type { CardWithOffers, Command } from '../core/command.ts';
@@ -9,6 +10,7 @@ import { initStepsFor } from '../core/init-steps.ts';
 import type { Log } from '../core/log.ts';
 import type { TokenPrivileges } from '../core/pve/token-privileges.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
+import { withClusterInCommands, withClusterInTitle } from './cluster-on-card.ts';
 import { type BlockedUse, type CommandUse, commandsOnCard, fitCardToSetup } from './fit-card.ts';
 import { type ClusterSetup, dependsOnRights, findSetupObstacle, type SetupObstacle } from './setup-obstacles.ts';
 
@@ -62,11 +64,22 @@ export class ClusterSetups {
   /** Rewrites a card for what the bot can do at that cluster. It never fails: an alert must not be lost over its buttons. */
   async fit<C extends CardWithOffers>(cluster: string, card: C): Promise<C> {
     try {
-      return await this.#fit(cluster, card);
+      return this.#withClusterInCommands(cluster, await this.#fit(cluster, card));
     } catch (error) {
       this.#parts.log.error({ cluster, error: String(error) }, 'a card is shown as for a bot that can do everything');
       return card;
     }
+  }
+
+  /** Where there are several clusters, the card of a command names its own, and so do the commands that it suggests. */
+  nameCluster<C extends Card>(cluster: string, card: C, root: string): C {
+    if (this.#parts.clusters.size < 2) return card;
+    return withClusterInTitle(this.#withClusterInCommands(cluster, card, root), cluster);
+  }
+
+  #withClusterInCommands<C extends Card>(cluster: string, card: C, root?: string): C {
+    const { clusters, commands } = this.#parts;
+    return clusters.size > 1 ? withClusterInCommands(card, cluster, commands, root) : card;
   }
 
   async #fit<C extends CardWithOffers>(cluster: string, card: C): Promise<C> {

@@ -1,4 +1,5 @@
 import type { ChatPlace } from '../core/chat.ts';
+import { cardIdOf, type Incident } from '../core/incident.ts';
 import { placeKey } from './places.ts';
 
 /** These are the keys of messages in the outbox. They are stored, so a changed key would post a second message. */
@@ -15,3 +16,11 @@ export const escalatedCardKey = (id: string, place: ChatPlace): string =>
 export const incidentKeyPrefix = (incident: string): string => `incident/${incident}`;
 export const incidentCardKey = (incident: string, place: ChatPlace): string =>
   `${incidentKeyPrefix(incident)}/${placeKey(place)}`;
+/** The card that shows an alert at a place. It may be that of an earlier alert with the same cause. */
+export const alertCardKey = (incident: Pick<Incident, 'id' | 'sharesCardOf'>, place: ChatPlace): string =>
+  incidentCardKey(cardIdOf(incident), place);
+export const reminderKey = (
+  incident: Pick<Incident, 'id' | 'sharesCardOf'>,
+  place: ChatPlace,
+  number: number,
+): string => `${alertCardKey(incident, place)}/reminder/${number}`;

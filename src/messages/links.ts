@@ -3,7 +3,7 @@ import type { Card, CardFact, CardLink, CardText } from '../core/card.ts';
 import type { Chat, ChatPlace, PostedMessage } from '../core/chat.ts';
 import { PLATFORMS } from '../core/platforms.ts';
 import type { Store } from '../core/store.ts';
-import { escalatedCardKey, incidentCardKey, mirroredCardKey, requestCardKey } from './keys.ts';
+import { alertCardKey, escalatedCardKey, mirroredCardKey, requestCardKey } from './keys.ts';
 import { approvalPlaces, escalationPlaces, isDirectMessage, noticePlaces, placeKey, placeOfSetting } from './places.ts';
 
 /** A card can link to an alert or a request. This file finds the address of the message that shows it. */
@@ -41,7 +41,7 @@ async function messageKeysOf(to: CardLink['to'], { config, store }: LinkParts): 
     const cluster = incident?.cluster ?? '';
     const { alerts = [] } = config.clusters[cluster] ?? {};
     const channels = alerts.length > 0 ? alerts.map(placeOfSetting) : noticePlaces(config, cluster);
-    return channels.map((place) => incidentCardKey(to.alert, place));
+    return channels.map((place) => alertCardKey(incident ?? { id: to.alert }, place));
   }
   const request = await store.request(to.request);
   if (!request) return [];

@@ -21,6 +21,9 @@ export interface NoticeParts {
   readonly clock: Clock;
 }
 
+/** It takes a notice's messages in place of the outbox. */
+type MessageSink = Pick<Outbox, 'show'>;
+
 /** Posts what the bot reports by itself, in every channel where the alerts of a cluster go. */
 export class Notices {
   readonly #parts: NoticeParts;
@@ -30,8 +33,12 @@ export class Notices {
   }
 
   /** Posts the notice, or edits it where it was posted under its key; the same one again changes nothing. */
-  async post(cluster: string, { key, whole, ...notice }: Notice): Promise<void> {
-    const { clock, config, outbox, setups, store } = this.#parts;
+  async post(
+    cluster: string,
+    { key, whole, ...notice }: Notice,
+    outbox: MessageSink = this.#parts.outbox,
+  ): Promise<void> {
+    const { clock, config, setups, store } = this.#parts;
     const { offers = [], ...card } = await setups.fit(cluster, { ...notice.card, offers: notice.offers });
     const at = clock.now();
     const buttons = offers.map((offer) => ({ offer, stored: { ...storedOffer(cluster, key, offer), at } }));

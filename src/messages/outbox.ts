@@ -368,7 +368,7 @@ export class Outbox {
 }
 
 const COPY_SUFFIX = '/elsewhere';
-const copyKeyOf = (key: string): string => `${key}${COPY_SUFFIX}`;
+export const copyKeyOf = (key: string): string => `${key}${COPY_SUFFIX}`;
 const isCopy = (key: string): boolean => key.endsWith(COPY_SUFFIX);
 
 /** These suffixes mark the replacement of a message that cannot be edited. It is sent with that one, never by itself. */

@@ -6,7 +6,7 @@ import type { PbsConnection } from '../core/pbs.ts';
 import { toSeconds } from '../core/time-units.ts';
 import { askInOrder } from './ask-in-order.ts';
 import { ClusterMemory } from './cluster-memory.ts';
-import { corosyncPollInterval } from './conditions/corosync-links.ts';
+import { corosyncPollInterval, hasCorosyncCuts } from './conditions/corosync-links.ts';
 import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from './detectors/backup-server/index.ts';
 import { followUpEndpoints, memoryOf } from './detectors/detector-list.ts';
 import { HA_MANAGER_PATH, HA_STATUS_ENDPOINT } from './detectors/ha/answers.ts';
@@ -31,6 +31,7 @@ import {
 import type { PollCounts, PollerParts } from './poller-types.ts';
 import { RestingNodes } from './resting-nodes.ts';
 import { SystemPoller } from './system-poller.ts';
+import { corosyncLinksWholeAt } from './systems/index.ts';
 
 /** An answer may call for a follow-up question, and its answer for another, up to this depth. */
 const MAX_FOLLOW_UP_DEPTH = 3;
@@ -271,8 +272,17 @@ export class ClusterPoller {
   /** The poll does not wait for this, since an SSH connection that hangs must not hold up monitoring. */
   #startLinkPoll(): void {
     if (this.missedPollsInARow > 0 || !this.#linkPoller) return;
-    const every = corosyncPollInterval(this.#memory.loaded.parts, this.#rules().links);
-    this.#linkPoller.begin(onlineNodes(this.#known.nodes), every, async (observation) => {
+    const { parts } = this.#memory.loaded;
+    const hasCuts = hasCorosyncCuts(parts);
+    // A node by itself has no links.
+    if (!hasCuts && Object.keys(this.#known.nodes).length < 2) return;
+    const known = {
+      online: onlineNodes(this.#known.nodes),
+      every: corosyncPollInterval(parts, this.#rules().links),
+      // Only the poll of the links can end a cut that it has seen.
+      wholeAt: (node: string) => (hasCuts ? undefined : corosyncLinksWholeAt(parts, node)),
+    };
+    this.#linkPoller.begin(known, async (observation) => {
       if (this.#ended) return;
       await this.#memory.see(observation);
       await this.#memory.publishNews();

@@ -9,6 +9,15 @@ import { nodeFailureAsAnswer, nodeQuestionEndpoint } from './systems/readings.ts
 
 export type CorosyncLinkReader = Pick<NodeReader, 'has' | 'quorumFacts'>;
 
+/** What is known without asking. */
+export interface KnownLinks {
+  readonly online: readonly string[];
+  /** The seconds between two polls. */
+  readonly every: number;
+  /** When that node last showed all its links whole in the regular call about its systems, in epoch seconds. */
+  wholeAt(node: string): number | undefined;
+}
+
 interface NodeLinksParts {
   readonly cluster: string;
   readonly nodes: CorosyncLinkReader;
@@ -23,19 +32,25 @@ interface NodeLinksParts {
 export class CorosyncLinkPoller {
   readonly #parts: NodeLinksParts;
   #busy = false;
+  #hasFailed = false;
   #begunAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: NodeLinksParts) {
     this.#parts = parts;
   }
 
-  /** Starts to ask every node with SSH access, unless that was done less than `every` seconds ago. It returns at once. */
-  begin(online: readonly string[], every: number, see: (observation: Observation) => Promise<void>): void {
+  /**
+   * Starts to ask every node with SSH access, unless that was done less than `every` seconds ago, or all have shown their
+   * links whole within that time. It returns at once.
+   */
+  begin({ online, every, wholeAt }: KnownLinks, see: (observation: Observation) => Promise<void>): void {
     const { nodes, clock, log, cluster } = this.#parts;
     const reachable = online.filter((node) => nodes.has(node));
     const elapsedMs = clock.now() - this.#begunAt;
     const wasAskedRecently = elapsedMs >= 0 && elapsedMs < toMs(every);
     if (this.#busy || reachable.length === 0 || wasAskedRecently) return;
+    const isKnownWhole = (node: string) => Math.abs(toSeconds(clock.now()) - (wholeAt(node) ?? 0)) < every;
+    if (!this.#hasFailed && reachable.every(isKnownWhole)) return;
     this.#busy = true;
     this.#begunAt = clock.now();
     this.#askAll(reachable, see)
@@ -51,6 +66,7 @@ export class CorosyncLinkPoller {
     const answers = await Promise.all(nodes.map(async (node) => [node, await this.#readQuorumFacts(node)] as const));
     const origin = { cluster, at: toSeconds(clock.now()), via: 'ssh' };
     const facts = answers.flatMap(([node, { data }]) => (data ? [[node, data] as const] : []));
+    this.#hasFailed = facts.length < nodes.length;
     if (facts.length > 0)
       await see({ ...origin, endpoint: QUORUM_FACTS_ENDPOINT, status: 200, data: Object.fromEntries(facts) });
     for (const [node, answer] of answers)

@@ -12,11 +12,31 @@ import type { SystemQuery } from './systems/system.ts';
 
 /** Polls come a little early, so a question counts as due after this share of its interval. */
 const NEARLY_DUE = 0.95;
+/** A question that would be due before its node is next called goes along early, but not before this share of its interval. */
+const MAY_GO_ALONG = 0.45;
 /** Among this many questions, working out what is due costs more than asking it. So it is not done in every poll. */
 const MANY_QUESTIONS = 500;
 const PAUSE_AMONG_MANY_MS = toMs(28);
 /** A question that got no answer is asked again within this many seconds, however seldom it is due. */
 const RETRY_WITHIN = 30 * MINUTE;
+
+interface AskedQuestion {
+  /** When it was last asked, in epoch milliseconds. */
+  at: number;
+  /** The last round that wanted it. */
+  wantedIn: number;
+  hasFailed?: boolean;
+  hangs?: boolean;
+}
+
+/** The name of a call, and the questions that it asks. */
+type Call = readonly [string, readonly SystemQuery[]];
+
+interface WantedQuestion {
+  readonly ask: SystemQuery;
+  readonly last: AskedQuestion;
+  readonly everyMs: number;
+}
 
 /**
  * Asks the questions about systems such as Ceph or a SAN. They run beside the polls of the cluster, because a storage that
@@ -27,11 +47,11 @@ export class SystemPoller {
   readonly #connection: ClusterConnection;
   readonly #parts: PollerParts;
   readonly #memory: ClusterMemory;
-  /** For each endpoint, when it was last asked in epoch milliseconds, and the last round that wanted it. */
-  readonly #asked = new Map<string, { at: number; wantedIn: number; hasFailed?: boolean }>();
+  /** The key is the endpoint. */
+  readonly #asked = new Map<string, AskedQuestion>();
   #round = 0;
   #roundAt = 0;
-  /** Nodes and endpoints that have not answered yet. */
+  /** The calls that have not been answered yet. */
   readonly #busy = new Set<string>();
   readonly #running = new Set<Promise<void>>();
   #ended = false;
@@ -45,9 +65,9 @@ export class SystemPoller {
 
   /** Starts to ask what is due, with one call for all questions to a node. It returns at once. */
   begin(doesApiAnswer: boolean): void {
-    const calls = [...Map.groupBy(this.#takeDueQuestions(doesApiAnswer), targetOf)];
+    const calls = this.#takeDueCalls(doesApiAnswer);
     if (calls.length === 0) return;
-    for (const [target] of calls) this.#busy.add(target);
+    for (const [call] of calls) this.#busy.add(call);
     const poll = this.#askAll(calls)
       // The next poll of the cluster meets the same error, and ends the bot if it must.
       .catch((error: unknown) =>
@@ -65,48 +85,54 @@ export class SystemPoller {
     this.#ended = true;
   }
 
-  #takeDueQuestions(doesApiAnswer: boolean): SystemQuery[] {
+  #takeDueCalls(doesApiAnswer: boolean): Call[] {
     const now = this.#parts.clock.now();
     if (this.#asked.size > MANY_QUESTIONS && Math.abs(now - this.#roundAt) < PAUSE_AMONG_MANY_MS) return [];
     this.#roundAt = now;
-    const due = new Map<string, SystemQuery>();
-    const round = ++this.#round;
-    for (const ask of this.#memory.systemQuestions()) {
-      let last = this.#asked.get(ask.endpoint);
-      if (!last) {
-        last = { at: Number.NEGATIVE_INFINITY, wantedIn: round };
-        this.#asked.set(ask.endpoint, last);
-      }
-      last.wantedIn = round;
-      if (!doesApiAnswer && ask.endpoint.startsWith('/')) continue;
-      const every = last.hasFailed ? Math.min(ask.every, RETRY_WITHIN) : ask.every;
-      const isDue = now < last.at || now - last.at >= toMs(every) * NEARLY_DUE;
-      if (isDue && !this.#busy.has(targetOf(ask))) due.set(ask.endpoint, ask);
+    const wanted = this.#wantedQuestions().filter(({ ask }) => doesApiAnswer || !ask.endpoint.startsWith('/'));
+    const calls: Call[] = [];
+    for (const [call, questions] of Map.groupBy(withoutEarlyQuestions(wanted, now), callOf)) {
+      const taken = this.#busy.has(call) ? [] : dueTogether(questions, now);
+      for (const { last } of taken) last.at = now;
+      const byEndpoint = new Map(taken.map(({ ask }) => [ask.endpoint, ask]));
+      if (byEndpoint.size > 0) calls.push([call, [...byEndpoint.values()]]);
     }
-    for (const [endpoint, last] of this.#asked) {
-      if (last.wantedIn !== round) this.#asked.delete(endpoint);
-      else if (due.has(endpoint)) last.at = now;
-    }
-    return [...due.values()];
+    return calls;
   }
 
-  async #askAll(calls: readonly (readonly [string, readonly SystemQuery[]])[]): Promise<void> {
+  /** Lists what the systems want to know, and forgets the questions that none wants any more. */
+  #wantedQuestions(): WantedQuestion[] {
+    const round = ++this.#round;
+    const wanted = this.#memory.systemQuestions().map((ask) => {
+      const last = this.#asked.get(ask.endpoint) ?? { at: Number.NEGATIVE_INFINITY, wantedIn: round };
+      this.#asked.set(ask.endpoint, last);
+      last.wantedIn = round;
+      return { ask, last, everyMs: toMs(last.hasFailed ? Math.min(ask.every, RETRY_WITHIN) : ask.every) };
+    });
+    for (const [endpoint, { wantedIn }] of this.#asked) if (wantedIn !== round) this.#asked.delete(endpoint);
+    return wanted;
+  }
+
+  async #askAll(calls: readonly Call[]): Promise<void> {
     await Promise.all(
-      askInOrder(calls, ([target, asks]) => this.#askAndProcess(target, asks).finally(() => this.#busy.delete(target))),
+      askInOrder(calls, ([call, asks]) => this.#askAndProcess(asks).finally(() => this.#busy.delete(call))),
     );
     if (this.#ended) return;
     await this.#memory.passTime();
     await this.#memory.publishNews();
   }
 
-  async #askAndProcess(target: string, asks: readonly SystemQuery[]): Promise<void> {
-    if (this.#ended) return;
-    const answers = await this.#askTarget(target, asks);
+  async #askAndProcess(asks: readonly SystemQuery[]): Promise<void> {
+    const [first] = asks;
+    if (this.#ended || !first) return;
+    const answers = await this.#askTarget(targetOf(first), asks);
     for (const answer of answers) {
       if (this.#ended) return;
       await this.#memory.see(answer);
       const asked = this.#asked.get(answer.endpoint);
-      if (asked) asked.hasFailed = outcomeOfQuestion(answer) === 'unanswered';
+      if (!asked) continue;
+      asked.hasFailed = outcomeOfQuestion(answer) === 'unanswered';
+      asked.hangs = answer.via === 'ssh' && answer.status === NODE_ANSWER_STATUS.hangs;
     }
   }
 
@@ -145,6 +171,33 @@ export class SystemPoller {
 
 /** The target is a node, or else the endpoint itself: a path of the API, or an outside system with a colon in its name. */
 const targetOf = ({ endpoint }: SystemQuery): string => parseNodeQuestion(endpoint)?.node ?? endpoint;
+
+/** A node answers all questions of a call at once. So those that hung last time get a call of their own. */
+const callOf = ({ ask, last }: WantedQuestion): string => (last.hangs ? `${targetOf(ask)} hangs` : targetOf(ask));
+
+const isDueAt = (time: number, { last, everyMs }: WantedQuestion): boolean =>
+  time < last.at || time - last.at >= everyMs * NEARLY_DUE;
+
+/** Early questions wait for a poll in which nodes are called anyway, if there is one within their interval. */
+function withoutEarlyQuestions(wanted: readonly WantedQuestion[], now: number): readonly WantedQuestion[] {
+  if (!wanted.some(({ ask }) => ask.isEarly)) return wanted;
+  const regular = wanted.filter(({ ask }) => !ask.isEarly && parseNodeQuestion(ask.endpoint));
+  if (regular.some((question) => isDueAt(now, question))) return wanted;
+  return wanted.filter(({ ask, everyMs }) => !ask.isEarly || regular.every((other) => other.everyMs > everyMs));
+}
+
+/**
+ * Each call leaves lines in the journal of its node. So when one question is due, those that would be due before the next
+ * call go along, and none is ever put off.
+ */
+function dueTogether(questions: readonly WantedQuestion[], now: number): readonly WantedQuestion[] {
+  const due = questions.filter((question) => isDueAt(now, question));
+  if (due.length === 0 || due.length === questions.length) return due;
+  const nextCallAt = now + Math.min(...questions.map(({ everyMs }) => everyMs));
+  const goesAlong = (question: WantedQuestion) =>
+    isDueAt(nextCallAt, question) && now - question.last.at >= question.everyMs * MAY_GO_ALONG;
+  return questions.filter((question) => due.includes(question) || goesAlong(question));
+}
 
 function questionNameOf({ endpoint }: SystemQuery): string {
   const parsed = parseNodeQuestion(endpoint);

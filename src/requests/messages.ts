@@ -46,7 +46,7 @@ export interface RequestMessagesParts {
   readonly planning: Planning;
   readonly override: Pick<EmergencyOverride, 'refusalWithoutAlertChannel'>;
   readonly outbox: Outbox;
-  readonly setups: Pick<ClusterSetups, 'fit'>;
+  readonly setups: Pick<ClusterSetups, 'fit' | 'nameCluster'>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -247,7 +247,8 @@ export class RequestMessages {
     // Only what has ended names next steps and offers commands.
     const isOpen = OPEN_STATES.some((state) => state === request.state);
     const { offers = [], ...whole } = isOpen ? written : await this.#parts.setups.fit(request.cluster, written);
-    const card = withoutHiddenGuests(whole, request);
+    const root = commandPrefixAt(place, this.#parts.config);
+    const card = this.#parts.setups.nameCluster(request.cluster, withoutHiddenGuests(whole, request), root);
     if (offers.length === 0) return card;
     const at = request.endedAt ?? this.#parts.clock.now();
     const stored = offers.map((offer) => ({

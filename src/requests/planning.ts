@@ -16,6 +16,7 @@ import { visibleClusterOf } from '../access/visible-cluster.ts';
 import { visibleRecords } from '../access/visible-records.ts';
 import { botHome } from '../config/bot-home.ts';
 import type { Config } from '../config/schema.ts';
+import { describeMissed, namesInOptions, withDeadline } from '../core/bystanders.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { PlanCheck } from '../core/changes/check.ts';
 import { checkNextSteps, type NextSteps } from '../core/changes/checked-part.ts';
@@ -25,6 +26,7 @@ import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import type { ChangeCommand, PlanContext, RequestHistory, ShowProgress } from '../core/command.ts';
 import type { PlanUnderWay } from '../core/command-contexts.ts';
+import type { Awaited, OnLongWait } from '../core/deadline.ts';
 import type { Defaults } from '../core/defaults.ts';
 import { fail } from '../core/failure.ts';
 import type { Github } from '../core/github.ts';
@@ -39,6 +41,7 @@ import type { RequestRecord, Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import type { SystemReport } from '../core/systems.ts';
 import { findZfsCopyReport } from '../core/zfs-copies.ts';
+import { isServerOf } from '../monitoring/known-backups/backup-server.ts';
 import { nodesWithoutSsh } from '../runs/nodes-without-ssh.ts';
 import { whyNodeMayBeOn } from './node-still-off.ts';
 import { readNodeOutage } from './outages.ts';
@@ -74,6 +77,7 @@ interface Asking {
   readonly except?: string;
   readonly previous?: Plan;
   readonly showProgress?: ShowProgress;
+  readonly onLongWait?: OnLongWait;
 }
 
 /** Works out what a person may see, the plan of a command, and what the policies say of both. It changes nothing. */
@@ -139,6 +143,13 @@ export class Planning {
     );
   }
 
+  /** Whether the policies deny this action in that cluster, whatever its details are. */
+  isDenied(person: Person, place: ChatPlace, cluster: string, action: string, risk: string): boolean {
+    const scene = this.scene(person, place, cluster);
+    const question = policyQuestion(scene, action, risk, { type: 'Cluster', cluster }, { early: risk !== 'read' });
+    return this.#parts.judge.decide(question).answer === 'denied';
+  }
+
   /** Gives the stored requests and the audit, as far as this person may see them. */
   records(person: Person, place: ChatPlace): RequestHistory {
     const { judge, store } = this.#parts;
@@ -176,16 +187,31 @@ export class Planning {
   async plan(command: ChangeCommand, values: Readonly<Record<string, unknown>>, asking: Asking): Promise<Plan> {
     const { checks, judge } = this.#parts;
     const context = await this.#planContext(asking);
-    const checked = await makeCheckedPlan(command, values, context, checks);
-    const plan = await withUnseenPools(checked, judge.pools, context.everything);
-    // Nobody reads the plan of a schedule before it runs.
-    if (asking.person.automation) return plan;
+    const makePlan = async () =>
+      withUnseenPools(await makeCheckedPlan(command, values, context, checks), judge.pools, context.everything);
+    // Nobody waits for the plan of a schedule, or reads it before it runs.
+    if (asking.person.automation) return makePlan();
+    const { value: plan, missed } = await withDeadline(makePlan, namesInOptions(values), asking.onLongWait);
     const scene = this.scene(asking.person, asking.place, asking.cluster);
     const { action, risk } = command;
     const reason = typeof values['reason'] === 'string' ? values['reason'] : '';
     const request = { plan, action, risk, requester: asking.person.id, fingerprint: '', options: { reason } };
     const facts = windowEndFacts(plan, scene, (now) => this.#judgeIn({ ...scene, now }, request, []));
-    return { ...plan, observations: [...facts, ...plan.observations] };
+    const observed = { ...plan, observations: [...facts, ...plan.observations] };
+    if (missed.length === 0) return observed;
+    return { ...observed, notes: [...(plan.notes ?? []), describeMissed(this.namesFor(asking, missed))] };
+  }
+
+  /** Names nodes and storages that keep a command waiting, without giving away a node that is hidden from the person. */
+  namesFor({ person, place }: Pick<Asking, 'person' | 'place'>, awaited: readonly Awaited[]): readonly string[] {
+    const sees = (cluster: string, node: string) =>
+      this.#parts.judge.allows(
+        policyQuestion(this.scene(person, place, cluster), 'node.see', 'read', { type: 'Node', cluster, node }),
+      );
+    const names = awaited.map(({ cluster, name, node }) =>
+      node === undefined || sees(cluster, node) ? name : 'a node that you may not see',
+    );
+    return [...new Set(names)].sort();
   }
 
   /**
@@ -211,7 +237,9 @@ export class Planning {
   async checkNextSteps({ cluster, id, place, plan }: RequestRecord, next: NextSteps, person: Person): Promise<Plan> {
     const { checks, judge } = this.#parts;
     const context = await this.#planContext({ person, place, cluster, except: id, previous: plan });
-    return withUnseenPools(await checkNextSteps(plan, next, context, checks), judge.pools, context.everything);
+    const check = async () =>
+      withUnseenPools(await checkNextSteps(plan, next, context, checks), judge.pools, context.everything);
+    return person.automation ? check() : (await withDeadline(check)).value;
   }
 
   async #planContext(asking: Asking): Promise<PlanContext> {
@@ -226,6 +254,7 @@ export class Planning {
       });
     const everything = connection.reader();
     const kept = recordsWithCurrentIds(store, people);
+    const visible = this.visibleClusters(asking.person, asking.place);
     let underWay: Promise<readonly PlanUnderWay[]> | undefined;
     return {
       asker: asking.person,
@@ -252,10 +281,14 @@ export class Planning {
       rolesOf: (person) => people.roleSourcesOf(person),
       findPerson: personFinder(people, kept, asking.place.platform, asking.person.id),
       people: () => listKnownPeople(people, kept),
-      clusters: this.visibleClusters(asking.person, asking.place).flatMap((name) => {
+      backupServers: Object.entries(config.pbs)
+        .filter(([, server]) => visible.includes(server.cluster))
+        .map(([name, server]) => ({ name, serves: (storage) => isServerOf(storage, server) })),
+      clusters: visible.flatMap((name) => {
         const other = name === asking.cluster ? everything : clusters.get(name)?.reader();
         if (!other) return [];
-        return [{ name, reader: this.viewFor(asking.person, asking.place, other), nodes: this.nodes(name) }];
+        const isDenied = (action: string) => this.isDenied(asking.person, asking.place, name, action, 'routine');
+        return [{ name, reader: this.viewFor(asking.person, asking.place, other), nodes: this.nodes(name), isDenied }];
       }),
     };
   }

@@ -1,8 +1,6 @@
 import type { Clock } from '../core/clock.ts';
-import type { Notice } from '../core/schedule.ts';
 import type { Store } from '../core/store.ts';
-import { formatClockTime, formatDuration } from '../core/text/format.ts';
-import { HOUR, MINUTE, toMs, toSeconds } from '../core/time-units.ts';
+import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
 
 const SIGN_EVERY_MS = toMs(MINUTE);
 /** After a longer absence a run begins nothing more: people have gone on by hand since, and nobody expects the rest. */
@@ -104,25 +102,4 @@ export class DowntimeTracker {
     this.#signedAt = now;
     await this.#store.saveSetting('alive', String(now));
   }
-}
-
-export function monitoringGapNotice(cluster: string, { from, until, cause }: MonitoringGap, zone: string): Notice {
-  const began = formatClockTime(toSeconds(from), zone, until);
-  const ended = formatClockTime(toSeconds(until), zone, until);
-  const minutes = Math.round((until - from) / toMs(MINUTE));
-  const explanations = {
-    stopped: `Bascule was stopped at ${began}, and runs again since ${ended}.`,
-    crashed: `Bascule ended without being stopped at about ${began}, and runs again since ${ended}.`,
-    stalled: `Bascule stood still from ${began} to ${ended}: it was paused, or waited for its store.`,
-  };
-  const lines = [explanations[cause], 'What failed and recovered in between may never be posted.'];
-  if (cause === 'crashed') lines.push('Next: ask an admin to read the cause in the bot’s log, such as a full disk.');
-  return {
-    key: `gap/${from}`,
-    card: {
-      title: `NOT monitored for ${formatDuration(minutes * MINUTE)}: cluster ${cluster}`,
-      tone: cause === 'stopped' ? 'plain' : 'warning',
-      lines,
-    },
-  };
 }

@@ -9,9 +9,10 @@ import { botHome } from '../config/bot-home.ts';
 import { configuredSites } from '../config/sites.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import { Failed, type Failure, failure } from '../core/failure.ts';
+import { isAboutSilentCluster } from '../core/incident.ts';
 import type { Person } from '../core/person.ts';
 import { formatStamp, type Json } from '../core/plan.ts';
-import type { Schedule, ScheduleContext } from '../core/schedule.ts';
+import type { Notice, Schedule, ScheduleContext } from '../core/schedule.ts';
 import { LostLead } from '../core/store.ts';
 import { countOf, formatIsoDateTimeWithZone } from '../core/text/format.ts';
 import { DAY, toMs } from '../core/time-units.ts';
@@ -20,22 +21,47 @@ import { noticePlaces } from '../messages/places.ts';
 import { newRequestId } from '../requests/draft.ts';
 import { stepOfFailure } from '../requests/failures.ts';
 import { commandPrefixAt } from '../requests/planning.ts';
+import type { Roundups } from './roundups.ts';
 
-export interface ScheduleRunParts extends Omit<ChatParts, 'aliases'> {
+export interface ScheduleRunParts extends Omit<ChatParts, 'aliases' | 'memories'> {
   readonly notices: Notices;
+  readonly roundups: Roundups;
 }
 
-/** Runs a schedule once on one cluster. A failure is posted once, and so is its end. Only what breaks the bot is thrown. */
-export async function runSchedule(schedule: Schedule, cluster: string, parts: ScheduleRunParts): Promise<void> {
+/**
+ * Runs a schedule once on one cluster. A failure is posted once, and so is its end. Only what breaks the bot is thrown.
+ * A check of a cluster that does not answer is `postponed` without a word, since monitoring reports that cluster.
+ */
+export async function runSchedule(
+  schedule: Schedule,
+  cluster: string,
+  parts: ScheduleRunParts,
+): Promise<'ran' | 'postponed'> {
+  const mayWait = (schedule.budget === 0 || schedule.isCheck) && parts.config.clusters[cluster]?.watch.enabled;
+  if (mayWait && (await parts.store.incidents({ cluster, states: ['open'] })).some(isAboutSilentCluster))
+    return 'postponed';
   const run = new ScheduleRun(schedule, cluster, parts);
   try {
     await schedule.run(run.context());
   } catch (error) {
     if (error instanceof LostLead) throw error;
-    const problem = error instanceof Failed ? error.failure : logDefect(schedule, error, parts);
-    return run.reportFailure(problem);
+    // Monitoring takes some minutes to call a cluster silent.
+    if (mayWait && error instanceof Failed && !(await doesAnswer(cluster, parts))) return 'postponed';
+    await run.reportFailure(error instanceof Failed ? error.failure : logDefect(schedule, error, parts));
+    return 'ran';
   }
   await run.reportSuccess();
+  return 'ran';
+}
+
+async function doesAnswer(cluster: string, { clusters }: ScheduleRunParts): Promise<boolean> {
+  try {
+    await clusters.get(cluster)?.reader().nodes();
+    return true;
+  } catch (error) {
+    if (error instanceof Failed) return false;
+    throw error;
+  }
 }
 
 function logDefect({ name }: Schedule, error: unknown, { log }: ScheduleRunParts): Failure {
@@ -99,8 +125,16 @@ class ScheduleRun {
       heldBack: planning.heldBack(this.#person, this.#place, cluster),
       recall: () => this.#load('kept'),
       remember: (value) => this.#save('kept', value),
-      postNotice: (notice) => this.#parts.notices.post(cluster, notice),
+      postNotice: (notice) => this.#post(notice),
     };
+  }
+
+  #post(notice: Notice): Promise<void> {
+    const { notices, roundups } = this.#parts;
+    const origin = { cluster: this.#cluster, schedule: this.#schedule.name, inShort: notice.inShort };
+    return notices.post(this.#cluster, notice, {
+      show: (key, place, card) => roundups.take(key, { ...origin, place, card }),
+    });
   }
 
   async #ask(
@@ -138,14 +172,14 @@ class ScheduleRun {
 
   /** Posts a notice if the budget is used up. Stored requests are counted, so neither a restart nor a second process adds to it. */
   async #checkBudgetUsedUp(): Promise<boolean> {
-    const { clock, config, notices, store } = this.#parts;
+    const { clock, config, store } = this.#parts;
     const { name, budget: defaultBudget } = this.#schedule;
     const budget = config.automations[name]?.budget ?? defaultBudget;
     const filter = { requester: this.#person.id, cluster: this.#cluster, since: clock.now() - toMs(DAY) };
     const recentRequests = budget === 0 ? [] : await store.requests({ ...filter, limit: budget });
     if (recentRequests.length < budget) return false;
     const today = DateTime.fromMillis(clock.now(), { zone: this.#zone() }).toFormat('yyyy-MM-dd');
-    await notices.post(this.#cluster, {
+    await this.#post({
       key: `automation/${name}/budget/${today}`,
       card: {
         title: `Schedule PAUSED: ${name} on cluster ${this.#cluster}`,
@@ -167,7 +201,7 @@ class ScheduleRun {
 
   /** A message is posted at the first failure. Later the same message shows another reason, or that it works again. */
   async reportFailure(problem: Failure): Promise<void> {
-    const { clock, log, notices } = this.#parts;
+    const { clock, log } = this.#parts;
     const { name } = this.#schedule;
     log.warn({ automation: name, cluster: this.#cluster, failure: problem }, 'a schedule failed');
     const now = clock.now();
@@ -175,7 +209,7 @@ class ScheduleRun {
     if (previous?.why === problem.why) return;
     const state = { since: now, key: `automation/${name}/${formatStamp(now)}`, ...previous, why: problem.why };
     await this.#save('failing', state);
-    await notices.post(this.#cluster, {
+    await this.#post({
       key: state.key,
       card: {
         title: `Schedule FAILED: ${name} on cluster ${this.#cluster}`,
@@ -192,8 +226,8 @@ class ScheduleRun {
   async reportSuccess(): Promise<void> {
     const previous = await this.#loadFailure();
     if (!previous) return;
-    const { clock, notices } = this.#parts;
-    await notices.post(this.#cluster, {
+    const { clock } = this.#parts;
+    await this.#post({
       key: previous.key,
       card: {
         title: `Resolved: schedule ${this.#schedule.name} works again on cluster ${this.#cluster}`,

@@ -5,10 +5,13 @@ import { giveWay } from '../core/give-way.ts';
 import type { Schedule } from '../core/schedule.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
+import type { Outbox } from '../messages/outbox.ts';
 import { noticePlaces } from '../messages/places.ts';
+import { Roundups } from './roundups.ts';
 import { runSchedule, type ScheduleRunParts } from './run.ts';
 
-export interface SchedulesParts extends ScheduleRunParts {
+export interface SchedulesParts extends Omit<ScheduleRunParts, 'roundups'> {
+  readonly outbox: Outbox;
   readonly automations: readonly Schedule[];
   /** This is called when the store is out of reach, or another process leads. */
   readonly onBroken: (error: unknown) => void;
@@ -18,13 +21,15 @@ export interface SchedulesParts extends ScheduleRunParts {
 const TRUSTED_WITHIN_MS = toMs(HOUR);
 /** A due time is read from the store again after this time at the latest. */
 const CACHE_MS = toMs(MINUTE);
+/** A check that was postponed is due again after this time, so that a weekly one is not lost. */
+const POSTPONED_BY_MS = toMs(10 * MINUTE);
 
 /**
  * Runs the bot's own schedules, one at a time. Each due time is a row that is advanced by compare-and-set, so that a
  * restart neither repeats nor loses a run, and what was missed while the bot was down runs once.
  */
 export class Schedules {
-  readonly #parts: SchedulesParts;
+  readonly #parts: SchedulesParts & ScheduleRunParts;
   #stopped = false;
   #running: Promise<void> | undefined;
   /** These schedules run before they are due. Each entry is `cluster/name`. */
@@ -34,7 +39,7 @@ export class Schedules {
 
   /** Throws Failed bad-input for names in the config that do not exist. */
   constructor(parts: SchedulesParts) {
-    this.#parts = parts;
+    this.#parts = { ...parts, roundups: new Roundups(parts) };
     const { automations: schedules, config, log } = parts;
     assertSchedulesExist(config, schedules);
     for (const cluster of Object.keys(config.clusters)) {
@@ -81,7 +86,7 @@ export class Schedules {
     if (!schedule) throw new Error(`there is no schedule ${name}`);
     // Two runs at once would both ask for what is missing.
     while (this.#running) await this.#running;
-    const run = runSchedule(schedule, cluster, this.#parts);
+    const run = runSchedule(schedule, cluster, this.#parts).then(() => this.#parts.roundups.post());
     this.#running = run
       .catch(() => undefined)
       .finally(() => {
@@ -90,30 +95,44 @@ export class Schedules {
     await run;
   }
 
+  /** Each schedule goes through all clusters before the next begins, so that what it finds there is posted together. */
   async #runDue(): Promise<void> {
-    const { automations: schedules, clock, clusters, config } = this.#parts;
-    let now = clock.now();
-    for (const cluster of clusters.keys()) {
-      if (noticePlaces(config, cluster).length === 0) continue;
-      for (const schedule of schedules) {
+    const { automations: schedules, clock, clusters, config, roundups } = this.#parts;
+    const heard = [...clusters.keys()].filter((cluster) => noticePlaces(config, cluster).length > 0);
+    for (const schedule of schedules) {
+      const isEnabled = config.automations[schedule.name]?.enabled ?? !schedule.optIn;
+      if (!isEnabled) continue;
+      const now = clock.now();
+      for (const cluster of heard) {
         if (this.#stopped) return;
-        const isEnabled = config.automations[schedule.name]?.enabled ?? !schedule.optIn;
-        if (!isEnabled) continue;
         const isTriggered = this.#triggered.delete(`${cluster}/${schedule.name}`);
         const isDue = await this.#claimIfDue(schedule, cluster, now);
         if (!isDue && !isTriggered) continue;
-        await runSchedule(schedule, cluster, this.#parts);
-        now = clock.now();
+        const outcome = await runSchedule(schedule, cluster, this.#parts);
+        if (outcome === 'postponed' && isDue) await this.#postpone(schedule, cluster, now);
       }
+      await roundups.post();
     }
+  }
+
+  async #postpone(schedule: Schedule, cluster: string, now: number): Promise<void> {
+    const { key, pattern, zone } = this.#timing(schedule, cluster);
+    const nextAt = nextCronTime(pattern, zone, now);
+    if (now + POSTPONED_BY_MS < nextAt) await this.#parts.store.advanceSchedule(key, nextAt, now + POSTPONED_BY_MS);
+  }
+
+  /** The store has the due time under `key`. */
+  #timing({ name, schedule }: Schedule, cluster: string) {
+    const { automations, clusters } = this.#parts.config;
+    const pattern = automations[name]?.schedule ?? schedule;
+    const zone = clusters[cluster]?.zone ?? 'UTC';
+    return { key: `automation/${cluster}/${name}/${pattern}/${zone}`, pattern, zone };
   }
 
   /** Returns true once for each due time, and to one process only. Another pattern or zone counts as another schedule. */
   async #claimIfDue(schedule: Schedule, cluster: string, now: number): Promise<boolean> {
-    const { config, store } = this.#parts;
-    const pattern = config.automations[schedule.name]?.schedule ?? schedule.schedule;
-    const zone = config.clusters[cluster]?.zone ?? 'UTC';
-    const key = `automation/${cluster}/${schedule.name}/${pattern}/${zone}`;
+    const { store } = this.#parts;
+    const { key, pattern, zone } = this.#timing(schedule, cluster);
     const notDue = this.#notDue.get(key);
     if (notDue && notDue.from <= now && now < notDue.until) return false;
 

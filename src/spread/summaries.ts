@@ -1,5 +1,6 @@
 import type { Clock } from '../core/clock.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
+import type { LastSeenCluster, LastSeenGuest } from '../core/last-seen.ts';
 import type { BotMembership } from '../core/spread.ts';
 import { readStoredReport } from '../core/stored-news.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
@@ -18,7 +19,10 @@ interface Pulse {
   readonly size?: ReturnType<MonitoringFacts['size']>;
   readonly nodesUp?: ReturnType<MonitoringFacts['nodesUp']>;
   readonly systems?: ReturnType<MonitoringFacts['systems']>;
+  readonly remoteStorages?: ReturnType<MonitoringFacts['remoteStorages']>;
   readonly vitals?: ReturnType<MonitoringFacts['vitals']>;
+  readonly lastSeen?: Omit<LastSeenCluster, 'guests'>;
+  readonly isSilent?: boolean;
 }
 
 interface Guest extends GuestRoutingFacts {
@@ -27,6 +31,8 @@ interface Guest extends GuestRoutingFacts {
   /** The last successful backup was made at this time, in epoch seconds. */
   readonly lastGood?: number;
   readonly template?: true;
+  /** The rest of what commands show of it while its cluster is silent. */
+  readonly state?: Pick<LastSeenGuest, 'type' | 'node' | 'status' | 'hastate'>;
 }
 
 /** Returns both halves as JSON, or undefined while monitoring remembers nothing. */
@@ -35,16 +41,33 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
   if (!memory) return undefined;
   const facts = monitoringFactsFrom(poller);
   const nonTemplates = new Set(facts.guests(cluster).map(({ vmid }) => vmid));
+  const seen = facts.lastSeen(cluster);
+  const states = new Map(
+    seen?.guests.map(({ vmid, type, node, status, hastate }) => [vmid, { type, node, status, hastate }]),
+  );
   const guests = Object.values(memory.world.guests).map(({ vmid, name, node, type, tags, pool }): Guest => {
     const template = nonTemplates.has(vmid) ? undefined : true;
-    return { vmid, name, node, type, tags, pool, lastGood: facts.lastGood(cluster, vmid), template };
+    return {
+      vmid,
+      name,
+      node,
+      type,
+      tags,
+      pool,
+      lastGood: facts.lastGood(cluster, vmid),
+      template,
+      state: states.get(vmid),
+    };
   });
   const pulse: Pulse = {
     looks: poller.counts().get(cluster)?.looks,
     size: facts.size(cluster),
     nodesUp: facts.nodesUp(cluster),
+    remoteStorages: facts.remoteStorages(cluster),
     vitals: facts.vitals(cluster),
     systems: facts.systems(cluster),
+    lastSeen: seen && { name: seen.name, at: seen.at, nodes: seen.nodes, replicas: seen.replicas },
+    isSilent: facts.isSilent(cluster),
   };
   return { pulse: JSON.stringify(pulse), guests: JSON.stringify(guests) };
 }
@@ -74,7 +97,10 @@ export class ClusterSummaries {
     nodesUp: (cluster) => this.#byCluster.get(cluster)?.pulse.nodesUp,
     guests: (cluster) => [...(this.#byCluster.get(cluster)?.guests.values() ?? [])].filter(({ template }) => !template),
     systems: (cluster) => this.#byCluster.get(cluster)?.pulse.systems?.map(readStoredReport),
+    remoteStorages: (cluster) => this.#byCluster.get(cluster)?.pulse.remoteStorages,
     vitals: (cluster) => this.#byCluster.get(cluster)?.pulse.vitals,
+    lastSeen: (cluster) => lastSeenOf(this.#byCluster.get(cluster)),
+    isSilent: (cluster) => this.#byCluster.get(cluster)?.pulse.isSilent === true,
   };
 
   constructor(clock: Pick<Clock, 'now'>) {
@@ -102,6 +128,14 @@ export class ClusterSummaries {
     const last = this.#byCluster.get(cluster)?.checkedAt ?? this.#firstRefreshAt;
     return last !== undefined && this.#clock.now() - last > STALLED_AFTER_MS;
   }
+}
+
+function lastSeenOf(summary: ClusterSummary | undefined): LastSeenCluster | undefined {
+  if (!summary?.pulse.lastSeen) return undefined;
+  const guests = [...summary.guests.values()].flatMap(({ vmid, name = '', tags, pool, lastGood, state }) =>
+    state ? [{ ...state, vmid, name, tags, pool, template: false, backupAt: lastGood }] : [],
+  );
+  return { ...summary.pulse.lastSeen, guests };
 }
 
 const indexByVmid = (guests: readonly Guest[]) => new Map(guests.map((guest) => [guest.vmid, guest]));

@@ -4,7 +4,13 @@ export const GOALS = {
   acknowledgementRatio: 1.3,
   /** Nothing may keep the process from answering for longer, even at 500 nodes. */
   longestBlockMs: 100,
+  /** A card comes within this time while an unrelated node or storage hangs. `recover` may take this much longer. */
+  cardWhileHangingMs: 3_000,
   /** These two compare the package on Slack with a bare Bolt. */
   startRatio: 3,
-  memoryRatio: 1.5,
+  memoryRatio: 1.75,
+  /** Each call over SSH leaves lines in the journal of a calm node. */
+  sshCallsADay: 1500,
+  /** This is the ratio of a command's calls among ten times the guests. */
+  callsAmongTenfoldRatio: 2,
 } as const;

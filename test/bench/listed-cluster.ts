@@ -5,16 +5,12 @@ import { calmCluster, NOT_THERE, type Size } from '../support/fakes/healthy-clus
 import type { Cluster } from './bots.ts';
 import { run } from './processes.ts';
 
-/** A calm cluster of VMs that also tells what only lists ask for: the storages of each node, the disks of each guest. */
+/** A calm cluster of VMs that also tells what only lists ask for: the token's rights and the disks of each guest. */
 export async function openListedCluster(size: Size): Promise<Cluster & { close(): Promise<void> }> {
   const running = run('test/bench/listed-cluster.ts', [JSON.stringify(size)]);
   return { ...(JSON.parse(await running.prints('"urls"')) as Cluster), close: () => running.end() };
 }
 
-const STORAGES = [
-  { storage: 'local-zfs', type: 'zfspool', content: 'images,rootdir', shared: 0, active: 1, avail: 5e11, total: 9e11 },
-  { storage: 'backups', type: 'nfs', content: 'backup', shared: 1, active: 1, avail: 5e12, total: 8e12 },
-];
 const RIGHTS = ['Sys.Audit', 'VM.Audit', 'VM.Backup', 'Datastore.Audit', 'Datastore.AllocateSpace'];
 
 function detail(path: string): unknown {
@@ -23,7 +19,7 @@ function detail(path: string): unknown {
   if (part === 'config') return { name, digest: 'd', onboot: 1, scsi0: `local-zfs:vm-${vmid}-disk-0,size=8G` };
   if (part === 'status/current') return { name, status: 'running', cpus: 2, maxmem: 2e9 };
   if (path === '/access/permissions') return { '/': Object.fromEntries(RIGHTS.map((right) => [right, 1])) };
-  return path.endsWith('/storage') ? STORAGES : undefined;
+  return undefined;
 }
 
 if (import.meta.main) {

@@ -5,11 +5,13 @@ import { parseArgs } from 'node:util';
 import { notHere } from '../system/node/real-node.ts';
 import { discordAck, slackHttp, slackSocket } from './acks.ts';
 import { openCluster } from './bots.ts';
+import { callRows } from './calls.ts';
 import { type Duel, type Sides, WIDTH } from './duel.ts';
 import { firstLook, watching } from './estates.ts';
 import { benchFiles } from './files.ts';
 import { footprintRows } from './footprint.ts';
 import { GOALS } from './goals.ts';
+import { hangRows } from './hangs.ts';
 import { rowsOf } from './in-process.ts';
 import { benchOpenSsh, noOpenSsh } from './openssh.ts';
 import { quorumAnswer } from './quorum.ts';
@@ -29,10 +31,12 @@ const parts = {
   quorum,
   store: () => rowsOf('test/bench/store.ts', folder),
   'round-trips': roundTripRows,
+  hangs: hangRows,
   lists: () => rowsOf('test/bench/lists.ts', folder),
   schedules: () => rowsOf('test/bench/schedules.ts', folder),
   watching: () => watching(folder, quick),
   requests: requestRows,
+  calls: callRows,
   'first-look': () => firstLook(folder, quick),
   openssh,
   files,

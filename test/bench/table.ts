@@ -2,14 +2,14 @@
 export interface Row {
   readonly what: string;
   readonly measured: number;
-  readonly unit: 'ms' | 'MB' | 'trips' | 'a minute' | 'µs';
+  readonly unit: 'ms' | 'MB' | 'trips' | 'calls' | 'a minute' | 'µs';
   readonly baseline?: number;
   /** Most the ratio, or without one the measured value, should be; none where a row is only for information. */
   readonly aim?: number;
 }
 
 const amount = (value: number, unit: Row['unit']) =>
-  `${value >= 100 ? value.toFixed(0) : value.toFixed(value >= 10 ? 1 : 2)} ${unit}`;
+  `${value >= 100 || unit === 'calls' ? value.toFixed(0) : value.toFixed(value >= 10 ? 1 : 2)} ${unit}`;
 
 function cells(row: Row): readonly string[] {
   const { what, measured, unit, baseline, aim } = row;

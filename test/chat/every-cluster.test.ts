@@ -9,7 +9,13 @@ const quorum = { name: 'quorum', summary: '', examples: [], options: {}, action:
 const command: ReadCommand = { ...quorum, answer: () => Promise.reject(new Error('it is asked by cluster')) };
 
 const says = (answers: Readonly<Record<string, () => Card | Promise<Card>>>, clock = systemClock) =>
-  askEveryCluster(command, Object.keys(answers), async (cluster) => answers[cluster]!(), '/pve ', clock);
+  askEveryCluster(
+    { command, options: {} },
+    Object.keys(answers),
+    async (cluster) => answers[cluster]!(),
+    '/pve ',
+    clock,
+  );
 const card = (title: string, tone: Card['tone']) => () => ({ title, tone });
 
 describe('a question to every cluster', () => {
@@ -44,6 +50,23 @@ describe('a question to every cluster', () => {
       impatient,
     );
     expect(answer.lines).toEqual(['Cluster barn: NO answer. It took longer than 6 s', 'Cluster attic: Quorum OK']);
+  });
+
+  test('gives one line to many clusters that say the same', async () => {
+    const well = Object.fromEntries([10, 1, 2, 3, 4].map((number) => [`z${number}`, card('Quorum OK', 'good')]));
+    const { lines } = await says({ ...well, z5: card('NO quorum', 'bad') });
+    expect(lines).toEqual(['Cluster z5: NO quorum', 'Clusters z1, z2, z3, z4, z10: Quorum OK']);
+  });
+
+  test('leaves the lines to a joined table only while that is too short to be cut', async () => {
+    const listOf = (length: number) => {
+      const table = { columns: ['Guest', 'Status'], rows: Array.from({ length }, () => ['100', 'running']) };
+      const answer = async (): Promise<Card> => ({ title: `${length} guests`, tone: 'plain', table });
+      const list = { command: { ...command, everyCluster: 'rows' }, options: {} } as const;
+      return askEveryCluster(list, ['a', 'b', 'c', 'd', 'e'], answer, '/pve ');
+    };
+    expect((await listOf(2)).lines).toEqual([]);
+    expect((await listOf(30)).lines).toEqual(['Clusters a, b, c, d, e: 30 guests']);
   });
 
   test('says so when all is well', async () => {

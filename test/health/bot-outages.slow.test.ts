@@ -5,7 +5,8 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createDiscord } from '../../adapters/discord/index.ts';
 import type { ChatListener } from '../../src/core/chat.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { DowntimeTracker, monitoringGapNotice } from '../../src/runs/downtime.ts';
+import { monitoringGapCard } from '../../src/incidents/monitoring-gap.ts';
+import { DowntimeTracker } from '../../src/runs/downtime.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
 
@@ -122,7 +123,7 @@ test('starts that fail again and again are one gap', async () => {
     await starts();
   }
   const { alive, gap } = await starts();
-  expect(monitoringGapNotice('off', gap!, 'UTC').card.lines?.[0]).toMatch(/at about 10:00.*again since 10:30/);
+  expect(monitoringGapCard(['off'], gap!, 'UTC').lines?.[0]).toMatch(/at about 10:00.*again since 10:30/);
   await alive.started();
   expect((await starts()).gap).toBeUndefined();
 });
@@ -136,7 +137,7 @@ test('a process that stood still has a gap, and one whose clock was set forward 
   expect(alive.gapSinceLastTick()).toBeUndefined();
   now += 10 * MINUTE;
   steady.mockReturnValue(10 * MINUTE);
-  expect(monitoringGapNotice('off', alive.gapSinceLastTick()!, 'UTC').card.lines?.[0]).toMatch(
+  expect(monitoringGapCard(['off'], alive.gapSinceLastTick()!, 'UTC').lines?.[0]).toMatch(
     /stood still from 12:00.* to 12:10/,
   );
 });

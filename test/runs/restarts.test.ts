@@ -70,7 +70,10 @@ test('a card that was begun earlier does not overwrite a later one', async () =>
     clock: hurried,
     log: makeLog('silent'),
     registry: { commands: new Map() },
-    setups: { fit: async (_cluster: string, card: Card) => card },
+    setups: {
+      fit: async (_cluster: string, card: Card) => card,
+      nameCluster: (_cluster: string, card: unknown) => card,
+    },
     // Drawing a waiting card looks up who asked, which takes as long as the platform takes.
     planning: { currentNeeds: () => lookedUp.then(() => ({ needs: [], why: '' })) },
     store: { request: async () => asked(state), steps: async () => [], message: async () => undefined },

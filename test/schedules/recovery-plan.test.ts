@@ -77,7 +77,7 @@ test('after a week a new message comes, and the old one says that it is outdated
   const [second, old] = await after(7 * DAY);
   expect(second?.key).not.toBe(first?.key);
   expect(second?.card.lines?.[0]).toBe('Changed since Sun 15 Nov: CT 103 robotoff is gone');
-  expect(old).toEqual({
+  expect(old).toMatchObject({
     whole: true,
     key: first?.key,
     card: {

@@ -1,7 +1,7 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** These files are short, but take minutes. */
-const LONG = /simulated-month|test\/fuzz\/|test\/system\/crash\//;
+const LONG = /simulated-month|test\/fuzz\/|test\/system\/(crash|spread|demo|package)/;
 
 const isLong = ({ moduleId }: TestSpecification): boolean => LONG.test(moduleId);
 

@@ -31,7 +31,9 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     await shared(leader);
     [second, third] = await Promise.all([estate.bot(), estate.bot()]);
     await shared(leader, second, third);
-    await until('all are monitored', () => CLUSTERS.every((name) => told('Monitoring started', name).length > 0));
+    await until('all are monitored', () =>
+      told('Monitoring started', ...CLUSTERS).some((text) => !text.includes('UNKNOWN')),
+    );
   });
 
   afterEach(async () => {
@@ -61,7 +63,7 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     expect(await alerts(cluster, 'node/ovh2')).toHaveLength(1);
     expect(await alerts(cluster, 'storage/')).toHaveLength(1);
     await shared(leader, third, await estate.bot());
-    for (const name of CLUSTERS) expect(told('Monitoring started', name, 'The bot sees')).toHaveLength(1);
+    expect(told('Monitoring started')).toHaveLength(1);
   });
 
   test('two hang: one is replaced and ends when it wakes, one with an open call keeps its cluster, and nothing happens twice', async () => {

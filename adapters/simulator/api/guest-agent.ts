@@ -1,26 +1,44 @@
+import { ipv4OfGuest } from '../cluster/guest-ipv4.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
 import { fileSystemsOf } from '../systems/space.ts';
 import { type ApiRoute, type RouteCall, requireAnyPrivilege, requireGuestOnNode, serverError } from './call.ts';
 import { nodeParam, vmidParam } from './param-rules.ts';
 
-/** The one question that Bascule asks the agent of a VM (PVE 9.2, source). */
+/** The questions that Bascule asks the agent of a VM (PVE 9.2, source). */
 
-function listFileSystems(call: RouteCall): unknown {
+type Question = (guest: SimulatedGuest, call: RouteCall) => unknown;
+
+const listInterfaces: Question = (guest, { world }) => {
+  const rowOf = (address: string) => ({ 'ip-address': address, 'ip-address-type': 'ipv4', prefix: 24 });
+  const mac = /(?:[0-9a-f]{2}:){5}[0-9a-f]{2}/.exec(String(guest.config['net0']).toLowerCase())?.[0];
+  const addresses = guest.agentAddresses ?? ipv4OfGuest(world, guest);
+  return [
+    { name: 'lo', 'hardware-address': '00:00:00:00:00:00', 'ip-addresses': [rowOf('127.0.0.1')] },
+    { name: 'eth0', 'hardware-address': mac, 'ip-addresses': addresses.map(rowOf) },
+    { name: 'docker0', 'hardware-address': '02:42:ac:11:00:01', 'ip-addresses': [rowOf('172.17.0.1')] },
+  ];
+};
+
+const QUESTIONS: Readonly<Record<string, Question>> = {
+  'get-fsinfo': fileSystemsOf,
+  'network-get-interfaces': listInterfaces,
+};
+
+function askAgent(call: RouteCall, question: Question): unknown {
   const guest = requireGuestOnNode(call, 'qemu');
   if (guest.config.agent === undefined) throw serverError('No QEMU guest agent configured\n');
   if (!guest.running) throw serverError(`VM ${guest.vmid} is not running\n`);
   if (guest.isAgentSilent) throw serverError('QEMU guest agent is not running\n');
-  return { result: fileSystemsOf(guest) };
+  return { result: question(guest, call) };
 }
 
 const AGENT_PRIVILEGES = { '8.4': ['VM.Monitor'], '9.2': ['VM.GuestAgent.Audit', 'VM.GuestAgent.Unrestricted'] };
 
-export const guestAgentRoutes: ApiRoute[] = [
-  {
-    method: 'GET',
-    path: '/nodes/{node}/qemu/{vmid}/agent/get-fsinfo',
-    rules: { node: nodeParam, vmid: vmidParam },
-    checkRights: (call) =>
-      requireAnyPrivilege(call, `/vms/${call.params.vmid ?? ''}`, ...AGENT_PRIVILEGES[call.world.pve]),
-    run: listFileSystems,
-  },
-];
+export const guestAgentRoutes: ApiRoute[] = Object.entries(QUESTIONS).map(([name, question]) => ({
+  method: 'GET',
+  path: `/nodes/{node}/qemu/{vmid}/agent/${name}`,
+  rules: { node: nodeParam, vmid: vmidParam },
+  checkRights: (call) =>
+    requireAnyPrivilege(call, `/vms/${call.params.vmid ?? ''}`, ...AGENT_PRIVILEGES[call.world.pve]),
+  run: (call) => askAgent(call, question),
+}));

@@ -1,6 +1,7 @@
 import type { Simulation } from '../simulation.ts';
 import { ApiError, type ApiRoute, badParameters, PagedRows, type RouteCall, serverError } from './call.ts';
 import { normaliseBooleans, verifyParams } from './param-rules.ts';
+import { hangOnStorage } from './storage-hangs.ts';
 
 export interface RouterAnswer {
   status: number;
@@ -110,7 +111,7 @@ export class ApiRouter {
     this.#proxy(call, found.params['node']);
     const errors = verifyParams(route.rules, params, world.pve);
     if (errors.size > 0) throw badParameters(Object.fromEntries(errors));
-    const result = await route.run(call);
+    const result = await (hangOnStorage(call, route.path) ?? route.run(call));
     if (result instanceof FileAnswer) return result;
     if (!(result instanceof PagedRows)) return { data: result ?? null };
     if (result.total === 0) return { data: result.data };

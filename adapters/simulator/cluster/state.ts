@@ -191,6 +191,8 @@ export interface SimulatedStorage {
   keep?: string;
   /** It does not answer: its content cannot be read, and nothing is written to it. */
   offline?: boolean;
+  /** It is offline, and a call that activates it gets no answer. */
+  hangs?: boolean;
   /** When it went offline, in epoch milliseconds. Its last numbers are shown for five more minutes. */
   offlineSince?: number;
 }

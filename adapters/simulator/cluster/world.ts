@@ -18,6 +18,8 @@ export class World {
   readonly state: ClusterState;
   readonly nodes: Map<string, NodeState>;
   readonly volumes: SimulatedVolume[];
+  /** For each storage that other clusters write to as well, this gives the volumes that they have put there. */
+  readonly foreignVolumes = new Map<string, () => readonly SimulatedVolume[]>();
   readonly reports: GuestReports;
   readonly nextIdFrom: number;
   /** The time zone of every node. */
@@ -158,9 +160,10 @@ export class World {
   }
 
   volumesOn(node: string, storage: string): SimulatedVolume[] {
-    return this.volumes.filter(
+    const own = this.volumes.filter(
       (volume) => volume.storage === storage && (volume.node === undefined || volume.node === node),
     );
+    return own.concat(this.foreignVolumes.get(storage)?.() ?? []);
   }
 
   /** Bytes in use on that node's view of a storage. */

@@ -87,6 +87,7 @@ export class SimulatedDisk {
   }
 
   drop(shouldDrop: (snapshot: DiskSnapshot) => boolean): void {
+    for (const { folder } of this.#snapshots.filter(shouldDrop)) this.#disks.discard(folder);
     this.#snapshots = this.#snapshots.filter((snapshot) => !shouldDrop(snapshot));
   }
 
@@ -95,7 +96,7 @@ export class SimulatedDisk {
     const to = this.snapshot(name);
     if (!to) return;
     const folder = this.#disks.copied(this.version(to));
-    if (this.#live) rmSync(this.#live, { recursive: true, force: true });
+    this.#disks.discard(this.#live);
     this.#live = folder;
     this.#changed = true;
     this.drop((snapshot) => snapshot.by === 'job' && snapshot.at >= to.at);
@@ -113,9 +114,10 @@ export class SimulatedDisk {
 
   /** Takes over the files and snapshots of another disk, as `zfs receive` does. */
   receive(source: SimulatedDisk): void {
-    if (this.#live) rmSync(this.#live, { recursive: true, force: true });
+    this.#disks.discard(this.#live);
     this.#live = source.#changed ? this.#disks.copied(source.live()) : undefined;
     this.#changed = source.#changed;
+    this.drop((mine) => !source.#snapshots.some(({ guid }) => guid === mine.guid));
     this.#snapshots = source.#snapshots.map((snapshot) => {
       const existing = this.#snapshots.find((mine) => mine.guid === snapshot.guid);
       return existing ?? { ...snapshot, folder: snapshot.folder && this.#disks.copied(snapshot.folder) };
@@ -348,6 +350,11 @@ export class SimulatedDisks {
     rmSync(folder, { recursive: true });
     copyTree(from, '', folder, '');
     return folder;
+  }
+
+  /** Deletes a folder that its disk or snapshot needs no more, unless other snapshots may share it. */
+  discard(folder: string | undefined): void {
+    if (folder && ![...this.#shared.values()].includes(folder)) rmSync(folder, { recursive: true, force: true });
   }
 
   newFolder(): string {

@@ -1,5 +1,6 @@
 import { isVersionBefore } from '../../../src/core/program-version.ts';
 import { backupsQuestions } from '../systems/backups.ts';
+import { configsQuestions } from '../systems/configs.ts';
 import { drivesQuestions } from '../systems/drives.ts';
 import { externalCephQuestions } from '../systems/external-ceph.ts';
 import { hostsQuestions } from '../systems/hosts.ts';
@@ -32,6 +33,7 @@ const questions: FactsQuestions = {
   ...servicesQuestions,
   ...copiesQuestions,
   ...backupsQuestions,
+  ...configsQuestions,
 };
 
 function anObject(name: string, value: unknown): Readonly<Record<string, unknown>> {

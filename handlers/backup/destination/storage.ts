@@ -4,7 +4,7 @@ import { Failed, fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plan.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { countOf, formatBytes, formatPercent } from '../../../src/core/text/format.ts';
-import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { takesBackups } from '../../guest/backups.ts';
 
 /** These functions choose the storage of a backup that is made now, and check that it can be made. */
@@ -62,9 +62,13 @@ export async function listStoredBackups(
   node: string,
   chosen: Storage,
   { everything }: PlanContext,
+  what: string,
 ): Promise<readonly Backup[]> {
   try {
-    return (await everything.storedBackups(node, chosen.id)).filter((backup) => backup.vmid === vmid);
+    const [, stored] = await withRefusalTitle(what, () =>
+      Promise.all([everything.storages(node, [chosen.id]), everything.storedBackups(node, chosen.id)]),
+    );
+    return stored.filter((backup) => backup.vmid === vmid);
   } catch (error) {
     if (error instanceof Failed && error.failure.kind === 'no-privilege') return [];
     throw error;

@@ -93,7 +93,7 @@ async function findBackupStorages(
       unread.push(`storages of ${node}: ${answer.failed}`);
       continue;
     }
-    for (const storage of answer.value.filter(takesBackups)) {
+    for (const storage of answer.value.filter((one) => takesBackups(one) && !one.disabled)) {
       const name = storage.shared ? storage.id : `${storage.id} of ${node}`;
       if (!places.get(name)?.storage.active) places.set(name, { node, storage });
     }

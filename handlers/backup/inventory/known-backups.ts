@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { formatAge, formatBytes } from '../../../src/core/text/format.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { newestUsableBackup, takesBackups } from '../../guest/backups.ts';
+import { readGuestBackups } from './guest-backups.ts';
 import { tokenCannotSeeBackups } from './token-rights.ts';
 
 /** Cards that only show backups read them here. A plan that changes something needs Proxmox's own list. */
@@ -34,15 +35,15 @@ export const formatBackupSize = ({ size }: Backup): string => (size > 0 ? format
 
 /** Says in a few words which is the last successful backup of a guest, on any storage of its node. */
 export async function describeLastKnownBackup(reader: ClusterReader, guest: Guest, now: number): Promise<string> {
-  const [listed, storages] = await Promise.all([reader.backups(guest), reader.storages(guest.node)]);
-  const backups = [...listed];
-  const unread: string[] = [];
+  const [read, storages] = await Promise.all([readGuestBackups(reader, guest), reader.storages(guest.node)]);
+  const backups = [...read.backups];
+  const unread = read.unread.map(({ id }) => id);
   const onlyLogged: string[] = [];
   // Other sources list a whole storage, so they are asked only where Proxmox hides this guest's backups.
   for (const { id, active } of storages.filter(takesBackups)) {
-    if (active && (listed.some(({ storage }) => storage === id) || !(await tokenCannotSeeBackups(reader, id))))
-      continue;
-    const known = active ? answerOf(await attempt(() => readKnownBackups(reader, guest.node, id))) : undefined;
+    if (!active || unread.includes(id)) continue;
+    if (read.backups.some(({ storage }) => storage === id) || !(await tokenCannotSeeBackups(reader, id))) continue;
+    const known = answerOf(await attempt(() => readKnownBackups(reader, guest.node, id)));
     if (!known) unread.push(id);
     if (known?.source === 'logs') onlyLogged.push(id);
     backups.push(...(known?.backups.filter(({ vmid }) => vmid === guest.vmid) ?? []));
@@ -51,7 +52,8 @@ export async function describeLastKnownBackup(reader: ClusterReader, guest: Gues
   if (newest) {
     const parts = [`${formatAge(now - newest.at)} ago on ${newest.storage}`, formatBackupSize(newest)];
     if (onlyLogged.includes(newest.storage)) parts.push('by its task log');
-    return parts.filter(Boolean).join(', ');
+    const found = parts.filter(Boolean).join(', ');
+    return unread.length > 0 ? `${found}; ${unread.join(', ')} could not be read` : found;
   }
   if (unread.length > 0) return `unknown: ${unread.join(', ')} could not be read`;
   if (onlyLogged.length > 0) return 'unknown: none in the task logs';

@@ -1,3 +1,4 @@
+import { asOptional } from '../../../src/core/bystanders.ts';
 import type { BackupJob, ClusterReader } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
@@ -66,7 +67,8 @@ export async function findNodeForCall<V extends ChangingVerbName>(
     try {
       // Plans keep the order of keys that they were released with.
       const call = Object.assign({ verb, args, node }, nodeCall({ cluster: reader.name, node }, verb, args));
-      await nodes.dryRun(call);
+      const tryOut = () => nodes.dryRun(call);
+      await (node === names.at(-1) ? tryOut() : asOptional(tryOut));
       return call;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;

@@ -1,5 +1,4 @@
 import type { Guest, NetworkCard } from '../../../src/core/guests.ts';
-import { readOriginalOfCopy } from '../../guest/restore/copy-notes.ts';
 import { addressesOfCard, areOnSameNetwork, connectedCards } from './cards.ts';
 import type { StartingGuest } from './starting-guest.ts';
 
@@ -22,8 +21,8 @@ export function describeAddressClash(first: StartingGuest, second: StartingGuest
 
 /** Says what the second guest is to the first. */
 function describeKinship(first: StartingGuest, second: StartingGuest): string {
-  if (readOriginalOfCopy(first.description)?.vmid === second.guest.vmid) return 'its original';
-  if (readOriginalOfCopy(second.description)?.vmid === first.guest.vmid) return 'its copy';
+  if (first.copyOf === second.guest.vmid) return 'its original';
+  if (second.copyOf === first.guest.vmid) return 'its copy';
   return 'another copy of its original';
 }
 
@@ -35,9 +34,6 @@ function keepsAddressInside({ type }: Guest, card: NetworkCard, otherCard: Netwo
 
 /** One is a restored copy of the other, or both are copies of one guest. */
 function areCopies(first: StartingGuest, second: StartingGuest): boolean {
-  const family = ({ description, guest }: StartingGuest) => [
-    guest.vmid,
-    readOriginalOfCopy(description)?.vmid ?? guest.vmid,
-  ];
+  const family = ({ copyOf, guest }: StartingGuest) => [guest.vmid, copyOf ?? guest.vmid];
   return first.guest.type === second.guest.type && family(first).some((vmid) => family(second).includes(vmid));
 }

@@ -1,36 +1,45 @@
 import type { CheckContext } from '../../../src/core/changes/check.ts';
-import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { Guest } from '../../../src/core/cluster.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import {
+  type NetworkedGuest,
+  type NetworkSources,
+  networkedGuestOf,
+  readNetworksAtOnce,
+} from '../../guest/guest-networks.ts';
 import { normalizeAddresses } from './cards.ts';
 
-/** The configurations of other guests, as far as they were read. */
+/** The networks of other guests, as far as they were read. */
 export interface Neighbours {
-  readonly read: readonly GuestDetail[];
+  readonly read: readonly NetworkedGuest[];
   /** Their node is off, or did not answer. */
   readonly unreadable: readonly Guest[];
   /** How many were left out, since the cluster has too many. */
   readonly skipped: number;
 }
 
-/** Proxmox reports addresses only guest by guest. So of a long list only the first `most` are read: put the likeliest first. */
+/** Of those that the node program does not tell, only the first `most` are read: put the likeliest first. */
 export async function readNeighbours(
   guests: readonly Guest[],
   most: number,
-  { everything }: Pick<CheckContext, 'everything'>,
+  sources: NetworkSources,
 ): Promise<Neighbours> {
+  const { everything } = sources;
   const online = new Set((await everything.nodes()).filter((node) => node.online).map(({ name }) => name));
   const reachable = guests.filter(({ node }) => online.has(node));
-  const answers = await mapWithLimit(reachable.slice(0, most), async (guest) => ({
-    guest,
-    detail: answerOf(await attempt(() => everything.guestDetailFromConfig(guest))),
-  }));
+  const known = new Map(await readNetworksAtOnce(reachable, sources));
+  const untold = reachable.filter(({ vmid }) => !known.has(vmid));
+  const asked = untold.slice(0, most);
+  await mapWithLimit(asked, async (guest) => {
+    const detail = answerOf(await attempt(() => everything.guestDetailFromConfig(guest)));
+    if (detail) known.set(guest.vmid, networkedGuestOf(detail));
+  });
   const offline = guests.filter(({ node }) => !online.has(node));
-  const unanswered = answers.filter(({ detail }) => !detail).map(({ guest }) => guest);
   return {
-    read: answers.flatMap(({ detail }) => detail ?? []),
-    unreadable: [...offline, ...unanswered],
-    skipped: Math.max(0, reachable.length - most),
+    read: reachable.flatMap(({ vmid }) => known.get(vmid) ?? []),
+    unreadable: [...offline, ...asked.filter(({ vmid }) => !known.has(vmid))],
+    skipped: untold.length - asked.length,
   };
 }
 

@@ -4,13 +4,16 @@ import { type Guest, type GuestSetup, setupAtNextStart } from '../../../src/core
 import { haIsStarting, haServiceFor } from '../../../src/core/ha.ts';
 import { canonicalJson } from '../../../src/core/json.ts';
 import { type GuestConfig, parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import { readOriginalOfCopy } from '../../guest/restore/copy-notes.ts';
 import { makesHaStart } from '../changes/ha-state.ts';
 
 type NetworkSetup = Pick<GuestSetup, 'networks' | 'description' | 'onboot'>;
 
 /** A guest that runs after a plan, or starts by itself from then on, with the settings that it then has. */
-export interface StartingGuest extends NetworkSetup {
+export interface StartingGuest extends Omit<NetworkSetup, 'description'> {
   readonly guest: Guest;
+  /** The vmid of its original, if it is a restored copy. */
+  readonly copyOf: number | undefined;
 }
 
 /** Returns the guest if these changes, all of one guest, bring it up. Throws Failed where its settings cannot be read. */
@@ -33,7 +36,8 @@ export async function readStartingGuest(
   );
   // A guest that is only started again brings no address that is not in use already.
   const runsWithSameNetworks = now !== undefined && canonicalJson(now.networks) === canonicalJson(setup.networks);
-  if ((isStarted && !runsWithSameNetworks) || (isRenewed && startsByItself)) return { ...setup, guest };
+  if ((isStarted && !runsWithSameNetworks) || (isRenewed && startsByItself))
+    return { ...setup, guest, copyOf: readOriginalOfCopy(setup.description)?.vmid };
   return undefined;
 }
 

@@ -1,3 +1,4 @@
+import { asOptional } from '../../../src/core/bystanders.ts';
 import { Failed, type Failure } from '../../../src/core/failure.ts';
 
 /** These functions handle the expected failures of a question to the cluster. Any other error is thrown on. */
@@ -5,10 +6,13 @@ import { Failed, type Failure } from '../../../src/core/failure.ts';
 /** The answer, or the reason why there is none. */
 export type Attempt<T> = { readonly value: T } | { readonly failed: string; readonly reason?: Failure['reason'] };
 
-/** One part of an answer may be missing without taking the rest with it; the card then says why. */
+/**
+ * One part of an answer may be missing without taking the rest with it; the card then says why. So a node that the
+ * command is not about gets only two seconds for it.
+ */
 export async function attempt<T>(read: () => Promise<T>): Promise<Attempt<T>> {
   try {
-    return { value: await read() };
+    return { value: await asOptional(read) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return { failed: error.failure.why, reason: error.failure.reason };

@@ -13,7 +13,7 @@ import type { Subnet } from '../../../src/core/networks.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { type GuestAddress, isInSameNetwork } from '../../guest/address.ts';
-import type { TakenAddresses } from '../../guest/taken-addresses.ts';
+import { type TakenAddresses, withoutReadForApproval } from '../../guest/taken-addresses.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import { type ChosenAddress, type ContainerNetwork, fixedAddressesOf } from './network.ts';
 import { ADDRESS_KEYS, describeLink } from './network-request.ts';
@@ -52,11 +52,13 @@ export async function findNetworkRisks(
     risks.push({ code: 'other-network', says });
   }
   const ips = fixedAddressesOf(network).map(({ ip }) => ip);
-  for (const name of taken.unread) {
+  const cidrs = fixedAddressesOf(network).map(({ cidr }) => cidr);
+  for (const name of await withoutReadForApproval(taken.unread, cidrs, context)) {
     const says = `${name} is unreachable: one of its guests may already use ${ips.join(' or ')}.`;
     risks.push({ code: `addresses-unread:${name}`, says });
   }
-  for (const name of taken.unreadInterfaces.filter((other) => !taken.unread.includes(other))) {
+  const onlyInterfaces = taken.unreadInterfaces.filter((other) => !taken.unread.includes(other));
+  for (const name of await withoutReadForApproval(onlyInterfaces, cidrs, context)) {
     const says = `The interfaces of ${name} cannot be read: it may already use ${ips.join(' or ')}.`;
     risks.push({ code: `addresses-unread:${name}`, says });
   }
@@ -131,7 +133,7 @@ export async function checkAddressFits(
 
 /** Where people address their guests otherwise, the containers that the default has misplaced prove nothing. */
 function withoutOwnMistakes(neighbours: readonly NeighbourCard[], isDefault: boolean): readonly NeighbourCard[] {
-  const byHand = neighbours.filter(({ guest }) => !/^Made for \S+ by Bascule\b/.test(guest.description));
+  const byHand = neighbours.filter(({ guest }) => !guest.isMadeByBascule);
   return isDefault && byHand.some(({ card }) => card.ip !== undefined) ? byHand : neighbours;
 }
 

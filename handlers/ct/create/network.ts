@@ -6,7 +6,12 @@ import type { PlannedStep } from '../../../src/core/plan.ts';
 import { deriveAddress, type GuestAddress, isInSameNetwork } from '../../guest/address.ts';
 import { assertAddressFree, findFreeAddressInRange } from '../../guest/free-address.ts';
 import { readRoutedAddresses } from '../../guest/routed-addresses.ts';
-import { NO_TAKEN_ADDRESSES, readTakenAddresses, type TakenAddresses } from '../../guest/taken-addresses.ts';
+import {
+  NO_TAKEN_ADDRESSES,
+  readTakenAddresses,
+  type TakenAddresses,
+  withoutReadForApproval,
+} from '../../guest/taken-addresses.ts';
 import type { NetworkIntent } from './intent.ts';
 import { ADDRESS_KEYS, type AddressRequest, type NetworkRequest } from './network-request.ts';
 
@@ -81,15 +86,16 @@ async function chooseFixedAddress(
     await assertAddressFree(address.ip, taken, context, what, next);
     return address;
   }
+  const planned = context.previous?.intent[key];
+  const address = findFreeAddressInRange(rule, taken, context, { planned, gateway });
   // The guests that cannot be read most likely have the very addresses that look free.
-  if (taken.unread.length > 0) {
+  if ((await withoutReadForApproval(taken.unread, [address?.cidr], context)).length > 0) {
     fail('unavailable', {
       what,
       why: `Guests on ${taken.unread.join(', ')} cannot be read, so it is not known which addresses of ${rule.text} are free`,
       next: `try again when they can, or name one that you know to be free: ${key}:…`,
     });
   }
-  const address = findFreeAddressInRange(rule, taken, context, { planned: context.previous?.intent[key], gateway });
   if (address) return address;
   const extend = isTyped ? 'name a wider range' : `an admin extends house.ct.${key} in the config`;
   return fail('conflict', {

@@ -1,9 +1,10 @@
-import type { ClusterReader, GuestDetail, NetworkCard } from '../../../src/core/cluster.ts';
+import type { ClusterReader, NetworkCard } from '../../../src/core/cluster.ts';
 import type { Defaults } from '../../../src/core/defaults.ts';
 import type { Subnet } from '../../../src/core/networks.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { areOnSameNetwork, connectedCards } from '../../checks/network/cards.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import type { NetworkedGuest } from '../../guest/guest-networks.ts';
 import { readLeasedAddresses } from '../../guest/taken-addresses.ts';
 
 /** This file finds the networks that are known to lie behind one bridge and VLAN. */
@@ -24,7 +25,7 @@ export interface NodeLink {
 
 /** A guest's card on that link. */
 export interface NeighbourCard {
-  readonly guest: GuestDetail;
+  readonly guest: NetworkedGuest;
   readonly card: NetworkCard;
 }
 
@@ -32,7 +33,7 @@ export interface NeighbourCard {
 const MOST_LEASES_READ = 5;
 
 export const findNeighbourCards = (
-  guests: readonly GuestDetail[],
+  guests: readonly NetworkedGuest[],
   { bridge, vlan }: NodeLink,
 ): readonly NeighbourCard[] =>
   guests.flatMap((guest) =>

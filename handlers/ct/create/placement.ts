@@ -1,3 +1,4 @@
+import { asOptional, involve } from '../../../src/core/bystanders.ts';
 import type { CtTemplate, Node, OfferedTemplate, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
@@ -60,6 +61,8 @@ export async function chooseContainerPlacement(
   const candidates = nodes
     .filter((node) => node.online && !emptied.has(node.name))
     .sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
+  // A node that hangs is passed over, unless there is no choice or it was approved.
+  involve(candidates.filter(({ name }) => candidates.length === 1 || name === plannedNode).map(({ name }) => name));
   let refusals: NodeRefusal[] = [];
   let aboutConfig: string | undefined;
   // A node that has the template is ready sooner than one that has to download it.
@@ -67,7 +70,11 @@ export async function chooseContainerPlacement(
     refusals = [...emptiedRefusals];
     for (const candidate of candidates) {
       try {
-        return await requirePlacementOn(candidate, nodes, request, mayDownload, context, what);
+        const placement = await asOptional(() =>
+          requirePlacementOn(candidate, nodes, request, mayDownload, context, what),
+        );
+        involve([candidate.name]);
+        return placement;
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
         refusals.push({ node: candidate.name, why: error.failure.why });
@@ -158,6 +165,7 @@ export async function chooseReplica(
   const other = configured.find((name) => name.toLowerCase() !== node.name.toLowerCase());
   const wanted = typeof request === 'string' ? request : (other ?? refuseWithoutTarget(configured, node.name, what));
   const target = requireReplicationTarget(nodes, wanted, node.name, what, 'replicate');
+  involve([target.name]);
   const sides = [
     { node: node.name, storages },
     { node: target.name, storages: await reader.storages(target.name) },

@@ -3,6 +3,7 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plan.ts';
 import { architectureInName } from '../../../src/core/pve/processors.ts';
+import { describeSilentStorage } from '../../../src/core/pve/silent-storage.ts';
 import { findClosestMatch } from '../../../src/core/text/closest-match.ts';
 import { bareSpelling } from '../../../src/core/text/find-by-name.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
@@ -80,14 +81,21 @@ export async function chooseTemplate(
   const template = planned ?? matching[0];
   if (template)
     return { template, guard: { code: `template:${node}/${template.volid}`, says: `${template.name} is on ${node}` } };
+  const unread = (await reader.unreadStorages(node)).filter(({ content }) => content.includes('vztmpl'));
   let offered: readonly OfferedTemplate[] = [];
   if (mayDownload) offered = await readOffered(node, context);
   const wantedFile = fileNameOf(wanted);
   const download =
     offered.find(({ file }) => beginsAsTyped(file, wantedFile)) ??
     offered.find(({ file }) => beginsInOtherSpelling(file, wantedFile));
+  const storages = place.storages.filter(({ id }) => !unread.some((storage) => storage.id === id));
+  const hasPlace = storages.some(({ active, content }) => active && content.includes('vztmpl'));
+  if (unread[0] && !(download && hasPlace)) {
+    const why = `No template that begins with ${wanted} was found, but ${unread[0].id} could not be read: ${unread[0].why}`;
+    fail('unavailable', { what, why, next: describeSilentStorage(node, unread[0].id).next });
+  }
   if (!download) return refuseUnknownTemplate(wanted, node, templates, offered, what);
-  return templateToDownload(node, await chooseDownloadStorage(download, place, context, what), download);
+  return templateToDownload(node, await chooseDownloadStorage(download, { node, storages }, context, what), download);
 }
 
 const templateToDownload = (node: string, storage: string, download: OfferedTemplate): ChosenTemplate => ({

@@ -1,3 +1,4 @@
+import { currentDeadline } from '../../../src/core/bystanders.ts';
 import type { Card } from '../../../src/core/card.ts';
 import type { CommandContext } from '../../../src/core/command.ts';
 import { formatDuration, formatPercent } from '../../../src/core/text/format.ts';
@@ -23,6 +24,7 @@ export async function whileOpening<T>(
     done = `, ${formatPercent(fraction)} read`;
   };
   if (!showProgress) return open(onProgress);
+  currentDeadline()?.keepQuiet();
   const ended = new AbortController();
   const report = async () => {
     const began = clock.now();

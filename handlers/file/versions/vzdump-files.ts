@@ -5,6 +5,7 @@ import type { FilePath } from '../../../src/core/nodes.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
 import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
+import { readGuestBackups } from '../../backup/inventory/guest-backups.ts';
 import { tokenCannotSeeBackups } from '../../backup/inventory/token-rights.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { takesBackups } from '../../guest/backups.ts';
@@ -45,16 +46,18 @@ export async function findVzdumpVersions(
 export async function unlistedStorageLines(guest: Guest, sources: Sources): Promise<CardText[]> {
   const { reader } = sources;
   const node = await nodeForBackupQueries(guest, sources);
-  const [storages, backups, elsewhere] = await Promise.all([
+  const [storages, { backups, unread }, elsewhere] = await Promise.all([
     reader.storages(node),
-    reader.backups({ vmid: guest.vmid, node }),
+    readGuestBackups(reader, { vmid: guest.vmid, node }),
     searchOtherNodes(guest, node, sources),
   ]);
   const lines: string[] = [];
   for (const { id, active, type } of storages.filter(
     ({ content, disabled }) => !disabled && content.includes('backup'),
   )) {
+    const failed = unread.find((storage) => storage.id === id);
     if (!active) lines.push(`backups on ${id}: the storage is offline`);
+    else if (failed) lines.push(`backups on ${id}: ${failed.why}`);
     // Most tokens may open only the storages that backups go to, so the others matter only when none was found.
     else if (type !== 'pbs' && backups.length === 0 && (await tokenCannotSeeBackups(reader, id)))
       lines.push(`backups on ${id}: the bot's token may not open them`);

@@ -1,5 +1,5 @@
 import type { CardText, Fact } from '../../../src/core/card.ts';
-import type { Backup, Guest, GuestDetail, Node, ReplicationJob, Volume } from '../../../src/core/cluster.ts';
+import type { Guest, GuestDetail, Node, ReplicationJob, Volume } from '../../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { CONFIGURE_GUEST } from '../../../src/core/operations/guest/config.ts';
@@ -14,6 +14,7 @@ import { awaitLater } from '../../../src/core/slices.ts';
 import { cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
 import { HOUR, toSeconds } from '../../../src/core/time-units.ts';
+import { type GuestBackups, nameStorages, readGuestBackups } from '../../backup/inventory/guest-backups.ts';
 import { guestTarget, previewCard, resultCard } from '../../cards/change-cards.ts';
 import { type Attempt, answerOf, attempt, describeAttempt } from '../../cluster/reading/attempt.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
@@ -131,7 +132,7 @@ async function planDestroy(
     readHaService(context, guest),
     reader.replicationJobs(),
     context.everything.nodes(),
-    attempt(() => reader.backups(guest)),
+    attempt(() => readGuestBackups(reader, guest)),
     findStrayDisks(guest, detail, context),
   ]);
   const ownJobs = jobs.filter((job) => job.guest === guest.vmid).toSorted((a, b) => a.id.localeCompare(b.id, 'en'));
@@ -140,7 +141,7 @@ async function planDestroy(
   if (!leavesReplicas) assertReplicasReachable(ownJobs, nodes, what, leaveHint);
   const now = toSeconds(context.clock.now());
   const identity = detail.mac ?? '';
-  let backupsStay = 'failed' in backups || backups.value.length > 0;
+  let backupsStay = 'failed' in backups || !hasNone(backups.value);
   // Only the result shows this, so a first backup meanwhile asks for no new approval.
   if (context.previous) backupsStay = context.previous.intent.backupsStay === true;
   const risks: PlanRisk[] = [];
@@ -220,9 +221,11 @@ function diskText({ key, volid, size }: Volume): string {
   return text;
 }
 
-function backupFacts(backups: Attempt<readonly Backup[]>, now: number): readonly Fact[] {
+const hasNone = ({ backups, unread }: GuestBackups): boolean => backups.length === 0 && unread.length === 0;
+
+function backupFacts(backups: Attempt<GuestBackups>, now: number): readonly Fact[] {
   // Where there is no backup, a risk says so already.
-  if ('value' in backups && backups.value.length === 0) return [];
+  if ('value' in backups && hasNone(backups.value)) return [];
   return [{ label: 'Last successful backup', value: describeAttempt(backups, (all) => describeLastBackup(all, now)) }];
 }
 
@@ -277,13 +280,15 @@ function notInBackupRisks(detail: GuestDetail): readonly PlanRisk[] {
 const RECENT_SECONDS = 26 * HOUR;
 
 /** `backups` is undefined where they could not be read. */
-function backupAgeRisks(backups: readonly Backup[] | undefined, now: number): readonly PlanRisk[] {
+function backupAgeRisks(read: GuestBackups | undefined, now: number): readonly PlanRisk[] {
   const code = 'no-recent-backup';
-  if (!backups) return [{ code, says: 'Whether there is a backup is unknown.' }];
-  if (backups.length === 0) return [{ code, says: 'NO backup was found.' }];
+  if (!read) return [{ code, says: 'Whether there is a backup is unknown.' }];
+  const { backups, unread } = read;
   const newest = newestUsableBackup(backups);
+  if (newest && now - newest.at <= RECENT_SECONDS) return [];
+  if (unread.length > 0)
+    return [{ code, says: `Whether there is a recent backup is unknown: ${nameStorages(unread)} could not be read.` }];
+  if (backups.length === 0) return [{ code, says: 'NO backup was found.' }];
   if (!newest) return [{ code, says: 'NO usable backup was found.' }];
-  const age = now - newest.at;
-  if (age <= RECENT_SECONDS) return [];
-  return [{ code, says: `The last successful backup is ${formatAge(age)} old.` }];
+  return [{ code, says: `The last successful backup is ${formatAge(now - newest.at)} old.` }];
 }

@@ -56,6 +56,7 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
     action: `${noun}.restore`,
     byHand: RESTORE_GUEST.byHand,
     privileges: [...RESTORE_GUEST.privileges, ...POWER_GUEST.privileges, ...PRIVILEGES_IF_REPLICATED],
+    findsDestroyed: true,
     risk: 'disruptive',
     version: 1,
     plan: async (wanted, context: PlanContext<GuestRestoreIntent>): Promise<PlanBody<GuestRestoreIntent>> => {

@@ -6,7 +6,12 @@ import { deriveAddress, type GuestAddress } from '../address.ts';
 import { findFreeAddressInRange } from '../free-address.ts';
 import { chooseFreeVmid, reservedVmids } from '../hostname-and-vmid.ts';
 import { readRoutedAddresses } from '../routed-addresses.ts';
-import { NO_TAKEN_ADDRESSES, readTakenAddresses, type TakenAddresses } from '../taken-addresses.ts';
+import {
+  NO_TAKEN_ADDRESSES,
+  readTakenAddresses,
+  type TakenAddresses,
+  withoutReadForApproval,
+} from '../taken-addresses.ts';
 import type { BaseRestoreIntent } from './intent.ts';
 
 export interface CopyNumbers {
@@ -26,12 +31,15 @@ export async function chooseCopyVmid(
   const taken =
     usesRange || rule.kind === 'pattern' ? await readTakenAddresses(context, usesRange) : NO_TAKEN_ADDRESSES;
   const numbers = await chooseByPattern(taken, await avoid, context, what);
-  if (!usesRange || taken.unread.length > 0) return numbers;
+  const planned = context.previous?.intent.address;
+  // A copy that was approved without an address stays so, though a node that was silent may answer by now.
+  const mayGetAddress =
+    context.previous?.reserves.some((key) => key.startsWith('address/')) ?? taken.unread.length === 0;
+  if (!usesRange || !mayGetAddress) return numbers;
   const routed = await readRoutedAddresses(context);
-  return {
-    ...numbers,
-    address: findFreeAddressInRange(rule, { ...taken, routed }, context, { planned: context.previous?.intent.address }),
-  };
+  const address = findFreeAddressInRange(rule, { ...taken, routed }, context, { planned });
+  const unread = await withoutReadForApproval(taken.unread, [address?.cidr], context);
+  return unread.length > 0 ? numbers : { ...numbers, address };
 }
 
 async function chooseByPattern(

@@ -35,6 +35,8 @@ export async function planKeepingOldCopies(
 ): Promise<OldCopies & { readonly steps: readonly PlannedStep[] }> {
   const jobs = await readReplicationJobs(guest, context);
   const nodes = (await context.everything.nodes()).filter(({ name, online }) => online && name !== node);
+  const approved = context.previous?.intent as OldCopiesIntent | undefined;
+  let isAnyUnread = false;
   const found = await Promise.all(
     nodes.map(async ({ name }) => {
       if (jobs.some(({ target }) => target === name)) return [];
@@ -42,7 +44,10 @@ export async function planKeepingOldCopies(
         attempt(() => context.everything.disksOf({ ...guest, node: name })),
         attempt(() => context.everything.storages(name)),
       ]);
-      if ('failed' in disks || 'failed' in storages) return [];
+      if ('failed' in disks || 'failed' in storages) {
+        isAnyUnread = true;
+        return (approved?.copies ?? []).filter((copy) => copy.node === name);
+      }
       const withOldDisks = storages.value.filter(
         ({ id, shared }) => !shared && disks.value.some((disk) => disk.startsWith(`${id}:`)),
       );
@@ -59,7 +64,10 @@ export async function planKeepingOldCopies(
   const left = found.flat();
   // Where nothing else is replicated either, nobody misses it.
   const othersAreReplicated = storage.type === 'zfspool' && (await context.everything.replicationJobs()).length > 0;
-  return { jobs: jobs.map(idAndTarget), left, isAlone: othersAreReplicated && jobs.length + left.length === 0, steps };
+  // A node that falls silent, or begins to answer, does not by itself change what was approved.
+  const mayBeAlone = approved ? approved.alone === true : !isAnyUnread;
+  const isAlone = mayBeAlone && othersAreReplicated && jobs.length + left.length === 0;
+  return { jobs: jobs.map(idAndTarget), left, isAlone, steps };
 }
 
 /** The new disks of a VM have the names of the old ones, which a container’s have not (PVE 9.2, source). */

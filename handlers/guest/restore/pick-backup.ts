@@ -1,3 +1,4 @@
+import type { Fact } from '../../../src/core/card.ts';
 import type { Backup, Guest, Node } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -6,6 +7,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { formatIsoDateTime } from '../../../src/core/text/format.ts';
 import { DAY, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { nameStorages, readGuestBackups, readNeededBackups } from '../../backup/inventory/guest-backups.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
@@ -68,7 +70,8 @@ export async function pickBackup(
   what: string,
   context: PlanContext<BaseRestoreIntent>,
 ): Promise<Backup> {
-  const all = await context.reader.backups({ vmid: guest.vmid, node });
+  const volid = wanted?.includes(':backup/') ? wanted : context.previous?.intent.backup;
+  const { backups: all } = await readNeededBackups(context.reader, { vmid: guest.vmid, node }, volid, what);
   const ofType = all.filter((backup) => isBackupOfType(guest.type, backup));
   if (wanted?.includes(':backup/')) return requireBackupByVolid(wanted, guest, node, all, what, context);
   const [first] = ofType;
@@ -91,6 +94,18 @@ export async function pickBackup(
     newestUsableBackup(ofType.filter(({ at }) => at >= range.from && at <= range.to)) ??
     refuseTime(ofType, what, context)
   );
+}
+
+/** A storage that was not read may have a backup that fits better. Once it answers, what was approved stays. */
+export async function unreadBackupFacts(
+  guest: Pick<Guest, 'vmid' | 'node'>,
+  wanted: string | undefined,
+  { reader }: Pick<PlanContext, 'reader'>,
+): Promise<readonly Fact[]> {
+  if (wanted?.includes(':backup/')) return [];
+  const { unread } = await readGuestBackups(reader, guest);
+  if (unread.length === 0) return [];
+  return [{ label: 'A NEWER backup may be on', value: `${nameStorages(unread)}, which could not be read` }];
 }
 
 /** A day means its last backup; a time means the guest as it was then, so the last backup begun by that minute. */

@@ -1,4 +1,5 @@
 import type { ArchivedGuest } from '../../../src/core/backups.ts';
+import type { Fact } from '../../../src/core/card.ts';
 import type { Backup, Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -30,7 +31,7 @@ import { disksOnStorages, restoredDiskSetting } from './copy-parameters.ts';
 import type { BaseRestoreIntent, GuestRestoreIntent, InPlaceIntent } from './intent.ts';
 import { displayRawLines, emptyDisks, rawLinesAddedSince, rawLinesNotRestored } from './left-out.ts';
 import { jobsBrokenByRestore, oldCopiesIntent, planKeepingOldCopies } from './old-copies.ts';
-import { findNodeWithBackup, pickBackup } from './pick-backup.ts';
+import { findNodeWithBackup, pickBackup, unreadBackupFacts } from './pick-backup.ts';
 import { damagedBackupRisks, type RestoreRequest } from './plan-copy.ts';
 import { planSafetyBackup, prefetchForSafetyBackup } from './safety-backup.ts';
 import { chooseRestoreStorage } from './storage.ts';
@@ -43,6 +44,7 @@ interface Source {
   readonly node: string;
   readonly archived: ArchivedGuest;
   readonly backup: Backup;
+  readonly unread: readonly Fact[];
   readonly storage: Storage;
   readonly guards: readonly PlanGuard[];
   readonly risks: readonly PlanRisk[];
@@ -108,7 +110,7 @@ async function planOverGuest(
     title: `Replace ${guestLabel(guest)} on ${guest.node} with its backup of ${backupTime}`,
     intent: { ...intent, ...oldCopiesIntent(copies) },
     guards: [...source.guards, ...guards, ...safety.guards],
-    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }],
+    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }, ...source.unread],
     risks: [...losses, ...source.risks],
     steps,
     reserves: [],
@@ -151,7 +153,7 @@ async function planForDestroyedGuest(
     title: `Restore ${guestLabel(guest)} on ${copy.node}, with its old number`,
     intent: { ...intentOf({ ...guest, node: copy.node }, source, wanted), back: true, ...oldCopiesIntent(copies) },
     guards: [...source.guards, { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` }],
-    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }],
+    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }, ...source.unread],
     risks,
     steps,
     reserves: [`vmid/${reader.name}/${vmid}`, `hostname/${reader.name}/${name.toLowerCase()}`],
@@ -213,6 +215,7 @@ async function chooseSource(
     node: node.name,
     archived,
     backup,
+    unread: await unreadBackupFacts({ vmid: guest.vmid, node: node.name }, wanted.from, context),
     storage: room.storage,
     guards: [onlineGuard, ...room.guards],
     risks: [...room.risks, ...damagedBackupRisks(backup)],

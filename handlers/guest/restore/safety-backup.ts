@@ -51,7 +51,7 @@ export async function planSafetyBackup(
   const preferred = approvedStorage ?? (jobs.some(({ storage }) => storage) ? undefined : usualStorage);
   const store = pickBackupStorage(preferred, jobs, await everything.storages(node), node, what);
   const guard = await assertNoBackupRuns(node, context, what);
-  const last = newestUsableBackup(await listStoredBackups(detail.vmid, node, store, context));
+  const last = newestUsableBackup(await listStoredBackups(detail.vmid, node, store, context, what));
   const compress = jobs.find((job) => job.storage === store.id)?.compress ?? 'zstd';
   const disks = volumes
     .filter(({ volid }) => !/:iso\/|cloudinit/.test(volid) && volid !== 'none')

@@ -1,3 +1,4 @@
+import { asOptional } from '../../../src/core/bystanders.ts';
 import type { ClusterReader } from '../../../src/core/cluster.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 
@@ -23,5 +24,5 @@ export function prefetchForDrainMoves(node: string, reader: ClusterReader): void
       mapWithLimit(nodesToAsk, ({ name }) => reader.canMigrateConntrack(name)),
     ]);
   };
-  void Promise.allSettled([read()]);
+  void Promise.allSettled([asOptional(read)]);
 }

@@ -1,8 +1,8 @@
-import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { addressesOfCard, connectedCards, gatewaysOfCard } from '../../checks/network/cards.ts';
 import { readNeighbours, readNodeAddresses } from '../../checks/network/neighbours.ts';
+import type { NetworkedGuest } from '../../guest/guest-networks.ts';
 import { hostsBot } from '../../guest/hosts-bot.ts';
 import type { NodeToUpdate } from './choose-nodes.ts';
 
@@ -39,7 +39,7 @@ export async function orderNodesForUpdate(
 
 async function whyLate(
   node: string,
-  guests: readonly GuestDetail[],
+  guests: readonly NetworkedGuest[],
   gateways: ReadonlySet<string>,
   context: PlanContext,
 ): Promise<NodeInOrder['lateBecause']> {

@@ -24,7 +24,7 @@ type Context = Pick<PlanContext | ReadContext, 'nodes' | 'defaults'> & {
 export async function readWebProxy({ reader, nodes, defaults }: Context, what: string): Promise<WebProxy> {
   const rules = defaults.proxy;
   if (!rules)
-    return fail('unavailable', {
+    return fail('not-found', {
       what,
       why: `The config of ${reader.name} names no reverse proxy`,
       next: 'ask an admin to set house.proxy in the config: its container and a template',

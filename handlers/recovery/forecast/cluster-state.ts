@@ -1,4 +1,4 @@
-import type { BackupStorage, GuestDetail, HaPlacement, Membership } from '../../../src/core/cluster.ts';
+import type { BackupStorage, GuestDetail, HaPlacement, Membership, Storage } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { haSid } from '../../../src/core/ha.ts';
 import type { KeepOffOrder } from '../../../src/core/keep-off.ts';
@@ -198,5 +198,8 @@ async function newestBackups(
     const best = newestUsableBackup(own);
     if (best) newest.set(vmid, { storage: best.storage, at: best.at, isFromLog: logged.has(best) });
   }
-  return { newest, isComplete: lists.every((list) => list !== undefined && list.source !== 'logs') };
+  const isAway = ({ id, shared, disabled, content }: Storage) =>
+    shared && !disabled && content.includes('backup') && !asked.has(id);
+  const areAllAsked = ![...storages.values()].flat().some(isAway);
+  return { newest, isComplete: areAllAsked && lists.every((list) => list !== undefined && list.source !== 'logs') };
 }

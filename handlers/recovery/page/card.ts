@@ -1,7 +1,8 @@
 import type { Card, CardText } from '../../../src/core/card.ts';
 import { keepOffText } from '../../../src/core/keep-off.ts';
 import { isSingleNode } from '../../../src/core/membership.ts';
-import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import type { ShortLine, ShortNotice } from '../../../src/core/schedule.ts';
+import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { moreItemsNote } from '../../../src/core/text/untrusted.ts';
 import { bindMountWarningOfAll } from '../../cards/bind-mounts.ts';
@@ -55,4 +56,17 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
     },
     files,
   };
+}
+
+/** This stands for the card where the plans of several clusters share one. */
+export function recoveryPlanInShort({ state, nodes }: RecoveryPlan, changes: readonly string[]): ShortNotice {
+  const stuck = nodes.reduce((sum, outage) => sum + outage.stuck.length, 0);
+  const lines: ShortLine[] = (state.keepOff ?? []).map((order) => ({ says: cardTextAsString(keepOffText(order)) }));
+  const advice = 'Save or print the attached page. It says which lines to type when nothing else works.';
+  lines.push({ says: 'Plans', advice });
+  const command = 'recovery plan';
+  if (stuck > 0)
+    lines.push({ says: 'Guests that must wait for their node or a backup if it fails', count: stuck, command });
+  if (changes.length > 0) lines.push({ says: 'Changes since the last plan', count: changes.length });
+  return { heading: 'Recovery plans', lines };
 }

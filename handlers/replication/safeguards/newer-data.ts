@@ -43,8 +43,8 @@ export const otherNodeOfJob = ({ source, target }: ReplicationJob, { node }: Pic
 async function hasLostDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {
   if (!(await everything.nodes()).some(({ name, online }) => online && name === node)) return false;
   const [here, there] = await Promise.all([
-    attempt(() => everything.disksOf(guest)),
-    attempt(() => everything.disksOf({ ...guest, node })),
+    attempt(() => readLocalDisks(guest, everything)),
+    attempt(() => readLocalDisks({ ...guest, node }, everything)),
   ]);
   const seenHere = answerOf(here) ?? [];
   return 'value' in there && there.value.some((volid) => !seenHere.includes(volid));
@@ -56,13 +56,23 @@ async function hasLostDisk(guest: Guest, node: string, everything: ClusterReader
 async function hasNoDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {
   if (!(await everything.nodes()).some(({ name, online }) => online && name === node)) return false;
   const answers = await attempt(() =>
-    Promise.all([everything.disksOf(guest), everything.disksOf({ ...guest, node }), everything.storages(node)]),
+    Promise.all([
+      readLocalDisks(guest, everything),
+      readLocalDisks({ ...guest, node }, everything),
+      everything.storages(node),
+    ]),
   );
   if ('failed' in answers) return false;
   const [here, there, storages] = answers.value;
   const storageOf = (volid: string) => storages.find(({ id }) => volid.startsWith(`${id}:`));
   const isListed = here.length > 0 && here.every((volid) => storageOf(volid)?.active !== false);
-  return isListed && there.every((volid) => storageOf(volid)?.shared);
+  return isListed && there.length === 0;
+}
+
+/** Replication leaves shared storages alone, so they are not asked. */
+async function readLocalDisks(guest: Guest, everything: ClusterReader): Promise<readonly string[]> {
+  const local = (await everything.storages(guest.node)).filter(({ shared }) => !shared).map(({ id }) => id);
+  return everything.disksOf(guest, local);
 }
 
 /**
@@ -76,7 +86,7 @@ export async function assertNoOldDisks(
   what: string,
 ): Promise<void> {
   const lists = await withRefusalTitle(what, async () => {
-    const replicated = (await reader.storages(node)).filter(
+    const replicated = (await reader.storages(node, storages)).filter(
       ({ id, type }) => storages.includes(id) && type === 'zfspool',
     );
     return Promise.all(replicated.map(({ id }) => reader.contents(node, id)));

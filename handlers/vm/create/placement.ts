@@ -1,3 +1,4 @@
+import { asOptional, involve } from '../../../src/core/bystanders.ts';
 import type { Node, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
@@ -54,9 +55,14 @@ export async function chooseVmPlacement(
     .sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
   const refusals: NodeRefusal[] = candidates.flatMap(({ name }) => emptied.get(name) ?? []);
   const failures: Failed[] = [];
+  // A node that hangs is passed over, unless there is no choice or it was approved.
+  const plannedNode = context.previous?.target.node;
+  involve(candidates.filter(({ name }) => candidates.length === 1 || name === plannedNode).map(({ name }) => name));
   for (const candidate of candidates.filter(({ name }) => !emptied.has(name))) {
     try {
-      return await requirePlacementOn(candidate, nodes, request, context, what);
+      const placement = await asOptional(() => requirePlacementOn(candidate, nodes, request, context, what));
+      involve([candidate.name]);
+      return placement;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       refusals.push({ node: candidate.name, why: error.failure.why });

@@ -2,9 +2,9 @@ import { addPager, hasPagers } from './pager.ts';
 import { addColleague, mayChange, workAlone } from './people.ts';
 import { clustersInDraft } from './proxmox.ts';
 import { firstSetUpService, SERVICE_SETUPS } from './services.ts';
-import type { ConfigDraft, InitStep, Prompter } from './types.ts';
+import type { ConfigDraft, InitStep, MeantCluster, Prompter } from './types.ts';
 
-/** When all is set up, `bascule init` offers to add a colleague, and to take back what was answered earlier. */
+/** When all is set up, `bascule init` offers to add a colleague or a server, and to take back what was answered earlier. */
 
 interface Amendment {
   readonly label: string;
@@ -15,7 +15,14 @@ interface Amendment {
 
 const NOTHING: Amendment = { label: 'nothing', hint: 'check the config', applies: () => true, run: () => undefined };
 
-const AMENDMENTS: readonly Amendment[] = [
+/** These add a server. They are steps of their own, since options lead to them too. */
+export interface AddingSteps {
+  readonly cluster: InitStep;
+  readonly backupServer: InitStep;
+}
+
+// Entries are chosen by their number too, so new ones come last.
+const amendmentsWith = ({ cluster, backupServer }: AddingSteps): readonly Amendment[] => [
   NOTHING,
   { label: 'colleague', hint: 'let somebody else use the bot', applies: () => true, run: addColleague },
   { label: 'channel', hint: 'post alerts in another channel', applies: () => true, run: changeChannel },
@@ -28,14 +35,18 @@ const AMENDMENTS: readonly Amendment[] = [
     applies: (draft) => mayChange(draft) && draft.get(['policy', 'preset']) !== 'solo',
     run: workAlone,
   },
+  { label: 'cluster', hint: 'add another cluster or host', applies: () => true, run: cluster.run },
+  { label: 'backup server', hint: 'add a Proxmox Backup Server', applies: () => true, run: backupServer.run },
 ];
 
-export const amendStep: InitStep = {
+export const amendStep = (adding: AddingSteps): InitStep => ({
   name: 'amend',
   heading: 'Changes to the set-up',
   isDone: () => false,
   async run(prompter, draft) {
-    const from = AMENDMENTS.filter(({ applies }) => applies(draft)).map((value) => ({ ...value, value }));
+    const from = amendmentsWith(adding)
+      .filter(({ applies }) => applies(draft))
+      .map((value) => ({ ...value, value }));
     const chosen = await prompter.choose({
       name: 'amend',
       asks: 'What do you want to change?',
@@ -44,21 +55,25 @@ export const amendStep: InitStep = {
     });
     await chosen.run(prompter, draft);
   },
-};
+});
 
-/** `--no-changes` takes back `--changes`. */
-export const forbidChangesStep: InitStep = {
+/** `--no-changes` takes back `--changes`: for the cluster that is meant, or else for all. */
+export const forbidChangesStep = (meant: MeantCluster): InitStep => ({
   name: 'no-changes',
   heading: 'Read-only',
-  isDone: (draft) => !mayChange(draft),
-  run: async (prompter, draft) => forbidChanges(prompter, draft),
-};
+  isDone: (draft) => !mayChange(draft) || draft.get(['clusters', meant.name ?? '', 'readonly']) === true,
+  async run(prompter, draft) {
+    if (meant.name === undefined) return forbidChanges(prompter, draft);
+    draft.set(['clusters', meant.name, 'readonly'], true);
+    prompter.say(`The bot changes nothing any more on ${meant.name}. ${TOKEN_KEEPS_RIGHTS}`);
+  },
+});
+
+const TOKEN_KEEPS_RIGHTS = 'Its token keeps its rights in Proxmox until you take them away there.';
 
 function forbidChanges(prompter: Prompter, draft: ConfigDraft): void {
   for (const { name } of clustersInDraft(draft)) draft.set(['clusters', name, 'readonly'], true);
-  prompter.say(
-    'The bot changes nothing any more, on any cluster. Its token keeps its rights in Proxmox until you take them away there.',
-  );
+  prompter.say(`The bot changes nothing any more, on any cluster. ${TOKEN_KEEPS_RIGHTS}`);
 }
 
 function removePagers(prompter: Prompter, draft: ConfigDraft): void {

@@ -48,7 +48,7 @@ export async function askByName<T extends NamedChatEntity>(prompter: Prompter, q
 
 const withoutSign = (typed: string): string => typed.trim().replace(/^[#@]/, '');
 
-function bestMatches<T extends NamedChatEntity>(typed: string, candidates: readonly T[]): readonly T[] {
+export function bestMatches<T extends NamedChatEntity>(typed: string, candidates: readonly T[]): readonly T[] {
   const text = withoutSign(typed).toLowerCase();
   const exactMatches = (fieldOf: (candidate: T) => string | undefined) =>
     candidates.filter((candidate) => fieldOf(candidate)?.toLowerCase() === text);

@@ -7,7 +7,7 @@ import { systemClock } from '../../core/clock.ts';
 import { Failed } from '../../core/failure.ts';
 import { discoverCluster } from './discover-cluster.ts';
 import { explainInitError } from './proxmox.ts';
-import { fetchServerCertificate, type ServerCertificate, sameFingerprint } from './proxmox-server.ts';
+import { fetchServerCertificate, namesFingerprint, type ServerCertificate, sameFingerprint } from './proxmox-server.ts';
 import type { ConfigDraft, InitStep, Prompter } from './types.ts';
 
 /** A node may have renewed its certificate, or the cluster its CA. `init` takes the new one once somebody has compared it. */
@@ -43,6 +43,14 @@ export async function changedCertificatesStep(file: string): Promise<InitStep> {
       for (const server of changed) await acceptCertificates(prompter, draft, server);
     },
   };
+}
+
+/** The fingerprints that the config pins, and those that its addresses show now. */
+export async function fingerprintsOfServers(file: string): Promise<readonly string[]> {
+  const servers = configuredServers(file);
+  const shown = await Promise.all(servers.map((server) => fetchCertificates(server)));
+  const pinned = servers.flatMap(({ pins = [] }) => pins.map((pin) => pin.toUpperCase()));
+  return [...pinned, ...shown.flat().map(({ fingerprint }) => fingerprint)];
 }
 
 function configuredServers(file: string): readonly ConfiguredServer[] {
@@ -142,9 +150,7 @@ It may have been renewed, or somebody is in between. Type this on that machine:
     asks: 'Does it print the new one? Type yes or no, or paste what it prints',
     example: 'SHA256',
     async check(text, isFlag) {
-      // A script may give several, with commas between them.
-      isAccepted =
-        (!isFlag && /^y(es)?$/i.test(text)) || text.split(',').some((one) => sameFingerprint(one, fingerprint));
+      isAccepted = (!isFlag && /^y(es)?$/i.test(text)) || namesFingerprint(text, fingerprint);
       if (isAccepted || /^no?$/i.test(text)) return undefined;
       return `This is not the fingerprint that ${url} shows. Nothing was sent there.`;
     },

@@ -21,18 +21,19 @@ import {
   tokenVariableFor,
 } from './proxmox.ts';
 import { fetchServerCertificate } from './proxmox-server.ts';
-import type { ConfigDraft, InitStep, Prompter } from './types.ts';
+import type { ConfigDraft, InitStep, MeantCluster, Prompter } from './types.ts';
 
 /**
  * With `bascule init --changes`, a token that may change things replaces the one that only reads. The guests are looked
  * at first where the old token still works, since the site's habits decide about the rights of the new one.
  */
-export const allowChangesStep = (file: string, sources: HabitAnswerSources): InitStep => ({
+export const allowChangesStep = (file: string, sources: HabitAnswerSources, meant: MeantCluster = {}): InitStep => ({
   name: 'changes',
   heading: 'Allow changes',
-  isDone: () => false,
+  // For a cluster that is new, --changes was the answer to a question.
+  isDone: () => meant.isNew === true,
   async run(prompter, draft) {
-    const { name, entry } = await chooseConfiguredCluster(prompter, file);
+    const { name, entry } = await chooseConfiguredCluster(prompter, file, meant);
     const cluster = { name, entry, draft };
     const site = isSecretMissing(draft, ['clusters', name, 'token']) ? undefined : await trySurvey(cluster);
     if (site === undefined || 'problem' in site) {
@@ -51,10 +52,10 @@ export const allowChangesStep = (file: string, sources: HabitAnswerSources): Ini
 });
 
 /** Somebody who has allowed changes before may have come back only for the proposals. */
-async function keepsToken(prompter: Prompter, cluster: ClusterInDraft, { canAsk, flags }: HabitAnswerSources) {
+async function keepsToken(prompter: Prompter, cluster: ClusterInDraft, { canAsk, flags, env }: HabitAnswerSources) {
   const { draft, entry } = cluster;
   const hasAllowedChanges = !entry.readonly && draft.get(['readonly']) !== true;
-  const bringsToken = flags['pve-token-file'] !== undefined || (!canAsk && process.env['PVE_TOKEN'] !== undefined);
+  const bringsToken = flags['pve-token-file'] !== undefined || (!canAsk && env?.['PVE_TOKEN'] !== undefined);
   if (!hasAllowedChanges || bringsToken) return false;
   if (await withDraftCluster(cluster, (connection) => privilegeProblem(connection, true, false))) return false;
   return prompter.confirm({ name: 'keep-token', asks: 'The token may change things already. Keep it?', initial: true });
@@ -105,16 +106,18 @@ async function replaceToken(
   draft.set(path, draft.secret(envVariableAt(draft, path) ?? tokenVariableFor(name, draft), token));
 }
 
-/** Asks which cluster is meant, unless there is only one. */
+/** Asks which cluster is meant, unless that is known or there is only one. The later steps keep to the answer. */
 export async function chooseConfiguredCluster(
   prompter: Prompter,
   file: string,
+  meant: MeantCluster,
 ): Promise<{ readonly name: string; readonly entry: ClusterConfig }> {
   const { clusters } = readConfig(file, process.env, 'none');
   const from = Object.entries(clusters).map(([name, entry]) => ({ value: { name, entry }, label: name }));
-  const [first] = from;
-  if (first && from.length === 1) return first.value;
-  return prompter.choose({ name: 'cluster', asks: 'Which cluster?', from });
+  const known = from.length === 1 ? from[0] : from.find(({ label }) => label === meant.name);
+  const chosen = known?.value ?? (await prompter.choose({ name: 'cluster', asks: 'Which cluster?', from }));
+  meant.name = chosen.name;
+  return chosen;
 }
 
 async function firstReachableUrl({ urls, viaProxy }: ClusterConfig): Promise<string> {
@@ -135,7 +138,7 @@ async function firstReachableUrl({ urls, viaProxy }: ClusterConfig): Promise<str
 }
 
 /** Read-only for all clusters becomes read-only for each of the others. */
-function endReadonly(draft: ConfigDraft, name: string): void {
+export function endReadonly(draft: ConfigDraft, name: string): void {
   if (draft.get(['clusters', name, 'readonly']) === true) draft.set(['clusters', name, 'readonly'], false);
   if (draft.get(['readonly']) !== true) return;
   for (const other of clustersInDraft(draft))

@@ -2,9 +2,10 @@ import { CHAT_SERVICES, type ChatService, PLATFORMS } from '../../core/platforms
 import { isSecretMissing } from './missing-secrets.ts';
 import { askForPager } from './pager.ts';
 import { addPerson, hasPeople } from './people.ts';
-import { clustersInDraft, proxmoxStep } from './proxmox.ts';
+import { clustersInDraft } from './proxmox.ts';
 import { firstSetUpService, SERVICE_SETUPS } from './services.ts';
 import type { ConfigDraft, InitStep } from './types.ts';
+import { usualAlertRoutes } from './usual-settings.ts';
 
 /** This step asks where people talk to the bot, where it posts alerts, and who is its first admin. */
 export const chatStep: InitStep = {
@@ -27,8 +28,10 @@ export const chatStep: InitStep = {
     if (person) addPerson(draft, person, 'admin');
     await askForPager(prompter, draft);
     for (const name of clustersWithoutAlerts(draft)) {
+      const usual = usualAlertRoutes(draft, name);
+      const isUsual = usual.some((route) => route[platform] === alert[platform]);
       // Many people set their chat to notify them of mentions only.
-      draft.set(['clusters', name, 'alerts'], [{ ...alert, mentionAdmins: true }]);
+      draft.set(['clusters', name, 'alerts'], isUsual ? usual : [{ ...alert, mentionAdmins: true }]);
       const remind = ['clusters', name, 'approvals', 'remind'];
       if (draft.get(remind) === undefined) draft.set(remind, '0min');
     }
@@ -37,10 +40,6 @@ export const chatStep: InitStep = {
     else prompter.say(`Alerts go to ${channel}.`);
   },
 };
-
-/** Whether this step will come to the question for a pager. A cluster that is still to be added has no channel. */
-export const willAskForPager = (draft: ConfigDraft): boolean =>
-  draft.get(['pagers']) === undefined && (!isComplete(draft) || !proxmoxStep.isDone(draft));
 
 const isComplete = (draft: ConfigDraft): boolean =>
   firstSetUpService(draft) !== undefined && clustersWithoutAlerts(draft).length === 0 && hasPeople(draft);

@@ -14,6 +14,10 @@ const NEW_CONFIG = `# The config of Bascule. docs/settings.md explains every set
 export interface RevertibleDraft extends ConfigDraft {
   /** Returns a function that puts the config and its secrets back as they are now. */
   mark(): () => void;
+  /** Puts the config, its copy and its secrets back as they were when it was opened, and removes what `file` made. */
+  discard(): void;
+  /** Reads a secret from the secrets' file, whatever the environment says. */
+  storedSecret(name: string): string | undefined;
   /** Replaces the whole config. An empty text stands for a new one. */
   startFrom(text: string): void;
   /** Removes a secret from the secrets' file, and returns it. */
@@ -33,12 +37,20 @@ export function openConfigDraft(file: string, env: NodeJS.ProcessEnv, say: (text
   let isCopied = false;
   const secretsFile = envFileOf(file);
   const changedVariables = new Set<string>();
+  const atOpening = new Map([file, copyOf(file), secretsFile].map((path) => [path, readIfThere(path)]));
   const draft: RevertibleDraft = {
+    discard() {
+      for (const [path, bytes] of atOpening) {
+        if (bytes === undefined) rmSync(path, { force: true });
+        else if (!readIfThere(path)?.equals(bytes)) writeFileSync(path, bytes, { mode: 0o600 });
+      }
+    },
+    storedSecret: (name) => readSecretsFile(secretsFile)[name],
     mark() {
       const before = {
         text,
         env: { ...env },
-        secrets: existsSync(secretsFile) ? readFileSync(secretsFile) : undefined,
+        secrets: readIfThere(secretsFile),
       };
       return () => {
         for (const name of changedVariables) {
@@ -94,8 +106,10 @@ export function openConfigDraft(file: string, env: NodeJS.ProcessEnv, say: (text
       for (let n = 1; ; n++) {
         const candidate = n === 1 ? name : `${stem}-${n}${extension}`;
         const path = join(dirname(file), candidate);
-        if (!existsSync(path)) writeFileSync(path, content, { mode: 0o644 });
-        else if (readFileSync(path, 'utf8') !== content) continue;
+        if (!existsSync(path)) {
+          writeFileSync(path, content, { mode: 0o644 });
+          atOpening.set(path, undefined);
+        } else if (readFileSync(path, 'utf8') !== content) continue;
         return candidate;
       }
     },
@@ -109,6 +123,10 @@ export function openConfigDraft(file: string, env: NodeJS.ProcessEnv, say: (text
   };
   return draft;
 }
+
+const readIfThere = (file: string): Buffer | undefined => (existsSync(file) ? readFileSync(file) : undefined);
+
+const copyOf = (file: string): string => `${file}.old`;
 
 function readSecretsFile(file: string): Record<string, string> {
   if (!existsSync(file)) return {};
@@ -128,7 +146,7 @@ function readUtf8(file: string): string {
 
 /** There is one copy, which holds the config before the last run that changed it. Returns its name. */
 function saveCopy(file: string): string {
-  const copy = `${file}.old`;
+  const copy = copyOf(file);
   copyFileSync(file, copy);
   return basename(copy);
 }

@@ -64,6 +64,27 @@ export async function discoverCluster(
   };
 }
 
+/** Names and addresses repeat from site to site, and a cloned host keeps its authority. So all three are compared. */
+export interface ClusterIdentity {
+  readonly name: string | undefined;
+  readonly authority: string | undefined;
+  /** Each node is written with its address. */
+  readonly nodes: readonly string[];
+}
+
+/** Returns undefined if the cluster does not answer. */
+export async function readClusterIdentity(connection: ClusterConnection): Promise<ClusterIdentity | undefined> {
+  const rows = readableRows(ClusterStatusRow, (await connection.observe('/cluster/status')).data);
+  const nodes = rows.filter(({ type }) => type === 'node');
+  const localNode = nodes.find(({ local }) => local)?.name;
+  if (localNode === undefined) return undefined;
+  return {
+    name: rows.find(({ type }) => type === 'cluster')?.name,
+    authority: clusterAuthority(await readCertificates(connection, localNode)),
+    nodes: nodes.map(({ name, ip }) => [name, ip].join(' ')),
+  };
+}
+
 /**
  * A fingerprint is another one after each renewal, and the bot would then see nothing: an authority is better, even where
  * it does not know every node.

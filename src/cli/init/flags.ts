@@ -11,12 +11,16 @@ interface Flag {
 type ServiceFlagName = `${ChatService}-${'bot-token-file' | 'channel' | 'person'}`;
 
 export const initFlags = {
+  cluster: { value: 'NAME', says: 'The cluster that the other options are for, or the name for a new one.' },
   changes: { says: 'Gives the bot a token that may change things, instead of one that only reads.' },
   'backup-rights': { says: 'Lets the reading token see inside backups. It can then also make and delete them.' },
   ssh: { says: 'Adds the account of the bot on the nodes.' },
-  'pve-address': { value: 'ADDRESS', says: 'Address of any node.' },
+  'pve-address': { value: 'ADDRESS', says: 'Address of any node. A cluster that the config lacks is added.' },
   fingerprint: { value: 'SHA256', says: 'Fingerprint of its certificate. Read it on the node.' },
   'pve-token-file': { value: 'FILE', says: 'File with the API token, or all that the set-up block has printed.' },
+  'pbs-address': { value: 'ADDRESS', says: 'Address of a Proxmox Backup Server to add.' },
+  'pbs-fingerprint': { value: 'SHA256', says: 'Fingerprint of its certificate. Read it on its dashboard.' },
+  'pbs-token-file': { value: 'FILE', says: 'File with its API token, or all that the lines for it have printed.' },
   'ct-storage': { value: 'NAME', says: 'Storage of new containers. Each --ct-… replaces what --changes proposes.' },
   'ct-bridge': { value: 'NAME', says: 'Their bridge or SDN vnet.' },
   'ct-vlan': { value: 'TAG', says: 'Their VLAN, or none.' },

@@ -4,11 +4,13 @@ import { print } from '../print.ts';
 import { shareNewFiles } from '../systemd/account.ts';
 import { assertSystemdRuns } from '../systemd/install.ts';
 import { serviceWithConfig } from '../systemd/installed.ts';
+import { backupServerStep } from './add-backup-server.ts';
+import { clusterStep } from './add-cluster.ts';
 import { amendStep, forbidChangesStep } from './amend.ts';
 import { AnswerTrail } from './answer-trail.ts';
 import { changedCertificatesStep } from './changed-certificates.ts';
 import { allowChangesStep, missingTokensStep } from './changes.ts';
-import { chatStep, willAskForPager } from './chat.ts';
+import { chatStep } from './chat.ts';
 import { openConfigDraft } from './config-draft.ts';
 import { checkAndStart, serviceQuestionStep } from './finish.ts';
 import { firstHabitsStep } from './habits/index.ts';
@@ -16,13 +18,16 @@ import { otherSecretsStep } from './missing-secrets.ts';
 import { addPagerStep } from './pager.ts';
 import { approverStep, colleagueStep } from './people.ts';
 import { createPrompter } from './prompter.ts';
-import { proxmoxStep } from './proxmox.ts';
+import { clustersInDraft, hasCluster } from './proxmox.ts';
 import { reviewSavedAnswers, runInitSteps } from './run-steps.ts';
-import { openSavedAnswers } from './saved-answers.ts';
+import { openSavedAnswers, type SavedAnswers } from './saved-answers.ts';
 import { sshStep } from './ssh.ts';
 import { StoppedByUser } from './terminal-input.ts';
-import type { InitStep } from './types.ts';
+import { separateTokenInEnvironment } from './token-in-environment.ts';
+import type { ConfigDraft, InitRun, InitStep } from './types.ts';
+import { refuseUnusedFlags } from './unused-flags.ts';
 import { wrapForTerminal } from './wrap-text.ts';
+import { settingAt } from './yaml-text.ts';
 
 /** `bascule init` leads with questions from nothing to a bot that runs. */
 
@@ -38,6 +43,9 @@ export async function runInit(options: OptionValues): Promise<number> {
   const stepOptions = (['changes', 'ssh', 'wake', 'service'] as const)
     .filter((name) => options[name])
     .map((name) => ` --${name}`);
+  // These say which server the run is about.
+  for (const name of ['cluster', 'pve-address', 'pbs-address'] as const)
+    if (options[name]) stepOptions.push(` --${name} ${options[name]}`);
   // However the questions end, the service must be able to read what they have written.
   const shareFiles = () => service && shareNewFiles(service);
   const stop = () => {
@@ -61,39 +69,50 @@ export async function runInit(options: OptionValues): Promise<number> {
 }
 
 /** Resolves with whether the bot is to be installed as a service. */
-async function askQuestions(options: OptionValues): Promise<boolean> {
+export async function askQuestions(options: OptionValues): Promise<boolean> {
   const { stdin: input, stdout: output } = process;
-  const answers = openSavedAnswers(options.config);
+  const { config: file } = options;
+  const answers = openSavedAnswers(file);
   const terminal = input.isTTY && output.isTTY ? { input, output } : undefined;
   const say = (text: string) => print(wrapForTerminal(text, output.columns));
   const trail = new AnswerTrail();
-  const prompter = createPrompter({ flags: options, say, env: process.env, answers, terminal }, trail);
-  const draft = openConfigDraft(options.config, process.env, say);
+  const draft = openConfigDraft(file, process.env, say);
   if (terminal) await reviewSavedAnswers(answers, draft, { terminal, say, trail });
-  const { changes, config: file, ssh } = options;
-  // For a cluster that is new, --changes is the answer to a question.
-  const hasCluster = proxmoxStep.isDone(draft);
-  const steps: InitStep[] = [await changedCertificatesStep(file), proxmoxStep];
-  if (changes === false && hasCluster) steps.push(forbidChangesStep);
-  const habitSources = { flags: options, canAsk: terminal !== undefined };
-  if (changes && hasCluster) steps.push(allowChangesStep(file, habitSources));
-  else if (!hasCluster || answers.get('changes') === 'yes') steps.push(firstHabitsStep(file, habitSources));
-  // Chat comes after the cluster, so that its channel can be set there.
-  steps.push(missingTokensStep(file), chatStep);
-  if (options.wake && !willAskForPager(draft)) steps.push(addPagerStep);
-  const isApproverNamed = options.approver !== undefined;
-  if (terminal || isApproverNamed || options.alone !== undefined) steps.push(approverStep(isApproverNamed));
-  if (options.colleague !== undefined) steps.push(colleagueStep);
-  // A script gives the other secrets in the environment, and doctor names those that are missing.
-  if (terminal) steps.push(otherSecretsStep);
-  if (ssh) steps.push(sshStep(file, options['ssh-jump'] !== undefined, options['ssh-vms']?.toString().split(',')));
+  const env = terminal ? process.env : separateTokenInEnvironment(process.env, draft, options);
+  const usedFlags = new Set<string>();
+  const prompter = createPrompter({ flags: options, usedFlags, say, env, answers, terminal }, trail);
+  const named = clustersInDraft(draft).find(({ name }) => name === options.cluster?.toLowerCase());
+  const run: InitRun = {
+    file,
+    flags: options,
+    env,
+    canAsk: terminal !== undefined,
+    usedFlags,
+    meant: { name: named?.name },
+  };
+  // A name that is wrong must not lead the other options to another cluster.
+  if (hasCluster(draft) && options['pve-address'] === undefined)
+    await refuseUnusedFlags({ ...run, flags: { cluster: options.cluster } }, draft);
+  const stoppedAt = options.changes ? undefined : clusterAddedBeforeStop(answers, draft);
+  const habitsStep = firstHabitsStep(file, run, () => (run.meant.isNew ? run.meant.name : stoppedAt));
+  const steps = await planSteps(run, habitsStep);
   const isAllDone = steps.every((step) => step.isDone(draft));
-  if (isAllDone) print('Everything is set up. To let the bot change things: --changes. SSH to the nodes: --ssh.');
-  else if (terminal)
+  if (terminal && !isAllDone)
     print(
       'Each answer is checked at once. Type back to change the one before. Ctrl-C stops; the same command goes on.',
     );
-  if (isAllDone && terminal && !options.service) steps.push(amendStep);
+  if (isAllDone) {
+    await refuseUnusedFlags(run, draft);
+    print(
+      'Everything is set up. To let the bot change things: --changes. SSH to the nodes: --ssh. Another cluster: --pve-address.',
+    );
+  }
+  if (isAllDone && terminal && !options.service) {
+    const adding = { cluster: clusterStep(run), backupServer: backupServerStep(run) };
+    const approver = approverStep(false);
+    const newApprover = { ...approver, isDone: () => !run.meant.isNew || approver.isDone(draft) };
+    steps.push(amendStep(adding), habitsStep, chatStep, newApprover);
+  }
   let wantsService = options.service === true;
   if (terminal && options.service === undefined && !options['no-start'])
     steps.push(
@@ -101,7 +120,33 @@ async function askQuestions(options: OptionValues): Promise<boolean> {
         wantsService = isWanted;
       }),
     );
+  const pagersBefore = draft.get(['pagers']);
   await runInitSteps(steps, { prompter, draft, trail });
   answers.forget();
+  if (!isAllDone) await refuseUnusedFlags(run, draft, pagersBefore);
   return wantsService;
+}
+
+/** Somebody who stopped after the token of a cluster that allows changes goes on with its containers. */
+function clusterAddedBeforeStop(answers: SavedAnswers, draft: ConfigDraft): string | undefined {
+  if (answers.get('changes') !== 'yes') return undefined;
+  const isAdded = (name: string) => settingAt(answers.configBefore ?? '', ['clusters', name]) === undefined;
+  return clustersInDraft(draft).findLast(({ name }) => isAdded(name))?.name;
+}
+
+async function planSteps(run: InitRun, habitsStep: InitStep): Promise<InitStep[]> {
+  const { file, flags, canAsk, meant, usedFlags } = run;
+  const steps = [await changedCertificatesStep(file), clusterStep(run), habitsStep];
+  if (flags.changes === false) steps.push(forbidChangesStep(meant));
+  if (flags.changes) steps.push(allowChangesStep(file, run, meant));
+  // Chat comes after the cluster, so that its channel can be set there.
+  steps.push(missingTokensStep(file), chatStep, backupServerStep(run));
+  if (flags.wake) steps.push(addPagerStep(() => usedFlags.has('wake')));
+  const isApproverNamed = flags.approver !== undefined;
+  if (canAsk || isApproverNamed || flags.alone !== undefined) steps.push(approverStep(isApproverNamed));
+  if (flags.colleague !== undefined) steps.push(colleagueStep);
+  // A script gives the other secrets in the environment, and doctor names those that are missing.
+  if (canAsk) steps.push(otherSecretsStep);
+  if (flags.ssh) steps.push(sshStep(file, flags['ssh-jump'] !== undefined, flags['ssh-vms']?.split(','), meant));
+  return steps;
 }

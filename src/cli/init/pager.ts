@@ -4,6 +4,7 @@ import { asText } from '../../core/json.ts';
 import { CHAT_SERVICES, PLATFORMS } from '../../core/platforms.ts';
 import type { PagerTarget } from '../../incidents/pager-services/format.ts';
 import { type PagerTrial, tryPager } from './pager-trial.ts';
+import { freeName } from './proxmox.ts';
 import { isServiceSetUp } from './services.ts';
 import type { ConfigDraft, InitStep, Prompter } from './types.ts';
 
@@ -37,7 +38,12 @@ export async function askForPager(prompter: Prompter, draft: ConfigDraft): Promi
 }
 
 /** `--wake` adds a service where the questions about the chat no longer ask for one. */
-export const addPagerStep: InitStep = { name: 'wake', heading: 'Pager', isDone: () => false, run: addPager };
+export const addPagerStep = (wasAsked = () => false): InitStep => ({
+  name: 'wake',
+  heading: 'Pager',
+  isDone: wasAsked,
+  run: addPager,
+});
 
 /** Asks for a service, tries it with a test alert, and writes it beside those that the config has. */
 export async function addPager(prompter: Prompter, draft: ConfigDraft): Promise<void> {
@@ -50,7 +56,7 @@ export async function addPager(prompter: Prompter, draft: ConfigDraft): Promise<
     );
 
   const { service = 'webhook' } = trial.target;
-  const name = freePagerName(draft, isOneWayChat(service) ? service : 'phone');
+  const name = freeName(isOneWayChat(service) ? service : 'phone', pagerNamesIn(draft));
   draft.set(['pagers', name], pagerSettings(draft, trial.target));
   prompter.say(`The service has taken the test alert: ${trial.says}.`);
   if (isOneWayChat(service)) prompter.say(`It gets warnings and worse. To change that: pagers.${name}.severity.`);
@@ -89,12 +95,6 @@ function findConfiguredPager(draft: ConfigDraft, { url, fields }: PagerTarget): 
     const isSameAddress = URL.parse(written('url') ?? '')?.href === new URL(url).href;
     return isSameAddress && places.every(([field, value]) => written('fields', field) === String(value));
   });
-}
-
-function freePagerName(draft: ConfigDraft, wanted: string): string {
-  let name = wanted;
-  for (let number = 2; pagerNamesIn(draft).includes(name); number++) name = `${wanted}-${number}`;
-  return name;
 }
 
 /** Each service has variables of its own. None is PAGER_LOGIN, which a script sets to answer the question for a login. */

@@ -88,8 +88,13 @@ export async function addColleague(prompter: Prompter, draft: ConfigDraft): Prom
   prompter.say('Changes that can do harm now need the approval of a second person.');
 }
 
-const isListed = (draft: ConfigDraft, { id }: NamedChatEntity): boolean =>
-  Object.values(peopleOf(draft)).some((entry) => CHAT_SERVICES.some((service) => entry?.[service] === id));
+/** Returns the roles of that account, or undefined if it is not listed. */
+export function rolesOf(draft: ConfigDraft, { id }: NamedChatEntity): readonly unknown[] | undefined {
+  const entry = Object.values(peopleOf(draft)).find((one) => CHAT_SERVICES.some((service) => one?.[service] === id));
+  return entry ? [entry['roles'] ?? []].flat() : undefined;
+}
+
+const isListed = (draft: ConfigDraft, person: NamedChatEntity): boolean => rolesOf(draft, person) !== undefined;
 
 export const mayChange = (draft: ConfigDraft): boolean =>
   draft.get(['readonly']) !== true && clustersInDraft(draft).some(({ entry }) => entry['readonly'] !== true);

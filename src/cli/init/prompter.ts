@@ -11,6 +11,8 @@ import type { InitChoice, InitQuestion, Prompter } from './types.ts';
 
 export interface PrompterOptions {
   readonly flags: InitValues;
+  /** The name of each flag that answers a question is put here. */
+  readonly usedFlags?: Set<string>;
   readonly say: (text: string) => void;
   /** A script gives its secrets here, such as PVE_TOKEN for the question pve-token. */
   readonly env: NodeJS.ProcessEnv;
@@ -38,8 +40,11 @@ export function createPrompter(given: PrompterOptions, trail = new AnswerTrail()
   };
 }
 
-const flagValue = (flags: InitValues, name: string): string | boolean | undefined =>
-  (flags as Record<string, string | boolean>)[name];
+function takeFlag({ flags, usedFlags }: PrompterOptions, name: string): string | boolean | undefined {
+  const value = (flags as Record<string, string | boolean>)[name];
+  if (value !== undefined) usedFlags?.add(name);
+  return value;
+}
 
 /** The flag of a secret names a file, not the secret itself. */
 const flagOf = ({ name }: InitQuestion, isSecret: boolean): string => (isSecret ? `${name}-file` : name);
@@ -47,7 +52,7 @@ const flagOf = ({ name }: InitQuestion, isSecret: boolean): string => (isSecret 
 /** A script answers with a flag. Without a terminal, a secret may also come from the environment. */
 function scriptedAnswer(question: InitQuestion, isSecret: boolean, options: PrompterParts): string | undefined {
   const flag = flagOf(question, isSecret);
-  const value = flagValue(options.flags, flag);
+  const value = takeFlag(options, flag);
   if (typeof value === 'string') return isSecret ? readSecretFile(flag, value) : value.trim();
   if (isSecret && !options.terminal) return options.env[question.name.toUpperCase().replaceAll('-', '_')];
   return undefined;
@@ -100,8 +105,8 @@ async function reuseEarlierAnswer(question: InitQuestion, mayBeSaved: boolean, o
 }
 
 async function obtainChoice<T>({ name, asks, from, initial }: InitChoice<T>, options: PrompterParts): Promise<T> {
-  const { flags, say, terminal, answers, trail } = options;
-  const given = flagValue(flags, name);
+  const { say, terminal, answers, trail } = options;
+  const given = takeFlag(options, name);
   if (typeof given === 'string') {
     const [match, ambiguous] = matchingChoices(given, from);
     if (match && !ambiguous) return match.value;
@@ -128,8 +133,8 @@ async function obtainConfirmation(
   { name, asks, initial, onlyByFlag }: Parameters<Prompter['confirm']>[0],
   options: PrompterParts,
 ): Promise<boolean> {
-  const { flags, say, terminal, answers, trail } = options;
-  const given = flagValue(flags, name);
+  const { say, terminal, answers, trail } = options;
+  const given = takeFlag(options, name);
   if (given !== undefined) {
     const isYes = given === true || /^y/i.test(String(given));
     if (terminal && !onlyByFlag) answers.keep(name, yesOrNo(isYes), asks);
@@ -148,7 +153,7 @@ async function obtainConfirmation(
 
 const yesOrNo = (isYes: boolean): string => (isYes ? 'yes' : 'no');
 
-function readSecretFile(flag: string, file: string): string {
+export function readSecretFile(flag: string, file: string): string {
   try {
     return readFileSync(file, 'utf8').trim();
   } catch (error) {

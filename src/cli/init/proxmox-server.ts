@@ -10,13 +10,14 @@ import { trustMachineCas } from '../../core/network/machine-cas.ts';
 /** This file finds out what can be known of a Proxmox server before anybody logs in. */
 
 const PROXMOX_PORT = 8006;
+export const BACKUP_SERVER_PORT = 8007;
 const TIMEOUT_MS = 8_000;
 
 /**
  * Reads an address as people write it or copy it from the browser, with or without `https://`, a port or a path. Throws
  * Failed.
  */
-export function parseProxmoxAddress(text: string): string {
+export function parseProxmoxAddress(text: string, usualPort = PROXMOX_PORT): string {
   const bare = text.trim().replace(/^https?:\/\//i, '');
   const host = bare.replace(/[/?#].*$/, '');
   if (host === '' || /\s/.test(host)) return failOnBadAddress(text, 'it holds no name');
@@ -24,7 +25,7 @@ export function parseProxmoxAddress(text: string): string {
   const written = host.split(':').length > 2 && !host.startsWith('[') ? `[${host}]` : host;
   const hasPort = /:\d+$/.test(written.replace(/^\[.*\]/, ''));
   // URL leaves out the usual port of https.
-  const withPort = hasPort ? written : `${written}:${PROXMOX_PORT}`;
+  const withPort = hasPort ? written : `${written}:${usualPort}`;
   return parseBaseUrl(`https://${withPort}`);
 }
 
@@ -63,7 +64,7 @@ function describeConnectError(url: string, code: string): string {
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
     return `${hostname} is not known here. Check how it is written, and whether this machine has a network; an IP address works, too.`;
   if (code === 'ECONNREFUSED')
-    return `${hostAndPort} refuses connections. Check the port: Proxmox uses ${PROXMOX_PORT}, a proxy in front of it often 443.`;
+    return `${hostAndPort} refuses connections. Check the port: Proxmox uses ${PROXMOX_PORT}, its Backup Server ${BACKUP_SERVER_PORT}, a proxy in front of it often 443.`;
   if (code === 'ENETUNREACH' || code === 'EHOSTUNREACH')
     return `There is no way from this machine to ${hostname}. Check its network, or the VPN to your nodes.`;
   if (code === 'ETIMEDOUT' || code === 'UND_ERR_CONNECT_TIMEOUT')
@@ -101,5 +102,9 @@ export const sameFingerprint = (text: string, fingerprint: string): boolean =>
     .replace(/^.*(?:fingerprint|sha-?256)"?\s*[=:]\s*/is, '')
     .replaceAll(/[^0-9a-f]/gi, '')
     .toUpperCase() === fingerprint.replaceAll(':', '');
+
+/** A script may give several fingerprints, with commas between them. */
+export const namesFingerprint = (text: string, fingerprint: string): boolean =>
+  [text, ...text.split(',')].some((one) => sameFingerprint(one, fingerprint));
 
 export const isLoopbackUrl = (url: string): boolean => /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(url).hostname);

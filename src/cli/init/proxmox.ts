@@ -5,77 +5,27 @@ import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { commands } from '../../../handlers/index.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
-import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { Failed } from '../../core/failure.ts';
 import { withoutReplicationPrivileges, withPrivilegesOfSite } from '../../core/operations/privileges.ts';
-import { describeUntriedPve, UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
-import { countOf } from '../../core/text/format.ts';
+import { UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
 import type { VmRules } from '../../core/vm-rules.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
-import { examineClocks } from '../clocks.ts';
-import { findUnlistedStorages, offerBackupRights, type UnlistedStorages } from './backup-rights.ts';
-import { type DiscoveredCluster, discoverCluster } from './discover-cluster.ts';
 import { readPastedToken } from './pasted-token.ts';
-import { fetchServerCertificate, parseProxmoxAddress, sameFingerprint, whyNotProxmox } from './proxmox-server.ts';
-import type { ConfigDraft, InitStep, Prompter } from './types.ts';
+import { fetchServerCertificate, namesFingerprint, parseProxmoxAddress, whyNotProxmox } from './proxmox-server.ts';
+import type { ConfigDraft, Prompter } from './types.ts';
 
-/** This step asks for one address, its certificate and a token, and learns the rest from the cluster. */
-export const proxmoxStep: InitStep = {
-  name: 'proxmox',
-  heading: 'Proxmox',
-  isDone: (draft) => clustersInDraft(draft).some(({ entry }) => entry['token'] !== undefined),
-  async run(prompter, draft) {
-    const url = await askForAddress(prompter);
-    const trust = await confirmCertificate(prompter, url);
-    const changes = await prompter.confirm({
-      name: 'changes',
-      asks: 'May the bot also change things, with approvals in chat? You can allow it later: bascule init --changes',
-      initial: false,
-    });
-    let found: DiscoveredCluster | undefined;
-    let unlisted: UnlistedStorages | undefined;
-    let untried: string | undefined;
-    let clocks: readonly DoctorFinding[] = [];
-    const token = await askForProxmoxToken(prompter, { url, trust, changes }, async (connection) => {
-      found = await discoverCluster(connection, url, trust);
-      untried = describeUntriedPve(await connection.reader().version());
-      if (!changes) unlisted = await findUnlistedStorages(connection);
-      // Clocks that cannot be read now are checked again by doctor, which says why.
-      clocks = await examineClocks(connection.reader()).catch(() => []);
-    });
-    if (!found) throw new Error('a token was taken without a look at the nodes');
-    const name = freeName(found.name, draft);
-    const { ca, fingerprints } = found.trust;
-    const settings: Record<string, unknown> = {
-      urls: found.urls,
-      token: draft.secret(tokenVariableFor(name, draft), token),
-    };
-    if (ca) settings['ca'] = draft.file('pve-root-ca.pem', ca);
-    if (fingerprints) settings['fingerprints'] = fingerprints;
-    if (found.zone) settings['zone'] = found.zone;
-    if (!changes) settings['readonly'] = true;
-    draft.set(['clusters', name], settings);
-    draft.save();
-    prompter.say(`Connected to cluster ${name} through ${countOf(found.urls.length, 'node')}.`);
-    if (untried) prompter.say(`${untried}.`);
-    for (const problem of found.skippedNodes) prompter.say(problem);
-    for (const { about, state, says, remedy } of clocks)
-      if (state === 'wrong') prompter.say(`\nWrong ${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
-    if (fingerprints)
-      prompter.say(
-        'It knows them by the fingerprints of their certificates. After a renewal, bascule init shows the new one and takes it.',
-      );
-    if (unlisted) await offerBackupRights(prompter, unlisted);
-  },
-};
+/** This file has the questions about a Proxmox server: its address, its certificate and a token. */
 
 export const clustersInDraft = (draft: ConfigDraft): readonly { name: string; entry: Record<string, unknown> }[] =>
   Object.entries((draft.get(['clusters']) ?? {}) as Record<string, Record<string, unknown> | null>).map(
     ([name, entry]) => ({ name, entry: entry ?? {} }),
   );
 
+export const hasCluster = (draft: ConfigDraft): boolean =>
+  clustersInDraft(draft).some(({ entry }) => entry['token'] !== undefined);
+
 /** Asks until something answers there, and gives its base URL. */
-async function askForAddress(prompter: Prompter): Promise<string> {
+export async function askForAddress(prompter: Prompter): Promise<string> {
   const typed = await prompter.text({
     name: 'pve-address',
     asks: 'Address of any Proxmox node',
@@ -93,22 +43,28 @@ async function askForAddress(prompter: Prompter): Promise<string> {
   return parseProxmoxAddress(typed);
 }
 
+const CERTIFICATE_QUESTIONS = {
+  pve: { name: 'fingerprint', machine: 'node', knownTo: 'your cluster', port: 8006 },
+  pbs: { name: 'pbs-fingerprint', machine: 'server', knownTo: 'that server', port: 8007 },
+} as const;
+
 /** No secret goes there before somebody has compared the certificate. */
-async function confirmCertificate(prompter: Prompter, url: string): Promise<TlsTrust> {
+export async function confirmCertificate(prompter: Prompter, url: string, product: 'pve' | 'pbs'): Promise<TlsTrust> {
+  const { name, machine, knownTo, port } = CERTIFICATE_QUESTIONS[product];
   const { fingerprint, isKnown } = await fetchServerCertificate(url);
   if (isKnown) return {};
   await prompter.text({
-    name: 'fingerprint',
+    name,
     remember: fingerprint,
-    asks: 'Does the node print the same? Type yes, or paste what it prints',
+    asks: `Does the ${machine} print the same? Type yes, or paste what it prints`,
     help: `
-The certificate of ${url} is one that only your cluster knows, as usual:
+The certificate of ${url} is one that only ${knownTo} knows, as usual:
 
   ${fingerprint}
 
-Compare it, so that nobody between here and there can read the token. Type this on the node:
+Compare it, so that nobody between here and there can read the token. Type this on the ${machine}:
 
-  openssl s_client -connect localhost:8006 </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -sha256`,
+  openssl s_client -connect localhost:${port} </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -sha256`,
     check: async (text, isFlag) => {
       // It may have changed while somebody went to the node.
       const now = await fetchServerCertificate(url);
@@ -117,7 +73,7 @@ Compare it, so that nobody between here and there can read the token. Type this 
       if (!isFlag && /^y(es)?$/i.test(text)) return undefined;
       if (!isFlag && /^no?$/i.test(text))
         return 'Then another machine answers at this address. Type back, and then the right one.';
-      if (sameFingerprint(text, fingerprint)) return undefined;
+      if (namesFingerprint(text, fingerprint)) return undefined;
       return `This is not the certificate of ${url}, which has ${fingerprint}. Nothing was sent there.`;
     },
   });
@@ -217,21 +173,26 @@ export function explainInitError(error: unknown): string {
   return `${sentence} Next: ${withRoot(next, '')}`;
 }
 
-/** Makes a cluster name that people can type. One that is taken gets a number. */
-function freeName(name: string, draft: ConfigDraft): string {
-  const clean =
-    name
-      .toLowerCase()
-      .replaceAll(/[^a-z0-9-]+/g, '-')
-      .replace(/^-+/, '')
-      .slice(0, 28) || 'home';
-  const taken = new Set(clustersInDraft(draft).map((cluster) => cluster.name));
-  const names = [clean, ...Array.from(taken, (_, n) => `${clean}-${n + 2}`)];
-  return names.find((candidate) => !taken.has(candidate)) ?? clean;
+/** The first cluster has PVE_TOKEN, as in the manual, and the first Backup Server PBS_TOKEN. */
+export function tokenVariableFor(name: string, draft: ConfigDraft, prefix = 'PVE_TOKEN'): string {
+  const config = JSON.stringify(draft.get([]));
+  const own = `${prefix}_${name.toUpperCase().replaceAll('-', '_')}`;
+  let variable = prefix;
+  for (let n = 1; new RegExp(`\\b${variable}\\b`).test(config); n++) variable = n === 1 ? own : `${own}_${n}`;
+  return variable;
 }
 
-/** The first cluster has PVE_TOKEN, as in the manual. */
-export function tokenVariableFor(name: string, draft: ConfigDraft): string {
-  const isTaken = clustersInDraft(draft).some(({ entry }) => String(entry['token']).includes('PVE_TOKEN}'));
-  return isTaken ? `PVE_TOKEN_${name.toUpperCase().replaceAll('-', '_')}` : 'PVE_TOKEN';
+/** Makes a name that the config allows and people can type. It is empty if the text has no letter or digit. */
+export const typableName = (text: string): string =>
+  text
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9-]+/g, '-')
+    .replace(/^-+/, '')
+    .slice(0, 28);
+
+/** A name that is taken gets a number. */
+export function freeName(wanted: string, taken: readonly string[]): string {
+  let name = wanted;
+  for (let number = 2; taken.includes(name); number++) name = `${wanted}-${number}`;
+  return name;
 }

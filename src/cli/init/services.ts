@@ -1,6 +1,6 @@
 import { DISCORD_API } from '../../../adapters/discord/rest.ts';
-import { createDiscordSetupClient } from '../../../adapters/discord/setup-client.ts';
-import { slackPeople } from '../../../adapters/slack/directory.ts';
+import { createDiscordSetupClient, type DiscordSetupClient } from '../../../adapters/discord/setup-client.ts';
+import { slackChannels, slackPeople } from '../../../adapters/slack/directory.ts';
 import { CHAT_SERVICES, type ChatService } from '../../core/platforms.ts';
 import type { NamedChatEntity } from './ask-by-name.ts';
 import { obtainDiscordToken, setUpDiscordChat } from './discord.ts';
@@ -15,6 +15,7 @@ interface ServiceSetup {
   /** This setting is in the service's section once the service is set up. */
   readonly requiredSetting: string;
   findPeople(draft: ConfigDraft, typed: string): Promise<readonly NamedChatEntity[]>;
+  findChannels(draft: ConfigDraft): Promise<readonly NamedChatEntity[]>;
   /** This says where people read the name of a colleague. */
   readonly showsNamesIn: string;
 }
@@ -24,24 +25,33 @@ export const SERVICE_SETUPS: Record<ChatService, ServiceSetup> = {
     setUp: setUpSlackChat,
     askForTokens: obtainSlackTokens,
     requiredSetting: 'botToken',
-    findPeople(draft) {
-      const setting = (key: string) => draft.reveal(draft.get(['slack', key]));
-      return slackPeople(setting('botToken') ?? '', setting('apiUrl') ?? SLACK_API);
-    },
+    findPeople: (draft) => slackPeople(...slackLogin(draft)),
+    findChannels: (draft) => slackChannels(...slackLogin(draft)),
     showsNamesIn: 'the profile in Slack',
   },
   discord: {
     setUp: setUpDiscordChat,
     askForTokens: obtainDiscordToken,
     requiredSetting: 'guild',
-    findPeople(draft, typed) {
-      const setting = (key: string) => draft.reveal(draft.get(['discord', key]));
-      const bot = createDiscordSetupClient(setting('botToken') ?? '', setting('apiUrl') ?? DISCORD_API);
-      return bot.members(setting('guild') ?? '', typed.trim().replace(/^@/, '')).finally(() => bot.close());
-    },
+    findPeople: (draft, typed) => askDiscord(draft, (bot, guild) => bot.members(guild, typed.trim().replace(/^@/, ''))),
+    findChannels: (draft) => askDiscord(draft, (bot, guild) => bot.channels(guild)),
     showsNamesIn: 'the Discord server',
   },
 };
+
+function slackLogin(draft: ConfigDraft): [token: string, apiUrl: string] {
+  const setting = (key: string) => draft.reveal(draft.get(['slack', key]));
+  return [setting('botToken') ?? '', setting('apiUrl') ?? SLACK_API];
+}
+
+export function askDiscord<T>(
+  draft: ConfigDraft,
+  ask: (bot: DiscordSetupClient, guild: string) => Promise<T>,
+): Promise<T> {
+  const setting = (key: string) => draft.reveal(draft.get(['discord', key]));
+  const bot = createDiscordSetupClient(setting('botToken') ?? '', setting('apiUrl') ?? DISCORD_API);
+  return ask(bot, setting('guild') ?? '').finally(() => bot.close());
+}
 
 export const isServiceSetUp = (draft: ConfigDraft, service: ChatService): boolean =>
   draft.get([service, SERVICE_SETUPS[service].requiredSetting]) !== undefined;

@@ -21,7 +21,7 @@ import { jumpDestination } from '../setup/root-login.ts';
 import { chooseConfiguredCluster } from './changes.ts';
 import { askForJumpHost, askForPeopleJumpNode, hostKeyIn, type JumpHost } from './jump-hosts.ts';
 import { explainInitError } from './proxmox.ts';
-import type { InitStep, Prompter } from './types.ts';
+import type { InitStep, MeantCluster, Prompter } from './types.ts';
 
 /** `bascule init --ssh` sets up the bot's account on the nodes, for what the API of Proxmox cannot do. */
 
@@ -31,12 +31,17 @@ const SCRIPT_FILE = 'bascule-node.sh';
 type Nodes = Readonly<Record<string, { readonly host: string; readonly port: number; readonly hostKeys: [string] }>>;
 
 /** `isJumpHostNamed` says that `--ssh-jump` was given. `vms` are those of `--ssh-vms`. */
-export const sshStep = (file: string, isJumpHostNamed: boolean, vms?: readonly string[]): InitStep => ({
+export const sshStep = (
+  file: string,
+  isJumpHostNamed: boolean,
+  vms?: readonly string[],
+  meant: MeantCluster = {},
+): InitStep => ({
   name: 'ssh',
   heading: 'SSH access to the nodes',
   isDone: () => false,
   async run(prompter, draft) {
-    const { name, entry } = await chooseConfiguredCluster(prompter, file);
+    const { name, entry } = await chooseConfiguredCluster(prompter, file, meant);
     const folder = dirname(file);
     const addresses = await readNodeAddresses(file, name);
     const key = readOrCreateKey(join(folder, KEY_FILE));

@@ -1,4 +1,5 @@
 import type { ChatService } from '../../core/platforms.ts';
+import type { InitValues } from './flags.ts';
 
 /** The steps of `bascule init` share these types: the questions, the config that grows, and the steps themselves. */
 
@@ -45,6 +46,27 @@ export interface Prompter {
     /** Nobody is asked: without its flag, the answer is `initial`. */
     readonly onlyByFlag?: boolean;
   }): Promise<boolean>;
+}
+
+/** The steps of one run are about this cluster: the one that was named, added or recognised, if any. */
+export interface MeantCluster {
+  name?: string | undefined;
+  /** The config did not have it before this run. */
+  isNew?: boolean;
+}
+
+/** The steps of one run share this. */
+export interface InitRun {
+  /** This is the path of the config. */
+  readonly file: string;
+  readonly flags: InitValues;
+  /** A script may give secrets here. */
+  readonly env?: NodeJS.ProcessEnv;
+  /** Somebody is at a terminal. */
+  readonly canAsk: boolean;
+  /** These flags have had their effect. */
+  readonly usedFlags: Set<string>;
+  readonly meant: MeantCluster;
 }
 
 /** A draft is the config as it will be, with the secrets' file beside it. What people wrote stays byte for byte. */

@@ -1,3 +1,4 @@
+import { involve } from '../bystanders.ts';
 import type { ClusterReader } from '../cluster.ts';
 import type { ChangeCommand, CommandOptions, ParsedOptions, PlanContext } from '../command.ts';
 import { Failed } from '../failure.ts';
@@ -182,6 +183,7 @@ export async function createCheckContext(
   subject: Pick<CheckContext, 'plan' | 'changes' | 'what'>,
   guests: ReadonlyMap<number, GuestWithDetail>,
 ): Promise<CheckContext> {
+  involve(subject.changes.flatMap(placesOfChange));
   const visible = await visibleGuests(subject.changes, context.reader);
   const visibleVmids = vmidsOf(visible).union(createdVmids(subject.changes));
   return {
@@ -192,6 +194,12 @@ export async function createCheckContext(
     sees: (vmid) => visibleVmids.has(vmid),
     label: (guest) => (visibleVmids.has(guest.vmid) ? guestLabel(guest) : 'a guest that you may not see'),
   };
+}
+
+/** Names the nodes and the storage that a change acts on. */
+function placesOfChange(change: PlanChange): readonly string[] {
+  const { node, target, storage } = change as Partial<Record<'node' | 'target' | 'storage', unknown>>;
+  return [node, target, storage].filter((name) => typeof name === 'string');
 }
 
 async function visibleGuests(changes: readonly PlanChange[], reader: ClusterReader): Promise<readonly Guest[]> {

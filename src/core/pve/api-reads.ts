@@ -28,6 +28,8 @@ export const guestTypeAndVmid = (type: GuestType, vmid: number): string => `${ty
 
 export const apiReads = {
   version: () => read('the version', ['version']),
+  /** Every token may ask this, and the node answers it without touching a storage. */
+  nodeVersion: (node: string) => read(`the version of ${node}`, ['nodes', node, 'version']),
   permissions: () => read('our own rights', ['access', 'permissions']),
   clusterStatus: () => read('the cluster status', ['cluster', 'status']),
   clusterNodes: () => read('the vote list', ['cluster', 'config', 'nodes']),
@@ -71,6 +73,15 @@ export const apiReads = {
   subnets: (vnet: string) => read(`the subnets of ${vnet}`, ['cluster', 'sdn', 'vnets', vnet, 'subnets']),
   containerInterfaces: (node: string, vmid: number) =>
     read(`the addresses of ${guestTypeAndVmid('lxc', vmid)}`, ['nodes', node, 'lxc', vmid, 'interfaces']),
+  vmInterfaces: (node: string, vmid: number) =>
+    read(`the addresses of ${guestTypeAndVmid('qemu', vmid)}`, [
+      'nodes',
+      node,
+      'qemu',
+      vmid,
+      'agent',
+      'network-get-interfaces',
+    ]),
   machineMove: (node: string, vmid: number) =>
     read(`where ${guestTypeAndVmid('qemu', vmid)} can move`, ['nodes', node, 'qemu', vmid, 'migrate']),
   containerMove: (node: string, vmid: number): ApiRead => ({
@@ -78,7 +89,13 @@ export const apiReads = {
     only: 9,
   }),
   interfaces: (node: string) => read(`the interfaces of ${node}`, ['nodes', node, 'network']),
-  storages: (node: string) => read(`the storages of ${node}`, ['nodes', node, 'storage']),
+  /** This activates every storage that takes such content. */
+  storages: (node: string, content: string) => read(`the storages of ${node}`, ['nodes', node, 'storage'], { content }),
+  /** This activates one storage, and has little or nothing to list. */
+  storageAnswers: (node: string, storage: string) =>
+    read(`whether ${storage} answers on ${node}`, ['nodes', node, 'storage', storage, 'content'], {
+      content: 'snippets',
+    }),
   zfsPools: (node: string) => read(`the ZFS pools of ${node}`, ['nodes', node, 'disks', 'zfs']),
   storageConfig: () => read('how the storages are configured', ['storage']),
   content: (node: string, storage: string, content: 'vztmpl') =>

@@ -1,3 +1,4 @@
+import { asNeeded } from '../bystanders.ts';
 import type { ClusterReader } from '../cluster.ts';
 import { Failed } from '../failure.ts';
 import type { NodeReader } from '../nodes.ts';
@@ -13,7 +14,9 @@ export async function findSignOfLife(
 ): Promise<SignOfLife | undefined> {
   const members = await cluster.nodes();
   if (members.some(({ name, online }) => name === node && online)) return 'member';
-  const [byApi, bySsh] = await Promise.all([cluster.stillAnswers(node), nodes.has(node) && answersLogin(node, nodes)]);
+  const [byApi, bySsh] = await asNeeded(() =>
+    Promise.all([cluster.stillAnswers(node), nodes.has(node) && answersLogin(node, nodes)]),
+  );
   if (byApi) return 'at its API';
   return bySsh ? 'over SSH' : undefined;
 }

@@ -1,3 +1,4 @@
+import { asOptional } from '../bystanders.ts';
 import type { ClusterReader, Storage } from '../cluster.ts';
 import { Failed } from '../failure.ts';
 import type { StorageUse } from '../guest-settings.ts';
@@ -32,7 +33,7 @@ export async function readVolumeUse(guests: readonly Guest[], reader: ClusterRea
   const results = await mapWithLimit(guests, async (guest) => {
     if (offline.has(guest.node)) return { guest, why: `${guest.node} is offline` };
     try {
-      return { guest, names: await readMentionedNames(guest, reader, scope) };
+      return { guest, names: await asOptional(() => readMentionedNames(guest, reader, scope)) };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       return { guest, why: error.failure.why };

@@ -116,7 +116,7 @@ export function assessBackupAges(
     severity: 'warning',
     guests: oldGuests.map(({ vmid, type, name }) => ({ vmid, type, name })),
     ...describeOldBackups(oldGuests, oldBackups, jobsByStorage.size > 1, at),
-    facts: { count: vmids.length, lastGood },
+    facts: { count: vmids.length, lastGood, oldOn: [...new Set(oldBackups.map(({ storage }) => storage))] },
   };
   return { troubles: old.size > 0 ? [trouble] : [], endOf: (told) => endOfOldBackups(told, left, world) };
 }
@@ -154,7 +154,7 @@ function findOldBackups(
   storage: string,
   storageJobs: readonly MonitoredBackupJob[],
   guests: readonly ListedGuest[],
-  { at, world: { limits, trouble } }: SystemContext,
+  { at, world: { limits, trouble, isSilent } }: SystemContext,
 ): OldBackup[] {
   const { begun = at, old = {} } = memory;
   const emptyList = memory.empty?.[storage];
@@ -170,7 +170,7 @@ function findOldBackups(
     const covering = schedules.filter(({ job }) => backupJobIncludes(job, guest));
     if (covering.length === 0) return false;
     // What cannot be seen now stays as it was reported.
-    if (isUnknown || guest.node in trouble) return backupKey(guest.vmid, storage) in old;
+    if (isUnknown || isSilent || guest.node in trouble) return backupKey(guest.vmid, storage) in old;
 
     const jobs = covering.map(({ job }) => job);
     const shortestGap = Math.min(...covering.map(({ gap }) => gap));

@@ -146,9 +146,15 @@ function locateCuts(cuts: readonly Cut[], members: readonly string[]): { where: 
   return { where: `between ${cuts.map(({ between }) => between.join(' and ')).join(', ')}`, nodes: affected };
 }
 
+function cutsIn(memories: Readonly<Record<string, object>>): readonly Cut[] {
+  const { cuts = {} } = (memories[corosyncLinksDetector.name] ?? {}) as Partial<CorosyncLinksMemory>;
+  return Object.values(cuts);
+}
+
+export const hasCorosyncCuts = (memories: Readonly<Record<string, object>>): boolean => cutsIn(memories).length > 0;
+
 /** Returns the seconds between two polls of the links, which are fewer while a cut is not confirmed yet. */
 export function corosyncPollInterval(memories: Readonly<Record<string, object>>, usualInterval: number): number {
-  const { cuts = {} } = (memories[corosyncLinksDetector.name] ?? {}) as Partial<CorosyncLinksMemory>;
-  const hasUnconfirmedCut = Object.values(cuts).some(({ looks }) => looks < POLLS_TO_CONFIRM);
+  const hasUnconfirmedCut = cutsIn(memories).some(({ looks }) => looks < POLLS_TO_CONFIRM);
   return hasUnconfirmedCut ? Math.min(CONFIRM_AFTER, usualInterval) : usualInterval;
 }

@@ -13,6 +13,7 @@ import { allDetectors, memoryOf, postedAlerts } from './detector-list.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
 import { haDetector, nodeTables } from './ha/index.ts';
 import { maskObservation } from './mask-observation.ts';
+import { noAnswerDetector } from './no-answer.ts';
 import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './world.ts';
 
 /**
@@ -205,6 +206,10 @@ class World implements DetectorWorld {
 
   get nodes() {
     return nodeTables(memoryOf(this.#parts, haDetector)).nodes;
+  }
+
+  get isSilent() {
+    return memoryOf(this.#parts, noAnswerDetector).since !== undefined;
   }
 
   get trouble() {

@@ -15,6 +15,8 @@ type LastSync = DetectorWorld['syncs'][string];
 
 export interface WorldMemory {
   readonly guests: Record<number, WorldGuest>;
+  /** This is when the guests were last listed, in epoch seconds. */
+  listedAt?: number;
   /** This counts the answers in a row that lacked a vmid. A node whose pvestatd restarts gives an empty list once. */
   missed: Readonly<Record<number, number>>;
   /** This is the RAM of each node. */
@@ -34,6 +36,7 @@ export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data,
   const guests = yield* guestRows.inSteps(data);
   yield;
   updateGuests(world, guests);
+  world.listedAt = at;
   yield;
   updateNodeRam(world, data);
   const storages = yield* storageRows.inSteps(data);

@@ -45,11 +45,19 @@ export async function listOnBackupServer(
 const hexDigitsOf = (fingerprint: string): string => fingerprint.replaceAll(':', '').toLowerCase();
 
 /** The name of the datastore proves nothing: a second server that copies it mostly calls it the same. */
-export function isServerOf({ settings }: BackupStorage, { url, fingerprints = [] }: ConfiguredBackupServer): boolean {
-  const { server = '', port = '8007', fingerprint } = settings;
+export function isServerOf(
+  storage: Pick<BackupStorage, 'settings'>,
+  { url, fingerprints = [] }: Omit<ConfiguredBackupServer, 'connection'>,
+): boolean {
+  const { fingerprint } = storage.settings;
   if (fingerprint && fingerprints.map(hexDigitsOf).includes(hexDigitsOf(fingerprint))) return true;
+  return pbsOriginOf(storage) === new URL(url).origin;
+}
+
+export function pbsOriginOf({ settings }: Pick<BackupStorage, 'settings'>): string | undefined {
+  const { server = '', port = '8007' } = settings;
   const host = server.includes(':') && !server.startsWith('[') ? `[${server}]` : server;
-  return URL.parse(`https://${host}:${port}`)?.origin === new URL(url).origin;
+  return URL.parse(`https://${host}:${port}`)?.origin;
 }
 
 /** The manifest is written last: without it the backup has not finished. */

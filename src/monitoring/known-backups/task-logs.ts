@@ -1,4 +1,5 @@
 import type { BackupStorage } from '../../core/backups.ts';
+import { asOptional, awaitAnswer } from '../../core/bystanders.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster.ts';
 import { fail } from '../../core/failure.ts';
@@ -51,12 +52,12 @@ const MAX_LOG_LINES = 100_000;
  * made, not that it still exists. The log of an ended task never changes, so each is read once.
  */
 export class BackupTaskLogs {
-  readonly #connection: Pick<ClusterConnection, 'observe'>;
+  readonly #connection: Pick<ClusterConnection, 'name' | 'observe'>;
   readonly #clock: Clock;
   readonly #runs = new Map<string, LoggedRun & BackupTask>();
   #reading: Promise<ReadLogs> | undefined;
 
-  constructor(connection: Pick<ClusterConnection, 'observe'>, clock: Clock) {
+  constructor(connection: Pick<ClusterConnection, 'name' | 'observe'>, clock: Clock) {
     this.#connection = connection;
     this.#clock = clock;
   }
@@ -105,7 +106,12 @@ export class BackupTaskLogs {
 
   async #listEndedTasks(node: string, since: number): Promise<readonly BackupTask[] | undefined> {
     const query = `typefilter=vzdump&source=all&since=${since}&limit=${MAX_TASKS_PER_NODE}`;
-    const { data } = await this.#connection.observe(`/nodes/${node}/tasks?${query}`);
+    const ask = () => this.#connection.observe(`/nodes/${node}/tasks?${query}`);
+    // Only a command's deadline makes this fail, and then the node counts as one that does not list its tasks.
+    const answer = await asOptional(() => awaitAnswer({ cluster: this.#connection.name, node }, ask)).catch(
+      () => undefined,
+    );
+    const data = answer?.data;
     if (!Array.isArray(data)) return undefined;
     return tasksWithUpid(data).flatMap(({ upid, status }) => {
       const id = readUpid(upid);

@@ -9,6 +9,7 @@ import { drivesSystem } from './drives/index.ts';
 import { hostsSystem } from './hosts/index.ts';
 import { kubernetesSystem } from './kubernetes/index.ts';
 import { networkSystem } from './network/index.ts';
+import type { NetworkMemory } from './network/memory.ts';
 import { poolsSystem } from './pools/index.ts';
 import { sanSystem } from './san/index.ts';
 import { servicesSystem } from './services/index.ts';
@@ -53,3 +54,11 @@ export const systemQueries = (memories: DetectorMemories, context: SystemContext
   systems
     .filter(({ system }) => !isIgnoredInConfig(system, context))
     .flatMap((system) => system.queries(memoryOf(memories, system)?.own ?? system.initialMemory, context));
+
+/** When that node last answered about corosync's links, if it had some and none of them was cut. */
+export function corosyncLinksWholeAt(memories: DetectorMemories, node: string): number | undefined {
+  const network = memoryOf(memories, networkSystem)?.own as NetworkMemory | undefined;
+  const reading = network?.corosync[node]?.good;
+  if (!reading || reading.facts.length === 0 || reading.facts.some(({ cut }) => cut > 0)) return undefined;
+  return reading.at;
+}

@@ -40,6 +40,8 @@ export interface SystemQuery {
   readonly every: number;
   /** The arguments of a question to the program on a node. */
   readonly fields?: NodeQuestions[string];
+  /** It is wanted up to one interval early, so that it can wait for the next regular call to the nodes. */
+  readonly isEarly?: boolean;
 }
 
 export interface SystemAssessment extends Omit<SystemReport, 'system' | 'part' | 'title' | 'troubles'> {

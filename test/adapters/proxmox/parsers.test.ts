@@ -1,7 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { ReadOnlyClient } from '../../../adapters/proxmox/client.ts';
+import { HangingNodes } from '../../../adapters/proxmox/hanging-nodes.ts';
 import { probeCluster } from '../../../adapters/proxmox/probe.ts';
+import { ReadSlots } from '../../../adapters/proxmox/read-slots.ts';
 import { ProxmoxReader } from '../../../adapters/proxmox/reader.ts';
 import { followTask } from '../../../adapters/proxmox/tasks.ts';
 import type { ClusterReader } from '../../../src/core/cluster.ts';
@@ -33,6 +35,9 @@ function asker(bodyFor: (path: string) => unknown): ReadOnlyClient {
     tokenId: 'root@pam!rt',
     urls: [url],
     closing: new AbortController().signal,
+    hangingNodes: new HangingNodes(),
+    slots: new ReadSlots(),
+    nodeNames: new Map(),
     prefer: () => undefined,
     attempt: ({ path, says }) => ({ cluster: 'off', method: 'GET', path, says, token: 'root@pam!rt=x' }),
     get: async ({ path }) => {

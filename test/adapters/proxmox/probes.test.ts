@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import type { ReadOnlyClient } from '../../../adapters/proxmox/client.ts';
+import { HangingNodes } from '../../../adapters/proxmox/hanging-nodes.ts';
 import { probeCluster } from '../../../adapters/proxmox/probe.ts';
+import { ReadSlots } from '../../../adapters/proxmox/read-slots.ts';
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
 import { Failed, type FailureKind } from '../../../src/core/failure.ts';
 import type { Probe } from '../../../src/core/plan.ts';
@@ -23,6 +25,9 @@ function told(answers: Told): ReadOnlyClient {
     tokenId: 'bot@pve!ops',
     urls: [],
     closing: new AbortController().signal,
+    hangingNodes: new HangingNodes(),
+    slots: new ReadSlots(),
+    nodeNames: new Map(),
     prefer: () => undefined,
     attempt: ({ path, says }) => ({ cluster: 'off', method: 'GET', path, says, token: 'bot@pve!ops=x' }),
     stream: () => new Blob([]).stream(),

@@ -49,6 +49,7 @@ const upid = 'UPID:ovh1:000007F1:0005131F:6B00E5FD:vzcreate:110:bot@pve!chatops:
 /** Arguments that are ordinary or as odd as Proxmox allows; every question has its entry or this does not compile. */
 const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typeof apiReads)[K]>[] } = {
   version: [[]],
+  nodeVersion: [['ovh1']],
   permissions: [[]],
   clusterStatus: [[]],
   clusterNodes: [[]],
@@ -88,7 +89,8 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   migrationAbilities: [['ovh1']],
   bridges: [['ovh1']],
   interfaces: [['ovh1']],
-  storages: [['a-1']],
+  storages: [['a-1', 'backup']],
+  storageAnswers: [['a-1', 'local']],
   offeredTemplates: [['ovh1']],
   content: [['ovh1', 'local-zfs', 'vztmpl']],
   backups: [['ovh1', 'pbs.old_1', 103]],
@@ -123,6 +125,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   vnets: [[]],
   subnets: [['office']],
   containerInterfaces: [['ovh1', 103]],
+  vmInterfaces: [['ovh1', 200]],
   machineMove: [['pve1', 200]],
   containerMove: [['pve1', 110]],
   snapshotConfig: [['ovh1', 'lxc', 103, 'before-upgrade']],

@@ -70,6 +70,20 @@ describe('a node', () => {
     expect(existsSync(folder)).toBe(false);
   });
 
+  test('keeps no copy of the files for replication snapshots that are gone', () => {
+    const { world } = simulator;
+    writeFileSync(`${simulator.files(103)}/note`, 'changed');
+    const { volid } = simulator.disks.root(world.guest(103)!).volume;
+    const { id, target } = world.state.jobs.get('103-0')!;
+    const foldersAfterRun = (at: number) => {
+      for (const send of world.onReplicated) send(id, volid, world.guest(103)!.node, target, at);
+      return readdirSync(simulator.disks.folder!).length;
+    };
+    const first = foldersAfterRun(1);
+    expect(first).toBeGreaterThan(1);
+    expect([2, 3].map(foldersAfterRun)).toEqual([first, first]);
+  });
+
   test('goes dark with its plug, and comes back on the same port', async () => {
     await shell.hello('ovh2');
     const { port } = simulator.ssh('ovh2');
@@ -77,7 +91,7 @@ describe('a node', () => {
     expect((await failureOf(ask('ct.users', { vmid: 103 }))).kind).toBe('unavailable');
     await simulator.plug('ovh2');
     expect(simulator.ssh('ovh2').port).toBe(port);
-    expect((await shell.hello('ovh2')).version).toBe('1.10.0');
+    expect((await shell.hello('ovh2')).version).toBe('1.11.0');
   });
 
   test('lets in nobody with another key, and gives no shell, terminal, subsystem or forwarding', async () => {
@@ -275,7 +289,7 @@ describe('what can go wrong', () => {
   test('refused sessions are asked for again', async () => {
     await shell.hello('ovh1');
     simulator.sshd('ovh1').refuseSessions(2);
-    expect((await shell.hello('ovh1')).version).toBe('1.10.0');
+    expect((await shell.hello('ovh1')).version).toBe('1.11.0');
   });
 
   test('a post-install script is told, not run, and only once', async () => {

@@ -7,7 +7,9 @@ function nodeWith(version: string) {
     node.asked += 1;
     return node.version;
   };
-  const versions = new ProgramVersions(ask, { now: () => node.now, wait: async () => undefined });
+  const versions = new ProgramVersions(ask, { now: () => node.now, wait: async () => undefined }, (_, asking) =>
+    asking(),
+  );
   return { node, isNew: () => versions.isAtLeast('ovh1', '1.5') };
 }
 

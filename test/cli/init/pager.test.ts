@@ -136,7 +136,7 @@ test.each<[StandInName, (origin: string) => Typed]>([
 });
 
 test('one more service gets a name and secrets of its own, and the same place is not added twice', async () => {
-  const add = (pager: string) => terminal.runs(addPagerStep, { pager, 'pager-service': 'ntfy', 'pager-rang': true });
+  const add = (pager: string) => terminal.runs(addPagerStep(), { pager, 'pager-service': 'ntfy', 'pager-rang': true });
   await add(address());
   expect(await add(`${address()}-of-bob`)).toContain('These stay as they are: phone.');
   expect(await add(`${address()}-of-bob`)).toContain('Alerts go there already, as pagers.phone-2.');
@@ -157,7 +157,7 @@ test('the CA of a service is asked for and copied beside the config, and a wrong
   writeFileSync(fileOf('right.pem'), authority);
   writeFileSync(fileOf('wrong.pem'), new ClusterCertificates(['other'], []).authority);
   const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const shown = await terminal.runs(addPagerStep, {
+  const shown = await terminal.runs(addPagerStep(), {
     pager: [url, url],
     'pager-service': ['webhook', 'webhook'],
     'pager-ca': [fileOf('wrong.pem'), fileOf('none.pem'), fileOf('right.pem')],
@@ -171,7 +171,7 @@ test('the CA of a service is asked for and copied beside the config, and a wrong
 test('a token that Telegram does not know is named before a chat is asked for', async () => {
   const { origin, close } = await startPagerService('telegram');
   onTestFinished(close);
-  const shown = await terminal.runs(addPagerStep, { pager: [`${origin}/bot1234567:revoked`, ''] });
+  const shown = await terminal.runs(addPagerStep(), { pager: [`${origin}/bot1234567:revoked`, ''] });
   expect(shown).toContain('Telegram does not know this token');
 });
 
@@ -179,7 +179,7 @@ test('an address that is not that of the homeserver is named as the likely cause
   status = 404;
   const origin = new URL(address()).origin;
   const typed = { pager: ['#ops:example.org', ''], 'pager-server': origin, 'pager-login': PAGER_TOKEN };
-  expect(await terminal.runs(addPagerStep, typed)).toContain('The homeserver often has another address');
+  expect(await terminal.runs(addPagerStep(), typed)).toContain('The homeserver often has another address');
 });
 
 test.each([

@@ -5,11 +5,11 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, tes
 import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { connectClusters } from '../../../src/app.ts';
+import { clusterStep } from '../../../src/cli/init/add-cluster.ts';
 import { missingTokensStep } from '../../../src/cli/init/changes.ts';
 import type { InitValues } from '../../../src/cli/init/flags.ts';
 import { otherSecretsStep } from '../../../src/cli/init/missing-secrets.ts';
 import { createPrompter } from '../../../src/cli/init/prompter.ts';
-import { proxmoxStep } from '../../../src/cli/init/proxmox.ts';
 import { parseProxmoxAddress } from '../../../src/cli/init/proxmox-server.ts';
 import { readConfig } from '../../../src/config/read.ts';
 import { systemClock } from '../../../src/core/clock.ts';
@@ -35,7 +35,7 @@ async function scripted(flags: InitValues, env: NodeJS.ProcessEnv = {}) {
   const said: string[] = [];
   const talk = createPrompter({ flags, env, answers, say: (text) => said.push(text) });
   const draft = terminal.draft();
-  await proxmoxStep.run(talk, draft);
+  await clusterStep({ file: terminal.file, flags, canAsk: false, usedFlags: new Set(), meant: {} }).run(talk, draft);
   return { draft, said: said.join('\n') };
 }
 

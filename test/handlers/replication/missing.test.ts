@@ -116,7 +116,7 @@ describe('the schedule', () => {
     const [details, storages] = [vi.spyOn(reader, 'guestDetail'), vi.spyOn(reader, 'storages')];
     await looks(four, NOW + 600_000, memory, reader);
     expect(details.mock.calls.map(([{ vmid }]) => vmid)).toEqual([117]);
-    expect(new Set(storages.mock.calls.flat())).toEqual(new Set(['ovh2', 'ovh3']));
+    expect(new Set(storages.mock.calls.map(([node]) => node))).toEqual(new Set(['ovh2', 'ovh3']));
   });
 
   test('says at once that a guest came under HA without a copy, and when that has ended', async () => {

@@ -1,27 +1,30 @@
 import type { Simulator } from '../../../adapters/simulator/index.ts';
 import { readNodeResult } from '../../../adapters/ssh/answer.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { NodeProgramTransport } from '../../../src/core/nodes.ts';
+import type { NodeProgramInfo, NodeProgramTransport } from '../../../src/core/nodes.ts';
 
 /** The programs on the nodes, without SSH between: a real connection waits real seconds, which are days here. */
-export function nodePrograms(simulator: Simulator): NodeProgramTransport {
-  const unused = () => {
-    throw new Error('monitoring only asks');
+export function nodePrograms(simulator: Simulator, isCutOff = () => false): NodeProgramTransport {
+  const ask: NodeProgramTransport['ask'] = async (node, request) => {
+    const notAsked = (why: string) =>
+      fail('unavailable', { what: `${node} was not asked`, why, next: 'wait', sent: 'no' });
+    if (!simulator.world.node(node).powered) notAsked('it is off');
+    if (isCutOff()) notAsked('no answer in time');
+    const { code, stdout } = await simulator.agent(node).answer(Buffer.from(JSON.stringify({ v: 1, ...request })));
+    const { verb, id } = request;
+    return readNodeResult(
+      { stdout: Buffer.from(stdout), stderr: '', end: 'closed', code },
+      { node, verb, id, changes: false },
+    );
   };
   return {
     has: (node) => simulator.nodes.includes(node),
-    async ask(node, request) {
-      if (!simulator.world.node(node).powered)
-        fail('unavailable', { what: `${node} was not asked`, why: 'it is off', next: 'wait', sent: 'no' });
-      const { code, stdout } = await simulator.agent(node).answer(Buffer.from(JSON.stringify({ v: 1, ...request })));
-      const { verb, id } = request;
-      return readNodeResult(
-        { stdout: Buffer.from(stdout), stderr: '', end: 'closed', code },
-        { node, verb, id, changes: false },
-      );
+    ask,
+    pull() {
+      throw new Error('nobody here fetches files');
     },
-    pull: unused,
-    hello: unused,
+    hello: async (node) =>
+      (await ask(node, { verb: 'hello', mode: 'run', id: 'hello', args: {} })) as unknown as NodeProgramInfo,
     close: async () => undefined,
   };
 }

@@ -138,6 +138,8 @@ const ofCluster: Record<string, (all: Estate, now: number, query: URLSearchParam
   '/cluster/backup': () => [
     { id: 'nightly', type: 'vzdump', enabled: 1, all: 1, schedule: '00:00', storage: 'backups', mode: 'snapshot' },
   ],
+  '/storage': () =>
+    STORAGES.map(({ storage, plugintype: type, content, shared }) => ({ storage, type, content, shared })),
   '/cluster/ceph/status': () => undefined,
 };
 

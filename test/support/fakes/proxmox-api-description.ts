@@ -127,6 +127,7 @@ const formats: Readonly<Record<string, RegExp>> = {
   'pve-vmid': /^[1-9][0-9]{2,8}$/,
   'pve-vmid-list': /^[1-9][0-9]{2,8}(,[1-9][0-9]{2,8})*$/,
   'pve-storage-id': /^[A-Za-z][A-Za-z0-9\-_.]*[A-Za-z0-9]$/,
+  'pve-storage-content-list': /^((none|images|rootdir|vztmpl|iso|backup|snippets|import)(,|$))+$/,
   'pve-storage-content': /^(none|images|rootdir|vztmpl|iso|backup|snippets|import)$/,
   'pve-replication-job-id': /^[1-9][0-9]{2,8}-\d{1,9}$/,
   'pve-calendar-event': /^(minutely|hourly|daily|weekly|monthly|[\w\s*:/,.-]{1,128})$/,

@@ -45,6 +45,8 @@ export interface FakeWorld {
   guests: FakeGuest[];
   /** By node. */
   storages: Record<string, Storage[]>;
+  /** Only a storage that is asked itself shows that it is not active any more. */
+  haveStoragesJustFailed?: boolean;
   templates: Record<string, CtTemplate[]>;
   /** Templates that any node could download. */
   offered?: OfferedTemplate[];
@@ -434,10 +436,17 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         )
       );
     },
-    async storages(name) {
+    async storages(name, needed = []) {
       nodeUp(name);
-      return world.storages[name] ?? [];
+      const hasFailed = ({ id }: Storage) => world.haveStoragesJustFailed && needed.includes(id);
+      return (world.storages[name] ?? []).map((storage) =>
+        hasFailed(storage) ? { ...storage, active: false } : storage,
+      );
     },
+    unreadStorages: async (name) =>
+      (world.storages[name] ?? [])
+        .filter(({ active, disabled }) => !active && !disabled)
+        .map((storage) => ({ ...storage, why: `Storage ${storage.id} is not active on ${name}` })),
     async offeredTemplates() {
       return world.offered ?? [];
     },
@@ -457,6 +466,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     },
     vnetSubnets: async () => [],
     containerInterfaces: async () => [],
+    vmInterfaces: async () => fail('no-privilege', { what: 'Not read', why: 'The token may not ask', next: '' }),
     async bridges(name) {
       nodeUp(name);
       return world.bridges[name] ?? [];

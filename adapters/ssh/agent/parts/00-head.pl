@@ -27,7 +27,7 @@ use Socket         ();
 use Sys::Syslog    ();
 use Time::HiRes    ();
 
-our $VERSION = '1.10.0';
+our $VERSION = '1.11.0';
 
 # These limits are in bytes and seconds.
 our $REQUEST_LIMIT  = 262_144;

@@ -7,6 +7,8 @@ import type { WrittenHabits } from './written.ts';
 
 export interface HabitAnswerSources {
   readonly flags: InitValues;
+  /** A script may give the token here. */
+  readonly env?: NodeJS.ProcessEnv;
   /** Somebody is at a terminal. */
   readonly canAsk: boolean;
 }

@@ -25,6 +25,17 @@ export interface ClusterInDraft {
   readonly draft: ConfigDraft;
 }
 
+/**
+ * The config as a whole may not be readable yet, since the chat's tokens come later. A cluster that a person has broken
+ * is left out, and doctor names it at the end.
+ */
+export const readDraftClusters = (file: string, draft: ConfigDraft): readonly ClusterInDraft[] =>
+  clustersInDraft(draft).flatMap(({ name, entry: written }) => {
+    const ca = typeof written['ca'] === 'string' ? resolve(dirname(file), written['ca']) : undefined;
+    const entry = clusterSchema.safeParse({ ...written, ca }).data;
+    return entry ? [{ name, entry, draft }] : [];
+  });
+
 export async function withDraftCluster<T>(
   { name, entry, draft }: ClusterInDraft,
   use: (connection: ClusterConnection) => Promise<T>,
@@ -81,24 +92,19 @@ export async function settleHabitsAndRights(prompter: Prompter, cluster: Cluster
   await withDraftCluster(cluster, (connection) => askForMissingRights(prompter, connection, rights));
 }
 
-/** This step follows the first questions about a cluster, where they allowed changes. */
-export function firstHabitsStep(file: string, sources: HabitAnswerSources): InitStep {
-  const changingCluster = (draft: ConfigDraft) =>
-    clustersInDraft(draft).findLast(({ entry }) => entry['token'] !== undefined && entry['readonly'] !== true);
+/** This step follows the questions about a cluster that was added, where they allowed changes. */
+export function firstHabitsStep(file: string, sources: HabitAnswerSources, meant: () => string | undefined): InitStep {
   return {
     name: 'habits',
     heading: 'New containers',
     isDone(draft) {
-      const name = changingCluster(draft)?.name;
-      return name === undefined || draft.get(['clusters', name, 'house', 'rules']) !== undefined;
+      const name = meant();
+      if (name === undefined || draft.get(['clusters', name, 'readonly']) === true) return true;
+      return draft.get(['clusters', name, 'house', 'rules']) !== undefined;
     },
     async run(prompter, draft) {
-      const { name = '', entry: written = {} } = changingCluster(draft) ?? {};
-      // The config as a whole cannot be read yet, since the chat's tokens come later.
-      const ca = typeof written['ca'] === 'string' ? resolve(dirname(file), written['ca']) : undefined;
-      const entry = clusterSchema.safeParse({ ...written, ca }).data;
-      // What a person has broken in the meantime, doctor names at the end.
-      if (entry) await settleHabitsAndRights(prompter, { name, entry, draft }, sources);
+      const cluster = readDraftClusters(file, draft).find(({ name }) => name === meant());
+      if (cluster) await settleHabitsAndRights(prompter, cluster, sources);
     },
   };
 }

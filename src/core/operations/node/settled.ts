@@ -66,7 +66,7 @@ async function probeNodeBack(
   const reader = cluster.freshReader();
   const [interfacesNow, storagesNow] = await Promise.all([
     interfaces.length > 0 ? reader.nodeInterfaces(node) : [],
-    storages.length > 0 ? reader.storages(node) : [],
+    storages.length > 0 ? reader.storages(node, storages) : [],
   ]);
   const down = interfaces.filter((wanted) => !interfacesNow.some(({ name, active }) => name === wanted && active));
   const away = storages.filter((wanted) => !storagesNow.some(({ id, active }) => id === wanted && active));

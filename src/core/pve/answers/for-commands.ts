@@ -6,7 +6,7 @@ import { flag, maybe, name, num, orElse, text, vmid } from './fields.ts';
 import { HaGroupRow, HaManagerStatus, HaServiceStatusEntry, HaStatusRow } from './ha.ts';
 import { GuestCardRow, NetworkInterfaceRow } from './node.ts';
 import { ReplicationJobRow, ReplicationStateRow } from './replication.ts';
-import { GuestResource, NodeResource } from './resources.ts';
+import { GuestResource, NodeResource, StorageResource } from './resources.ts';
 import { RrdRow } from './rrd.ts';
 import { StorageConfigRow, StorageContentRow } from './storage.ts';
 import { TaskLogRow, TaskRow } from './tasks.ts';
@@ -47,7 +47,7 @@ export const HaServiceStatusesAnswer = HaManagerStatus.transform(
   (answer) => answer.manager_status?.service_status,
 ).pipe(z.record(z.string(), HaServiceStatusEntry).default({}));
 
-/** Commands read nothing of storages, pools and networks here. A guest or a node must never pass as one of those. */
+/** Commands read nothing of pools and networks here. A guest or a node must never pass as one of those. */
 const OtherResource = z
   .object({ type: name.refine((type) => !['lxc', 'qemu', 'node'].includes(type), { abort: true }) })
   .transform(() => ({ type: 'other' as const }));
@@ -59,7 +59,7 @@ function describeBadResource({ input }: { readonly input?: unknown }): string {
 }
 
 export const ResourcesAnswer = z.array(
-  z.union([GuestResource, NodeResource, OtherResource], { error: describeBadResource }),
+  z.union([GuestResource, NodeResource, StorageResource, OtherResource], { error: describeBadResource }),
 );
 export type ResourceRow = z.output<typeof ResourcesAnswer>[number];
 
@@ -98,11 +98,7 @@ export const NodeTimeAnswer = z.object({ time: num });
 export const StoragesAnswer = z.array(
   z.object({
     storage: name,
-    type: maybe(text),
-    content: maybe(text),
-    shared: orElse(flag, false),
     active: orElse(flag, false),
-    enabled: orElse(flag, true),
     avail: maybe(num),
     total: maybe(num),
   }),

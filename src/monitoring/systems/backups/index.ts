@@ -1,10 +1,11 @@
 import { worded } from '../../../core/advice.ts';
+import type { RemoteStorage } from '../../../core/backups.ts';
 import { BACKUPS_PACE_SECONDS } from '../../../core/system-paces.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
 import { formatAge } from '../../../core/text/format.ts';
 import { DAY } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
-import { isIgnoredInConfig } from '../detector.ts';
+import { isIgnoredInConfig, type SystemMemory, systemMemoryName } from '../detector.ts';
 import type { LastReading } from '../readings.ts';
 import type { MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
 import {
@@ -44,6 +45,13 @@ export const backupsSystem: MonitoredSystem<OtherBackupsMemory> = {
   record: recordBackupSigns,
   assess,
 };
+
+/** Returns the storages that are on a server. `memories` holds the memory of each detector under its name. */
+export function remoteStoragesOf(memories: Readonly<Record<string, object>> = {}): readonly RemoteStorage[] {
+  const { own = {} } = (memories[systemMemoryName(backupsSystem)] ?? {}) as Partial<SystemMemory>;
+  const { storages } = own as Partial<OtherBackupsMemory>;
+  return (storages?.good?.facts ?? []).flatMap(({ remote }) => remote ?? []);
+}
 
 function queries(memory: OtherBackupsMemory, context: SystemContext): SystemQuery[] {
   const { nodes, limits } = context.world;

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { RemoteStorage } from '../../../core/backups.ts';
 import { kubernetesEndpoint, kubernetesFactSchemas } from '../../../core/kubernetes.ts';
 import type { Observation } from '../../../core/news.ts';
 import { CephPoolRow } from '../../../core/pve/answers/ceph.ts';
@@ -30,12 +31,25 @@ function cephPoolsOf(storage: z.output<typeof StorageConfigRow>): string[] {
   return pools;
 }
 
+function asRemoteStorage(row: z.output<typeof StorageConfigRow>): RemoteStorage | undefined {
+  const { storage: id, type = '', server, port, fingerprint, datastore } = row;
+  if (!server) return undefined;
+  const settings = {
+    server,
+    ...(port && { port }),
+    ...(fingerprint && { fingerprint }),
+    ...(datastore && { datastore }),
+  };
+  return { id, type, settings };
+}
+
 const SOURCES = {
   storages: z.array(
     StorageConfigRow.refine(({ type }) => type !== undefined).transform((row) => ({
       id: row.storage,
       pools: cephPoolsOf(row),
       isEncrypted: Boolean(row['encryption-key']),
+      ...(row.server && { remote: asRemoteStorage(row) }),
     })),
   ),
   pools: z.array(CephPoolRow.pick({ pool_name: true, bytes_used: true })),

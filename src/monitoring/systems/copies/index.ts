@@ -17,12 +17,14 @@ import { copyTroublesAndEnds } from './troubles.ts';
  */
 function queries({ hosts }: CopiesMemory, { at, world: { nodes, limits } }: SystemContext): SystemQuery[] {
   const { pace, withAgent, copyHosts = {} } = limits;
-  const roundOf = (time: number) => Math.round(time / pace.health);
+  const roundOf = (time: number) => Math.round((time + pace.systems) / pace.health);
   return [...withAgent.filter((node) => nodes[node]?.online), ...Object.keys(copyHosts)].map((host) => {
     const { good, failed } = hosts[host] ?? {};
     const again = failed?.status === NODE_ANSWER_STATUS.unreachable ? slowPaceSeconds(pace) : 2 * pace.health;
     const isAnswered = roundOf((failed ?? good)?.at ?? 0) === roundOf(at);
-    return { endpoint: nodeQuestionEndpoint(host, COPIES_QUESTION), every: isAnswered ? again : pace.systems };
+    const endpoint = nodeQuestionEndpoint(host, COPIES_QUESTION);
+    if (isAnswered) return { endpoint, every: again };
+    return { endpoint, every: pace.systems, isEarly: (failed ?? good) !== undefined };
   });
 }
 

@@ -59,10 +59,11 @@ function guestQueries(memory: SpaceMemory, context: SystemContext): SystemQuery[
     }
     // During a backup the file systems may be frozen, and the agent is needed to thaw them.
     if (heldLock(vmid, world)) continue;
-    const isDue = (last: GuestAgentResult | undefined) =>
-      !space || !last || Math.abs(at - last.at) >= pauseAfter(last, space, world);
+    const isDue = (last: GuestAgentResult | undefined, early = 0) =>
+      !space || !last || Math.abs(at - last.at) + early >= pauseAfter(last, space, world);
     if (isDue(space?.byApi)) byApi.push(guest);
-    if (space?.byApi?.state === 'refused' && withAgent.has(node) && isDue(space.byNode)) byNode.push(guest);
+    if (space?.byApi?.state === 'refused' && withAgent.has(node) && isDue(space.byNode, limits.pace.systems))
+      byNode.push(guest);
   }
   const longestWaiting = (due: Guest[], route: 'byApi' | 'byNode', most: number) => {
     const askedAt = ({ vmid }: Guest) => memory.guests[vmid]?.[route]?.at ?? 0;
@@ -78,6 +79,7 @@ function guestQueries(memory: SpaceMemory, context: SystemContext): SystemQuery[
       endpoint: nodeQuestionEndpoint(node, 'filesystems'),
       every,
       fields: { vmids: batch.map(({ vmid }) => vmid) },
+      isEarly: batch.every(({ vmid }) => memory.guests[vmid]?.byNode !== undefined),
     })),
     ...[...containersEvery].map(([node, seconds]) => ({
       endpoint: nodeQuestionEndpoint(node, 'volumes'),

@@ -1,0 +1,81 @@
+import { currentDeadline } from '../../src/core/bystanders.ts';
+import { cachePerObject } from '../../src/core/cache-per-object.ts';
+import { isAnswered } from '../../src/core/deadline.ts';
+import { ClusterStatusAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
+import type { ReadOnlyClient, SuccessfulAnswer } from './client.ts';
+import { fetchAnswer } from './fetch-answer.ts';
+
+/**
+ * The node that the bot talks to may hang too, and any other address would do as well. So a reader does not wait for
+ * its timeout: it leaves an address that is silent while another one answers.
+ */
+
+/** After this time without an answer, the address is asked something that it knows by heart. */
+const SUSPECT_AFTER_MS = 400;
+/** The other addresses are asked this much later, so that on a site where all are slow the first one still wins. */
+const HEAD_START_MS = 300;
+/** The reads of one command share what was found out about an address. */
+const VERDICT_MS = 1_000;
+
+export const HANGS = Symbol('the address hangs');
+
+/** Reads like `client.get`, and asks again at another address if the first one hangs. */
+export async function getPastHangingEntry(client: ReadOnlyClient, read: ApiRead): Promise<SuccessfulAnswer> {
+  const [url = ''] = client.urls;
+  const answer = await unlessEntryHangs(client, url, client.get(read));
+  return answer === HANGS ? client.get(read) : answer;
+}
+
+/** Returns the answer that was asked at `url`, or HANGS once the client has gone over to another address. */
+export async function unlessEntryHangs<T>(client: ReadOnlyClient, url: string, answer: Promise<T>) {
+  const deadline = currentDeadline();
+  if (client.urls.length < 2) return answer;
+  const left = Promise.withResolvers<typeof HANGS>();
+  const suspect = async () => {
+    if (!(await sharedVerdict(client, url))) return;
+    deadline?.noteLoss(SUSPECT_AFTER_MS + HEAD_START_MS);
+    left.resolve(HANGS);
+  };
+  const timer = setTimeout(() => void suspect(), SUSPECT_AFTER_MS);
+  try {
+    return await Promise.race([answer, left.promise]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+const verdictsOf = cachePerObject((_: ReadOnlyClient) => new Map<string, Promise<boolean>>());
+
+function sharedVerdict(client: ReadOnlyClient, url: string): Promise<boolean> {
+  const verdicts = verdictsOf(client);
+  const forgetSoon = () => void setTimeout(() => verdicts.delete(url), VERDICT_MS).unref();
+  const verdict = verdicts.get(url) ?? leaveIfSilent(client, url).finally(forgetSoon);
+  verdicts.set(url, verdict);
+  return verdict;
+}
+
+/** Resolves whether the address was left. It never rejects. */
+async function leaveIfSilent(client: ReadOnlyClient, url: string): Promise<boolean> {
+  const other = Promise.withResolvers<string>();
+  const askOthers = () => {
+    const others = client.urls.filter((candidate) => candidate !== url);
+    Promise.any(others.map((candidate) => requireQuorate(client, candidate))).then(other.resolve, () => undefined);
+  };
+  const timer = setTimeout(askOthers, HEAD_START_MS);
+  const ownAnswer = isAnswered(client.get(apiReads.version(), url)).then(() => url);
+  const first = await Promise.race([ownAnswer, other.promise]);
+  clearTimeout(timer);
+  if (first === url) return false;
+  client.prefer(first);
+  const node = client.nodeNames.get(url);
+  if (node !== undefined) client.hangingNodes.add(node);
+  return true;
+}
+
+/** A node without quorum answers with frozen data, which is worse than waiting. */
+async function requireQuorate(client: ReadOnlyClient, url: string): Promise<string> {
+  const rows = await fetchAnswer(client, apiReads.clusterStatus(), ClusterStatusAnswer, url);
+  if (rows.some(({ type, quorate }) => type === 'cluster' && quorate !== true)) throw new Error('no quorum');
+  return url;
+}

@@ -1,0 +1,33 @@
+import { asOptional, awaitAnswer } from '../../src/core/bystanders.ts';
+import type { Respondent } from '../../src/core/deadline.ts';
+import { Failed } from '../../src/core/failure.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
+import type { ReadOnlyClient } from './client.ts';
+import type { Subject } from './hanging-nodes.ts';
+
+/** Describes to the deadline of a command whom a question goes to. */
+export function respondentOf(client: ReadOnlyClient, { node, storage }: Subject): Respondent {
+  if (node === undefined) return { cluster: client.name };
+  return {
+    cluster: client.name,
+    node,
+    storage,
+    ping: () => client.get(apiReads.nodeVersion(node)),
+    isKnownToHang: client.hangingNodes.has(node),
+    isKeptBack: () => client.slots.keepsBack(node),
+  };
+}
+
+/** Asks a node at its own address something that the command can do without. It is undefined without an answer. */
+export async function askBystander<T>(
+  client: ReadOnlyClient,
+  node: string,
+  ask: () => Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await asOptional(() => awaitAnswer(respondentOf(client, { node }), ask));
+  } catch (error) {
+    if (error instanceof Failed) return undefined;
+    throw error;
+  }
+}

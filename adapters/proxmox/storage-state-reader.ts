@@ -1,0 +1,184 @@
+import { asBystander, involve } from '../../src/core/bystanders.ts';
+import type { Storage, UnreadStorage } from '../../src/core/cluster.ts';
+import { Failed } from '../../src/core/failure.ts';
+import * as schema from '../../src/core/pve/answers/for-commands.ts';
+import type { StorageContentRow } from '../../src/core/pve/answers/storage.ts';
+import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
+import { CachingReader } from './caching-reader.ts';
+import { blameStorage, failOnSilentNode } from './storage-failures.ts';
+import { isSameEverywhere, storagesOfNode } from './storages.ts';
+
+/** After this long without its list, a storage is asked whether it is alive. */
+const LATE_MS = 500;
+
+type Rows = StorageContentRow[];
+
+const placeOf = (node: string, storage: string): string => `${node.toLowerCase()}/${storage}`;
+
+/**
+ * This part of the reader knows which storages work, and which of them a command waits for.
+ *
+ * `/nodes/N/storage` and `/nodes/N/storage/S/status` activate every storage of the node in turn, so one that hangs
+ * holds them up. Only `content=` narrows the first. A list of content activates its own storage alone, and `/storage`
+ * and `/cluster/resources` none (pve-storage 9.1, source).
+ */
+export class StorageStateReader extends CachingReader {
+  readonly #neededPlaces = new Set<string>();
+  readonly #whyUnread = new Map<string, string>();
+
+  async storages(node: string, needed: readonly (string | undefined)[] = []): Promise<readonly Storage[]> {
+    for (const id of needed) if (id !== undefined) this.#neededPlaces.add(placeOf(node, id));
+    const [{ name, online }, config] = await Promise.all([this.findNode(node), this.#storageConfig()]);
+    if (!online) failOnSilentNode(this.name, name, 'is offline');
+    const resources = await this.resources();
+    const storages = storagesOfNode(name, config, resources);
+    // pvestatd reports all storages at once, so one that hangs can leave the others without a report too.
+    const hasReport = storages.some(({ active }) => active);
+    // Only a token with Datastore.Audit on a storage finds it among the resources.
+    const isListed = (id: string) => resources.some((row) => row.type === 'storage' && row.storage === id);
+    const unreported = storages.filter(
+      ({ active, disabled, id }) => !active && !disabled && !(hasReport && isListed(id)),
+    );
+    const [reported, live] = await Promise.all([
+      Promise.all(
+        storages.map(async (storage) => {
+          if (!storage.active || !needed.includes(storage.id)) return storage;
+          return { ...storage, active: await this.#isWorking(name, storage.id) };
+        }),
+      ),
+      this.#readUnreported(name, unreported, storages),
+    ]);
+    return reported.map((storage) => live.find(({ id }) => id === storage.id) ?? storage);
+  }
+
+  async unreadStorages(node: string): Promise<readonly UnreadStorage[]> {
+    const { name } = await this.findNode(node);
+    return (await this.storages(name)).flatMap((storage) => {
+      if (storage.disabled) return [];
+      if (!storage.active) return [{ ...storage, why: `Storage ${storage.id} is not active on ${name}` }];
+      const why = this.#whyUnread.get(placeOf(name, storage.id));
+      return why === undefined ? [] : [{ ...storage, why }];
+    });
+  }
+
+  protected async activeStorages(node: string, kind: string): Promise<readonly Storage[]> {
+    return (await this.storages(node)).filter(({ active, content }) => active && content.includes(kind));
+  }
+
+  /** Any node may hang but the one that answers the bot. So that one is asked for what all nodes see alike. */
+  protected async nodeToList(node: string, storage: string): Promise<string> {
+    const [{ name }, config, resources] = await Promise.all([
+      this.findNode(node),
+      this.#storageConfig(),
+      this.resources(),
+    ]);
+    const hasIt = (some: string) =>
+      storagesOfNode(some, config, resources).some((one) => one.id === storage && one.active && isSameEverywhere(one));
+    if (!hasIt(name)) return name;
+    const status = await this.getIfAllowed(apiReads.clusterStatus(), schema.ClusterStatusAnswer);
+    const entry = status.find((row) => row.type === 'node' && row.local)?.name;
+    if (entry === undefined || !hasIt(entry)) return name;
+    if (this.#neededPlaces.has(placeOf(name, storage))) this.#neededPlaces.add(placeOf(entry, storage));
+    return entry;
+  }
+
+  /** A storage that is not needed is a bystander, until it shows that it is alive and only slow with its list. */
+  protected async list(node: string, storage: string, read: ApiRead): Promise<Rows> {
+    if (this.#neededPlaces.has(placeOf(node, storage))) return this.#ask(node, storage, read);
+    const timer = setTimeout(() => this.#involveIfAlive(node, storage), LATE_MS);
+    try {
+      return await asBystander(() => this.#ask(node, storage, read));
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** One storage that fails must not hide what the others hold. `unreadStorages` names it afterwards. */
+  protected async listOrSkip(node: string, storage: string, read: ApiRead): Promise<Rows> {
+    try {
+      const rows = await this.list(node, storage, read);
+      this.#whyUnread.delete(placeOf(node, storage));
+      return rows;
+    } catch (error) {
+      if (!(error instanceof Failed)) throw error;
+      if (error.failure.kind !== 'no-privilege') this.#whyUnread.set(placeOf(node, storage), error.failure.why);
+      return [];
+    }
+  }
+
+  /** The storage is waited for. One that the token may not look into holds nothing for it. */
+  protected listOrFail(node: string, storage: string, read: ApiRead): Promise<Rows> {
+    return this.getIfAllowed(read, schema.StorageContentAnswer).catch((error: unknown) => {
+      throw blameStorage(error, node, storage);
+    });
+  }
+
+  async #storageConfig() {
+    const read = apiReads.storageConfig();
+    const rows = await this.get(read, schema.StorageConfigAnswer);
+    if (rows.length === 0) await this.assertMayList(read, ['Datastore.Audit', 'Datastore.AllocateSpace'], ['/storage']);
+    return rows;
+  }
+
+  /** Asks each of these storages by itself. Its figures stay unknown if all its content is also that of a silent one. */
+  async #readUnreported(node: string, storages: readonly Storage[], all: readonly Storage[]): Promise<Storage[]> {
+    const answers = await Promise.all(
+      storages.map(async (storage) => {
+        const isWorking = () => this.#isWorking(node, storage.id);
+        if (this.#neededPlaces.has(placeOf(node, storage.id))) return { storage, active: await isWorking() };
+        return { storage, active: await asBystander(isWorking).catch(undefinedIfFailed) };
+      }),
+    );
+    // Where not one storage has answered, it is the node that is silent.
+    if (answers.length > 0 && !all.some(({ active }) => active) && answers.every(({ active }) => active === undefined))
+      failOnSilentNode(this.name, node, 'does not answer');
+    const silent = all.filter((storage) => {
+      const answer = answers.find((one) => one.storage === storage);
+      return !storage.disabled && (answer ? answer.active === undefined : !storage.active);
+    });
+    return Promise.all(
+      answers.map(async ({ storage, active = false }) => {
+        const content = storage.content.find((kind) => !silent.some((other) => other.content.includes(kind)));
+        if (!active || content === undefined) return { ...storage, active };
+        const rows = await this.get(apiReads.storages(node, content), schema.StoragesAnswer);
+        // An inactive storage reports zeroes, which would read as full.
+        const row = rows.find((one) => one.storage === storage.id && one.active);
+        return { ...storage, active, free: row?.avail, total: row?.total };
+      }),
+    );
+  }
+
+  /** It throws where there is no answer at all. */
+  async #isWorking(node: string, storage: string): Promise<boolean> {
+    try {
+      await this.listOrFail(node, storage, apiReads.storageAnswers(node, storage));
+      return true;
+    } catch (error) {
+      if (error instanceof Failed && error.failure.sent === 'refused') return false;
+      throw error;
+    }
+  }
+
+  /** Nobody waits for these questions, so they go past the command's deadline. */
+  #involveIfAlive(node: string, id: string): void {
+    const isActiveServer = async () => {
+      // A Backup Server under load may be slow with any list, so its status counts too.
+      if (!(await this.#storageConfig()).some(({ storage, type }) => storage === id && type === 'pbs')) return;
+      const rows = schema.StoragesAnswer.parse((await this.client.get(apiReads.storages(node, 'backup'))).data);
+      if (rows.some(({ storage, active }) => storage === id && active)) involve([id]);
+    };
+    const answers = () => this.client.get(apiReads.storageAnswers(node, id)).then(() => involve([id]));
+    void this.askOnce(`whether ${placeOf(node, id)} is alive`, () => Promise.allSettled([answers(), isActiveServer()]));
+  }
+
+  #ask(node: string, storage: string, read: ApiRead): Promise<Rows> {
+    return this.get(read, schema.StorageContentAnswer).catch((error: unknown) => {
+      throw blameStorage(error, node, storage);
+    });
+  }
+}
+
+function undefinedIfFailed(error: unknown): undefined {
+  if (error instanceof Failed) return undefined;
+  throw error;
+}

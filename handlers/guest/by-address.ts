@@ -1,0 +1,61 @@
+import type { Guest } from '../../src/core/cluster.ts';
+import type { AddressHolders, CommandOption, ReadContext } from '../../src/core/command.ts';
+import { canonicalIp } from '../../src/core/ip-addresses.ts';
+import { mapWithLimit } from '../../src/core/slices.ts';
+import { toMs } from '../../src/core/time-units.ts';
+import { within } from '../../src/core/within.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { defineOption } from '../options/define.ts';
+import { readGuest } from '../options/guests.ts';
+import { readAllAddresses } from './current-address.ts';
+import { askGuestAgent } from './vm-addresses.ts';
+
+/** This file finds the guests of one cluster that have an address, in their settings or inside. */
+
+type Sources = Pick<ReadContext, 'reader' | 'nodes'>;
+
+/** A guest that has not been read by then counts as not searched. */
+const SEARCH_MS = toMs(5);
+
+/** The option for a guest that also takes its address. */
+export const orAddress = ({ summary, completes }: CommandOption<string>): CommandOption<string> =>
+  defineOption({
+    summary: `${summary}, or its address`,
+    example: 'vmid:…',
+    completes,
+    read(text) {
+      const address = canonicalIp(text);
+      return address === undefined ? readGuest(text) : { value: address };
+    },
+  });
+
+export async function findByAddress(
+  address: string,
+  guests: readonly Guest[],
+  sources: Sources,
+): Promise<AddressHolders> {
+  const online = new Set((await sources.reader.nodes()).filter((node) => node.online).map(({ name }) => name));
+  const answers = new Map<Guest, boolean | undefined>();
+  let isLate = false;
+  const search = mapWithLimit(guests, async (guest) => {
+    if (guest.name === address) answers.set(guest, true);
+    else if (!isLate && online.has(guest.node)) answers.set(guest, await hasAddress(guest, address, sources));
+  });
+  await within(SEARCH_MS, search);
+  isLate = true;
+  return {
+    found: guests.filter((guest) => answers.get(guest) === true),
+    unread: guests.filter((guest) => answers.get(guest) === undefined).length,
+  };
+}
+
+/** The result is undefined if the guest may have addresses that cannot be read. */
+async function hasAddress(guest: Guest, address: string, sources: Sources): Promise<boolean | undefined> {
+  const detail = answerOf(await attempt(() => sources.reader.guestDetailFromConfig(guest)));
+  if (!detail) return undefined;
+  const { ips, isWhole } = await readAllAddresses(detail, sources.reader);
+  if (ips.includes(address)) return true;
+  if (guest.status === 'stopped') return false;
+  if (guest.type === 'lxc') return isWhole ? false : undefined;
+  return answerOf(await askGuestAgent(detail, sources))?.includes(address);
+}

@@ -1,0 +1,122 @@
+import { pickGuest } from '../access/pick-guest.ts';
+import type { ParsedCommand } from '../commands/parse.ts';
+import { shownCommandName } from '../core/command.ts';
+import { Failed, fail } from '../core/failure.ts';
+import { findClosestMatch } from '../core/text/closest-match.ts';
+import { type Asker, type ClusterContents, readClusterContents, viewsOf, visibleLastSeen } from './cluster-contents.ts';
+import type { ChatParts } from './dependencies.ts';
+import { clustersWith, matchesIn, type NamedTarget } from './named-targets.ts';
+import { failWhichCluster } from './which-cluster.ts';
+
+/** This file finds the cluster that has the guest or node which a command names. */
+
+export interface ClusterChoice {
+  readonly cluster: string | undefined;
+  /** It takes the place of the typed command, which named its guest by an address. */
+  readonly parsed?: ParsedCommand;
+  /** Lines for the answer, which say what could not be searched. */
+  readonly unsearched?: readonly string[];
+}
+
+interface NameSearch {
+  readonly parsed: ParsedCommand;
+  readonly targets: readonly NamedTarget[];
+  /** The clusters that the person may see. No other is searched or named. */
+  readonly visible: readonly string[];
+  readonly asker: Asker;
+}
+
+export async function findClusterByName(search: NameSearch, parts: ChatParts): Promise<ClusterChoice> {
+  const { parsed, targets } = search;
+  const contents = await readContents(search, parts);
+  const having = clustersWith(targets, contents);
+  const unknown = contents.filter(({ source }) => source === 'unknown');
+  const [first] = having;
+  if (!first) return failNowhere(search, contents);
+  // An answer from the wrong cluster does no harm, and says what was left out. A change there would.
+  if (having.length === 1 && (unknown.length === 0 || parsed.command.risk === 'read'))
+    return { cluster: first.cluster, unsearched: unknown.map(unsearchedLine) };
+  const lines = [...having.map((one) => foundLine(one, targets)), ...unknown.map(unsearchedLine)];
+  return failWhichCluster(parsed, [...having, ...unknown].map(nameOf), lines);
+}
+
+/** A channel's own cluster is meant, unless it certainly lacks what the command names and another one has it. */
+export async function findClusterOutsideChannel(
+  own: string,
+  search: NameSearch,
+  parts: ChatParts,
+): Promise<ClusterChoice> {
+  const { asker, parsed, visible } = search;
+  const [target] = search.targets;
+  const stays = { cluster: own };
+  if (!target || parsed.command.findsDestroyed || !visible.includes(own) || visible.length === 1) return stays;
+  const hasTarget = (contents: ClusterContents) => matchesIn(contents, { ...target, type: undefined }).length > 0;
+  const seen = await visibleLastSeen(own, asker, parts);
+  if (seen && hasTarget({ ...seen, cluster: own, source: 'memory' })) return stays;
+  const [here] = await readClusterContents(viewsOf([own], asker, parts), asker, parts);
+  if (here?.source !== 'answer' || hasTarget(here)) return stays;
+
+  const others = { ...search, visible: visible.filter((name) => name !== own) };
+  const having = (await readContents(others, parts)).filter(hasTarget);
+  const [first] = having;
+  if (!first) return stays;
+  const lines = having.map((one) => foundLine(one, [target]));
+  if ('plan' in parsed.command) {
+    fail('bad-input', {
+      what: `${shownCommandName(parsed.command)} was not run: wrong channel`,
+      why: [`This channel belongs to cluster ${own}, where you see no ${target.name}`, ...lines].join('\n'),
+      next: `ask in a channel of ${having.map(nameOf).join(' or ')}`,
+    });
+  }
+  return having.length === 1 ? { cluster: first.cluster } : failWhichCluster(parsed, having.map(nameOf), lines);
+}
+
+function readContents({ asker, targets, visible }: NameSearch, parts: ChatParts) {
+  const isEnough = (contents: readonly ClusterContents[]) =>
+    contents.every(({ source }) => source !== 'unknown') && clustersWith(targets, contents).length > 0;
+  return readClusterContents(viewsOf(visible, asker, parts), asker, parts, isEnough);
+}
+
+const nameOf = ({ cluster }: ClusterContents): string => cluster;
+
+function foundLine(contents: ClusterContents, targets: readonly NamedTarget[]): string {
+  const found = targets.flatMap((target) => matchesIn(contents, { ...target, type: undefined })).join(', ');
+  if (contents.source === 'answer') return `Cluster ${contents.cluster}: ${found}`;
+  return `Cluster ${contents.cluster}: NO answer. Last seen there: ${found}`;
+}
+
+function unsearchedLine({ cluster, source }: ClusterContents): string {
+  if (source === 'unknown') return `Cluster ${cluster}: NO answer, and it may have that name too`;
+  return `Cluster ${cluster}: NO answer. It did not have that name when it was last seen`;
+}
+
+function failNowhere({ parsed, targets, visible }: NameSearch, contents: readonly ClusterContents[]): never {
+  const [target] = targets;
+  if (!target) throw new Error('a search by name has no name');
+  const silent = contents.filter(({ source }) => source !== 'answer');
+  const unknown = silent.filter(({ source }) => source === 'unknown');
+  const where = silent.length > 0 ? 'any cluster that answers' : 'any cluster';
+  const lines = [`You see no ${target.is} ${target.name} in ${where}`, ...silent.map(unsearchedLine)];
+  if (parsed.command.findsDestroyed && target.is !== 'node')
+    return failWhichCluster(parsed, visible, [...lines, 'A destroyed guest is looked for in one cluster only']);
+  if (unknown.length > 0) return failWhichCluster(parsed, unknown.map(nameOf), lines);
+  return fail('not-found', {
+    what: `There is no ${target.is} ${target.name}`,
+    why: lines.join('\n'),
+    next: adviceForTypo(target, contents),
+  });
+}
+
+function adviceForTypo({ name, is, type }: NamedTarget, contents: readonly ClusterContents[]): string {
+  const nodeNames = is === 'guest' ? [] : contents.flatMap(({ nodes }) => nodes.map((node) => node.name));
+  const nearNode = findClosestMatch(name.toLowerCase(), nodeNames);
+  if (nearNode !== undefined) return `did you mean node ${nearNode}?`;
+  if (is === 'node') return 'list them with {root}node list';
+  try {
+    const allGuests = contents.flatMap(({ guests }) => guests);
+    return `did you mean ${pickGuest(allGuests, name, type).name}?`;
+  } catch (error) {
+    if (error instanceof Failed) return error.failure.next;
+    throw error;
+  }
+}

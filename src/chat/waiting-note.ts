@@ -1,0 +1,34 @@
+import type { Card } from '../core/card.ts';
+import type { OnLongWait } from '../core/deadline.ts';
+import { listFirstNames } from '../core/text/format.ts';
+import type { ChatParts } from './dependencies.ts';
+import { type CommandInvocation, progressFor } from './invocation.ts';
+
+const MOST_NAMED = 3;
+
+/** Does the work of a command. If that reports a long wait, the asker is told privately what it is for, once. */
+export async function withWaitingNote<T>(
+  asked: CommandInvocation,
+  parts: ChatParts,
+  work: (onLongWait: OnLongWait) => Promise<T>,
+): Promise<T> {
+  let sending: Promise<void> | undefined;
+  const onLongWait: OnLongWait = (awaited) => {
+    const names = parts.planning.namesFor({ person: asked.person, place: asked.ask.place }, awaited);
+    sending ??= progressFor(asked, parts)(waitingNote(names));
+  };
+  try {
+    return await work(onLongWait);
+  } finally {
+    // No note must arrive after the answer.
+    sending ??= Promise.resolve();
+    await sending;
+  }
+}
+
+const waitingNote = (names: readonly string[]): Card => ({
+  title: `Waiting for ${listFirstNames(names, MOST_NAMED)}…`,
+  tone: 'busy',
+  lines: ['The answer follows here.'],
+  isPassing: true,
+});

@@ -1,0 +1,122 @@
+import { isIP } from 'node:net';
+import { connectPbs, PBS_TOKEN_LINES } from '../../../adapters/proxmox/pbs.ts';
+import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
+import { systemClock } from '../../core/clock.ts';
+import { isServerOf } from '../../monitoring/known-backups/backup-server.ts';
+import { type ClusterInDraft, readDraftClusters, withDraftCluster } from './habits/index.ts';
+import { readPastedToken } from './pasted-token.ts';
+import {
+  clustersInDraft,
+  confirmCertificate,
+  explainInitError,
+  freeName,
+  tokenVariableFor,
+  typableName,
+} from './proxmox.ts';
+import { BACKUP_SERVER_PORT, fetchServerCertificate, parseProxmoxAddress, sameFingerprint } from './proxmox-server.ts';
+import type { ConfigDraft, InitRun, InitStep, Prompter } from './types.ts';
+
+/** This step asks for the address of a Proxmox Backup Server, its certificate and a token that only reads. */
+export const backupServerStep = (run: InitRun): InitStep => ({
+  name: 'pbs',
+  heading: 'Backup Server',
+  isDone: () => run.flags['pbs-address'] === undefined,
+  async run(prompter, draft) {
+    const url = await askForAddress(prompter);
+    const { fingerprint } = await fetchServerCertificate(url);
+    const known = findSameServer(draft, url, fingerprint);
+    if (known !== undefined)
+      return prompter.say(`This is Backup Server ${known}, which the config has already. It is not added again.`);
+    const trust = await confirmCertificate(prompter, url, 'pbs');
+    const token = await askForToken(prompter, url, trust);
+    const users = await findClustersThatUse(readDraftClusters(run.file, draft), url, fingerprint);
+    const cluster = run.meant.name ?? users[0] ?? clustersInDraft(draft)[0]?.name ?? '';
+    const name = freeName(nameOfHost(url), Object.keys(draft.get(['pbs']) ?? {}));
+    const variable = tokenVariableFor(name, draft, 'PBS_TOKEN');
+    draft.set(['pbs', name], { cluster, url, token: draft.secret(variable, token), ...trust });
+    draft.save();
+    prompter.say(`Connected to Backup Server ${name}. Its alerts go where those of cluster ${cluster} go.`);
+    if (users.length > 0) prompter.say(`These have a storage on it: ${users.join(', ')}.`);
+    else prompter.say('No cluster that answers has a storage with this address or fingerprint.');
+  },
+});
+
+async function askForAddress(prompter: Prompter): Promise<string> {
+  const typed = await prompter.text({
+    name: 'pbs-address',
+    asks: 'Address of the Backup Server',
+    example: '192.0.2.9',
+    async check(text) {
+      try {
+        await fetchServerCertificate(parseProxmoxAddress(text, BACKUP_SERVER_PORT));
+        return undefined;
+      } catch (error) {
+        return explainInitError(error);
+      }
+    },
+  });
+  return parseProxmoxAddress(typed, BACKUP_SERVER_PORT);
+}
+
+function findSameServer(draft: ConfigDraft, url: string, fingerprint: string): string | undefined {
+  return Object.keys(draft.get(['pbs']) ?? {}).find((name) => {
+    const pins = [draft.get(['pbs', name, 'fingerprints'])].flat();
+    if (pins.some((pin) => typeof pin === 'string' && sameFingerprint(pin, fingerprint))) return true;
+    return URL.parse(draft.reveal(draft.get(['pbs', name, 'url'])) ?? '')?.origin === url;
+  });
+}
+
+async function askForToken(prompter: Prompter, url: string, tls: TlsTrust): Promise<string> {
+  let token: string | undefined;
+  await prompter.secret({
+    name: 'pbs-token',
+    asks: 'Paste the last line that it prints',
+    help: `
+Paste this into a root shell of the Backup Server. It makes a user and a token that can read settings, tasks and the list of backups. It cannot open, change or delete a backup:
+
+${PBS_TOKEN_LINES}
+`,
+    async check(text) {
+      const read = readPastedToken(text, 'pbs');
+      if ('problem' in read) return read.problem;
+      const problem = await tokenProblem(url, tls, read.token).catch(explainInitError);
+      if (problem === undefined) token = read.token;
+      return problem;
+    },
+  });
+  if (token === undefined) throw new Error('a token was taken without a look at it');
+  return token;
+}
+
+async function tokenProblem(url: string, tls: TlsTrust, token: string): Promise<string | undefined> {
+  const connection = connectPbs({ name: 'new', url, token, tls, clock: systemClock });
+  try {
+    const answers = await connection.observe();
+    const failed = answers.find(({ data }) => !Array.isArray(data));
+    if (failed?.status === 401)
+      return `${url} does not accept this token. Check that this is the Backup Server on which you made it.`;
+    if (failed && failed.status !== 403)
+      return `${url} did not answer like a Proxmox Backup Server: ${failed.error ?? `HTTP ${failed.status}`}.`;
+    // A token without rights gets empty lists, and not an error.
+    const seesNothing = answers.every(({ data }) => Array.isArray(data) && data.length === 0);
+    if (!failed && !seesNothing) return undefined;
+    return 'This token sees no datastore. Both it and its user need the role Audit on /, and the server needs a datastore.';
+  } finally {
+    await connection.close();
+  }
+}
+
+async function findClustersThatUse(clusters: readonly ClusterInDraft[], url: string, fingerprint: string) {
+  const uses = async (cluster: ClusterInDraft): Promise<boolean> => {
+    const storages = await withDraftCluster(cluster, (connection) => connection.reader().backupStorages());
+    return storages.some((storage) => isServerOf(storage, { url, fingerprints: [fingerprint] }));
+  };
+  // Doctor names a cluster that cannot be asked.
+  const answers = await Promise.all(clusters.map((cluster) => uses(cluster).catch(() => false)));
+  return clusters.filter((_, index) => answers[index]).map(({ name }) => name);
+}
+
+function nameOfHost(url: string): string {
+  const host = new URL(url).hostname.replace(/^\[|\]$/g, '');
+  return (isIP(host) === 0 && typableName(host.replace(/\..*/, ''))) || 'pbs';
+}

@@ -1,0 +1,31 @@
+import type { Guest, GuestType, Node } from './cluster.ts';
+
+/** A cluster as monitoring last saw it. It is for finding names and for cards: no plan is given it. */
+export interface LastSeenCluster {
+  readonly name: string;
+  /** When its guests were last listed, in epoch seconds. */
+  readonly at: number;
+  readonly guests: readonly LastSeenGuest[];
+  readonly nodes: readonly Pick<Node, 'name' | 'online'>[];
+  /** The last successful run of each replication job, in epoch seconds. */
+  readonly replicas: readonly { readonly vmid: number; readonly target: string; readonly at: number }[];
+}
+
+/** The part of it that one person may see. */
+export interface VisibleLastSeen extends LastSeenCluster {
+  /** Finds a guest by vmid or name, or throws Failed. */
+  findGuest(wanted: string, type?: GuestType): LastSeenGuest;
+}
+
+export interface LastSeenGuest extends Guest {
+  /** Its last successful backup, in epoch seconds. */
+  readonly backupAt?: number;
+}
+
+/** What commands may ask monitoring about a cluster, without waiting for that cluster. */
+export interface ClusterMemories {
+  /** It is undefined if the cluster's guests were never listed. */
+  readonly lastSeen: (cluster: string) => LastSeenCluster | undefined;
+  /** Whether the latest poll got no answer from any node. */
+  readonly isSilent: (cluster: string) => boolean;
+}

@@ -1,0 +1,48 @@
+import type { Config } from '../config/schema.ts';
+import type { Card } from '../core/card.ts';
+import { formatClockTime, formatDuration, listFirstNames } from '../core/text/format.ts';
+import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
+import type { Outbox } from '../messages/outbox.ts';
+import { noticePlaces, placeKey } from '../messages/places.ts';
+import type { MonitoringGap } from '../runs/downtime.ts';
+
+/** Says that the bot was away. Each channel gets one card, which names the monitored clusters that post there. */
+export async function postMonitoringGap(
+  gap: MonitoringGap | undefined,
+  config: Config,
+  outbox: Pick<Outbox, 'show'>,
+): Promise<void> {
+  if (!gap) return;
+  const routes = Object.entries(config.clusters)
+    .filter(([, { watch }]) => watch.enabled)
+    .flatMap(([cluster, { zone }]) => noticePlaces(config, cluster).map((place) => ({ cluster, zone, place })));
+  for (const [key, here] of Map.groupBy(routes, ({ place }) => placeKey(place))) {
+    const [first] = here;
+    const clusters = here.map(({ cluster }) => cluster);
+    if (first)
+      await outbox.show(`notice/gap/${gap.from}/${key}`, first.place, monitoringGapCard(clusters, gap, first.zone));
+  }
+}
+
+export function monitoringGapCard(
+  clusters: readonly string[],
+  { from, until, cause }: MonitoringGap,
+  zone: string,
+): Card {
+  const began = formatClockTime(toSeconds(from), zone, until);
+  const ended = formatClockTime(toSeconds(until), zone, until);
+  const minutes = Math.round((until - from) / toMs(MINUTE));
+  const explanations = {
+    stopped: `Bascule was stopped at ${began}, and runs again since ${ended}.`,
+    crashed: `Bascule ended without being stopped at about ${began}, and runs again since ${ended}.`,
+    stalled: `Bascule stood still from ${began} to ${ended}: it was paused, or waited for its store.`,
+  };
+  const lines = [explanations[cause], 'What failed and recovered in between may never be posted.'];
+  if (cause === 'crashed') lines.push('Next: ask an admin to read the cause in the bot’s log, such as a full disk.');
+  const which = clusters.length === 1 ? `cluster ${clusters.join()}` : `clusters ${listFirstNames(clusters, 5)}`;
+  return {
+    title: `NOT monitored for ${formatDuration(minutes * MINUTE)}: ${which}`,
+    tone: cause === 'stopped' ? 'plain' : 'warning',
+    lines,
+  };
+}

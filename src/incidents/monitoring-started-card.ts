@@ -1,0 +1,126 @@
+import type { Card, CardText } from '../core/card.ts';
+import type { Incident } from '../core/incident.ts';
+import { applyOrdersToCard, applyOrdersToNews, keepOffText, type NodeOrders } from '../core/keep-off.ts';
+import type { News } from '../core/news.ts';
+import { severityRank } from '../core/severity.ts';
+import { cardText } from '../core/text/card-text.ts';
+import { countOf } from '../core/text/format.ts';
+import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
+import { openMembers } from './grouping.ts';
+import type { IncidentParts } from './parts.ts';
+import { isSystemNews } from './system-groups.ts';
+
+/** The first card in a channel lists the problems that existed when monitoring started, of one cluster or of several. */
+
+/** What monitoring has found on a cluster so far. */
+export interface FirstLook {
+  readonly cluster: string;
+  /** When its start-up phase began, in epoch milliseconds. It is undefined until monitoring has heard anything. */
+  readonly since: number | undefined;
+  /** These alerts are not posted, because they are older than monitoring. */
+  readonly existing: readonly Incident[];
+  /** An alert says that something is not monitored. */
+  readonly hasGap: boolean;
+  readonly size: ClusterSize;
+  readonly orders: NodeOrders;
+}
+
+const MAX_ROWS = 30;
+const ONLY_CHANGES = 'From now on, only changes are posted here.';
+
+/** This is the bot's first message, so it suggests three commands that change nothing. */
+function commandsToTry(size: ClusterSize): string {
+  const overview = size?.nodes === 1 ? 'cluster status' : 'quorum';
+  return `Try: {root}${overview}, {root}backup list, {root}help`;
+}
+
+type ClusterSize = ReturnType<NonNullable<IncidentParts['size']>>;
+
+/** Problems of systems are listed one by one, even when they share a card. */
+function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[] {
+  const { id } = incident;
+  const open = openMembers(incident);
+  if (open.some(isSystemNews)) return open.map((news) => ({ ...news, id }));
+  // An open member comes first, since the very last news may be good news about another guest or node.
+  const newest = open.at(-1) ?? incident.news.at(-1);
+  if (!newest) throw new Error(`alert ${id} has no news`);
+  return [{ ...newest, id, severity: incident.severity }];
+}
+
+const sizeLine = ({ nodes, guests }: NonNullable<ClusterSize>): string =>
+  `The bot sees ${countOf(nodes, 'node')} and ${countOf(guests, 'guest')}.`;
+
+export const startCard = (look: FirstLook): Card => applyOrdersToCard(cardBeforeOrders(look), look.orders);
+
+function cardBeforeOrders({ cluster, existing, hasGap, size, orders }: FirstLook): Card {
+  const problems = existing.flatMap(problemsOf);
+  const intro = size ? [sizeLine(size), ONLY_CHANGES] : [ONLY_CHANGES];
+  const [first] = problems;
+  if (!first && hasGap)
+    return { title: `Monitoring started: state of cluster ${cluster} UNKNOWN`, tone: 'warning', lines: intro };
+  if (!first) {
+    const title = `Monitoring started: no problems on cluster ${cluster}`;
+    return { title, tone: 'good', lines: [...intro, commandsToTry(size)] };
+  }
+
+  const title = `Monitoring started: ${countOf(problems.length, 'existing problem')} on cluster ${cluster}`;
+  const nodes = nodesOfNews(problems);
+  // A single problem is shown whole, with its own next step.
+  if (problems.length === 1) {
+    const whole = applyOrdersToNews(first, orders);
+    const lines = [whole.title, ...bodyOf(whole), ...intro, commandsToTry(size)];
+    return { title, tone: 'warning', nodes, lines, code: shellBlock([whole]) };
+  }
+  const rows = problems.slice(0, MAX_ROWS).map((problem) => [problem.id, problem.severity, titleOf(problem)]);
+  if (problems.length > MAX_ROWS) rows.push([`… ${problems.length - MAX_ROWS} more`, '', '']);
+  return {
+    title,
+    tone: 'warning',
+    nodes,
+    lines: [...intro, `Next: {root}alert show id:${first.id}`, commandsToTry(size)],
+    table: { columns: ['Id', 'Severity', 'Problem'], rows },
+  };
+}
+
+/** A problem that is listed must not lead anybody to start a node that has to stay off. */
+function keepOffLines({ cluster, existing, orders }: FirstLook): CardText[] {
+  const nodes = nodesOfNews(existing.flatMap(problemsOf));
+  const concerned = orders.keepOff.filter(({ node }) => nodes === 'any' || nodes?.includes(node));
+  return concerned.map((order) => cardText`${cluster}: ${keepOffText(order, true)}`);
+}
+
+/** The worst problems come first, and the clusters without any share a line. */
+export function sharedStartCard(looks: readonly FirstLook[]): Card {
+  const problems = looks
+    .flatMap(({ cluster, existing }) => existing.flatMap(problemsOf).map((problem) => ({ ...problem, cluster })))
+    .sort((a, b) => severityRank(b.severity) - severityRank(a.severity));
+  const unknown = looks.filter(({ hasGap, size }) => hasGap || !size);
+  const healthy = looks.filter((look) => look.existing.length === 0 && !unknown.includes(look));
+  const names = (some: readonly FirstLook[]) => some.map(({ cluster }) => cluster).join(', ');
+  const total = (what: 'nodes' | 'guests') => looks.reduce((sum, { size }) => sum + (size?.[what] ?? 0), 0);
+  const [first] = problems;
+
+  const lines = looks.flatMap(keepOffLines);
+  if (unknown.length > 0) lines.push(`State UNKNOWN so far: ${names(unknown)}`);
+  if (healthy.length > 0 && healthy.length < looks.length) lines.push(`No existing problems: ${names(healthy)}`);
+  if (healthy.length === looks.length) lines.push(`Clusters: ${names(looks)}`);
+  lines.push(sizeLine({ nodes: total('nodes'), guests: total('guests') }), ONLY_CHANGES);
+  if (first) lines.push(`Next: {root}alert show id:${first.id}, or all of them with {root}alert list`);
+  lines.push(commandsToTry(undefined));
+
+  const clusters = countOf(looks.length, 'cluster');
+  if (!first && unknown.length === 0)
+    return { title: `Monitoring started: no problems on ${clusters}`, tone: 'good', lines };
+  if (!first)
+    return { title: `Monitoring started: state of ${unknown.length} of ${clusters} UNKNOWN`, tone: 'warning', lines };
+  const rows = problems
+    .slice(0, MAX_ROWS)
+    .map((problem) => [problem.id, problem.severity, `${problem.cluster}: ${titleOf(problem)}`]);
+  if (problems.length > MAX_ROWS) rows.push([`… ${problems.length - MAX_ROWS} more`, '', '']);
+  return {
+    title: `Monitoring started on ${clusters}: ${countOf(problems.length, 'existing problem')}`,
+    tone: 'warning',
+    lines,
+    table: { columns: ['Id', 'Severity', 'Problem'], rows },
+  };
+}

@@ -1,0 +1,29 @@
+import type { Card } from '../core/card.ts';
+import { type Incident, withoutAges } from '../core/incident.ts';
+import { cardText } from '../core/text/card-text.ts';
+import { countOf, formatDuration } from '../core/text/format.ts';
+import { type AlertCardContext, incidentCard } from './card.ts';
+import { linkToAlert } from './card-text.ts';
+import { remindersLeft, secondsUnanswered } from './reminders.ts';
+import { sharedTitle } from './shared-card.ts';
+
+/** `alerts` are all those on the card of `incident`. */
+export function reminderCard(incident: Incident, alerts: readonly Incident[], scene: AlertCardContext): Card {
+  const { title: ownTitle, tone } = incidentCard(withoutAges(incident), scene);
+  const title = sharedTitle(ownTitle, incident, alerts);
+  const detailsLine = cardText`Details: ${linkToAlert(incident.id)}`;
+  if (incident.state === 'resolved') {
+    if (tone === 'warning') return { title, tone, lines: ['It is over, but something is left to do', detailsLine] };
+    return { title, tone, lines: [detailsLine] };
+  }
+  if (incident.acknowledged) {
+    return { title, tone, lines: [`Acknowledged by ${scene.nameOf(incident.acknowledged.by)}`, detailsLine] };
+  }
+  const left = remindersLeft(incident, alerts);
+  const outlook = left > 0 ? `${countOf(left, 'more reminder')} will follow.` : 'This is the last reminder.';
+  return {
+    title: `STILL OPEN after ${formatDuration(secondsUnanswered(incident))}: ${title}`,
+    tone,
+    lines: ['Nobody has acknowledged it yet.', outlook, detailsLine],
+  };
+}

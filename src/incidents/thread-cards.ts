@@ -1,0 +1,47 @@
+import { createHash } from 'node:crypto';
+import type { Card } from '../core/card.ts';
+import type { AdviceLine, Incident } from '../core/incident.ts';
+import type { News } from '../core/news.ts';
+import { hasTrait, isKind } from '../core/news-kinds.ts';
+import { canonicalJson } from '../core/plan.ts';
+import { type AlertCardContext, incidentTone } from './card.ts';
+import { newsHeadline } from './ending.ts';
+import { groupOfKind } from './kinds.ts';
+import { isNetworkFault } from './system-groups.ts';
+import { currentThreadLines } from './thread-lines.ts';
+
+/** This file says which news go into the thread of an alert, and how they look there. */
+
+/** News after the first go into the thread. Problems that come and go in numbers stand in the card's table instead. */
+export function newsForThread(incident: Incident, news: readonly News[]): readonly News[] {
+  const isSharedNetworkCard =
+    incident.news.some(isNetworkFault) && incident.news.some((item) => item.incident !== incident.key);
+  if (groupOfKind(incident.kind) !== undefined || isSharedNetworkCard) return [];
+  // The card of a link that is known to drop says all there is to say.
+  if (incident.drops) return [];
+  const [first] = incident.news;
+  const isFirst = (item: News) => first !== undefined && threadLineHash(item) === threadLineHash(first);
+  return news.filter((item) => !isFirst(item) && !isRedundantFencingMail(incident, item));
+}
+
+export function threadLineCard(incident: Incident, line: Omit<AdviceLine, 'print'>, scene: AlertCardContext): Card {
+  const lines = currentThreadLines(incident, line, scene);
+  return { title: newsHeadline(line), tone: threadLineTone(line), lines: lines.length > 0 ? lines : undefined };
+}
+
+function threadLineTone({ phase, severity, unseen }: Omit<AdviceLine, 'print'>): Card['tone'] {
+  if (phase !== 'ends') return incidentTone({ state: 'open', severity, news: [] });
+  return unseen ? 'plain' : 'good';
+}
+
+/** A line with the same hash is edited, not posted again. A guest's line keeps its hash when its times are known better. */
+export function threadLineHash({ title: _title, lines: _lines, advice: _advice, ...news }: News): string {
+  const { kind, incident, guest, from, to, endedAt, startedAt } = news;
+  const hash = (value: unknown) => createHash('sha256').update(canonicalJson(value)).digest('hex').slice(0, 12);
+  if (!hasTrait(kind, 'failover') && kind !== 'replication-followup-of-failover') return hash(news);
+  return hash([kind, incident, guest?.vmid, from, to, endedAt === undefined, startedAt].map((part) => part ?? null));
+}
+
+/** Proxmox sends mails about a fencing, but monitoring reports that itself, with more detail. */
+const isRedundantFencingMail = ({ news }: Incident, { kind }: News): boolean =>
+  isKind(kind, 'node-fencing-started', 'node-fenced') && news.some((item) => item.kind === 'node-lost');

@@ -1,0 +1,37 @@
+import type { Guest } from '../core/cluster.ts';
+import type { LastSeenCluster, LastSeenGuest } from '../core/last-seen.ts';
+import { guestsToBackUp, lastBackupTime } from './detectors/backups/last-backups.ts';
+import { memoryOf } from './detectors/detector-list.ts';
+import { haDetector, nodeTables } from './detectors/ha/index.ts';
+import type { DetectorMemory } from './detectors/index.ts';
+import { noAnswerDetector } from './detectors/no-answer.ts';
+
+/** This file tells commands what the detectors remember of a cluster. */
+
+const STATUSES: readonly Guest['status'][] = ['running', 'stopped', 'paused'];
+
+export function lastSeenIn(memory: DetectorMemory | undefined): LastSeenCluster | undefined {
+  if (memory?.world.listedAt === undefined) return undefined;
+  const { cluster, parts, world } = memory;
+  const guests = guestsToBackUp(memory).flatMap(({ vmid }): LastSeenGuest[] => {
+    const guest = world.guests[vmid];
+    if (!guest?.type) return [];
+    const { type, name = '', node, tags, pool, lock, hastate } = guest;
+    const status = STATUSES.find((known) => known === guest.status) ?? 'unknown';
+    const backupAt = lastBackupTime(memory, vmid);
+    return [{ vmid, type, name, node, status, tags, pool, lock, hastate, template: false, backupAt }];
+  });
+  const { nodes } = nodeTables(memoryOf(parts, haDetector));
+  return {
+    name: cluster,
+    at: memory.world.listedAt,
+    guests,
+    nodes: Object.entries(nodes).map(([name, { online }]) => ({ name, online })),
+    replicas: Object.values(world.syncs).map(({ guest, target, lastSync }) => ({ vmid: guest, target, at: lastSync })),
+  };
+}
+
+export function isSilentIn(memory: DetectorMemory | undefined): boolean {
+  const { misses = 0, since } = memoryOf(memory?.parts ?? {}, noAnswerDetector);
+  return misses > 0 || since !== undefined;
+}
