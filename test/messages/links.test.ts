@@ -11,6 +11,10 @@ const posted: Readonly<Record<string, PostedMessage>> = {
   'card/own': { platform: 'slack', channel: 'D0ALICE', message: '17.43' },
   'incident/a1/discord:100000000000000077': { platform: 'discord', channel: '100000000000000077', message: '98' },
 };
+const incidents = [
+  { id: 'a1', cluster: 'off' },
+  { id: 'a2', cluster: 'off', sharesCardOf: 'a1' },
+];
 const config = {
   slack: {},
   discord: {},
@@ -30,7 +34,7 @@ const find = linkFinder({
   })),
   store: {
     message: async (key) => (posted[key] ? ({ posted: posted[key] } as never) : undefined),
-    incident: async (id) => (id === 'a1' ? ({ cluster: 'off' } as never) : undefined),
+    incident: async (id) => incidents.find((incident) => incident.id === id) as never,
     request: async (id) =>
       ({
         id,
@@ -52,6 +56,10 @@ test('a link leads to the message on the reader’s own platform', async () => {
 
 test('what is only on the other platform is opened there', async () => {
   expect(await find({ alert: 'a1' }, ops)).toBe('https://discord/100000000000000077/98');
+});
+
+test('an alert that is shown on the card of another leads to that card', async () => {
+  expect(await find({ alert: 'a2' }, ops)).toBe('https://discord/100000000000000077/98');
 });
 
 test('nobody is led into somebody else’s direct messages', async () => {
