@@ -47,6 +47,7 @@ export async function askGuestAgent(
   vm: GuestDetail,
   { reader, nodes }: Pick<ReadContext, 'reader' | 'nodes'>,
 ): Promise<Attempt<readonly string[]>> {
+  if (!vm.hasAgent) return { failed: 'QEMU Guest Agent is off in its options' };
   const ask = async (): Promise<Attempt<readonly string[]>> => {
     try {
       const macs = vm.networks.flatMap(({ mac }) => mac?.toLowerCase() ?? []);

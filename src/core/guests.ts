@@ -66,6 +66,8 @@ export interface GuestSetup {
   readonly features?: string;
   /** The CPU type of a VM, if it is not the default of Proxmox: `host`, `x86-64-v3`. */
   readonly cpuType?: string;
+  /** The option QEMU Guest Agent of a VM is on. Without it, Proxmox refuses every question to the agent. */
+  readonly hasAgent?: true;
   /** The devices that tie the guest to the hardware of its node. */
   readonly devices?: readonly PassthroughDevice[];
   readonly snippets?: readonly Snippet[];

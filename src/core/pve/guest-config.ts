@@ -214,6 +214,8 @@ export function parseGuestSetup(config: GuestConfig): GuestSetup {
   if (uuid) setup.uuid = uuid;
   const cpuType = cpuTypeOf(config);
   if (cpuType) setup.cpuType = cpuType;
+  const agent = parsePropertyString(config['agent'] ?? '');
+  if (isOn(agent['enabled'] ?? agent[''])) setup.hasAgent = true;
   const devices = devicesOf(entries);
   if (devices.length > 0) setup.devices = devices;
   const snippets = snippetsOf(config);

@@ -49,3 +49,9 @@ test('a card has all its addresses, and that of a VM those of cloud-init', () =>
     { bridge: 'vnet1', tag: 20, linkDown: true, ip: '10.0.0.2/24', ip6: 'fd00::2/64', gateway6: 'fd00::1' },
   ]);
 });
+
+test('the option for the guest agent is read in each of its spellings', () => {
+  const hasAgent = (agent: string) => parseGuestSetup({ agent }).hasAgent === true;
+  expect(['1', '1,fstrim_cloned_disks=1', 'type=isa,enabled=1'].map(hasAgent)).toEqual([true, true, true]);
+  expect(['0', '0,fstrim_cloned_disks=1', 'enabled=0'].map(hasAgent)).toEqual([false, false, false]);
+});
