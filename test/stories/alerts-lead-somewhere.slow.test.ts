@@ -231,12 +231,14 @@ test('on a silent cluster, a silence of a node or a guest names the line that qu
 
 test('a silence whose one question fails does not call the cluster silent', async () => {
   await open();
-  world.simulator.faults.onRequest(
-    { path: /^\/nodes\/ovh2\/storage/, times: 99 },
-    { kind: 'answer', status: 595, reason: 'No route to host' },
-  );
+  const noRoute = { kind: 'answer', status: 595, reason: 'No route to host' } as const;
+  // The names of the storages come from the cluster's config, so no single node has to answer.
+  world.simulator.faults.onRequest({ path: /^\/nodes\/ovh2\/storage/, times: 99 }, noRoute);
   await world.oscar.says('alert silence storage:local for:4h');
-  expect(await world.oscar.reads('ovh2')).not.toContain('cluster-blind');
+  await world.oscar.reads('Confirmation needed: silence storage local');
+  world.simulator.faults.onRequest({ path: /^\/storage/, times: 99 }, noRoute);
+  await world.oscar.says('alert silence storage:local-zfs for:4h');
+  expect(await world.oscar.reads('No route to host')).not.toContain('cluster-blind');
 });
 
 test('the silence of a single host says that it does not cover the alert about no answer', async () => {
