@@ -22,8 +22,19 @@ const NODE_PACKAGES = new Map([
 ]);
 const nodePackage = NODE_PACKAGES.get(`${process.platform} ${process.arch}`);
 
+const root = path.join(__dirname, '..');
+
+/**
+ * Node runs what it finds in its compile cache. So the cache is kept beside the code, and only by the owner of that
+ * code: a service that may not change its program must not get a way to do so.
+ */
+function compileCache() {
+  const isOwner = process.getuid !== undefined && fs.statSync(root).uid === process.getuid();
+  return isOwner ? { NODE_COMPILE_CACHE: path.join(root, 'node_modules', '.cache', 'bascule') } : {};
+}
+
 /** Without this threshold, glibc keeps the memory that V8's compilers have freed. */
-const environment = Object.assign({ MALLOC_TRIM_THRESHOLD_: '262144' }, process.env);
+const environment = Object.assign({ MALLOC_TRIM_THRESHOLD_: '262144' }, compileCache(), process.env);
 
 /** npm starts a shell that starts us. A signal to npm ends that shell and does not reach us, so we wait for its end. */
 const isUnderNpm = process.env.npm_lifecycle_event !== undefined;
@@ -53,7 +64,6 @@ function findNode() {
  * @param {string} built
  */
 function sourceOrBuilt(source, built) {
-  const root = path.join(__dirname, '..');
   if (fs.existsSync(path.join(root, source))) return path.join(root, source);
   return path.join(root, built);
 }

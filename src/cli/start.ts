@@ -22,6 +22,8 @@ import { print } from './print.ts';
 import { asOwnerOfStore, becomeServiceAccount } from './without-root.ts';
 
 const PARENT_CHECK_MS = 500;
+/** The first commands are answered by then, and writing the cache does not hold them up. */
+const CACHE_FLUSH_AFTER_MS = 5000;
 
 type OpenChat = (config: Config, log: Log, draw: ReturnType<typeof openPictures>) => Promise<Chat | undefined>;
 
@@ -151,8 +153,8 @@ export async function start({ config: file, health: port }: OptionValues): Promi
     for (const server of healthServers) await server.stop();
   });
 
-  // With NODE_COMPILE_CACHE set, Node would hold its cache in memory until the bot exits, and write it only then.
-  flushCompileCache();
+  // Node would hold its compile cache in memory until the bot exits, and write it only then.
+  setTimeout(flushCompileCache, CACHE_FLUSH_AFTER_MS).unref();
   await bot.start();
   // The service says that it is up whatever the level of its log.
   const isService = process.ppid === 1 && process.env['INVOCATION_ID'] !== undefined;

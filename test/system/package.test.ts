@@ -1,5 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import {
+  chownSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -134,6 +136,18 @@ describe('every command works from the package', () => {
     bot.child.kill('SIGTERM');
     expect(await bot.ended, bot.out()).toBe(0);
     expect(groupOf(bot)).toEqual([]);
+  });
+
+  test.skipIf(process.getuid?.() !== 0)('only the owner of the package keeps a compile cache in it', async () => {
+    const installed = join(folders['a tarball'], 'node_modules/bascule');
+    const cache = join(installed, 'node_modules/.cache/bascule');
+    const keepsCache = async (owner: number) => {
+      rmSync(cache, { recursive: true, force: true });
+      chownSync(installed, owner, 0);
+      expect(await bascule(['--version']).ended).toBe(0);
+      return existsSync(cache);
+    };
+    expect([await keepsCache(65534), await keepsCache(0)]).toEqual([false, true]);
   });
 
   test.each([
