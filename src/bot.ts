@@ -27,6 +27,7 @@ import type { OfferChecks } from './messages/offer-checks.ts';
 import { Outbox } from './messages/outbox.ts';
 import { monitoredBackupJobs } from './monitoring/detectors/backups/last-backups.ts';
 import { Poller } from './monitoring/poller.ts';
+import { withBackupOwners } from './monitoring/shared-backups/index.ts';
 import { serveWebhooks, type Webhooks } from './monitoring/webhooks.ts';
 import type { EmergencyOverride } from './requests/emergency-override.ts';
 import { LastCheck } from './requests/last-check.ts';
@@ -101,7 +102,9 @@ export class Bot {
     const names = (): People => side.people;
     const links = linkFinder(given);
     const chats = given.chats.map((chat) => chatWithPrefix(chat, commandPrefixAt(chat, given.config), names, links));
-    const parts = { ...given, chats };
+    const clusters = withBackupOwners({ ...given, seen: () => ({ ...seen, backupJobs }) });
+    const backupJobs = (cluster: string) => monitoredBackupJobs(this.poller.memory(cluster));
+    const parts = { ...given, chats, clusters };
     this.#parts = parts;
     const { config, store, clock, log, onBroken } = parts;
     const outbox = new Outbox({
@@ -156,12 +159,12 @@ export class Bot {
       connection.onChangedKey?.((changed) => {
         (spread ?? leader).hostKey(connection.cluster, changed).catch(onBroken);
       });
-    const seen = spread?.summaries.seen ?? monitoringFactsFrom(this.poller);
+    const seen: MonitoringFacts = spread?.summaries.seen ?? monitoringFactsFrom(this.poller);
     side.setups.seenGuest = (cluster, vmid) => {
       const guest = seen.marks(cluster, vmid);
       return guest && { ...guest, isNodeUp: seen.nodesUp(cluster)?.includes(guest.node ?? '') };
     };
-    side.setups.seenBackupJobs = (cluster) => monitoredBackupJobs(this.poller.memory(cluster));
+    side.setups.seenBackupJobs = backupJobs;
     const incidents = this.#makeIncidents(side, seen);
     this.incidents = incidents;
     this.offerChecks = side.offerChecks;

@@ -1,5 +1,6 @@
 import { backupCalendarPicture, type GuestBackupNights, lastBackupNights } from '../../src/core/backup-calendar.ts';
 import { backupNightOf, withNightResults } from '../../src/core/backup-nights.ts';
+import { UNKNOWN_OWNER_LINE } from '../../src/core/backup-owner.ts';
 import type { Backup, BackupJob } from '../../src/core/backups.ts';
 import type { CommandOffer } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
@@ -9,7 +10,7 @@ import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
-import { isUsableBackup } from '../guest/backups.ts';
+import { countsAsBackup } from '../guest/backups.ts';
 import { backupSourceFacts, CANNOT_READ_BACKUPS, readBackupInventory } from './inventory/all-backups.ts';
 
 export const backupCalendar = defineCommand({
@@ -37,6 +38,7 @@ export const backupCalendar = defineCommand({
     const outside = await readBindMountWarning(visible, 'backup', reader);
     const lines: string[] = [];
     if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
+    if (inventory.backups.some(({ owner }) => owner === 'unknown')) lines.push(UNKNOWN_OWNER_LINE);
     const jobless = withoutJob(visible, inventory.jobs);
     if (jobless.length > 0) lines.push(`No backup job: ${nameJobless(jobless)}`);
     lines.push(...outside);
@@ -57,7 +59,7 @@ const QUARTER_HOUR = 15 * MINUTE;
 /** Thousands of guests have their backups at the same few times, so the night is worked out once per quarter of an hour. */
 function nightsOfArchives(backups: readonly Backup[], zone: string) {
   const nights = new Map<number, string>();
-  return backups.filter(isUsableBackup).map(({ vmid, at }) => {
+  return backups.filter(countsAsBackup).map(({ vmid, at }) => {
     const quarter = Math.floor(at / QUARTER_HOUR);
     const night = nights.get(quarter) ?? backupNightOf(toMs(quarter * QUARTER_HOUR), zone);
     nights.set(quarter, night);

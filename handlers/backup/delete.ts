@@ -7,11 +7,12 @@ import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { isUsableBackup } from '../guest/backups.ts';
+import { countsAsBackup } from '../guest/backups.ts';
 import { readArchivedGuest } from '../guest/restore/archive.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { backupVolumeOption, guestOption, nodeOption, optional } from '../options/index.ts';
 import { readNeededBackups } from './inventory/guest-backups.ts';
+import { isOfAnotherCluster, otherOwnerRisks, withoutOtherClusters } from './inventory/owners.ts';
 
 const options = {
   vmid: guestOption,
@@ -62,6 +63,12 @@ async function plan(
       why: `${storageNode.name} has no backup ${wanted.volume} of it`,
       next: suggestVolumes(backups) || `see where it has any: {root}backup list vmid:${found.vmid}`,
     });
+  if (isOfAnotherCluster(backup))
+    fail('conflict', {
+      what,
+      why: `It is of a guest that another cluster has under the number ${found.vmid}`,
+      next: 'if you are sure, delete it from that cluster',
+    });
   if (backup.protected)
     fail('conflict', { what, why: 'It is protected', next: 'if you are sure, remove its protection in Proxmox' });
   const [detail, archived] = await Promise.all([
@@ -73,7 +80,7 @@ async function plan(
   if (!isSameGuest)
     fail('conflict', {
       what,
-      why: `It may be of another guest that had the number ${found.vmid} before`,
+      why: `It may be of another guest that had the number ${found.vmid} before${backup.owner ? ', or has it in another cluster' : ''}`,
       next: 'if you are sure, delete it in Proxmox',
     });
   const made = formatIsoDateTimeWithZone(toMs(backup.at), zone);
@@ -84,7 +91,7 @@ async function plan(
     intent: { guest: label, volume: backup.volid, made },
     guards: [onlineGuard, { code: `backup:${backup.volid}`, says: 'the backup is there and not protected' }],
     observations: [{ label: 'Backup', value: `${backup.volid}, ${formatBytes(backup.size)}` }],
-    risks: lossRisks(backup, backups),
+    risks: [...(archived.mac === undefined ? otherOwnerRisks(backup) : []), ...lossRisks(backup, backups)],
     steps: [deleteBackupStep(storageNode.name, backup)],
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`],
@@ -94,13 +101,15 @@ async function plan(
 const MAX_SUGGESTED = 3;
 
 function suggestVolumes(backups: readonly Backup[]): string {
-  const newest = backups.toSorted((a, b) => b.at - a.at).slice(0, MAX_SUGGESTED);
+  const newest = withoutOtherClusters(backups)
+    .toSorted((a, b) => b.at - a.at)
+    .slice(0, MAX_SUGGESTED);
   if (newest.length === 0) return '';
   return `name one, such as ${newest.map(({ volid }) => `volume:${volid}`).join(', ')}`;
 }
 
 function lossRisks(backup: Backup, backups: readonly Backup[]): readonly PlanRisk[] {
-  const others = backups.filter((other) => other.volid !== backup.volid && isUsableBackup(other));
+  const others = backups.filter((other) => other.volid !== backup.volid && countsAsBackup(other));
   if (others.length === 0) return [{ code: 'last-backup', says: 'NO other usable backup of it was found.' }];
   if (others.every(({ at }) => at < backup.at)) return [{ code: 'newest-backup', says: 'It is its newest backup.' }];
   return [];

@@ -1,3 +1,4 @@
+import { isOwnBackup, notesMention, UNKNOWN_OWNER_LINE } from '../../src/core/backup-owner.ts';
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { Card, CardText, Fact, Table } from '../../src/core/card.ts';
 import type { Backup, BackupJob, ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
@@ -28,6 +29,13 @@ import {
   readBackupInventory,
 } from './inventory/all-backups.ts';
 import { formatBackupSize } from './inventory/known-backups.ts';
+import {
+  confirmNewestOwners,
+  findNewerOfUnknownOwner,
+  isOfAnotherCluster,
+  OWNER_NOTES,
+  withoutOtherClusters,
+} from './inventory/owners.ts';
 import { backupJobStorage } from './inventory/storages.ts';
 
 export const backupList = defineCommand({
@@ -60,6 +68,8 @@ interface GuestBackupState {
   readonly overdue: boolean;
   /** No recent backup was seen, but there may be one where the bot cannot look. */
   readonly isUnknown: boolean;
+  /** It has no recent backup of its own, but there is one of which nobody can tell the owner. */
+  readonly isOwnerUnknown: boolean;
   /** No enabled job backs it up. */
   readonly uncovered: boolean;
   /** It has no backup, and none has been due since it was created. */
@@ -70,13 +80,16 @@ const byGuest = cachePerObject((backups: readonly Backup[]) => Map.groupBy(backu
 
 function backupStateOf(guest: Guest, inventory: BackupInventory, now: number, isNew: boolean): GuestBackupState {
   const { backups, jobs } = inventory;
-  const last = newestUsableBackup(byGuest(backups).get(guest.vmid) ?? []);
+  const ofVmid = byGuest(backups).get(guest.vmid) ?? [];
+  const last = newestUsableBackup(ofVmid);
   const ownJobs = jobs?.filter((job) => backupJobIncludes(job, guest)) ?? [];
   const job = jobs ? describeJobs(ownJobs) : 'unknown';
   const lacksRecent = last ? now - last.at > maxBackupAge(ownJobs) : !isNew;
-  const isUnknown = lacksRecent && mayHaveUnseenBackup(ownJobs, last, inventory);
+  const doubtful = lacksRecent ? findNewerOfUnknownOwner(ofVmid) : undefined;
+  const isOwnerUnknown = doubtful !== undefined && now - doubtful.at <= maxBackupAge(ownJobs);
+  const isUnknown = isOwnerUnknown || (lacksRecent && mayHaveUnseenBackup(ownJobs, last, inventory));
   const uncovered = jobs !== undefined && !ownJobs.some(({ enabled }) => enabled);
-  return { guest, last, job, overdue: lacksRecent && !isUnknown, isUnknown, isNew, uncovered };
+  return { guest, last, job, overdue: lacksRecent && !isUnknown, isUnknown, isOwnerUnknown, isNew, uncovered };
 }
 
 /** Logs that show an old backup would show a newer one too. Logs that show none may have been rotated away. */
@@ -103,7 +116,7 @@ async function findNewGuests(
   if (inventory.tokenCannotSee) return new Set();
   const now = toSeconds(context.clock.now());
   const withoutBackup = guests.filter(
-    ({ vmid, status }) => status !== 'unknown' && !byGuest(inventory.backups).has(vmid),
+    ({ vmid, status }) => status !== 'unknown' && !byGuest(inventory.backups).get(vmid)?.some(isOwnBackup),
   );
   const vmids = await mapWithLimit(withoutBackup.slice(-MAX_ASKED), async (guest) => {
     const jobs = inventory.jobs?.filter((job) => backupJobIncludes(job, guest)) ?? [];
@@ -175,18 +188,29 @@ function overviewLines(
   if (late.length > 0) lines.push(`Last successful backup too old: ${nameGuests(late)}`);
   const unknown = rows.filter(({ isUnknown }) => isUnknown);
   if (unknown.length > 0) lines.push(`Unknown if there is a recent backup: ${nameGuests(unknown)}`);
-  lines.push(...bindMountWarningOfAll(details, 'backup'));
+  lines.push(...sharedNumberLines(rows, inventory), ...bindMountWarningOfAll(details, 'backup'));
   const [worst] = overdue;
   if (worst) lines.push(cardText`Next: ${backupRunCommand(worst.guest, inventory)}`);
   else if (unknown.length > 0) lines.push(LOOK_IN_PROXMOX);
   return lines;
 }
 
+function sharedNumberLines(rows: readonly GuestBackupState[], { backups }: BackupInventory): readonly string[] {
+  const lines = rows.some(({ isOwnerUnknown }) => isOwnerUnknown) ? [UNKNOWN_OWNER_LINE] : [];
+  const twins = rows.filter(({ guest }) => byGuest(backups).get(guest.vmid)?.some(isOfAnotherCluster));
+  if (twins.length === 0) return lines;
+  return [
+    `Another cluster has backups under the same number: ${nameGuests(twins)}. They do not count here, and the jobs of each cluster may DELETE those of the other.`,
+    ...lines,
+  ];
+}
+
 function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], now: number): string[] {
   const { guest, last, job, overdue, isUnknown, isNew } = row;
   const notes: string[] = [];
   if (overdue) notes.push('OVERDUE');
-  if (isUnknown && last) notes.push('a newer one may exist');
+  if (row.isOwnerUnknown) notes.push(`newest: ${OWNER_NOTES.unknown}`);
+  else if (isUnknown && last) notes.push('a newer one may exist');
   if (isNew) notes.push(NOT_DUE);
   if (last?.protected) notes.push('protected');
   for (const disk of leftOutDisks) notes.push(`without ${disk}`);
@@ -225,8 +249,10 @@ const backupsOf = ({ vmid }: Guest, { backups }: BackupInventory): readonly Back
 function destroyedGuestCard(guest: Guest, inventory: BackupInventory, context: ReadContext): Card {
   const backups = backupsOf(guest, inventory);
   const noun = guest.type === 'lxc' ? 'ct' : 'vm';
+  const isElsewhere = backups.some((backup) => isOfAnotherCluster(backup) && notesMention(backup.notes, guest.name));
+  const count = isElsewhere ? backups.filter(isOfAnotherCluster).length : withoutOtherClusters(backups).length;
   return {
-    title: `${countOf(backups.length, 'backup')} of ${guestLabel(guest)}, which this cluster no longer has`,
+    title: `${countOf(count, 'backup')} of ${guestLabel(guest)}, which ${isElsewhere ? 'another cluster has' : 'this cluster no longer has'}`,
     tone: 'plain',
     lines: [cardText`Next, to restore it: ${commandText(`${noun} restore`, { vmid: guest.vmid })}`],
     facts: sourceFacts(inventory),
@@ -234,10 +260,11 @@ function destroyedGuestCard(guest: Guest, inventory: BackupInventory, context: R
   };
 }
 
-async function guestCard(guest: Guest, inventory: BackupInventory, context: ReadContext): Promise<Card> {
+async function guestCard(guest: Guest, listed: BackupInventory, context: ReadContext): Promise<Card> {
   const { clock } = context;
   const now = toSeconds(clock.now());
-  const backups = backupsOf(guest, inventory);
+  const backups = await confirmNewestOwners(backupsOf(guest, listed), guest.node, context.reader);
+  const inventory = { ...listed, backups };
   const [detail, newGuests] = await Promise.all([
     readConfiguration(guest, context.reader),
     findNewGuests([guest], inventory, context),
@@ -246,6 +273,7 @@ async function guestCard(guest: Guest, inventory: BackupInventory, context: Read
   const { last, job, overdue, isUnknown, uncovered } = row;
 
   const lines: CardText[] = [];
+  lines.push(...sharedNumberLines([row], inventory));
   if (detail) lines.push(...bindMountWarning(detail, 'backup'));
   if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
   else if (overdue || uncovered) lines.push(cardText`Next: ${backupRunCommand(guest, inventory)}`);
@@ -260,7 +288,7 @@ async function guestCard(guest: Guest, inventory: BackupInventory, context: Read
 
   const isBad = overdue || isUnknown || uncovered || inventory.unread.length > 0;
   return {
-    title: `${guestTitle(row, backups.length, inventory)}: ${guestLabel(guest)}`,
+    title: `${guestTitle(row, withoutOtherClusters(backups).length, inventory)}: ${guestLabel(guest)}`,
     tone: isBad ? 'warning' : 'good',
     lines,
     facts,
@@ -303,6 +331,7 @@ function backupRunCommand(guest: Guest, { jobs, places }: BackupInventory): Card
 
 function backupNote(backup: Backup): string {
   const notes: string[] = [];
+  if (backup.owner) notes.push(OWNER_NOTES[backup.owner]);
   if (!isUsableBackup(backup)) notes.push('DAMAGED: its verification failed');
   if (backup.verified === 'ok') notes.push('verified');
   if (backup.protected) notes.push('protected');

@@ -19,6 +19,7 @@ import {
   listStoredBackups,
   pickBackupStorage,
 } from './destination/storage.ts';
+import { describeUnknownOwner, findNewerOfUnknownOwner } from './inventory/owners.ts';
 import { readServerPruningFacts } from './inventory/server-pruning.ts';
 
 interface Wanted {
@@ -101,6 +102,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
     attempt(() => everything.backupLimit(found.node, chosen.id)),
   ]);
   const last = newestUsableBackup(stored);
+  const doubtful = findNewerOfUnknownOwner(stored);
   await assertBelowBackupLimit(stored, found.node, chosen, context, what);
   const guards = [idleGuard, ...assertRoomForBackup(chosen, last, found.node, what)];
   const leftOut = disksNotBackedUp(detail);
@@ -115,7 +117,10 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
     guards,
     observations: [
       { label: 'State', value: found.status },
-      { label: 'Last backup', value: describeLastBackup(last, chosen, context) },
+      {
+        label: 'Last backup',
+        value: doubtful ? `unknown: ${describeUnknownOwner(doubtful)}` : describeLastBackup(last, chosen, context),
+      },
       { label: 'Free', value: free },
       { label: 'Job', value: describeJobs(jobs, allJobs !== undefined) },
       ...(await readServerPruningFacts(everything, [chosen.id])),

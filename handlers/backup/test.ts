@@ -21,7 +21,7 @@ import type { CopyIntent } from '../guest/restore/intent.ts';
 import { summarizeRawLineKeys } from '../guest/restore/left-out.ts';
 import {
   copyGuardsAndLocks,
-  damagedBackupRisks,
+  doubtfulBackupRisks,
   type ResolvedCopy,
   resolveRestoredCopy,
   restoreCopySteps,
@@ -96,7 +96,7 @@ async function plan(
       ports: [...compared.ports],
     },
     observations: [...restoredCopyFacts(chosen, context), ...facts],
-    risks: [...room.risks, ...damagedBackupRisks(backup)],
+    risks: [...room.risks, ...doubtfulBackupRisks(backup)],
     steps: [
       ...restoreCopySteps(guest, chosen, context),
       startStep(copy, { undo: true, seconds: 180 }),

@@ -41,6 +41,7 @@ import { restoredDisksCheck } from './restored-disks.ts';
 import { rootOnlyCheck } from './root-only.ts';
 import { sameAddressCheck } from './same-address.ts';
 import { secondCopyCheck } from './second-copy.ts';
+import { sharedNumberCheck } from './shared-number.ts';
 import { sizesFitCheck } from './sizes-fit.ts';
 import { sizesForHaCheck } from './sizes-for-ha.ts';
 import { snapshotsEndCheck } from './snapshots-end.ts';
@@ -102,6 +103,7 @@ export const checks: readonly PlanCheck[] = [
   protectedDiskCheck,
   mountPointCheck,
   usedNumberCheck,
+  sharedNumberCheck,
   prunedBackupsCheck,
   failoverPrunesCheck,
   backupsEndCheck,

@@ -1,3 +1,4 @@
+import { isOwnBackup } from '../../src/core/backup-owner.ts';
 import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
@@ -203,8 +204,9 @@ function describeDeletions(losses: readonly Pruning[], context: CheckContext) {
 }
 
 /** A destroyed guest comes back, and each run of its job replaces one backup by a new one, as it did before. */
-const goesOnAsBefore = ({ guest, first }: Pruning, { changes }: CheckContext): boolean =>
+const goesOnAsBefore = ({ guest, first, later }: Pruning, { changes }: CheckContext): boolean =>
   first.length <= 1 &&
+  [...first, ...later].every(isOwnBackup) &&
   changes.some((change) => change.kind === 'create' && change.vmid === guest.vmid && restoresOwnVmid(change));
 
 const isMadeOrRecovered = ({ vmid }: Guest, { changes }: CheckContext): boolean =>

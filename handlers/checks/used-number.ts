@@ -15,9 +15,11 @@ export const usedNumberCheck = defineCheck({
       .filter((change) => change.kind === 'replication')
       .flatMap(({ target }) => target ?? []);
     const { byVmid, unread } = await readVmidTraces(context, [...changes.map(({ node }) => node), ...replicas]);
+    const shared = await context.everything.sharedVmids?.();
     const risks = changes.flatMap(({ vmid }) => {
       const traces = byVmid.get(vmid);
-      if (!traces) return [];
+      // The check shared-number speaks of a number that another cluster still uses.
+      if (!traces || (shared?.storageByVmid.has(vmid) && traces.every(({ kind }) => kind === 'backup'))) return [];
       const left = [...Map.groupBy(traces, describePlace)].map(([place, group]) =>
         describeTraces(place, group, context.zone),
       );

@@ -1,3 +1,4 @@
+import { isOwnBackup } from '../../src/core/backup-owner.ts';
 import type { Backup, BackupJob, GuestDetail, Storage, Volume } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { longestGapBetweenRuns } from '../../src/core/pve/backup-jobs.ts';
@@ -30,8 +31,11 @@ export function isFirstBackupDue(createdAt: number, jobs: readonly BackupJob[], 
 /** A backup whose verification failed does not count. */
 export const isUsableBackup = (backup: Backup): boolean => backup.verified !== 'failed' && backup.at > 0;
 
+/** Neither does one that is, or may be, of another cluster's guest. */
+export const countsAsBackup = (backup: Backup): boolean => isUsableBackup(backup) && isOwnBackup(backup);
+
 export function newestUsableBackup(backups: readonly Backup[]): Backup | undefined {
-  return backups.filter(isUsableBackup).toSorted((a, b) => b.at - a.at)[0];
+  return backups.filter(countsAsBackup).toSorted((a, b) => b.at - a.at)[0];
 }
 
 /** Names the disks and mounts that vzdump leaves out, as `mp0 /srv/data`. */

@@ -43,7 +43,7 @@ async function isVisible(guest: Guest, { reader }: PlanContext): Promise<boolean
 
 /**
  * Takes the vmid that was asked for, else the one planned before, else the smallest free one for which each of `patterns`
- * gives a free address. One of `avoid` is taken only when there is no other.
+ * gives a free address. One of `avoid` is taken only when there is no other, and one of another cluster never.
  */
 export async function chooseFreeVmid(
   wanted: number | undefined,
@@ -54,8 +54,10 @@ export async function chooseFreeVmid(
 ): Promise<number> {
   if (wanted !== undefined) return requireFreeVmid(wanted, addresses, context, what);
   const before = previouslyPlannedVmid(context);
+  const ofOtherClusters = await readVmidsOfOtherClusters(context);
   if (
     before !== undefined &&
+    !ofOtherClusters.has(before) &&
     (await context.everything.vmidFree(before)) &&
     hasFreeAddresses(before, addresses, context)
   ) {
@@ -73,7 +75,7 @@ export async function chooseFreeVmid(
       });
     }
   }
-  for (const vmid of reservedVmids(context)) skip.add(vmid);
+  for (const vmid of reservedVmids(context).union(ofOtherClusters)) skip.add(vmid);
   const range = last === undefined ? undefined : ([first, last] as const);
   const nextVmidExcept = (excluded: ReadonlySet<number>) => context.everything.nextVmid(excluded, range);
   if (avoid.size > 0) {
@@ -101,6 +103,11 @@ export function reservedVmids({ reader, reserved }: PlanContext): ReadonlySet<nu
     if (cluster === reader.name) vmids.add(Number(vmid));
   }
   return vmids;
+}
+
+/** Returns the vmids that are in use or reserved in the clusters that share a backup storage with this one. */
+export async function readVmidsOfOtherClusters({ everything }: PlanContext): Promise<ReadonlySet<number>> {
+  return new Set((await everything.sharedVmids?.())?.storageByVmid.keys());
 }
 
 /** A group of an IPv6 address has four digits. */

@@ -1,3 +1,4 @@
+import { isOwnBackup } from '../../src/core/backup-owner.ts';
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { Card, Fact } from '../../src/core/card.ts';
 import type {
@@ -31,6 +32,7 @@ import { toSeconds } from '../../src/core/time-units.ts';
 import { copiedDisks, diskCopyStatusOf, wereCopiesSearched } from '../../src/core/zfs-copies.ts';
 import { type GuestBackups, nameStorages } from '../backup/inventory/guest-backups.ts';
 import { describeLastKnownBackup } from '../backup/inventory/known-backups.ts';
+import { describeUnknownOwner, findNewerOfUnknownOwner } from '../backup/inventory/owners.ts';
 import { bindMountWarning } from '../cards/bind-mounts.ts';
 import { graphCard, graphOffers } from '../cards/graphs.ts';
 import { lastSeenGuestList, requireLastSeenNode } from '../cluster/last-seen/cards.ts';
@@ -278,12 +280,15 @@ function replicationText(
 
 export function describeLastBackup({ backups, unread }: GuestBackups, now: number): string {
   const newest = newestUsableBackup(backups);
+  const doubtful = findNewerOfUnknownOwner(backups);
   if (newest) {
-    const found = `${formatAge(now - newest.at)} ago on ${newest.storage}, ${formatBytes(newest.size)}`;
+    let found = `${formatAge(now - newest.at)} ago on ${newest.storage}, ${formatBytes(newest.size)}`;
+    if (doubtful) found += `; ${describeUnknownOwner(doubtful)}`;
     return unread.length > 0 ? `${found}; ${nameStorages(unread)} could not be read` : found;
   }
+  if (doubtful) return `unknown: ${describeUnknownOwner(doubtful)}`;
   if (unread.length > 0) return `unknown: ${nameStorages(unread)} could not be read`;
-  return backups.length > 0 ? 'only DAMAGED ones: their verification failed' : 'none found';
+  return backups.some(isOwnBackup) ? 'only DAMAGED ones: their verification failed' : 'none found';
 }
 
 /**

@@ -43,6 +43,8 @@ export async function readVmidTraces(
   { everything }: Pick<PlanContext, 'everything'>,
   relevantNodes: readonly string[],
 ): Promise<VmidTraces> {
+  // Whoever asks for traces needs the numbers of other clusters next, so both are read side by side.
+  void Promise.allSettled([everything.sharedVmids?.()]);
   const found = (await Promise.all([tracesOnStorages(everything, relevantNodes), tracesInJobs(everything)])).flat();
   const traces = found.filter((finding) => finding.kind !== 'unread');
   const unread = found.filter((finding) => finding.kind === 'unread').map(({ name }) => name);

@@ -1,3 +1,4 @@
+import { guestTypeOfBackup } from '../core/backup-owner.ts';
 import { asOptional } from '../core/bystanders.ts';
 import type { Backup, ClusterReader, Guest, GuestType } from '../core/cluster.ts';
 import { Failed, fail } from '../core/failure.ts';
@@ -10,7 +11,10 @@ interface BackupOnNode extends Backup {
   readonly node: string;
 }
 
-const typeOf = ({ volid }: Backup): GuestType => (/vzdump-qemu-|:backup\/vm\//.test(volid) ? 'qemu' : 'lxc');
+const typeOf = ({ volid }: Backup): GuestType => guestTypeOfBackup(volid);
+
+/** A number means the guest that this cluster had, and that of another cluster only where there was none. */
+const otherClustersLast = ({ owner }: Backup): number => Number(owner === 'another-cluster');
 
 /** Finds destroyed guests by number or name. A name is searched in the notes of backups, and confirmed in the backup itself. */
 export async function findDestroyedGuests(
@@ -27,8 +31,9 @@ export async function findDestroyedGuests(
     (type === undefined || typeOf(backup) === type) &&
     (String(backup.vmid) === typed || (typed !== '' && backup.notes?.toLowerCase().includes(typed)));
   const newest = new Map<number, BackupOnNode>();
-  for (const backup of await listBackups(reader, nodes, unreadable)) {
-    if (fits(backup) && backup.at > (newest.get(backup.vmid)?.at ?? 0)) newest.set(backup.vmid, backup);
+  const fitting = (await listBackups(reader, nodes, unreadable)).filter(fits);
+  for (const backup of fitting.sort((a, b) => otherClustersLast(a) - otherClustersLast(b) || b.at - a.at)) {
+    if (backup.at > 0 && !newest.has(backup.vmid)) newest.set(backup.vmid, backup);
   }
   const found: Guest[] = [];
   for (const backup of newest.values()) {

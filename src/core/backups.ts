@@ -1,3 +1,4 @@
+import type { OtherOwner } from './backup-owner.ts';
 import type { GuestSetup } from './guests.ts';
 import type { BackupRetention } from './pve/retention.ts';
 
@@ -14,6 +15,8 @@ export interface Backup {
   readonly verified?: 'ok' | 'failed';
   /** Backup jobs usually write the name of the guest here. */
   readonly notes?: string;
+  /** It is set where the backup is, or may be, of another cluster's guest with the same vmid. */
+  readonly owner?: OtherOwner | undefined;
 }
 
 /** `storage` is Proxmox's own list. The others stand in where the bot's token may not read that. */
@@ -42,7 +45,7 @@ export interface BackupStorage {
 }
 
 /** A storage on a server, which other clusters may use too. */
-export type RemoteStorage = Pick<BackupStorage, 'id' | 'type' | 'settings'>;
+export type RemoteStorage = Pick<BackupStorage, 'id' | 'type' | 'settings'> & { readonly takesBackups?: boolean };
 
 export interface BackupJob {
   readonly id: string;

@@ -1,3 +1,4 @@
+import type { SharedVmids } from './backup-owner.ts';
 import type {
   ArchivedGuest,
   Backup,
@@ -129,6 +130,8 @@ export interface ClusterReader {
    */
   nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number>;
   vmidFree(vmid: number): Promise<boolean>;
+  /** Only the readers of a running bot know other clusters, and the view of a person leaves this out. */
+  sharedVmids?: (() => Promise<SharedVmids>) | undefined;
   replicationJobs(): Promise<readonly ReplicationJob[]>;
   /** The state of the jobs whose guests are on that node now. */
   replicationState(node: string): Promise<readonly ReplicationState[]>;

@@ -1,3 +1,4 @@
+import type { Backup } from './backups.ts';
 /**
  * One line of a guest's configuration. If `next` is there, that value waits for the next start of the guest, and `now`
  * applies until then. A `next` of null goes back to the default.
@@ -18,7 +19,7 @@ export function settingAtNextStart(settings: GuestSettings, key: string): string
 }
 
 /** A disk, backup, template or other item on a storage. */
-export interface StoredVolume {
+export interface StoredVolume extends Pick<Backup, 'notes' | 'owner'> {
   readonly volid: string;
   /** The content type of Proxmox: `rootdir`, `images`, `backup`, `vztmpl`, `iso` … */
   readonly content: string;

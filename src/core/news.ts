@@ -1,4 +1,5 @@
 import type { Wording } from './advice.ts';
+import type { ForeignGuest } from './backup-owner.ts';
 import type { CommandOffer } from './card.ts';
 import type { ClusterSite } from './locations.ts';
 import type { DataLoss, GuestName, NewsFacts } from './news-facts.ts';
@@ -31,6 +32,8 @@ export interface Observation {
   readonly error?: string;
   /** This list of backups was made from task logs: from all that there are, or only from some. */
   readonly fromLogs?: 'all' | 'some';
+  /** With a list of backups come the guests of the other clusters that have the same storage. */
+  readonly foreignGuests?: readonly ForeignGuest[];
   /** The IANA time zone in which mails write their times, if that is known. */
   readonly zone?: string;
 }

@@ -1,3 +1,4 @@
+import { isOwnBackup } from '../../../src/core/backup-owner.ts';
 import type { Backup, BackupJob, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
@@ -86,9 +87,10 @@ export async function assertBelowBackupLimit(
   const limit = answerOf(await attempt(() => everything.backupLimit(node, id)));
   const counted = stored.filter((backup) => !backup.protected).length;
   if (limit === undefined || counted < limit) return;
+  const whose = stored.every(isOwnBackup) ? 'of it' : "under its number, which may include another cluster's";
   fail('conflict', {
     what,
-    why: `${id} keeps at most ${countOf(limit, 'backup')} of a guest, and has ${counted} of it`,
+    why: `${id} keeps at most ${countOf(limit, 'backup')} of a guest, and has ${counted} ${whose}`,
     next: 'delete one in Proxmox, protect one (it then no longer counts), or choose another storage:',
   });
 }

@@ -3,6 +3,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { describeSilentStorage } from '../../../src/core/pve/silent-storage.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { takesBackups } from '../../guest/backups.ts';
+import { confirmNewestOwners, isOfAnotherCluster } from './owners.ts';
 
 /** These functions list the backups of one guest, and never take a storage that was not read for an empty one. */
 
@@ -16,7 +17,7 @@ export interface GuestBackups {
 }
 
 export async function readGuestBackups(reader: ClusterReader, guest: GuestOnNode): Promise<GuestBackups> {
-  const backups = await reader.backups(guest);
+  const backups = await confirmNewestOwners(await reader.backups(guest), guest.node, reader);
   return { backups, unread: (await reader.unreadStorages(guest.node)).filter(takesBackups) };
 }
 
@@ -31,7 +32,7 @@ export async function readNeededBackups(
   what: string,
 ): Promise<GuestBackups> {
   const findNeeded = ({ backups, unread }: GuestBackups) =>
-    unread.filter(({ id }) => (volid === undefined ? backups.length === 0 : volid.startsWith(`${id}:`)));
+    unread.filter(({ id }) => (volid === undefined ? backups.every(isOfAnotherCluster) : volid.startsWith(`${id}:`)));
   const first = await readGuestBackups(reader, guest);
   const ids = findNeeded(first).map(({ id }) => id);
   if (ids.length === 0) return first;

@@ -1,3 +1,4 @@
+import { isOwnBackup } from '../../../src/core/backup-owner.ts';
 import type { Backup, BackupListSource, KnownBackups } from '../../../src/core/backups.ts';
 import type { ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -5,6 +6,7 @@ import { formatAge, formatBytes } from '../../../src/core/text/format.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { newestUsableBackup, takesBackups } from '../../guest/backups.ts';
 import { readGuestBackups } from './guest-backups.ts';
+import { describeUnknownOwner, findNewerOfUnknownOwner } from './owners.ts';
 import { tokenCannotSeeBackups } from './token-rights.ts';
 
 /** Cards that only show backups read them here. A plan that changes something needs Proxmox's own list. */
@@ -49,13 +51,16 @@ export async function describeLastKnownBackup(reader: ClusterReader, guest: Gues
     backups.push(...(known?.backups.filter(({ vmid }) => vmid === guest.vmid) ?? []));
   }
   const newest = newestUsableBackup(backups);
+  const doubtful = findNewerOfUnknownOwner(backups);
   if (newest) {
     const parts = [`${formatAge(now - newest.at)} ago on ${newest.storage}`, formatBackupSize(newest)];
     if (onlyLogged.includes(newest.storage)) parts.push('by its task log');
-    const found = parts.filter(Boolean).join(', ');
+    let found = parts.filter(Boolean).join(', ');
+    if (doubtful) found += `; ${describeUnknownOwner(doubtful)}`;
     return unread.length > 0 ? `${found}; ${unread.join(', ')} could not be read` : found;
   }
+  if (doubtful) return `unknown: ${describeUnknownOwner(doubtful)}`;
   if (unread.length > 0) return `unknown: ${unread.join(', ')} could not be read`;
   if (onlyLogged.length > 0) return 'unknown: none in the task logs';
-  return backups.length > 0 ? 'only DAMAGED ones: their verification failed' : 'none found';
+  return backups.some(isOwnBackup) ? 'only DAMAGED ones: their verification failed' : 'none found';
 }

@@ -1,3 +1,4 @@
+import { guestTypeOfBackup, isOwnBackup } from '../../../src/core/backup-owner.ts';
 import type { Backup, BackupJob, ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, type Failure } from '../../../src/core/failure.ts';
@@ -7,6 +8,7 @@ import { allInSlices } from '../../../src/core/slices.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { isUsableBackup } from '../../guest/backups.ts';
+import { withoutOtherClusters } from '../inventory/owners.ts';
 import { BackupStorages, backupJobStorage } from '../inventory/storages.ts';
 import { BackupExpiry, type PruningJob } from './expiry.ts';
 
@@ -132,16 +134,17 @@ async function pruningOn(
   const lost = atStake.filter((_, index) => expiryBefore[index]! - expiryAfter[index]! >= threshold);
   const atOnce = new Set(atStake.filter((_, index) => expiryAfter[index]! <= nextRun));
   const first = lost.filter((backup) => atOnce.has(backup));
-  const left = own.filter((backup) => !atOnce.has(backup));
+  const left = withoutOtherClusters(own).filter((backup) => !atOnce.has(backup));
   const areYoung =
     lost.length > 0 && atOnce.size === 0 && !isSameJob(rules, earlierRules) && expiry.wouldKeep(atStake, after);
   return {
     ...harmless,
     all: own,
-    onlyRotates: areYoung && (await stores.belongsTo(oldest, guest)),
+    onlyRotates: areYoung && lost.every(isOwnBackup) && (await stores.belongsTo(oldest, guest)),
     first,
     later: lost.filter((backup) => !atOnce.has(backup)),
-    leavesOnlyDamaged: first.some(isUsableBackup) && left.length > 0 && !left.some(isUsableBackup),
+    leavesOnlyDamaged:
+      withoutOtherClusters(first).some(isUsableBackup) && left.length > 0 && !left.some(isUsableBackup),
   };
 }
 
@@ -220,6 +223,6 @@ async function findHiddenGuests(
 
 function hiddenOwnerOf(backups: readonly Backup[], node: string): Guest {
   const { vmid, volid } = backups.reduce((newest, item) => (item.at > newest.at ? item : newest));
-  const type = /vzdump-qemu-|backup\/vm\//.test(volid) ? 'qemu' : 'lxc';
+  const type = guestTypeOfBackup(volid);
   return { vmid, type, name: 'hidden guest', node, status: 'unknown', tags: [], template: false };
 }

@@ -4,6 +4,7 @@ import type { ReadContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
 import { countOf } from '../../../src/core/text/format.ts';
+import { withoutOtherClusters } from '../../backup/inventory/owners.ts';
 import { tokenCannotSeeBackups } from '../../backup/inventory/token-rights.ts';
 import { displayPath, pathToBytes, splitPath } from '../../guest/file-paths.ts';
 import { isBackupOfType } from '../../guest/restore/pick-backup.ts';
@@ -54,7 +55,7 @@ export async function listPbsBackups(guest: Guest, context: Reader): Promise<rea
   const node = await nodeForBackupQueries(guest, context);
   const [backups, storages] = await Promise.all([reader.backups({ vmid: guest.vmid, node }), reader.storages(node)]);
   const pbs = new Set(storages.filter((storage) => storage.type === 'pbs').map(({ id }) => id));
-  return backups
+  return withoutOtherClusters(backups)
     .filter((backup) => pbs.has(backup.storage) && isBackupOfType(guest.type, backup))
     .toSorted((a, b) => b.at - a.at);
 }

@@ -86,7 +86,7 @@ async function pickVmVersion(
   }
   if (!meansServerBackup(from)) return refuseOtherSource(guest, path, from, what, context);
   const backup = await requireBackup(guest, splitFileSystem(from).backup, what, context);
-  await assertBackupOfGuest(guest, backup, what, context);
+  await assertBackupOfGuest(guest, backup, splitFileSystem(from).backup, what, context);
   const inVm = await openFileInVmBackup({ guest, backup, path, from, what }, context);
   return { source: 'backup', version: unopenedBackup(backup, guest.node), inVm };
 }
@@ -127,11 +127,11 @@ async function pickBackup(
   if (isVzdumpFile(backup.volid)) {
     const obstacle = await findVzdumpObstacle(guest, context);
     if (obstacle) refuseForObstacle(obstacle, what);
-    await assertBackupOfGuest(guest, backup, what, context);
+    await assertBackupOfGuest(guest, backup, wanted, what, context);
     return { source: 'vzdump', node: guest.node, from: backup.volid, path };
   }
   // Both are asked side by side, but whose backup it is counts first.
-  const ownerCheck = assertBackupOfGuest(guest, backup, what, context);
+  const ownerCheck = assertBackupOfGuest(guest, backup, wanted, what, context);
   const search = findVersionInBackup(guest, backup, path, context);
   await Promise.allSettled([ownerCheck, search]);
   await ownerCheck;
@@ -148,13 +148,22 @@ async function pickBackup(
 async function assertBackupOfGuest(
   guest: Guest,
   backup: Backup,
+  wanted: string,
   what: string,
   { reader }: FileReadContext,
 ): Promise<void> {
   const owner = await reader.backupOwner(await nodeForBackupQueries(guest, { reader }), backup.volid);
-  if (owner.name === guest.name) return;
+  const hasItsName = owner.name === guest.name;
+  // A guest of another cluster may have the same name too. Who gives the id of a backup means that very one.
+  if (hasItsName && (!backup.owner || wanted === backup.volid)) return;
   const { mac } = await reader.guestDetail(guest);
   if (mac !== undefined && mac === owner.mac) return;
+  if (backup.owner)
+    fail('changed', {
+      what,
+      why: `${backupVersionName(backup)} may be of another cluster's ${containerOrVm(guest)} with the number ${guest.vmid}`,
+      next: hasItsName ? `if you mean that backup, name it: from:${backup.volid}` : 'choose another version',
+    });
   fail('changed', {
     what,
     why: `${backupVersionName(backup)} is of another ${containerOrVm(guest)}, ${owner.name ?? 'without a name'}, which had the number ${guest.vmid} then`,

@@ -6,6 +6,7 @@ import { allInSlices } from '../../../src/core/slices.ts';
 import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { readGuestBackups } from '../../backup/inventory/guest-backups.ts';
+import { isOfAnotherCluster, withoutOtherClusters } from '../../backup/inventory/owners.ts';
 import { tokenCannotSeeBackups } from '../../backup/inventory/token-rights.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { takesBackups } from '../../guest/backups.ts';
@@ -21,7 +22,7 @@ type Sources = Pick<ReadContext, 'reader' | 'nodes'>;
 export async function listVzdumpFiles(guest: Guest, sources: Sources): Promise<readonly Backup[]> {
   if (guest.type !== 'lxc') return [];
   const backups = await sources.reader.backups({ vmid: guest.vmid, node: await nodeForBackupQueries(guest, sources) });
-  return backups.filter(({ volid }) => isVzdumpFile(volid));
+  return withoutOtherClusters(backups).filter(({ volid }) => isVzdumpFile(volid));
 }
 
 export async function findVzdumpVersions(
@@ -62,6 +63,10 @@ export async function unlistedStorageLines(guest: Guest, sources: Sources): Prom
     else if (type !== 'pbs' && backups.length === 0 && (await tokenCannotSeeBackups(reader, id)))
       lines.push(`backups on ${id}: the bot's token may not open them`);
   }
+  const foreign = backups.filter(isOfAnotherCluster).length;
+  if (foreign > 0) lines.push(`${countOf(foreign, 'backup')} of another cluster's guest with the same number`);
+  if (backups.some(({ owner }) => owner === 'unknown'))
+    lines.push("whose some of the backups are: they may be of another cluster's guest with the same number");
   const renamed = backups.filter(({ volid }) => volid.includes('/vzdump-lxc-') && !isVzdumpFile(volid));
   if (guest.type === 'lxc' && renamed.length > 0)
     lines.push(

@@ -4,6 +4,7 @@ import type { ReadContext } from '../../../src/core/command.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { withoutOtherClusters } from '../../backup/inventory/owners.ts';
 import { isBackupOfType } from '../../guest/restore/pick-backup.ts';
 import { refuseForObstacle } from '../restore/obstacles.ts';
 import { type RestoreObstacle, versionOptions } from '../restore/offers.ts';
@@ -28,7 +29,7 @@ export const CLONE_SNAPSHOT = 'clone the VM from a snapshot (in Proxmox: More, C
 export async function listOtherBackups(guest: Guest, context: Reader): Promise<readonly Backup[]> {
   const all = await context.reader.backups({ vmid: guest.vmid, node: await nodeForBackupQueries(guest, context) });
   const onServer = new Set((await listPbsBackups(guest, context)).map(({ volid }) => volid));
-  return all
+  return withoutOtherClusters(all)
     .filter((backup) => isBackupOfType(guest.type, backup) && !onServer.has(backup.volid))
     .toSorted((a, b) => b.at - a.at);
 }

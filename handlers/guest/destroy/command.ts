@@ -15,6 +15,7 @@ import { cardText, cardTextAsString, commandText } from '../../../src/core/text/
 import { formatAge } from '../../../src/core/text/format.ts';
 import { HOUR, toSeconds } from '../../../src/core/time-units.ts';
 import { type GuestBackups, nameStorages, readGuestBackups } from '../../backup/inventory/guest-backups.ts';
+import { describeUnknownOwner, findNewerOfUnknownOwner, isOfAnotherCluster } from '../../backup/inventory/owners.ts';
 import { guestTarget, previewCard, resultCard } from '../../cards/change-cards.ts';
 import { type Attempt, answerOf, attempt, describeAttempt } from '../../cluster/reading/attempt.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
@@ -221,7 +222,8 @@ function diskText({ key, volid, size }: Volume): string {
   return text;
 }
 
-const hasNone = ({ backups, unread }: GuestBackups): boolean => backups.length === 0 && unread.length === 0;
+const hasNone = ({ backups, unread }: GuestBackups): boolean =>
+  backups.every(isOfAnotherCluster) && unread.length === 0;
 
 function backupFacts(backups: Attempt<GuestBackups>, now: number): readonly Fact[] {
   // Where there is no backup, a risk says so already.
@@ -288,7 +290,10 @@ function backupAgeRisks(read: GuestBackups | undefined, now: number): readonly P
   if (newest && now - newest.at <= RECENT_SECONDS) return [];
   if (unread.length > 0)
     return [{ code, says: `Whether there is a recent backup is unknown: ${nameStorages(unread)} could not be read.` }];
-  if (backups.length === 0) return [{ code, says: 'NO backup was found.' }];
+  const doubtful = findNewerOfUnknownOwner(backups);
+  if (doubtful && now - doubtful.at <= RECENT_SECONDS)
+    return [{ code, says: `Whether there is a recent backup is unknown: ${describeUnknownOwner(doubtful)}.` }];
+  if (hasNone(read)) return [{ code, says: 'NO backup was found.' }];
   if (!newest) return [{ code, says: 'NO usable backup was found.' }];
   return [{ code, says: `The last successful backup is ${formatAge(now - newest.at)} old.` }];
 }

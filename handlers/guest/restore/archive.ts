@@ -49,11 +49,18 @@ export function assertBackupIsOfGuest(
   guest: Guest,
   detail: GuestDetail | undefined,
   archived: ArchivedGuest,
-  { at }: Backup,
+  { at, owner }: Backup,
   what: string,
 ): void {
   if (archived.name === guest.name || (archived.mac !== undefined && archived.mac === detail?.mac)) return;
   const day = new Date(toMs(at)).toISOString().slice(0, 10);
+  // Its name is left out, since the asker may not be allowed to see the guests of that cluster.
+  if (owner)
+    fail('changed', {
+      what,
+      why: `The backup of ${day} is of another guest with the number ${guest.vmid}, ${owner === 'unknown' ? 'perhaps ' : ''}in another cluster`,
+      next: `choose one of its own: {root}backup list vmid:${guest.vmid}; if you may see that guest's data, restore it in Proxmox`,
+    });
   fail('changed', {
     what,
     why: `The backup of ${day} is of another guest, ${archived.name ?? 'without a name'}, which had the number ${guest.vmid} then`,

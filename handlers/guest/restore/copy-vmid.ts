@@ -4,7 +4,7 @@ import { Failed } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
 import { deriveAddress, type GuestAddress } from '../address.ts';
 import { findFreeAddressInRange } from '../free-address.ts';
-import { chooseFreeVmid, reservedVmids } from '../hostname-and-vmid.ts';
+import { chooseFreeVmid, readVmidsOfOtherClusters, reservedVmids } from '../hostname-and-vmid.ts';
 import { readRoutedAddresses } from '../routed-addresses.ts';
 import {
   NO_TAKEN_ADDRESSES,
@@ -75,7 +75,7 @@ export async function chooseTemporaryVmid(
   } catch (error) {
     if (!(error instanceof Failed) || error.failure.kind !== 'conflict' || defaults.ct.range) throw error;
   }
-  const reserved = reservedVmids(context);
+  const reserved = reservedVmids(context).union(await readVmidsOfOtherClusters(context));
   const planned = previous?.intent.vmid;
   if (planned !== undefined && !reserved.has(planned) && (await everything.vmidFree(planned))) return { vmid: planned };
   return { vmid: await everything.nextVmid(reserved.union(avoid)) };

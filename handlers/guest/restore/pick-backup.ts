@@ -1,3 +1,4 @@
+import { isOwnBackup, notesMention } from '../../../src/core/backup-owner.ts';
 import type { Fact } from '../../../src/core/card.ts';
 import type { Backup, Guest, Node } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
@@ -8,6 +9,7 @@ import { mapWithLimit } from '../../../src/core/slices.ts';
 import { formatIsoDateTime } from '../../../src/core/text/format.ts';
 import { DAY, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { nameStorages, readGuestBackups, readNeededBackups } from '../../backup/inventory/guest-backups.ts';
+import { confirmOwner, isOfAnotherCluster, withoutOtherClusters } from '../../backup/inventory/owners.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
@@ -38,9 +40,7 @@ export async function findNodeWithBackup(
   const isUsable = up.includes(guest.node) && !emptied.has(guest.node);
   const hasBackupIn = async (list: () => Promise<readonly Backup[]>) => {
     const found = await attempt(list);
-    return (
-      'value' in found && found.value.some((backup) => backup.vmid === guest.vmid && isBackupOfType(guest.type, backup))
-    );
+    return 'value' in found && (await backupsMeantBy(guest, found.value, context)).length > 0;
   };
   if (isUsable && (await hasBackupIn(() => reader.backups(guest)))) return guest.node;
   const others = up.filter((name) => name !== guest.node && !emptied.has(name));
@@ -72,16 +72,17 @@ export async function pickBackup(
 ): Promise<Backup> {
   const volid = wanted?.includes(':backup/') ? wanted : context.previous?.intent.backup;
   const { backups: all } = await readNeededBackups(context.reader, { vmid: guest.vmid, node }, volid, what);
-  const ofType = all.filter((backup) => isBackupOfType(guest.type, backup));
-  if (wanted?.includes(':backup/')) return requireBackupByVolid(wanted, guest, node, all, what, context);
+  const confirm = (backup: Backup) => confirmOwner(backup, node, context.reader);
+  if (wanted?.includes(':backup/')) return confirm(requireBackupByVolid(wanted, guest, node, all, what, context));
+  const ofType = await backupsMeantBy(guest, all, context);
   const [first] = ofType;
-  if (!first) return refuseWithoutBackup(guest, node, what);
+  if (!first) return refuseWithoutBackup(guest, node, all, what);
   // What was approved stays, though there may be a newer one by now.
   const approved = ofType.find(({ volid }) => volid === context.previous?.intent.backup);
-  if (approved) return approved;
+  if (approved) return confirm(approved);
   if (wanted === undefined || wanted === 'latest') {
     return (
-      newestUsableBackup(ofType) ??
+      (await newestToRestore(ofType, confirm)) ??
       fail('conflict', {
         what,
         why: 'All its backups are damaged: their verification failed',
@@ -91,9 +92,32 @@ export async function pickBackup(
   }
   const range = timeRangeOf(wanted, what, context);
   return (
-    newestUsableBackup(ofType.filter(({ at }) => at >= range.from && at <= range.to)) ??
-    refuseTime(ofType, what, context)
+    (await newestToRestore(
+      ofType.filter(({ at }) => at >= range.from && at <= range.to),
+      confirm,
+    )) ?? refuseTime(ofType, what, context)
   );
+}
+
+/** The backups of another cluster are meant only by somebody who asks for its guest, under a number that is free here. */
+async function backupsMeantBy(guest: Guest, all: readonly Backup[], { reader }: PlanContext) {
+  const ofVmid = all.filter((backup) => backup.vmid === guest.vmid && isBackupOfType(guest.type, backup));
+  const named = ofVmid.filter((backup) => isOfAnotherCluster(backup) && notesMention(backup.notes, guest.name));
+  if (named.length > 0 && (await reader.guests()).every(({ vmid }) => vmid !== guest.vmid)) return named;
+  return withoutOtherClusters(ofVmid);
+}
+
+/** Each costs a call. So many reach back a night where 17 clusters share a number. */
+const MAX_OPENED = 17;
+
+/** One whose owner stays unknown is taken only where none is known to be the guest's own, and the card then says so. */
+async function newestToRestore(backups: readonly Backup[], confirm: (backup: Backup) => Promise<Backup>) {
+  const usable = backups.filter(isUsableBackup).toSorted((a, b) => b.at - a.at);
+  for (const backup of usable.slice(0, MAX_OPENED)) {
+    const confirmed = await confirm(backup);
+    if (isOwnBackup(confirmed)) return confirmed;
+  }
+  return newestUsableBackup(usable) ?? usable[0];
 }
 
 /** A storage that was not read may have a backup that fits better. Once it answers, what was approved stays. */
@@ -142,10 +166,11 @@ function requireBackupByVolid(
   });
 }
 
-function refuseWithoutBackup(guest: Guest, node: string, what: string): never {
+function refuseWithoutBackup(guest: Guest, node: string, all: readonly Backup[], what: string): never {
+  const others = all.some(isOfAnotherCluster) ? ": those under its number are of another cluster's guest" : '';
   return fail('not-found', {
     what,
-    why: `${node} has no backup of ${guestLabel(guest)} that the bot may read`,
+    why: `${node} has no backup of ${guestLabel(guest)} that the bot may read${others}`,
     next: `see where there are any: {root}backup list vmid:${guest.vmid}; those on a storage of another node need node:`,
   });
 }

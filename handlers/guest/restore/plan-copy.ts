@@ -18,6 +18,7 @@ import {
   formatIsoDateTimeWithZone,
 } from '../../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { otherOwnerRisks } from '../../backup/inventory/owners.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
@@ -190,7 +191,7 @@ export async function planRestoreAsCopy(
     title: `Restore ${restored} on ${copy.node}, as ${copy.vmid} ${copy.name}`,
     intent,
     observations: restoredCopyFacts(chosen, context),
-    risks: [...room.risks, ...damagedBackupRisks(backup), ...networkRisks(chosen)],
+    risks: [...room.risks, ...doubtfulBackupRisks(backup), ...networkRisks(chosen)],
     steps,
     ...copyGuardsAndLocks(chosen, context.reader.name),
   };
@@ -292,9 +293,13 @@ function refuseStart(
   });
 }
 
-export function damagedBackupRisks(backup: Backup): readonly PlanRisk[] {
-  if (isUsableBackup(backup)) return [];
-  return [{ code: 'damaged-backup', says: 'The backup server found this backup DAMAGED: data may be missing.' }];
+export function doubtfulBackupRisks(backup: Backup): readonly PlanRisk[] {
+  const ofOwner = otherOwnerRisks(backup);
+  if (isUsableBackup(backup)) return ofOwner;
+  return [
+    ...ofOwner,
+    { code: 'damaged-backup', says: 'The backup server found this backup DAMAGED: data may be missing.' },
+  ];
 }
 
 function networkRisks({ copy, network, start }: ResolvedCopy): readonly PlanRisk[] {

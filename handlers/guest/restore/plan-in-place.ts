@@ -32,7 +32,7 @@ import type { BaseRestoreIntent, GuestRestoreIntent, InPlaceIntent } from './int
 import { displayRawLines, emptyDisks, rawLinesAddedSince, rawLinesNotRestored } from './left-out.ts';
 import { jobsBrokenByRestore, oldCopiesIntent, planKeepingOldCopies } from './old-copies.ts';
 import { findNodeWithBackup, pickBackup, unreadBackupFacts } from './pick-backup.ts';
-import { damagedBackupRisks, type RestoreRequest } from './plan-copy.ts';
+import { doubtfulBackupRisks, type RestoreRequest } from './plan-copy.ts';
 import { planSafetyBackup, prefetchForSafetyBackup } from './safety-backup.ts';
 import { chooseRestoreStorage } from './storage.ts';
 
@@ -218,7 +218,7 @@ async function chooseSource(
     unread: await unreadBackupFacts({ vmid: guest.vmid, node: node.name }, wanted.from, context),
     storage: room.storage,
     guards: [onlineGuard, ...room.guards],
-    risks: [...room.risks, ...damagedBackupRisks(backup)],
+    risks: [...room.risks, ...doubtfulBackupRisks(backup)],
     params: paramsOf(guest, archived, room.storage.id, wanted.storage === undefined ? storages : []),
   };
 }

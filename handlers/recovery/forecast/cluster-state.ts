@@ -200,6 +200,10 @@ async function newestBackups(
   }
   const isAway = ({ id, shared, disabled, content }: Storage) =>
     shared && !disabled && content.includes('backup') && !asked.has(id);
+  const areOwnersKnown = all.every(({ owner, vmid }) => owner !== 'unknown' || newest.has(vmid));
   const areAllAsked = ![...storages.values()].flat().some(isAway);
-  return { newest, isComplete: areAllAsked && lists.every((list) => list !== undefined && list.source !== 'logs') };
+  return {
+    newest,
+    isComplete: areAllAsked && areOwnersKnown && lists.every((list) => list !== undefined && list.source !== 'logs'),
+  };
 }

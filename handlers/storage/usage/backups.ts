@@ -1,6 +1,7 @@
 import type { StoredVolume } from '../../../src/core/guest-settings.ts';
 import { countOf, formatAge } from '../../../src/core/text/format.ts';
 import { DAY } from '../../../src/core/time-units.ts';
+import { OWNER_NOTES } from '../../backup/inventory/owners.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { pvesmFreeCommands, type StorageScan, totalVolumeSize, type UsageRow } from './row.ts';
 
@@ -12,11 +13,22 @@ const ALWAYS_KEPT = 3;
 /** Returns the rows for the backups that one vmid has on a storage. */
 export async function backupUsage(
   vmid: number | undefined,
-  backups: readonly StoredVolume[],
+  all: readonly StoredVolume[],
   now: number,
   scan: StorageScan,
 ): Promise<readonly UsageRow[]> {
-  const label = await describeOwner(vmid, scan);
+  const { own = [], ...others } = Object.groupBy(all, ({ owner }) => owner ?? 'own');
+  // The backups of another cluster are never offered for deletion, and do not count as newer ones either.
+  const rows = Object.entries(others).map(([owner, group]): UsageRow => {
+    const whose = owner === 'unknown' ? OWNER_NOTES.unknown : OWNER_NOTES['another-cluster'];
+    const what = `${countOf(group.length, 'backup')} under ${vmid ?? 'no number'}, ${whose}`;
+    return { what, bytes: totalVolumeSize(group), ...(scan.storage.type === 'pbs' && { upTo: true }) };
+  });
+  if (own.length === 0) return rows;
+  return [...ownBackupUsage(await describeOwner(vmid, scan), own, now, scan), ...rows];
+}
+
+function ownBackupUsage(label: string, backups: readonly StoredVolume[], now: number, scan: StorageScan): UsageRow[] {
   // Backup Server stores equal blocks once, and prunes by its own rules.
   if (scan.storage.type === 'pbs')
     return [{ what: `${countOf(backups.length, 'backup')} of ${label}`, bytes: totalVolumeSize(backups), upTo: true }];

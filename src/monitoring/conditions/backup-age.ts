@@ -1,4 +1,5 @@
 import { type Wording, worded } from '../../core/advice.ts';
+import { UNKNOWN_OWNER_LINE } from '../../core/backup-owner.ts';
 import type { CardText } from '../../core/card.ts';
 import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/news.ts';
 import { backupJobIncludes, longestGapBetweenRuns } from '../../core/pve/backup-jobs.ts';
@@ -43,6 +44,8 @@ interface OldBackup {
   readonly lastAt: number | undefined;
   readonly isStorageEmpty: boolean;
   readonly isFromLogs: boolean;
+  /** There is a newer backup, which may be another cluster's. */
+  readonly isOwnerUnknown: boolean;
 }
 
 /** An older list of a storage proves nothing about now. */
@@ -180,10 +183,16 @@ function findOldBackups(
     const age = at - Math.max(lastAt ?? monitoredSince, oldestJobSince);
     return age > allowedAge && (lastAt === undefined || !isFromLastDueRun(memory, jobs, lastAt, at));
   };
+  const unknownOwner = new Set(memory.unknownOwner?.[storage]);
   const isFromLogs = memory.logged?.[storage] === true;
-  return guests
-    .filter(isTooOld)
-    .map((guest) => ({ guest, storage, lastAt: lastBackups[guest.vmid], isStorageEmpty, isFromLogs }));
+  return guests.filter(isTooOld).map((guest) => ({
+    guest,
+    storage,
+    lastAt: lastBackups[guest.vmid],
+    isStorageEmpty,
+    isFromLogs,
+    isOwnerUnknown: unknownOwner.has(guest.vmid),
+  }));
 }
 
 function describeOldBackups(
@@ -207,6 +216,7 @@ function describeOldBackups(
   }
   if (backups.some(({ isFromLogs }) => isFromLogs))
     lines.push('This is by the task logs. The bot cannot see which backups exist.');
+  if (backups.some(({ isOwnerUnknown }) => isOwnerUnknown)) lines.push(UNKNOWN_OWNER_LINE);
   const advice = { id: 'check-backup-job', says: 'check the backup job in Proxmox, Datacenter → Backup.', needs: [] };
   return worded(cardText`${title}: ${guestList(guests, 2)}`, lines, advice);
 }

@@ -1,3 +1,6 @@
+import { type BackupCandidate, type ForeignGuest, isOwnBackup, judgeBackupOwners } from '../../../core/backup-owner.ts';
+import { cachePerObject } from '../../../core/cache-per-object.ts';
+import type { Observation } from '../../../core/news.ts';
 import { StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
 import { oncePerAnswerInSteps, readableRowsInSteps } from '../read-answers.ts';
 
@@ -16,6 +19,8 @@ export interface ArchiveMemory {
   empty?: Record<string, { since: number; at: number }>;
   /** These storages are known only from task logs. */
   logged?: Record<string, true>;
+  /** These guests have a backup on that storage that is newer than their own, and of which nobody can tell the owner. */
+  unknownOwner?: Record<string, number[]>;
 }
 
 type Archive = StorageContentRow & { ctime: number };
@@ -25,7 +30,7 @@ export const archiveRows = oncePerAnswerInSteps(function* (data) {
   return content.filter((row): row is Archive => row.ctime !== undefined);
 });
 
-interface Listing {
+interface Listing extends Pick<Observation, 'cluster' | 'foreignGuests'> {
   readonly node: string;
   readonly storage: string;
   readonly data: unknown;
@@ -36,11 +41,24 @@ interface Listing {
 
 const hasFailedVerification = ({ verification }: Archive): boolean => verification?.state === 'failed';
 
-export function rememberArchives(
-  memory: ArchiveMemory,
-  { node, storage, data, at, vmid: onlyVmid }: Listing,
-  guests: Readonly<Record<number, { readonly name?: string }>>,
-): void {
+type Guests = Readonly<Record<number, BackupCandidate>>;
+
+const groupByVmid = cachePerObject((guests: readonly ForeignGuest[]) => Map.groupBy(guests, ({ vmid }) => vmid));
+
+/** Says whose the archives of one vmid are, as commands do. */
+export function judgeArchives(
+  archives: readonly Archive[],
+  vmid: number,
+  { cluster, foreignGuests }: Pick<Listing, 'cluster' | 'foreignGuests'>,
+  guests: Guests,
+) {
+  const backups = archives.map((archive) => ({ ...archive, at: archive.ctime }));
+  const ours = guests[vmid] && { name: guests[vmid].name, cluster };
+  return judgeBackupOwners(backups, ours, (foreignGuests && groupByVmid(foreignGuests).get(vmid)) ?? []);
+}
+
+export function rememberArchives(memory: ArchiveMemory, listing: Listing, guests: Guests): void {
+  const { node, storage, data, at, vmid: onlyVmid } = listing;
   const groups = [...Map.groupBy(archiveRows(data), vmidOfBackup)];
   const archivesByGuest = groups.filter((group): group is [number, Archive[]] => group[0] !== undefined);
   const isWholeList = onlyVmid === undefined;
@@ -58,20 +76,27 @@ export function rememberArchives(
   }
 
   const newest: Record<number, number> = {};
+  const withoutAny: number[] = [];
+  const unknownOwner = new Set(isWholeList ? [] : memory.unknownOwner?.[storage]?.filter((vmid) => vmid !== onlyVmid));
   for (const [vmid, archives] of archivesByGuest) {
-    for (const archive of archives) {
-      if (hasFailedVerification(archive) || archive.ctime < (newest[vmid] ?? memory.since[vmid] ?? 0)) continue;
-      if (!isOfAnotherCluster(archive, archives, guests[vmid]?.name)) newest[vmid] = archive.ctime;
+    const usable = judgeArchives(archives, vmid, listing, guests).filter(
+      (archive) => !hasFailedVerification(archive) && archive.owner !== 'another-cluster',
+    );
+    if (usable.length === 0) withoutAny.push(vmid);
+    for (const { ctime } of usable.filter(isOwnBackup)) {
+      if (ctime >= (newest[vmid] ?? memory.since[vmid] ?? 0)) newest[vmid] = ctime;
     }
+    if (usable.some(({ ctime, owner }) => owner && ctime > (newest[vmid] ?? 0))) unknownOwner.add(vmid);
   }
+  if (unknownOwner.size > 0) memory.unknownOwner = { ...memory.unknownOwner, [storage]: [...unknownOwner] };
+  else delete memory.unknownOwner?.[storage];
   // A guest that is not in the list may be one whose backups this token may not see.
   const place = `${node}/${storage}`;
   memory.goodOn[place] = { ...memory.goodOn[place], ...newest };
 
-  // A guest whose only backups have failed their verification has none there, through whichever node it was seen.
-  const damaged = archivesByGuest.filter(([, archives]) => archives.every(hasFailedVerification));
+  // A guest whose only backups are damaged or another cluster's has none there, through whichever node it was seen.
   for (const times of timesPerNode(memory, storage)) {
-    for (const [vmid] of damaged) delete times[vmid];
+    for (const vmid of withoutAny) delete times[vmid];
   }
 
   const timesEverywhere = Object.values(memory.goodOn);
@@ -123,17 +148,3 @@ export function forgetArchives({ good, goodOn = {} }: ArchiveMemory, vmid: numbe
   delete good[vmid];
   for (const times of Object.values(goodOn)) delete times[vmid];
 }
-
-/**
- * Clusters that share a datastore may both have a guest with that vmid. The notes hold the guest's name unless somebody
- * changed the template (PVE 9.2). So where some archives name our guest, those that name another one are not ours.
- */
-function isOfAnotherCluster({ notes }: Archive, sameVmid: readonly Archive[], ourName: string | undefined): boolean {
-  if (!ourName || !notes || mentions(notes, ourName)) return false;
-  if (!sameVmid.some((archive) => mentions(archive.notes, ourName))) return false;
-  const looksLikeName = /^[\w.-]+$/.test(notes.trim());
-  return looksLikeName || sameVmid.filter((archive) => archive.notes === notes).length > 1;
-}
-
-const mentions = (notes: string | undefined, name: string): boolean =>
-  (notes ?? '').split(/[^\w.-]+/).some((word) => word.toLowerCase() === name.toLowerCase());

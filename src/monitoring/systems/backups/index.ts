@@ -46,11 +46,13 @@ export const backupsSystem: MonitoredSystem<OtherBackupsMemory> = {
   assess,
 };
 
-/** Returns the storages that are on a server. `memories` holds the memory of each detector under its name. */
-export function remoteStoragesOf(memories: Readonly<Record<string, object>> = {}): readonly RemoteStorage[] {
+/** Returns the storages that are on a server, once they were read. `memories` holds the memory of each detector under its name. */
+export function remoteStoragesOf(
+  memories: Readonly<Record<string, object>> = {},
+): readonly RemoteStorage[] | undefined {
   const { own = {} } = (memories[systemMemoryName(backupsSystem)] ?? {}) as Partial<SystemMemory>;
   const { storages } = own as Partial<OtherBackupsMemory>;
-  return (storages?.good?.facts ?? []).flatMap(({ remote }) => remote ?? []);
+  return storages?.good?.facts.flatMap(({ remote }) => remote ?? []);
 }
 
 function queries(memory: OtherBackupsMemory, context: SystemContext): SystemQuery[] {

@@ -1,10 +1,11 @@
 import { z } from 'zod';
+import { isOwnBackup } from '../../../core/backup-owner.ts';
 import type { RemoteStorage } from '../../../core/backups.ts';
 import { kubernetesEndpoint, kubernetesFactSchemas } from '../../../core/kubernetes.ts';
 import type { Observation } from '../../../core/news.ts';
 import { CephPoolRow } from '../../../core/pve/answers/ceph.ts';
 import { StorageConfigRow } from '../../../core/pve/answers/storage.ts';
-import { archiveRows } from '../../detectors/backups/archives.ts';
+import { archiveRows, judgeArchives } from '../../detectors/backups/archives.ts';
 import { strictName } from '../../detectors/read-answers.ts';
 import { type LastReading, nextReading } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
@@ -32,15 +33,18 @@ function cephPoolsOf(storage: z.output<typeof StorageConfigRow>): string[] {
 }
 
 function asRemoteStorage(row: z.output<typeof StorageConfigRow>): RemoteStorage | undefined {
-  const { storage: id, type = '', server, port, fingerprint, datastore } = row;
+  const { storage: id, type = '', server, port, fingerprint, datastore, namespace, share } = row;
   if (!server) return undefined;
   const settings = {
     server,
     ...(port && { port }),
     ...(fingerprint && { fingerprint }),
     ...(datastore && { datastore }),
+    ...(namespace && { namespace }),
+    ...(row.export && { export: row.export }),
+    ...(share && { share }),
   };
-  return { id, type, settings };
+  return { id, type, settings, takesBackups: row.content?.includes('backup') ?? false };
 }
 
 const SOURCES = {
@@ -97,9 +101,10 @@ export function recordBackupSigns(
   const [, node, storage] = ARCHIVE_LIST_PATH.exec(observation.endpoint) ?? [];
   if (!node || !storage) throw new Error(`${observation.endpoint} names no node and storage`);
   const key = world.storages[storage]?.shared ? `/${storage}` : `${node}/${storage}`;
-  const times = archiveRows(observation.data)
-    .filter((archive) => archive.vmid === vmid)
-    .map(({ ctime }) => ctime);
+  const archives = archiveRows(observation.data).filter((archive) => archive.vmid === vmid);
+  const times = judgeArchives(archives, vmid, observation, world.guests)
+    .filter(isOwnBackup)
+    .map(({ at }) => at);
   if (times.length > 0) memory.guest[key] = { vmid, at: Math.max(...times) };
   else delete memory.guest[key];
 }

@@ -1,0 +1,56 @@
+import type { OtherOwner } from '../../../src/core/backup-owner.ts';
+import type { Backup, ClusterReader } from '../../../src/core/cluster.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { isUsableBackup, newestUsableBackup } from '../../guest/backups.ts';
+
+/** This file is about backups that are not known to be this cluster's. Its texts name no other cluster and no guest of one. */
+
+export const OWNER_NOTES: Readonly<Record<OtherOwner, string>> = {
+  'another-cluster': 'of ANOTHER CLUSTER',
+  unknown: 'owner UNKNOWN',
+};
+
+export const isOfAnotherCluster = ({ owner }: Pick<Backup, 'owner'>): boolean => owner === 'another-cluster';
+
+export const withoutOtherClusters = (backups: readonly Backup[]): readonly Backup[] =>
+  backups.filter((backup) => !isOfAnotherCluster(backup));
+
+/** Where the notes leave open whose a backup is, the network card in it may show that it is of this cluster's guest. */
+export async function confirmOwner(backup: Backup, node: string, reader: ClusterReader): Promise<Backup> {
+  if (backup.owner !== 'unknown') return backup;
+  const guest = (await reader.guests()).find(({ vmid }) => vmid === backup.vmid);
+  if (!guest) return backup;
+  const read = await attempt(() => Promise.all([reader.backupGuest(node, backup.volid), reader.guestDetail(guest)]));
+  if ('failed' in read) return backup;
+  const [archived, current] = read.value;
+  return archived.mac !== undefined && archived.mac === current.mac ? { ...backup, owner: undefined } : backup;
+}
+
+/** Each costs a call, and Proxmox opens the archive for it. */
+const MAX_CONFIRMED = 6;
+
+/** Confirms the first few of one guest's backups whose owner is unknown. The newest must come first. */
+export function confirmNewestOwners(backups: readonly Backup[], node: string, reader: ClusterReader) {
+  const asked = new Set(backups.filter(({ owner }) => owner === 'unknown').slice(0, MAX_CONFIRMED));
+  return Promise.all(backups.map(async (backup) => (asked.has(backup) ? confirmOwner(backup, node, reader) : backup)));
+}
+
+/** Finds a backup that would be the guest's last one, if only it were known to be its own. */
+export function findNewerOfUnknownOwner(backups: readonly Backup[]): Backup | undefined {
+  const ownAt = newestUsableBackup(backups)?.at ?? 0;
+  const newer = backups.filter((backup) => backup.owner === 'unknown' && isUsableBackup(backup) && backup.at > ownAt);
+  return newer.toSorted((a, b) => b.at - a.at)[0];
+}
+
+export const describeUnknownOwner = ({ storage }: Backup): string =>
+  `the newest on ${storage} may be of another cluster's guest`;
+
+export function otherOwnerRisks({ owner, vmid }: Backup): readonly PlanRisk[] {
+  if (!owner) return [];
+  const says =
+    owner === 'another-cluster'
+      ? `This backup is of a guest that ANOTHER CLUSTER has under the number ${vmid}.`
+      : `Whose backup this is, is UNKNOWN: it may be of another cluster's guest with the number ${vmid}.`;
+  return [{ code: 'backup-owner', says }];
+}

@@ -1,0 +1,88 @@
+import { judgeBackupOwners, type OtherOwner, type SharedVmids } from '../../core/backup-owner.ts';
+import type { Backup } from '../../core/backups.ts';
+import type { ClusterConnection, ClusterReader } from '../../core/cluster.ts';
+import type { Observation } from '../../core/news.ts';
+import { inSlices } from '../../core/slices.ts';
+import { BackupNeighbours, type NeighbourParts, readGuestsAndTemplates } from './neighbours.ts';
+
+const BACKUP_LIST_PATH = /^\/nodes\/[^/]+\/storage\/([^/]+)\/content\?.*content=backup/;
+
+/**
+ * Every backup that a reader of these connections lists says whether it is another cluster's, and every list that
+ * monitoring gets comes with the guests of the other clusters, so that both judge by the same facts.
+ */
+export function withBackupOwners(parts: NeighbourParts): readonly ClusterConnection[] {
+  const neighbours = new BackupNeighbours(parts);
+  return parts.clusters.map((connection) => ({
+    name: connection.name,
+    writer: connection.writer,
+    guestLookup: connection.guestLookup,
+    observeAllNodes: (endpoint) => connection.observeAllNodes(endpoint),
+    close: () => connection.close(),
+    observe: async (endpoint, options) =>
+      withForeignGuests(await connection.observe(endpoint, options), connection.name, neighbours),
+    reader: () => judgingReader(connection.reader(), neighbours),
+  }));
+}
+
+async function withForeignGuests(answer: Observation, cluster: string, neighbours: BackupNeighbours) {
+  const [, storage] = BACKUP_LIST_PATH.exec(answer.endpoint) ?? [];
+  if (!storage || answer.status !== 200) return answer;
+  const foreignGuests = await neighbours.guestsOn(cluster, decodeURIComponent(storage));
+  return foreignGuests.length > 0 ? { ...answer, foreignGuests } : answer;
+}
+
+type Listed = Pick<Backup, 'volid' | 'at' | 'notes'> & { readonly vmid?: number | undefined };
+
+function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): ClusterReader {
+  /** Returns the owners by volume id, for the backups of one storage that are not known to be ours. */
+  async function findOwners(storage: string, backups: readonly Listed[]): Promise<ReadonlyMap<string, OtherOwner>> {
+    if (backups.length === 0) return new Map();
+    const [guests, foreign] = await Promise.all([
+      readGuestsAndTemplates(reader),
+      neighbours.guestsOn(reader.name, storage),
+    ]);
+    const ours = new Map(guests.map(({ vmid, name }) => [vmid, { name, cluster: reader.name }]));
+    const twins = Map.groupBy(foreign, ({ vmid }) => vmid);
+    const judged = await inSlices([...Map.groupBy(backups, ({ vmid = 0 }) => vmid)], (slice) =>
+      slice
+        .flatMap(([vmid, group]) => judgeBackupOwners(group, ours.get(vmid), twins.get(vmid) ?? []))
+        .flatMap(({ volid, owner }) => (owner ? [[volid, owner] as const] : [])),
+    );
+    return new Map(judged);
+  }
+
+  async function withOwners(backups: readonly Backup[]): Promise<readonly Backup[]> {
+    const byStorage = [...Map.groupBy(backups, ({ storage }) => storage)];
+    const owners = await Promise.all(byStorage.map(([storage, group]) => findOwners(storage, group)));
+    return owners.reduce(addOwners, backups);
+  }
+
+  const backups = reader.backups.bind(reader);
+  const storedBackups = reader.storedBackups.bind(reader);
+  const contents = reader.contents.bind(reader);
+  const { knownBackups } = reader;
+  let sharedVmids: Promise<SharedVmids> | undefined;
+  reader.sharedVmids = () => (sharedVmids ??= neighbours.sharedVmids(reader.name));
+  reader.backups = async (guest) => withOwners(await backups(guest));
+  reader.storedBackups = async (node, storage) => withOwners(await storedBackups(node, storage));
+  reader.contents = async (node, storage) => {
+    const volumes = await contents(node, storage);
+    const archives = volumes.filter(({ content }) => content === 'backup');
+    return addOwners(volumes, await findOwners(storage, archives));
+  };
+  if (knownBackups) {
+    reader.knownBackups = async (node, storage) => {
+      const known = await knownBackups(node, storage);
+      // Proxmox's own list came through `storedBackups`, and the task logs of a cluster hold only its own backups.
+      if (known.source === 'storage' || known.source === 'logs') return known;
+      return { ...known, backups: await withOwners(known.backups) };
+    };
+  }
+  return reader;
+}
+
+function addOwners<B extends Listed>(list: readonly B[], owners: ReadonlyMap<string, OtherOwner>): readonly B[] {
+  if (owners.size === 0) return list;
+  return list.map((item) => (owners.has(item.volid) ? { ...item, owner: owners.get(item.volid) } : item));
+}

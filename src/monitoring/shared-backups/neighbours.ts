@@ -1,0 +1,165 @@
+import type { ForeignGuest, SharedVmids } from '../../core/backup-owner.ts';
+import type { RemoteStorage } from '../../core/backups.ts';
+import { outsideDeadline } from '../../core/bystanders.ts';
+import type { Clock } from '../../core/clock.ts';
+import type { ClusterConnection, ClusterReader, Guest } from '../../core/cluster.ts';
+import { Failed } from '../../core/failure.ts';
+import type { ClusterMemories } from '../../core/last-seen.ts';
+import type { Store } from '../../core/store.ts';
+import { MINUTE, toMs } from '../../core/time-units.ts';
+import { within } from '../../core/within.ts';
+import { pbsOriginOf } from '../known-backups/backup-server.ts';
+
+export interface NeighbourParts {
+  readonly clusters: readonly ClusterConnection[];
+  readonly store: Pick<Store, 'reserved'>;
+  readonly clock: Pick<Clock, 'now'>;
+  /** What monitoring remembers. Each answer is undefined until it has seen that. */
+  readonly seen: () => ClusterMemories & {
+    readonly remoteStorages: (cluster: string) => readonly RemoteStorage[] | undefined;
+    readonly backupJobs: (cluster: string) => readonly StorageOfJob[] | undefined;
+  };
+}
+
+interface StorageOfJob {
+  readonly storage?: string;
+}
+
+/** Another cluster has a backup storage of this one. */
+interface Sharing {
+  readonly cluster: string;
+  readonly ourId: string;
+  readonly theirId: string;
+}
+
+/** Another cluster is only a bystander. Two questions in a row stay within what a bystander gets. */
+const PATIENCE_MS = 800;
+const ANSWER_KEPT_MS = toMs(MINUTE);
+
+/**
+ * Knows which clusters keep their backups in the same place, and their guests. It goes by monitoring's memory, which
+ * costs no call and outlasts a cluster's silence. A cluster that is not remembered is asked, briefly.
+ */
+export class BackupNeighbours {
+  readonly #parts: NeighbourParts;
+  readonly #storages = new Map<string, KeptAnswer<readonly RemoteStorage[]>>();
+  readonly #guests = new Map<string, KeptAnswer<readonly Guest[]>>();
+
+  constructor(parts: NeighbourParts) {
+    this.#parts = parts;
+  }
+
+  /** The guests of the other clusters that have this storage. */
+  async guestsOn(cluster: string, storage: string): Promise<readonly ForeignGuest[]> {
+    const { sharings } = await this.#findSharings(cluster, storage);
+    const lists = await Promise.all(
+      sharings.map(async ({ cluster: other, theirId }) => {
+        const jobs = this.#parts.seen().backupJobs(other);
+        const isOnlyReading = jobs?.every((job) => job.storage !== theirId) ?? false;
+        const guests = (await this.#knownGuests(other)) ?? [];
+        return guests.map(({ vmid, type, name }) => ({ vmid, type, name, cluster: other, isOnlyReading }));
+      }),
+    );
+    return lists.flat();
+  }
+
+  /** The memory may lack a guest that was made just now, so the clusters that share a storage are asked as well. */
+  async sharedVmids(cluster: string): Promise<SharedVmids> {
+    const { sharings, hasGap } = await this.#findSharings(cluster);
+    const lists = await Promise.all(
+      [...new Map(sharings.map((sharing) => [sharing.cluster, sharing.ourId]))].map(async ([other, ourId]) => {
+        // A reservation ends only when its guest exists, so no number falls between these two reads.
+        const reserved = [...(await this.#parts.store.reserved(other))].filter((name) => name.startsWith('vmid/'));
+        const guests = (await this.#ask(other, readGuestsAndTemplates)) ?? this.#parts.seen().lastSeen(other)?.guests;
+        const vmids = [...reserved.map((name) => Number(name.split('/').at(-1))), ...(guests ?? []).map(vmidOf)];
+        return { isKnown: guests !== undefined, entries: vmids.map((vmid) => [vmid, ourId] as const) };
+      }),
+    );
+    return {
+      storageByVmid: new Map(lists.flatMap(({ entries }) => entries)),
+      hasGap: hasGap || lists.some(({ isKnown }) => !isKnown),
+    };
+  }
+
+  async #findSharings(cluster: string, onlyId?: string): Promise<{ sharings: readonly Sharing[]; hasGap: boolean }> {
+    const others = this.#parts.clusters.map(({ name }) => name).filter((name) => name !== cluster);
+    if (others.length === 0) return { sharings: [], hasGap: false };
+    const all = await this.#backupStorages(cluster);
+    const ours = all?.filter(({ id, settings }) => settings['server'] && id === (onlyId ?? id)) ?? [];
+    if (ours.length === 0) return { sharings: [], hasGap: all === undefined };
+    const theirs = await Promise.all(others.map((other) => this.#backupStorages(other)));
+    const sharings = others.flatMap((other, index) =>
+      (theirs[index] ?? []).flatMap((storage) =>
+        ours
+          .filter((own) => isSamePlace(own, storage))
+          .map((own) => ({ cluster: other, ourId: own.id, theirId: storage.id })),
+      ),
+    );
+    return { sharings, hasGap: theirs.includes(undefined) };
+  }
+
+  async #backupStorages(cluster: string): Promise<readonly RemoteStorage[] | undefined> {
+    const remembered = this.#parts.seen().remoteStorages(cluster);
+    // What an earlier release remembered says neither what a storage holds nor its namespace.
+    if (remembered?.every(({ takesBackups }) => takesBackups !== undefined))
+      return remembered.filter(({ takesBackups }) => takesBackups);
+    return this.#askSeldom(this.#storages, cluster, (reader) => reader.backupStorages());
+  }
+
+  async #knownGuests(cluster: string): Promise<readonly Guest[] | undefined> {
+    return (
+      this.#parts.seen().lastSeen(cluster)?.guests ?? this.#askSeldom(this.#guests, cluster, readGuestsAndTemplates)
+    );
+  }
+
+  /** Where a cluster has stopped answering, its last answer holds. */
+  #askSeldom<T>(kept: Map<string, KeptAnswer<T>>, cluster: string, read: Read<T>): Promise<T | undefined> {
+    const now = this.#parts.clock.now();
+    const last = kept.get(cluster);
+    if (last && Math.abs(now - last.at) < ANSWER_KEPT_MS) return last.answer;
+    const answer = this.#ask(cluster, read).then((fresh) => fresh ?? last?.answer);
+    kept.set(cluster, { at: now, answer });
+    return answer;
+  }
+
+  /** The command's deadline is left out, since it would name a cluster that the asker may not see. */
+  async #ask<T>(cluster: string, read: Read<T>): Promise<T | undefined> {
+    const connection = this.#parts.clusters.find(({ name }) => name === cluster);
+    if (!connection || this.#parts.seen().isSilent(cluster)) return undefined;
+    try {
+      return await within(
+        PATIENCE_MS,
+        outsideDeadline(() => read(connection.reader())),
+      );
+    } catch (error) {
+      if (error instanceof Failed) return undefined;
+      throw error;
+    }
+  }
+}
+
+type Read<T> = (reader: ClusterReader) => Promise<T>;
+
+interface KeptAnswer<T> {
+  readonly at: number;
+  readonly answer: Promise<T | undefined>;
+}
+
+const vmidOf = ({ vmid }: Guest): number => vmid;
+
+export const readGuestsAndTemplates = async (reader: ClusterReader): Promise<readonly Guest[]> =>
+  (await Promise.all([reader.guests(), reader.guestTemplates()])).flat();
+
+/** The id of a storage says nothing, since each cluster chooses its own. */
+function isSamePlace(one: RemoteStorage, other: RemoteStorage): boolean {
+  const settingOf = ({ settings }: RemoteStorage, key: string) => (settings[key] ?? '').replace(/\/+$/, '');
+  const agreeOn = (key: string) => settingOf(one, key) === settingOf(other, key);
+  const haveSame = (key: string) =>
+    settingOf(one, key) !== '' && settingOf(one, key).toLowerCase() === settingOf(other, key).toLowerCase();
+  if (one.type !== other.type) return false;
+  if (one.type !== 'pbs') return haveSame('server') && agreeOn('export') && agreeOn('share');
+  // Two sites may each have a server of their own at the same private address.
+  const haveFingerprints = Boolean(one.settings['fingerprint'] && other.settings['fingerprint']);
+  const isSameServer = haveFingerprints ? haveSame('fingerprint') : pbsOriginOf(one) === pbsOriginOf(other);
+  return isSameServer && agreeOn('datastore') && agreeOn('namespace');
+}

@@ -1,0 +1,193 @@
+import { afterEach, describe, expect, test } from 'vitest';
+import type { GuestSpec, WorldSpec } from '../../adapters/simulator/cluster/types.ts';
+import { basculeRights, type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
+import { GIB } from '../../src/core/byte-units.ts';
+import { HOUR, MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
+
+let world: World;
+let lab: Simulator | undefined;
+afterEach(async () => {
+  await world.close();
+  await lab?.close();
+  lab = undefined;
+});
+
+type Place = Record<string, string>;
+const NFS = { server: '10.0.0.9', export: '/export/backups' };
+const PBS = { server: '10.0.0.8', datastore: 'main' };
+
+function hostWith(node: string, guests: Record<number, string>, storage: string, place: Place): WorldSpec {
+  const specs = Object.entries(guests).map(([vmid, name]): GuestSpec => ({ vmid: Number(vmid), name, node }));
+  return {
+    nodes: [{ name: node }],
+    guests: specs.map((guest) => ({ ...guest, running: false })),
+    storages: [
+      { id: 'local', type: 'dir', content: ['vztmpl'], total: 94 * GIB },
+      { id: 'local-zfs', type: 'zfspool', content: ['images', 'rootdir'], total: 900 * GIB },
+      {
+        id: storage,
+        type: place['datastore'] ? 'pbs' : 'nfs',
+        content: ['backup'],
+        shared: true,
+        total: 900 * GIB,
+        place,
+      },
+    ],
+    templates: [{ volid: 'local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst', size: 129_000_000 }],
+    backupJobs: [{ id: 'nightly', storage, schedule: '02:30', vmid: 'all' }],
+    ...basculeRights('9.2'),
+  };
+}
+
+interface Setup {
+  readonly ours?: Place;
+  readonly theirPlace?: Place;
+  readonly ssh?: boolean;
+}
+
+/** Cluster `off` has CT 100 shop. Cluster `lab` has those guests, and calls the storage by another id. */
+async function open(
+  theirs: Record<number, string> | undefined,
+  { ours = NFS, theirPlace = ours, ssh = false }: Setup = {},
+): Promise<void> {
+  const house = { ct: { address: 'dhcp' } };
+  lab =
+    theirs && (await startSimulator({ pve: '9.2', taskMs: 20, world: hostWith('lab1', theirs, 'nas', theirPlace) }));
+  const token = lab?.token('bascule@pve!operate');
+  world = await openWorld({
+    watch: true,
+    ssh,
+    simulator: { world: hostWith('off1', { 100: 'shop' }, 'backups', ours) },
+    cluster: { house },
+    others: lab ? { lab: { urls: lab.urls, token, fingerprints: [lab.fingerprint], house } } : {},
+  });
+}
+
+/** Puts a backup where cluster `off` sees it. With `name` it holds another guest, and without it CT 100 as it is. */
+function backedUp(hours: number, notes: string | undefined, name?: string, vmid = 100): string {
+  const ctime = Math.floor(toSeconds(Date.now()) - hours * HOUR);
+  const stamp = new Date(toMs(ctime)).toISOString().slice(0, 19).replace(/[-:]/g, '_').replace('T', '-');
+  const volid = `backups:backup/vzdump-lxc-${vmid}-${stamp}.tar.zst`;
+  const card = 'net0: name=eth0,bridge=vmbr0,hwaddr=BC:24:11:FF:FF:01,ip=dhcp';
+  const config =
+    name && `hostname: ${name}\n${card}\nrootfs: local-zfs:subvol-${vmid}-disk-0,size=8G\nunprivileged: 1\n`;
+  const file = { storage: 'backups', content: 'backup', format: 'tar.zst', size: GIB, used: GIB } as const;
+  world.simulator.world.volumes.push({ ...file, volid, vmid, ctime, notes, config });
+  return volid;
+}
+
+async function answer(line: string, ...parts: string[]): Promise<string> {
+  await world.alice.says(line.includes('cluster:') ? line : `${line} cluster:off`);
+  return world.alice.reads(...parts);
+}
+
+async function monitors(hours: number): Promise<void> {
+  await world.polls();
+  world.clock.passes(toMs(hours * HOUR));
+  for (let look = 0; look < 3; look += 1) {
+    world.clock.passes(toMs(2 * MINUTE));
+    await world.polls();
+  }
+}
+
+describe('where another cluster backs up a guest with the same number', () => {
+  test('its backups are not ours in any command, and its guest is never named', async () => {
+    await open({ 100: 'payroll' }, { ssh: true });
+    const own = backedUp(24 * 9, 'shop');
+    const foreign = backedUp(1, 'payroll', 'payroll');
+    for (const days of [40, 41, 42]) backedUp(24 * days, 'payroll', 'payroll');
+    await answer('backup list', 'Backup OVERDUE for 1 of 1', 'Another cluster has backups under the same number');
+    await answer('backup list 100', '1 backup, the last successful one is too old', 'of ANOTHER CLUSTER');
+    await answer('show 100', '9 d ago on backups');
+    expect(await answer('storage space off1 backups', '4 backups under 100')).not.toContain('pvesm free');
+    await answer(`backup delete 100 volume:${foreign}`, 'It is of a guest that another cluster has');
+    await answer(`backup delete 100 volume:${own}`, 'NO other usable backup');
+    await answer(`ct restore 100 from:${foreign}`, 'another guest with the number 100, in another cluster');
+    await answer('ct restore 100', 'restore a copy of CT 100 shop', own);
+    await answer('ct destroy 100', 'The last successful backup is 9 d old');
+    await answer('backup retention nightly keep:keep-last=1', 'DELETES', 'of a guest of ANOTHER CLUSTER');
+    expect(world.alice.sees().join()).not.toContain('payroll');
+  });
+
+  test('a guest that has only such backups has none, for monitoring too', async () => {
+    await open({ 100: 'payroll' });
+    backedUp(-26, 'payroll', 'payroll');
+    await answer('backup list 100', 'NO backup found');
+    await answer('ct restore 100', "those under its number are of another cluster's guest");
+    await monitors(27);
+    await world.alice.reads('No backup FOUND: 100 shop');
+  });
+
+  test.each([
+    ['without notes', undefined],
+    ['with the same name', 'shop'],
+  ])('backups %s are of unknown owner, and a restore finds its own by the MAC address', async (_, notes) => {
+    await open({ 100: 'shop' });
+    const own = backedUp(50, notes);
+    const foreign = backedUp(1, notes, 'shop');
+    await answer('backup list', 'Backup UNKNOWN for 1 of 1', 'owner UNKNOWN');
+    await answer('ct destroy 100', "may be of another cluster's guest");
+    expect(await answer('ct restore 100', 'restore a copy of CT 100 shop', own)).not.toContain('UNKNOWN');
+    await answer(`ct restore 100 from:${foreign}`, 'restore a copy of CT 100 shop', 'Whose backup this is, is UNKNOWN');
+    await monitors(27);
+    await world.alice.reads('No backup FOUND: 100 shop', 'do not count');
+  });
+
+  test('the name of the cluster in the notes tells guests of one name apart', async () => {
+    await open({ 100: 'shop' });
+    backedUp(2, 'off shop');
+    backedUp(1, 'lab shop', 'shop');
+    await answer('backup list', 'Backups OK', '2 h ago');
+  });
+});
+
+test('the guest of another cluster is restored here on purpose, and its number is a danger', async () => {
+  await open({ 300: 'payroll' });
+  const foreign = backedUp(1, 'payroll', 'payroll', 300);
+  await answer('backup list payroll', '1 backup of CT 300 payroll, which another cluster has');
+  await answer('ct restore payroll', 'restore CT 300 payroll on off1, as 101', 'ANOTHER CLUSTER', foreign);
+  await answer('ct restore 300 replace:yes', 'with its old number', 'Another cluster uses the number 300');
+});
+
+test('a single cluster keeps the backups of a renamed guest, and those with other notes or none', async () => {
+  await open(undefined);
+  for (const [hours, notes] of [
+    [98, 'old-shop'],
+    [74, 'old-shop'],
+    [60, undefined],
+    [50, 'shop'],
+    [1, 'final'],
+  ] as const)
+    backedUp(hours, notes);
+  expect(await answer('backup list 100', '5 backups: CT 100 shop', '1 h ago')).not.toMatch(/UNKNOWN|CLUSTER/);
+  expect(await answer('ct destroy 100', 'CT 100 shop on off1', '1 h ago on backups')).not.toContain('another cluster');
+});
+
+describe('a new guest', () => {
+  test('takes no number that another cluster has or has reserved, and one that is named is a danger', async () => {
+    await open({ 101: 'payroll' }, { ours: PBS });
+    await answer('ct create hostname:theirs cluster:lab', 'create CT 102 theirs');
+    await answer('ct create hostname:ours', 'create CT 103 ours');
+    const card = await answer('ct create hostname:named vmid:101', 'Another cluster uses the number 101');
+    expect(card).not.toMatch(/payroll|\blab\b/);
+  });
+
+  test('may take that number in a namespace of its own', async () => {
+    await open({ 101: 'payroll' }, { ours: PBS, theirPlace: { ...PBS, namespace: 'lab' } });
+    expect(await answer('ct create hostname:ours', 'create CT 101 ours')).not.toContain('nother cluster');
+  });
+
+  test('avoids what monitoring last saw of a cluster that hangs', async () => {
+    await open({ 101: 'payroll' });
+    await world.bot.poller.poll('lab');
+    await lab?.unplug('lab1', 'hang');
+    await answer('ct create hostname:ours', 'create CT 102 ours');
+  });
+
+  test('is planned although another cluster was never seen, and the card says so', async () => {
+    await open({ 101: 'payroll' });
+    await lab?.unplug('lab1', 'hang');
+    await answer('ct create hostname:ours', 'create CT 101 ours', 'Not checked: another cluster');
+  });
+});
