@@ -126,7 +126,8 @@ async function submitOrder(
 export function findPlanObstacle(plan: Plan): SelftestObstacle | undefined {
   if (changesOfPlan(plan).some(({ kind }) => kind === 'download-template'))
     return { cause: 'no-template', detail: 'download it first, or name another one with --template' };
-  if (plan.risks.some(({ code }) => code === 'used-number')) return { cause: 'used-number' };
+  if (plan.risks.some(({ code }) => code === 'used-number' || code === 'shared-number'))
+    return { cause: 'used-number' };
   return undefined;
 }
 

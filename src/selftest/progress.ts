@@ -70,7 +70,7 @@ export const OBSTACLE_CAUSES = {
   'no-approvers': ['skipped', 'too few people could approve it, or its removal'],
   'no-template': ['skipped', 'the template is not on the node'],
   'no-place': ['skipped', 'no node can take the container'],
-  'used-number': ['skipped', 'every free vmid has backups, disks or jobs of an earlier guest'],
+  'used-number': ['skipped', 'every free vmid has backups, disks or jobs of another guest'],
   'no-ssh': ['skipped', 'the bot has no SSH access to the node'],
   'old-program': ['skipped', 'the program on the node is too old'],
   'node-forbids': ['skipped', 'the config of the node does not allow it'],

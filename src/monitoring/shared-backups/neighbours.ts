@@ -112,12 +112,17 @@ export class BackupNeighbours {
     );
   }
 
-  /** Where a cluster has stopped answering, its last answer holds. */
+  /** Where a cluster has stopped answering, its last answer holds. One that comes too late serves the next command. */
   #askSeldom<T>(kept: Map<string, KeptAnswer<T>>, cluster: string, read: Read<T>): Promise<T | undefined> {
     const now = this.#parts.clock.now();
     const last = kept.get(cluster);
     if (last && Math.abs(now - last.at) < ANSWER_KEPT_MS) return last.answer;
-    const answer = this.#ask(cluster, read).then((fresh) => fresh ?? last?.answer);
+    const readAndKeep: Read<T> = async (reader) => {
+      const fresh = await read(reader);
+      kept.set(cluster, { at: now, answer: Promise.resolve(fresh) });
+      return fresh;
+    };
+    const answer = this.#ask(cluster, readAndKeep).then((fresh) => fresh ?? last?.answer);
     kept.set(cluster, { at: now, answer });
     return answer;
   }

@@ -76,6 +76,8 @@ export interface FakeWorld {
   madeAt?: Record<number, number>;
   /** With it, the storage `backups` is on a Backup Server. */
   serverPruneJobs?: readonly ServerPruneJob[] | 'unread';
+  /** Those clusters share the storage `backups`. */
+  vmidsOfOtherClusters?: readonly number[];
   backupLimit?: number;
   /** Of the storages; undefined: all are kept. */
   backupRule?: BackupRetention;
@@ -477,6 +479,10 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       }
       return fail('conflict', { what: 'no number was found', why: 'the range is full', next: 'widen it' });
     },
+    sharedVmids: async () => ({
+      storageByVmid: new Map(world.vmidsOfOtherClusters?.map((vmid) => [vmid, 'backups'])),
+      hasGap: false,
+    }),
     vmidFree: async (vmid) => !world.guests.some((guest) => guest.vmid === vmid),
     replicationJobs: async () => world.jobs.filter((each) => sees(each.guest)),
     async replicationState(name) {
