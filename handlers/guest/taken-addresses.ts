@@ -8,7 +8,6 @@ import { mapWithLimit } from '../../src/core/slices.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import {
   asksForAddress,
-  mayHoldLease,
   type NetworkedGuest,
   type NetworkSources,
   networkedGuestOf,
@@ -110,8 +109,7 @@ async function readGuestAddresses(
   try {
     const mayBePending = thorough && guest.status !== 'stopped';
     const askApi = () => (mayBePending ? everything.guestDetail(guest) : everything.guestDetailFromConfig(guest));
-    // The list may be old, and a container that has just stopped tells no lease.
-    const detail = told && !(thorough && mayHoldLease(told)) ? told : networkedGuestOf(await askApi());
+    const detail = told ?? networkedGuestOf(await askApi());
     const cards = [...detail.networks, ...(detail.nextNetworks ?? [])];
     const written = cards.flatMap(({ ip, ip6 }) => [ip, ip6]);
     const readLeases = () => readLeasedAddresses(detail, everything);

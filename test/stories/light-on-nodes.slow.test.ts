@@ -94,6 +94,22 @@ test('the plans are the same if the node program tells all guests, some, none, o
   expect(JSON.stringify((await planWithCalls(world, 'start z3-g4')).plan.risks)).toContain('SAME ADDRESS');
 });
 
+test('a container with DHCP costs one more call, for its lease, and a lease that cannot be read is named', async () => {
+  const { world, simulator } = await openCluster();
+  await world.startBot();
+  const fixed = await planWithCalls(world, COUNTED_COMMANDS[3]);
+  const containers = [103_101, 103_102, 103_103].map((vmid) => simulator.world.guest(vmid)!);
+  for (const { config } of containers) config['net0'] = 'name=eth0,bridge=vmbr0,ip=dhcp';
+  expect((await planWithCalls(world, COUNTED_COMMANDS[3])).calls).toBeLessThanOrEqual(fixed.calls + containers.length);
+
+  simulator.faults.onRequest(
+    { path: /103101\/interfaces/, times: 99 },
+    { kind: 'answer', status: 595, reason: 'No route' },
+  );
+  const risks = async () => (await planWithCalls(world, COUNTED_COMMANDS[3])).plan.risks.map(({ code }) => code);
+  expect(await risks()).toContain(`addresses-unread:${containers[0]!.node}`);
+});
+
 test('the address of a guest whose node is off is known to be taken', async () => {
   const { world, simulator } = await openCluster();
   await world.startBot();
