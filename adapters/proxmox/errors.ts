@@ -320,7 +320,7 @@ const NETWORK_ERRORS: Readonly<Record<string, string>> = {
   EPIPE:                     'the connection was cut',
 };
 
-function describeNetworkError(code: string, message: string): string {
+export function describeNetworkError(code: string, message: string): string {
   if (code === '') return message;
   return NETWORK_ERRORS[code] ?? `${code} ${message}`.slice(0, 300);
 }

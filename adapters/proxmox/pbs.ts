@@ -4,6 +4,7 @@ import { type HttpAnswer, HttpClient } from '../../src/core/http.ts';
 import type { Observation } from '../../src/core/news.ts';
 import type { PbsConnection } from '../../src/core/pbs.ts';
 import { DAY, toSeconds } from '../../src/core/time-units.ts';
+import { describeNetworkError } from './errors.ts';
 import { BACKUP_LIST_TIMEOUT_MS } from './raw-reader.ts';
 import { createTlsConnector, PinMismatch, type TlsTrust } from './tls.ts';
 
@@ -128,6 +129,6 @@ function parseAnswer({ status, statusText, text }: HttpAnswer) {
 
 function describeError(error: unknown): string {
   if (error instanceof PinMismatch) return `another certificate than the pinned one: ${error.seen}`;
-  const { code, message } = error as NodeJS.ErrnoException;
-  return `${code ?? ''} ${message}`.trim().slice(0, 300);
+  const { code = '', message } = error as NodeJS.ErrnoException;
+  return describeNetworkError(code, message).slice(0, 300);
 }

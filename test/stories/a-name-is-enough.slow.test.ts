@@ -216,7 +216,11 @@ describe('a silence for all clusters', () => {
     await answer('alice', end);
     await confirms(alice, 'end the silence', 'Silence ended: backup server central on 3 clusters');
     const after = await world.hears(() => world.passes(1));
-    expect(after.messages.map(({ text }) => text).join()).toContain('Backup server does NOT ANSWER');
+    const [, id = ''] =
+      /(\w+) \| Backup server does NOT ANSWER/.exec(after.messages.map(({ text }) => text).join()) ?? [];
+    expect(await answer('alice', `alert show id:${id}`)).toMatch(
+      /^https:\S+: (connection refused|the connection was cut)$/m,
+    );
     await world.fleet.switchBackupServer(true);
   });
 

@@ -166,8 +166,8 @@ function describeServer(server: string, failure: ServerFailure | undefined): Wor
   if (!failure) return worded(`Backup server ${server} answers again`);
   const isRefused = failure.status === 401 || failure.status === 403;
   const problem = isRefused ? 'REFUSES the token of Bascule' : 'does NOT ANSWER';
-  const lines = failure.error ? [capitalize(failure.error.slice(0, 200))] : [];
-  lines.push('Until it answers, no alert about its jobs and datastores is posted.');
+  const reason = failure.error ? [[quoted(failure.error.slice(0, 200))]] : [];
+  const lines = [...reason, 'Until it answers, no alert about its jobs and datastores is posted.'];
   const advice = isRefused
     ? { id: 'renew-token', says: `check pbs.${server}.token in the config, and its role Audit on /.`, needs: [] }
     : { id: 'check-power', says: `check power and network of ${server}.`, needs: [server] };
