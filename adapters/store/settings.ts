@@ -14,3 +14,7 @@ export async function saveSetting(db: Kysely<Tables>, name: string, value: strin
     .onConflict((c) => c.column('name').doUpdateSet({ value }))
     .execute();
 }
+
+export async function forgetSetting(db: Kysely<Tables>, name: string): Promise<void> {
+  await db.deleteFrom('settings').where('name', '=', name).execute();
+}

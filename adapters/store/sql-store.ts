@@ -361,6 +361,10 @@ export class SqlStore implements Store {
     return settings.saveSetting(this.#db, name, value);
   }
 
+  forgetSetting(name: string) {
+    return settings.forgetSetting(this.#db, name);
+  }
+
   async ping(): Promise<boolean> {
     await sql`select 1`.execute(this.#db);
     return true;

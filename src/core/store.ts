@@ -144,6 +144,7 @@ export interface Store extends IncidentStore, MonitoringStore {
 
   setting(name: string): Promise<string | undefined>;
   saveSetting(name: string, value: string): Promise<void>;
+  forgetSetting(name: string): Promise<void>;
   /** Makes a round trip to the database. If that does not work, it returns false or throws. */
   ping(): Promise<boolean>;
   close(): Promise<void>;

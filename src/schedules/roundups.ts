@@ -2,14 +2,14 @@ import type { Config } from '../config/schema.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { Store } from '../core/store.ts';
-import { HOUR, toMs } from '../core/time-units.ts';
+import { DAY, HOUR, toMs } from '../core/time-units.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { noticePlaces, placeKey } from '../messages/places.ts';
 import { type RoundupPart, threadRoundupCard, weeklyRoundupCard } from './roundup-card.ts';
 
 export interface RoundupsParts {
   readonly config: Config;
-  readonly store: Pick<Store, 'message' | 'setting' | 'saveSetting'>;
+  readonly store: Pick<Store, 'message' | 'setting' | 'saveSetting' | 'forgetSetting'>;
   readonly outbox: Pick<Outbox, 'show' | 'firstTryResult'>;
   readonly clock: Pick<Clock, 'now'>;
 }
@@ -28,9 +28,12 @@ interface Waiting {
 const SAME_MORNING_MS = toMs(3 * HOUR);
 /** People meet the bot in its first hour, and hear what is wrong. Weekly lists come after that. */
 const FIRST_HOUR_MS = toMs(HOUR);
+/** A roundup that has not changed for this long is edited no more. Alerts are kept as long. */
+const KEPT_MS = toMs(90 * DAY);
 
 const FIRST_ROUND = 'roundups/since';
 const WAITING = 'roundups/waiting';
+const CHANGED = 'roundups/changed';
 const partSetting = (key: string) => `roundups/part/${key}`;
 const membersSetting = (roundup: string) => `roundups/members/${roundup}`;
 const weeklySetting = (place: ChatPlace) => `roundups/weekly/${placeKey(place)}`;
@@ -77,6 +80,7 @@ export class Roundups {
       else if (!(await this.#showRoundup(roundup, keys))) left.push(...entries);
     }
     await this.#saveWaiting(left);
+    await this.#forgetOld();
   }
 
   async #isFirstHour(): Promise<boolean> {
@@ -121,13 +125,14 @@ export class Roundups {
   async #showAlone(key: string): Promise<void> {
     const part = await this.#load<StoredPart>(partSetting(key));
     if (part) await this.#parts.outbox.show(key, part.place, part.card);
-    await this.#save(partSetting(key), null);
+    await this.#parts.store.forgetSetting(partSetting(key));
   }
 
   /** Returns false while the notices still wait for its thread. */
   async #showRoundup(roundup: string, changedKeys: readonly string[]): Promise<boolean> {
     const { outbox, store } = this.#parts;
     const keys = [...new Set([...((await this.#load<string[]>(membersSetting(roundup))) ?? []), ...changedKeys])];
+    await this.#noteChange(roundup);
     await this.#save(membersSetting(roundup), keys);
     const parts = await this.#loadParts(keys);
     for (const { key, ...part } of parts) if (!part.roundup) await this.#save(partSetting(key), { ...part, roundup });
@@ -145,6 +150,25 @@ export class Roundups {
     const thread = { ...first.place, thread: posted.thread ?? posted.message };
     for (const { key, card } of parts) if (changedKeys.includes(key)) await outbox.show(key, thread, card);
     return true;
+  }
+
+  /** The day is enough, so that a roundup which waits for its thread is not noted again at every tick. */
+  async #noteChange(roundup: string): Promise<void> {
+    const now = this.#parts.clock.now();
+    const changedAt = (await this.#load<Record<string, number>>(CHANGED)) ?? {};
+    if (now - (changedAt[roundup] ?? 0) > toMs(DAY)) await this.#save(CHANGED, { ...changedAt, [roundup]: now });
+  }
+
+  async #forgetOld(): Promise<void> {
+    const { clock, store } = this.#parts;
+    const all = Object.entries((await this.#load<Record<string, number>>(CHANGED)) ?? {});
+    const old = all.filter(([, changedAt]) => clock.now() - changedAt > KEPT_MS);
+    for (const [roundup] of old) {
+      const keys = (await this.#load<string[]>(membersSetting(roundup))) ?? [];
+      for (const key of keys) await store.forgetSetting(partSetting(key));
+      await store.forgetSetting(membersSetting(roundup));
+    }
+    if (old.length > 0) await this.#save(CHANGED, Object.fromEntries(all.filter((entry) => !old.includes(entry))));
   }
 
   async #loadParts(keys: readonly string[]): Promise<readonly (StoredPart & { readonly key: string })[]> {
@@ -167,7 +191,8 @@ export class Roundups {
   }
 
   async #load<T>(setting: string): Promise<T | undefined> {
-    return (JSON.parse((await this.#parts.store.setting(setting)) ?? 'null') as T | null) ?? undefined;
+    const text = await this.#parts.store.setting(setting);
+    return text === undefined ? undefined : (JSON.parse(text) as T);
   }
 
   #save(setting: string, value: unknown): Promise<void> {

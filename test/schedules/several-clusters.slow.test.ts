@@ -3,6 +3,7 @@ import { rulesNew } from '../../handlers/schedules/rules-new.ts';
 import { rulesWeekly } from '../../handlers/schedules/rules-weekly.ts';
 import { snapshots } from '../../handlers/schedules/snapshots.ts';
 import { defineSchedule, type Schedule } from '../../src/core/schedule.ts';
+import { DAY, toMs } from '../../src/core/time-units.ts';
 import { type FleetWorld, type FleetWorldOptions, type Heard, openFleetWorld } from '../support/fakes/fleet-world.ts';
 
 let world: FleetWorld;
@@ -54,6 +55,22 @@ test('what it finds in one cluster alone is posted as it is', async () => {
   const { messages, replies } = await world.hears(() => world.passes(20, 10));
   expect(messages.map(({ text }) => text)).toEqual([expect.stringContaining('One is stopped\n[Start it in s2]')]);
   expect(replies).toEqual([]);
+});
+
+test('the store forgets a roundup that has not changed for 90 days, and a notice that stood alone', async () => {
+  const titles: Record<string, string> = { s1: 'One is stopped', s3: 'Another is stopped' };
+  await start([finds(titles)]);
+  await world.passes(10, 10);
+  const stored = (cluster: string) => world.store.setting(`roundups/part/notice/${cluster}/found/0`);
+  const [roundup = ''] = Object.keys(JSON.parse((await world.store.setting('roundups/changed'))!));
+  const rows = () => Promise.all([stored('s1'), stored('s3'), world.store.setting(`roundups/members/${roundup}`)]);
+  expect(await rows()).not.toContain(undefined);
+
+  await world.store.saveSetting('roundups/changed', JSON.stringify({ [roundup]: world.now() - toMs(91 * DAY) }));
+  Object.assign(titles, { s1: '', s2: 'A third is stopped', s3: '' });
+  expect(withTitle(await world.hears(() => world.passes(10, 10)), 'A third')).toHaveLength(1);
+  expect([...(await rows()), await stored('s2')]).toEqual([undefined, undefined, undefined, undefined]);
+  expect(await world.store.setting('roundups/changed')).toBe('{}');
 });
 
 test('the cards reach the thread although the chat was away, and the bot was restarted meanwhile', async () => {
