@@ -254,9 +254,10 @@ function stateLines(incident: Incident, { zone, nameOf, now }: AlertCardContext)
     lines.push(`Comes and goes: opened ${flaps + 1} times. Muted until it is OK for 30 min.`);
   }
   if (drops && !isFlapping(incident)) {
-    const outlook = drops.usual
+    let outlook = drops.usual
       ? 'This one is longer or worse.'
       : 'The next ones are posted if they are longer or worse.';
+    if (incident.severity === 'critical') outlook = 'Each critical one is posted.';
     lines.push(`Comes and goes: ${drops.count} drops within a day. ${outlook}`);
   }
   if (acknowledged) {

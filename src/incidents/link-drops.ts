@@ -6,7 +6,8 @@ import { hasSeverityAtLeast } from './kinds.ts';
 
 /**
  * A link that drops for some minutes every few hours is too slow to count as flapping, and as tiring. Two of its drops
- * a day are posted. Each other one is held back for as long as it looks like those before. Times are epoch milliseconds.
+ * a day are posted. Each other one is held back for as long as it looks like those before, and is not critical: nobody can
+ * tell yet whether it will last. Times are epoch milliseconds.
  */
 
 export const DROPS_COUNTED_FOR_MS = toMs(DAY);
@@ -14,7 +15,6 @@ const POSTED_DROPS = 2;
 /** After a longer calm, a drop is news again. */
 const LONGEST_CALM_MS = toMs(8 * HOUR);
 const LONGEST_DROP_MS = toMs(15 * MINUTE);
-const LONGEST_CRITICAL_DROP_MS = toMs(10 * MINUTE);
 const SHORTEST_WAIT_MS = toMs(5 * MINUTE);
 
 /** A node, a guest or a disk that fails again and again is not among these: each time is worth a message. */
@@ -25,8 +25,8 @@ export const isAboutLinks = ({ news }: Incident): boolean =>
   );
 
 function wasShortDrop(incident: Incident): boolean {
-  const { severity, resolvedAt = Number.POSITIVE_INFINITY } = incident;
-  return resolvedAt - alertSince(incident) <= (severity === 'critical' ? LONGEST_CRITICAL_DROP_MS : LONGEST_DROP_MS);
+  const { resolvedAt = Number.POSITIVE_INFINITY } = incident;
+  return resolvedAt - alertSince(incident) <= LONGEST_DROP_MS;
 }
 
 /** Notes in a new alert how often its links have dropped before. `resolved` are the cluster's alerts of the last day. */
@@ -49,9 +49,9 @@ export function withEarlierDrops(incident: Incident, resolved: readonly Incident
   return { ...incident, drops: { count, usual: { until, severity } } };
 }
 
-/** Returns the reason not to post a drop, or undefined once it is longer or worse than those before. */
+/** Returns the reason not to post a drop, or undefined once it is critical, or longer or worse than those before. */
 export function usualDropReason({ drops, severity, resolvedAt }: Incident, now: number): string | undefined {
-  if (!drops?.usual) return undefined;
+  if (!drops?.usual || severity === 'critical') return undefined;
   const isUsual = (resolvedAt ?? now) < drops.usual.until && hasSeverityAtLeast(drops.usual.severity, severity);
   return isUsual ? `comes and goes: ${drops.count} drops within a day` : undefined;
 }

@@ -21,8 +21,10 @@ export function reminderCard(incident: Incident, alerts: readonly Incident[], sc
   }
   const left = remindersLeft(incident, alerts);
   const outlook = left > 0 ? `${countOf(left, 'more reminder')} will follow.` : 'This is the last reminder.';
+  // On a shared card, an alert that nobody was reminded of may be the last one open.
+  const after = incident.remindedAt === undefined ? '' : ` after ${formatDuration(secondsUnanswered(incident))}`;
   return {
-    title: `STILL OPEN after ${formatDuration(secondsUnanswered(incident))}: ${title}`,
+    title: `STILL OPEN${after}: ${title}`,
     tone,
     lines: ['Nobody has acknowledged it yet.', outlook, detailsLine],
   };

@@ -2,7 +2,7 @@ import { adviceLines, adviceOf } from '../core/advice.ts';
 import type { Card, CardText, CommandOffer } from '../core/card.ts';
 import { type Incident, withoutAge } from '../core/incident.ts';
 import { severityRank } from '../core/severity.ts';
-import { countOf, listFirstNames } from '../core/text/format.ts';
+import { countOf, formatDuration, listFirstNames } from '../core/text/format.ts';
 import { layOutTable } from '../core/text/table.ts';
 import { hasEndedWithoutProof, newsHeadline } from './ending.ts';
 import { newestPerMember, openMembers } from './grouping.ts';
@@ -22,7 +22,15 @@ function rankOf(incident: Incident): number {
   return Math.max(2, ...openMembers(incident).map(({ severity }) => 3 + severityRank(severity)));
 }
 
-const worstFirst = (alerts: readonly Incident[]) => alerts.toSorted((one, other) => rankOf(other) - rankOf(one));
+/** Returns for how many seconds a cluster that answers again was not monitored, and undefined for any other alert. */
+function gapOf(alert: Incident): number | undefined {
+  const { kind, startedAt, endedAt } = alert.news.at(-1) ?? {};
+  if (isOpen(alert) || kind !== 'cluster-seen' || startedAt === undefined || endedAt === undefined) return undefined;
+  return Math.max(0, endedAt - startedAt);
+}
+
+const worstFirst = (alerts: readonly Incident[]) =>
+  alerts.toSorted((one, other) => rankOf(other) - rankOf(one) || (gapOf(other) ?? 0) - (gapOf(one) ?? 0));
 
 /** Returns the alert that speaks for the card. It is acknowledged, snoozed or resolved only if all of them are. */
 export function leadOf(alerts: readonly Incident[], now: number): Incident {
@@ -76,7 +84,10 @@ export function sharedTitle(title: string, lead: Incident, alerts: readonly Inci
 }
 
 function sharedLines(lines: readonly CardText[], lead: Incident, alerts: readonly Incident[]): readonly CardText[] {
-  if (!isOpen(lead) || clustersOf(alerts).length === 1) return lines;
+  if (clustersOf(alerts).length === 1) return lines;
+  if (gapOf(lead) !== undefined)
+    return lines.toSpliced(1, 0, `That is the longest gap, of cluster ${lead.cluster}. The table has each one.`);
+  if (!isOpen(lead)) return lines;
   const others = '{root}alert show tells more about each alert in the table.';
   const adviceIndex = lines.findIndex(adviceOf);
   if (silentClusters(lead, alerts).length < 2 || adviceIndex < 0) {
@@ -97,6 +108,8 @@ function describeState(alert: Incident): string {
   const shown = open.length > 0 ? open : newestPerMember(alert.news).slice(0, 1);
   const [first = '', ...rest] = new Set(shown.map((news) => newsHeadline(withoutAge(news))));
   const notes = rest.length > 0 ? [countOf(rest.length, 'more problem')] : [];
+  const gap = gapOf(alert);
+  if (gap !== undefined) notes.push(`not monitored for ${formatDuration(gap)}`);
   if (isOpen(alert) && alert.held !== undefined) notes.push('silenced');
   if (isOpen(alert) && alert.acknowledged) notes.push('acknowledged');
   return [first, ...notes].join('; ');

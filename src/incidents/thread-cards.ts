@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { Card } from '../core/card.ts';
-import type { AdviceLine, Incident } from '../core/incident.ts';
+import { type AdviceLine, type Incident, withoutAge } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { canonicalJson } from '../core/plan.ts';
 import { type AlertCardContext, incidentTone } from './card.ts';
+import { bodyOf } from './card-text.ts';
 import { newsHeadline } from './ending.ts';
 import { groupOfKind } from './kinds.ts';
 import { isNetworkFault } from './system-groups.ts';
@@ -21,7 +22,19 @@ export function newsForThread(incident: Incident, news: readonly News[]): readon
   if (incident.drops) return [];
   const [first] = incident.news;
   const isFirst = (item: News) => first !== undefined && threadLineHash(item) === threadLineHash(first);
-  return news.filter((item) => !isFirst(item) && !isRedundantFencingMail(incident, item));
+  return news.filter(
+    (item) => !isFirst(item) && !isSaidAgain(incident, item) && !isRedundantFencingMail(incident, item),
+  );
+}
+
+/** A problem that has only lasted longer reads as it did before. If that makes it worse, an escalation says so. */
+function isSaidAgain({ news: history }: Incident, news: News): boolean {
+  if (news.phase !== 'goes-on') return false;
+  const ofMember = history.filter(({ incident }) => incident === news.incident);
+  const hash = threadLineHash(news);
+  const before = ofMember[ofMember.findLastIndex((item) => item.at === news.at && threadLineHash(item) === hash) - 1];
+  const shown = (item: News) => JSON.stringify([newsHeadline(withoutAge(item)), bodyOf(item)]);
+  return before !== undefined && shown(before) === shown(news);
 }
 
 export function threadLineCard(incident: Incident, line: Omit<AdviceLine, 'print'>, scene: AlertCardContext): Card {

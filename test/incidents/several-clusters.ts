@@ -28,7 +28,7 @@ export async function openClusters(settings: Settings = {}) {
   const { storage = () => ({ server: 'pbs.example', datastore: 'main' }) } = settings;
   const pages: string[] = [];
   const service = await listen(({ body }) => {
-    const { to, state, title } = JSON.parse(String(body));
+    const { to, state, title } = JSON.parse(String(body)) as { to: string; state: string; title: string };
     pages.push(`${to} ${state}: ${title}`);
     return { status: 200 };
   });
@@ -77,8 +77,11 @@ export async function openClusters(settings: Settings = {}) {
     /** The clusters report it at the same moment. */
     async report(clusters: readonly string[], news: (cluster: string) => Partial<News>) {
       const common = { severity: 'error', phase: 'opens', at: now / 1000 } as const;
-      const take = (cluster: string) =>
-        bot.incidents.take(cluster, [withWording({ ...common, cluster, ...news(cluster) } as News)]);
+      function take(cluster: string) {
+        const { title, ...given } = news(cluster);
+        const worded = withWording({ ...common, cluster, ...given } as News);
+        return bot.incidents.take(cluster, [{ ...worded, title: title ?? worded.title }]);
+      }
       await Promise.all(clusters.map(take));
       await bot.pagers.pass();
     },

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { News } from '../../src/core/news.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { ALL, CLUSTERS, openClusters } from './several-clusters.ts';
 
 const storage = (more: Partial<News>) => () => ({ incident: 'storage/pbs', facts: { storage: 'pbs' }, ...more });
@@ -17,8 +18,8 @@ const silent =
     text: `NO ANSWER from ${cluster}`,
     ...more,
   });
-const answers = (startedAt: number) =>
-  silent(startedAt, { kind: 'cluster-seen', severity: 'info', phase: 'ends', text: 'It answers' });
+const answers = (startedAt: number, endedAt?: number) =>
+  silent(startedAt, { kind: 'cluster-seen', severity: 'info', phase: 'ends', text: 'It answers', endedAt });
 
 describe('one cause in several clusters', () => {
   test('is one card and one page, which end with the last cluster, also across restarts', async () => {
@@ -73,6 +74,34 @@ describe('one cause in several clusters', () => {
     for (let step = 0; step < 80; step += 1) await site.pass(5);
     const reminders = site.cards().filter(({ title }) => title.startsWith('STILL OPEN'));
     expect(reminders.map(({ lines }) => lines?.[1])).toEqual(['This is the last reminder.']);
+  });
+
+  test('ends with the gap of each cluster that did not answer, the longest first', async () => {
+    const site = await openClusters();
+    const since = site.seconds();
+    await site.report(['a', 'b'], silent(since));
+    await site.pass(4);
+    await site.report(['a'], answers(since, site.seconds()));
+    await site.pass(50);
+    await site.report(['b'], answers(since, site.seconds()));
+    const [{ lines = [], table } = {}] = site.cards();
+    expect(lines.slice(0, 2).map(cardTextAsString)).toEqual([
+      expect.stringMatching(/^Not monitored from about .*09:00.* to .*09:54/),
+      'That is the longest gap, of cluster b. The table has each one.',
+    ]);
+    expect(table?.rows.map(([cluster, , state]) => [cluster, state].join(': '))).toEqual([
+      'b: It answers; not monitored for 54 min',
+      'a: It answers; not monitored for 4 min',
+    ]);
+  });
+
+  test('gives its reminder no age where only an alert without reminders is left', async () => {
+    const site = await openClusters();
+    await site.report(['a'], full);
+    await site.report(['b'], filling(1));
+    await site.pass(16);
+    await site.report(['a'], fine);
+    expect(site.titles()).toContain('STILL OPEN: Storage at step 1 (1 of 2 clusters)');
   });
 
   test('calls nobody again for a cluster that joins after the acknowledgement', async () => {
@@ -157,12 +186,26 @@ describe('problems that only look alike are posted each', () => {
   });
 });
 
+test('the thread has no line for a problem that has only lasted longer, but one for each change', async () => {
+  const site = await openClusters();
+  const since = site.seconds();
+  await site.report(['a'], silent(since, { text: 'NO ANSWER' }));
+  await site.pass(3);
+  const title = ['NO ANSWER', { says: ' for 5 min', isAge: true }] as const;
+  const later = { phase: 'goes-on', severity: 'critical', text: 'NO ANSWER for 5 min', title } as const;
+  await site.report(['a'], silent(since, later));
+  await site.restart();
+  expect(site.titles()).toEqual(['NO ANSWER for 5 min', 'WORSE: NO ANSWER for 5 min']);
+  await site.report(['a'], silent(since, { phase: 'goes-on', severity: 'critical', text: 'Its token is refused' }));
+  expect(site.titles().slice(2)).toContain('Its token is refused');
+});
+
 describe('a line that drops every three hours', () => {
-  async function afterDrops(count: number) {
+  async function afterDrops(count: number, more: Partial<News> = {}) {
     const site = await openClusters();
     for (let drop = 0; drop < count; drop += 1) {
       const since = site.seconds() - 120;
-      await site.report(['a'], silent(since));
+      await site.report(['a'], silent(since, more));
       await site.pass(2);
       await site.report(['a'], answers(since));
       await site.pass(178);
@@ -194,5 +237,13 @@ describe('a line that drops every three hours', () => {
     await site.report(['a'], silent(since, { severity: 'critical', phase: 'goes-on' }));
     expect(site.titles().slice(before)).toEqual(['NO ANSWER from a']);
     expect(site.pages).toEqual(['phone alerting: NO ANSWER from a']);
+  });
+
+  test('pages as soon as it is critical, also if those before were', async () => {
+    const { site } = await afterDrops(3, { severity: 'critical' });
+    site.pages.length = 0;
+    await site.report(['a'], silent(site.seconds(), { severity: 'critical' }));
+    expect(site.pages).toEqual(['phone alerting: NO ANSWER from a']);
+    expect(site.cards().at(-1)?.lines).toContain('Comes and goes: 4 drops within a day. Each critical one is posted.');
   });
 });
