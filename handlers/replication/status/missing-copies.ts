@@ -201,6 +201,8 @@ export function unknownCopiesLines(
 }
 
 export function missingCopiesTitle(missing: readonly GuestWithoutCopy[], cluster: string): string {
-  const copy = missing.some(({ isUnsure }) => isUnsure) ? 'known current copy' : 'current copy';
+  const copy = missing.some(({ isUnsure, state }) => isUnsure || state === 'unknown')
+    ? 'known current copy'
+    : 'current copy';
   return `${countOf(missing.length, 'guest')} without a ${copy} on another node: cluster ${cluster}`;
 }
