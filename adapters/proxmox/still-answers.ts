@@ -20,11 +20,12 @@ export async function nodeStillAnswers(
   const answers = client.urls.map((url) => {
     const { hostname } = new URL(url);
     const isItsAddress = isAddressOf(hostname, node, address);
-    const ask = () => answersAs(client, url, node, isItsAddress);
+    // The address is asked even if its owner is known to hang, since it may have moved to this node since.
+    const answer = answersAs(client, url, node, isItsAddress);
     const owner =
       members.find((member) => isAddressOf(hostname, member.name, member.address))?.name ?? client.nodeNames.get(url);
-    if (isItsAddress || owner === undefined || owner === node) return ask();
-    return askBystander(client, owner, ask);
+    if (isItsAddress || owner === undefined || owner === node) return answer;
+    return Promise.race([answer, askBystander(client, owner, () => answer)]);
   });
   return (await Promise.all(answers)).includes(true);
 }

@@ -1,12 +1,13 @@
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection } from '../core/cluster.ts';
 import type { Observation } from '../core/news.ts';
-import { toMs } from '../core/time-units.ts';
+import { HOUR, toMs } from '../core/time-units.ts';
 import { readClusterStatus } from './detectors/ha/answers.ts';
 import { CLUSTER_STATUS_PATH } from './poll-schedule.ts';
 
 /** While the same nodes are missing, they are asked again after this time. */
 const ASK_AGAIN_MS = toMs(20);
+const LEARN_AGAIN_MS = toMs(HOUR);
 
 /**
  * A node that the others miss may still run, so every address is asked before it is reported as unreachable. The poll
@@ -19,6 +20,7 @@ export class MissingNodes {
   /** The names of the nodes that were missing last time, joined by commas. */
   #missing = '';
   #askedAt = Number.NEGATIVE_INFINITY;
+  #learntAt = Number.NEGATIVE_INFINITY;
   #asking: Promise<void> | undefined;
 
   constructor(
@@ -42,10 +44,20 @@ export class MissingNodes {
       .join();
     const isNew = missing !== this.#missing;
     this.#missing = missing;
-    if (missing === '') return;
+    if (missing === '') return nodes.length > 2 ? this.#learnAddresses() : undefined;
     const elapsedMs = this.#clock.now() - this.#askedAt;
     if (isNew || elapsedMs < 0 || elapsedMs >= ASK_AGAIN_MS) this.#asking ??= this.#askEveryAddress(missing.split(','));
     if (isNew) await this.#asking;
+  }
+
+  /**
+   * The connection learns from each answer which node is behind that address. A node that hangs can no longer say so, and
+   * `recover` must then wait for its address, which might be that of the node that is off.
+   */
+  #learnAddresses(): void {
+    if (Math.abs(this.#clock.now() - this.#learntAt) < LEARN_AGAIN_MS) return;
+    this.#learntAt = this.#clock.now();
+    void this.#connection.observeAllNodes(CLUSTER_STATUS_PATH);
   }
 
   async #askEveryAddress(missing: readonly string[]): Promise<void> {
