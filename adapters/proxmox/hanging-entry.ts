@@ -1,10 +1,13 @@
 import { currentDeadline } from '../../src/core/bystanders.ts';
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import { isAnswered } from '../../src/core/deadline.ts';
+import type { ClusterStatusRow } from '../../src/core/pve/answers/cluster.ts';
 import { ClusterStatusAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
+import { within } from '../../src/core/within.ts';
 import type { ReadOnlyClient, SuccessfulAnswer } from './client.ts';
 import { fetchAnswer } from './fetch-answer.ts';
+import { isAddressOf } from './still-answers.ts';
 
 /**
  * The node that the bot talks to may hang too, and any other address would do as well. So a reader does not wait for
@@ -15,6 +18,8 @@ import { fetchAnswer } from './fetch-answer.ts';
 const SUSPECT_AFTER_MS = 400;
 /** The other addresses are asked this much later, so that on a site where all are slow the first one still wins. */
 const HEAD_START_MS = 300;
+/** The other addresses were asked together, so their answers come close together. */
+const STRAGGLER_MS = 100;
 /** The reads of one command share what was found out about an address. */
 const VERDICT_MS = 1_000;
 
@@ -58,24 +63,44 @@ function sharedVerdict(client: ReadOnlyClient, url: string): Promise<boolean> {
 /** Resolves whether the address was left. It never rejects. */
 async function leaveIfSilent(client: ReadOnlyClient, url: string): Promise<boolean> {
   const other = Promise.withResolvers<string>();
-  const askOthers = () => {
-    const others = client.urls.filter((candidate) => candidate !== url);
-    Promise.any(others.map((candidate) => requireQuorate(client, candidate))).then(other.resolve, () => undefined);
+  const reports: (readonly ClusterStatusRow[])[] = [];
+  const askOther = async (candidate: string) => {
+    const rows = await fetchAnswer(client, apiReads.clusterStatus(), ClusterStatusAnswer, candidate);
+    reports.push(rows);
+    // A node without quorum answers with frozen data, which is worse than waiting.
+    if (!rows.some(({ type, quorate }) => type === 'cluster' && quorate !== true)) other.resolve(candidate);
   };
-  const timer = setTimeout(askOthers, HEAD_START_MS);
+  let asked: Promise<unknown> = Promise.resolve();
+  const timer = setTimeout(() => {
+    asked = Promise.allSettled(client.urls.filter((candidate) => candidate !== url).map(askOther));
+  }, HEAD_START_MS);
   const ownAnswer = isAnswered(client.get(apiReads.version(), url)).then(() => url);
   const first = await Promise.race([ownAnswer, other.promise]);
   clearTimeout(timer);
   if (first === url) return false;
   client.prefer(first);
-  const node = client.nodeNames.get(url);
+  if (!client.nodeNames.has(url)) await within(STRAGGLER_MS, asked);
+  const node = client.nodeNames.get(url) ?? guessNodeAt(url, reports);
   if (node !== undefined) client.hangingNodes.add(node);
   return true;
 }
 
-/** A node without quorum answers with frozen data, which is worse than waiting. */
-async function requireQuorate(client: ReadOnlyClient, url: string): Promise<string> {
-  const rows = await fetchAnswer(client, apiReads.clusterStatus(), ClusterStatusAnswer, url);
-  if (rows.some(({ type, quorate }) => type === 'cluster' && quorate !== true)) throw new Error('no quorum');
-  return url;
+/**
+ * Finds the member that has this address, or else the only one that has answered at no other. A wrong guess does no harm,
+ * since a node that is thought to hang is still pinged.
+ */
+function guessNodeAt(url: string, reports: readonly (readonly ClusterStatusRow[])[]): string | undefined {
+  const heard = reports.flatMap((rows) => rows.filter(({ local }) => local).map(({ name }) => name));
+  const unheard = (reports[0] ?? []).filter(({ type, name }) => type === 'node' && !heard.includes(name));
+  if (unheard.length === 1) return unheard[0]?.name;
+  return unheard.find(({ name = '', ip }) => isAddressOf(new URL(url).hostname, name, ip))?.name;
+}
+
+/** A node without quorum counts too, since a cluster of which one node answers is not silent. */
+export function answersAnywhere(client: ReadOnlyClient): Promise<boolean> {
+  const first = Promise.withResolvers<boolean>();
+  const asked = client.urls.map(async (url) => {
+    if (await isAnswered(client.get(apiReads.version(), url))) first.resolve(true);
+  });
+  return Promise.race([first.promise, Promise.all(asked).then(() => false)]);
 }

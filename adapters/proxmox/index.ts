@@ -2,6 +2,7 @@ import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterConnection } from '../../src/core/cluster.ts';
 import { ProxmoxClient, type ProxmoxEvent, type ProxmoxTimeouts } from './client.ts';
 import { findLastStart, findOutdatedInList, hasLeftBackupLock, readGuestNow, wasGuestDestroyed } from './guest-now.ts';
+import { answersAnywhere } from './hanging-entry.ts';
 import { probedCluster } from './probe.ts';
 import { RawReader } from './raw-reader.ts';
 import { ProxmoxReader } from './reader.ts';
@@ -40,6 +41,7 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
     reader: () => new ProxmoxReader(client, options.clock, guestNames),
     observe: (endpoint, lookOptions) => rawReader.look(endpoint, lookOptions),
     observeAllNodes: (endpoint) => rawReader.observeAllNodes(endpoint),
+    answersAnywhere: () => answersAnywhere(client),
     writer: new ProxmoxWriter(client, options.clock, { ...DEFAULT_TASK_POLLING, ...options.patience }),
     guestLookup: {
       find: (expected) => readGuestNow(probed, expected),

@@ -85,7 +85,8 @@ export class StorageStateReader extends CachingReader {
   /** A storage that is not needed is a bystander, until it shows that it is alive and only slow with its list. */
   protected async list(node: string, storage: string, read: ApiRead): Promise<Rows> {
     if (this.#neededPlaces.has(placeOf(node, storage))) return this.#ask(node, storage, read);
-    const timer = setTimeout(() => this.#involveIfAlive(node, storage), LATE_MS);
+    const lateMs = this.client.hangingNodes.hasStorage(node, storage) ? 0 : LATE_MS;
+    const timer = setTimeout(() => this.#involveIfAlive(node, storage), lateMs);
     try {
       return await asBystander(() => this.#ask(node, storage, read));
     } finally {

@@ -8,6 +8,7 @@ import { findByName } from '../../src/core/text/find-by-name.ts';
 import { formatBytes, formatPercent } from '../../src/core/text/format.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
+import { lastSeenStorages } from '../cluster/last-seen/cards.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { takesBackups } from '../guest/backups.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
@@ -52,6 +53,7 @@ export const storageSpace = defineCommand({
       ],
     };
   },
+  answerFromMemory: lastSeenStorages,
 });
 
 interface Wanted {

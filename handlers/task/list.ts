@@ -51,6 +51,7 @@ export const taskList = defineCommand({
   ],
   risk: 'read',
   everyCluster: 'rows',
+  findsDestroyed: true,
   async answer(wanted, context) {
     const { reader, root, clock, zone } = context;
     const filter = await readFilter(wanted, context);

@@ -1,6 +1,7 @@
 import type { Node } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { mapWithLimit } from '../../src/core/slices.ts';
+import { lastSeenUpdates } from '../cluster/last-seen/cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { updateListByHand } from '../operations/by-hand/cluster.ts';
 import { requireNode } from '../operations/preconditions.ts';
@@ -27,6 +28,7 @@ export const updateList = defineCommand({
     const found = await mapWithLimit(nodes, (node) => readUpdatesOf(node, keepsLists, context));
     return updateListCard(found, { cluster: reader.name, keepsLists, now: clock.now() });
   },
+  answerFromMemory: ({ node }, seen, context) => lastSeenUpdates(node, seen, context),
 });
 
 async function readUpdatesOf(

@@ -26,8 +26,8 @@ export interface ClusterContents {
 
 /** After this time, what monitoring remembers stands in for the answer of a cluster. */
 const SHORT_WAIT_MS = toMs(1);
-/** Where that is not enough, a slow cluster gets this much more. */
-const FURTHER_WAIT_MS = toMs(2);
+/** Where that is not enough, a slow cluster gets this much more: as long in all as any other bystander. */
+const FURTHER_WAIT_MS = toMs(1);
 
 /**
  * Asks the clusters at once, since a guest may have been created a moment ago. Nobody waits for one that monitoring
@@ -83,7 +83,17 @@ export async function visibleLastSeen(
   const isVisible = ({ vmid }: { readonly vmid: number }) => sight?.hides(vmid) === false;
   const guests = seen.guests.filter(isVisible);
   const replicas = seen.replicas.filter(isVisible);
-  return { ...seen, nodes, guests, replicas, findGuest: (wanted, type) => pickGuest(guests, wanted, type) };
+  const isOnVisibleNode = ({ node }: { readonly node?: string | undefined }) =>
+    nodes.some(({ name }) => node === undefined || name === node);
+  return {
+    ...seen,
+    nodes,
+    guests,
+    replicas,
+    storages: seen.storages.filter(isOnVisibleNode),
+    updates: seen.updates.filter(isOnVisibleNode),
+    findGuest: (wanted, type) => pickGuest(guests, wanted, type),
+  };
 }
 
 /** A fresh reader for each of these clusters, narrowed to what the person may see. */

@@ -1,5 +1,6 @@
 import { formatCommandLine, type ParsedCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
+import { withDeadline } from '../core/bystanders.ts';
 import type { Guest, VisibleCluster } from '../core/cluster.ts';
 import { type ReadCommand, shownCommandName } from '../core/command.ts';
 import { Failed, fail, failure } from '../core/failure.ts';
@@ -7,9 +8,10 @@ import { canonicalIp } from '../core/ip-addresses.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../core/pve/type-words.ts';
 import { countOf } from '../core/text/format.ts';
-import { type Asker, readClusterContents, viewsOf } from './cluster-contents.ts';
+import { type Asker, type ClusterContents, readClusterContents, viewsOf } from './cluster-contents.ts';
 import type { ChatParts } from './dependencies.ts';
 import type { ClusterChoice } from './find-by-name.ts';
+import { hangsAsAWhole } from './silent-cluster.ts';
 import { MAX_CLUSTER_BUTTONS } from './which-cluster.ts';
 
 /** This file turns `show 10.1.0.103` into the same command for the guest that has this address. */
@@ -42,7 +44,10 @@ export async function findGuestByAddress(
 ): Promise<ClusterChoice> {
   const { address, parsed } = search;
   const results = await Promise.all(
-    viewsOf(clusters, asker, parts).map((view) => searchIn(view, search, asker, parts)),
+    viewsOf(clusters, asker, parts).map(async (view) => {
+      if (await answers(view, clusters.length === 1, asker, parts)) return searchIn(view, search, asker, parts);
+      return { holders: [], gaps: [`Not searched: cluster ${view.name}, which does not answer`] };
+    }),
   );
   const unsearched = results.flatMap(({ gaps }) => gaps);
   const all = results.flatMap(({ holders }) => holders);
@@ -61,17 +66,22 @@ export async function findGuestByAddress(
   return { cluster: first.cluster, parsed: { ...parsed, options }, unsearched };
 }
 
+/** The only cluster to search is no bystander, so it may be slow as long as one of its addresses answers. */
+async function answers(view: VisibleCluster, isOnly: boolean, asker: Asker, parts: ChatParts): Promise<boolean> {
+  if (isOnly && !parts.memories.isSilent(view.name)) return !(await hangsAsAWhole(view.name, view.guests(), parts));
+  const isAnswered = (contents: readonly ClusterContents[]) => contents[0]?.source === 'answer';
+  return isAnswered(await readClusterContents([view], asker, parts, isAnswered));
+}
+
 async function searchIn(view: VisibleCluster, { address, find }: AddressSearch, asker: Asker, parts: ChatParts) {
   const cluster = view.name;
-  const isAnswered = (contents: readonly { readonly source: string }[]) => contents[0]?.source === 'answer';
-  const contents = await readClusterContents([view], asker, parts, isAnswered);
-  if (!isAnswered(contents)) return { holders: [], gaps: [`Not searched: cluster ${cluster}, which does not answer`] };
   // Only somebody who may show a guest learns its address.
   const types = (['lxc', 'qemu'] as const).filter(
     (type) => !parts.planning.isDenied(asker.person, asker.place, cluster, `${GUEST_NOUN[type]}.show`, 'read'),
   );
   const guests = (await view.guests()).filter(({ type }) => types.includes(type));
-  const { found, unread } = await find(address, guests, { reader: view, nodes: parts.planning.nodes(cluster) });
+  const sources = { reader: view, nodes: parts.planning.nodes(cluster) };
+  const { found, unread } = (await withDeadline(() => find(address, guests, sources))).value;
   return {
     holders: found.map((guest): Holder => ({ cluster, guest })),
     gaps: unread > 0 ? [`Not searched: ${countOf(unread, 'guest')} of cluster ${cluster} that told no address`] : [],

@@ -1,7 +1,9 @@
 import { pickGuest } from '../access/pick-guest.ts';
 import type { ParsedCommand } from '../commands/parse.ts';
+import { withDeadline } from '../core/bystanders.ts';
 import { shownCommandName } from '../core/command.ts';
 import { Failed, fail } from '../core/failure.ts';
+import { canonicalIp } from '../core/ip-addresses.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
 import { type Asker, type ClusterContents, readClusterContents, viewsOf, visibleLastSeen } from './cluster-contents.ts';
 import type { ChatParts } from './dependencies.ts';
@@ -49,7 +51,10 @@ export async function findClusterOutsideChannel(
   const { asker, parsed, visible } = search;
   const [target] = search.targets;
   const stays = { cluster: own };
-  if (!target || parsed.command.findsDestroyed || !visible.includes(own) || visible.length === 1) return stays;
+  if (!target || !visible.includes(own) || visible.length === 1) return stays;
+  const mayBeDestroyed = parsed.command.findsDestroyed === true && target.is !== 'node';
+  // Numbers repeat from cluster to cluster, and a destroyed guest may have left nothing that shows its own.
+  if (mayBeDestroyed && /^\d+$/.test(target.name)) return stays;
   const hasTarget = (contents: ClusterContents) => matchesIn(contents, { ...target, type: undefined }).length > 0;
   const seen = await visibleLastSeen(own, asker, parts);
   if (seen && hasTarget({ ...seen, cluster: own, source: 'memory' })) return stays;
@@ -59,7 +64,7 @@ export async function findClusterOutsideChannel(
   const others = { ...search, visible: visible.filter((name) => name !== own) };
   const having = (await readContents(others, parts)).filter(hasTarget);
   const [first] = having;
-  if (!first) return stays;
+  if (!first || (mayBeDestroyed && (await mayHaveBackupsOf(target, own, asker, parts)))) return stays;
   const lines = having.map((one) => foundLine(one, [target]));
   if ('plan' in parsed.command) {
     fail('bad-input', {
@@ -69,6 +74,18 @@ export async function findClusterOutsideChannel(
     });
   }
   return having.length === 1 ? { cluster: first.cluster } : failWhichCluster(parsed, having.map(nameOf), lines);
+}
+
+/** What cannot be read is left for the command to explain. */
+async function mayHaveBackupsOf({ name }: NamedTarget, cluster: string, asker: Asker, parts: ChatParts) {
+  const [view] = viewsOf([cluster], asker, parts);
+  try {
+    const { value, missed } = await withDeadline(async () => view?.findDestroyedGuest(name));
+    return value !== undefined || missed.length > 0;
+  } catch (error) {
+    if (error instanceof Failed) return true;
+    throw error;
+  }
 }
 
 function readContents({ asker, targets, visible }: NameSearch, parts: ChatParts) {
@@ -108,6 +125,7 @@ function failNowhere({ parsed, targets, visible }: NameSearch, contents: readonl
 }
 
 function adviceForTypo({ name, is, type }: NamedTarget, contents: readonly ClusterContents[]): string {
+  if (canonicalIp(name) !== undefined) return `find the guest with that address first: {root}show ${name}`;
   const nodeNames = is === 'guest' ? [] : contents.flatMap(({ nodes }) => nodes.map((node) => node.name));
   const nearNode = findClosestMatch(name.toLowerCase(), nodeNames);
   if (nearNode !== undefined) return `did you mean node ${nearNode}?`;

@@ -16,6 +16,8 @@ export interface CommandInvocation {
   readonly person: Person;
   /** Why the person's roles could not be looked up, if they could not. */
   readonly doubt?: string;
+  /** When the command came, by `performance.now()`. */
+  readonly cameAtMs: number;
   readonly parsed: ParsedCommand;
   readonly cluster: string | undefined;
   /** Lines for the answer, which say what could not be searched for the name that was typed. */

@@ -73,6 +73,7 @@ export class ChatReceiver implements ChatListener {
   }
 
   async command(ask: IncomingCommand): Promise<void> {
+    const cameAtMs = performance.now();
     let about: string | undefined;
     const work = async () => {
       if (!(await this.#admit('commands', ask))) return;
@@ -80,7 +81,7 @@ export class ChatReceiver implements ChatListener {
       const { person, doubt } = await this.#parts.people.identify(ask.actor);
       const meant = await this.#parseOrAudit(ask, person, root);
       if (meant.parsed.command.needsCluster !== false) about = meant.cluster;
-      await this.#dispatch.run({ ask: this.#namingCluster(ask, about), person, doubt, ...meant }, root);
+      await this.#dispatch.run({ ask: this.#namingCluster(ask, about), person, doubt, cameAtMs, ...meant }, root);
     };
     const reply = (card: Card) => this.#replyFitted(this.#namingCluster(ask, about).reply, about, card);
     await this.#replyToErrors(reply, work, (failure) => this.#forms.retryButtons(failure, ask.actor, ask.input));
@@ -150,11 +151,12 @@ export class ChatReceiver implements ChatListener {
     const root = commandPrefixAt(place, config);
     const parsed = parseStructuredCommand(command, options, registry, root);
     const ask: IncomingCommand = { delivery, actor, place, input: { command, options }, reply };
+    const cameAtMs = performance.now();
     const meant = await this.#chooseCluster(parsed, person, ask);
     const about = parsed.command.needsCluster === false ? undefined : meant.cluster;
     onCluster(about);
     await this.#dispatch.run(
-      { ask: this.#namingCluster(ask, about), person, doubt, ...meant, isFromButton: true },
+      { ask: this.#namingCluster(ask, about), person, doubt, cameAtMs, ...meant, isFromButton: true },
       root,
     );
   }

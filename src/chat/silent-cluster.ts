@@ -1,15 +1,31 @@
-import { Failed } from '../core/failure.ts';
+import type { ParsedCommand } from '../commands/parse.ts';
+import type { IncomingCommand } from '../core/chat.ts';
+import { shownCommandName } from '../core/command.ts';
+import { Failed, fail } from '../core/failure.ts';
 import type { VisibleLastSeen } from '../core/last-seen.ts';
-import { toMs } from '../core/time-units.ts';
+import type { Person } from '../core/person.ts';
+import { formatAge } from '../core/text/format.ts';
+import { toMs, toSeconds } from '../core/time-units.ts';
 import { within } from '../core/within.ts';
 import { visibleLastSeen } from './cluster-contents.ts';
 import type { ChatParts } from './dependencies.ts';
-import type { CommandInvocation } from './invocation.ts';
 
 /** This file answers for a cluster that does not, with what monitoring last saw of it. */
 
 /** A cluster that seems silent gets this long to show that it answers after all. */
 const PROBE_MS = toMs(1);
+/** After this time without its answer, a command asks whether the cluster is there at all. */
+const LATE_MS = toMs(1);
+/** Where monitoring has missed nothing yet, the line may only be slow. */
+const FIRST_PROBE_MS = toMs(3);
+
+interface Asked {
+  readonly ask: Pick<IncomingCommand, 'place'>;
+  readonly person: Person;
+  readonly parsed: ParsedCommand;
+  readonly cluster: string | undefined;
+  readonly seen?: VisibleLastSeen | undefined;
+}
 
 /** Whether monitoring knows that the cluster is silent, and it has not come back since the last poll. */
 export async function isStillSilent(cluster: string, parts: ChatParts): Promise<boolean> {
@@ -27,27 +43,55 @@ async function givesNoAnswer(cluster: string, { clusters }: ChatParts): Promise<
   }
 }
 
-/** Reads the cluster. If it is silent and the command can tell what was last seen, `remember` is used instead. */
+/**
+ * Reads the cluster. If it is silent, `remember` is used instead where the command can tell what was last seen. Any other
+ * command that only reads says that nothing is remembered for it. A change waits, since no plan rests on memory.
+ */
 export async function readOrRemember<T>(
-  { ask, cluster, parsed, person, seen: seenBefore }: CommandInvocation,
+  { ask, cluster, parsed: { command }, person, seen: seenBefore }: Asked,
   parts: ChatParts,
   read: () => Promise<T>,
   remember: (seen: VisibleLastSeen) => Promise<T>,
 ): Promise<T> {
-  if (cluster === undefined || !('answerFromMemory' in parsed.command)) return read();
+  if (cluster === undefined || command.risk !== 'read' || command.needsCluster === false) return read();
+  const canRemember = 'answerFromMemory' in command;
   const recall = async (isSilent: Promise<boolean>) =>
     (await isSilent) ? visibleLastSeen(cluster, { person, place: ask.place }, parts) : undefined;
-  const known = seenBefore ?? (await recall(isStillSilent(cluster, parts)));
+  const known = seenBefore ?? (canRemember ? await recall(isStillSilent(cluster, parts)) : undefined);
   if (known) return sayWhyNotFound(known, remember);
+
+  const answer = read();
+  let seen: VisibleLastSeen | undefined;
+  let cause: Failed | undefined;
   try {
-    return await read();
+    seen = await recall(hangsAsAWhole(cluster, answer, parts));
+    if (!seen) return await answer;
   } catch (error) {
     if (!(error instanceof Failed) || error.failure.kind !== 'unavailable') throw error;
+    cause = error;
     // One question may fail while the cluster answers the others.
-    const seen = await recall(givesNoAnswer(cluster, parts));
+    seen = await recall(givesNoAnswer(cluster, parts));
     if (!seen) throw error;
-    return sayWhyNotFound(seen, remember);
   }
+  if (canRemember) return sayWhyNotFound(seen, remember);
+  const age = formatAge(toSeconds(parts.clock.now()) - seen.at);
+  return fail('unavailable', {
+    what: `NO ANSWER, last seen ${age} ago: cluster ${cluster}`,
+    why: [cause?.failure.why ?? [], `Monitoring remembers nothing for ${shownCommandName(command)}`].flat().join('\n'),
+    next: 'see what it does remember with {root}node list or {root}recovery plan',
+  });
+}
+
+/**
+ * Whether the answer is late and not one address of the cluster answers either. Monitoring needs longer to learn that, and
+ * the client would wait for each address in turn. It throws what the answer throws meanwhile.
+ */
+export async function hangsAsAWhole(cluster: string, answer: Promise<unknown>, parts: ChatParts): Promise<boolean> {
+  const isKnown = parts.memories.isSilent(cluster);
+  const isAnswered = answer.then(() => true);
+  if (await within(LATE_MS, isAnswered)) return false;
+  const isAlive = parts.clusters.get(cluster)?.answersAnywhere() ?? true;
+  return !(await within(isKnown ? PROBE_MS : FIRST_PROBE_MS, Promise.race([isAnswered, isAlive])));
 }
 
 /** What was not there when the cluster was last seen may be there now. */

@@ -5,6 +5,8 @@ import type { ChatParts } from './dependencies.ts';
 import { type CommandInvocation, progressFor } from './invocation.ts';
 
 const MOST_NAMED = 3;
+/** This counts from when the command came, since the search for its cluster may have taken a part of it. */
+const TELL_AFTER_MS = 2_000;
 
 /** Does the work of a command. If that reports a long wait, the asker is told privately what it is for, once. */
 export async function withWaitingNote<T>(
@@ -14,8 +16,9 @@ export async function withWaitingNote<T>(
 ): Promise<T> {
   let sending: Promise<void> | undefined;
   const onLongWait: OnLongWait = (awaited) => {
+    if (sending || performance.now() - asked.cameAtMs < TELL_AFTER_MS) return;
     const names = parts.planning.namesFor({ person: asked.person, place: asked.ask.place }, awaited);
-    sending ??= progressFor(asked, parts)(waitingNote(names));
+    sending = progressFor(asked, parts)(waitingNote(names));
   };
   try {
     return await work(onLongWait);

@@ -266,6 +266,8 @@ export interface ClusterConnection {
    * node is asked first.
    */
   observeAllNodes(endpoint: string): Promise<readonly Observation[]>;
+  /** Asks every address at once for what it knows by heart, and resolves with the first answer. It never throws. */
+  answersAnywhere(): Promise<boolean>;
   readonly writer: ClusterWriter;
   readonly guestLookup: GuestLookup;
   close(): Promise<void>;

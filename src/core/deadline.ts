@@ -7,7 +7,7 @@ export interface Respondent {
   readonly node?: string;
   readonly isOverSsh?: boolean;
   /** The question is about storage, which can hang while its node answers. Without `id` it is about several. */
-  readonly storage?: { readonly id?: string };
+  readonly storage?: { readonly id?: string; readonly isKnownToHang?: boolean };
   /** Asks the node something that it answers at once. That tells a node that hangs from work that takes long. */
   readonly ping?: () => Promise<unknown>;
   /** The node has lately left questions unanswered, mostly those of monitoring. */
@@ -36,13 +36,13 @@ const TICK_MS = 100;
 const PATIENCE_MS = 1_800;
 /** What is left for a node that has not answered yet, once the command has lost its two seconds to another. */
 const LEAST_PATIENCE_MS = 500;
-/** A node that is known to hang is only pinged, in case it has just come back. */
+/** A node or a storage that is known to hang gets only this long, in case it has just come back. */
 const COMEBACK_MS = 200;
 const PING_AFTER_MS = 300;
 /** On a site where even the first answer is slow, a bystander gets this many times as long. */
 const SLOW_SITE_FACTOR = 3;
-/** When a command is this old, people are told of each question that has been open for half as long. */
-const TELL_AFTER_MS = 2_000;
+/** A question that has been open for this long is worth a note. */
+const LONG_WAIT_MS = 900;
 
 interface Party extends Awaited {
   answeredAt?: number;
@@ -79,7 +79,7 @@ export class Deadline {
   #firstAnswerMs: number | undefined;
   #hasEnded = false;
 
-  /** `onLongWait` is called at most once, when the command is two seconds old and still waits for somebody. */
+  /** `onLongWait` is called at each tick at which somebody has kept the command waiting for long. */
   constructor(onLongWait?: OnLongWait) {
     this.#onLongWait = onLongWait;
   }
@@ -194,8 +194,9 @@ export class Deadline {
     }
     if (!storage || !mayLeaveStorage) return undefined;
     if (storage.isGivenUp) return storage;
-    if (silenceSince(storage.answeredAt) < this.#scaled(PATIENCE_MS)) return undefined;
-    return this.#suspectOf(question);
+    const patience = to.storage?.isKnownToHang ? COMEBACK_MS : PATIENCE_MS;
+    if (silenceSince(storage.answeredAt) < this.#scaled(patience)) return undefined;
+    return to.storage?.isKnownToHang ? storage : this.#suspectOf(question);
   }
 
   /** A storage is blamed only if its node has answered meanwhile. */
@@ -225,16 +226,14 @@ export class Deadline {
   }
 
   #tellOfLongWait(): void {
-    if (!this.#onLongWait || this.#now < TELL_AFTER_MS) return;
+    if (!this.#onLongWait) return;
     // A bystander that is about to be given up is not worth a message.
     const isWorthTelling = (question: Question) => {
       const isAboutToEnd = this.#mayLeaveHost(question) || (question.storage && this.#mayLeaveStorage(question));
-      return this.#now - question.askedAt >= (isAboutToEnd ? TELL_AFTER_MS : TELL_AFTER_MS / 2);
+      return this.#now - question.askedAt >= (isAboutToEnd ? PATIENCE_MS + 2 * TICK_MS : LONG_WAIT_MS);
     };
     const awaited = new Set([...this.#open].filter(isWorthTelling).map((question) => this.#suspectOf(question)));
-    if (awaited.size === 0) return;
-    this.#onLongWait([...awaited]);
-    this.#onLongWait = undefined;
+    if (awaited.size > 0) this.#onLongWait([...awaited]);
   }
 
   #miss(party: Party): Failed {

@@ -9,6 +9,20 @@ export interface LastSeenCluster {
   readonly nodes: readonly Pick<Node, 'name' | 'online'>[];
   /** The last successful run of each replication job, in epoch seconds. */
   readonly replicas: readonly { readonly vmid: number; readonly target: string; readonly at: number }[];
+  readonly storages: readonly LastSeenStorage[];
+  /** How many packages waited on a node, and when they were counted. A node that never had any is missing. */
+  readonly updates: readonly { readonly node: string; readonly count: number; readonly at: number }[];
+}
+
+export interface LastSeenStorage {
+  readonly id: string;
+  /** A shared storage has none. */
+  readonly node?: string | undefined;
+  /** This and `total` are bytes. */
+  readonly used: number;
+  readonly total: number;
+  /** When it was last measured, in epoch seconds. */
+  readonly at: number;
 }
 
 /** The part of it that one person may see. */

@@ -5,6 +5,8 @@ import { memoryOf } from './detectors/detector-list.ts';
 import { haDetector, nodeTables } from './detectors/ha/index.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import { noAnswerDetector } from './detectors/no-answer.ts';
+import { updatesDetector } from './detectors/updates.ts';
+import { storageGauges } from './systems/index.ts';
 
 /** This file tells commands what the detectors remember of a cluster. */
 
@@ -28,6 +30,11 @@ export function lastSeenIn(memory: DetectorMemory | undefined): LastSeenCluster 
     guests,
     nodes: Object.entries(nodes).map(([name, { online }]) => ({ name, online })),
     replicas: Object.values(world.syncs).map(({ guest, target, lastSync }) => ({ vmid: guest, target, at: lastSync })),
+    // The datastores of a Backup Server have gauges too, and are no storages of the cluster.
+    storages: storageGauges(parts)
+      .filter(({ storage }) => storage in world.storages)
+      .map(({ storage, node, used, total, at }) => ({ id: storage, node, used, total, at })),
+    updates: Object.entries(memoryOf(parts, updatesDetector).told).map(([node, counted]) => ({ node, ...counted })),
   };
 }
 

@@ -66,11 +66,13 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     remoteStorages: facts.remoteStorages(cluster),
     vitals: facts.vitals(cluster),
     systems: facts.systems(cluster),
-    lastSeen: seen && { name: seen.name, at: seen.at, nodes: seen.nodes, replicas: seen.replicas },
+    lastSeen: seen && withoutGuests(seen),
     isSilent: facts.isSilent(cluster),
   };
   return { pulse: JSON.stringify(pulse), guests: JSON.stringify(guests) };
 }
+
+const withoutGuests = ({ guests: _, ...rest }: LastSeenCluster): Pulse['lastSeen'] => rest;
 
 /** A cluster that has had no new check for this long counts as not monitored. */
 const STALLED_AFTER_MS = toMs(3 * MINUTE);

@@ -48,6 +48,7 @@ beforeAll(async () => {
   });
   alice = world.alice;
   oscar = somebody(world.slack, PEOPLE.oscar.slack, 'oscar', world.logged);
+  world.fleet.cluster('s6').world.node('s6a').updates = ['pve-manager'];
   await world.startBot();
   await world.passes(20, 5);
 });
@@ -132,8 +133,13 @@ describe('a name is enough', () => {
   test('a channel’s own cluster comes first, and no change leaves it', async () => {
     expect(await answer('alice', 'show 101', OF_S1)).toContain('CT 101 s1-g1');
     expect(await answer('alice', 'show s6-g2', OF_S1)).toContain('CT 102 s6-g2');
+    expect(await answer('alice', 'backup list s6-g2', OF_S1)).toMatch(/backups: CT 102 s6-g2.*cluster s6/);
     expect(await answer('alice', 'shutdown s6-g2', OF_S1)).toContain('ask in a channel of s6');
     expect(await answer('alice', 'shutdown 102 cluster:all')).toContain('it is for one cluster at a time');
+  });
+
+  test('the tasks of a number that no guest has any more are asked for by cluster', async () => {
+    expect(await answer('alice', 'task list 101999')).toContain('A destroyed guest is looked for in one cluster only');
   });
 
   test('a command that a card suggests works as it is printed', async () => {
@@ -180,6 +186,7 @@ describe('addresses', () => {
     expect(card).toContain('VM 101113 z1-g13');
     expect(card).toContain('192.0.2.13, says its guest agent');
     expect(await answer('alice', 'show fd00::5')).toContain('No guest was found with the address fd00::5');
+    expect(await answer('alice', 'reboot 10.17.1.2')).toContain('/pve show 10.17.1.2');
   });
 
   test('an agent that is absent or hangs is named, and the rest of the card comes', async () => {
@@ -242,6 +249,9 @@ describe('a silent cluster', () => {
     await world.passes(30, 10);
     for (const command of ['ct list', 'node list', 'backup list', 'replication list', 'recovery plan', 'show s6a'])
       expect(await answer('alice', `${command} cluster:s6`)).toMatch(/NO ANSWER, last seen 3\d min ago/);
+    expect(await answer('alice', 'storage space s6a nas')).toMatch(/3\d min ago with nas 33 % full.*58\.6 TiB/s);
+    expect(await answer('alice', 'update list s6a')).toMatch(/3\d min ago with 1 update known.*had 1 update \d h/s);
+    expect(await answer('alice', 'task list s6-g2')).toMatch(/3\d min ago.*remembers nothing for task list/s);
     const list = await answer('oscar', 'ct list');
     expect(list).toContain('Problems on 1 of 3 clusters: s6');
     expect(list).toContain('100 s6-g0 | was running');

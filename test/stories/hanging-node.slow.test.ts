@@ -47,6 +47,7 @@ describe('while a node hangs that a command is not about', () => {
       'backup list': 'Last successful',
       'task list': 'INCOMPLETE',
       'update list': 'Updates UNKNOWN on ovh4',
+      'replication missing': 'without a known current copy',
       'start 115': 'start CT 115',
       'stop 117': 'stop CT 117',
       'migrate 102': 'move CT 102',
@@ -76,12 +77,27 @@ describe('while a node hangs that a command is not about', () => {
   });
 
   test('the guest of another node, which is off, is recovered', async () => {
-    await open({ ssh: true, asks: ['ovh2', 'ovh4'] });
+    await open({ ssh: true, asks: ['ovh2', 'ovh3', 'ovh4'] });
+    // Only from its answer to monitoring does the bot know that the address of `ovh3` is not that of `ovh1`.
+    await world.polls();
+    await expect
+      .poll(() => world.simulator.requests.some(({ entry, status }) => entry === 'ovh3' && status))
+      .toBe(true);
     await world.simulator.unplug('ovh1');
     await hangs('ovh3');
     await world.oscar.says('recover 117 seen:"its power light is off"');
     await world.nina.reads('on ovh4 instead of ovh1', 'Not checked: ovh3, which does not answer.');
   });
+});
+
+test('a cluster that hangs as a whole is shown as last seen, before monitoring has missed it', async () => {
+  await open();
+  await world.polls();
+  world.simulator.hang({ times: ALWAYS });
+  await world.oscar.says('show 120');
+  await world.nina.says('task list');
+  await world.oscar.reads('NO ANSWER, last seen', 'CT 120 staging running on ovh4');
+  await world.nina.reads('NO ANSWER, last seen', 'Monitoring remembers nothing for task list');
 });
 
 describe('between a plan and its approval', () => {

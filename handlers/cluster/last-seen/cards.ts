@@ -2,12 +2,12 @@ import type { Card, Fact, Table } from '../../../src/core/card.ts';
 import type { GuestType } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { LastSeenCluster, LastSeenGuest } from '../../../src/core/last-seen.ts';
+import type { LastSeenCluster, LastSeenGuest, LastSeenStorage } from '../../../src/core/last-seen.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_WORD } from '../../../src/core/pve/type-words.ts';
 import { cardText, cardTimeNear } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
-import { countOf, formatAge } from '../../../src/core/text/format.ts';
+import { countOf, formatAge, formatBytes, formatPercent } from '../../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
 
 /**
@@ -137,5 +137,47 @@ export function lastSeenHaList(seen: LastSeenCluster, scene: Scene): Card {
   );
   return lastSeenCard(seen, scene, `${countOf(rows.length, 'guest')} under HA`, {
     table: tableOf(['Guest', 'If its node fails', 'State', 'Node', 'May run on'], rows),
+  });
+}
+
+export function lastSeenUpdates(wanted: string | undefined, seen: LastSeenCluster, scene: Scene): Card {
+  const nodes = wanted === undefined ? seen.nodes : [requireLastSeenNode(seen, wanted)];
+  const counts = seen.updates.filter(({ node }) => nodes.some(({ name }) => name === node));
+  const facts = nodes.map(({ name }): Fact => {
+    const counted = counts.find(({ node }) => node === name);
+    const value = counted && `had ${countOf(counted.count, 'update')} ${ageOf(counted.at, scene)}`;
+    return { label: name, value: value ?? 'unknown: monitoring remembers no updates' };
+  });
+  const total = counts.reduce((sum, { count }) => sum + count, 0);
+  const summary = counts.length > 0 ? `${countOf(total, 'update')} known` : 'updates UNKNOWN';
+  const lines = ['Monitoring keeps only their number, and may see only the packages of Proxmox.'];
+  return lastSeenCard(seen, scene, summary, { facts, lines });
+}
+
+const fullnessOf = ({ used, total }: LastSeenStorage): number => used / total;
+const placeOf = ({ id, node }: LastSeenStorage): string => (node === undefined ? id : `${id} on ${node}`);
+
+export function lastSeenStorages(
+  wanted: { readonly node?: string | undefined; readonly storage?: string | undefined },
+  seen: LastSeenCluster,
+  scene: Scene,
+): Card {
+  const onNode = wanted.node === undefined ? undefined : requireLastSeenNode(seen, wanted.node).name;
+  const wantedId = findByName(seen.storages, wanted.storage ?? '', ({ id }) => id)?.id;
+  const storages = seen.storages
+    .filter(({ node }) => onNode === undefined || node === undefined || node === onNode)
+    .filter(({ id }) => wanted.storage === undefined || id === wantedId)
+    .toSorted((a, b) => fullnessOf(b) - fullnessOf(a));
+  const [fullest] = storages;
+  if (!fullest) return lastSeenCard(seen, scene, `no figures of ${wanted.storage ?? 'any storage'}`);
+  const rows = storages.map((storage) => [
+    placeOf(storage),
+    `was ${formatPercent(fullnessOf(storage))} full`,
+    formatBytes(Math.max(0, storage.total - storage.used)),
+    ageOf(storage.at, scene),
+  ]);
+  return lastSeenCard(seen, scene, `${placeOf(fullest)} ${formatPercent(fullnessOf(fullest))} full`, {
+    lines: ['What fills them cannot be read now.'],
+    table: tableOf(['Storage', 'State', 'Free', 'Measured'], rows),
   });
 }

@@ -59,6 +59,7 @@ export function withKnownBackups(connection: ClusterConnection, sources: BackupS
     writer: connection.writer,
     guestLookup: connection.guestLookup,
     observeAllNodes: (endpoint) => connection.observeAllNodes(endpoint),
+    answersAnywhere: () => connection.answersAnywhere(),
     close: () => connection.close(),
     observe: async (endpoint, options) => fillEmptyList(await connection.observe(endpoint, options)),
     reader() {

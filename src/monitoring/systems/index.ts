@@ -15,6 +15,7 @@ import { sanSystem } from './san/index.ts';
 import { servicesSystem } from './services/index.ts';
 import { sharesSystem } from './shares/index.ts';
 import { spaceSystem } from './space/index.ts';
+import type { SpaceMemory, StorageGauge } from './space/memory.ts';
 import type { MonitoredSystem, SystemContext, SystemQuery } from './system.ts';
 import { vpnSystem } from './vpn/index.ts';
 import { webSystem } from './web/index.ts';
@@ -54,6 +55,12 @@ export const systemQueries = (memories: DetectorMemories, context: SystemContext
   systems
     .filter(({ system }) => !isIgnoredInConfig(system, context))
     .flatMap((system) => system.queries(memoryOf(memories, system)?.own ?? system.initialMemory, context));
+
+/** How full each storage was when it last reported. */
+export function storageGauges(memories: DetectorMemories): readonly StorageGauge[] {
+  const space = memoryOf(memories, spaceSystem)?.own as SpaceMemory | undefined;
+  return Object.values(space?.storages ?? {});
+}
 
 /** When that node last answered about corosync's links, if it had some and none of them was cut. */
 export function corosyncLinksWholeAt(memories: DetectorMemories, node: string): number | undefined {
