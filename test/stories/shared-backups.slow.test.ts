@@ -105,6 +105,7 @@ describe('where another cluster backs up a guest with the same number', () => {
     await answer(`backup delete 100 volume:${own}`, 'NO other usable backup');
     await answer(`ct restore 100 from:${foreign}`, 'another guest with the number 100, in another cluster');
     await answer('ct restore 100', 'restore a copy of CT 100 shop', own);
+    await answer('file versions 100 /etc/hostname', "4 backups of another cluster's guest");
     await answer('ct destroy 100', 'The last successful backup is 9 d old');
     await answer('backup retention nightly keep:keep-last=1', 'DELETES', 'of a guest of ANOTHER CLUSTER');
     expect(world.alice.sees().join()).not.toContain('payroll');
@@ -150,6 +151,21 @@ test('the guest of another cluster is restored here on purpose, and its number i
   await answer('ct restore 300 replace:yes', 'with its old number', 'Another cluster uses the number 300');
 });
 
+test('a number means the guest that this cluster had, although another cluster has newer backups under it', async () => {
+  await open({ 300: 'payroll' });
+  const own = backedUp(30, 'blog', 'blog', 300);
+  backedUp(1, 'payroll', 'payroll', 300);
+  await answer('ct restore 300', 'restore CT 300 blog', own);
+});
+
+test('a cluster that the bot does not know shows in the notes', async () => {
+  await open(undefined);
+  const own = backedUp(50, 'shop');
+  for (const hours of [25, 1]) backedUp(hours, 'payroll', 'payroll');
+  await answer('backup list', 'Backup UNKNOWN for 1 of 1');
+  await answer('ct restore 100', 'restore a copy of CT 100 shop', own);
+});
+
 test('a single cluster keeps the backups of a renamed guest, and those with other notes or none', async () => {
   await open(undefined);
   for (const [hours, notes] of [
@@ -171,6 +187,15 @@ describe('a new guest', () => {
     await answer('ct create hostname:ours', 'create CT 103 ours');
     const card = await answer('ct create hostname:named vmid:101', 'Another cluster uses the number 101');
     expect(card).not.toMatch(/payroll|\blab\b/);
+  });
+
+  test('is made as approved, and the other cluster then avoids its number before monitoring has seen it', async () => {
+    await open({ 101: 'payroll' });
+    await world.polls();
+    await answer('ct create hostname:ours start:no', 'create CT 102 ours');
+    await world.oscar.clicks('Approve', 'create CT 102 ours');
+    await world.becomes('done', 'ct create');
+    await answer('ct create hostname:theirs cluster:lab', 'create CT 103 theirs');
   });
 
   test('may take that number in a namespace of its own', async () => {
