@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
 import { sshKeyFingerprint } from '../../src/core/ssh-key-fingerprint.ts';
 import type { Faults, SshFault } from './cluster/faults.ts';
@@ -159,6 +160,7 @@ export class SshListener {
     const fault = this.#faults.takeSsh(agent.node, verb, mode);
     if (fault?.kind === 'drop') cut();
     if (fault?.kind === 'drop' || (fault?.kind === 'hang' && !fault.execute)) return;
+    if (fault?.kind === 'delay') await sleep(fault.ms);
     const answer = await this.#answer(input, request?.id, fault);
     if (fault?.kind === 'lose-answer') cut();
     if (fault?.kind === 'hang' || fault?.kind === 'lose-answer') return;

@@ -67,7 +67,9 @@ export function involve(names: readonly string[]): void {
 
 /** A node or a storage that somebody has typed is what the command is about, whatever its option is called. */
 export const namesInOptions = (values: Readonly<Record<string, unknown>>): readonly string[] =>
-  Object.values(values).filter((value) => typeof value === 'string');
+  Object.values(values)
+    .flat()
+    .filter((value) => typeof value === 'string');
 
 /** A reader asks each question through this. */
 export function awaitAnswer<T>(respondent: Respondent, ask: () => Promise<T>): Promise<T> {

@@ -154,6 +154,15 @@ describe('a command waits', () => {
     expect(server.violations).toEqual([]);
   });
 
+  test('for a node that is slow over SSH, if it is among all that are to be updated', async () => {
+    await open({ ssh: true });
+    const isSlow = { kind: 'delay', ms: 2_200 } as const;
+    world.simulator.onSsh({ node: 'ovh2', verb: 'node.maintenance', mode: 'dry-run' }, isSlow);
+    world.simulator.onSsh({ node: 'ovh2', verb: 'hello', times: ALWAYS }, isSlow);
+    await world.oscar.says('node update all');
+    expect(await world.nina.reads('Approval needed: update')).not.toContain('does not answer');
+  });
+
   test('for every node of a site that is slow as a whole', async () => {
     await open();
     world.simulator.onRequest({ path: /^\/nodes\//, times: ALWAYS }, { kind: 'delay', ms: 2_200 });

@@ -56,6 +56,8 @@ export type SshFault =
   | { kind: 'drop' }
   /** Never answer; with `execute` do it all the same. */
   | { kind: 'hang'; execute?: boolean }
+  /** Answer late, as a node under load does. */
+  | { kind: 'delay'; ms: number }
   /** The program does nothing and says this; `kind` is one of its own kinds, such as `in-doubt`. */
   | { kind: 'fail'; failure: { kind: string; what: string; why: string; next: string } }
   /** Do nothing, answer exactly this. */

@@ -1,3 +1,4 @@
+import { involve } from '../../../src/core/bystanders.ts';
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { Node } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
@@ -53,6 +54,7 @@ export async function chooseNodesToUpdate(
   const { reader, nodes, clock, previous } = context;
   const all = await reader.nodes();
   const asked = findNodes(wanted.node, all, what);
+  involve(asked.map(({ name }) => name));
   const guards = asked.map((node) => requireNodeOnline(node, all, what));
   // Newer lists would void this approval, or that of an update which is under way.
   const changesUnderWay = (await context.underWay()).flatMap(changesOfPlan);
