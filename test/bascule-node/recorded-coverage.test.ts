@@ -21,15 +21,10 @@ const NEEDS_PROXMOX: Readonly<Record<string, readonly string[]>> = {
 };
 /** test/system/systems runs this question against a real Ceph, whose daemons are too heavy to emulate. */
 const RUNS_ELSEWHERE = ['ceph'];
-/** The next `npm run test:node` records these. */
-const NOT_YET_RECORDED = ['configs'];
 
 test('every verb and question has run on the real node, or needs a program that is not there', () => {
   const questions = [...nodeProgram().matchAll(/^\$QUESTION\{(\w+)\}/gm)].map(([, name = '']) => name);
-  const recorded = new Set([
-    ...NOT_YET_RECORDED,
-    ...recordingNames().flatMap((name) => subjectsOf(recording(name).request)),
-  ]);
+  const recorded = new Set(recordingNames().flatMap((name) => subjectsOf(recording(name).request)));
   const notRun = [...nodeVerbs(), ...questions].filter((name) => !recorded.has(name));
   expect(notRun.sort()).toEqual([...Object.values(NEEDS_PROXMOX).flat(), ...RUNS_ELSEWHERE].sort());
 });
