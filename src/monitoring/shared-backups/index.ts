@@ -18,6 +18,7 @@ export function withBackupOwners(parts: NeighbourParts): readonly ClusterConnect
     writer: connection.writer,
     guestLookup: connection.guestLookup,
     observeAllNodes: (endpoint) => connection.observeAllNodes(endpoint),
+    answersAnywhere: () => connection.answersAnywhere(),
     close: () => connection.close(),
     observe: async (endpoint, options) =>
       withForeignGuests(await connection.observe(endpoint, options), connection.name, neighbours),
