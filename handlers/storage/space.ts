@@ -1,7 +1,7 @@
 import type { Table } from '../../src/core/card.ts';
 import type { Storage } from '../../src/core/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { fail } from '../../src/core/failure.ts';
+import { Failed, fail } from '../../src/core/failure.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
@@ -34,11 +34,17 @@ export const storageSpace = defineCommand({
   async answer(wanted, context) {
     const place = await findFullestStorage(wanted, context);
     const [holders, outside, unlisted, pool] = await Promise.all([
-      readUsageRows(place, context),
+      readUsageRows(place, context).catch((error: unknown) => {
+        // Whoever names no storage asks how full things are, which is known even of one that hangs.
+        if (wanted.storage !== undefined || !(error instanceof Failed) || error.failure.kind !== 'unavailable')
+          throw error;
+        return error;
+      }),
       bindMountLines(place, context),
       unlistedBackupLines(place, context),
       readFullerPool(place, fullness(place.storage), context),
     ]);
+    if (holders instanceof Failed) return unreadCard(place, holders);
     const card = cardOf(place, holders, context);
     const lines = [...unlisted, ...(card.lines ?? []), ...outside];
     if (!pool) return { ...card, lines };
@@ -115,23 +121,32 @@ const MAX_ROWS = 12;
 const MAX_BUTTONS = 3;
 const MAX_COMMANDS = 8;
 
-function cardOf(
-  { node: name, storage: found }: NodeStorage,
-  holders: readonly UsageRow[],
-  context: ReadContext,
-): CardWithOffers {
-  const full = fullness(found);
-  const where = found.shared ? found.id : `${found.id} on ${name}`;
+function titleOf({ node, storage }: NodeStorage): string {
+  const where = storage.shared ? storage.id : `${storage.id} on ${node}`;
+  return `Storage ${formatPercent(fullness(storage))} full: ${where}, ${formatBytes(storage.free ?? 0)} free`;
+}
+
+const unreadCard = (place: NodeStorage, { failure }: Failed): CardWithOffers => ({
+  title: titleOf(place),
+  tone: 'warning',
+  lines: [
+    `That is what Proxmox last reported. What fills it is UNKNOWN: ${failure.why}.`,
+    'Next: to look into another storage, name it with storage:',
+  ],
+});
+
+function cardOf(place: NodeStorage, holders: readonly UsageRow[], context: ReadContext): CardWithOffers {
+  const { node: name, storage: found } = place;
   const deletable = holders.filter(({ go }) => go);
   const commands = deletable.flatMap(({ go }) => go?.type ?? []);
-  const isTight = full >= TIGHT;
+  const isTight = fullness(found) >= TIGHT;
   const lines = [...doubtLines(holders), ...advice(holders, commands, name)];
   if (isTight && deletable.length === 0) lines.push(MAKE_ROOM);
   let footer: string | undefined;
   if (found.type === 'zfspool' && !context.nodes.has(name))
     footer = `With SSH access to ${name}, this also shows what snapshots hold, and what disks really use`;
   return {
-    title: `Storage ${formatPercent(full)} full: ${where}, ${formatBytes(found.free ?? 0)} free`,
+    title: titleOf(place),
     tone: isTight ? 'warning' : 'plain',
     lines,
     table: tableOf(holders),

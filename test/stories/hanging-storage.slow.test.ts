@@ -33,6 +33,8 @@ test('a command that does not need the storage asks nothing that activates it', 
 
 test('cards come with what the other storages hold, and name the one that was not read', async () => {
   await open(EVERYTHING);
+  const nas = world.simulator.world.state.storages.get('backups')!;
+  nas.used = 0.97 * nas.total;
   const [shown, list] = await Promise.all([
     answer('show 103', 'nutrition', 'ago on pbs', 'backups could not be read'),
     answer('backup list', 'Not read', 'backups: '),
@@ -41,6 +43,7 @@ test('cards come with what the other storages hold, and name the one that was no
     world.alice.says('ct destroy 115'),
     world.alice.reads('matomo', 'Whether there is a recent backup is unknown: backups could not be read'),
     answer('ct migrate 120 ovh3', 'Approval needed', 'staging'),
+    answer('storage space', '% full: backups', 'What fills it is UNKNOWN'),
   ]);
   expect(shown + list).not.toMatch(/OVERDUE|none found/);
 });
