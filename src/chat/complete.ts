@@ -82,7 +82,7 @@ export function makeCompleter(parts: ChatParts, contexts: HandlerContexts): Comp
     return having.length > 0 ? views.filter(({ name }) => having.some(({ cluster }) => cluster === name)) : views;
   };
 
-  return async (query) => {
+  const complete: Completer = async (query) => {
     const command = commandNamed(parts.registry, query.command);
     const option: CommandOption | undefined = command?.options[query.option];
     if (!command || !option) return [];
@@ -134,6 +134,20 @@ export function makeCompleter(parts: ChatParts, contexts: HandlerContexts): Comp
     }));
     return bestMatches([...matches, ...bestMatches(nodes, query)], query);
   };
+
+  return async (query) => {
+    const own = await complete(query);
+    if (own.length > 0 || !mayLeaveChannel(query, parts)) return own;
+    return complete({ ...query, options: { ...query.options, [CLUSTER_OPTION]: ALL_CLUSTERS } });
+  };
+}
+
+/** In a cluster's channel, a command that only reads finds the guests and nodes of the other clusters too. */
+function mayLeaveChannel({ command: name, option, options, place, typed }: CompletionQuery, parts: ChatParts): boolean {
+  const command = commandNamed(parts.registry, name);
+  const source = command?.options[option]?.completes;
+  if (command?.risk !== 'read' || !source || !listsGuestsOrNodes(source) || typed.trim() === '') return false;
+  return options[CLUSTER_OPTION] === undefined && clusterOfChannel(place, parts) !== undefined;
 }
 
 interface Lookup {

@@ -161,6 +161,19 @@ describe('a name is enough', () => {
     expect(await completions('alice', 'ct list', 'cluster', 'a')).toContainEqual({ label: 'all', value: 'all' });
   });
 
+  test('completion in a cluster’s channel turns to the others where that has no match, but not for a change', async () => {
+    const inChannel = async (command: string, typed: string) => {
+      const actor = { platform: 'slack', id: PEOPLE.alice.slack, name: 'alice' } as const;
+      const place = { platform: 'slack', channel: OF_S1 } as const;
+      const query = { actor, place, command, option: 'vmid', typed, options: {}, limit: 25 };
+      return (await world.bot.receiver.complete(query)).map(({ value }) => value);
+    };
+    expect(await inChannel('ct show', 'g2')).toEqual(['102']);
+    expect(await inChannel('ct show', 's6-g2')).toEqual(['102 s6-g2']);
+    expect(await answer('alice', 'ct show vmid:"102 s6-g2"', OF_S1)).toContain('CT 102 s6-g2');
+    expect(await inChannel('ct stop', 's6-g2')).toEqual([]);
+  });
+
   test('lists span the clusters, and problems come first', async () => {
     guestOf('z1', 101105).lock = 'backup';
     world.fleet.cluster('z1').world.reports.catchUp();
