@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import { writesNamelessNotes } from '../../src/core/backup-owner.ts';
 import type { BackupJob, RunningBackup } from '../../src/core/cluster.ts';
 import { isVzdumpJob } from '../../src/core/pve/answers/backup-jobs.ts';
 import type { BackupDefaultsAnswer, BackupJobsAnswer, TasksAnswer } from '../../src/core/pve/answers/for-commands.ts';
@@ -24,6 +25,7 @@ export function backupJobsFrom(rows: z.output<typeof BackupJobsAnswer>): readonl
       comment: row.comment,
       nextRun: row['next-run'] || undefined,
       neverPrunes: row.remove ? undefined : (true as const),
+      hasNamelessNotes: writesNamelessNotes(row['notes-template']) || undefined,
       keep: retentionFromProxmox(row['prune-backups']),
     }))
     .sort((a, b) => naturalOrder(a.id, b.id));

@@ -1,4 +1,5 @@
 import type { GuestType } from './guests.ts';
+import { DAY, MINUTE } from './time-units.ts';
 
 /**
  * Clusters that share a backup storage may each have a guest with the same vmid, and Proxmox files their backups
@@ -11,6 +12,11 @@ export type OtherOwner = 'another-cluster' | 'unknown';
 export interface BackupCandidate {
   readonly name?: string | undefined;
   readonly cluster?: string | undefined;
+}
+
+export interface OwnGuest extends BackupCandidate {
+  /** A job of this cluster writes notes without the guest's name to that storage, so other notes prove nothing. */
+  readonly hasNamelessNotes?: boolean | undefined;
 }
 
 /** A guest of another cluster that has the same backup storage. It is for judging, and must never be shown. */
@@ -36,7 +42,7 @@ interface NotedBackup {
 }
 
 export const UNKNOWN_OWNER_LINE =
-  "Backups that may be of another cluster's guest with the same number do not count. Give each cluster its own namespace, or put {{cluster}} and {{guestname}} in the notes of its jobs.";
+  "Backups that may be of another cluster's guest with the same number do not count. Give each cluster its own namespace, or put its name and {{guestname}} in the notes of its jobs.";
 
 export const isOwnBackup = ({ owner }: { readonly owner?: OtherOwner | undefined }): boolean => owner === undefined;
 
@@ -46,16 +52,20 @@ export const guestTypeOfBackup = (volid: string): GuestType =>
 export const notesMention = (notes: string | undefined, word: string | undefined): boolean =>
   Boolean(word) && (notes ?? '').split(/[^\w.-]+/).some((one) => one.toLowerCase() === word?.toLowerCase());
 
+/** That holds for `nightly`, and also for `{{vmid}}-{{guestname}}`, where the name is no word of its own. */
+export const writesNamelessNotes = (template: string | undefined): boolean =>
+  Boolean(template) && !notesMention(template?.replaceAll('{{guestname}}', 'its-name'), 'its-name');
+
 /**
  * Judges all backups that one vmid has on one storage, and returns those that are not known to be ours with their
  * `owner`. The notes hold the guest's name unless somebody changed the template (PVE 9.2).
  */
 export function judgeBackupOwners<B extends NotedBackup>(
   backups: readonly B[],
-  ours: BackupCandidate | undefined,
+  ours: OwnGuest | undefined,
   twins: readonly ForeignGuest[],
 ): readonly (B & { readonly owner?: OtherOwner | undefined })[] {
-  const strays = findStrays(backups, ours?.name);
+  const strays = ours?.hasNamelessNotes ? new Set() : findStrays(backups, ours?.name);
   if (twins.length === 0 && strays.size === 0) return backups;
   return backups.map((backup) => {
     const rivals = twins.filter(({ type }) => type === guestTypeOfBackup(backup.volid));
@@ -81,8 +91,8 @@ function judgeAmongTwins(
 }
 
 /**
- * A cluster that the bot does not know shows only in the notes: after backups with our guest's name, others come with
- * another. Those of a guest that was renamed all come before.
+ * A cluster that the bot does not know shows only in the notes: after backups with our guest's name, a job makes others
+ * with another. Those of a guest that was renamed all come before.
  */
 function findStrays<B extends NotedBackup>(backups: readonly B[], ourName: string | undefined): ReadonlySet<B> {
   const byNotes = [...Map.groupBy(backups, ({ notes }) => notes?.trim() ?? '')];
@@ -91,8 +101,21 @@ function findStrays<B extends NotedBackup>(backups: readonly B[], ourName: strin
   const oursSince = named.flatMap(([, group]) => group).reduce((first, { at }) => Math.min(first, at), Infinity);
   const strays = byNotes.filter(([notes, group]) => {
     if (notes === '' || notesMention(notes, ourName)) return false;
-    const isFromJob = /^[\w.-]+$/.test(notes) || group.length > 1;
-    return isFromJob && group.some(({ at }) => at > oursSince);
+    return group.some(({ at }) => at > oursSince) && comeOnSchedule(group);
   });
   return new Set(strays.flatMap(([, group]) => group));
+}
+
+/** A job reaches a guest earlier or later, by how long those before it take. */
+const JOB_DRIFT = 30 * MINUTE;
+
+/** People also write the same note again, such as `pre-upgrade`, but only a job does so at the same time of day. */
+function comeOnSchedule(backups: readonly NotedBackup[]): boolean {
+  const times = backups.map(({ at }) => at).sort((a, b) => b - a);
+  return times.slice(0, 3).some((later) =>
+    times.some((earlier) => {
+      const days = Math.round((later - earlier) / DAY);
+      return days >= 1 && days <= 7 && Math.abs(later - earlier - days * DAY) <= JOB_DRIFT;
+    }),
+  );
 }

@@ -66,6 +66,8 @@ export interface BackupJob {
   readonly keep?: BackupRetention;
   /** The job has `remove: 0`, so it deletes nothing, whatever its retention says. */
   readonly neverPrunes?: true;
+  /** The job writes notes, but without the guest's name. */
+  readonly hasNamelessNotes?: true;
   /** When Proxmox expects the next run, in epoch seconds. */
   readonly nextRun?: number;
 }

@@ -180,6 +180,30 @@ test('a single cluster keeps the backups of a renamed guest, and those with othe
   expect(await answer('ct destroy 100', 'CT 100 shop on off1', '1 h ago on backups')).not.toContain('another cluster');
 });
 
+describe('on an ordinary site, neither the overview nor monitoring doubts', () => {
+  async function expectNoDoubt(): Promise<void> {
+    await answer('backup list', 'Backups OK');
+    await answer('backup calendar', 'Backups of 1 guest');
+    await monitors(4);
+    expect(world.alice.sees().join()).not.toMatch(/UNKNOWN|TOO OLD|another cluster/);
+  }
+
+  test('a note of one word that somebody wrote by hand, again and again', async () => {
+    await open(undefined);
+    for (const hours of [122, 98]) backedUp(hours, 'shop');
+    for (const hours of [77, 45, 1]) backedUp(hours, 'pre-upgrade');
+    await expectNoDoubt();
+  });
+
+  test('a job whose notes do not name the guest, after one backup by hand that does', async () => {
+    await open(undefined);
+    world.simulator.world.state.backupJobs.get('nightly')!.notesTemplate = '{{vmid}}-{{guestname}}';
+    backedUp(100, 'shop');
+    for (const hours of [49, 25, 1]) backedUp(hours, '100-shop');
+    await expectNoDoubt();
+  });
+});
+
 describe('a new guest', () => {
   test('takes no number that another cluster has or has reserved, and one that is named is a danger', async () => {
     await open({ 101: 'payroll' }, { ours: PBS });

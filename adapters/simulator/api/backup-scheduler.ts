@@ -64,7 +64,7 @@ function vzdumpParams(job: SimulatedBackupJob): Record<string, string> {
   params.storage = job.storage;
   params.mode = job.mode;
   if (job.compress) params.compress = job.compress;
-  params['notes-template'] = '{{guestname}}';
+  params['notes-template'] = job.notesTemplate ?? '{{guestname}}';
   if (job.pruneBackups) {
     const rules = Object.entries(job.pruneBackups).map(([key, value]) => `${key}=${value}`);
     params['prune-backups'] = rules.join(',');

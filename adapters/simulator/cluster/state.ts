@@ -213,6 +213,7 @@ export interface SimulatedBackupJob {
   mode: string;
   compress?: string;
   pruneBackups?: Record<string, string>;
+  notesTemplate?: string;
 }
 
 /** All that lives in /etc/pve, shared by the quorate nodes. */

@@ -76,13 +76,13 @@ export const backupCoverageDetector = defineCondition<BackupCoverageMemory, Told
 });
 
 function rememberAnswer(memory: BackupCoverageMemory, observation: Observation, world: DetectorWorld): void {
-  const { cluster, endpoint, data, at, foreignGuests, fromLogs } = observation;
+  const { endpoint, data, at, fromLogs } = observation;
   const path = pathWithoutQuery(endpoint);
   const [, node, storage] = CONTENT_PATH.exec(path) ?? [];
   if (node && storage) {
     const [, askedVmid] = /[?&]vmid=(\d+)/.exec(endpoint) ?? [];
     const vmid = askedVmid === undefined ? undefined : Number(askedVmid);
-    const listing = { node, storage: decodeURIComponent(storage), data, at, vmid, cluster, foreignGuests };
+    const listing = { ...observation, node, storage: decodeURIComponent(storage), data, vmid };
     if (fromLogs) rememberLoggedBackups(memory, listing, fromLogs === 'all');
     else rememberArchives(memory, listing, world.guests);
   } else if (path === '/cluster/backup') {

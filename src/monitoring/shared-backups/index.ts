@@ -21,16 +21,23 @@ export function withBackupOwners(parts: NeighbourParts): readonly ClusterConnect
     answersAnywhere: () => connection.answersAnywhere(),
     close: () => connection.close(),
     observe: async (endpoint, options) =>
-      withForeignGuests(await connection.observe(endpoint, options), connection.name, neighbours),
+      withSignsOfOwners(await connection.observe(endpoint, options), connection.name, neighbours),
     reader: () => judgingReader(connection.reader(), neighbours),
   }));
 }
 
-async function withForeignGuests(answer: Observation, cluster: string, neighbours: BackupNeighbours) {
+async function withSignsOfOwners(answer: Observation, cluster: string, neighbours: BackupNeighbours) {
   const [, storage] = BACKUP_LIST_PATH.exec(answer.endpoint) ?? [];
   if (!storage || answer.status !== 200) return answer;
-  const foreignGuests = await neighbours.guestsOn(cluster, decodeURIComponent(storage));
-  return foreignGuests.length > 0 ? { ...answer, foreignGuests } : answer;
+  const [foreignGuests, hasNamelessNotes] = await Promise.all([
+    neighbours.guestsOn(cluster, decodeURIComponent(storage)),
+    neighbours.hasNamelessNotes(cluster, decodeURIComponent(storage)),
+  ]);
+  return {
+    ...answer,
+    ...(foreignGuests.length > 0 && { foreignGuests }),
+    ...(hasNamelessNotes && { hasNamelessNotes }),
+  };
 }
 
 type Listed = Pick<Backup, 'volid' | 'at' | 'notes'> & { readonly vmid?: number | undefined };
@@ -43,14 +50,19 @@ function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): Clu
       readGuestsAndTemplates(reader),
       neighbours.guestsOn(reader.name, storage),
     ]);
-    const ours = new Map(guests.map(({ vmid, name }) => [vmid, { name, cluster: reader.name }]));
     const twins = Map.groupBy(foreign, ({ vmid }) => vmid);
-    const judged = await inSlices([...Map.groupBy(backups, ({ vmid = 0 }) => vmid)], (slice) =>
-      slice
-        .flatMap(([vmid, group]) => judgeBackupOwners(group, ours.get(vmid), twins.get(vmid) ?? []))
-        .flatMap(({ volid, owner }) => (owner ? [[volid, owner] as const] : [])),
-    );
-    return new Map(judged);
+    const judge = (hasNamelessNotes: boolean) => {
+      const ours = new Map(guests.map(({ vmid, name }) => [vmid, { name, cluster: reader.name, hasNamelessNotes }]));
+      return inSlices([...Map.groupBy(backups, ({ vmid = 0 }) => vmid)], (slice) =>
+        slice
+          .flatMap(([vmid, group]) => judgeBackupOwners(group, ours.get(vmid), twins.get(vmid) ?? []))
+          .flatMap(({ volid, owner }) => (owner ? [[volid, owner] as const] : [])),
+      );
+    };
+    const judged = await judge(false);
+    // The jobs may cost a call, so they are looked at only where there is a doubt.
+    const hasDoubt = judged.some(([, owner]) => owner === 'unknown');
+    return new Map(hasDoubt && (await neighbours.hasNamelessNotes(reader.name, storage)) ? await judge(true) : judged);
   }
 
   async function withOwners(backups: readonly Backup[]): Promise<readonly Backup[]> {

@@ -23,6 +23,7 @@ export interface NeighbourParts {
 
 interface StorageOfJob {
   readonly storage?: string;
+  readonly hasNamelessNotes?: true | undefined;
 }
 
 /** Another cluster has a backup storage of this one. */
@@ -43,6 +44,7 @@ const ANSWER_KEPT_MS = toMs(MINUTE);
 export class BackupNeighbours {
   readonly #parts: NeighbourParts;
   readonly #storages = new Map<string, KeptAnswer<readonly RemoteStorage[]>>();
+  readonly #jobs = new Map<string, KeptAnswer<readonly StorageOfJob[]>>();
   readonly #guests = new Map<string, KeptAnswer<readonly Guest[]>>();
 
   constructor(parts: NeighbourParts) {
@@ -61,6 +63,14 @@ export class BackupNeighbours {
       }),
     );
     return lists.flat();
+  }
+
+  /** Whether a job of the cluster itself writes notes without the guest's name to this storage. */
+  async hasNamelessNotes(cluster: string, storage: string): Promise<boolean> {
+    const jobs =
+      this.#parts.seen().backupJobs(cluster) ??
+      (await this.#askSeldom(this.#jobs, cluster, (reader) => reader.backupJobs()));
+    return jobs?.some((job) => job.hasNamelessNotes && (job.storage ?? 'local') === storage) ?? false;
   }
 
   /** The memory may lack a guest that was made just now, so the clusters that share a storage are asked as well. */

@@ -25,6 +25,7 @@ export const BackupJobRow = z.object({
   exclude: maybe(text).transform((list) => splitVmids(list)),
   node: maybe(name),
   comment: maybe(name),
+  'notes-template': maybe(text),
   /** It says whether the job prunes older backups. */
   remove: orElse(flag, true),
 });

@@ -30,7 +30,7 @@ export const archiveRows = oncePerAnswerInSteps(function* (data) {
   return content.filter((row): row is Archive => row.ctime !== undefined);
 });
 
-interface Listing extends Pick<Observation, 'cluster' | 'foreignGuests'> {
+interface Listing extends Pick<Observation, 'cluster' | 'foreignGuests' | 'hasNamelessNotes'> {
   readonly node: string;
   readonly storage: string;
   readonly data: unknown;
@@ -49,11 +49,11 @@ const groupByVmid = cachePerObject((guests: readonly ForeignGuest[]) => Map.grou
 export function judgeArchives(
   archives: readonly Archive[],
   vmid: number,
-  { cluster, foreignGuests }: Pick<Listing, 'cluster' | 'foreignGuests'>,
+  { cluster, foreignGuests, hasNamelessNotes }: Pick<Listing, 'cluster' | 'foreignGuests' | 'hasNamelessNotes'>,
   guests: Guests,
 ) {
   const backups = archives.map((archive) => ({ ...archive, at: archive.ctime }));
-  const ours = guests[vmid] && { name: guests[vmid].name, cluster };
+  const ours = guests[vmid] && { name: guests[vmid].name, cluster, hasNamelessNotes };
   return judgeBackupOwners(backups, ours, (foreignGuests && groupByVmid(foreignGuests).get(vmid)) ?? []);
 }
 

@@ -1,3 +1,4 @@
+import { writesNamelessNotes } from '../../../core/backup-owner.ts';
 import { BackupJobRow, isVzdumpJob } from '../../../core/pve/answers/backup-jobs.ts';
 import { taskWasKilled } from '../../../core/pve/upid.ts';
 import type { VzdumpCommand } from '../../../core/pve/vzdump-log.ts';
@@ -18,6 +19,7 @@ export interface MonitoredBackupJob {
   readonly schedule?: string | undefined;
   /** It is in epoch seconds. Proxmox also gives it for disabled jobs. */
   readonly nextRun?: number | undefined;
+  readonly hasNamelessNotes?: true | undefined;
 }
 
 export function readMonitoredBackupJobs(data: unknown): MonitoredBackupJob[] {
@@ -35,6 +37,7 @@ export function readMonitoredBackupJobs(data: unknown): MonitoredBackupJob[] {
       mode: row.mode,
       schedule: row.schedule,
       nextRun: row['next-run'],
+      hasNamelessNotes: writesNamelessNotes(row['notes-template']) || undefined,
     }));
 }
 
