@@ -140,7 +140,10 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
     },
     guards: [sourceGuard(found), targetGuard(shown, inPlace, live !== undefined)],
     observations: restoreObservations(found, guest, context),
-    risks: restoreRisks(mayHoldSecrets(wanted.path, found), replaces, shown, productionTagRisks(guest)),
+    risks: [
+      ...(found.ownerRisks ?? []),
+      ...restoreRisks(mayHoldSecrets(wanted.path, found), replaces, shown, productionTagRisks(guest)),
+    ],
     steps: [
       nodeProgramStep(call, {
         name: 'restore',

@@ -67,7 +67,8 @@ async function answer(wanted: string, path: FilePath, from: string, context: Rea
   if (showsContents)
     sections.push(await compareWithCurrent(guest, picked, path, file, masker, context), contentSection(file, masker));
 
-  const notes: string[] = [];
+  const doubts = picked.ownerRisks?.map(({ says }) => says) ?? [];
+  const notes = [...doubts];
   if (isSecret) notes.push('Its contents are never shown: it may hold passwords or keys.');
   else if (!showsContents && file.type === 'file') notes.push('You may not see its contents (file.contents).');
   if (masker.count > 0) notes.push(`${countOf(masker.count, 'secret')} hidden; the same number is the same secret.`);
@@ -82,7 +83,7 @@ async function answer(wanted: string, path: FilePath, from: string, context: Rea
     hint = commandText('file restore', versionOptions(guest, path, from));
   return {
     title: `${displayPath(path)} in ${guestLabel(guest)}${version}`,
-    tone: isSecret ? 'warning' : 'plain',
+    tone: isSecret || doubts.length > 0 ? 'warning' : 'plain',
     lines: [...notes, ...sections.flatMap((section) => section.lines), ...obstacleLines(obstacle)],
     facts: fileFacts(file, context.zone),
     code: code.length > 0 ? code : undefined,

@@ -28,7 +28,7 @@ import { findLockObstacle, findStorageObstacle, refuseForObstacle, stoppedContai
 
 /** These functions find the version that a restore would bring back, or say why it cannot be restored. */
 
-export interface RestorableVersion extends MountSharing {
+export interface RestorableVersion extends MountSharing, Pick<PickedVersion, 'ownerRisks'> {
   readonly version: FileVersion;
   /** How it comes to the container's own node, when it is not there. */
   readonly archive?: ArchiveTransfer;
@@ -87,7 +87,9 @@ export async function findRestorableVersion(
       why: 'That is the current version',
       next: 'choose an older one: {root}file versions lists them',
     });
-  if (picked.source === 'backup' && picked.inVm) return planFileFromVmBackup(picked.inVm, guest, path, what, context);
+  const { ownerRisks } = picked;
+  if (picked.source === 'backup' && picked.inVm)
+    return { ...(await planFileFromVmBackup(picked.inVm, guest, path, what, context)), ownerRisks };
   if (picked.source === 'backup' && !nodes.has(guest.node)) refuseRestoreWithoutSsh(picked, guest, path, what, context);
   // The node would refuse a locked container too, but only after a whole vzdump file was read.
   const obstacle = (await findStorageObstacle(guest, path, context)) ?? (await findLockObstacle(guest, context));
@@ -105,7 +107,7 @@ export async function findRestorableVersion(
   }
   const live = ownVersions.versions.find((candidate) => candidate.from === 'live');
   const found = await resolveVersion(picked, ownVersions, guest, path, what, context);
-  return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live };
+  return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live, ownerRisks };
 }
 
 /** A Backup Server does not give the owner of a file. For a deleted one, the snapshot nearest in time may know it. */

@@ -1,8 +1,10 @@
 import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { otherOwnerRisks } from '../../backup/inventory/owners.ts';
 import { displayPath } from '../../guest/file-paths.ts';
 import { containerOrVm } from '../../ssh/grants/granted-guest.ts';
 import { findVzdumpObstacle, refuseForObstacle } from '../restore/obstacles.ts';
@@ -24,7 +26,12 @@ import { meansCurrentVersion, type SourcedVersion } from './version.ts';
 import { listVzdumpFiles, unlistedStorageLines } from './vzdump-files.ts';
 
 /** Which version somebody means with `from:`. The source `backup` is a Backup Server. */
-export type PickedVersion =
+export type PickedVersion = VersionPlace & {
+  /** They are there where a backup was named that may be of another cluster's guest. */
+  readonly ownerRisks?: readonly PlanRisk[];
+};
+
+type VersionPlace =
   | {
       readonly source: 'live' | 'snapshot' | 'vzdump';
       readonly node: string;
@@ -86,9 +93,9 @@ async function pickVmVersion(
   }
   if (!meansServerBackup(from)) return refuseOtherSource(guest, path, from, what, context);
   const backup = await requireBackup(guest, splitFileSystem(from).backup, what, context);
-  await assertBackupOfGuest(guest, backup, splitFileSystem(from).backup, what, context);
+  const ownerRisks = await assertBackupOfGuest(guest, backup, splitFileSystem(from).backup, what, context);
   const inVm = await openFileInVmBackup({ guest, backup, path, from, what }, context);
-  return { source: 'backup', version: unopenedBackup(backup, guest.node), inVm };
+  return { source: 'backup', version: unopenedBackup(backup, guest.node), inVm, ownerRisks };
 }
 
 async function requireBackup(guest: Guest, wanted: string, what: string, context: FileReadContext): Promise<Backup> {
@@ -127,16 +134,16 @@ async function pickBackup(
   if (isVzdumpFile(backup.volid)) {
     const obstacle = await findVzdumpObstacle(guest, context);
     if (obstacle) refuseForObstacle(obstacle, what);
-    await assertBackupOfGuest(guest, backup, wanted, what, context);
-    return { source: 'vzdump', node: guest.node, from: backup.volid, path };
+    const ownerRisks = await assertBackupOfGuest(guest, backup, wanted, what, context);
+    return { source: 'vzdump', node: guest.node, from: backup.volid, path, ownerRisks };
   }
   // Both are asked side by side, but whose backup it is counts first.
   const ownerCheck = assertBackupOfGuest(guest, backup, wanted, what, context);
   const search = findVersionInBackup(guest, backup, path, context);
   await Promise.allSettled([ownerCheck, search]);
-  await ownerCheck;
+  const ownerRisks = await ownerCheck;
   const version = await search;
-  if (version) return { source: 'backup', version };
+  if (version) return { source: 'backup', version, ownerRisks };
   return fail('not-found', {
     what,
     why: `${backupVersionName(backup)} does not hold ${displayPath(path)}`,
@@ -144,20 +151,21 @@ async function pickBackup(
   });
 }
 
-/** Vmids are used again, so a backup with this vmid may hold the files of somebody else's container. */
+/** Vmids are used again, so a backup with this vmid may hold the files of somebody else's container. Returns the doubt that remains. */
 async function assertBackupOfGuest(
   guest: Guest,
   backup: Backup,
   wanted: string,
   what: string,
   { reader }: FileReadContext,
-): Promise<void> {
+): Promise<readonly PlanRisk[]> {
   const owner = await reader.backupOwner(await nodeForBackupQueries(guest, { reader }), backup.volid);
   const hasItsName = owner.name === guest.name;
-  // A guest of another cluster may have the same name too. Who gives the id of a backup means that very one.
-  if (hasItsName && (!backup.owner || wanted === backup.volid)) return;
+  if (hasItsName && !backup.owner) return [];
   const { mac } = await reader.guestDetail(guest);
-  if (mac !== undefined && mac === owner.mac) return;
+  if (mac !== undefined && mac === owner.mac) return [];
+  // A guest of another cluster may have the same name too. Who gives the id of a backup means that very one.
+  if (hasItsName && wanted === backup.volid) return otherOwnerRisks(backup);
   if (backup.owner)
     fail('changed', {
       what,
