@@ -19,7 +19,7 @@ import {
   listStoredBackups,
   pickBackupStorage,
 } from './destination/storage.ts';
-import { describeUnknownOwner, findNewerOfUnknownOwner } from './inventory/owners.ts';
+import { clusterForNotes, describeUnknownOwner, findNewerOfUnknownOwner } from './inventory/owners.ts';
 import { readServerPruningFacts } from './inventory/server-pruning.ts';
 
 interface Wanted {
@@ -95,9 +95,10 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
     found.node,
     what,
   );
-  const [idleGuard, stored] = await Promise.all([
+  const [idleGuard, stored, cluster] = await Promise.all([
     assertNoBackupRuns(found.node, context, what),
     listStoredBackups(found.vmid, found.node, chosen, context, what),
+    clusterForNotes(found.vmid, everything),
     // The limit is needed below. Asking for it here saves a round trip.
     attempt(() => everything.backupLimit(found.node, chosen.id)),
   ]);
@@ -126,7 +127,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
       ...(await readServerPruningFacts(everything, [chosen.id])),
     ],
     risks: suspensionRisks(detail, canSnapshot, storages),
-    steps: [backupStep(found, chosen.id, jobs.find((job) => job.storage === chosen.id)?.compress ?? 'zstd')],
+    steps: [backupStep(found, chosen.id, jobs.find((job) => job.storage === chosen.id)?.compress ?? 'zstd', cluster)],
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`, `backup/${reader.name}/${found.node}`],
   };

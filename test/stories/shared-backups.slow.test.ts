@@ -135,6 +135,19 @@ describe('where another cluster backs up a guest with the same number', () => {
     await world.alice.reads('No backup FOUND: 100 shop', 'do not count');
   });
 
+  test('a file from a backup of unknown owner comes with a warning, and a backup made now counts', async () => {
+    await open({ 100: 'shop' }, { ssh: true });
+    const own = backedUp(50, 'shop');
+    const foreign = backedUp(30, 'shop', 'shop');
+    expect(await answer(`file show 100 /etc/hostname from:${own}`, own, 'Type: file')).not.toContain('UNKNOWN');
+    await answer(`file show 100 /etc/hostname from:${foreign}`, 'Type: file', 'Whose backup this is, is UNKNOWN');
+    await answer(`file restore 100 /etc/hostname from:${foreign}`, 'save a copy', 'Whose backup this is, is UNKNOWN');
+    await answer('backup run 100', 'back up CT 100 shop');
+    await world.alice.clicks('Run it', 'back up CT 100 shop');
+    await world.becomes('done', 'backup run');
+    await answer('backup list', 'Backups OK');
+  });
+
   test('the name of the cluster in the notes tells guests of one name apart', async () => {
     await open({ 100: 'shop' });
     backedUp(2, 'off shop');

@@ -43,6 +43,11 @@ export function findNewerOfUnknownOwner(backups: readonly Backup[]): Backup | un
   return newer.toSorted((a, b) => b.at - a.at)[0];
 }
 
+/** A guest of another cluster may have the same name too, and then only the cluster in the notes says whose a backup is. */
+export async function clusterForNotes(vmid: number, reader: ClusterReader): Promise<string | undefined> {
+  return (await reader.sharedVmids?.())?.storageByVmid.has(vmid) ? reader.name : undefined;
+}
+
 export const describeUnknownOwner = ({ storage }: Backup): string =>
   `the newest on ${storage} may be of another cluster's guest`;
 

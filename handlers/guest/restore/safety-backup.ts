@@ -10,6 +10,7 @@ import {
   listStoredBackups,
   pickBackupStorage,
 } from '../../backup/destination/storage.ts';
+import { clusterForNotes } from '../../backup/inventory/owners.ts';
 import { backupJobsIfPermitted, newestUsableBackup, takesBackups, volumesNotBackedUp } from '../backups.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 
@@ -53,13 +54,14 @@ export async function planSafetyBackup(
   const guard = await assertNoBackupRuns(node, context, what);
   const last = newestUsableBackup(await listStoredBackups(detail.vmid, node, store, context, what));
   const compress = jobs.find((job) => job.storage === store.id)?.compress ?? 'zstd';
+  const cluster = await clusterForNotes(detail.vmid, everything);
   const disks = volumes
     .filter(({ volid }) => !/:iso\/|cloudinit/.test(volid) && volid !== 'none')
     .map(({ key }) => key);
   return {
     storage: store.id,
     guards: [guard, ...assertRoomForBackup(store, last, node, what)],
-    steps: [safetyBackupStep(detail, { storage: store.id, compress }, disks)],
+    steps: [safetyBackupStep(detail, { storage: store.id, compress, cluster }, disks)],
   };
 }
 
@@ -69,5 +71,5 @@ export function prefetchForSafetyBackup({ node }: Guest, { everything }: PlanCon
     const stores = (await everything.storages(node)).filter((storage) => storage.active && takesBackups(storage));
     return Promise.all(stores.map(({ id }) => everything.storedBackups(node, id)));
   };
-  void Promise.allSettled([readStoredBackups(), everything.runningBackups(node)]);
+  void Promise.allSettled([readStoredBackups(), everything.runningBackups(node), everything.sharedVmids?.()]);
 }

@@ -32,16 +32,18 @@ declare module '../probe.ts' {
 /**
  * Backs a guest up while it runs. A second call would make a second backup. Notes need a storage to be named, and with
  * `remove: 0` no older backup is pruned. A backup that is killed leaves the lock, which no token can clear.
+ * `cluster` goes into the notes, where another cluster has a guest with the same vmid.
  */
-export function backupStep(guest: GuestRef, storage: string, compress: string): PlannedStep<ApiCall> {
+export function backupStep(guest: GuestRef, storage: string, compress: string, cluster?: string): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
+  const notes = `${cluster ? `${cluster} ` : ''}{{guestname}} ${RUN_MARKER}`;
   return {
     name: 'backup',
     says: `Backing up ${guestLabel(guest)} to ${storage}`,
     call: {
       method: 'POST',
       path: apiPath('nodes', node, 'vzdump'),
-      params: { vmid, storage, mode: 'snapshot', compress, remove: 0, 'notes-template': `{{guestname}} ${RUN_MARKER}` },
+      params: { vmid, storage, mode: 'snapshot', compress, remove: 0, 'notes-template': notes },
     },
     probe: { kind: 'backup-made', node, type, vmid, storage },
     repeat: 'never',
@@ -58,11 +60,11 @@ export function backupStep(guest: GuestRef, storage: string, compress: string): 
  */
 export function safetyBackupStep(
   guest: GuestRef,
-  destination: { readonly storage: string; readonly compress: string },
+  destination: { readonly storage: string; readonly compress: string; readonly cluster?: string | undefined },
   disks: readonly string[],
 ): PlannedStep<ApiCall> {
-  const { storage, compress } = destination;
-  const step = backupStep(guest, storage, compress);
+  const { storage, compress, cluster } = destination;
+  const step = backupStep(guest, storage, compress, cluster);
   const { node, type, vmid } = guest;
   const noun = type === 'lxc' ? 'ct' : 'vm';
   return {
