@@ -38,7 +38,8 @@ export const backupCalendar = defineCommand({
     const outside = await readBindMountWarning(visible, 'backup', reader);
     const lines: string[] = [];
     if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
-    if (inventory.backups.some(({ owner }) => owner === 'unknown')) lines.push(UNKNOWN_OWNER_LINE);
+    const doubted = new Set(inventory.backups.filter(({ owner }) => owner === 'unknown').map(({ vmid }) => vmid));
+    if (visible.some(({ vmid }) => doubted.has(vmid))) lines.push(UNKNOWN_OWNER_LINE);
     const jobless = withoutJob(visible, inventory.jobs);
     if (jobless.length > 0) lines.push(`No backup job: ${nameJobless(jobless)}`);
     lines.push(...outside);

@@ -148,6 +148,15 @@ describe('where another cluster backs up a guest with the same number', () => {
     await answer('backup list', 'Backups OK');
   });
 
+  test('the recovery plan warns of them, and doubts no guest for the backups under another number', async () => {
+    await open({ 100: 'payroll', 300: 'wiki' });
+    world.guest(100)!.running = true;
+    backedUp(1, 'payroll', 'payroll');
+    backedUp(1, undefined, 'wiki', 300);
+    await answer('recovery plan', '| 100 shop | **NONE found** |', "ANOTHER CLUSTER's guests: 100 shop");
+    expect(await answer('backup calendar', 'Backups of 1 guest')).not.toContain('do not count');
+  });
+
   test('the name of the cluster in the notes tells guests of one name apart', async () => {
     await open({ 100: 'shop' });
     backedUp(2, 'off shop');

@@ -32,8 +32,10 @@ export interface RecoveryGuest {
   readonly unread?: string;
   /** Storage with its newest usable backup, and when that was made, epoch seconds. */
   readonly backup?: NewestBackup;
-  /** No backup of it was seen, but a storage could not be listed. */
+  /** No backup of it was seen, but a storage could not be listed, or the owner of one is unknown. */
   readonly isBackupUnknown?: boolean;
+  /** Some backups under its vmid are another cluster's, or may be. */
+  readonly hasMixedBackups?: boolean;
 }
 
 interface NewestBackup {
@@ -117,13 +119,15 @@ export async function readRecoveryState(
       const { vmid } = detail;
       const service = findHaService(detail, services);
       const home = homesOf.get(haSid(detail))?.[0] ?? { nodes: [], strict: false };
+      const owners = (backups.notOurs.get(vmid) ?? []).map(({ owner }) => owner);
       return {
         detail,
         home: service?.requested === 'started' ? home : undefined,
         copies: copies.get(vmid) ?? new Map(),
         jobs: (jobsOf.get(vmid) ?? []).filter((job) => !job.disabled).map(({ id }) => id),
         backup: backups.newest.get(vmid),
-        isBackupUnknown: !backups.isComplete && !backups.newest.has(vmid),
+        isBackupUnknown: (!backups.isComplete || owners.includes('unknown')) && !backups.newest.has(vmid),
+        hasMixedBackups: owners.length > 0,
         unread,
       };
     }),
@@ -179,10 +183,7 @@ function copyText(schedule: string, health: ReplicationHealth | undefined, lastS
 }
 
 /** Each storage is asked once, by a node that has it. */
-async function newestBackups(
-  reader: RecoverySources['reader'],
-  { nodes, storages }: FailoverFacts,
-): Promise<{ readonly newest: ReadonlyMap<number, NewestBackup>; readonly isComplete: boolean }> {
+async function newestBackups(reader: RecoverySources['reader'], { nodes, storages }: FailoverFacts) {
   const asked = new Map<string, { readonly node: string; readonly id: string }>();
   // Only shared storages count: a backup on the node itself is lost with it.
   for (const { name } of nodes)
@@ -200,10 +201,13 @@ async function newestBackups(
   }
   const isAway = ({ id, shared, disabled, content }: Storage) =>
     shared && !disabled && content.includes('backup') && !asked.has(id);
-  const areOwnersKnown = all.every(({ owner, vmid }) => owner !== 'unknown' || newest.has(vmid));
   const areAllAsked = ![...storages.values()].flat().some(isAway);
   return {
     newest,
-    isComplete: areAllAsked && areOwnersKnown && lists.every((list) => list !== undefined && list.source !== 'logs'),
+    notOurs: Map.groupBy(
+      all.filter(({ owner }) => owner),
+      ({ vmid }) => vmid,
+    ),
+    isComplete: areAllAsked && lists.every((list) => list !== undefined && list.source !== 'logs'),
   };
 }

@@ -22,6 +22,7 @@ export async function backupsSection(state: RecoveryState): Promise<readonly Doc
       columns: ['Guest', 'Newest backup'],
       rows: await inSlices(members, (slice) => slice.map((member) => newestBackupRow(member, state.zone))),
     },
+    ...mixedBackupBlocks(members),
     ...members.flatMap(({ detail }) =>
       bindMountWarning(detail, 'recovery').map((line) => ({
         text: [strong(`${detail.vmid} ${detail.name}`), ` ${line}`],
@@ -35,6 +36,22 @@ function newestBackupRow({ detail, backup, isBackupUnknown }: RecoveryGuest, zon
   if (!backup) return [name, [strong(isBackupUnknown ? 'UNKNOWN' : 'NONE found')]];
   const source = backup.isFromLog ? ', by its task log' : '';
   return [name, `${formatDateAndTime(toMs(backup.at), zone)} in ${backup.storage}${source}`];
+}
+
+/** Whoever has this page restores in Proxmox, which lists the backups of both guests together. */
+function mixedBackupBlocks(members: readonly RecoveryGuest[]): readonly DocumentBlock[] {
+  const names = members
+    .filter(({ hasMixedBackups }) => hasMixedBackups)
+    .map(({ detail }) => `${detail.vmid} ${detail.name}`);
+  if (names.length === 0) return [];
+  return [
+    {
+      text: [
+        strong(`Backups under these numbers may be of ANOTHER CLUSTER's guests: ${names.join(', ')}.`),
+        ' Before you restore one in Proxmox, check its notes and Show Configuration.',
+      ],
+    },
+  ];
 }
 
 function placeText({ id, type, settings, shared }: BackupStorage): DocumentText {
