@@ -24,6 +24,8 @@ export interface CommandInvocation {
   readonly unsearched?: readonly string[];
   /** It is there once the cluster has turned out to be silent, so that nobody waits for it again. */
   readonly seen?: VisibleLastSeen | undefined;
+  /** The cluster is one of several that the command asks at once. */
+  readonly isAmongOthers?: true;
   /** It came from a button, so only that person sees the answer, and a request's card is posted as a message of its own. */
   readonly isFromButton?: true;
 }

@@ -88,7 +88,7 @@ async function getAnswerAmongOthers(
   }
   const obstacle = await setups.obstacle(cluster, command);
   if (obstacle) return { title: `Not asked. ${obstacle.reasons.join(' ')}`, tone: 'plain' };
-  return getAnswer(command, asked, tools, onLongWait, withGapInTitle);
+  return getAnswer(command, { ...asked, isAmongOthers: true }, tools, onLongWait, withGapInTitle);
 }
 
 const withGapInLines = (card: CardWithOffers, gap: string): CardWithOffers => ({

@@ -14,10 +14,13 @@ import type { ChatParts } from './dependencies.ts';
 
 /** A cluster that seems silent gets this long to show that it answers after all. */
 const PROBE_MS = toMs(1);
-/** After this time without its answer, a command asks whether the cluster is there at all. */
-const LATE_MS = toMs(1);
-/** Where monitoring has missed nothing yet, the line may only be slow. */
-const FIRST_PROBE_MS = toMs(3);
+/**
+ * After `lateMs` without its answer, a command asks whether the cluster is there at all. Where monitoring has missed
+ * nothing yet, the line may only be slow, so that question gets `firstProbeMs`.
+ */
+const ALONE = { lateMs: toMs(1), firstProbeMs: toMs(3) };
+/** In a list of several clusters each is a bystander to the others, whose card must come within three seconds. */
+const AMONG_OTHERS = { lateMs: toMs(0.3), firstProbeMs: toMs(2) };
 
 interface Asked {
   readonly ask: Pick<IncomingCommand, 'place'>;
@@ -25,6 +28,7 @@ interface Asked {
   readonly parsed: ParsedCommand;
   readonly cluster: string | undefined;
   readonly seen?: VisibleLastSeen | undefined;
+  readonly isAmongOthers?: boolean;
 }
 
 /** Whether monitoring knows that the cluster is silent, and it has not come back since the last poll. */
@@ -48,7 +52,7 @@ async function givesNoAnswer(cluster: string, { clusters }: ChatParts): Promise<
  * command that only reads says that nothing is remembered for it. A change waits, since no plan rests on memory.
  */
 export async function readOrRemember<T>(
-  { ask, cluster, parsed: { command }, person, seen: seenBefore }: Asked,
+  { ask, cluster, parsed: { command }, person, seen: seenBefore, isAmongOthers }: Asked,
   parts: ChatParts,
   read: () => Promise<T>,
   remember: (seen: VisibleLastSeen) => Promise<T>,
@@ -64,7 +68,7 @@ export async function readOrRemember<T>(
   let seen: VisibleLastSeen | undefined;
   let cause: Failed | undefined;
   try {
-    seen = await recall(hangsAsAWhole(cluster, answer, parts));
+    seen = await recall(hangsAsAWhole(cluster, answer, parts, isAmongOthers ? AMONG_OTHERS : ALONE));
     if (!seen) return await answer;
   } catch (error) {
     if (!(error instanceof Failed) || error.failure.kind !== 'unavailable') throw error;
@@ -86,12 +90,17 @@ export async function readOrRemember<T>(
  * Whether the answer is late and not one address of the cluster answers either. Monitoring needs longer to learn that, and
  * the client would wait for each address in turn. It throws what the answer throws meanwhile.
  */
-export async function hangsAsAWhole(cluster: string, answer: Promise<unknown>, parts: ChatParts): Promise<boolean> {
+export async function hangsAsAWhole(
+  cluster: string,
+  answer: Promise<unknown>,
+  parts: ChatParts,
+  { lateMs, firstProbeMs } = ALONE,
+): Promise<boolean> {
   const isKnown = parts.memories.isSilent(cluster);
   const isAnswered = answer.then(() => true);
-  if (await within(LATE_MS, isAnswered)) return false;
+  if (await within(lateMs, isAnswered)) return false;
   const isAlive = parts.clusters.get(cluster)?.answersAnywhere() ?? true;
-  return !(await within(isKnown ? PROBE_MS : FIRST_PROBE_MS, Promise.race([isAnswered, isAlive])));
+  return !(await within(isKnown ? PROBE_MS : firstProbeMs, Promise.race([isAnswered, isAlive])));
 }
 
 /** What was not there when the cluster was last seen may be there now. */

@@ -255,6 +255,16 @@ describe('a silence for all clusters', () => {
 });
 
 describe('a silent cluster', () => {
+  test('is only a bystander in a list of all clusters, which does not wait for its late sign of life', async () => {
+    const { faults } = world.fleet.cluster('s6');
+    faults.onRequest({ path: '/version', times: 9 }, { kind: 'delay', ms: 2_500 });
+    faults.onRequest({ path: '/cluster/resources', times: 9 }, { kind: 'delay', ms: 5_000 });
+    const list = await answer('alice', 'ct list');
+    faults.clear();
+    expect(list).toContain('Cluster s6: NO ANSWER, last seen');
+    expect(list).toContain('100 s1-g0 | running');
+  });
+
   test('gives what was last seen, with its age, even before monitoring has missed it', async () => {
     await world.passes(2);
     await world.fleet.switchLines(false, ['s6']);
