@@ -52,7 +52,13 @@ const projects = [
     exclude: ['test/{system,attacks,fuzz,node}/**', 'test/**/*.slow.test.ts'],
   },
   { ...onLoopback, name: 'attacks', include: ['test/attacks/**/*.attack.test.ts'] },
-  { ...slow, name: 'slow', include: ['test/**/*.slow.test.ts', 'test/fuzz/**/*.test.ts', ...ALSO_ON_POSTGRES] },
+  {
+    ...slow,
+    name: 'slow',
+    include: ['test/**/*.slow.test.ts', 'test/fuzz/**/*.test.ts', ...ALSO_ON_POSTGRES],
+    // In CI these run beside the next project.
+    maxWorkers: Math.min(availableParallelism() + 1, 8),
+  },
   {
     ...slow,
     name: 'system',
@@ -60,7 +66,7 @@ const projects = [
     exclude: IS_FULL_RUN ? [] : [REAL_DAEMONS],
     // These start processes of their own. Those that change the machine wait for each other (system/node/real-node.ts).
     isolate: true,
-    maxWorkers: 4,
+    maxWorkers: 3,
   },
   {
     root,
