@@ -183,7 +183,7 @@ describe('the watch-only config of bascule.example.yaml, in a production install
     await simulator?.close();
   });
 
-  test('becomes ready, answers, writes nothing but its store, and ends when told', async () => {
+  test('becomes ready, answers, writes nothing but its store and its compile cache, and ends when told', async () => {
     const data = join(place, 'data');
     const home = join(place, 'home');
     for (const folder of [data, home]) mkdirSync(folder);
@@ -200,7 +200,8 @@ describe('the watch-only config of bascule.example.yaml, in a production install
       SLACK_APP_TOKEN: slack.appToken,
       PVE_TOKEN: simulator.token('bascule@pve!watch'),
     };
-    const before = listing(app);
+    const program = () => listing(app).filter((file) => !file.startsWith('node_modules/.cache/bascule/'));
+    const before = program();
     const { child, out, ended } = bascule(['start', '--config', join(data, 'bascule.yaml')], {
       HOME: home,
       TMPDIR: home,
@@ -232,7 +233,7 @@ describe('the watch-only config of bascule.example.yaml, in a production install
 
     child.kill('SIGTERM');
     expect(await ended).toBe(0);
-    expect(listing(app)).toEqual(before);
+    expect(program()).toEqual(before);
     expect(readdirSync(home)).toEqual([]);
     expect(readdirSync(data).sort()).toEqual(['bascule.yaml', 'var']);
     for (const secret of Object.values(secrets)) expect(out()).not.toContain(secret.split('=').at(-1));
