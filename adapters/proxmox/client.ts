@@ -103,6 +103,9 @@ export class ProxmoxClient {
     assertTokenForm(options.token);
     const common = {
       connect: createTlsConnector(options.tls, this.#timings.connect),
+      // Otherwise undici opens one connection at a time until it knows the protocol. At an address that drops packets,
+      // each question would then wait for the timeouts of all earlier ones.
+      allowH2: false,
       bodyTimeout: this.#timings.read,
       maxResponseSize: MAX_ANSWER_BYTES,
     };
