@@ -89,6 +89,11 @@ export class PersistentSshConnection {
     return this.#live !== undefined;
   }
 
+  /** Resolves when no login is under way any more, and rejects if that login fails. */
+  async loginEnded(): Promise<void> {
+    await this.#connecting;
+  }
+
   /**
    * Opens a channel. A refused one is asked for again where that helps (sshd frees a session late), and one
    * connection that turns out to be dead is replaced: nothing was sent on it yet. Throws NoConnection.

@@ -126,7 +126,8 @@ export class NodeProgramClient {
       'try again later',
     );
     const cancel = this.#alarms.set(this.#queueTimeoutMs, () => timeout.reject(error));
-    await Promise.race([ready, timeout.promise]).finally(cancel);
+    // A failed login answers for those in the queue too, or each four would wait for a timeout of their own.
+    await Promise.race([Promise.all([ready, this.#line.loginEnded()]), timeout.promise]).finally(cancel);
   }
 
   #programOpener(maxBytes: number): ChannelOpener<WaitingProgram> {

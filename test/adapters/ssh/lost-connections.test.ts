@@ -263,6 +263,18 @@ describe('no SSH there', () => {
   }
   const at = (port: number) => to({ port, hostKey: `SHA256:${'A'.repeat(43)}` });
 
+  test('a failed login also answers the requests that wait for a channel', async () => {
+    let logins = 0;
+    const port = await listener((socket) => {
+      logins += 1;
+      socket.destroy();
+    });
+    const { shell } = at(port);
+    const failures = await Promise.all(Array.from({ length: 9 }, () => failureOf(shell.ask('ovh1', probe()))));
+    for (const failure of failures) expect(failure).toMatchObject(notSent);
+    expect(logins).toBe(1);
+  });
+
   test('nothing listens', async () => {
     const server = await startSshServer({ authorized: botKey.public });
     await server.close();
