@@ -1,12 +1,8 @@
 import { askAnyOf, asNeeded } from '../../src/core/bystanders.ts';
-import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { CephSummary } from '../../src/core/ceph.ts';
-import type { Clock } from '../../src/core/clock.ts';
 import type {
   BackupJob,
   ClusterReader,
-  Guest,
-  GuestDetail,
   HaManager,
   HaPlacement,
   HaService,
@@ -18,49 +14,27 @@ import type {
   ReplicationJob,
   ReplicationState,
   RunningBackup,
-  Snapshots,
-  Volume,
 } from '../../src/core/cluster.ts';
-import { Failed } from '../../src/core/failure.ts';
-import type { GuestSettings } from '../../src/core/guest-settings.ts';
-import type { GuestSetup } from '../../src/core/guests.ts';
 import type { HistoryPeriod, LoadSample } from '../../src/core/load-history.ts';
-import type { ContainerInterface, DnsSettings, NodeInterface, Subnet, VmInterface } from '../../src/core/networks.ts';
+import type { DnsSettings, NodeInterface, Subnet } from '../../src/core/networks.ts';
 import { unlessNotFound } from '../../src/core/operations/lookups.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
-import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
-import { isGuestResource } from '../../src/core/pve/guest-status.ts';
 import { replicationJobFrom, replicationStateFrom } from '../../src/core/pve/replication-jobs.ts';
-import { readUpid } from '../../src/core/pve/upid.ts';
 import type { NodeTasks, TaskFilter, TaskWithLog } from '../../src/core/tasks.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
-import type { ReadOnlyClient } from './client.ts';
-import {
-  guestDetailFrom,
-  guestDetailFromConfig,
-  guestsFrom,
-  guestTemplatesFrom,
-  hasPendingChanges,
-  moveObjectionsFrom,
-} from './guests.ts';
+import { type GuestAddress, GuestReader } from './guest-reader.ts';
+import { moveObjectionsFrom } from './guests.ts';
 import { haHomesFrom, haManagerFrom, haSetupFrom } from './ha.ts';
 import { historySamplesFrom } from './history.ts';
 import { readMembership } from './membership.ts';
 import { privilegesByPathFrom } from './missing-privileges.ts';
-import { ContainerInterfacesAnswer, nodeInterfaceFrom, SubnetsAnswer, VmInterfacesAnswer } from './networks.ts';
-import { guestSettingsFrom } from './settings.ts';
-import { snapshotsFrom } from './snapshots.ts';
+import { nodeInterfaceFrom, SubnetsAnswer } from './networks.ts';
 import { nodeStillAnswers } from './still-answers.ts';
-import { StorageReader } from './storage-reader.ts';
 import { fetchNodeTasks, fetchTaskWithLog } from './task-history.ts';
-import { listGuestTasks } from './tasks.ts';
-import { findFreeVmid } from './vmids.ts';
-
-type GuestAddress = Pick<Guest, 'vmid' | 'node' | 'type'>;
 
 /**
  * Proxmox reads one address of each family, and keeps other lines as they are: `post-up ip addr add 10.1.0.1/24 dev
@@ -69,15 +43,7 @@ type GuestAddress = Pick<Guest, 'vmid' | 'node' | 'type'>;
 const FURTHER_ADDRESS = /(?:^address|\bip (?:-[46] )?a(?:ddr(?:ess)?)? add) +([\da-f.:]+)/i;
 
 /** Commands ask everything about a cluster through this reader. */
-export class ProxmoxReader extends StorageReader implements ClusterReader {
-  /** This map outlives the reader, and keeps the names of guests whose node is unreachable. */
-  readonly #guestNames: Map<number, string>;
-
-  constructor(client: ReadOnlyClient, clock: Clock, names: Map<number, string>) {
-    super(client, clock);
-    this.#guestNames = names;
-  }
-
+export class ProxmoxReader extends GuestReader implements ClusterReader {
   get tokenId(): string {
     return this.client.tokenId;
   }
@@ -131,10 +97,6 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
     return historySamplesFrom(await this.get(apiReads.nodeHistory(node.name, period), schema.RrdAnswer));
   }
 
-  async guestHistory({ node, type, vmid }: GuestAddress, period: HistoryPeriod): Promise<readonly LoadSample[]> {
-    return historySamplesFrom(await this.get(apiReads.guestHistory(node, type, vmid, period), schema.RrdAnswer));
-  }
-
   async canMigrateConntrack(node: string): Promise<boolean> {
     if ((await this.version()).major < 9) return false;
     const { name } = await this.findNode(node);
@@ -152,78 +114,6 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
 
   async maxWorkers(): Promise<number> {
     return (await this.get(apiReads.options(), schema.DatacenterOptionsAnswer)).max_workers;
-  }
-
-  #listGuests(): Promise<readonly Guest[]> {
-    return this.askOnce('guests', async () => guestsFrom(await this.resources(), this.#guestNames));
-  }
-
-  async guests(): Promise<readonly Guest[]> {
-    const guests = await this.#listGuests();
-    if (guests.length === 0 && !(await this.resources()).some(isGuestResource))
-      await this.assertMayList(apiReads.resources(), ['VM.Audit'], ['/vms', '/pool']);
-    return guests;
-  }
-
-  async guestTemplates(): Promise<readonly Guest[]> {
-    return guestTemplatesFrom(await this.resources());
-  }
-
-  async guestsOf(node: string): Promise<readonly Guest[]> {
-    const [all, containers, machines] = await Promise.all([
-      this.guests(),
-      this.get(apiReads.nodeGuests(node, 'lxc'), schema.NodeGuestsAnswer),
-      this.get(apiReads.nodeGuests(node, 'qemu'), schema.NodeGuestsAnswer),
-    ]);
-    const runningRows = [...containers, ...machines].filter(({ status }) => status === 'running');
-    const runningVmids = new Set(runningRows.map(({ vmid }) => vmid));
-    return all
-      .filter((guest) => guest.node === node)
-      .map((guest): Guest => {
-        if (guest.status === 'stopped' && runningVmids.has(guest.vmid)) return { ...guest, status: 'running' };
-        return guest;
-      });
-  }
-
-  async vmidsWithInterfacesOn(node: string): Promise<readonly number[]> {
-    const { name } = await this.findNode(node);
-    const rows = await this.get(apiReads.guestCards(name), schema.GuestCardsAnswer);
-    return [...new Set(rows.map(({ vmid }) => vmid))];
-  }
-
-  async guestDetail(guest: GuestAddress): Promise<GuestDetail> {
-    const { node, type, vmid } = guest;
-    // The list of pending settings would tell both, but lacks the raw lines of a container (PVE 9.2, source).
-    const [status, now, next, listed] = await Promise.all([
-      this.get(apiReads.guestStatus(node, type, vmid), schema.GuestStatusAnswer),
-      this.get(apiReads.currentConfig(node, type, vmid), schema.GuestConfigAnswer),
-      this.get(apiReads.guestConfig(node, type, vmid), schema.GuestConfigAnswer),
-      this.#listGuests(),
-    ]);
-    const row = byVmid(listed).get(vmid)?.[0];
-    return guestDetailFrom(guest, status, { now, next }, row);
-  }
-
-  async guestDetailFromConfig(guest: Guest): Promise<GuestDetail> {
-    const { node, type, vmid, status } = guest;
-    if (status === 'unknown') return this.guestDetail(guest);
-    const config = await this.get(apiReads.currentConfig(node, type, vmid), schema.GuestConfigAnswer);
-    return guestDetailFromConfig(guest, config);
-  }
-
-  async settings({ node, type, vmid }: GuestAddress): Promise<GuestSettings> {
-    return guestSettingsFrom(await this.get(apiReads.guestSettings(node, type, vmid), schema.PendingSettingsAnswer));
-  }
-
-  async pendingSettings(guest: GuestAddress): Promise<GuestSettings> {
-    const { node, type, vmid } = guest;
-    // A plan has mostly read both already, which spares a call for each guest of a node.
-    const [now, next] = await Promise.all([
-      this.get(apiReads.currentConfig(node, type, vmid), schema.GuestConfigAnswer),
-      this.get(apiReads.guestConfig(node, type, vmid), schema.GuestConfigAnswer),
-    ]);
-    if (!hasPendingChanges(now, next)) return new Map();
-    return new Map([...(await this.settings(guest))].filter(([, setting]) => setting.next !== undefined));
   }
 
   async bridges(node: string): Promise<readonly string[]> {
@@ -266,32 +156,6 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
 
   vnetSubnets(vnet: string): Promise<readonly Subnet[]> {
     return this.get(apiReads.subnets(vnet), SubnetsAnswer);
-  }
-
-  containerInterfaces({ node, vmid }: Pick<Guest, 'node' | 'vmid'>): Promise<readonly ContainerInterface[]> {
-    return this.get(apiReads.containerInterfaces(node, vmid), ContainerInterfacesAnswer);
-  }
-
-  vmInterfaces({ node, vmid }: Pick<Guest, 'node' | 'vmid'>): Promise<readonly VmInterface[]> {
-    return this.get(apiReads.vmInterfaces(node, vmid), VmInterfacesAnswer);
-  }
-
-  async nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number> {
-    const taken = new Set((await this.resources()).filter(isGuestResource).map(({ vmid }) => vmid));
-    const first = range?.[0] ?? (await this.get(apiReads.nextVmid(), schema.NextVmidAnswer));
-    return findFreeVmid({ first, last: range?.[1], unwanted: (vmid) => skip.has(vmid) || taken.has(vmid) }, (vmid) =>
-      this.vmidFree(vmid),
-    );
-  }
-
-  async vmidFree(vmid: number): Promise<boolean> {
-    try {
-      await this.get(apiReads.vmidFree(vmid), schema.NextVmidAnswer);
-      return true;
-    } catch (error) {
-      if (error instanceof Failed && error.failure.kind === 'conflict') return false;
-      throw error;
-    }
   }
 
   async replicationJobs(): Promise<readonly ReplicationJob[]> {
@@ -385,42 +249,6 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
     return runningBackupsFrom(await this.get(apiReads.runningBackups(name), schema.TasksAnswer), this.client.tokenId);
   }
 
-  async guestCreatedAt({ node, vmid }: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined> {
-    // The task of a clone has the number of its original.
-    const types = ['vzcreate', 'vzrestore', 'qmcreate', 'qmrestore'];
-    const [newest] = await this.withinDeadline({ node }, () =>
-      listGuestTasks(this.client, node, vmid, types, toMs(since)),
-    );
-    return readUpid(newest)?.start;
-  }
-
-  async snapshots({ node, type, vmid }: GuestAddress): Promise<Snapshots> {
-    return snapshotsFrom(await this.get(apiReads.snapshots(node, type, vmid), schema.SnapshotsAnswer));
-  }
-
-  async canSnapshot({ node, type, vmid }: GuestAddress): Promise<boolean> {
-    return (await this.get(apiReads.canSnapshot(node, type, vmid), schema.FeatureAnswer)).hasFeature;
-  }
-
-  async snapshotSetup({ node, type, vmid }: GuestAddress, name: string): Promise<GuestSetup> {
-    return parseGuestSetup(await this.get(apiReads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer));
-  }
-
-  async snapshotVolumes(guest: GuestAddress): Promise<readonly Volume[]> {
-    const { node, type, vmid } = guest;
-    const { all } = await this.snapshots(guest);
-    const lists = await Promise.all(
-      all.map(async ({ name }) => {
-        const config = await this.get(apiReads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer);
-        return parseGuestSetup(config).volumes.map((volume) => ({
-          ...volume,
-          key: `${volume.key} in snapshot ${name}`,
-        }));
-      }),
-    );
-    return lists.flat();
-  }
-
   async nodeDns(node: string): Promise<DnsSettings> {
     return this.get(apiReads.nodeDns((await this.findNode(node)).name), schema.NodeDnsAnswer);
   }
@@ -435,5 +263,3 @@ export class ProxmoxReader extends StorageReader implements ClusterReader {
     return privilegesByPathFrom(await this.get(apiReads.permissions(), schema.PermissionsAnswer));
   }
 }
-
-const byVmid = cachePerObject((guests: readonly Guest[]) => Map.groupBy(guests, ({ vmid }) => vmid));

@@ -1,0 +1,176 @@
+import { cachePerObject } from '../../src/core/cache-per-object.ts';
+import type { Clock } from '../../src/core/clock.ts';
+import type { Guest, GuestDetail, Snapshots, Volume } from '../../src/core/cluster.ts';
+import { Failed } from '../../src/core/failure.ts';
+import type { GuestSettings } from '../../src/core/guest-settings.ts';
+import type { GuestSetup } from '../../src/core/guests.ts';
+import type { HistoryPeriod, LoadSample } from '../../src/core/load-history.ts';
+import type { ContainerInterface, VmInterface } from '../../src/core/networks.ts';
+import * as schema from '../../src/core/pve/answers/for-commands.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
+import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
+import { isGuestResource } from '../../src/core/pve/guest-status.ts';
+import { readUpid } from '../../src/core/pve/upid.ts';
+import { toMs } from '../../src/core/time-units.ts';
+import type { ReadOnlyClient } from './client.ts';
+import { guestDetailFrom, guestDetailFromConfig, guestsFrom, guestTemplatesFrom, hasPendingChanges } from './guests.ts';
+import { historySamplesFrom } from './history.ts';
+import { ContainerInterfacesAnswer, VmInterfacesAnswer } from './networks.ts';
+import { guestSettingsFrom } from './settings.ts';
+import { snapshotsFrom } from './snapshots.ts';
+import { StorageReader } from './storage-reader.ts';
+import { listGuestTasks } from './tasks.ts';
+import { findFreeVmid } from './vmids.ts';
+
+export type GuestAddress = Pick<Guest, 'vmid' | 'node' | 'type'>;
+
+/** This part of the reader asks about guests: which there are, their settings and snapshots, and free vmids. */
+export class GuestReader extends StorageReader {
+  /** This map outlives the reader, and keeps the names of guests whose node is unreachable. */
+  readonly #guestNames: Map<number, string>;
+
+  constructor(client: ReadOnlyClient, clock: Clock, names: Map<number, string>) {
+    super(client, clock);
+    this.#guestNames = names;
+  }
+
+  async guestHistory({ node, type, vmid }: GuestAddress, period: HistoryPeriod): Promise<readonly LoadSample[]> {
+    return historySamplesFrom(await this.get(apiReads.guestHistory(node, type, vmid, period), schema.RrdAnswer));
+  }
+
+  #listGuests(): Promise<readonly Guest[]> {
+    return this.askOnce('guests', async () => guestsFrom(await this.resources(), this.#guestNames));
+  }
+
+  async guests(): Promise<readonly Guest[]> {
+    const guests = await this.#listGuests();
+    if (guests.length === 0 && !(await this.resources()).some(isGuestResource))
+      await this.assertMayList(apiReads.resources(), ['VM.Audit'], ['/vms', '/pool']);
+    return guests;
+  }
+
+  async guestTemplates(): Promise<readonly Guest[]> {
+    return guestTemplatesFrom(await this.resources());
+  }
+
+  async guestsOf(node: string): Promise<readonly Guest[]> {
+    const [all, containers, machines] = await Promise.all([
+      this.guests(),
+      this.get(apiReads.nodeGuests(node, 'lxc'), schema.NodeGuestsAnswer),
+      this.get(apiReads.nodeGuests(node, 'qemu'), schema.NodeGuestsAnswer),
+    ]);
+    const runningRows = [...containers, ...machines].filter(({ status }) => status === 'running');
+    const runningVmids = new Set(runningRows.map(({ vmid }) => vmid));
+    return all
+      .filter((guest) => guest.node === node)
+      .map((guest): Guest => {
+        if (guest.status === 'stopped' && runningVmids.has(guest.vmid)) return { ...guest, status: 'running' };
+        return guest;
+      });
+  }
+
+  async vmidsWithInterfacesOn(node: string): Promise<readonly number[]> {
+    const { name } = await this.findNode(node);
+    const rows = await this.get(apiReads.guestCards(name), schema.GuestCardsAnswer);
+    return [...new Set(rows.map(({ vmid }) => vmid))];
+  }
+
+  async guestDetail(guest: GuestAddress): Promise<GuestDetail> {
+    const { node, type, vmid } = guest;
+    // The list of pending settings would tell both, but lacks the raw lines of a container (PVE 9.2, source).
+    const [status, now, next, listed] = await Promise.all([
+      this.get(apiReads.guestStatus(node, type, vmid), schema.GuestStatusAnswer),
+      this.get(apiReads.currentConfig(node, type, vmid), schema.GuestConfigAnswer),
+      this.get(apiReads.guestConfig(node, type, vmid), schema.GuestConfigAnswer),
+      this.#listGuests(),
+    ]);
+    const row = byVmid(listed).get(vmid)?.[0];
+    return guestDetailFrom(guest, status, { now, next }, row);
+  }
+
+  async guestDetailFromConfig(guest: Guest): Promise<GuestDetail> {
+    const { node, type, vmid, status } = guest;
+    if (status === 'unknown') return this.guestDetail(guest);
+    const config = await this.get(apiReads.currentConfig(node, type, vmid), schema.GuestConfigAnswer);
+    return guestDetailFromConfig(guest, config);
+  }
+
+  async settings({ node, type, vmid }: GuestAddress): Promise<GuestSettings> {
+    return guestSettingsFrom(await this.get(apiReads.guestSettings(node, type, vmid), schema.PendingSettingsAnswer));
+  }
+
+  async pendingSettings(guest: GuestAddress): Promise<GuestSettings> {
+    const { node, type, vmid } = guest;
+    // A plan has mostly read both already, which spares a call for each guest of a node.
+    const [now, next] = await Promise.all([
+      this.get(apiReads.currentConfig(node, type, vmid), schema.GuestConfigAnswer),
+      this.get(apiReads.guestConfig(node, type, vmid), schema.GuestConfigAnswer),
+    ]);
+    if (!hasPendingChanges(now, next)) return new Map();
+    return new Map([...(await this.settings(guest))].filter(([, setting]) => setting.next !== undefined));
+  }
+
+  containerInterfaces({ node, vmid }: Pick<Guest, 'node' | 'vmid'>): Promise<readonly ContainerInterface[]> {
+    return this.get(apiReads.containerInterfaces(node, vmid), ContainerInterfacesAnswer);
+  }
+
+  vmInterfaces({ node, vmid }: Pick<Guest, 'node' | 'vmid'>): Promise<readonly VmInterface[]> {
+    return this.get(apiReads.vmInterfaces(node, vmid), VmInterfacesAnswer);
+  }
+
+  async nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number> {
+    const taken = new Set((await this.resources()).filter(isGuestResource).map(({ vmid }) => vmid));
+    const first = range?.[0] ?? (await this.get(apiReads.nextVmid(), schema.NextVmidAnswer));
+    return findFreeVmid({ first, last: range?.[1], unwanted: (vmid) => skip.has(vmid) || taken.has(vmid) }, (vmid) =>
+      this.vmidFree(vmid),
+    );
+  }
+
+  async vmidFree(vmid: number): Promise<boolean> {
+    try {
+      await this.get(apiReads.vmidFree(vmid), schema.NextVmidAnswer);
+      return true;
+    } catch (error) {
+      if (error instanceof Failed && error.failure.kind === 'conflict') return false;
+      throw error;
+    }
+  }
+
+  async guestCreatedAt({ node, vmid }: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined> {
+    // The task of a clone has the number of its original.
+    const types = ['vzcreate', 'vzrestore', 'qmcreate', 'qmrestore'];
+    const [newest] = await this.withinDeadline({ node }, () =>
+      listGuestTasks(this.client, node, vmid, types, toMs(since)),
+    );
+    return readUpid(newest)?.start;
+  }
+
+  async snapshots({ node, type, vmid }: GuestAddress): Promise<Snapshots> {
+    return snapshotsFrom(await this.get(apiReads.snapshots(node, type, vmid), schema.SnapshotsAnswer));
+  }
+
+  async canSnapshot({ node, type, vmid }: GuestAddress): Promise<boolean> {
+    return (await this.get(apiReads.canSnapshot(node, type, vmid), schema.FeatureAnswer)).hasFeature;
+  }
+
+  async snapshotSetup({ node, type, vmid }: GuestAddress, name: string): Promise<GuestSetup> {
+    return parseGuestSetup(await this.get(apiReads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer));
+  }
+
+  async snapshotVolumes(guest: GuestAddress): Promise<readonly Volume[]> {
+    const { node, type, vmid } = guest;
+    const { all } = await this.snapshots(guest);
+    const lists = await Promise.all(
+      all.map(async ({ name }) => {
+        const config = await this.get(apiReads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer);
+        return parseGuestSetup(config).volumes.map((volume) => ({
+          ...volume,
+          key: `${volume.key} in snapshot ${name}`,
+        }));
+      }),
+    );
+    return lists.flat();
+  }
+}
+
+const byVmid = cachePerObject((guests: readonly Guest[]) => Map.groupBy(guests, ({ vmid }) => vmid));
