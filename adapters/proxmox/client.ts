@@ -1,4 +1,3 @@
-import { Agent, type Dispatcher } from 'undici';
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { ApiCall } from '../../src/core/plan.ts';
 import { PermissionsAnswer } from '../../src/core/pve/answers/for-commands.ts';
@@ -12,41 +11,13 @@ import {
   unansweredCallFailure,
   unreadableAnswerFailure,
 } from './errors.ts';
-import { HangingNodes, subjectOfPath } from './hanging-nodes.ts';
-import {
-  type ApiParams,
-  type ApiResponse,
-  dispatchApiCall,
-  encodeApiParams,
-  parseApiBody,
-  statusLineOf,
-} from './http.ts';
+import { HangingNodes } from './hanging-nodes.ts';
+import type { ApiResponse } from './http.ts';
 import { type PrivilegesByPath, parsePermissionError, privilegesByPathFrom, tokenIdOf } from './missing-privileges.ts';
-import { MAX_READ_CONNECTIONS, ReadSlots } from './read-slots.ts';
-import {
-  isEntryNodeBroken,
-  isPmxcfsDown,
-  isTimeoutAnswer,
-  isTimeoutError,
-  sentStateOf,
-  wasConnectionCut,
-} from './retry.ts';
-import { createTlsConnector, NotConnected, PinMismatch, type TlsTrust } from './tls.ts';
-
-/** All timeouts are in milliseconds. */
-export interface ProxmoxTimeouts {
-  readonly connect: number;
-  /** An answer that the asked node gives by itself, which is everything outside /nodes, must begin within this time. */
-  readonly local: number;
-  /**
-   * The answer to any other read must begin within this time. Proxmox itself waits 30 s for another node before it says
-   * 596.
-   */
-  readonly read: number;
-  readonly write: number;
-}
-
-export const DEFAULT_PROXMOX_TIMEOUTS: ProxmoxTimeouts = { connect: 5_000, local: 10_000, read: 35_000, write: 65_000 };
+import { ReadSlots } from './read-slots.ts';
+import { isEntryNodeBroken, isPmxcfsDown, isTimeoutAnswer, isTimeoutError, sentStateOf } from './retry.ts';
+import { NotConnected, PinMismatch, type TlsTrust } from './tls.ts';
+import { type ProxmoxTimeouts, ProxmoxWire } from './wire.ts';
 
 /** The connection reports these events for logs and metrics. They hold no secrets. */
 export type ProxmoxEvent =
@@ -71,12 +42,9 @@ export interface SuccessfulAnswer {
   readonly url: string;
 }
 
-const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
-
 /**
- * The client speaks the API with a token. Reads go to the next base URL when one is out of reach and are repeated once
- * when the server cut a kept-alive connection (it does after every answer from 400 on). Writes use a fresh connection
- * each, so that a stale one can never leave them in doubt, and go to the next URL only if nothing of them left.
+ * The client speaks the API with a token, and chooses among the base URLs. Reads go to the next one when one is out of
+ * reach, and writes only if nothing of them left.
  */
 export class ProxmoxClient {
   /** Monitoring and commands share this client, so each knows what the other has waited for in vain. */
@@ -85,44 +53,18 @@ export class ProxmoxClient {
   /** The node behind each base URL, as far as monitoring has learnt it. */
   readonly nodeNames = new Map<string, string>();
   readonly #options: ProxmoxClientOptions;
-  readonly #timings: ProxmoxTimeouts;
+  readonly #wire: ProxmoxWire;
   readonly #urls: readonly string[];
-  readonly #readAgent: Agent;
-  readonly #writeAgent: Agent;
-  /** This agent has no limit on the size of an answer: its caller keeps one. */
-  readonly #streamAgent: Agent;
   readonly #closing = new AbortController();
   /** This is the base URL that answered last. */
   #preferredUrl: string;
 
   constructor(options: ProxmoxClientOptions) {
     this.#options = options;
-    this.#timings = { ...DEFAULT_PROXMOX_TIMEOUTS, ...options.timings };
     this.#urls = options.urls.map(parseBaseUrl);
     this.#preferredUrl = this.#urls[0] ?? failOnBadAddress('', 'no address is given');
     assertTokenForm(options.token);
-    const common = {
-      connect: createTlsConnector(options.tls, this.#timings.connect),
-      // Otherwise undici opens one connection at a time until it knows the protocol. At an address that drops packets,
-      // each question would then wait for the timeouts of all earlier ones.
-      allowH2: false,
-      bodyTimeout: this.#timings.read,
-      maxResponseSize: MAX_ANSWER_BYTES,
-    };
-    // The server drops idle connections after 5 s, so the client leaves before that.
-    this.#readAgent = new Agent({
-      ...common,
-      headersTimeout: this.#timings.read,
-      keepAliveTimeout: 3_500,
-      connections: MAX_READ_CONNECTIONS,
-    });
-    this.#streamAgent = new Agent({
-      ...common,
-      maxResponseSize: -1,
-      headersTimeout: this.#timings.read,
-      keepAliveTimeout: 1,
-    });
-    this.#writeAgent = new Agent({ ...common, headersTimeout: this.#timings.write, pipelining: 0 });
+    this.#wire = new ProxmoxWire(options.tls, options.timings, this);
   }
 
   get name(): string {
@@ -160,7 +102,7 @@ export class ProxmoxClient {
   /** This reads one answer, or throws Failed. With `url`, only that address is asked. */
   async get(read: ApiRead, url?: string): Promise<SuccessfulAnswer> {
     const { answer, base } = await this.#askInTurn(read, url, (base, attempt) =>
-      this.#readWithRetry(base, attempt, read.query),
+      this.#wire.read(base, attempt, read.query),
     );
     return this.#unwrap(this.attempt(read), answer, base);
   }
@@ -168,7 +110,7 @@ export class ProxmoxClient {
   /** This returns at most `limit` bytes of a file, or throws Failed. */
   async download(read: ApiRead, limit: number): Promise<Uint8Array> {
     const { answer } = await this.#askInTurn(read, undefined, (base, attempt) =>
-      this.#readBytes(base, attempt, read.query, limit),
+      this.#wire.readBytes(base, attempt, read.query, limit),
     );
     return answer.bytes;
   }
@@ -176,7 +118,7 @@ export class ProxmoxClient {
   /** This yields the bytes of a file of any size as they come. It may throw Failed half way too. */
   async *stream(read: ApiRead): AsyncIterable<Uint8Array> {
     const { answer, base } = await this.#askInTurn(read, undefined, (base, attempt) =>
-      this.#openStream(base, attempt, read.query),
+      this.#wire.openStream(base, attempt, read.query),
     );
     try {
       yield* answer.pieces;
@@ -232,7 +174,7 @@ export class ProxmoxClient {
     for (const base of urls) {
       if (skip.has(base)) continue;
       try {
-        const answer = await this.#readWithRetry(base, attempt, read.query, timeoutMs);
+        const answer = await this.#wire.read(base, attempt, read.query, timeoutMs);
         if (isSlow && isTimeoutAnswer(answer)) return { url: base, answer };
         if (!isEntryNodeBroken(answer, read.path)) {
           // A late answer must not lead back to an address that was left meanwhile.
@@ -260,7 +202,7 @@ export class ProxmoxClient {
     const urls = this.urls;
     for (const [index, base] of urls.entries()) {
       try {
-        const answer = await this.#exchange(base, attempt, call.params, this.#writeAgent);
+        const answer = await this.#wire.write(base, attempt, call.params);
         if (isPmxcfsDown(answer) && index < urls.length - 1) {
           this.#reportUnreachable(base, new Error(answer.reason));
           continue;
@@ -281,7 +223,7 @@ export class ProxmoxClient {
 
   async close(): Promise<void> {
     this.#closing.abort();
-    await Promise.all([this.#readAgent.destroy(), this.#writeAgent.destroy(), this.#streamAgent.destroy()]);
+    await this.#wire.close();
   }
 
   /** The line that grants a right on guests must repeat what the token has from `/`, so its rights are read for that. */
@@ -294,90 +236,9 @@ export class ProxmoxClient {
   /** It never throws: the refusal is certain, whatever becomes of this question. */
   async #readPrivileges(base: string): Promise<PrivilegesByPath | undefined> {
     const read = apiReads.permissions();
-    const answer = await this.#readWithRetry(base, this.attempt(read), read.query).catch(() => undefined);
+    const answer = await this.#wire.read(base, this.attempt(read), read.query).catch(() => undefined);
     const rights = PermissionsAnswer.safeParse((answer?.body as { data?: unknown } | null | undefined)?.data).data;
     return rights && privilegesByPathFrom(rights);
-  }
-
-  /** A read is repeated once on the same URL when its connection was cut. */
-  async #readWithRetry(base: string, attempt: ApiAttempt, query: ApiParams, timeoutMs?: number): Promise<ApiResponse> {
-    try {
-      return await this.#exchange(base, attempt, query, this.#readAgent, timeoutMs);
-    } catch (error) {
-      if (!wasConnectionCut(error)) throw error;
-      return await this.#exchange(base, attempt, query, this.#readAgent, timeoutMs);
-    }
-  }
-
-  #exchange(
-    base: string,
-    attempt: ApiAttempt,
-    params: ApiParams,
-    dispatcher: Dispatcher,
-    timeoutMs?: number,
-  ): Promise<ApiResponse> {
-    const send = () => dispatchApiCall(dispatcher, this.#requestOptions(base, attempt, params, timeoutMs));
-    if (attempt.method !== 'GET') return send();
-    const subject = subjectOfPath(attempt.path);
-    return this.slots.run(subject.node, () => this.hangingNodes.watch(subject, send()));
-  }
-
-  /** What comes after the limit is not waited for. */
-  async #readBytes(
-    base: string,
-    attempt: ApiAttempt,
-    params: ApiParams,
-    limit: number,
-  ): Promise<ApiResponse & { bytes: Uint8Array }> {
-    const response = await this.#readAgent.request(this.#requestOptions(base, attempt, params));
-    const status = statusLineOf(response);
-    if (status.status !== 200)
-      return { ...status, body: parseApiBody(await response.body.text()), bytes: new Uint8Array() };
-    const chunks: Buffer[] = [];
-    let length = 0;
-    for await (const chunk of response.body) {
-      chunks.push(chunk as Buffer);
-      length += (chunk as Buffer).length;
-      if (length >= limit) break;
-    }
-    return { ...status, body: undefined, bytes: Buffer.concat(chunks).subarray(0, limit) };
-  }
-
-  async #openStream(
-    base: string,
-    attempt: ApiAttempt,
-    params: ApiParams,
-  ): Promise<ApiResponse & { readonly pieces: AsyncIterable<Uint8Array> }> {
-    const response = await this.#streamAgent.request(this.#requestOptions(base, attempt, params));
-    const status = statusLineOf(response);
-    if (status.status === 200) return { ...status, body: undefined, pieces: response.body };
-    return { ...status, body: parseApiBody(await response.body.text()), pieces: response.body };
-  }
-
-  #requestOptions(
-    base: string,
-    attempt: ApiAttempt,
-    params: ApiParams,
-    timeoutMs?: number,
-  ): Dispatcher.DispatchOptions {
-    const { method, path, token } = attempt;
-    const form = encodeApiParams(params);
-    // Proxmox answers 501 to a body in GET or DELETE, and to a chunked one. So those use the query, and bodies are strings.
-    const inBody = method === 'POST' || method === 'PUT';
-    const query = !inBody && form ? `?${form}` : '';
-    const { origin, pathname, search } = new URL(`${base}/api2/json${path}${query}`);
-    const headers = ['authorization', `PVEAPIToken=${token}`, 'accept', 'application/json'];
-    if (inBody) headers.push('content-type', 'application/x-www-form-urlencoded');
-    const isLocal = method === 'GET' && !path.startsWith('/nodes/');
-    return {
-      origin,
-      path: pathname + search,
-      method,
-      headers,
-      body: inBody ? form : null,
-      headersTimeout: timeoutMs ?? (isLocal ? this.#timings.local : undefined),
-      bodyTimeout: timeoutMs,
-    };
   }
 
   #unwrap(attempt: ApiAttempt, answer: ApiResponse, url: string): SuccessfulAnswer {

@@ -1,6 +1,6 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterConnection } from '../../src/core/cluster.ts';
-import { ProxmoxClient, type ProxmoxEvent, type ProxmoxTimeouts } from './client.ts';
+import { ProxmoxClient, type ProxmoxEvent } from './client.ts';
 import { findLastStart, findOutdatedInList, hasLeftBackupLock, readGuestNow, wasGuestDestroyed } from './guest-now.ts';
 import { answersAnywhere } from './hanging-entry.ts';
 import { probedCluster } from './probe.ts';
@@ -8,6 +8,7 @@ import { RawReader } from './raw-reader.ts';
 import { ProxmoxReader } from './reader.ts';
 import { DEFAULT_TASK_POLLING, type TaskPolling } from './tasks.ts';
 import type { TlsTrust } from './tls.ts';
+import type { ProxmoxTimeouts } from './wire.ts';
 import { ProxmoxWriter } from './writer.ts';
 
 export type { ProxmoxEvent } from './client.ts';
