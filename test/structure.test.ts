@@ -1,13 +1,15 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 
 /** Who may import whom. A folder of `src` imports folders on lower floors only; nobody imports upwards or in a circle. */
 const FLOORS: Readonly<Record<string, number>> = {
-  'main.ts': 11,
-  cli: 10,
-  'app.ts': 9,
-  'bot.ts': 8,
+  'main.ts': 12,
+  cli: 11,
+  'app.ts': 10,
+  'bot.ts': 9,
+  'bot-wiring.ts': 8,
   'bot-parts.ts': 7,
   schedules: 7,
   selftest: 7,
@@ -31,10 +33,25 @@ const SHARED_BY_HANDLERS = ['cards', 'failover', 'guest', 'operations', 'options
 
 const root = resolve(import.meta.dirname, '..');
 
-function sources(folder: string): string[] {
+/** What git tracks, without the notes and configs that lie around in a checkout. It is undefined in a copy without git. */
+function listTrackedFiles(): string[] | undefined {
+  const { status, stdout } = spawnSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8' });
+  // A copy inside another repository gets an empty list.
+  if (status !== 0 || stdout === '') return undefined;
+  return stdout.split('\0').filter((file) => file !== '' && existsSync(join(root, file)));
+}
+
+const tracked = listTrackedFiles();
+
+function listFilesOnDisk(folder: string): string[] {
   return readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && /\.[mc]?[tj]s$/.test(entry.name))
+    .filter((entry) => entry.isFile())
     .map((entry) => relative(root, join(entry.parentPath, entry.name)));
+}
+
+function sources(folder: string): string[] {
+  const all = tracked?.filter((file) => file.startsWith(`${folder}/`)) ?? listFilesOnDisk(folder);
+  return all.filter((file) => /\.[mc]?[tj]s$/.test(file));
 }
 
 /** Relative imports, static, dynamic and re-exports, types too, as paths from the root. */
@@ -117,11 +134,19 @@ test('the lengths of time are defined once', () => {
   expect(defining).toEqual(['src/core/time-units.ts']);
 });
 
-test('the top level holds only what the design names and what tools demand', () => {
-  const allowed = new Set(
-    'package.json package-lock.json tsconfig.json biome.json .oxlintrc.json bin dist src handlers adapters policies test Dockerfile .dockerignore README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE .git-blame-ignore-revs docs bascule.example.yaml .ci .git .gitattributes .gitignore node_modules var coverage .vitest'.split(
-      ' ',
-    ),
-  );
-  expect(readdirSync(root).filter((name) => !allowed.has(name))).toEqual([]);
+test('no source file has more than 400 lines', () => {
+  const countLines = (file: string) => readFileSync(join(root, file), 'utf8').trimEnd().split('\n').length;
+  expect([...files, ...sources('bin')].filter((file) => countLines(file) > 400)).toEqual([]);
+});
+
+test('the top level holds only what the design names and what tools demand', ({ skip }) => {
+  if (!tracked) return skip('git lists no files here, so it is unknown which of them belong to the project');
+  const allowed = [
+    'bin src handlers adapters policies test docs .ci .github',
+    'README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE bascule.example.yaml',
+    'package.json package-lock.json tsconfig.json biome.json .oxlintrc.json .editorconfig Dockerfile .dockerignore',
+    '.git-blame-ignore-revs .gitattributes .gitignore',
+  ].flatMap((names) => names.split(' '));
+  const topLevel = new Set(tracked.map((file) => file.replace(/\/.*/, '')));
+  expect([...topLevel].filter((name) => !allowed.includes(name))).toEqual([]);
 });

@@ -1,0 +1,208 @@
+import type { People } from './access/people.ts';
+import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot-parts.ts';
+import { ChatReceiver } from './chat/receiver.ts';
+import type { StoredOffer } from './core/store.ts';
+import { toMs } from './core/time-units.ts';
+import { AuditAnchors } from './health/audit-anchors.ts';
+import { Heartbeat } from './health/heartbeat.ts';
+import { Incidents } from './incidents/incidents.ts';
+import { type MonitoringFacts, monitoringFactsFrom } from './incidents/monitoring-facts.ts';
+import { Pagers } from './incidents/pagers.ts';
+import { chatWithPrefix } from './messages/command-prefix.ts';
+import { createFallbackFinder } from './messages/fallback.ts';
+import { changedKeyNotice } from './messages/host-key-notice.ts';
+import { linkFinder } from './messages/links.ts';
+import { Outbox } from './messages/outbox.ts';
+import { monitoredBackupJobs } from './monitoring/detectors/backups/last-backups.ts';
+import { Poller } from './monitoring/poller.ts';
+import { withBackupOwners } from './monitoring/shared-backups/index.ts';
+import { LastCheck } from './requests/last-check.ts';
+import { commandPrefixAt } from './requests/planning.ts';
+import { Reminders } from './requests/reminders.ts';
+import { ResultRechecks } from './requests/result-rechecks.ts';
+import { DowntimeTracker } from './runs/downtime.ts';
+import { Runner } from './runs/runner.ts';
+import type { RunnerHooks } from './runs/runner-hooks.ts';
+import { Schedules } from './schedules/schedules.ts';
+import { Selftests } from './selftest/selftests.ts';
+import type { LeaderSide } from './spread/leader.ts';
+import { Spread } from './spread/spread.ts';
+
+export type WiredBot = ReturnType<typeof wireBot>;
+
+/**
+ * Builds the parts of a bot and joins them, but starts none. Several need each other, so they get functions that find the
+ * other part later.
+ */
+export function wireBot(given: BotParts, isConnected: () => boolean) {
+  const findPeople = (): People => side.people;
+  const links = linkFinder(given);
+  const chats = given.chats.map((chat) => chatWithPrefix(chat, commandPrefixAt(chat, given.config), findPeople, links));
+  const clusters = withBackupOwners({ ...given, seen: () => ({ ...seen, backupJobs }) });
+  const backupJobs = (cluster: string) => monitoredBackupJobs(poller.memory(cluster));
+  const parts: BotParts = { ...given, chats, clusters };
+  const { config, store, clock, log, onBroken } = parts;
+  const outbox = new Outbox({
+    store,
+    chats,
+    clock,
+    log,
+    limit: toMs(config.undelivered),
+    elsewhere: createFallbackFinder(config),
+  });
+
+  const side: RequestPipeline = buildRequestPipeline(parts, outbox, (cluster) => incidents.systems(cluster));
+  const { people, planning, messages, requests, notices, readOnly, names, secondFactor, override, offerChecks } = side;
+  const downtime = new DowntimeTracker(store, clock);
+  const reminders = new Reminders({ config, store, people, planning, messages, clock });
+  const lapses = new ResultRechecks({ ...side, config, store, outbox, clock, log, onBroken });
+  const recheck = new LastCheck({ ...side, store, clock, log });
+  const runnerHooks = makeRunnerHooks(side, recheck, (id) => schedules.changed(id));
+  const leader: LeaderSide = {
+    ...runnerHooks,
+    news: (cluster, news) => incidents.take(cluster, news),
+    hostKey: (cluster, changed) => notices.post(cluster, changedKeyNotice(changed)),
+    redraw: (cluster) => messages.redraw(cluster),
+  };
+
+  const monitoringParts = {
+    ...parts,
+    clusters: side.clusters,
+    pbs: new Map((parts.pbs ?? []).map((connection) => [connection.name, connection])),
+    nodes: new Map(parts.ssh.map(({ cluster, reader }) => [cluster, reader])),
+  };
+  const poller: Poller = new Poller({ ...monitoringParts, onNews: leader.news });
+  const ownerParts = {
+    ...monitoringParts,
+    notices,
+    ssh: side.ssh,
+    side: runnerHooks,
+    leader,
+    loadNames: () => names.load(),
+  };
+  // With `spread`, the owner of each cluster has a poller and a runner for it, and `poller` is not started.
+  const spread = config.spread && 'url' in config.store ? new Spread({ ...ownerParts, ...config.store }) : undefined;
+  // The leader leaves runs to the owner of their cluster. It ends only those of a cluster that nobody has any more.
+  const isLeftToOwner = (cluster: string) => spread !== undefined && !spread.isGone(cluster);
+  const runner = new Runner({ ...side, store, clock, log, side: runnerHooks, leaves: isLeftToOwner, onBroken });
+  requests.onApproved = () => void (spread ?? runner).wake();
+  const anchors = new AuditAnchors({ config, store, outbox, notices, clock, log });
+  messages.onChanged = () => anchors.anchorNow();
+  for (const connection of parts.ssh)
+    connection.onChangedKey?.((changed) => {
+      (spread ?? leader).hostKey(connection.cluster, changed).catch(onBroken);
+    });
+
+  const seen: MonitoringFacts = spread?.summaries.seen ?? monitoringFactsFrom(poller);
+  side.setups.seenGuest = (cluster, vmid) => {
+    const guest = seen.marks(cluster, vmid);
+    return guest && { ...guest, isNodeUp: seen.nodesUp(cluster)?.includes(guest.node ?? '') };
+  };
+  side.setups.seenBackupJobs = backupJobs;
+  const incidents: Incidents = makeIncidents(parts, side, outbox, seen);
+  const [firstChat] = chats;
+  const pagers = new Pagers({
+    config,
+    store,
+    notices,
+    clock,
+    log,
+    ...incidents.forPagers,
+    marks: seen.marks,
+    // A reader in no channel of ours gets the first card that has a public address.
+    findLink: (alert) => links({ alert }, { platform: 'slack', channel: '' }),
+    root: firstChat && commandPrefixAt(firstChat, config),
+  });
+  incidents.pagers = pagers;
+  const leading = () => isConnected() && !spread?.stalled.length;
+  const checkCount = () => countPolls(spread ?? poller);
+  const heartbeat = config.deadMan && new Heartbeat({ ...config.deadMan, clock, log, leading, checkCount });
+
+  const chatParts = { ...side, incidents, log };
+  const isStillOffered = async (offer: StoredOffer) =>
+    (await incidents.showsOffer(offer)) || (await messages.stillShowsOffer(offer)) || notices.stillShows(offer);
+  const selftests = new Selftests({ ...side, log, wished: parts.wished, onBroken });
+  const receiver = new ChatReceiver({
+    ...chatParts,
+    notices: { stillShows: isStillOffered },
+    selftests,
+    memories: seen,
+    aliases: parts.aliases,
+  });
+  const schedules: Schedules = new Schedules({ ...chatParts, outbox, automations: parts.automations, onBroken });
+
+  return {
+    parts,
+    outbox,
+    receiver,
+    requests,
+    messages,
+    notices,
+    names,
+    readOnly,
+    secondFactor,
+    override,
+    offerChecks,
+    reminders,
+    lapses,
+    recheck,
+    runner,
+    downtime,
+    anchors,
+    leader,
+    spread,
+    poller,
+    incidents,
+    pagers,
+    heartbeat,
+    selftests,
+    schedules,
+  };
+}
+
+/** What the runner needs from the rest of the bot. */
+function makeRunnerHooks(
+  { messages, people, planning }: RequestPipeline,
+  recheck: LastCheck,
+  onRequestChanged: (id: string) => Promise<void>,
+): RunnerHooks {
+  return {
+    lastCheck: (request, steps) => recheck.check(request, steps),
+    changed: async (id, line) => {
+      if (line !== undefined) return messages.draw(id, line);
+      await messages.changed(id);
+      await onRequestChanged(id);
+    },
+    stepEnded: (request, step, lines) => messages.stepEnded(request, step, lines),
+    whyNodeMayBeOn: (cluster, off, unseen) => planning.whyNodeMayBeOn(cluster, off, unseen),
+    nameOf: (id) => people.nameOf(id),
+  };
+}
+
+function makeIncidents(
+  { config, store, clock, log }: BotParts,
+  { people, registry, setups, offerChecks }: RequestPipeline,
+  outbox: Outbox,
+  seen: MonitoringFacts,
+): Incidents {
+  return new Incidents({
+    config,
+    store,
+    outbox,
+    clock,
+    log,
+    known: (command) => registry.commands.has(command),
+    setups,
+    offerChecks,
+    adminsOn: (platform) => people.mentionsForRole('admin', platform, []),
+    nameOf: (id) => people.nameOf(id),
+    ...seen,
+  });
+}
+
+/** Returns undefined if no cluster is monitored here. */
+function countPolls(monitoring: Spread | Poller): number | undefined {
+  const counts = [...monitoring.counts().values()];
+  if (counts.length === 0) return undefined;
+  return counts.reduce((sum, { looks }) => sum + looks, 0);
+}
