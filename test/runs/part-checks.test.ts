@@ -1,0 +1,127 @@
+import { describe, expect, test } from 'vitest';
+import type { Failure } from '../../src/core/failure.ts';
+import { shutdownStep, startStep } from '../../src/core/operations/guest/power.ts';
+import type { Plan, PlannedStep } from '../../src/core/plan.ts';
+import type { RequestRecord } from '../../src/core/request.ts';
+import type { StoredStep } from '../../src/core/store.ts';
+import { PartChecks } from '../../src/runs/part-checks.ts';
+import { StepTurns } from '../../src/runs/step-turns.ts';
+import { CT, failed, goldenRequest, journalOf, note, requestOf, row, VM } from './scripted.ts';
+
+/** In a long run, checks and policies are asked again before each part, and each step waits for its turn. */
+
+async function checksOf(
+  request: RequestRecord,
+  rows: StoredStep[],
+  refusal?: (steps: number[]) => Partial<Failure> | undefined,
+) {
+  const { journal, context, side, clock } = await journalOf(request, rows);
+  const asked: number[][] = [];
+  const lastCheck = async (_request: unknown, steps: number[]) => {
+    asked.push(steps);
+    const more = refusal?.(steps);
+    return more ? { go: false, failure: failed('no room', more).failure } : { go: true };
+  };
+  Object.assign(side, { lastCheck });
+  const checks = new PartChecks(context, journal);
+  const before = (n: number) => checks.before(n, request.plan.steps[n]!);
+  return { before, asked, clock };
+}
+
+const alone = (step: PlannedStep): PlannedStep => ({ ...step, alone: true });
+const twoGuests = (more: Partial<Plan> = {}) =>
+  requestOf([shutdownStep(CT, 60), startStep(CT), shutdownStep(VM, 60), note(), startStep(VM)], more);
+const starts = (count: number) =>
+  requestOf(Array.from({ length: count }, (_, n) => alone(startStep({ ...CT, vmid: 100 + n }))));
+const [drain, update] = [goldenRequest('node-drain'), goldenRequest('node-update')];
+const gated = requestOf([{ ...startStep(CT), gate: { probes: [], seconds: 0 } }, startStep(VM)]);
+const lifted = requestOf([
+  { ...startStep(CT), name: 'a', temporary: true },
+  { ...startStep(VM), goesWith: 'a' },
+]);
+
+// biome-ignore format: this is a table
+test.each<[string, RequestRecord, StoredStep[], number, number, number[][]]>([
+  ['the first step was checked with the plan', twoGuests(), [], 0, 59, []],
+  ['that is a minute ago', twoGuests(), [], 0, 60, [[0, 1]]],
+  ['it has waited at a gate since', gated, [], 0, 0, [[0]]],
+  ['a guest is half way', twoGuests(), [row(0)], 1, 0, []],
+  ['its first step has failed', twoGuests(), [row(0, { state: 'failed' })], 1, 0, [[1]]],
+  ['the next guest is checked whole', twoGuests(), [row(0), row(1)], 2, 0, [[2, 4]]],
+  ['its step has begun', twoGuests(), [row(2, { state: 'intent' })], 2, 0, []],
+  ['the step only takes a note', twoGuests(), [], 3, 0, []],
+  ['the step ends a temporary one', lifted, [row(0)], 1, 0, []],
+  ['the plan is about one guest', twoGuests({ target: { kind: 'guest', id: '103', name: 'web', vmid: 103 } }), [], 2, 0, []],
+  ['access ends', goldenRequest('ssh-revoke'), [], 1, 0, []],
+  ['a node is to be emptied', drain, [], 0, 60, [[0, 1, 2]]],
+  ['its first guest was left out', drain, [row(0, { sent: 0 })], 1, 0, [[1, 2]]],
+  ['its first guest has moved', drain, [row(0)], 1, 0, [[1]]],
+  ['it is empty', drain, [row(0), row(1)], 2, 0, []],
+  ['an update is to be installed', update, [], 3, 0, [[3]]],
+  ['a plan has 39 steps', starts(39), [], 1, 0, [[1]]],
+  ['a plan has 80 steps', starts(80), [], 1, 0, [[1, 2, 3]]],
+  ['and is near its end', starts(80), [], 78, 0, [[78, 79]]],
+])('what is checked when %s', async (_, request, rows, n, seconds, steps) => {
+  const { before, asked, clock } = await checksOf(request, rows);
+  await clock.wait(seconds * 1000);
+  expect([await before(n), asked]).toEqual([{ kind: 'go' }, steps]);
+});
+
+const dependent = twoGuests();
+const causing = requestOf([startStep(VM), { ...alone(startStep(CT)), causes: [] }]);
+
+// A look takes five seconds.
+// biome-ignore format: this is a table
+test.each<[string, RequestRecord, number, Partial<Failure>, string, number]>([
+  ['a check objects', dependent, 2, { kind: 'conflict' }, 'stop', 3],
+  ['the cluster does not answer', dependent, 2, { kind: 'unavailable' }, 'stop', 12],
+  ['it has no quorum', dependent, 2, { kind: 'no-quorum' }, 'stop', 12],
+  ['a policy forbids it', dependent, 2, { kind: 'forbidden' }, 'stop', 1],
+  ['the objection should pass within 100 s', dependent, 2, { kind: 'conflict', passesWithin: 100 }, 'stop', 21],
+  ['a check objects to one of many guests', starts(3), 1, { kind: 'conflict' }, 'refused', 1],
+  ['a policy forbids it for one of many', starts(3), 1, { kind: 'forbidden' }, 'stop', 1],
+  ['a check objects to a step that moves others', causing, 1, { kind: 'conflict' }, 'stop', 3],
+  ['a check objects to a guest of a drain', drain, 1, { kind: 'conflict' }, 'stop', 3],
+  ['a check objects to a guest on its way home', update, 6, { kind: 'conflict' }, 'refused', 3],
+])('what happens when %s', async (_, request, n, refusal, kind, looks) => {
+  const { before, asked } = await checksOf(request, [], () => refusal);
+  let verdict = await before(n);
+  while (verdict.kind === 'again' && asked.length < 100) verdict = await before(n);
+  expect([verdict, asked.length]).toEqual([{ kind, by: 'check', note: expect.stringMatching(/no room\nNext: try again$/) }, looks]);
+});
+
+test('once a check has stopped the run, no step beside it begins', async () => {
+  const { before } = await checksOf(starts(3), [], ([n]) => (n === 1 ? { kind: 'forbidden' } : undefined));
+  expect([(await before(1)).kind, (await before(2)).kind]).toEqual(['stop', 'stop']);
+});
+
+describe('a step whose guest another run holds', () => {
+  async function turnOf(holder: string | undefined) {
+    const request = requestOf([startStep(CT), startStep(VM)], { locks: ['guest/off/103', 'guest/off/201'] });
+    const { journal, context, store, clock } = await journalOf(request, []);
+    const lock = async (_id: string, locks: string[]) => (holder && locks.includes('guest/off/201') ? 'r2' : undefined);
+    const other = { ...goldenRequest('ct-start'), state: holder };
+    Object.assign(store, { lock, unlock: async () => {}, requests: async () => [], request: async () => other });
+    const turns = new StepTurns(context, journal, {} as never);
+    return { before: (n: number) => turns.before(n, request.plan.steps[n]!), clock };
+  }
+
+  test.each([
+    [undefined, 1, 'go'],
+    ['running', 0, 'go'],
+    ['running', 1, 'again'],
+    ['in-doubt', 1, 'refused'],
+  ])('if that run is %s, step %i gets “%s”', async (holder, n, kind) => {
+    expect((await (await turnOf(holder)).before(n)).kind).toBe(kind);
+  });
+
+  test('waits for six hours', async () => {
+    const { before, clock } = await turnOf('running');
+    await before(1);
+    clock.elapsedMs = 6 * 3_600_000 - 5000;
+    expect([(await before(1)).kind, await before(1)]).toEqual([
+      'again',
+      { kind: 'refused', note: expect.stringContaining('run r2') },
+    ]);
+  });
+});
