@@ -1,3 +1,5 @@
+import { MIB } from '../../src/core/byte-units.ts';
+
 /** Discord's limits, in characters or pieces. test/support/oracles/limits.json names the sources (discord.085 to discord.145). */
 
 export const CONTENT_MAX = 2000;
@@ -16,7 +18,7 @@ export const MODAL_LABEL_MAX = 45;
 export const MODAL_HINT_MAX = 100;
 export const MODAL_INPUT_MAX = 4000;
 /** A file may have this many bytes on a server that nobody boosts. */
-export const FILE_MAX = 10 * 1024 ** 2;
+export const FILE_MAX = 10 * MIB;
 /** This limits the description of an attachment, which screen readers read aloud. */
 export const ALT_MAX = 1024;
 export const NONCE_MAX = 25;

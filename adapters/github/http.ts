@@ -1,3 +1,4 @@
+import { MIB } from '../../src/core/byte-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { type HttpAnswer, HttpClient } from '../../src/core/http.ts';
 import { outsideConnector } from '../../src/core/network/connectors.ts';
@@ -13,7 +14,7 @@ export interface GithubUnavailable {
 export const isGithubUnavailable = (answer: object): answer is GithubUnavailable => 'out' in answer;
 
 /** A login's keys take a few kB, and 100 keys of the longest kind stay below this. */
-const MAX_ANSWER_BYTES = 1024 * 1024;
+const MAX_ANSWER_BYTES = MIB;
 const CONNECT_TIMEOUT = 5;
 /** It covers the whole exchange, so that a server that sends byte by byte cannot hold anyone up. */
 const ANSWER_TIMEOUT = 15;

@@ -1,5 +1,6 @@
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import { z } from 'zod';
+import { MIB } from '../../src/core/byte-units.ts';
 import { HttpClient } from '../../src/core/http.ts';
 import { parseJson } from '../../src/core/json.ts';
 import { siteConnector } from '../../src/core/network/connectors.ts';
@@ -28,7 +29,7 @@ export class KubernetesReadError extends Error {
 
 const PAGE_SIZE = 500;
 const MAX_PAGES = 100;
-const MAX_ANSWER_BYTES = 32 * 1024 * 1024;
+const MAX_ANSWER_BYTES = 32 * MIB;
 
 export const UNKNOWN_ANSWER_FORM = 'its answer has a form that Bascule does not know';
 

@@ -1,3 +1,4 @@
+import { MIB } from '../../src/core/byte-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type HttpAnswer, HttpClient } from '../../src/core/http.ts';
@@ -43,7 +44,7 @@ BASCULE_END`;
 
 type PbsObservation = Omit<Observation, 'cluster'>;
 
-const MAX_BODY_BYTES = 16 * 1024 * 1024;
+const MAX_BODY_BYTES = 16 * MIB;
 /** The server leaves out tasks that began earlier than this, and verifying a large datastore takes days. */
 const TASK_HISTORY_SECONDS = 4 * DAY;
 /**

@@ -1,4 +1,5 @@
 import { Agent, type Dispatcher } from 'undici';
+import { MIB } from '../../src/core/byte-units.ts';
 import type { ApiAttempt } from './errors.ts';
 import { type HangingNodes, subjectOfPath } from './hanging-nodes.ts';
 import {
@@ -28,7 +29,7 @@ export interface ProxmoxTimeouts {
 
 const DEFAULT_PROXMOX_TIMEOUTS: ProxmoxTimeouts = { connect: 5_000, local: 10_000, read: 35_000, write: 65_000 };
 
-const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
+const MAX_ANSWER_BYTES = 64 * MIB;
 
 /** Each read waits for a slot, and the nodes that leave it unanswered are noted. */
 interface ReadTraffic {

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { MIB } from '../../src/core/byte-units.ts';
 import { usedDiskBytes } from './api/guest-rows.ts';
 import type { World } from './cluster/world.ts';
 import { simulatedScriptsOf } from './node-agent/site-scripts.ts';
@@ -23,7 +24,7 @@ export function simulateDemoScripts(world: World): void {
     if (!guest) throw new Error('prune-logs runs only in guests');
     const before = usedDiskBytes(guest, 'rootfs');
     fillDisk(guest, 'rootfs');
-    const freedMib = Math.max(0, Math.round((before - usedDiskBytes(guest, 'rootfs')) / 1024 ** 2));
+    const freedMib = Math.max(0, Math.round((before - usedDiskBytes(guest, 'rootfs')) / MIB));
     return { output: `Deleting compressed logs that are older than ${days} days\nFreed ${freedMib} MiB\n` };
   });
 }

@@ -2,6 +2,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { ReceiverEvent } from '@slack/bolt';
+import { MIB } from '../../src/core/byte-units.ts';
 import { createThrottle } from '../../src/core/clock.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import type { EventProcessor, SlackReceiver } from './ack-first.ts';
@@ -30,7 +31,7 @@ export interface HttpReceiver extends SlackReceiver {
 const PATH = '/slack/events';
 /** The timestamp of a request may differ from our clock by this much. */
 const CLOCK_TOLERANCE = 5 * MINUTE;
-const MAX_BODY_BYTES = 1024 * 1024;
+const MAX_BODY_BYTES = MIB;
 /** Slack stops waiting after three seconds. */
 const DEADLINE_MS = 3_000;
 

@@ -1,6 +1,7 @@
 import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { MIB } from '../../src/core/byte-units.ts';
 import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import type { StoreLocation } from './location.ts';
 import { examinePostgres } from './postgres-checks.ts';
@@ -8,7 +9,7 @@ import { explainPostgresError, type PostgresProblem } from './postgres-problems.
 import { assertSqliteVersion, isDamagedStoreError } from './sqlite.ts';
 
 /** With less free space than this, the journal may soon fail to be written. */
-const MIN_FREE_BYTES = 200 * 1024 * 1024;
+const MIN_FREE_BYTES = 200 * MIB;
 const about = 'store';
 
 /** Looks at the store, also while the bot uses it; changes nothing. Throws Failed for an engine that is too old. */

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { MIB } from '../../src/core/byte-units.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { maySee, type PageMessage, type PageMessages } from './messages.ts';
 
@@ -17,7 +18,7 @@ export interface EventStreams {
 
 const HEARTBEAT_MS = toMs(15);
 /** A page that falls this far behind is disconnected. It reconnects and gets only the newest state. */
-const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
+const MAX_UNSENT_BYTES = 4 * MIB;
 
 export function createEventStreams(messages: PageMessages): EventStreams {
   const open = new Set<{ response: ServerResponse; person: string }>();

@@ -1,4 +1,5 @@
 import { BACKUP_CHECK_SCRIPT, failedUnitsIn } from '../../src/core/backup-check.ts';
+import { MIB } from '../../src/core/byte-units.ts';
 import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
@@ -110,7 +111,7 @@ async function plan(
 
 /** A test takes at least this long, besides unpacking. */
 const SHORTEST_TEST = 15 * MINUTE;
-const UNPACKED_BYTES_PER_SECOND = 50 * 1024 ** 2;
+const UNPACKED_BYTES_PER_SECOND = 50 * MIB;
 
 /** A job that begins while the copy is there would back it up, and lock it meanwhile. */
 function assertNoJobStartsMeanwhile({ backup, jobs }: ResolvedCopy, { clock }: PlanContext, what: string): void {

@@ -1,3 +1,4 @@
+import { MIB } from '../../src/core/byte-units.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail, Node } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -70,7 +71,7 @@ function assertMemoryFits(
   node: Node,
   what: string,
 ): void {
-  const bytes = mib * 1024 ** 2;
+  const bytes = mib * MIB;
   if (node.memoryTotal !== undefined && bytes > node.memoryTotal)
     fail('conflict', {
       what,
@@ -87,7 +88,7 @@ function assertMemoryFits(
 
 /** Warns where there is little room above what is in use now, or where more is promised than the node has free. */
 function memoryRisks({ memoryUsed = 0, status, vmid }: GuestDetail, mib: number, node: Node): readonly PlanRisk[] {
-  const bytes = mib * 1024 ** 2;
+  const bytes = mib * MIB;
   const free = (node.memoryTotal ?? Number.POSITIVE_INFINITY) - (node.memoryUsed ?? 0);
   const risks: PlanRisk[] = [];
   if (status !== 'stopped' && bytes < memoryUsed * 1.25) {

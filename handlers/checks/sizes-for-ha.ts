@@ -1,3 +1,4 @@
+import { MIB } from '../../src/core/byte-units.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest, Node } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -76,6 +77,6 @@ async function readHaNodes(guest: Guest, { everything }: CheckContext) {
 
 function whyTooSmall({ name, cores, memoryTotal }: Node, layout: VmLayout): string | undefined {
   if (cores && cores < layout.cores * layout.sockets) return `${name} has ${countOf(cores, 'core')}`;
-  if (memoryTotal && memoryTotal < layout.memory * 1024 ** 2) return `${name} has ${formatBytes(memoryTotal)} memory`;
+  if (memoryTotal && memoryTotal < layout.memory * MIB) return `${name} has ${formatBytes(memoryTotal)} memory`;
   return undefined;
 }

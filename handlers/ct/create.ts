@@ -1,4 +1,5 @@
 import { isFixedAddressRule } from '../../src/core/address-rule.ts';
+import { MIB } from '../../src/core/byte-units.ts';
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { newDiskLine } from '../../src/core/operations/disk/add.ts';
 import { DOWNLOAD_TEMPLATE, downloadTemplateStep } from '../../src/core/operations/downloads.ts';
@@ -314,7 +315,7 @@ type PlannedJob = Awaited<ReturnType<typeof planReplicationJob>>;
 /** Proxmox creates a container with more memory than its node has. What it then takes, the other guests lose. */
 function memoryRisks({ memoryMiB, place }: ResolvedContainer): readonly PlanRisk[] {
   const { name, memoryTotal } = place.node;
-  if (memoryTotal === undefined || memoryMiB * 1024 ** 2 <= memoryTotal) return [];
+  if (memoryTotal === undefined || memoryMiB * MIB <= memoryTotal) return [];
   const says = `It may take ${formatMiB(memoryMiB)} of memory, and ${name} has ${formatBytes(memoryTotal)}.`;
   return [{ code: 'more-memory-than-node', says }];
 }

@@ -1,3 +1,4 @@
+import { MIB } from '../../src/core/byte-units.ts';
 import type { GuestDetail, Volume } from '../../src/core/cluster.ts';
 import {
   type CardWithOffers,
@@ -97,7 +98,7 @@ const ASSUMED_MIB_PER_SECOND = 50;
 
 function describeCopyTime(bytes: number | undefined): string {
   if (bytes === undefined) return 'unknown, since the size of the disk is not known';
-  const minutes = Math.ceil(bytes / (ASSUMED_MIB_PER_SECOND * 1024 ** 2) / MINUTE);
+  const minutes = Math.ceil(bytes / (ASSUMED_MIB_PER_SECOND * MIB) / MINUTE);
   const time = formatWholeDuration(minutes * MINUTE);
   return `about ${time}, if up to ${formatBytes(bytes)} are copied at ${ASSUMED_MIB_PER_SECOND} MiB/s`;
 }

@@ -1,3 +1,4 @@
+import { GIB } from '../../src/core/byte-units.ts';
 import type { CardText } from '../../src/core/card.ts';
 import type { Guest, Node, Storage } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
@@ -98,7 +99,7 @@ export function requireRootDiskSpace(
       next,
     });
   }
-  if (storage.free !== undefined && storage.free < gib * 1024 ** 3) {
+  if (storage.free !== undefined && storage.free < gib * GIB) {
     return fail('conflict', {
       what,
       why: `${gib} GiB do not fit: ${formatBytes(storage.free)} free on ${id} of ${node}`,

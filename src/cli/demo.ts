@@ -11,6 +11,7 @@ import { createWeb } from '../../adapters/web/index.ts';
 import { assembleBot, connectClusters, loadCommands } from '../app.ts';
 import { type Config, configSchema } from '../config/schema.ts';
 import { wantedAllowances } from '../config/wanted-allowances.ts';
+import { GIB } from '../core/byte-units.ts';
 import { systemClock } from '../core/clock.ts';
 import { GUEST_RULES, NODE_RULES } from '../core/defaults.ts';
 import { type Log, makeLog } from '../core/log.ts';
@@ -116,7 +117,7 @@ type Simulator = Awaited<ReturnType<typeof startSimulator>>;
 
 /** `disk move` needs a storage to move to. */
 function withSecondPool(world: ReturnType<typeof demoWorld>): typeof world {
-  const total = 4000 * 1024 ** 3;
+  const total = 4000 * GIB;
   return {
     ...world,
     storages: [...world.storages, { id: 'tank', type: 'zfspool', content: ['images', 'rootdir'], total }],

@@ -1,4 +1,5 @@
 import type { FilePath } from './archive-source.ts';
+import { GIB } from './byte-units.ts';
 import type { VerbAnswer } from './verbs/index.ts';
 
 /** What the node program answers about files and folders in containers and their snapshots. */
@@ -19,7 +20,7 @@ export type PackArgs = FilePath & {
 };
 
 /** The largest archive that may travel through the bot. The node program has the same limit. */
-export const MAX_ARCHIVE_BYTES = 1024 ** 3;
+export const MAX_ARCHIVE_BYTES = GIB;
 
 export type PackedArchive = VerbAnswer<'file.pack'>;
 

@@ -1,7 +1,8 @@
 import type { BackupFile } from './backups.ts';
+import { MIB } from './byte-units.ts';
 
 /** The largest file that is written into a VM. The node program has the same limit. */
-export const MAX_VM_FILE_BYTES = 8 * 1024 ** 2;
+export const MAX_VM_FILE_BYTES = 8 * MIB;
 
 /** A place on a VM's disks that may hold a file system. A backup does not say where the VM mounts it. */
 export interface BackupFileSystem {

@@ -2,6 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Config } from '../config/schema.ts';
+import { MIB } from '../core/byte-units.ts';
 import { type Clock, createThrottle } from '../core/clock.ts';
 import { runGivingWay } from '../core/give-way.ts';
 import type { Log } from '../core/log.ts';
@@ -50,14 +51,14 @@ export interface Webhooks {
 }
 
 /** A notification of PVE 9.2 holds up to 1 MiB of a backup's log, which is more as JSON. */
-const MAX_BODY_BYTES = 3 * 1024 * 1024;
+const MAX_BODY_BYTES = 3 * MIB;
 /** The same body within this time is the same notification, sent by several matchers or nodes. */
 const REPEAT_WINDOW_MS = toMs(10 * MINUTE);
 const MAX_REMEMBERED_BODIES = 2000;
 /** At most this many webhooks are accepted and not processed yet. */
 const MAX_WAITING = 500;
 /** A night of failed backups sends a log of a MiB for each, and must not exhaust the bot's memory. */
-const MAX_BUFFERED_BYTES = 64 * 1024 * 1024;
+const MAX_BUFFERED_BYTES = 64 * MIB;
 
 interface Route {
   readonly cluster: string;

@@ -1,3 +1,4 @@
+import { MIB } from '../../../src/core/byte-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import {
   type ApiRoute,
@@ -11,8 +12,6 @@ import {
 import { formatParam, nodeParam, textParam } from './param-rules.ts';
 
 /** Container templates that a node can download: GET and POST /nodes/N/aplinfo (PVE 9.2, source). */
-
-const MIB = 1024 ** 2;
 
 interface Appliance {
   readonly section: 'system' | 'turnkeylinux';

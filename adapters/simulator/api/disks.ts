@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { GIB } from '../../../src/core/byte-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import {
@@ -32,7 +33,6 @@ import {
 
 /** New, attached, moved and deleted disks of guests that exist (pve-container 5 and 6, qemu-server 8 and 9, source). */
 
-const GIB = 1024 ** 3;
 const DISK_KEY = /^(mp|scsi|virtio|sata|ide)\d+$/;
 const NEW_DISK = /^([^/:\s]+):(\d+(?:\.\d+)?)$/;
 

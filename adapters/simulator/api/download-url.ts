@@ -1,3 +1,4 @@
+import { MIB } from '../../../src/core/byte-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import { checksumOfImage } from '../cluster/cloud-images.ts';
 import type { SimulatedStorage } from '../cluster/state.ts';
@@ -19,7 +20,7 @@ import { enumParam, formatParam, nodeParam, optionalParam, textParam } from './p
 
 /** POST …/download-url fetches a disk image to import (pve-storage 8.3 and 9.1, source). Nothing leaves the process. */
 
-const IMAGE_BYTES = 330 * 1024 ** 2;
+const IMAGE_BYTES = 330 * MIB;
 
 function requireDownloadRights(call: RouteCall): void {
   requirePrivileges(call, `/storage/${call.params.storage}`, 'Datastore.AllocateTemplate');

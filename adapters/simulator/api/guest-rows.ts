@@ -1,3 +1,4 @@
+import { GIB, MIB } from '../../../src/core/byte-units.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { STATS_STALE_AFTER_MS } from '../cluster/guest-reports.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
@@ -6,8 +7,7 @@ import { type ApiRow, hasPrivilege, type RouteCall } from './call.ts';
 
 /** How a guest appears in lists and status answers. Its load is invented, but stays the same for each guest. */
 
-const GIB = 1024 ** 3;
-const UNIT_BYTES: Record<string, number> = { K: 1024, M: 1024 ** 2, G: GIB, T: 1024 ** 4 };
+const UNIT_BYTES: Record<string, number> = { K: 1024, M: MIB, G: GIB, T: 1024 ** 4 };
 
 /** Converts a size such as `8G` to bytes. A bare number is bytes already. */
 export function diskSizeToBytes(size: string): number {
@@ -60,7 +60,7 @@ const hasRootfs = (guest: SimulatedGuest) => guest.kind === 'lxc' && guest.confi
 const lockAndTags = (guest: SimulatedGuest) => ({ lock: guest.lock, tags: guest.config.tags });
 
 function usageOf(guest: SimulatedGuest, now: number) {
-  const maxmem = Number(guest.config.memory ?? 512) * 1024 ** 2;
+  const maxmem = Number(guest.config.memory ?? 512) * MIB;
   const stopped = {
     cpu: 0,
     disk: hasRootfs(guest) ? usedDiskBytes(guest, 'rootfs') : 0,
@@ -98,7 +98,7 @@ export function guestListRow(guest: SimulatedGuest, now: number, cores: number):
   };
   if (guest.template) row.template = 1;
   if (guest.kind === 'qemu') return row;
-  return { ...row, diskread, diskwrite, type: 'lxc', maxswap: Number(guest.config.swap ?? 512) * 1024 ** 2, swap: 0 };
+  return { ...row, diskread, diskwrite, type: 'lxc', maxswap: Number(guest.config.swap ?? 512) * MIB, swap: 0 };
 }
 
 function haSummary(call: RouteCall, guest: SimulatedGuest): ApiRow {

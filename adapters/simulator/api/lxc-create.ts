@@ -1,4 +1,5 @@
 import { randomBytes, randomUUID } from 'node:crypto';
+import { GIB, MIB } from '../../../src/core/byte-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
@@ -29,9 +30,8 @@ import { startGuestAsCaller } from './power.ts';
  * POST /nodes/N/lxc: a new container from a template. Restores and updates share its handling of settings and disks.
  */
 
-const GIB = 1024 ** 3;
 /** An unpacked Debian takes this much space. */
-const UNPACKED_BYTES = 640 * 1024 ** 2;
+const UNPACKED_BYTES = 640 * MIB;
 
 /** These parameters steer the call, and are not written into the configuration. */
 export const NOT_CONTAINER_SETTINGS = new Set([
@@ -303,7 +303,7 @@ function unpackTemplate(
     );
   }
   volume.used = UNPACKED_BYTES;
-  run.log(`Total bytes read: ${UNPACKED_BYTES} (${UNPACKED_BYTES / 1024 ** 2}MiB, 237MiB/s)`);
+  run.log(`Total bytes read: ${UNPACKED_BYTES} (${UNPACKED_BYTES / MIB}MiB, 237MiB/s)`);
 }
 
 function initialConfig(

@@ -1,3 +1,4 @@
+import { GIB, MIB } from '../../../src/core/byte-units.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import {
@@ -129,7 +130,7 @@ async function restoreFromArchive(
   }
   const [root] = allocated;
   if (root) root.used = Math.min(root.size, backup.used * 2.5);
-  run.log(`Total bytes read: ${root?.used ?? 0} (${Math.round((root?.used ?? 0) / 1024 ** 2)}MiB, 237MiB/s)`);
+  run.log(`Total bytes read: ${root?.used ?? 0} (${Math.round((root?.used ?? 0) / MIB)}MiB, 237MiB/s)`);
   run.log('merging backed-up and given configuration..');
   world.reports.beforeChange(guest);
   guest.config = { ...mergeConfig(call, withoutRawLines(archived, run)), ...Object.fromEntries(diskLines) };
@@ -164,7 +165,7 @@ function disksToRestore(call: RouteCall, archived: Record<string, string>): read
     .map(([key, value]) => {
       if (value.startsWith('/')) throw new Error(`restoring '${key}' to bind mount is only possible for root`);
       const options = value.split(',').slice(1);
-      const size = diskBytesInOptions(options) / 1024 ** 3;
+      const size = diskBytesInOptions(options) / GIB;
       return parseDiskRequest(call, key, [`${call.params.storage ?? 'local'}:${size}`, ...options].join(','));
     });
 }

@@ -1,3 +1,4 @@
+import { GIB, MIB } from '../../../src/core/byte-units.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import type { NodeState } from '../cluster/state.ts';
 import { packagesOf } from '../systems/packages.ts';
@@ -17,8 +18,8 @@ const runningGuests = ({ world }: RouteCall, node: NodeState) =>
 
 /** The node itself uses 2 GiB, and each running guest a quarter of its memory. */
 function nodeMemory(call: RouteCall, node: NodeState): number {
-  let used = 2 * 1024 ** 3;
-  for (const guest of runningGuests(call, node)) used += (Number(guest.config.memory ?? 512) * 1024 ** 2) / 4;
+  let used = 2 * GIB;
+  for (const guest of runningGuests(call, node)) used += (Number(guest.config.memory ?? 512) * MIB) / 4;
   return Math.min(node.memory, used);
 }
 

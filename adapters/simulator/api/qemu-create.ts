@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { GIB, MIB } from '../../../src/core/byte-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
@@ -29,10 +30,9 @@ import { diskSizeText } from './resize.ts';
 
 /** A new VM, with imported disks or as a full clone (qemu-server 8.4 and 9.2, source). */
 
-const GIB = 1024 ** 3;
 /** An imported disk has the size of the one in its image. */
 export const IMPORTED_BYTES = 3 * GIB;
-const CLOUD_INIT_BYTES = 4 * 1024 ** 2;
+const CLOUD_INIT_BYTES = 4 * MIB;
 const DRIVE_KEY = /^(ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/;
 const NOT_SETTINGS = new Set(['node', 'vmid', 'pool']);
 

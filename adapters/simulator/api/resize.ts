@@ -1,3 +1,4 @@
+import { GIB, MIB } from '../../../src/core/byte-units.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { guestDigest } from '../cluster/world.ts';
 import {
@@ -77,8 +78,8 @@ function growDisk(call: RouteCall, guest: SimulatedGuest, disk: string, wanted: 
 
 const UNITS = [
   ['T', 1024 ** 4],
-  ['G', 1024 ** 3],
-  ['M', 1024 ** 2],
+  ['G', GIB],
+  ['M', MIB],
   ['K', 1024],
 ] as const;
 

@@ -1,3 +1,4 @@
+import { KIB } from '../../../src/core/byte-units.ts';
 import { DAY, HOUR, MINUTE, WEEK } from '../../../src/core/time-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
@@ -29,8 +30,6 @@ const TIME_FRAMES: Record<SimulatedPveVersion, Record<string, readonly [step: nu
     decade: [WEEK, 570],
   },
 };
-
-const KIB = 1024;
 
 function sampleTimes({ world, params }: RouteCall): number[] {
   const { timeframe = '' } = params;

@@ -1,3 +1,4 @@
+import { GIB, MIB } from '../../../src/core/byte-units.ts';
 import { HOUR, MINUTE } from '../../../src/core/time-units.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
@@ -73,8 +74,8 @@ export function elapsedText(seconds: number): string {
 
 /** vzdump writes KB and MB without decimals, and GB and TB with two, all in powers of 1024. */
 export function backupSizeText(bytes: number): string {
-  if (bytes < 1024 ** 2) return `${Math.round(bytes / 1024)}KB`;
-  if (bytes < 1024 ** 3) return `${Math.round(bytes / 1024 ** 2)}MB`;
-  if (bytes < 1024 ** 4) return `${(bytes / 1024 ** 3).toFixed(2)}GB`;
+  if (bytes < MIB) return `${Math.round(bytes / 1024)}KB`;
+  if (bytes < GIB) return `${Math.round(bytes / MIB)}MB`;
+  if (bytes < 1024 ** 4) return `${(bytes / GIB).toFixed(2)}GB`;
   return `${(bytes / 1024 ** 4).toFixed(2)}TB`;
 }

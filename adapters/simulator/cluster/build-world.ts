@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { GIB } from '../../../src/core/byte-units.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../../src/core/time-units.ts';
 import { randomMacAddress, storedNetworkLine } from '../api/lxc-create.ts';
 import { builtInRoles } from '../api/roles.ts';
@@ -24,7 +25,6 @@ import type {
 } from './types.ts';
 import { World } from './world.ts';
 
-const GIB = 1024 ** 3;
 const START_ERRORS = { lxc: 'lxc_start_main: 279 No container config specified', qemu: 'kvm: -id: invalid option' };
 
 const byId = <T extends { id: string }>(items: T[]): Map<string, T> => new Map(items.map((item) => [item.id, item]));

@@ -1,4 +1,5 @@
 import { type BackupNights, backupNightOf } from '../../../src/core/backup-nights.ts';
+import { GIB } from '../../../src/core/byte-units.ts';
 import { DAY, HOUR, toMs } from '../../../src/core/time-units.ts';
 import type { SeedPerson } from '../disks/seed.ts';
 import type { SimulatedGithub } from '../github.ts';
@@ -45,8 +46,6 @@ export function handMadeAccounts(vmid: number, github: SimulatedGithub | undefin
     return [{ name: 'oscar', about: 'Oscar,,,', keys: [...keys('oscar'), `${LOST_KEY} oscar@old-laptop`] }];
   return [];
 }
-
-const GIB = 1024 ** 3;
 
 /** A Proxmox Backup Server with the backups of two nights, of every container in the first backup job. */
 export function addPbs(world: World): void {

@@ -1,6 +1,6 @@
+import { GIB } from '../../../src/core/byte-units.ts';
 import type { GuestSpec, WorldSpec } from './types.ts';
 
-const GIB = 1024 ** 3;
 const nodes = ['ovh1', 'ovh2', 'ovh3', 'ovh4'];
 
 const READ_PRIVILEGES = ['Sys.Audit', 'VM.Audit', 'Datastore.Audit', 'Pool.Audit', 'SDN.Audit'];

@@ -1,9 +1,8 @@
+import { GIB } from '../../../src/core/byte-units.ts';
 import { basculeRights, demoWorld } from './demo-world.ts';
 import type { GuestSpec, SimulatedPveVersion, WorldSpec } from './types.ts';
 
 /** Sites whose habits differ from those of the demo, so that nothing counts on its names, storages or network. */
-
-const GIB = 1024 ** 3;
 
 /** This is the line of a container's first card as Proxmox stores it, with its keys in alphabetical order. */
 function containerCard(vmid: number, settings: Readonly<Record<string, string | number>>): string {

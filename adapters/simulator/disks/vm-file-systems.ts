@@ -1,3 +1,5 @@
+import { GIB } from '../../../src/core/byte-units.ts';
+
 /** A simulated VM has one tree of files. Its file systems say which folder of that tree lies where on its disks. */
 export interface SimulatedFileSystem {
   /** `scsi0/part/1`, `scsi0/lvm/vg/root` or `virtio1/raw`. */
@@ -14,7 +16,7 @@ export const USUAL_FILE_SYSTEMS: readonly SimulatedFileSystem[] = [
   { at: 'scsi0/part/14' },
 ];
 
-export const FILE_SYSTEM_BYTES = 8 * 1024 ** 3;
+export const FILE_SYSTEM_BYTES = 8 * GIB;
 
 /** Finds the mounted file system that has a path, and the path from its root. */
 export function mountedFileSystemOf(path: string, fileSystems = USUAL_FILE_SYSTEMS) {

@@ -1,11 +1,12 @@
 import { createServer, type Server } from 'node:https';
+import { GIB } from '../../../src/core/byte-units.ts';
 import { makeCertificate } from '../certificate.ts';
 import type { SimulatedVolume } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { SwitchablePort } from '../switchable-port.ts';
 import { FLEET_DATASTORE } from './worlds.ts';
 
-const TOTAL_BYTES = 90_000 * 1024 ** 3;
+const TOTAL_BYTES = 90_000 * GIB;
 
 const namespaceOf = (world: World): string => world.state.storages.get('pbs')?.place?.['namespace'] ?? '';
 const backupsOf = (world: World): SimulatedVolume[] => world.volumes.filter(({ storage }) => storage === 'pbs');

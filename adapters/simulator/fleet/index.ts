@@ -1,3 +1,4 @@
+import { GIB } from '../../../src/core/byte-units.ts';
 import { DAY, HOUR, MINUTE } from '../../../src/core/time-units.ts';
 import { nowInSeconds, realClock } from '../cluster/clock.ts';
 import type { SimulatorClock } from '../cluster/types.ts';
@@ -28,8 +29,6 @@ export interface FleetOptions
   /** Without it some disks are 91 % full, a node is off for good, and a storage is off by day. */
   readonly isTidy?: boolean;
 }
-
-const GIB = 1024 ** 3;
 
 /** Starts a site of many clusters, which share a Backup Server, a NAS and a clock. */
 export async function startFleet({ clusters = 17, ...options }: FleetOptions): Promise<Fleet> {

@@ -1,3 +1,4 @@
+import { GIB } from '../../../src/core/byte-units.ts';
 import { DAY, HOUR, toMs } from '../../../src/core/time-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
@@ -5,7 +6,6 @@ import { configuredGuestName, type World } from '../cluster/world.ts';
 
 /** The backups and snapshots that the guests of a large site have when the simulation begins. Times are epoch seconds. */
 
-const GIB = 1024 ** 3;
 const HOURLY_SNAPSHOTS = 36;
 
 const isoTime = (at: number): string => new Date(toMs(at)).toISOString().slice(0, 19);

@@ -1,9 +1,8 @@
+import { GIB } from '../../../src/core/byte-units.ts';
 import { basculeRights } from '../cluster/demo-world.ts';
 import type { GuestSpec, NodeSpec, SimulatedPveVersion, StorageSpec, WorldSpec } from '../cluster/types.ts';
 
 /** The clusters of a site that has 17, with 39 nodes and 270 guests. All back up to one Backup Server and one NAS. */
-
-const GIB = 1024 ** 3;
 
 interface ClusterSize {
   readonly nodes: number;

@@ -1,3 +1,4 @@
+import { MIB } from '../../../src/core/byte-units.ts';
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
 import {
   MAX_CONTAINERS_PER_NODE,
@@ -79,7 +80,7 @@ function unitsOf({ vmid, units }: UnitsRequest, { world, node }: AgentState, con
 
 function oomCounters(guest: SimulatedGuest) {
   const kills = containerServicesOf(guest).kills.filter(({ startedAt }) => startedAt === guest.startedAt).length;
-  const limit = memoryLimitMib(guest) * 1024 ** 2;
+  const limit = memoryLimitMib(guest) * MIB;
   return { vmid: guest.vmid, cgroup: String(guest.startedAt), kills, atLimit: kills, atOwnLimit: kills, limit };
 }
 

@@ -1,3 +1,4 @@
+import { GIB } from '../../../src/core/byte-units.ts';
 import type { CtTemplate, OfferedTemplate, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -24,7 +25,7 @@ interface NodeStorages {
 }
 
 /** A download needs this much room. Proxmox does not report the size of a template beforehand; most are a tenth of it. */
-const DOWNLOAD_BYTES = 1024 ** 3;
+const DOWNLOAD_BYTES = GIB;
 
 const fileNameOf = (volid: string): string => volid.slice(volid.lastIndexOf('/') + 1);
 

@@ -1,3 +1,4 @@
+import { GIB, MIB } from '../../../src/core/byte-units.ts';
 import type { ClusterReader, GuestDetail, Volume } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { CurrentDiskSize } from '../../../src/core/pve/disk-size.ts';
@@ -19,7 +20,7 @@ export function chooseDiskToReplace(guest: GuestDetail, wanted: string, what: st
 }
 
 /** The state of EFI or a TPM takes 4 MiB at most, which a storage may round up. */
-const MOST_FIRMWARE_BYTES = 128 * 1024 ** 2;
+const MOST_FIRMWARE_BYTES = 128 * MIB;
 
 /** Proxmox takes any volume for the state of EFI or a TPM, and the VM then writes over its start (qemu-server 9.2, source). */
 export function assertFitsPlace(unused: Volume, size: CurrentDiskSize, { key }: Volume, what: string): void {
@@ -59,5 +60,5 @@ export async function readSettingsToTakeOver(
 
 function writeDiskSize(size: number | 'unlimited'): string {
   if (size === 'unlimited') return '0';
-  return size % 1024 ** 3 === 0 ? `${size / 1024 ** 3}G` : `${Math.ceil(size / 1024 ** 2)}M`;
+  return size % GIB === 0 ? `${size / GIB}G` : `${Math.ceil(size / MIB)}M`;
 }

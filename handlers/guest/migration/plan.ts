@@ -1,3 +1,4 @@
+import { GIB } from '../../../src/core/byte-units.ts';
 import type { CardText, Fact } from '../../../src/core/card.ts';
 import type { GuestDetail, GuestType, ReplicationJob } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
@@ -175,7 +176,7 @@ function explainChoice(destination: MigrationTarget, destinations: readonly Migr
 }
 
 /** Fewer bytes than this are copied before a first replication would even begin. */
-const WORTH_REPLICATING_BYTES = 2 * 1024 ** 3;
+const WORTH_REPLICATING_BYTES = 2 * GIB;
 
 /** A container is down while its disks are copied, unless replication has done it while it ran. */
 function suggestReplication(

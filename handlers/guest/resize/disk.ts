@@ -1,3 +1,4 @@
+import { MIB } from '../../../src/core/byte-units.ts';
 import type { GuestDetail, Storage, Volume } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -79,7 +80,7 @@ export async function resolveDiskResize(
       why: `Its storage ${disk.storage ?? disk.key} is not active on ${guest.node}`,
       next: 'check the storage in Proxmox',
     });
-  const bytes = requested.mib * 1024 ** 2;
+  const bytes = requested.mib * MIB;
   if (!requested.more) return { disk, storage, from, to: bytes };
   if (from === 'unlimited')
     return fail('bad-input', {

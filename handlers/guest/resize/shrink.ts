@@ -1,3 +1,4 @@
+import { MIB } from '../../../src/core/byte-units.ts';
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -35,7 +36,7 @@ export async function planShrinkStep(
       why: `Its ${disk.key} has ${formatBytes(from)}. To make it smaller, the bot needs SSH access to ${node}`,
       next: 'give the bot access: bascule init --ssh',
     });
-  const args = { vmid, disk: disk.key, mib: to / 1024 ** 2, mac: mac || undefined };
+  const args = { vmid, disk: disk.key, mib: to / MIB, mac: mac || undefined };
   const call = nodeCall({ cluster: reader.name, node }, 'ct.quota', args);
   await withRefusalTitle(what, () => nodes.dryRun(call));
   const growBack = growDiskStep(guest, disk.key, disk.volid, from);

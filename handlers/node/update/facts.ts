@@ -1,3 +1,4 @@
+import { MIB } from '../../../src/core/byte-units.ts';
 import type { Fact } from '../../../src/core/card.ts';
 import type { CephSummary } from '../../../src/core/ceph.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
@@ -79,7 +80,7 @@ function packageFacts(stages: readonly UpdateStage[]): readonly Fact[] {
 
 /** These are guesses on the slow side, and were not measured. */
 const SECONDS_PER_PACKAGE = 4;
-const DOWNLOAD_BYTES_PER_SECOND = 5 * 1024 ** 2;
+const DOWNLOAD_BYTES_PER_SECOND = 5 * MIB;
 /** The firmware of a server alone takes minutes. */
 const SECONDS_PER_REBOOT = 5 * MINUTE;
 const ROUNDED_TO = 5 * MINUTE;

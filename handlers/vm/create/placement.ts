@@ -1,4 +1,5 @@
 import { asOptional, involve } from '../../../src/core/bystanders.ts';
+import { GIB } from '../../../src/core/byte-units.ts';
 import type { Node, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
@@ -107,7 +108,7 @@ function requireVmStorage(storages: readonly Storage[], id: string, node: string
     if (suitable.length > 0) next = `choose one of ${suitable.map((other) => `storage:${other.id}`).join(', ')}`;
     return fail('not-found', { what, why: `${node} has no active storage ${id} that takes disks of VMs`, next });
   }
-  if (storage.free === undefined || storage.free >= gib * 1024 ** 3) return storage;
+  if (storage.free === undefined || storage.free >= gib * GIB) return storage;
   const next = 'choose a smaller disk, another storage or another node';
   return fail('conflict', { what, why: `${gib} GiB do not fit on ${storage.id} of ${node}`, next });
 }

@@ -1,3 +1,4 @@
+import { GIB } from '../../../src/core/byte-units.ts';
 import type { ParsedOptions, PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { addReplicationStep } from '../../../src/core/operations/replication.ts';
@@ -146,7 +147,7 @@ function withVmRange(vmid: number | undefined, rules: VmRules, context: PlanCont
 }
 
 function chooseDiskGiB(typed: number | undefined, source: VmSource, rules: VmRules, what: string): number {
-  const least = source.kind === 'template' ? Math.ceil((source.bootDisk.bytes ?? 0) / 1024 ** 3) : 0;
+  const least = source.kind === 'template' ? Math.ceil((source.bootDisk.bytes ?? 0) / GIB) : 0;
   if (typed === undefined) return Math.max(least, rules.disk);
   if (typed >= least) return typed;
   const why = `The disk of template ${source.name} has ${least} GiB, and Proxmox cannot make it smaller`;

@@ -1,3 +1,4 @@
+import { GIB, KIB, MIB } from '../byte-units.ts';
 import type { GuestType } from '../guests.ts';
 
 /** This file reads disks and drives as the configuration of a guest writes them. */
@@ -14,7 +15,7 @@ export function describeNodePathKind(type: GuestType, path: string): string {
   return path.startsWith('/dev/') ? 'device of the node' : 'bind mount';
 }
 
-const UNITS: Readonly<Record<string, number>> = { '': 1, K: 1024, M: 1024 ** 2, G: 1024 ** 3, T: 1024 ** 4 };
+const UNITS: Readonly<Record<string, number>> = { '': 1, K: KIB, M: MIB, G: GIB, T: 1024 * GIB };
 
 /** Converts a size such as `8G` to bytes. The result is undefined if the text is not a size. */
 export function parseDiskSize(size = ''): number | undefined {

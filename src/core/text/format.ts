@@ -1,12 +1,12 @@
 import { DateTime } from 'luxon';
-import { GIB } from '../byte-units.ts';
+import { GIB, MIB } from '../byte-units.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../time-units.ts';
 
 /** These functions write sizes and times with their units, as cards and the command line show them. */
 
 /** Writes bytes as `412 GiB`, `1.5 GiB` or `300 MiB`. */
 export function formatBytes(bytes: number): string {
-  if (bytes < GIB) return `${Math.round(bytes / 1024 ** 2)} MiB`;
+  if (bytes < GIB) return `${Math.round(bytes / MIB)} MiB`;
   if (bytes >= 1024 * GIB) return `${oneDecimal(bytes / (1024 * GIB))} TiB`;
   if (bytes < 10 * GIB) return `${oneDecimal(bytes / GIB)} GiB`;
   return `${Math.round(bytes / GIB)} GiB`;
@@ -22,7 +22,7 @@ function oneDecimal(value: number): string {
 /** Writes used and total bytes as `27/32 GiB`. */
 export function formatUsedOfTotal(used: number | undefined, total: number | undefined): string {
   if (used === undefined || total === undefined) return 'unknown';
-  if (total < GIB) return `${Math.round(used / 1024 ** 2)}/${Math.round(total / 1024 ** 2)} MiB`;
+  if (total < GIB) return `${Math.round(used / MIB)}/${Math.round(total / MIB)} MiB`;
   return `${oneDecimal(used / GIB)}/${oneDecimal(total / GIB)} GiB`;
 }
 
@@ -144,7 +144,7 @@ export function countOf(number: number, noun: string): string {
 export function formatFileSize(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
   if (bytes < 10 * 1024) return `${oneDecimal(bytes / 1024)} KiB`;
-  if (bytes < 1024 ** 2) return `${Math.round(bytes / 1024)} KiB`;
+  if (bytes < MIB) return `${Math.round(bytes / 1024)} KiB`;
   return formatBytes(bytes);
 }
 

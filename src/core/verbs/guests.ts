@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { MIB } from '../byte-units.ts';
 import type { PlanChange } from '../changes/change.ts';
 import { configureChange, ON_ANOTHER_NODE, resizeDiskChange, WRITES_NO_CONFIG } from '../changes/common-changes.ts';
 import { destructive, disruptive } from '../changes/guest-actions.ts';
@@ -133,7 +134,7 @@ export const GUEST_VERBS = {
       resizeDiskChange({
         ...guestOf(call),
         disk: call.args.disk,
-        bytes: call.args.mib * 1024 ** 2,
+        bytes: call.args.mib * MIB,
       }),
     ],
   }),

@@ -1,3 +1,4 @@
+import { GIB } from '../../byte-units.ts';
 import { WITH_ANOTHER_DISK } from '../../changes/common-changes.ts';
 import { routine } from '../../changes/guest-actions.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
@@ -74,7 +75,7 @@ export const ADD_DISK = {
   /** The size and the path of a new disk are read from the call itself: `local-zfs:50,mp=/srv/data,backup=1`. */
   changes({ key, storage, vmid }, { given }) {
     const { '': volume = '', mp: path, replicate } = parsePropertyString(String(given[key]));
-    const bytes = Number(volume.split(':')[1]) * 1024 ** 3;
+    const bytes = Number(volume.split(':')[1]) * GIB;
     return [
       {
         kind: 'add-disk',

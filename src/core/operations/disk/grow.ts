@@ -1,3 +1,4 @@
+import { GIB, MIB } from '../../byte-units.ts';
 import { resizeDiskChange } from '../../changes/common-changes.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
 import type { ApiCall, PlannedStep } from '../../plan.ts';
@@ -23,8 +24,8 @@ declare module '../../probe.ts' {
 }
 
 const UNITS = [
-  ['G', 1024 ** 3],
-  ['M', 1024 ** 2],
+  ['G', GIB],
+  ['M', MIB],
   ['K', 1024],
 ] as const;
 
@@ -81,7 +82,7 @@ export const GROW_DISK = {
 /** The size is absolute, and Proxmox accepts the one that a VM's disk has already. */
 export function growNewDiskStep(vm: GuestRef, disk: string, gib: number): PlannedStep<ApiCall> {
   const { node, type, vmid } = vm;
-  const bytes = gib * 1024 ** 3;
+  const bytes = gib * GIB;
   return {
     name: 'disk',
     says: `Growing ${disk} of ${guestLabel(vm)} to ${gib} GiB`,

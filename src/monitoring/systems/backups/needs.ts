@@ -1,3 +1,4 @@
+import { MIB } from '../../../core/byte-units.ts';
 import { DAY } from '../../../core/time-units.ts';
 import { listFirstNames } from '../../detectors/guest-names.ts';
 import { ETCD_SNAPSHOT_MAX_AGE } from '../kubernetes/control-plane.ts';
@@ -83,7 +84,7 @@ function nodeNeeds(hosts: readonly HostBackup[], { at, world }: SystemContext): 
 /** These pools hold what Ceph keeps for itself, or about the data in another pool. */
 const BOOKKEEPING = /^\.|^device_health_metrics$|[._-]meta(data)?$|\.rgw\.(log|control|otp|buckets\.(index|non-ec))$/;
 /** A pool with nothing in it still has a few objects. */
-const EMPTY_POOL_BYTES = 1024 * 1024;
+const EMPTY_POOL_BYTES = MIB;
 
 /** Pools with the disks of guests are left out: those are saved with their guests. */
 function cephPoolNeeds({ pools, storages }: OtherBackupsMemory, hosts: readonly HostBackup[]): BackupNeed[] {
