@@ -1,6 +1,7 @@
 import { asOptional } from '../../src/core/bystanders.ts';
 import { readGuestsWithDetail } from '../../src/core/changes/changed-guests.ts';
 import type { ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
+import { listFirstNames } from '../../src/core/text/format.ts';
 import { dataBindMountsOf } from '../guest/bind-mounts.ts';
 
 /** Snapshots, backups, replicas and sizes all leave bind mounts out, and their cards say so with these lines. */
@@ -52,7 +53,4 @@ export async function readBindMountWarning(
 
 const MAX_NAMED = 4;
 
-function shortList(names: readonly string[]): string {
-  if (names.length <= MAX_NAMED + 1) return names.join(', ');
-  return `${names.slice(0, MAX_NAMED).join(', ')} and ${names.length - MAX_NAMED} more`;
-}
+const shortList = (names: readonly string[]): string => listFirstNames(names, MAX_NAMED);

@@ -3,6 +3,7 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import type { BackupJob, Guest } from '../../src/core/cluster.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
+import { listAtMost } from '../../src/core/text/format.ts';
 import { backupJobStorage } from '../backup/inventory/storages.ts';
 import { jobsEndedByMove, type StoragesByNode } from '../backup/losses/ended-jobs.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
@@ -131,8 +132,7 @@ function describeGaps(gaps: readonly BackupGap[], { label }: CheckContext): stri
   const where = [...new Set(gaps.flatMap(({ nodes }) => nodes))].sort().join(' or ');
   const guests = gaps.map(({ relocation }) => relocation.guest).sort((a, b) => a.vmid - b.vmid);
   const names = [...new Set(guests.map(label))];
-  let who = names.slice(0, MOST_NAMED).join(', ');
-  if (names.length > MOST_NAMED) who += ` and ${names.length - MOST_NAMED} more`;
+  const who = listAtMost(names, MOST_NAMED);
   const [them, have] = names.length === 1 ? ['it', 'has'] : ['them', 'have'];
   const when = first.relocation.isSure ? `On ${where}` : `If HA takes ${them} to ${where}`;
   return `${when}, ${who} ${have} ${first.text}.`;

@@ -2,6 +2,7 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
+import { listAtMost } from '../../src/core/text/format.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
 /** Snapshots stay on the disk that they were made of: they do not move with it, and they keep it from being deleted. */
@@ -26,8 +27,7 @@ async function checkSnapshots(
   const users = volumes.filter((volume) => volume.volid === volid);
   const names = [...new Set(users.map(({ key }) => key.replace(/.* in snapshot /, '')))];
   if (names.length === 0) return [];
-  let list = names.slice(0, 5).join(', ');
-  if (names.length > 5) list += ` and ${names.length - 5} more`;
+  const list = listAtMost(names, 5);
   // For a container Proxmox would drop the entry and keep the disk, and report success (pve-container 6.1, source).
   if (kind === 'remove-disk')
     fail('conflict', {

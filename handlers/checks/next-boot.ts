@@ -2,7 +2,7 @@ import { type CheckContext, type CheckFindings, defineCheck } from '../../src/co
 import { Failed } from '../../src/core/failure.ts';
 import type { NextBoot } from '../../src/core/node-updates.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import { listFirstNames } from '../../src/core/text/format.ts';
+import { listAtMost } from '../../src/core/text/format.ts';
 
 const SUBJECT = 'DKMS modules and boot loader';
 const MOST_WARNINGS = 4;
@@ -51,7 +51,7 @@ function moduleRisks(node: string, { kernel, missingModules }: NextBoot): readon
 
 function loaderRisks(node: string, { warnings }: NextBoot): readonly PlanRisk[] {
   if (warnings.length === 0) return [];
-  const texts = listFirstNames(
+  const texts = listAtMost(
     warnings.map(({ says }) => `"${says}"`),
     MOST_WARNINGS,
   );

@@ -4,7 +4,7 @@ import type { Guest } from '../../src/core/cluster.ts';
 import type { GuestSetting, GuestSettings } from '../../src/core/guest-settings.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { mapWithLimit } from '../../src/core/slices.ts';
-import { listFirstNames } from '../../src/core/text/format.ts';
+import { listAtMost } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { guestsOfChanges } from './changes/guests.ts';
@@ -92,6 +92,6 @@ function describeSetting(key: string, { now, next }: GuestSetting): string {
 
 function describeUnread(guests: readonly Guest[], { label }: CheckContext): string {
   const names = [...new Set(guests.map(label))];
-  const who = `${listFirstNames(names, MOST_GUESTS_NAMED)} ${names.length > 1 ? 'have' : 'has'}`;
+  const who = `${listAtMost(names, MOST_GUESTS_NAMED)} ${names.length > 1 ? 'have' : 'has'}`;
   return `Whether ${who} pending settings is not known. If so, this applies them too.`;
 }

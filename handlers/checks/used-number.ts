@@ -1,5 +1,5 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { countOf, formatDateWithYear, listFirstNames } from '../../src/core/text/format.ts';
+import { countOf, formatDateWithYear, listAtMost } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { readVmidTraces, restoresOwnVmid, type VmidTrace } from '../guest/used-vmids.ts';
 
@@ -34,7 +34,7 @@ export const usedNumberCheck = defineCheck({
 });
 
 const describeUnread = (vmid: number, places: readonly string[]): string =>
-  `Not readable: ${listFirstNames(places, MOST_PLACES_NAMED)}. If an earlier guest left something there under the number ${vmid}, the new one inherits it, and its jobs may DELETE those backups or disks.`;
+  `Not readable: ${listAtMost(places, MOST_PLACES_NAMED)}. If an earlier guest left something there under the number ${vmid}, the new one inherits it, and its jobs may DELETE those backups or disks.`;
 
 function describePlace(trace: VmidTrace): string {
   switch (trace.kind) {

@@ -2,7 +2,7 @@ import type { Fact } from '../../src/core/card.ts';
 import type { ClusterReader, GuestDetail, NetworkCard } from '../../src/core/cluster.ts';
 import type { ReadContext } from '../../src/core/command.ts';
 import { canonicalIp } from '../../src/core/ip-addresses.ts';
-import { listFirstNames } from '../../src/core/text/format.ts';
+import { listAtMost } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { asksForAddress } from './guest-networks.ts';
 import { readLeasedAddresses } from './taken-addresses.ts';
@@ -35,7 +35,7 @@ export async function readAgentAddressFacts(
   const reported = await askGuestAgent(guest, sources);
   if ('value' in reported) {
     return [
-      { label: 'Address', value: `${listFirstNames(reported.value, MAX_ADDRESSES) || 'none'}, says its guest agent` },
+      { label: 'Address', value: `${listAtMost(reported.value, MAX_ADDRESSES) || 'none'}, says its guest agent` },
     ];
   }
   const isFixed = guest.networks.every(({ ip }) => canonicalIp(ip) !== undefined);

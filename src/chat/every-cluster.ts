@@ -4,7 +4,7 @@ import type { Card, Table } from '../core/card.ts';
 import { type Clock, systemClock } from '../core/clock.ts';
 import { type CardWithOffers, type ReadCommand, shownCommandName } from '../core/command.ts';
 import { Failed } from '../core/failure.ts';
-import { countOf, listFirstNames } from '../core/text/format.ts';
+import { countOf, listAtMost } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
 import { within } from '../core/within.ts';
 import { MAX_CLUSTER_BUTTONS } from './which-cluster.ts';
@@ -43,7 +43,7 @@ export async function askEveryCluster(
   const total = countOf(summaries.length, 'cluster');
   let title = sorted.every(({ tone }) => tone === 'good') ? `No problem on ${total}: ${name}` : `All ${total}: ${name}`;
   if (troubled.length > 0)
-    title = `Problems on ${troubled.length} of ${total}: ${listFirstNames(troubled, MAX_CLUSTER_BUTTONS)}`;
+    title = `Problems on ${troubled.length} of ${total}: ${listAtMost(troubled, MAX_CLUSTER_BUTTONS)}`;
   const optionsFor = (cluster: string) => ({ ...options, [CLUSTER_OPTION]: cluster });
   return {
     title,

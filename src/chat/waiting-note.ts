@@ -1,6 +1,6 @@
 import type { Card } from '../core/card.ts';
 import type { OnLongWait } from '../core/deadline.ts';
-import { listFirstNames } from '../core/text/format.ts';
+import { listAtMost } from '../core/text/format.ts';
 import type { ChatParts } from './dependencies.ts';
 import { type CommandInvocation, progressFor } from './invocation.ts';
 
@@ -30,7 +30,7 @@ export async function withWaitingNote<T>(
 }
 
 const waitingNote = (names: readonly string[]): Card => ({
-  title: `Waiting for ${listFirstNames(names, MOST_NAMED)}…`,
+  title: `Waiting for ${listAtMost(names, MOST_NAMED)}…`,
   tone: 'busy',
   lines: ['The answer follows here.'],
   isPassing: true,

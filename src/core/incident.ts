@@ -9,7 +9,7 @@ import type { News, NewsKind, Severity } from './news.ts';
 import { parseStamp } from './plan.ts';
 import type { SystemReport } from './systems.ts';
 import { cardTextParts } from './text/card-text.ts';
-import { listFirstNames } from './text/format.ts';
+import { listAtMost } from './text/format.ts';
 import { toMs } from './time-units.ts';
 
 /** The label of the button with which somebody takes on an alert. Slack also offers it on the message. */
@@ -255,7 +255,7 @@ export function describeAlerts(alerts: readonly Incident[]): string {
   const [first] = alerts;
   if (first && alerts.length === 1) return first.id;
   const clusters = [...new Set(alerts.map(({ cluster }) => cluster))].sort();
-  return `${alerts.length} alerts with one cause, on ${listFirstNames(clusters, 5)}`;
+  return `${alerts.length} alerts with one cause, on ${listAtMost(clusters, 5)}`;
 }
 
 /** Whether the alert says that something is not monitored. No report is green while it is open. */

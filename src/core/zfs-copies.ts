@@ -1,4 +1,4 @@
-import { formatAge } from './text/format.ts';
+import { formatAge, listAtMost } from './text/format.ts';
 
 /**
  * Copies of guests that Proxmox does not make (syncoid, zrepl, zfs send), as monitoring last saw them. Times are epoch
@@ -121,8 +121,7 @@ const MAX_NAMED_DISKS = 3;
 
 /** Names the disks that lack a copy: `NO copy of mp0 (tank/images)`. */
 export function describeMissingCopies(disks: readonly CopiedDisk[], searched: boolean): string {
-  let names = disks.slice(0, MAX_NAMED_DISKS).map(describeDisk).join(', ');
-  if (disks.length > MAX_NAMED_DISKS) names += ` and ${disks.length - MAX_NAMED_DISKS} more`;
+  const names = listAtMost(disks.map(describeDisk), MAX_NAMED_DISKS);
   if (searched) return `NO copy of ${names}`;
   return `no copy seen of ${names}`;
 }

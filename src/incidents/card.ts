@@ -5,11 +5,11 @@ import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../core/k
 import type { News, Severity } from '../core/news.ts';
 import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { cardEndTime, cardText, cardTextAsString, cardTextParts, cardTimeNear } from '../core/text/card-text.ts';
-import { formatDayNear, isSameDay } from '../core/text/format.ts';
+import { formatDayNear, isSameDay, listFirstNames } from '../core/text/format.ts';
 import { isQuote, vmidAndName, vmidsIn } from '../core/text/parts.ts';
 import { toMs } from '../core/time-units.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
-import { listFirstNames, listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
+import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { ENDING_LABELS, hasEndedWithoutProof, incidentEnding, newsHeadline } from './ending.ts';
 import { withoutBackedUpGuests } from './failed-backups.ts';

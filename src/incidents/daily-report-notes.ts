@@ -4,7 +4,7 @@ import type { News } from '../core/news.ts';
 import { hasTrait } from '../core/news-kinds.ts';
 import { canonicalJson } from '../core/plan.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
-import { listFirstNames } from '../monitoring/detectors/guest-names.ts';
+import { listFirstNames } from '../core/text/format.ts';
 
 /** The notes hold what has happened since the last daily report. They are stored as JSON. */
 export const dailyNotesSchema = z.strictObject({

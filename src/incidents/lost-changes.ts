@@ -4,7 +4,7 @@ import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { isKind } from '../core/news-kinds.ts';
 import { cardText, commandText } from '../core/text/card-text.ts';
-import { listFirstNames } from '../monitoring/detectors/guest-names.ts';
+import { listFirstNames } from '../core/text/format.ts';
 import {
   enableReplicationOffer,
   failbackOffer,

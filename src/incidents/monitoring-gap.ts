@@ -1,6 +1,6 @@
 import type { Config } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
-import { formatClockTime, formatDuration, listFirstNames } from '../core/text/format.ts';
+import { formatClockTime, formatDuration, listAtMost } from '../core/text/format.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { noticePlaces, placeKey } from '../messages/places.ts';
@@ -39,7 +39,7 @@ export function monitoringGapCard(
   };
   const lines = [explanations[cause], 'What failed and recovered in between may never be posted.'];
   if (cause === 'crashed') lines.push('Next: ask an admin to read the cause in the bot’s log, such as a full disk.');
-  const which = clusters.length === 1 ? `cluster ${clusters.join()}` : `clusters ${listFirstNames(clusters, 5)}`;
+  const which = clusters.length === 1 ? `cluster ${clusters.join()}` : `clusters ${listAtMost(clusters, 5)}`;
   return {
     title: `NOT monitored for ${formatDuration(minutes * MINUTE)}: ${which}`,
     tone: cause === 'stopped' ? 'plain' : 'warning',

@@ -2,7 +2,7 @@ import { adviceLines, adviceOf } from '../core/advice.ts';
 import type { Card, CardText, CommandOffer } from '../core/card.ts';
 import { type Incident, withoutAge } from '../core/incident.ts';
 import { severityRank } from '../core/severity.ts';
-import { countOf, formatDuration, listFirstNames } from '../core/text/format.ts';
+import { countOf, formatDuration, listAtMost } from '../core/text/format.ts';
 import { layOutTable } from '../core/text/table.ts';
 import { hasEndedWithoutProof, newsHeadline } from './ending.ts';
 import { newestPerMember, openMembers } from './grouping.ts';
@@ -75,7 +75,7 @@ export function sharedTitle(title: string, lead: Incident, alerts: readonly Inci
   const silent = silentClusters(lead, alerts);
   if (silent.length > 1 && !isOpen(lead)) return `Resolved: ${silent.length} clusters answer again`;
   if (silent.length > 1)
-    return `${prefix}NO ANSWER from ${silent.length} clusters: ${listFirstNames(silent, MAX_NAMES_IN_TITLE)}`;
+    return `${prefix}NO ANSWER from ${silent.length} clusters: ${listAtMost(silent, MAX_NAMES_IN_TITLE)}`;
   const all = clustersOf(alerts);
   if (all.length === 1) return title;
   const left = clustersOf(alerts.filter(isOpen));

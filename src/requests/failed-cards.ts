@@ -7,7 +7,7 @@ import { guestsNotStartedByBoot } from '../core/operations/node/power.ts';
 import { wasLeftAlone } from '../core/own-work.ts';
 import { titleInSentence } from '../core/plan-title.ts';
 import type { RequestRecord, StepRecord } from '../core/request.ts';
-import { listFirstNames } from '../core/text/format.ts';
+import { listAtMost } from '../core/text/format.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
@@ -85,7 +85,7 @@ function leftDownLines({ plan }: RequestRecord, { root, steps }: RequestCardCont
       .map((guest) => (guest.isHidden ? 'guests that you may not see' : `${guest.vmid} ${guest.name}`));
     if (names.length === 0) return [];
     return [
-      `Left DOWN after the reboot of ${probe.node}: ${listFirstNames([...new Set(names)], MOST_GUESTS_NAMED)}.`,
+      `Left DOWN after the reboot of ${probe.node}: ${listAtMost([...new Set(names)], MOST_GUESTS_NAMED)}.`,
       `Next: start what should run. To see what does: ${root}node show node:${probe.node}`,
     ];
   });

@@ -3,7 +3,7 @@ import { guestsNotStartedByBoot } from '../../../src/core/operations/node/power.
 import { recordStep } from '../../../src/core/operations/record.ts';
 import type { Plan, PlannedStep, Probe } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
-import { listFirstNames } from '../../../src/core/text/format.ts';
+import { listAtMost } from '../../../src/core/text/format.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 
 /** What `node reboot` and `node update` look at once a node has booted. */
@@ -55,7 +55,7 @@ export function startedByBootLines({ steps, guests = [] }: Plan, run: RunRecord)
     const names = guests
       .filter(({ vmid }) => vmids.includes(vmid))
       .map(({ vmid, name, isHidden }) => (isHidden ? 'guests that you may not see' : `${vmid} ${name}`));
-    return names.length > 0 ? [`${label}: ${listFirstNames([...new Set(names)], MOST_GUESTS_NAMED)}.`] : [];
+    return names.length > 0 ? [`${label}: ${listAtMost([...new Set(names)], MOST_GUESTS_NAMED)}.`] : [];
   };
   return [
     ...lineFor('Off before, and STARTED by the boot', started),

@@ -1,7 +1,7 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import { type Command, defineCommand } from '../../../src/core/command.ts';
 import { SCRIPT_LIST_COMMAND, type SiteScript } from '../../../src/core/site-scripts.ts';
-import { countOf } from '../../../src/core/text/format.ts';
+import { countOf, listAtMost } from '../../../src/core/text/format.ts';
 
 export function scriptListCommand(scripts: readonly SiteScript[]): Command {
   return defineCommand({
@@ -36,6 +36,5 @@ function describeTargets({ guests, nodes }: SiteScript, visible: readonly Guest[
   if (nodes) return `on ${nodes.join(', ')}`;
   const names = visible.filter(({ vmid }) => guests?.includes(vmid)).map(({ vmid, name }) => `${vmid} ${name}`);
   if (names.length === 0) return 'in no guest that you see';
-  const more = names.length > MAX_NAMED_GUESTS ? ` and ${names.length - MAX_NAMED_GUESTS} more` : '';
-  return `in ${names.slice(0, MAX_NAMED_GUESTS).join(', ')}${more}`;
+  return `in ${listAtMost(names, MAX_NAMED_GUESTS)}`;
 }

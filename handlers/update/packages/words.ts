@@ -1,6 +1,6 @@
 import type { CommandOffer } from '../../../src/core/card.ts';
 import type { NeedrestartAnswer, NodeUpdates, PackageUpdate } from '../../../src/core/node-updates.ts';
-import { countOf } from '../../../src/core/text/format.ts';
+import { countOf, listAtMost } from '../../../src/core/text/format.ts';
 
 export const countSecurityUpdates = ({ install }: NodeUpdates): number =>
   install.filter(({ security }) => security).length;
@@ -25,9 +25,8 @@ export function describeOldServices(answer: NeedrestartAnswer | null): string | 
   if (answer.failed !== null) return `it is UNKNOWN which services run old libraries. needrestart: ${answer.failed}`;
   const { services } = answer;
   if (services.length === 0) return undefined;
-  const names = services.slice(0, SHOWN_SERVICES).map((name) => name.replace(/@?\.service$/, ''));
-  const more = services.length > SHOWN_SERVICES ? ` and ${services.length - SHOWN_SERVICES} more` : '';
-  return `old libraries are still in use by ${names.join(', ')}${more}, until a restart or a reboot.`;
+  const names = services.map((name) => name.replace(/@?\.service$/, ''));
+  return `old libraries are still in use by ${listAtMost(names, SHOWN_SERVICES)}, until a restart or a reboot.`;
 }
 
 /** Nodes of which the same is said share a line. */

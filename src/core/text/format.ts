@@ -149,7 +149,12 @@ export function formatFileSize(bytes: number): string {
 }
 
 /** Gives `a, b and 3 more`. */
-export function listFirstNames(names: readonly string[], most: number): string {
+export function listAtMost(names: readonly string[], most: number): string {
   const first = names.slice(0, most).join(', ');
   return names.length > most ? `${first} and ${names.length - most} more` : first;
+}
+
+/** This is {@link listAtMost}, but it shows a single name that is left: "and 1 more" is hardly shorter. */
+export function listFirstNames(names: readonly string[], limit: number): string {
+  return listAtMost(names, names.length === limit + 1 ? names.length : limit);
 }

@@ -1,18 +1,11 @@
 import type { CardText } from '../../core/card.ts';
 import type { GuestName } from '../../core/news.ts';
+import { listFirstNames } from '../../core/text/format.ts';
 import { guestsPart, vmidAndName } from '../../core/text/parts.ts';
 
 /** Writes `103 nutrition, 110 metabase and 3 more`. */
 export function listVmidsAndNames(guests: readonly Pick<GuestName, 'vmid' | 'name'>[], limit = 8): string {
   return listFirstNames(guests.map(vmidAndName), limit);
-}
-
-/** Joins the first `limit` names with commas, and counts the rest. */
-export function listFirstNames(names: readonly string[], limit: number): string {
-  const rest = names.length - limit;
-  // "and 1 more" is hardly shorter than the name itself.
-  if (rest <= 1) return names.join(', ');
-  return `${names.slice(0, limit).join(', ')} and ${rest} more`;
 }
 
 /** This is {@link listVmidsAndNames} as a part of a text. */

@@ -9,9 +9,8 @@ import {
   PROVEN_WELL,
 } from '../../core/news.ts';
 import { cardText } from '../../core/text/card-text.ts';
-import { formatDuration } from '../../core/text/format.ts';
+import { formatDuration, listFirstNames } from '../../core/text/format.ts';
 import { nodePart } from '../../core/text/parts.ts';
-import { listFirstNames } from './guest-names.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readClusterStatus, readHaCurrent } from './ha/answers.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 

@@ -1,9 +1,8 @@
 import { z } from 'zod';
 import { worded } from '../../core/advice.ts';
 import type { DetectedNews, Detector, Observation } from '../../core/news.ts';
-import { countOf } from '../../core/text/format.ts';
+import { countOf, listFirstNames } from '../../core/text/format.ts';
 import { HOUR, WEEK } from '../../core/time-units.ts';
-import { listFirstNames } from './guest-names.ts';
 import { isWebhookEndpoint, notificationTableRows, readNotification } from './notification-text.ts';
 import { pathWithoutQuery, readableRows, strictName } from './read-answers.ts';
 

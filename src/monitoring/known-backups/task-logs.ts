@@ -8,8 +8,8 @@ import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
 import { readUpid } from '../../core/pve/upid.ts';
 import { readVzdumpLog } from '../../core/pve/vzdump-log.ts';
 import { mapWithLimit } from '../../core/slices.ts';
+import { listFirstNames } from '../../core/text/format.ts';
 import { DAY, toSeconds } from '../../core/time-units.ts';
-import { listFirstNames } from '../detectors/guest-names.ts';
 import { logTexts, tasksWithUpid } from '../detectors/task-rows.ts';
 
 /** Says why backups may be missing from what the logs show. */

@@ -3,8 +3,8 @@ import type { CardText } from '../../core/card.ts';
 import type { Failed } from '../../core/failure.ts';
 import type { Observation } from '../../core/news.ts';
 import { cardText } from '../../core/text/card-text.ts';
+import { listFirstNames } from '../../core/text/format.ts';
 import { nodePart, quoted } from '../../core/text/parts.ts';
-import { listFirstNames } from '../detectors/guest-names.ts';
 import type { SystemContext, SystemQuery } from './system.ts';
 
 /** Keeps what each node last answered to one question of the verb `system.facts`. */

@@ -3,9 +3,8 @@ import type { Advice } from '../../../core/card.ts';
 import { type DetectedNews, endFields, type NewsKind, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { capitalize, countOf } from '../../../core/text/format.ts';
+import { capitalize, countOf, listFirstNames } from '../../../core/text/format.ts';
 import { quoted } from '../../../core/text/parts.ts';
-import { listFirstNames } from '../guest-names.ts';
 import {
   type BackupDamage,
   type PbsAlert,

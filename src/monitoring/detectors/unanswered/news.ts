@@ -2,8 +2,9 @@ import { worded } from '../../../core/advice.ts';
 import type { Advice, CardText } from '../../../core/card.ts';
 import { type DetectedNews, type DetectorWorld, endFields, endsAs } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
+import { listFirstNames } from '../../../core/text/format.ts';
 import { agePart, guestPart, nodePart, quoted } from '../../../core/text/parts.ts';
-import { guestList, listFirstNames } from '../guest-names.ts';
+import { guestList } from '../guest-names.ts';
 import type { AnswerWait, UnansweredAlert } from './memory.ts';
 
 /** Writes the alert about questions without an answer. */

@@ -1,5 +1,4 @@
-import { countOf } from '../../../core/text/format.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
+import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { accumulateAffected } from '../affected.ts';
 import type { SystemAssessment, SystemContext } from '../system.ts';
 import { type CephStatusSummary, countPlacementGroups } from './answers.ts';

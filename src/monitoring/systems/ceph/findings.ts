@@ -1,6 +1,5 @@
-import { countOf } from '../../../core/text/format.ts';
+import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { TroubleAdvice } from '../system.ts';
 import { type CephStatusSummary, type CephTreeDisk, countPlacementGroups, findCephCheck } from './answers.ts';
 import type { DownCephDisk } from './down-disks.ts';

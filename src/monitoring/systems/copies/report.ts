@@ -1,9 +1,8 @@
 import type { CardText } from '../../../core/card.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { countOf } from '../../../core/text/format.ts';
+import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { guestPart, guestsPart, nodePart, quoted } from '../../../core/text/parts.ts';
 import { type CopiedDisk, diskCopyStatusOf, type ZfsCopyReport } from '../../../core/zfs-copies.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { SystemAssessment, SystemContext } from '../system.ts';
 import { type DiskWithCopies, type GuestWithCopies, whyPoolSuspended } from './guests.ts';
 import type { CopiesMemory } from './memory.ts';

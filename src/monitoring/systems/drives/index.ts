@@ -1,9 +1,8 @@
 import type { CardText } from '../../../core/card.ts';
 import { slowPaceSeconds } from '../../../core/system-paces.ts';
-import { countOf, formatAge } from '../../../core/text/format.ts';
+import { countOf, formatAge, listFirstNames } from '../../../core/text/format.ts';
 import { nodePart } from '../../../core/text/parts.ts';
 import { MINUTE, WEEK } from '../../../core/time-units.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import { KERNEL_POOLS_QUESTION } from '../pools/kernel.ts';
 import { hasLeftCluster, nodeQuestionEndpoint } from '../readings.ts';

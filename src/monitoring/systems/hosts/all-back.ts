@@ -3,10 +3,9 @@ import type { Advice, CardText } from '../../../core/card.ts';
 import type { DetectedNews } from '../../../core/news.ts';
 import type { SystemName } from '../../../core/systems.ts';
 import { cardText, cardTextAsString, commandText } from '../../../core/text/card-text.ts';
-import { countOf } from '../../../core/text/format.ts';
+import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { guestsPart, joinText } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble } from '../system.ts';
 import {
   awaitedGuestKey,

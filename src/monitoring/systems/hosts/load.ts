@@ -1,8 +1,7 @@
 import type { CardText } from '../../../core/card.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { formatAge, formatBytes } from '../../../core/text/format.ts';
+import { formatAge, formatBytes, listFirstNames } from '../../../core/text/format.ts';
 import { guestsPart, vmidAndName } from '../../../core/text/parts.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble } from '../system.ts';
 import { type LoadsByNode, type NodeLoad, STRAIN_LASTS, type Strain } from './load-memory.ts';
 

@@ -1,6 +1,5 @@
-import { formatAge } from '../../../core/text/format.ts';
+import { formatAge, listFirstNames } from '../../../core/text/format.ts';
 import { DAY, MINUTE } from '../../../core/time-units.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { KUBERNETES_HEALING_TIME, type KubernetesMemory } from './memory.ts';
 

@@ -1,6 +1,5 @@
 import { KUBERNETES_TOPICS, kubernetesEndpoint, kubernetesTopic } from '../../../core/kubernetes.ts';
-import { capitalize, countOf, formatAge } from '../../../core/text/format.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
+import { capitalize, countOf, formatAge, listFirstNames } from '../../../core/text/format.ts';
 import type { MonitoredSystem, SystemAssessment } from '../system.ts';
 import { isKubernetesHealthy, unprovenKubernetesEnds } from './alert-ends.ts';
 import { controlPlaneTroubles } from './control-plane.ts';

@@ -1,7 +1,6 @@
 import type { DetectorWorld } from '../../../core/news.ts';
-import { countOf } from '../../../core/text/format.ts';
+import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { KUBERNETES_HEALING_TIME, type KubernetesMemory, notReadyKubernetesNodes } from './memory.ts';
 

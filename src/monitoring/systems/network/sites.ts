@@ -1,6 +1,6 @@
 import type { ClusterSite } from '../../../core/locations.ts';
 import { SITE_LINK_CUT } from '../../../core/systems.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
+import { listFirstNames } from '../../../core/text/format.ts';
 import type { SystemContext } from '../system.ts';
 import { circularNeighbours } from './frames.ts';
 import { type NetworkFindings, type NetworkMemory, newestTimeOf } from './memory.ts';

@@ -1,6 +1,5 @@
 import type { NewsKind, Severity } from '../../../core/news.ts';
-import { capitalize, countOf } from '../../../core/text/format.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
+import { capitalize, countOf, listFirstNames } from '../../../core/text/format.ts';
 import type { TroubleAdvice } from '../system.ts';
 import { hasDiskFailed, haveDiskErrorsGrown, isDiskOffline, isDiskOut, type PoolDisk, poolDiskName } from './disks.ts';
 import { type DiskLabelsByNode, describeDiskLabel } from './labels.ts';

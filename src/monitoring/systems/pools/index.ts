@@ -1,10 +1,9 @@
 import { slowPaceSeconds } from '../../../core/system-paces.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { countOf } from '../../../core/text/format.ts';
+import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { nodePart } from '../../../core/text/parts.ts';
 import { DAY } from '../../../core/time-units.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import { describeUnreadNodes, lastGoodReadings, nodeQuestionEndpoint } from '../readings.ts';
 import type { MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
 import { type MonitoredPool, type PoolsMemory, readsEndpoint, record } from './memory.ts';

@@ -1,5 +1,4 @@
-import { countOf, formatBytes } from '../../../core/text/format.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
+import { countOf, formatBytes, listFirstNames } from '../../../core/text/format.ts';
 import { lastGoodReadings } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
 import type { LvmFacts, SanMemory } from './memory.ts';

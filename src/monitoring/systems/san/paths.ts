@@ -1,6 +1,5 @@
-import { countOf } from '../../../core/text/format.ts';
+import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { TroubleWithAffected } from '../affected.ts';
 import { lastGoodReadings } from '../readings.ts';
 import type { SystemContext } from '../system.ts';

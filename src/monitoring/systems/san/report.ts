@@ -1,6 +1,5 @@
 import type { SystemAdvice } from '../../../core/systems.ts';
-import { countOf, formatBytes } from '../../../core/text/format.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
+import { countOf, formatBytes, listFirstNames } from '../../../core/text/format.ts';
 import type { SystemAssessment } from '../system.ts';
 import { type SanLayout, type ThinPool, type VolumeGroup, volumeGroupKey, volumeGroupUsedPercent } from './lvm.ts';
 import { type NodeSanPaths, type SanConnection, type SanTrouble, sumSanWays } from './paths.ts';

@@ -1,4 +1,4 @@
-import { listFirstNames } from '../../detectors/guest-names.ts';
+import { listFirstNames } from '../../../core/text/format.ts';
 import { lastGoodReadings } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
 import type { SanMemory } from './memory.ts';

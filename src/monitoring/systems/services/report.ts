@@ -1,9 +1,8 @@
 import type { CardText } from '../../../core/card.ts';
 import { MAX_CONTAINERS_PER_NODE, MAX_UNITS_PER_CONTAINER } from '../../../core/systemd-units.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { countOf } from '../../../core/text/format.ts';
+import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { guestPart } from '../../../core/text/parts.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import { describeUnreadNodes, isReadingAbsent } from '../readings.ts';
 import type { SystemAssessment, SystemContext } from '../system.ts';
 import { containerNameOf, containersWithConfiguredUnits, unmatchedServiceRules } from './configured.ts';

@@ -1,8 +1,7 @@
 import type { DetectorWorld } from '../../../core/news.ts';
-import { formatAge } from '../../../core/text/format.ts';
+import { formatAge, listFirstNames } from '../../../core/text/format.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
 import type { MonitoredBackupJob } from '../../detectors/backups/jobs.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { isUsualAbsence } from '../usual-absence.ts';
 import type { MonitoredShare, NodeViewOfShare, SharesMemory } from './memory.ts';

@@ -1,8 +1,7 @@
 import type { CardText, Table } from '../../../core/card.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
-import { countOf, formatAge } from '../../../core/text/format.ts';
+import { countOf, formatAge, listFirstNames } from '../../../core/text/format.ts';
 import { nodePart } from '../../../core/text/parts.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import { accumulateAffected } from '../affected.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import { describeUnreadNodes, hasFailingProgram, parseNodeQuestion, queryEachNode } from '../readings.ts';

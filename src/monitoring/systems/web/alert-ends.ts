@@ -1,5 +1,5 @@
+import { listFirstNames } from '../../../core/text/format.ts';
 import { guestPart } from '../../../core/text/parts.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import { type AlertEnd, assessEnds, type SystemAssessment, type SystemContext } from '../system.ts';
 import { isCertificateNearEnd } from './certificates.ts';
 import { CERTIFICATE_KEY_PREFIX, PROXY_NETWORK_KEY } from './down.ts';

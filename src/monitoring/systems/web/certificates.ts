@@ -1,5 +1,5 @@
+import { listFirstNames } from '../../../core/text/format.ts';
 import { certificateSeverity, expiryDate } from '../../conditions/certificates.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { CERTIFICATE_KEY_PREFIX, type WebFinding } from './down.ts';
 import { isProxySite, type MonitoredSite, type ServedCertificate, type WebMemory } from './memory.ts';

@@ -1,5 +1,4 @@
-import { countOf } from '../../../core/text/format.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
+import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
 import { describeSiteSymptom, diagnoseSite, hasLocalUpstream } from './diagnosis.ts';
 import { isProxySite, type WebMemory } from './memory.ts';

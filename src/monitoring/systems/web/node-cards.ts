@@ -1,7 +1,7 @@
 import { worded } from '../../../core/advice.ts';
 import type { DetectedNews, GuestName } from '../../../core/news.ts';
+import { listFirstNames } from '../../../core/text/format.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { SystemContext } from '../system.ts';
 import { isProxySite, type WebMemory } from './memory.ts';
 import type { ProxyStatus, SiteStatus } from './status.ts';

@@ -1,9 +1,8 @@
 import type { CardText } from '../../../core/card.ts';
 import type { SystemAdvice } from '../../../core/systems.ts';
-import { countOf } from '../../../core/text/format.ts';
+import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { guestPart, vmidAndName } from '../../../core/text/parts.ts';
 import { expiryDate } from '../../conditions/certificates.ts';
-import { listFirstNames } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
 import { hasUnloadedRenewal, isCertificateNearEnd } from './certificates.ts';
 import { CERTIFICATE_KEY_PREFIX } from './down.ts';

@@ -1,7 +1,7 @@
 import type { CardText } from '../../../../core/card.ts';
 import { cardText } from '../../../../core/text/card-text.ts';
+import { listFirstNames } from '../../../../core/text/format.ts';
 import { nodePart } from '../../../../core/text/parts.ts';
-import { listFirstNames } from '../../../detectors/guest-names.ts';
 import { isIgnoredInConfig } from '../../detector.ts';
 import type { MonitoredSystem, SystemAssessment, SystemContext } from '../../system.ts';
 import { assessCeph, assessUnreadCeph } from '../assess.ts';
