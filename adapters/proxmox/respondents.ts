@@ -1,6 +1,6 @@
 import { asOptional, awaitAnswer } from '../../src/core/bystanders.ts';
 import type { Respondent } from '../../src/core/deadline.ts';
-import { Failed } from '../../src/core/failure.ts';
+import { unlessFailed } from '../../src/core/failure.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
 import type { ReadOnlyClient } from './client.ts';
 import type { Subject } from './hanging-nodes.ts';
@@ -19,15 +19,6 @@ export function respondentOf(client: ReadOnlyClient, { node, storage }: Subject)
 }
 
 /** Asks a node at its own address something that the command can do without. It is undefined without an answer. */
-export async function askBystander<T>(
-  client: ReadOnlyClient,
-  node: string,
-  ask: () => Promise<T>,
-): Promise<T | undefined> {
-  try {
-    return await asOptional(() => awaitAnswer(respondentOf(client, { node }), ask));
-  } catch (error) {
-    if (error instanceof Failed) return undefined;
-    throw error;
-  }
+export function askBystander<T>(client: ReadOnlyClient, node: string, ask: () => Promise<T>): Promise<T | undefined> {
+  return unlessFailed(() => asOptional(() => awaitAnswer(respondentOf(client, { node }), ask)));
 }

@@ -1,6 +1,6 @@
 import { asBystander, involve } from '../../src/core/bystanders.ts';
 import type { Storage, UnreadStorage } from '../../src/core/cluster.ts';
-import { Failed } from '../../src/core/failure.ts';
+import { Failed, unlessFailed } from '../../src/core/failure.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import type { StorageContentRow } from '../../src/core/pve/answers/storage.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
@@ -127,7 +127,7 @@ export class StorageStateReader extends CachingReader {
       storages.map(async (storage) => {
         const isWorking = () => this.#isWorking(node, storage.id);
         if (this.#neededPlaces.has(placeOf(node, storage.id))) return { storage, active: await isWorking() };
-        return { storage, active: await asBystander(isWorking).catch(undefinedIfFailed) };
+        return { storage, active: await unlessFailed(() => asBystander(isWorking)) };
       }),
     );
     // Where not one storage has answered, it is the node that is silent.
@@ -177,9 +177,4 @@ export class StorageStateReader extends CachingReader {
       throw blameStorage(error, node, storage);
     });
   }
-}
-
-function undefinedIfFailed(error: unknown): undefined {
-  if (error instanceof Failed) return undefined;
-  throw error;
 }

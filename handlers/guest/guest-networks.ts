@@ -3,7 +3,7 @@ import { outsideDeadline } from '../../src/core/bystanders.ts';
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { ClusterReader, Guest, GuestDetail, NetworkCard } from '../../src/core/cluster.ts';
-import { Failed } from '../../src/core/failure.ts';
+import { unlessFailed } from '../../src/core/failure.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { readOriginalOfCopy } from './restore/copy-notes.ts';
@@ -120,11 +120,7 @@ async function askNodes(
 }
 
 async function askNode(node: string, programs: Pick<NodeReader, 'systemFacts'>) {
-  try {
-    const { configs } = await outsideDeadline(() => programs.systemFacts(node, { configs: {} }));
-    return configs?.state === 'ok' ? configsAnswer.safeParse(configs.facts).data?.guests : undefined;
-  } catch (error) {
-    if (error instanceof Failed) return undefined;
-    throw error;
-  }
+  const facts = await unlessFailed(() => outsideDeadline(() => programs.systemFacts(node, { configs: {} })));
+  const configs = facts?.['configs'];
+  return configs?.state === 'ok' ? configsAnswer.safeParse(configs.facts).data?.guests : undefined;
 }

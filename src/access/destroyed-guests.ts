@@ -1,7 +1,7 @@
 import { guestTypeOfBackup } from '../core/backup-owner.ts';
 import { asOptional } from '../core/bystanders.ts';
 import type { Backup, ClusterReader, Guest, GuestType } from '../core/cluster.ts';
-import { Failed, fail } from '../core/failure.ts';
+import { fail, unlessFailed } from '../core/failure.ts';
 import type { PolicyJudge } from '../core/policy.ts';
 import { guestResource, type PolicyScene, policyQuestion } from './policy-questions.ts';
 
@@ -84,13 +84,8 @@ async function readGuestFromBackup(reader: ClusterReader, backup: BackupOnNode):
   return { vmid, type: typeOf(backup), name, node, status: 'unknown', tags, template: false };
 }
 
-async function tryRead<T>(read: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await asOptional(read);
-  } catch (error) {
-    if (error instanceof Failed) return undefined;
-    throw error;
-  }
+function tryRead<T>(read: () => Promise<T>): Promise<T | undefined> {
+  return unlessFailed(() => asOptional(read));
 }
 
 /** Where a destroyed guest may have been. No backup records its node or pool, and clusters may share a storage. */

@@ -2,7 +2,7 @@ import { missingOptions, type ParsedCommand } from '../commands/parse.ts';
 import type { ByHandGuest } from '../core/by-hand.ts';
 import type { Card } from '../core/card.ts';
 import type { ChatPlace } from '../core/chat.ts';
-import { Failed, fail } from '../core/failure.ts';
+import { Failed, fail, unlessFailed } from '../core/failure.ts';
 import { initStepsFor } from '../core/init-steps.ts';
 import type { Person } from '../core/person.ts';
 import { setupRefusalCard } from '../messages/fit-card.ts';
@@ -44,11 +44,8 @@ export async function refusalForSetup(asked: Asked, obstacle: SetupObstacle, par
 async function refuseOnSingleNode({ cluster, parsed: { command } }: Asked, { clusters }: Parts): Promise<void> {
   const reader = clusters.get(cluster)?.reader();
   if (!command.onSingleNode || !reader) return;
-  const nodes = await reader.nodes().catch((error: unknown) => {
-    // While Proxmox does not answer, the refusal for the set-up is all that is known.
-    if (error instanceof Failed) return undefined;
-    throw error;
-  });
+  // While Proxmox does not answer, the refusal for the set-up is all that is known.
+  const nodes = await unlessFailed(() => reader.nodes());
   if (nodes?.length !== 1) return;
   fail('conflict', { what: `${command.name} NOT POSSIBLE here, nothing changed`, ...command.onSingleNode });
 }

@@ -103,6 +103,16 @@ export class FailedWithResult extends Failed {
   }
 }
 
+/** Resolves undefined after an expected failure, which the caller must take for unknown. A bug is thrown on. */
+export async function unlessFailed<T>(read: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    if (error instanceof Failed) return undefined;
+    throw error;
+  }
+}
+
 /** Throws a {@link Failed}. */
 export function fail(kind: FailureKind, text: FailureText, cause?: unknown): never {
   if (cause === undefined) throw new Failed(failure(kind, text));

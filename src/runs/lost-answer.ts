@@ -1,5 +1,5 @@
 import type { ProbeAnswer, TaskResult } from '../core/cluster.ts';
-import { Failed } from '../core/failure.ts';
+import { unlessFailed } from '../core/failure.ts';
 import { isNodeCall } from '../core/plan.ts';
 import type { StoredStep } from '../core/store.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
@@ -135,11 +135,6 @@ export class LostAnswer {
   async #findTaskEnd({ upid }: ProbeAnswer): Promise<TaskResult | undefined> {
     const step = this.#step;
     if (step.taskEnd || upid === undefined) return step.taskEnd;
-    try {
-      return await step.awaitTask(upid);
-    } catch (error) {
-      if (error instanceof Failed) return undefined;
-      throw error;
-    }
+    return unlessFailed(() => step.awaitTask(upid));
   }
 }

@@ -1,7 +1,7 @@
 import { type ChangedGuest, type GuestChange, isGuestChange } from '../core/changes/change.ts';
 import { changesOfStep } from '../core/changes/step-changes.ts';
 import type { Clock } from '../core/clock.ts';
-import { Failed } from '../core/failure.ts';
+import { Failed, unlessFailed } from '../core/failure.ts';
 import type { CurrentGuest, GuestLookup } from '../core/guest-lookup.ts';
 import { operationOf } from '../core/operations/index.ts';
 import { fillPlaceholders, isRecordWrite, type PlannedStep, RUN_MARKER } from '../core/plan.ts';
@@ -93,36 +93,26 @@ export class SameGuestCheck {
 
   /** Clocks are compared with some slack, so a start just before a reboot could pass for one after it. */
   async noteStartBeforeReboot(n: number): Promise<void> {
-    const upid = await this.#tryLastStart(n, this.#clock.now() - toMs(MINUTE));
+    const upid = await this.#readLastStart(n, this.#clock.now() - toMs(MINUTE));
     if (upid !== undefined) this.#startsBeforeReboot.add(upid);
   }
 
   /** Whether the guest of step `n` is known to have started since the reboot, and to be off again. */
   async hasStoppedAgain(n: number, rebootedAt: number): Promise<boolean> {
-    const upid = await this.#tryLastStart(n, rebootedAt);
+    const upid = await this.#readLastStart(n, rebootedAt);
     if (upid === undefined || this.#startsBeforeReboot.has(upid)) return false;
     return (await this.readGuestOfStep(n))?.status === 'stopped';
   }
 
-  async #tryLastStart(n: number, since: number): Promise<string | undefined> {
+  async #readLastStart(n: number, since: number): Promise<string | undefined> {
     const [checked] = this.#checkedChanges(n);
-    try {
-      return checked && (await this.#guestLookup.lastStart(checked.guest, since));
-    } catch (error) {
-      if (error instanceof Failed) return undefined;
-      throw error;
-    }
+    return checked && unlessFailed(() => this.#guestLookup.lastStart(checked.guest, since));
   }
 
   /** Resolves the node that has the guest of step `n`: null if the guest is gone, and undefined if that is unknown. */
   async locateGuestOfStep(n: number): Promise<string | null | undefined> {
     const [checked] = this.#checkedChanges(n);
-    try {
-      return checked && ((await this.#readGuest(n, checked.guest))?.node ?? null);
-    } catch (error) {
-      if (error instanceof Failed) return undefined;
-      throw error;
-    }
+    return checked && unlessFailed(async () => (await this.#readGuest(n, checked.guest))?.node ?? null);
   }
 
   /** Picks the changes of step `n` whose guest can and must be checked. */
@@ -192,13 +182,8 @@ export class SameGuestCheck {
   }
 
   /** Resolves undefined for a guest that cannot be read, as for one that is gone. */
-  async #tryReadGuest(n: number, guest: ChangedGuest): Promise<CurrentGuest | undefined> {
-    try {
-      return await this.#readGuest(n, guest);
-    } catch (error) {
-      if (error instanceof Failed) return undefined;
-      throw error;
-    }
+  #tryReadGuest(n: number, guest: ChangedGuest): Promise<CurrentGuest | undefined> {
+    return unlessFailed(() => this.#readGuest(n, guest));
   }
 
   /** The first `stepsSent` steps of this run may themselves have changed the name or the MAC address of the guest. */

@@ -1,5 +1,5 @@
 import type { Clock } from '../core/clock.ts';
-import { Failed } from '../core/failure.ts';
+import { unlessFailed } from '../core/failure.ts';
 import type { GuestLookup } from '../core/guest-lookup.ts';
 import type { GuestSettings } from '../core/guest-settings.ts';
 import { describeWhatStays, manualCleanupLines } from '../core/leftover-lines.ts';
@@ -289,12 +289,7 @@ export class RunUndo {
   }
 
   async #readSettings({ wanted }: SettingsChange): Promise<GuestSettings | undefined> {
-    try {
-      return (await this.#guestLookup.find(wanted))?.settings;
-    } catch (error) {
-      if (error instanceof Failed) return undefined;
-      throw error;
-    }
+    return (await unlessFailed(() => this.#guestLookup.find(wanted)))?.settings;
   }
 
   /** A guest or snapshot that this run has made carries its marker. Without it, it is somebody else's by now. */

@@ -2,7 +2,7 @@ import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { readCaCertificate } from '../../config/file-permissions.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
 import type { DoctorFinding } from '../../core/doctor-finding.ts';
-import { Failed, fail } from '../../core/failure.ts';
+import { fail, unlessFailed } from '../../core/failure.ts';
 import { describeUntriedPve } from '../../core/pve/versions.ts';
 import { countOf } from '../../core/text/format.ts';
 import { examineClocks } from '../clocks.ts';
@@ -101,10 +101,7 @@ async function findSameCluster(configured: readonly ClusterInDraft[], { found, i
     const { ca } = cluster.entry;
     // A cluster that is known by another authority is not asked, so that a silent site delays nothing.
     if (ca !== undefined && isClusterAuthority(ca) && readCaCertificate(ca).trim() !== authority.trim()) return false;
-    const other = await withDraftCluster(cluster, readClusterIdentity).catch((error: unknown) => {
-      if (error instanceof Failed) return undefined;
-      throw error;
-    });
+    const other = await unlessFailed(() => withDraftCluster(cluster, readClusterIdentity));
     if (!other) return ca !== undefined && readCaCertificate(ca).trim() === authority.trim();
     return other.authority === authority && other.name === name && other.nodes.some((node) => nodes.includes(node));
   };

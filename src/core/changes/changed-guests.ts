@@ -1,5 +1,5 @@
 import type { ClusterReader } from '../cluster.ts';
-import { Failed } from '../failure.ts';
+import { unlessFailed } from '../failure.ts';
 import type { Guest, GuestDetail } from '../guests.ts';
 import type { Plan } from '../plan.ts';
 import { guestIdentityOf } from '../pve/guest-config.ts';
@@ -31,13 +31,8 @@ export async function readGuestsWithDetail(
 }
 
 /** What cannot be read stays unknown, and policies take that for the strictest case. */
-async function tryReadConfiguration(guest: Guest, reader: ClusterReader): Promise<GuestDetail | undefined> {
-  try {
-    return await reader.guestDetailFromConfig(guest);
-  } catch (error) {
-    if (error instanceof Failed) return undefined;
-    throw error;
-  }
+function tryReadConfiguration(guest: Guest, reader: ClusterReader): Promise<GuestDetail | undefined> {
+  return unlessFailed(() => reader.guestDetailFromConfig(guest));
 }
 
 /** Describes an existing guest for the policies. `actionsFromChecks` count besides those of its changes. */

@@ -1,5 +1,5 @@
 import type { ClusterReader } from '../cluster.ts';
-import { Failed } from '../failure.ts';
+import { unlessFailed } from '../failure.ts';
 import type { Guest, Volume } from '../guests.ts';
 
 /** A number is in bytes. */
@@ -9,10 +9,7 @@ export type CurrentDiskSize = number | 'unlimited' | 'unknown';
 export async function readDiskSize({ node }: Guest, disk: Volume, reader: ClusterReader): Promise<CurrentDiskSize> {
   const { storage } = disk;
   if (storage === undefined) return 'unknown';
-  const contents = await reader.contents(node, storage).catch((error: unknown) => {
-    if (error instanceof Failed) return undefined;
-    throw error;
-  });
+  const contents = await unlessFailed(() => reader.contents(node, storage));
   const listed = contents?.find(({ volid }) => volid === disk.volid)?.size;
   if (listed) return listed;
   // Only a subvolume can be without a limit.

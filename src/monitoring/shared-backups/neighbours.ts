@@ -3,7 +3,7 @@ import type { RemoteStorage } from '../../core/backups.ts';
 import { outsideDeadline } from '../../core/bystanders.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest } from '../../core/cluster.ts';
-import { Failed } from '../../core/failure.ts';
+import { unlessFailed } from '../../core/failure.ts';
 import type { ClusterMemories } from '../../core/last-seen.ts';
 import type { Store } from '../../core/store.ts';
 import { MINUTE, toMs } from '../../core/time-units.ts';
@@ -141,15 +141,12 @@ export class BackupNeighbours {
   async #ask<T>(cluster: string, read: Read<T>): Promise<T | undefined> {
     const connection = this.#parts.clusters.find(({ name }) => name === cluster);
     if (!connection || this.#parts.seen().isSilent(cluster)) return undefined;
-    try {
-      return await within(
+    return unlessFailed(() =>
+      within(
         PATIENCE_MS,
         outsideDeadline(() => read(connection.reader())),
-      );
-    } catch (error) {
-      if (error instanceof Failed) return undefined;
-      throw error;
-    }
+      ),
+    );
   }
 }
 
