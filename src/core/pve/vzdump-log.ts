@@ -88,8 +88,8 @@ interface ParserState {
   lastTime?: number;
   exit?: string;
   errors: string[];
-  /** A hook script of the job has printed these lines since the last guest began. */
-  printed: string[];
+  /** This is the last line that a hook script of the job has printed since the last guest began. */
+  printed?: string;
 }
 
 /** These lines are not worth storing: progress, volumes, the client's command line. */
@@ -109,7 +109,6 @@ export function readVzdumpLog(lines: readonly string[]): VzdumpLog {
     warnings: [],
     protected: false,
     errors: [],
-    printed: [],
   };
   for (const line of lines) {
     const [, stamp = '', text = line] = /^\d+: (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d) (.*)$/.exec(line) ?? [];
@@ -117,8 +116,7 @@ export function readVzdumpLog(lines: readonly string[]): VzdumpLog {
   }
   closeGuest(state);
 
-  const { command, pruned, warnings, firstTime, lastTime, exit, errors } = state;
-  const printed = state.printed.at(-1);
+  const { command, pruned, warnings, firstTime, lastTime, exit, errors, printed } = state;
   const guests: GuestBackup[] = state.guests.map(({ startedAt: _, diskBytes: __, ...guest }) => guest);
   const accountedFor = new Set([...guests.map(({ vmid }) => vmid), ...state.vmidsOnOtherNodes]);
   for (const vmid of command?.vmids ?? []) {
@@ -179,16 +177,12 @@ function parseLine(state: ParserState, line: string, at: number | undefined): vo
   }
   if (!/\S/.test(line)) return;
   if (state.current) keepAsPossibleCause(state, line);
-  else if (state.errors.length === 0) keepIfPrintedByHook(state, line);
+  else if (state.errors.length === 0) state.printed = hookOutputInLine(line) ?? state.printed;
 }
 
-function keepIfPrintedByHook(state: ParserState, line: string): void {
-  const output = hookOutputInLine(line);
-  if (output !== undefined) state.printed = [...state.printed.slice(1 - MAX_LINES_ABOVE), output];
-}
-
-function keepAsPossibleCause(state: ParserState, line: string): void {
-  state.linesAbove = [...state.linesAbove.slice(1 - MAX_LINES_ABOVE), line];
+function keepAsPossibleCause({ linesAbove }: ParserState, line: string): void {
+  linesAbove.push(line);
+  if (linesAbove.length > MAX_LINES_ABOVE) linesAbove.shift();
 }
 
 function noteTime(state: ParserState, at: number | undefined): void {
@@ -221,7 +215,7 @@ function onExit(state: ParserState, [, exit]: Captures): void {
 function onGuestStarted(state: ParserState, [, vmid, type]: Captures, at: number | undefined): void {
   closeGuest(state);
   state.linesAbove = [];
-  state.printed = [];
+  delete state.printed;
   state.current = {
     vmid: Number(vmid),
     type: type as 'lxc' | 'qemu',
