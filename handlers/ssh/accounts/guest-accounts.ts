@@ -14,6 +14,11 @@ export async function readGuestAccounts(guest: Guest, nodes: NodeReader): Promis
 
 export async function readAccountsAndHomes(guest: Guest, nodes: NodeReader, login?: string): Promise<GuestAccounts> {
   await assertVmAllowed(nodes, guest, `The accounts of ${kindAndVmid(guest)} were not read`);
+  return readAllowedAccounts(guest, nodes, login);
+}
+
+/** This is for a plan that has checked root's permission already, and refuses with a title of its own. */
+export function readAllowedAccounts(guest: Guest, nodes: NodeReader, login?: string): Promise<GuestAccounts> {
   return nodes.accounts(guest.node, guest.vmid, login, callTimeLimit(guest).seconds);
 }
 

@@ -118,7 +118,8 @@ export function checkExistingAccount(
 ): CheckedAccount {
   const user = users.find((candidate) => candidate.name === name);
   if (!user) return { risks: [] };
-  // Cloud-init made the account of a VM's owner, with keys that `vm create` has marked.
+  // Cloud-init made the account of a VM's owner, with keys that `vm create` has marked. The key of a later grant counts
+  // too, since the owner may have given up the first ones. `readOwnerKeys` knows only those, so it cannot serve here.
   const isOwner =
     guest.type === 'qemu' && user.keys.some((key) => key.ours && !key.options && keys.includes(key.fingerprint ?? ''));
   if (!user.ours && !before?.adopted && !isOwner) {

@@ -22,6 +22,7 @@ import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
 import { describeAccessLength, describeTimeLimit, noExpiryRisks, requireTimeLimit } from '../../options/time-limits.ts';
 import type { GithubLinkIntent } from '../../person/link/plan.ts';
+import { readAllowedAccounts } from '../accounts/guest-accounts.ts';
 import {
   assertAccountNotTaken,
   assertRunsForAccountChange,
@@ -32,7 +33,7 @@ import {
 } from '../accounts/preconditions.ts';
 import { describeGithubKey, fetchLinkedKeys, githubKeyRisks, type LinkedPerson } from '../github/linked-people.ts';
 import { findGrantee, withGithubLink } from './first-access.ts';
-import { callTimeLimit, grantTypeField, startGuestCommand } from './granted-guest.ts';
+import { grantTypeField, startGuestCommand } from './granted-guest.ts';
 import type { GrantIntent, SshRouteIntent } from './intent.ts';
 import { leasedJumpAddressRisk } from './jump-address.ts';
 import { sshPortField, withSshPort } from './key-lines.ts';
@@ -169,7 +170,7 @@ async function planForNow(
 ): Promise<PlanBody<GrantIntent>> {
   const { guest, access, before, sameGuestGrant, keepJump, what, who } = facts;
   const { nodes, kept } = context;
-  const accounts = await nodes.accounts(guest.node, guest.vmid, access.user, callTimeLimit(guest).seconds);
+  const accounts = await readAllowedAccounts(guest, nodes, access.user);
   const earlier = await planEarlierKeysRemoval(access, accounts.users, kept);
   const { user, risks } = checkExistingAccount(
     earlier.users,

@@ -8,9 +8,10 @@ import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
 import { assertVmAllowed } from '../../../src/core/vm-allowance.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
+import { readAllowedAccounts } from '../accounts/guest-accounts.ts';
 import { assertRunsForAccountChange, checkExistingAccount, requireMacAddress } from '../accounts/preconditions.ts';
 import { lookUpGrantedKeys, shortKeyType } from '../github/key-changes.ts';
-import { callTimeLimit, containerOrVm, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
+import { containerOrVm, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
 import type { GrantIntent } from './intent.ts';
 import { sshPortField, withSshPort } from './key-lines.ts';
 import { dryRunAccessSteps, findUnreachableJumpHost, readGrant, sshRouteIntent } from './plan-grant.ts';
@@ -113,7 +114,7 @@ async function planCarryOut(
     sudo: grant.sudo,
     before: sameGuestGrant,
   };
-  const accounts = await nodes.accounts(guest.node, guest.vmid, grant.user, callTimeLimit(guest).seconds);
+  const accounts = await readAllowedAccounts(guest, nodes, grant.user);
   const { user, risks } = checkExistingAccount(accounts.users, grant.user, requirements, what);
   const access = toPlannedGrant({ ...grant, ...keys, id: sameGuestGrant?.id ?? grant.id }, guest.node);
   const keepJump = grant.jump === undefined && (await findUnreachableJumpHost(sameGuestGrant, context)) !== undefined;
