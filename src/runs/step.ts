@@ -1,5 +1,5 @@
 import type { CallResult, ProbeAnswer, TaskResult } from '../core/cluster.ts';
-import { Failed, FailedWithResult, type Failure } from '../core/failure.ts';
+import { Failed, FailedWithResult, type Failure, unlessFailed } from '../core/failure.ts';
 import { operationOf } from '../core/operations/index.ts';
 import { isNodeCall, type Probe } from '../core/plan.ts';
 import type { StoredStep } from '../core/store.ts';
@@ -172,7 +172,7 @@ class StepPerformer implements NormalCourse {
     if (!isMove && !own && !undoes && !endsTemporary) return false;
     if (!LOCKED_BY_BACKUP.test(isMove ? note : exitStatusIn(note))) return false;
     if (step.elapsedMs > LONGEST_BACKUP_MS) return false;
-    if (!isMove && !own && (await this.#isLockLeftBehind())) return false;
+    if (await this.#isLockLeftBehind()) return false;
     if (!(await this.#pauseBeforeRepeat('waiting for a backup of it to end', BACKUP_PAUSE_MS))) return false;
     // The call was refused before anything was done, so this try does not count.
     step.update({ sent: step.row.sent - 1 });
@@ -181,15 +181,11 @@ class StepPerformer implements NormalCourse {
 
   /** Such a lock never ends by itself, and a run that waited for it would hold up the `unlock` of its guest. */
   async #isLockLeftBehind(): Promise<boolean> {
-    const { work, tools } = this.#step;
-    if (!('vmid' in work.probe && 'type' in work.probe) || !tools.hasLeftBackupLock) return true;
-    try {
-      return await tools.hasLeftBackupLock(work.probe);
-    } catch (error) {
-      // It is asked again after the next pause.
-      if (error instanceof Failed) return false;
-      throw error;
-    }
+    const { probe } = this.#step.work;
+    const { hasLeftBackupLock } = this.#step.tools;
+    if (!('vmid' in probe && 'type' in probe) || !hasLeftBackupLock) return true;
+    // Without an answer it is asked again after the next pause.
+    return (await unlessFailed(() => hasLeftBackupLock(probe))) ?? false;
   }
 
   /**

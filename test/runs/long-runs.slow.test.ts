@@ -254,6 +254,18 @@ test('a move that a backup gets ahead of is sent again', async () => {
   expect(world.writes()).toHaveLength(2);
 });
 
+test('a move does not wait for the lock of a killed backup, which would hold up the unlock', async () => {
+  await open();
+  const write = world.store.writeStep;
+  world.store.writeStep = async (row, audit) => {
+    await write.call(world.store, row, audit);
+    world.guest(104)!.lock = 'backup';
+  };
+  const id = await begins('ct migrate 104 ovh1');
+  expect(await ends(id)).toMatchObject({ state: 'failed', note: expect.stringContaining('CT is locked (backup)') });
+  expect(world.writes()).toHaveLength(1);
+});
+
 test('of two removals of backup jobs that are approved at once, the second asks again', async () => {
   await open();
   for (const job of ['one', 'two']) await works(`backup add ${job} vmid:110 schedule:03:00 storage:backups`);

@@ -135,14 +135,21 @@ describe('backup test', () => {
   });
 
   test('waits for a backup job that has taken the copy, and then removes it', async () => {
+    const job = Promise.withResolvers<void>();
     const before = await asks({ ssh: true }, ({ simulator }) => {
       simulator.agent('ovh3').script = () => {
         const copy = world.guest(100)!;
         copy.lock = 'backup';
-        setTimeout(() => Object.assign(copy, { lock: undefined }), 300);
+        simulator.tasks.start({ node: copy.node, type: 'vzdump', id: '100' }, async () => {
+          await job.promise;
+          copy.lock = undefined;
+        });
         return { exit: 0, stdout: '', stderr: '' };
       };
     });
+    const stops = () => world.writes().filter((call) => call.endsWith('/100/status/stop'));
+    await world.slack.waitFor(() => stops().length > 1, 'the second try to stop the copy');
+    job.resolve();
     await world.oscar.reads('Backup test PASSED: CT 110 metabase');
     expect([guests().length, copies()]).toEqual([before.length, []]);
   });
