@@ -1,0 +1,43 @@
+name: CI
+
+on:
+  push:
+    branches: ['**']
+  pull_request:
+  workflow_call:
+    inputs:
+      extent:
+        description: The argument of .ci/run, which is sample or all.
+        type: string
+        default: sample
+
+permissions:
+  contents: read
+
+# A new push ends the run of the push before. The name keeps the nightly run and that of a tag apart from these.
+concurrency:
+  group: ci-${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  check:
+    # A pull request from a branch of this repository is checked by its push.
+    if: github.event_name != 'pull_request' || github.event.pull_request.head.repo.full_name != github.repository
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.extent == 'all' && 300 || 60 }}
+    # .ci/run installs Debian's packages, and only as root. The tests of the node program make mounts, namespaces and
+    # containers, which takes --privileged. Those that kill processes need --init, which reaps them.
+    container:
+      image: node:24-bookworm
+      options: --privileged --init --shm-size 2g
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          # Tests read the released node programs from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Give the checkout to root, since git refuses the repository of another account
+        run: chown -R root:root .
+      - run: .ci/run "$EXTENT"
+        env:
+          EXTENT: ${{ inputs.extent || 'sample' }}
