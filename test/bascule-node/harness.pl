@@ -74,6 +74,7 @@ sub stand_in_for_mounts {
     return;
 }
 
+return 1 if caller;
 exit main::main() if ($mode // '') ne 'many';
 
 %ENV = (PATH => '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL => 'C');

@@ -17,6 +17,8 @@ import { VERB_NAMES } from '../../src/core/verbs/index.ts';
 /** A small node made of files: the real perl program, with make-believe pct, zfs and lxc-info beside it. */
 export interface NodeWorld {
   readonly folder: string;
+  /** What harness.pl is told. */
+  readonly settings: { readonly self: string };
   /** Absolute path of something below the container's `/`. */
   inside(path: string): string;
   write(path: string, text: string): void;
@@ -117,6 +119,7 @@ export function openNode(extra: Record<string, unknown> = {}): NodeWorld {
   };
   const world: NodeWorld = {
     folder,
+    settings,
     inside: (name) => join(folder, 'root', name),
     write: (name, text) => writeFileSync(path(name), text, { mode: 0o644 }),
     read: (name) => readFileSync(path(name), 'utf8'),

@@ -8,9 +8,12 @@ const CALLS = new URL('calls.pl', import.meta.url).pathname;
  * For a test that calls the installed program hundreds of times, one call after the other. Each has a process of its
  * own, but Perl compiles the program only once, which is most of a call. A call resolves what the program wrote.
  */
-export function openManyCalls(): (request: string | Uint8Array) => Promise<string> {
-  const perl = spawn('/usr/bin/perl', ['-T', CALLS, '/usr/local/sbin/bascule-node']);
-  onTestFinished(() => void perl.kill());
+export function openManyCalls(
+  program = '/usr/local/sbin/bascule-node',
+  atEnd: (stop: () => void) => void = onTestFinished,
+): (request: string | Uint8Array) => Promise<string> {
+  const perl = spawn('/usr/bin/perl', ['-T', CALLS, program]);
+  atEnd(() => void perl.kill());
   let complaints = '';
   perl.stderr.on('data', (text) => {
     complaints += text;
