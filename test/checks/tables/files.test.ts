@@ -1,0 +1,202 @@
+import { describe, expect, test } from 'vitest';
+import { fileAccessCheck } from '../../../handlers/checks/file-access.ts';
+import { fileCopiesCheck } from '../../../handlers/checks/file-copies.ts';
+import { fileSharersCheck } from '../../../handlers/checks/file-sharers.ts';
+import { isAboveAccessFiles, isAccessFile } from '../../../handlers/checks/files/access-files.ts';
+import { autoloadedFolderOf } from '../../../handlers/checks/files/autoloaded-folders.ts';
+import type { FileVersion, FileVersions, NodeReader } from '../../../src/core/nodes.ts';
+import { fileVersion } from '../../support/views/fake-files.ts';
+import { restoreFile } from './changes.ts';
+import { failure, guest, hidden, ssh } from './given.ts';
+import { action, NOTHING, refused, risk, table } from './table.ts';
+
+interface Files extends Pick<FileVersions, 'bind' | 'sharers'> {
+  /** The version that is restored, and the one that is there now. */
+  readonly old?: Partial<FileVersion>;
+  readonly live?: Partial<FileVersion> | 'missing';
+  readonly below?: readonly string[] | 'unread';
+  /** The links below /etc, and the texts and links of other paths. */
+  readonly linksInEtc?: Readonly<Record<string, string>>;
+  readonly shown?: Readonly<Record<string, object>>;
+  readonly isOldProgram?: boolean;
+  /** No path can be shown. */
+  readonly isSilent?: boolean;
+}
+
+function files(parts: Files = {}) {
+  const { old, live, below = [], linksInEtc = {}, shown = {}, isOldProgram, isSilent, bind, sharers } = parts;
+  const versions = [
+    fileVersion('v1', 1, 'old', old),
+    ...(live === 'missing' ? [] : [fileVersion('live', 0, 'new', live)]),
+  ];
+  const answers = {
+    versions: async () => ({ versions, bind, sharers }),
+    async folderContents(_node: string, _vmid: number, { path }: { path: string }) {
+      if (path === '/etc') return Object.entries(linksInEtc).map(([path, target]) => ({ path, target }));
+      return below === 'unread' ? failure() : below.map((path) => ({ path }));
+    },
+    show: async (_node: string, _vmid: number, { path }: { path: string }) =>
+      shown[path] ?? failure(isSilent ? 'unavailable' : 'not-found'),
+    restrictsCopiesToRoot: async () => !isOldProgram,
+  };
+  return ssh(answers as unknown as NodeReader);
+}
+
+const at = (path: string, inPlace = true) => restoreFile({ path: { path }, inPlace });
+const gives = (words: string | RegExp, vmid = 103) => [
+  risk('gives-access', vmid, words),
+  action('ssh.grant', 'disruptive', vmid),
+];
+const folder = (below: Files['below']) => files({ old: { type: 'directory' }, below });
+const mode = (mode: string, uid = 0, gid = 0) => files({ old: { mode, uid, gid } });
+const sshd = (text: string) => files({ shown: { '/etc/ssh/sshd_config': { text } } });
+const account = (shell: string) =>
+  files({
+    shown: {
+      '/etc/passwd': { text: `root:x:0:0::/root:/bin/sh\nbob:x:5:5::/home/bob:${shell}` },
+      '/home/bob/.ssh/authorized_keys': { target: '../../../srv/a' },
+    },
+  });
+const INDIRECT = gives('under another name');
+const sharedAs = (path: string, more: Files = {}) => files({ sharers: [{ vmid: 117, path }], ...more });
+
+// biome-ignore format: this is a table
+table(fileAccessCheck, [
+  ['says nothing of a plain file', restoreFile(), NOTHING],
+  ['counts a file of keys as a grant',
+    at('/root/.ssh/authorized_keys'), gives('it: /root/.ssh/authorized_keys decides')],
+  ['does not count a copy beside it, which nobody reads', at('/root/.ssh/authorized_keys', false), NOTHING],
+  ['counts a copy where every file is read', at('/etc/sudoers.d/a', false), gives('every file in /etc/sudoers.d')],
+  ['does not where that folder decides nothing', at('/etc/nginx/conf.d/a', false), NOTHING],
+  ['counts a link in the place of a home',
+    at('/home/bob'), gives('the link /home/bob'), files({ old: { type: 'symlink' } })],
+  ['does not count another link', restoreFile(), NOTHING, files({ old: { type: 'symlink', mode: '4777' } })],
+  ['does not count a home without keys', at('/home/bob'), NOTHING, folder(['notes'])],
+  ['counts a program that is setuid root', restoreFile(), gives('mode 4755'), mode('4755', 0, 5)],
+  ['counts one that is setgid root', restoreFile(), gives('mode 2755'), mode('2755', 5, 0)],
+  ['does not count one of another account', restoreFile(), NOTHING, mode('6755', 5, 5)],
+  ['does not count the sticky bit', restoreFile(), NOTHING, mode('1777')],
+  ['names the key file in a folder, and not the folder that it lies in',
+    restoreFile(), gives(/holds \/srv\/a\/\.ssh\/authorized_keys\.$/), folder(['.ssh', '.ssh/authorized_keys', 'x'])],
+  ['names three such files', restoreFile(), gives(/c\.acl\.$/), folder(['a.acl', 'b.acl', 'c.acl'])],
+  ['counts the fourth', restoreFile(), gives('c.acl and 1 more'), folder(['a.acl', 'b.acl', 'c.acl', 'd.acl'])],
+  ['does not take a folder that cannot be listed for harmless', restoreFile(), gives('cannot list'), folder('unread')],
+  ['follows a link from a rule of sudo',
+    restoreFile(), INDIRECT, files({ linksInEtc: { 'sudoers.d/a': '../../srv/a' } })],
+  ['follows one to a folder above the file', restoreFile(), INDIRECT, files({ linksInEtc: { 'cron.d': '/srv' } })],
+  ['does not follow a link that decides nothing', restoreFile(), NOTHING, files({ linksInEtc: { motd: '/srv/a' } })],
+  ['does not take a longer name for the target', at('/srv/ab'), NOTHING, files({ linksInEtc: { sudoers: '/srv/a' } })],
+  ['follows a link from the keys of an account', restoreFile(), INDIRECT, account('/bin/bash')],
+  ['does not for an account without a shell', restoreFile(), NOTHING, account('/usr/sbin/nologin')],
+  ['reads where sshd looks for keys',
+    at('/srv/keys/bob'), INDIRECT, sshd('Port 22\n  authorizedkeysfile=.ssh/a "/srv/keys/%u"')],
+  ['takes a relative path there for one in a home', at('/home/bob/keys'), INDIRECT, sshd('TrustedUserCAKeys keys')],
+  ['does not read a comment there', restoreFile(), NOTHING, sshd('# AuthorizedKeysFile /srv/a')],
+  ['reads the files that sshd includes',
+    restoreFile(), INDIRECT,
+    files({ shown: { '/etc/ssh/sshd_config.d': { names: [{ name: 'a' }] }, '/etc/ssh/sshd_config.d/a': { text: 'AuthorizedPrincipalsCommand /srv/a' } } })],
+  ['follows links in a VM too, where some files are missing',
+    restoreFile({ vmid: 200 }), gives('under another name', 200), sshd('AuthorizedKeysFile /srv/a')],
+  ['refuses where the agent of a VM falls silent',
+    restoreFile({ vmid: 200 }), refused('unavailable', 'timeout'),
+    files({ isSilent: true })],
+  ['judges the path that the data has on the node',
+    restoreFile(), gives('/etc/shadow'), files({ bind: { path: '/etc/shadow' } as Files['bind'] })],
+  ['judges the path that it has in another guest',
+    restoreFile(), gives('in CT 117 wiki, /etc/shadow', 117), sharedAs('/etc/shadow')],
+  ['shows no path of a hidden guest',
+    restoreFile(), gives('may not see, it decides', 117), sharedAs('/etc/shadow'), hidden(117)],
+], files());
+
+const readable = (words: string) => [risk('copy-readable', 103, words)];
+const setAside = (live: Partial<FileVersion>) => files({ live, isOldProgram: true });
+
+// biome-ignore format: this is a table
+table(fileCopiesCheck, [
+  ['says nothing where only root can read the copy', restoreFile(), NOTHING],
+  ['warns where an old node program leaves it open to all',
+    restoreFile(), readable('every account (mode 0604)'), setAside({ mode: '0604' })],
+  ['names a group that can read it', restoreFile(), readable('by gid 33 (mode'), setAside({ mode: '0640', gid: 33 })],
+  ['names an owner and a group',
+    restoreFile(), readable('by uid 5 and gid 33'), setAside({ mode: '0640', uid: 5, gid: 33 })],
+  ['says nothing of a file that others can only write or run', restoreFile(), NOTHING, setAside({ mode: '0733' })],
+  ['counts a folder that others can only enter',
+    restoreFile(), readable('every account'), setAside({ type: 'directory', mode: '0701' })],
+  ['warns of a link', restoreFile(), readable('what it leads to'), files({ live: { type: 'symlink' } })],
+  ['warns of a file with another name, whose mode must stay',
+    restoreFile(), readable('other names'), files({ live: { links: 2 } })],
+  ['knows that a new copy has one name', at('/srv/a', false), NOTHING, files({ old: { links: 2 } })],
+  ['warns where a program loads the copy too',
+    at('/etc/nginx/conf.d/a'), [risk('copy-loaded', 103, 'in /etc/nginx/conf.d, the')]],
+  ['says nothing where no file was there', at('/etc/nginx/conf.d/a'), NOTHING, files({ live: 'missing' })],
+  ['names the other guest that loads it',
+    restoreFile(), [risk('copy-loaded', 117, '/etc/cron.d of CT 117')], sharedAs('/etc/cron.d/a')],
+  ['shows no folder of a hidden one',
+    restoreFile(), [risk('copy-loaded', 117, 'in a folder of a guest')], sharedAs('/etc/cron.d/a'), hidden(117)],
+  ['refuses where the versions cannot be read',
+    restoreFile(), refused('unavailable', /^Not done/), ssh({ versions: async () => failure() })],
+], files());
+
+const PERMIT = action('file.restore', 'routine', 117, { needsPermit: true });
+const ALSO = risk('shared-data', 117, 'CT 117 wiki', 'as /mnt/a');
+const NO_DETAILS = /^ALSO CHANGES a guest that you may not see: it has the same data\.$/;
+
+// biome-ignore format: this is a table
+table(fileSharersCheck, [
+  ['says nothing where no other guest has the data', restoreFile(), NOTHING, files({ sharers: [{ path: '/mnt/a' }] })],
+  ['asks for a permit on a guest that has it too', restoreFile(), [ALSO, PERMIT], guest(117, { tags: [] })],
+  ['says that it is production', restoreFile(), [ALSO, risk('prod-tag', 117, 'tagged'), PERMIT]],
+  ['does not speak of production for a copy beside the file', at('/srv/a', false), [ALSO, PERMIT]],
+  ['does not where no file was there', restoreFile(), [ALSO, PERMIT], sharedAs('/mnt/a', { live: 'missing' })],
+  ['tells policies all of a hidden guest, and people nothing',
+    restoreFile(), [risk('shared-data', 117, NO_DETAILS), risk('prod-tag', 117, NO_DETAILS), PERMIT], hidden(117)],
+  ['counts a template', restoreFile(), [ALSO, PERMIT], guest(117, { tags: [], template: true })],
+  ['refuses where the token does not see that guest',
+    restoreFile(), refused('no-privilege', 'VM.Audit'), files({ sharers: [{ vmid: 999, path: '/mnt/a' }] })],
+], sharedAs('/mnt/a'));
+
+const paths = (text: string) => text.trim().split(/\s+/);
+
+describe('a path', () => {
+  test('decides on access if it holds keys, accounts or passwords, or if root runs it', () => {
+    const deciding = paths(`
+      /home/a/.ssh /home/a/.ssh/rc /srv/Authorized-Keys2/a /a/.rhosts /etc/hosts.allow /a/.k5login
+      /etc/passwd /etc/shadow /etc/gshadow /etc/group /etc/subuid /var/lib/extrausers/group /etc/nsswitch.conf
+      /etc/sudoers /usr/local/etc/sudoers.d/a /etc/doas.conf /etc/polkit-1/rules.d/a
+      /etc/ssh /etc/ssh/sshd_config /etc/pam.d/su /etc/wireguard/wg0.conf /etc/default/ssh /etc/sysconfig/sshd
+      /lib64/security/a.so /usr/lib/x86_64-linux-gnu/security/a.so
+      /etc/crontab /etc/anacrontab /etc/cron.d/a /etc/rc.local /etc/rc2.d/a /etc/ld.so.preload /etc/profile.d/a
+      /etc/apt/apt.conf.d/a /var/spool/cron/root /etc/systemd/system/a /usr/local/lib/systemd/user/a /lib/tmpfiles.d/a
+      /root/.bashrc /www/.htaccess /www/site.htpasswd /db/pg_hba.conf /etc/redis/redis.conf /etc/mongodb.conf
+      /var/lib/mysql/mysql/user.MYD /etc/exports /etc/samba/smb.conf /etc/mosquitto/acl /etc/freeradius/3.0/users`);
+    expect(deciding.filter((path) => !isAccessFile(path))).toEqual([]);
+  });
+
+  test('decides nothing if it only looks like such a one', () => {
+    const harmless = paths(`
+      /home/a/.ssh/known_hosts /etc/hosts /srv/etc/shadow /etc/shadow.txt /etc/groups /etc/sshuttle /srv/sudoers.md
+      /etc/default/sshguard /srv/etc/cron.d/a /srv/var/spool/cron /etc/systemd/journald.conf /home/a/.bashrc
+      /root/.bashrc.old /srv/passwd.txt /db/pg_hba.conf.sample /srv/etc/exports /srv/lib/security`);
+    expect(harmless.filter(isAccessFile)).toEqual([]);
+  });
+
+  test('lies above such files if it is a home or a folder of the system', () => {
+    const above = paths('/etc /etc/systemd /root /home /home/a /lib /usr /usr/lib /usr/local /var /var/spool');
+    expect([...above, ...paths('/srv /srv/etc /home/a/b /var/www /usr/share')].filter(isAboveAccessFiles)).toEqual(
+      above,
+    );
+  });
+
+  test.each([
+    ['/etc/nginx/sites-enabled/a', '/etc/nginx/sites-enabled'],
+    ['/etc/a.d/b.wants/c/d', '/etc/a.d/b.wants'],
+    ['/etc/cron.daily/a', '/etc/cron.daily'],
+    ['/usr/local/etc/nginx/servers/a', '/usr/local/etc/nginx/servers'],
+    ['/etc/periodic/daily/a', '/etc/periodic'],
+    ['/www/mu-plugins/a.php', '/www/mu-plugins'],
+    ['/www/plugins/a/b.php', undefined],
+    ['/etc/nginx/conf.d', undefined],
+    ['/etc/a.dist/b', undefined],
+    ['/srv/etc/nginx/sites/a', undefined],
+  ])('%s is loaded with all of %s', (path, loaded) => expect(autoloadedFolderOf(path)).toBe(loaded));
+});
