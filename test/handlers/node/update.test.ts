@@ -96,3 +96,10 @@ test('a token that may not reboot is refused before anything is installed', asyn
   const { why } = await refusalOf('node update', { node: 'ovh4' }, fourNodes(), { nodes });
   expect(why).toBe("The bot's token lacks Sys.PowerMgmt on /nodes");
 });
+
+test('a node is at rest before its installation, and again right before its reboot', async () => {
+  const { steps } = await planOf('node update', { node: 'ovh1', reboot: 'yes' }, cluster(), { nodes });
+  const atRest = { kind: 'cluster-settled', nodes: ['ovh1', 'ovh2', 'ovh3', 'ovh4'], jobs: ['103-0'] };
+  for (const name of ['spare-ovh1', 'install-ovh1', 'reboot-ovh1', 'end-ovh1'])
+    expect(steps.find((step) => step.name === name)?.gate?.probes, name).toMatchObject([atRest]);
+});
