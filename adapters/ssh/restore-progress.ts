@@ -13,7 +13,7 @@ const folderSize = z.object({ entries: z.number(), bytes: z.number(), complete: 
 
 /**
  * Logs the progress of a restore until `signal` aborts. The node program first copies into a folder beside the target
- * (agent/parts/86-restore.pl), so the size of that folder shows the progress. This never throws: a restore must not
+ * (Bascule::Files::Restore), so the size of that folder shows the progress. This never throws: a restore must not
  * fail because its progress cannot be read.
  */
 export async function logRestoreProgress(

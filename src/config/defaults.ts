@@ -3,7 +3,7 @@ import type { ClusterConfig, Config } from './schema.ts';
 import { readSiteTemplate } from './site-template.ts';
 import { readTextFile, type TextFile } from './text-file.ts';
 
-/** The node program takes this much. It counts characters, while bytes are counted here (adapters/ssh/agent/parts/20-fields.pl). */
+/** The node program takes this much. It counts characters, while bytes are counted here (Bascule::Fields). */
 const MAX_SCRIPT_BYTES = 65_000;
 
 /** Throws an Error whose message is meant for people if the file cannot be run in a container. */

@@ -1,6 +1,6 @@
 import { readTextFile, type TextFile } from './text-file.ts';
 
-/** The node program takes this many characters (adapters/ssh/agent/parts/76-sites.pl). */
+/** The node program takes this many characters (Bascule::Proxy::Sites). */
 const MAX_TEMPLATE_SIZE = 16_000;
 
 const PLACEHOLDERS = ['domain', 'address', 'port', 'certificate', 'key', 'challenge'];

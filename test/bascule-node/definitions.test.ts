@@ -111,6 +111,7 @@ test.for([
   ['1.8.0', 54, '15f02eb49cd27e2f684653b33744520dbeb1b75f98245ea08ffaf90aeb1913f2'],
   ['1.9.0', 55, '1e3898c50ba540ceb91aa4a345a96ae3b270c2d78dede5ece1483104ac43941f'],
   ['1.10.0', 58, 'bdccfafd16a73ea59d8690cd6926947358271e86c4ad615e7deef06a0fd845e4'],
+  ['1.11.0', 58, '20d91cbc45fd3f68e75171e749c3bdcf8861d384b151393bd1312d0bf2d5db3b'],
 ] as const)('the released program %s keeps its %i verbs', ([, count, sha256]) => {
   expect(releasedAgent(sha256)?.verbs).toHaveLength(count);
 });

@@ -32,8 +32,8 @@ sub line_of {
     return $line;
 }
 
-# The program puts $ROOT before these itself.
-my %READ_BELOW_ROOT = map { $_ => 1 } qw(ROOT STORAGES);
+# The program puts $ROOT before the first four itself, and the others are paths inside a container.
+my %KEPT_AS_IS = map { $_ => 1 } qw(ROOT STORAGES UPDATES REBOOT_NOTE LIVE SITES WEBROOT);
 
 sub lay_out {
     my ($recording) = @_;
@@ -47,7 +47,7 @@ sub lay_out {
     while (my ($path, $names) = each %{ $recording->{folders} }) {
         mkdir "$main::ROOT$path/$_" for @{$names};
     }
-    for my $name (grep { /\A[A-Z_]+\z/x && !$READ_BELOW_ROOT{$_} } keys %main::) {
+    for my $name (grep { /\A[A-Z_]+\z/x && !$KEPT_AS_IS{$_} } keys %main::) {
         my $variable = ref \$main::{$name} eq 'GLOB' ? *{ $main::{$name} }{SCALAR} : next;
         ${$variable} = $main::ROOT . ${$variable} if (${$variable} // '') =~ m{\A/(?:etc|run|var)/}x;
     }

@@ -52,7 +52,7 @@ test('another VM, a confined agent and Windows are refused in the rehearsal', as
 });
 
 test('an agent counts as confined in SELinux’s domain for it, unless SELinux is seen not to enforce', async () => {
-  const script = readFileSync(new URL('../../adapters/ssh/agent/parts/invm.sh', import.meta.url), 'utf8')
+  const script = readFileSync(new URL('../../adapters/ssh/agent/scripts/invm.sh', import.meta.url), 'utf8')
     .replace('/proc/self/attr/current', path('context'))
     .replace('/sys/fs/selinux/enforce', path('enforce'));
   const isConfined = async (domain: string, enforce?: string) => {

@@ -238,7 +238,7 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
       code: 0,
       stdout: '',
     });
-    const sandbox = new URL('../../adapters/ssh/agent/parts/sandbox.pl', import.meta.url).pathname;
+    const sandbox = new URL('../../adapters/ssh/agent/scripts/sandbox.pl', import.meta.url).pathname;
     const program = ['--program-extensions', '.pl'];
     expect(await ran('perlcritic', ['--quiet', '--severity', '4', ...program, sandbox])).toMatchObject({
       code: 0,

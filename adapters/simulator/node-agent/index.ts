@@ -55,7 +55,7 @@ export class NodeAgent implements AgentState {
   readonly disks: SimulatedDisks;
   sha256: string;
   /** A test may set the version of an earlier release, and the verbs then behave as they did. */
-  version = '1.11.0';
+  version = '1.11.1';
   vzdumpProgress: AgentState['vzdumpProgress'];
   /** This is undefined when /etc/bascule-node.json is missing. */
   config: AgentConfig | undefined;

@@ -1,24 +1,49 @@
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+
+const MODULE_IMPORT = /^use (Bascule(?:::\w+)+)/gm;
 
 /**
- * A node gets one file, assembled from `parts/` in the order of their numbers. A line `#include NAME` is replaced by
- * the file of that name; those are the programs that run inside the sandbox and the container.
+ * A line `#include NAME` is replaced by that file of `scripts/`. Those are the programs that run inside the sandbox
+ * and the guests.
  */
-const PARTS_FOLDER = new URL('parts/', import.meta.url);
-
-function readPart(name: string): string {
-  const text = readFileSync(new URL(name, PARTS_FOLDER), 'utf8');
-  return text.replace(/^#include ([a-z-]+\.(?:pl|sh))$/gm, (_, included: string) => readPart(included).trimEnd());
+function readSource(path: string): string {
+  const text = readFileSync(new URL(path, import.meta.url), 'utf8');
+  return text.replace(/^#include ([a-z-]+\.(?:pl|sh))$/gm, (_, name: string) =>
+    readSource(`scripts/${name}`).trimEnd(),
+  );
 }
 
-/** Returns the text of `bascule-node`. The same version of Bascule always gives the same bytes. */
+/**
+ * Returns the modules that a text needs, each after those that it imports. A module is entered in `%INC`, so perl
+ * never looks for it on the disk of the node.
+ */
+function embeddedModules(text: string, embedded = new Set<string>(), importers: readonly string[] = []): string {
+  let modules = '';
+  for (const [, name = ''] of text.matchAll(MODULE_IMPORT)) {
+    if (importers.includes(name)) throw new Error(`imports in a circle: ${[...importers, name].join(' → ')}`);
+    if (embedded.has(name)) continue;
+    embedded.add(name);
+    const file = `${name.replaceAll('::', '/')}.pm`;
+    const source = readSource(`lib/${file}`);
+    modules += embeddedModules(source, embedded, [...importers, name]);
+    modules += `BEGIN {    ## no critic (ProhibitMultiplePackages)
+$INC{'${file}'} = __FILE__;    ## no critic (RequireLocalizedPunctuationVars)
+${source}}
+
+`;
+  }
+  return modules;
+}
+
+/**
+ * Returns the text of `bascule-node`: `bascule-node.pl`, with the modules of `lib/` before its first import. The same
+ * version of Bascule always gives the same bytes.
+ */
 export function nodeProgram(): string {
-  return readdirSync(PARTS_FOLDER)
-    .filter((name) => /^\d\d-[a-z]+\.pl$/.test(name))
-    .sort()
-    .map(readPart)
-    .join('');
+  const main = readSource('bascule-node.pl');
+  const firstImport = main.search(MODULE_IMPORT);
+  return main.slice(0, firstImport) + embeddedModules(main) + main.slice(firstImport);
 }
 
 /** Returns lower-case hex, as `sha256sum` prints it and `hello` answers it. */

@@ -11,6 +11,7 @@ function nodeThatHangs() {
   const pipe = join(node.folder, 'pipe');
   execFileSync('mkfifo', [pipe]);
   const questions = `
+    use Bascule::Registry qw(%QUESTION);
     $QUESTION{quick} = { run => sub { [1] } };
     $QUESTION{stuck} = { run => sub {
       alarm 60;

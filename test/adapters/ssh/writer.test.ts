@@ -144,7 +144,7 @@ describe('a restore that takes long', () => {
   const restored = { restored: '/var/lib/db', kept: null, changed: true, undoUntil: 1 };
 
   test('is looked at where the helper copies to, by path or by bytes', () => {
-    // 86-restore.pl: .restore-STAMP- and 8 digits of the SHA-256 of "RUN STAMP".
+    // Bascule::Files::Restore: .restore-STAMP- and 8 digits of the SHA-256 of "RUN STAMP".
     const name = '.restore-20261121T003152Z-377ed3b7';
     const decoded = (of: LooseArgs) =>
       Buffer.from(String(restoreTempFolder(of)?.['pathBase64']), 'base64').toString('latin1');

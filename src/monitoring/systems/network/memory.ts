@@ -28,7 +28,7 @@ const bonds = z.array(
   }),
 );
 
-/** The form of the answer to each question (adapters/ssh/agent/parts/53-network.pl). */
+/** The form of the answer to each question (Bascule::Questions::Network in the node program). */
 export const NETWORK_ANSWERS = {
   bonds,
   ovsbonds: bonds,

@@ -4,7 +4,7 @@ import type { AffectedByKey } from '../affected.ts';
 import { askedNodeOf, parseNodeQuestion, type ReadingsByNode, recordNodeReading } from '../readings.ts';
 
 /**
- * Keeps what the nodes say of their tunnels (adapters/ssh/agent/parts/54-vpn.pl), with the peers that they no longer
+ * Keeps what the nodes say of their tunnels (Bascule::Questions::Vpn in the node program), with the peers that they no longer
  * name.
  */
 

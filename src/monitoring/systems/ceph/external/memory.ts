@@ -55,7 +55,7 @@ const RESOURCES = '/cluster/resources';
 /** So many nodes are tried for one storage, each only while those before it get no status. */
 const MAX_NODES_ASKED = 3;
 
-/** The answer of adapters/ssh/agent/parts/53-cephstatus.pl has one entry for each list of monitors. */
+/** The answer of the node program's Bascule::Questions::Ceph has one entry for each list of monitors. */
 export const externalCephAnswer = z.array(
   z.object({
     storages: z.array(strictName).min(1),

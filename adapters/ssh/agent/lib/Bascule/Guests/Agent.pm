@@ -1,0 +1,104 @@
+package Bascule::Guests::Agent;
+
+# The guest agent of a VM.
+
+use strict;
+use warnings;
+use utf8;
+
+use JSON::PP ();
+
+use Bascule::Answers qw(fault one_line);
+use Bascule::Commands qw(command failure_reason ok);
+use Bascule::Exporter qw(import);
+use Bascule::Fields qw(bytes_of);
+use Bascule::Guests::Config qw(local_vm_config);
+
+our @EXPORT_OK = qw($AGENT_INPUT $WATCH_OUTPUT agent_answer reachable_vm through_agent);
+
+# qm passes at most this many bytes to a command in a VM.
+our $AGENT_INPUT = 1_048_576;
+
+# This many bytes of what a command prints are read.
+our $WATCH_OUTPUT = 131_072;
+
+# Returns the config of a VM. Ends the call unless its agent would start a command now.
+sub reachable_vm {
+    my ($vmid, $mac, $what) = @_;
+    my $config = local_vm_config($vmid);
+    fault('not-found', $what, "guest $vmid is not on this node", 'ask the node it is on') if !$config;
+    my ($its) = ($config->{now}{net0} // '') =~ /=((?:[0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2})(?:,|\z)/x;
+    fault('changed', $what, 'its network card net0 is ' . uc($its // 'gone') . ", not $mac: it is another VM", 'check the guest number and ask again')
+      if defined $mac && uc($its // '') ne $mac;
+    # A locked VM may be frozen for its backup, and its agent is needed to thaw it.
+    fault('conflict', $what, "VM $vmid is locked (" . one_line($config->{now}{lock}) . ')', 'wait until the lock is gone') if defined $config->{now}{lock};
+    must_have_agent($vmid, $config, $what);
+    return $config;
+}
+
+# The agent is asked what it allows, so that a plan is refused before anybody approves it. Distributions such as RHEL
+# block both commands, and so does every agent while its file systems are frozen.
+sub must_have_agent {
+    my ($vmid, $config, $what) = @_;
+    my $said = command('qm', ['guest', 'cmd', $vmid, 'info'], { limit => $WATCH_OUTPUT });
+    if (!ok($said)) {
+        my $why = qm_failure_reason($said);
+        # Of an agent that is switched off, qm says only that it is not running.
+        my $is_enabled = ($config->{now}{agent} // '') =~ /(?:\A|,)(?:enabled=)?(?:1|on|yes|true)(?:,|\z)/ix;
+        my $next = 'in the VM, install qemu-guest-agent or start it: systemctl start qemu-guest-agent';
+        $next = 'start the VM' if $why =~ /\AVM[ ][0-9]+[ ]is[ ]not[ ]running/x;
+        $next = "enable the agent (qm set $vmid --agent 1), install qemu-guest-agent in the VM, then shut it down and start it" if !$is_enabled;
+        fault('conflict', $what, "the guest agent of VM $vmid does not answer: $why", $next);
+    }
+    my $commands = agent_answer($said)->{supported_commands};
+    my %blocked = map { ($_->{name} // '') => 1 } grep { ref eq 'HASH' && !$_->{enabled} } ref $commands eq 'ARRAY' ? @{$commands} : ();
+    my $names = join ' and ', grep { $blocked{$_} } qw(guest-exec guest-exec-status);
+    fault('conflict', $what, "the guest agent of VM $vmid does not allow $names", 'allow that in the settings of qemu-guest-agent in the VM and restart it; during a snapshot of the VM, only ask again')
+      if $names ne '';
+    return;
+}
+
+# qm may warn before it names the cause, and its exit code is only the last errno.
+sub qm_failure_reason {
+    my ($said) = @_;
+    my ($cause) = reverse split /\n/x, $said->{err};
+    return defined $said->{code} && defined $cause ? one_line($cause) : failure_reason($said);
+}
+
+sub agent_answer {
+    my ($said) = @_;
+    my $answer = ok($said) ? eval { JSON::PP->new->utf8->max_depth(3)->decode($said->{out}) } : undef;
+    return ref $answer eq 'HASH' ? $answer : {};
+}
+
+# Returns what command does, or in `lost` why there is no result. The agent has no time limit and forgets a result once it
+# has told it. It is asked again after a silence, since a backup may freeze it for a while.
+sub through_agent {
+    my ($vmid, $argv, $opt) = @_;
+    my $end = time + $opt->{wait};
+    my $said = command('qm', ['guest', 'exec', $vmid, '--synchronous', '0', '--pass-stdin', '1', '--', @{$argv}], { stdin => $opt->{stdin}, limit => $WATCH_OUTPUT });
+    my ($pid) = (agent_answer($said)->{pid} // '') =~ /\A([0-9]{1,10})\z/x;
+    if (!defined $pid) {
+        # qm sends nothing to an agent that has not just answered a ping.
+        my $why = qm_failure_reason($said);
+        my $is_refused = $why =~ /\AAgent[ ]error:[ ](?!can't[ ]execute)|\A(?:QEMU[ ]guest[ ]agent|VM[ ][0-9]+)[ ]is[ ]not[ ]running\z/x;
+        return $is_refused ? { %{$said}, out => "bascule unstarted $why" } : $said;
+    }
+    # Each qm loads all of Proxmox, so the pauses grow.
+    for (my $pause = 1; time <= $end; $pause += $pause < 10 ? 1 : 0) {    ## no critic (ProhibitCStyleForLoops)
+        $said = command('qm', ['guest', 'exec-status', $vmid, $pid], { limit => $opt->{limit} });
+        my $status = agent_answer($said);
+        if ($status->{exited}) {
+            my ($out, $err) = map { bytes_of(ref $_ ? '' : $_ // '') } @{$status}{qw(out-data err-data)};
+            return { code => ($status->{exitcode} // '') =~ /\A([0-9]{1,3})\z/x ? $1 : undef, out => $out, err => $err };
+        }
+        return $said if $said->{cut};
+        my $why = qm_failure_reason($said);
+        return { lost => "its guest agent no longer knows the script, as after a restart ($why)", out => '' } if $why =~ /\AAgent[ ]error:.*\bpid\b/ix;
+        return { lost => "it was stopped or has left this node ($why)", out => '' } if $why =~ /\AVM[ ][0-9]+[ ]is[ ]not[ ]running|\AConfiguration[ ]file[ ].*[ ]does[ ]not[ ]exist/x;
+        sleep $pause;
+    }
+    return { lost => 'its guest agent told none in time, and it may still run', out => '' };
+}
+
+1;

@@ -1,0 +1,60 @@
+package Bascule::Verbs;
+
+# Loads every module that enters a verb or a question.
+
+use strict;
+use warnings;
+use utf8;
+
+use Bascule::Access::Keys ();
+use Bascule::Access::Prepare ();
+use Bascule::Access::Users ();
+use Bascule::Cluster::BackupJobs ();
+use Bascule::Cluster::Ceph ();
+use Bascule::Cluster::Ha ();
+use Bascule::Cluster::Maintenance ();
+use Bascule::Cluster::Quorum ();
+use Bascule::Files::Archive ();
+use Bascule::Files::Restore ();
+use Bascule::Files::Undo ();
+use Bascule::Files::Versions ();
+use Bascule::Files::VmFiles ();
+use Bascule::Files::VmRestore ();
+use Bascule::Guests::Detach ();
+use Bascule::Guests::Discard ();
+use Bascule::Guests::Features ();
+use Bascule::Guests::Ports ();
+use Bascule::Guests::Quota ();
+use Bascule::Guests::Recover ();
+use Bascule::Guests::Stuck ();
+use Bascule::Guests::Unlock ();
+use Bascule::Node::Hello ();
+use Bascule::Node::Logins ();
+use Bascule::Node::Setup ();
+use Bascule::Proxy::Sites ();
+use Bascule::Proxy::Upstreams ();
+use Bascule::Proxy::Visits ();
+use Bascule::Questions::Backups ();
+use Bascule::Questions::Ceph ();
+use Bascule::Questions::Configs ();
+use Bascule::Questions::Copies ();
+use Bascule::Questions::Disks ();
+use Bascule::Questions::Drives ();
+use Bascule::Questions::Facts ();
+use Bascule::Questions::Host ();
+use Bascule::Questions::Network ();
+use Bascule::Questions::San ();
+use Bascule::Questions::Services ();
+use Bascule::Questions::Shares ();
+use Bascule::Questions::Space ();
+use Bascule::Questions::Vpn ();
+use Bascule::Scripts::PostInstall ();
+use Bascule::Scripts::Site ();
+use Bascule::Scripts::Units ();
+use Bascule::Storage::Snapshots ();
+use Bascule::Updates::Install ();
+use Bascule::Updates::List ();
+use Bascule::Updates::NextBoot ();
+use Bascule::Updates::Refresh ();
+
+1;
