@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { closeSync, mkdirSync, openSync, rmSync } from 'node:fs';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import {
   breaking,
   type Call,
@@ -71,6 +72,8 @@ refuses(
     breaking('sysopen', '/proc/self/fd/'), show(), 'refused: it cannot be read'],
   ['a file that cannot be read is not shown as empty',
     breaking('sysread', 'app.conf'), show(), 'refused: it cannot be read'],
+  ['a folder that cannot be read is not shown as empty',
+    breaking('opendir', '/proc/self/fd/'), show({ path: '/etc' }), 'refused: it cannot be read'],
   ['no file is packed out of a tar that fails',
     { 'tools/tar': failing('I/O error') }, ['file.pack', { vmid, path, from: 's1' }], 'refused: I/O error'],
 
@@ -89,6 +92,8 @@ refuses(
     'refused: is a mount, or the source of one'],
   ['nothing is restored that a container outside of vmids has too',
     { 'guests/200.conf': 'mp0: /$NODE/root/etc,mp=/srv\n' }, RESTORE, 'forbidden: another container has the same data'],
+  ['nothing is restored while it is unknown who else has the data',
+    breaking('opendir', 'guests'), RESTORE, 'unavailable: guests cannot be read'],
   ['a damaged record of the run is not taken for none', { [RECORD]: '{' }, RESTORE, 'internal: is damaged'],
   ['no archive is unpacked where the name for the old file is taken',
     { [KEPT]: 'somebody else' }, UNPACK, 'conflict: is there already'],
@@ -162,6 +167,18 @@ const dump = (owner = vmid) => `vzdump-lxc-${owner}-2026_11_20-03_00_00.tar`;
 const fromDump = (more = {}) => show({ from: `dumps:backup/${dump()}`, ...more });
 const DUMP = `dumps/dump/${dump()}`;
 
+/** A keeper is a process that holds an image without a name, and has left a note of it. */
+function readingFourBackups(locks: string): void {
+  mkdirSync(locks, { mode: 0o700 });
+  for (const number of [1, 2, 3, 4]) {
+    const note = `${locks}/extract-${number}`;
+    const image = openSync(note, 'w');
+    onTestFinished(() => closeSync(image));
+    rmSync(note);
+    node.write(`locks/extract-${number}`, JSON.stringify({ image: `/proc/${process.pid}/fd/${image}`, read: 0 }));
+  }
+}
+
 // biome-ignore format: this is a table
 refuses(
   ['the backup of another container is not read',
@@ -175,6 +192,8 @@ refuses(
   ['a storage without files has no backup to read',
     {}, show({ from: `local-zfs:backup/${dump()}` }), 'unavailable: has no backup files on the storage local-zfs'],
   ['a backup that is gone is told as such', {}, fromDump(), 'not-found: cannot be read on ovh1'],
+  ['no fifth backup is unpacked while four are being read',
+    { [DUMP]: '', locks: readingFourBackups }, fromDump(), 'conflict: is reading 4 backups already'],
   ['no backup is unpacked on a node that has no room for it',
     { [DUMP]: '', ...breaking('sysopen', 'nodestate/extract-') }, fromDump(), 'conflict: has no room'],
 );

@@ -62,7 +62,8 @@ const CASES: readonly [question: string, state: string, why: string, given: Give
   ['sites', 'failed', 'the proxy does not run', STOPPED, { vmid }],
   ['sites', 'failed', 'did not end', inContainer('nginx', 'exit 124'), { vmid }],
   ['sites', 'failed', 'printed no configuration', inContainer('nginx', 'exit 0'), { vmid }],
-  ['sites', 'failed', 'more than 1000 sites', { 'root/etc/nginx/nginx.conf': `http { ${SERVERS.join('')} }` }, { vmid }],
+  ['sites',
+    'failed', 'more than 1000 sites', { 'root/etc/nginx/nginx.conf': `http { ${SERVERS.join('')} }` }, { vmid }],
   ['txgs', 'absent', 'there is no ZFS pool', {}],
   ['units', 'failed', 'no list of units', { 'tools/systemctl': 'echo {}' }],
   ['vmaddresses', 'absent', 'not on this node', {}, { vmid }],
@@ -78,3 +79,12 @@ for (const [question, state, why, given, args = {}] of CASES)
     const { answers } = await resultOf('system.facts', { ask: { [question]: args } });
     expect(answers[question]).toEqual({ state, why: expect.stringContaining(why) });
   });
+
+test.each([
+  ['monhost', '--admin-daemon'],
+  ['username', 'admin --conf'],
+])('a %s that Ceph could take for an option never reaches it', async (setting, value) => {
+  await give({ ...storages(`rbd: far\n\t${setting} ${value}\n\tmonhost 192.0.2.1\n`), 'tools/ceph': 'echo {}' });
+  const { answers } = await resultOf('system.facts', { ask: { ceph: {} } });
+  expect(JSON.stringify(answers.ceph)).toContain(`its ${setting} has a form that Bascule does not know`);
+});

@@ -74,6 +74,8 @@ refuses(
     { 'nodestate/runs': withMode(0o777, FOLDER) }, RUN, "forbidden: not a folder of root's own"],
   ['no script runs after 5000 runs in 30 days',
     { 'nodestate/runs': withRecords(5000) }, RUN, 'unavailable: has made 5000 runs within 30 days'],
+  ['no script runs while the runs cannot be counted',
+    breaking('opendir', 'runs'), RUN, 'unavailable: runs cannot be read'],
   ['no script runs whose record is not on the disk, and its id stays free',
     breaking('sync', RECORD), RUN, 'unavailable: it cannot be started'],
   ['a record that cannot be read is not taken for none',
@@ -99,6 +101,7 @@ const scriptDoing = (commands: string): Given => ({
 failsMidway(
   ['a script whose watcher is killed is in doubt',
     { 'tools/lxc-attach': 'kill -KILL $PPID' }, RUN, 'in-doubt: the process that watched it was ended'],
+  ['a script whose answer cannot come back is in doubt', breaking('close', 'pipe:'), RUN, 'in-doubt: a pipe failed'],
   ['a set-up script that runs out of time is in doubt', scriptDoing('exit 124'), SETUP, 'in-doubt: it took too long'],
   ['a set-up script that cannot be stopped may still run',
     scriptDoing(`rm $NODE/${PERMIT}; exec sleep 60`), SETUP, 'in-doubt: no answer'],

@@ -34,7 +34,7 @@ my $failing = sub {
     };
 };
 *IO::Handle::sync = $failing->('sync', \&IO::Handle::sync);
-for my $call (qw(chmod close fork pipe rename sysread syswrite)) {
+for my $call (qw(chmod close fork opendir pipe rename sysread syswrite)) {
     no strict 'refs';
     my $sub = $failing->($call, \&{"CORE::$call"});
     *{"CORE::GLOBAL::$call"} = &Scalar::Util::set_prototype($sub, prototype "CORE::$call");
