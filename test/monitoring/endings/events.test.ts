@@ -1,0 +1,236 @@
+import { describe, expect, test } from 'vitest';
+import type { DetectedNews, DetectorWorld } from '../../../src/core/news.ts';
+import { DAY, MINUTE } from '../../../src/core/time-units.ts';
+import { damageClearedNews } from '../../../src/monitoring/detectors/backup-server/news.ts';
+import { endHangingBackupAlert } from '../../../src/monitoring/detectors/backups/long-running.ts';
+import { endFailoverCleanup } from '../../../src/monitoring/detectors/ha/cleanup-news.ts';
+import { seeServiceAfterError } from '../../../src/monitoring/detectors/ha/errors.ts';
+import { endFailedMoves } from '../../../src/monitoring/detectors/ha/failing-moves.ts';
+import type { HaContext } from '../../../src/monitoring/detectors/ha/memory.ts';
+import { reportNodeBack } from '../../../src/monitoring/detectors/nodes/back.ts';
+import { notificationsDetector } from '../../../src/monitoring/detectors/notifications.ts';
+import { checkReplicationJob } from '../../../src/monitoring/detectors/replication/news.ts';
+import { restartedGuestsDetector } from '../../../src/monitoring/detectors/restarted-guests.ts';
+import { answeredAgainNews } from '../../../src/monitoring/detectors/unanswered/news.ts';
+import { earlierCephIncidentDetector } from '../../../src/monitoring/systems/ceph/earlier-releases.ts';
+import { endPoolAlertsUnseen, updateDamageAlert } from '../../../src/monitoring/systems/zfs/news.ts';
+import { type Course, courseOf, NOW } from './course.ts';
+
+/** How the alerts end that follow events, not lasting conditions. Each case has only the fields that its rule reads. */
+
+const worldWith = (more: object = {}) => ({ guests: {}, nodes: {}, trouble: {}, syncs: {}, ...more }) as DetectorWorld;
+
+/** Without news, the alert stays as it is. */
+function courseAfter(news: readonly DetectedNews[] | undefined): Course {
+  expect(news?.length).toBeLessThan(2);
+  return news?.[0] ? courseOf(news[0]) : 'stays open';
+}
+
+function reportedBy(rule: (context: HaContext) => void, memory: object = {}): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  const report = (one: DetectedNews) => news.push(one);
+  rule({ at: NOW, world: worldWith(), memory: { services: {}, ...memory }, report } as unknown as HaContext);
+  return news;
+}
+
+// biome-ignore format: this is a table
+test.each<[string, object, object, Course]>([
+  ['runs', { crm: 'started', state: 'started' }, {}, 'resolved'],
+  ['is still starting after a long time', { crm: 'started', state: 'starting' }, { errorLeftAt: NOW - DAY }, 'stays open'],
+  ['has been disabled for almost 15 minutes', { request: 'disabled' }, { errorLeftAt: NOW - 15 * MINUTE + 1 }, 'stays open'],
+  ['has been disabled for 15 minutes', { request: 'disabled' }, { errorLeftAt: NOW - 15 * MINUTE }, 'no longer seen'],
+  ['belongs to the alert of a failover', { crm: 'started', state: 'started' }, { move: { failed: true } }, 'stays open'],
+])('a guest has left HA’s error state and %s', (_, row, more, course) => {
+  const service = { node: 'ovh1', error: NOW - DAY, ...more };
+  const news = reportedBy((context) => seeServiceAfterError(context, { sid: 'ct:103', ...row } as never, service as never));
+  expect(courseAfter(news)).toBe(course);
+  for (const end of news) expect(end).toMatchObject({ incident: 'ha/ct:103', startedAt: NOW - DAY, endedAt: NOW });
+});
+
+test.each<[string, object, string | undefined, Course, RegExp]>([
+  ['has moved', {}, 'ovh2', 'resolved', /moved to ovh2, after 5 min/],
+  ['stays where it is', {}, undefined, 'no longer seen', /stays on ovh1/],
+  ['was removed from HA', { missed: 1 }, undefined, 'no longer seen', /removed/],
+  ['has moved before anybody was told', { tries: { since: NOW } }, 'ovh2', 'stays open', /^$/],
+])('a guest that HA failed to move %s', (_, more, to, course, text) => {
+  const service = { node: 'ovh1', target: 'ovh2', tries: { since: NOW - 300, told: true }, ...more };
+  const news = reportedBy((context) => endFailedMoves(context, 'ct:103', service as never, to));
+  expect([courseAfter(news), news[0]?.text ?? '']).toEqual([course, expect.stringMatching(text)]);
+  expect(Object.keys(service)).not.toContain('tries');
+});
+
+test.each<[string, object, Course]>([
+  ['is done', { saidCleanup: 'x' }, 'resolved'],
+  [
+    'can no longer be followed',
+    { saidCleanup: 'x', unproven: 'ovh2 has failed again', mayGoHome: [103] },
+    'no longer seen',
+  ],
+  ['was never asked for', {}, 'stays open'],
+])('the cleanup after a failover %s', (_, aftermath, course) => {
+  const news = reportedBy((context) => endFailoverCleanup(context, 'ovh2', aftermath as never));
+  expect([courseAfter(news), news[0]?.offers, aftermath]).toEqual([course, undefined, {}]);
+});
+
+describe('a node is back', () => {
+  const failedMove = (move: object = {}, request = 'started') => ({
+    request,
+    move: { failed: true, from: 'ovh2', ...move },
+  });
+
+  // biome-ignore format: this is a table
+  test.each<[string, object, object | undefined, Course, string]>([
+    ['after a failover', {}, undefined, 'resolved', 'node-back info'],
+    ['after a moment, with nothing moved', { moved: 0, confirmed: false }, undefined, 'resolved', 'node-unreachable-brief warning'],
+    ['after longer, with nothing moved', { moved: 0 }, undefined, 'resolved', 'node-back info'],
+    ['after a shutdown', { kind: 'node-shutdown', moved: 0, confirmed: false }, undefined, 'resolved', 'node-back info'],
+    ['and a guest was given up', { givenUp: [103] }, undefined, 'no longer seen', 'node-back info'],
+    ['and a guest is down since its failover', {}, failedMove(), 'stays open', 'node-back info'],
+    ['and that guest runs again', {}, failedMove({ endedAt: NOW }), 'resolved', 'node-back info'],
+    ['and that guest is meant to be stopped', {}, failedMove({}, 'stopped'), 'resolved', 'node-back info'],
+    ['and that guest is of another node', {}, failedMove({ from: 'ovh3' }), 'resolved', 'node-back info'],
+  ])('%s', (_, more, service, course, kind) => {
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
+    const node = { open: outage } as { open?: object; unsolved?: object };
+    const services = service ? { 'ct:103': service } : {};
+    const news = reportedBy((context) => reportNodeBack(context, 'ovh2', node as never, outage as never), { services });
+    expect([courseAfter(news), `${news[0]?.kind} ${news[0]?.severity}`]).toEqual([course, kind]);
+    expect([node.open, node.unsolved]).toEqual([undefined, course === 'stays open' ? outage : undefined]);
+  });
+});
+
+test.each<[(string | undefined)[], Course]>([
+  [['running', 'running'], 'resolved'],
+  [['running', 'stopped'], 'stays open'],
+  [[undefined, 'unknown'], 'stays open'],
+  [['running', undefined], 'no longer seen'],
+])('two guests that stayed down after an outage are %j', (states, course) => {
+  const guests = Object.fromEntries(states.flatMap((status, vmid) => (status ? [[vmid, { vmid, status }]] : [])));
+  const memory = { ran: {}, stillDown: { outage: [{ vmid: 0 }, { vmid: 1 }] } };
+  expect(courseAfter(restartedGuestsDetector.passTime?.(memory, NOW, worldWith({ guests })))).toBe(course);
+  expect('outage' in memory.stillDown).toBe(course === 'stays open');
+});
+
+describe('after a mail', () => {
+  const online = { nodes: { ovh2: { online: true } } };
+  const fenced = (ago: number) => ({ fenced: { ovh2: NOW - ago } });
+  const disk = (ago: number) => ({ disks: { sda: { node: 'ovh2', disk: 'sda', at: NOW - ago } } });
+
+  // biome-ignore format: this is a table
+  test.each<[string, object, object, Course]>([
+    ['a fenced node is online ten minutes later', fenced(600), online, 'resolved'],
+    ['it is online sooner', fenced(599), online, 'stays open'],
+    ['it is offline', fenced(600), { nodes: { ovh2: { online: false } } }, 'stays open'],
+    ['it is not known', fenced(600), {}, 'stays open'],
+    ['it has an outage of its own', fenced(600), { ...online, trouble: { ovh2: NOW } }, 'stays open'],
+    ['a disk is not named for two days', disk(2 * DAY), {}, 'no longer seen'],
+    ['it is not named for less', disk(2 * DAY - 1), {}, 'stays open'],
+  ])('%s', (_, open, world, course) => {
+    const memory = { ...structuredClone(notificationsDetector.initialMemory), ...open };
+    const passTime = () => notificationsDetector.passTime?.(memory, NOW, worldWith(world));
+    expect([courseAfter(passTime()), passTime()]).toEqual([course, []]);
+  });
+});
+
+test.each<[object, Course]>([
+  [{ long: true, exit: 'OK', end: NOW - 5 }, 'resolved'],
+  [{ long: true, exit: 'job errors' }, 'no longer seen'],
+  [{ long: true }, 'no longer seen'],
+  [{ exit: 'OK' }, 'stays open'],
+])('a backup that hung has ended as %j', (task, course) => {
+  const news = endHangingBackupAlert({ node: 'ovh1', start: NOW - DAY, ...task } as never, NOW);
+  expect(courseAfter(news)).toBe(course);
+  for (const { at } of news) expect(at).toBe('end' in task ? NOW - 5 : NOW);
+});
+
+test.each<[string[], string[], Course]>([
+  [['vm/1', 'vm/2'], [], 'resolved'],
+  [['vm/1'], ['vm/2'], 'no longer seen'],
+  [['vm/1', 'ns/a/vm/2'], ['vm/2'], 'resolved'],
+  [[], ['ns/a/vm/2', 'vm/2'], 'no longer seen'],
+  [[], [], 'no longer seen'],
+])('of damaged backups, %j have passed and %j are gone', (passed, gone, course) => {
+  const run = { work: 'verify', server: 'pbs', datastore: 'store', facts: {} };
+  expect(courseAfter([damageClearedNews({ incident: 'pbs/v', run, damage: { passed, gone } } as never, NOW)])).toBe(
+    course,
+  );
+});
+
+test.each<[string, object, Course]>([
+  ['has run', {}, 'resolved'],
+  ['is running', { pid: 1 }, 'stays open'],
+  ['is disabled', { disable: true }, 'no longer seen'],
+  ['is being removed', { remove_job: 'full' }, 'no longer seen'],
+])('a replication that failed %s', (_, more, course) => {
+  const times = { last_sync: NOW - 60, last_try: NOW - 60, next_sync: NOW + 60, fail_count: 0 };
+  const job = {
+    row: { id: '103-0', guest: 103, source: 'ovh1', target: 'ovh2', ...times, ...more },
+    open: { at: NOW - 900 },
+  };
+  expect(courseAfter(checkReplicationJob(job as never, NOW, worldWith(), 0))).toBe(course);
+  expect('open' in job).toBe(course === 'stays open');
+});
+
+test.each<[true | undefined, Course]>([
+  [undefined, 'resolved'],
+  [true, 'no longer seen'],
+])('questions had no answer; that one of them was dropped is %s', (isUnproven, course) => {
+  const alert = { since: NOW - 900, isUnproven, questions: [{ source: 'api', topic: 'disks', node: 'ovh1' }] };
+  expect(courseAfter([answeredAgainNews('unanswered/ovh1', alert as never, NOW, worldWith())])).toBe(course);
+});
+
+describe('a ZFS pool', () => {
+  const POOL = 'ovh1/tank';
+  const memoryWith = (damaged: number | undefined, health: string, told?: object) => ({
+    ...{ labels: {}, roles: {}, unwell: { [POOL]: { health, scan: '', disks: [], told } } },
+    damaged: damaged === undefined ? {} : { [POOL]: damaged },
+  });
+
+  // A count of 0 in the memory stands for errors that only a mail has reported.
+  // biome-ignore format: this is a table
+  test.each<[number | undefined, string, number | 'mailed' | undefined, string | undefined]>([
+    [4, 'ONLINE', 0, 'resolved'],
+    [0, 'DEGRADED', 0, 'resolved'],
+    [4, 'ONLINE', undefined, undefined],
+    [4, 'ONLINE', 7, undefined],
+    [4, 'ONLINE', 8, 'goes-on'],
+    [4, 'SUSPENDED', 0, undefined],
+    [0, 'SUSPENDED', 9, 'no longer seen'],
+    [0, 'ONLINE', 'mailed', undefined],
+    [0, 'ONLINE', 1, 'goes-on'],
+    [undefined, 'ONLINE', 0, undefined],
+    [undefined, 'ONLINE', 'mailed', 'opens'],
+  ])('that had %s data errors, is %s and counts %s', (before, health, errors, outcome) => {
+    const memory = memoryWith(before, health);
+    const [news] = updateDamageAlert(memory as never, POOL, errors, NOW);
+    expect(news?.phase === 'ends' ? courseOf(news) : news?.phase).toBe(outcome);
+    if (before !== undefined) expect(POOL in memory.damaged).toBe(news?.phase !== 'ends');
+  });
+
+  test.each([
+    [4, {}, ['zfs/ovh1/tank', 'zfs/ovh1/tank/data']],
+    [undefined, undefined, []],
+  ])('that is gone ends what was posted about it, without proof: %#', (damaged, told, incidents) => {
+    const news = endPoolAlertsUnseen(memoryWith(damaged, 'DEGRADED', told) as never, POOL, 'which is gone');
+    expect(news.map((one) => [one.incident, courseOf(one)])).toEqual(incidents.map((key) => [key, 'no longer seen']));
+  });
+});
+
+describe('the Ceph alert of an earlier release', () => {
+  const ceph = (keys: string[], more = {}) => ({ system: 'ceph', troubles: keys.map((key) => ({ key })), ...more });
+
+  // biome-ignore format: this is a table
+  test.each<[string, object[], true | undefined, Course, object]>([
+    ['Ceph is healthy', [ceph([])], undefined, 'resolved', {}],
+    ['Ceph does not answer', [ceph([], { unknown: ['silent'] })], undefined, 'stays open', { told: 'x' }],
+    ['only other things are healthy', [ceph([], { part: 'external' }), ceph([], { system: 'vpn' })], undefined, 'stays open', { told: 'x' }],
+    ['it is taken over under its key', [ceph(['ceph'], { unknown: ['silent'] })], undefined, 'stays open', {}],
+    ['Ceph has a trouble with another key', [ceph(['ceph/data'])], undefined, 'stays open', { told: 'x', waits: true }],
+    ['after that, one with its key', [ceph(['ceph'])], true, 'stays open', { told: 'x', waits: true }],
+    ['after that, none', [ceph([])], true, 'resolved', {}],
+  ])('%s', (_, systems, waits, course, remembered) => {
+    const memory = { told: 'x', waits };
+    const news = earlierCephIncidentDetector.readAnswer(memory, { at: NOW } as never, worldWith({ systems }));
+    expect([courseAfter(news), memory]).toEqual([course, remembered]);
+  });
+});
