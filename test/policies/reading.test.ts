@@ -116,7 +116,16 @@ test('a role has the roles of the roles that it includes, and the config only ad
 });
 
 const guest = (more: object = {}) =>
-  ({ type: 'Guest', cluster: 'off', node: 'ovh1', vmid: 103, tags: [], protected: false, ...more }) as PolicyResource;
+  ({
+    type: 'Guest',
+    cluster: 'off',
+    node: 'ovh1',
+    vmid: 103,
+    name: '',
+    tags: [],
+    protected: false,
+    ...more,
+  }) as PolicyResource;
 
 // biome-ignore format: this is a table
 test.each<[string, Policy['json'], object, boolean]>([
