@@ -70,6 +70,7 @@ async function perform({ work = SNAPSHOT, stored, calls = [], tasks = [], probes
     ...{ writer, clock, run: 'r1', signal: new AbortController().signal },
     write: async (_row, kind) => void written.push(kind),
     onLog: (line) => log.push(line),
+    hasLeftBackupLock: async () => false,
     ...tools,
   });
   const count = written.filter((kind) => kind === 'call').length;
@@ -171,18 +172,19 @@ const UNDO: StepWork = { ...SNAPSHOT, undoes: true };
 
 // biome-ignore format: this is a table
 describe('a guest that is locked by a backup or a replication', () => test.each<Case>([
-  ['fails an ordinary step', { calls: [backup], tools: leftBehind(false) }, fails(1)],
+  ['fails an ordinary step', { calls: [backup] }, fails(1)],
   ['is waited for by a move, and that try does not count', { work: MOVE, calls: [backup, {}] }, done(2, { sent: 1, seconds: 60 })],
   ['also if only the log of the move says so', { work: MOVE, calls: [TASK, {}], tasks: [inLog] }, done(2, { upid: undefined })],
   ['but not by a move that must not be repeated', { work: { ...MOVE, repeat: 'never' }, calls: [backup] }, fails(1)],
   ['is waited for six hours', { work: MOVE, calls: [backup] }, fails(362, { seconds: 361 * 60 })],
   ['is waited for if the run has made it', { work: { ...SNAPSHOT, own: true }, calls: [backup, {}] }, done(2)],
   ['but not if only a log says so', { work: { ...SNAPSHOT, own: true }, calls: [TASK], tasks: [inLog] }, fails(1)],
-  ['is waited for by an undo', { work: UNDO, calls: [backup, {}], tools: leftBehind(false) }, done(2)],
-  ['and by the end of a temporary step', { work: { ...SNAPSHOT, endsTemporary: true }, calls: [backup, {}], tools: leftBehind(false) }, done(2)],
+  ['is waited for by an undo', { work: UNDO, calls: [backup, {}] }, done(2)],
+  ['and by the end of a temporary step', { work: { ...SNAPSHOT, endsTemporary: true }, calls: [backup, {}] }, done(2)],
   ['also while it is unknown whether a backup runs', { work: UNDO, calls: [backup, {}], tools: leftBehind(lost) }, done(2)],
   ['but not if the lock was left behind', { work: UNDO, calls: [backup], probes: [absent], tools: leftBehind(true) }, fails(1)],
-  ['nor if nobody can be asked about it', { work: UNDO, calls: [backup], probes: [absent] }, fails(1)],
+  ['which holds for a move too', { work: MOVE, calls: [backup], tools: leftBehind(true) }, fails(1)],
+  ['nor if nobody can be asked about it', { work: UNDO, calls: [backup], probes: [absent], tools: { hasLeftBackupLock: undefined } }, fails(1)],
   ['is not waited for after a cancel', { work: objects(MOVE, 'cancelled'), calls: [backup] }, fails(1, { seconds: 0 })],
   ['gets no call after a cancel during the wait', { work: objects(MOVE, undefined, 'cancelled'), calls: [backup] }, fails(1, { seconds: 60 })],
   ['is tried three times against a replication', { calls: [TASK], tasks: [ended(replication)], probes: [absent] }, fails(3, { seconds: 60 })],
