@@ -11,10 +11,7 @@ import { preferencesAfter } from './changes/ha-preferences.ts';
 export const failoverPrunesCheck = defineCheck({
   name: 'failover-prunes',
   kinds: ['ha', 'ha-rule'],
-  concerns(change) {
-    if (change.kind === 'ha') return change.how !== 'remove';
-    return change.home !== undefined;
-  },
+  concerns: (change) => change.kind !== 'ha' || change.how !== 'remove',
   async inspect(changes, context) {
     const { everything } = context;
     const [jobs, setup, guests, nodes] = await Promise.all([

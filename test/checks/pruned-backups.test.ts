@@ -5,6 +5,7 @@ import { type Plan, riskKeys } from '../../src/core/plan.ts';
 import { planOf } from '../support/views/call-command.ts';
 import { backupJob, fourNodes, job, NOW, prunable } from '../support/views/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../support/views/fake-nodes.ts';
+import { cases } from './cases.ts';
 
 /** 110 metabase on ovh1 has no job, and backups of so many days ago. */
 function withBackups(days: readonly number[], ...jobs: readonly BackupJob[]) {
@@ -209,4 +210,12 @@ describe('the number of a destroyed guest', () => {
     expect((await create()).target.vmid).toBe(105);
     expect(said(await create({ vmid: '102' }))).toContain('backup job all leaves it out');
   });
+});
+
+test('ha set nodes:any names a job that would prune on a node which the rule had kept the guest from', async () => {
+  const world = cases.find(({ title }) => title === 'ha set')!.world();
+  world.backupJobs = [backupJob('strict', [], { all: true, node: 'ovh2', keep: { last: 1 } })];
+  world.backups = [prunable(103, 400 * 24)];
+  const { risks } = await planOf('ha set', { vmid: '103', nodes: 'any' }, world);
+  expect(risks.find(({ code }) => code === 'failover-prunes')?.says).toMatch(/to ovh2, backup job strict .* DELETES 1/);
 });

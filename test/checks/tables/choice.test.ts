@@ -93,7 +93,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
     job-add job-run job-enable job-remove ha-add ha-add-stopped ${OTHERS}`,
   'emptied-node': `start move move-stopped recover create ${RESTORES} ha-add ha-start`,
   'failover-ends': 'ends-failover',
-  'failover-prunes': `${HA_STAYS} rule-set`,
+  'failover-prunes': `${HA_STAYS} rule-set rule-remove`,
   'file-access': FILES,
   'file-copies': FILES,
   'file-sharers': FILES,
