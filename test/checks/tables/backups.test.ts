@@ -7,7 +7,7 @@ import { sharedNumberCheck } from '../../../handlers/checks/shared-number.ts';
 import { usedNumberCheck } from '../../../handlers/checks/used-number.ts';
 import type { Backup, BackupJob } from '../../../src/core/cluster.ts';
 import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
-import { backupJob, job, prunable } from '../../support/views/fake-cluster-reader.ts';
+import { backupJob, job, NOW, prunable } from '../../support/views/fake-cluster-reader.ts';
 import {
   backUp,
   create,
@@ -29,6 +29,7 @@ import {
 } from './changes.ts';
 import {
   aboutCluster,
+  answering,
   around,
   disks,
   guest,
@@ -90,6 +91,21 @@ table(backupsEndCheck, [
     hidden(110)],
   ['names twelve guests', moveMany(12), endForMany(12, 'CT 1011 g1011 have'), manyGuests(12)],
   ['counts the thirteenth', moveMany(13), endForMany(13, 'CT 1011 g1011 and 1 more have'), manyGuests(13)],
+  ['goes by the rule of this guest where HA chooses',
+    move({ target: undefined }), ends('On ovh2,'), ruled(110, { ovh4: 1 }), ruled(103, { ovh2: 1 })],
+  ['warns a guest that a rule drops, and not one that stays in it',
+    haRule({ home: preferring({ ovh1: 1 }), vmids: [110] }), ends('to ovh2 or ovh3 or ovh4'), ruled(110, { ovh1: 1 }),
+    ruled(103, { ovh1: 1 })],
+  ['says nothing of a guest in another rule',
+    haRule({ name: 'other', home: preferring({ ovh2: 1 }), vmids: [117] }), NOTHING, ruled(103, { ovh1: 1 })],
+  ['does not count a disabled rule as one that held it',
+    rule({ ovh1: 2, ovh2: 1 }), NOTHING, underHa(103),
+    world({ setup: { kind: 'rules', rules: [{ ...preferring({ ovh1: 1 }), name: 'old', guests: ['ct:103'], failback: true, disabled: true }] } })],
+  ['names guests in the order of their numbers',
+    [move({ vmid: 110 }), move()],
+    [110, 103].map((vmid) => risk('backups-end', vmid, 'CT 103 robotoff, CT 110 metabase'))],
+  ['warns of the nodes of a first rule that a guest new to HA gets',
+    [rule({ ovh1: 2, ovh4: 1 }), ha({ how: 'add' })], ends('to ovh4, CT'), jobs(bound, backupJob('other', [117]))],
 ], jobs(bound));
 
 const nightly = backupJob('nightly', [103, 117]);
@@ -116,6 +132,10 @@ table(removedJobCheck, [
   ['names a template',
     removeJob(), [jobless(190, '190 g190'), action('backup.remove', 'disruptive', 190)], guest(190, { template: true }),
     jobs(backupJob('nightly', [190]))],
+  ['removes two jobs at once',
+    [removeJob(), removeJob({ job: 'weekly' })], NONE_LEFT,
+    jobs(backupJob('nightly', [103]), backupJob('weekly', [117]))],
+  ['has no doubt about a guest without a job on a node that is off', removeJob(), NONE_LEFT, off('ovh2')],
 ]);
 
 /** The backups are given by their age in days. Each run of a job adds one, and then prunes. */
@@ -146,6 +166,8 @@ table(failoverPrunesCheck, [
     ha({ how: 'add' }), [risk('failover-prunes', 103, 'may DELETE', 'backups cannot be read')],
     unanswered('storedBackups')],
   ['leaves unread jobs to another check', ha({ how: 'add' }), NOTHING, unanswered('backupJobs')],
+  ['warns where its rule is removed', haRule({ vmids: [] }), PRUNES, ruled(103, { ovh1: 1 }, true)],
+  ['warns where it is one of two that are new to HA', [ha({ how: 'add', vmid: 110 }), ha({ how: 'add' })], PRUNES],
 ], strictOnOvh2, kept(103, 400, 401));
 
 const approval = (vmid: number) => action('backup.retention', 'destructive', vmid);
@@ -169,6 +191,23 @@ const approvedWith = (...codes: string[]) =>
 const ownBackup = { vmid: 150, backup: aged(150, 400).volid };
 const newJob = (keep: string) => joinJob({ job: 'new', newJob: { schedule: '02:30', storage: 'backups', keep } });
 const onServer = world({ serverPruneJobs: [], backups: [] });
+const days = (from: number, count: number) => Array.from({ length: count }, (_, day) => from + day);
+const keeping = (last: number) => jobs(backupJob('nightly', [103], { keep: { last } }));
+const SERVER_JOB = {
+  id: 'p',
+  enabled: true,
+  namespace: '',
+  reachesStorage: true,
+  schedule: 'daily',
+  keep: { last: 5 },
+};
+const MANY = [1000, 1001, 1002, 1003];
+const joinMany = MANY.map((vmid) => joinJob({ vmid }));
+const manyKept = (ages: number[]) => world({ backups: MANY.flatMap((vmid) => ages.map((age) => aged(vmid, age))) });
+const manyLose = (words: RegExp) => MANY.map((vmid) => risk('deletes-backups', vmid, words));
+const itemOf = (age: number) => `backups@${NOW / 1000 - age * 86_400}`;
+const approvedLoss = (vmid: number, age: number) =>
+  around({ previous: planWith({ risks: [{ code: 'deletes-backups', vmid, says: '', items: [itemOf(age)] }] }) });
 
 // biome-ignore format: this is a table
 table(prunedBackupsCheck, [
@@ -238,15 +277,85 @@ table(prunedBackupsCheck, [
     create(), [risk('may-delete-backups', 150)], forNewGuests, unreadable],
   ['trusts what was read for its approval', create(), NOTHING, forNewGuests, unreadable, approvedWith('other')],
   ['does not where nothing was read then',
-    create(), [risk('may-delete-backups', 150)], forNewGuests, unreadable, approvedWith('may-delete-backups')],
+    create(), [risk('may-delete-backups', 150)], forNewGuests, unreadable, approvedWith('other', 'may-delete-backups')],
   ['does not for another number',
     create({ vmid: 151 }), [risk('may-delete-backups', 151)], forNewGuests, unreadable, approvedWith()],
   ['lists ten backups one by one',
     joinJob(), deletes(110, /next run: (?:[^,]+\(2 GiB\), ){9}[^,]+\(2 GiB\)\./),
-    kept(110, ...Array.from({ length: 10 }, (_, day) => 400 + day))],
+    kept(110, ...days(400, 10))],
   ['tells eleven as a stretch',
     joinJob(), deletes(110, 'all 11 from', '(22 GiB)'),
-    kept(110, ...Array.from({ length: 11 }, (_, day) => 400 + day))],
+    kept(110, ...days(400, 11))],
+  ['ends a stretch at a backup that stays, and has none of three',
+    joinJob(), deletes(110, /run: all 4 from [^,]+, all 5 from [^,]+, (?:[^,]+\(2 GiB\),? ?){3}\./),
+    world({ backups: days(400, 14).map((age) => aged(110, age, { protected: age === 403 || age === 409 })) })],
+  ['says when each goes, and nothing of other clusters',
+    joinJob(), deletes(110, /on backups\. With its next run: [^:]+ Over the following runs: /), keeping(2),
+    kept(110, 400, 401)],
+  ['says that none goes with the next run',
+    joinJob(), deletes(110, /on backups\. Not with its next run/), keeping(2), kept(110, 400)],
+  ['only mentions a young backup that rotates out',
+    joinJob(), [risk('deletes-backups', 110, 'in time deletes 1 backup')], keeping(7), kept(110, 0.4)],
+  ['sums up where the lists of several guests are too long',
+    joinMany,
+    [...manyLose(/DELETES 40 backups of 4 guests, 40 of them with its next run\. The oldest is of .*2025/), ...MANY.map((vmid) => fact(`Deleted of CT ${vmid}`, 'With its next run')), ...MANY.map(approval)],
+    manyGuests(4), manyKept(days(400, 10))],
+  ['sums up young backups in milder words',
+    joinMany,
+    [...manyLose(/in time deletes 20 backups of 4 guests, none of them/), ...MANY.map(() => fact('Not with its next run'))],
+    manyGuests(4), keeping(7), manyKept(days(0.4, 5))],
+  ['names no hidden guest beside another',
+    [joinJob(), joinJob({ vmid: 117 })],
+    [risk('deletes-backups', 110, /^(?!.*may not see)/), risk('deletes-backups', 117), approval(110), approval(117)],
+    hidden(117), world({ backups: [aged(110, 400), aged(117, 400)] })],
+  ['counts only the job that is joined',
+    joinJob({ job: 'mild' }), NOTHING, kept(110, 400),
+    jobs(backupJob('nightly', [103], keepsOne), backupJob('mild', []))],
+  ['counts each of two jobs that are joined',
+    [joinJob({ job: 'mild' }), joinJob()], deletes(110), kept(110, 400),
+    jobs(backupJob('nightly', [103], keepsOne), backupJob('mild', []))],
+  ['changes the rule of the job that is meant',
+    setRetention(), [approval(103)],
+    jobs(backupJob('other', [117], { storage: 'local' }), backupJob('nightly', [103]))],
+  ['warns of what more frequent runs delete sooner',
+    setSchedule(), [...deletes(103, 'job nightly (keeps the last 2)'), action('backup.schedule', 'disruptive', 103)],
+    kept(103, 1), jobs(backupJob('nightly', [103], { keep: { last: 2 }, schedule: 'yearly' }))],
+  ['needs no new approval for a backup that its job has made since',
+    setRetention({ keep: 'keep-last=3' }), [...deletes(103, `[${itemOf(401)}]`), approval(103)], keepingAll,
+    kept(103, 401, 400), approvedLoss(103, 401)],
+  ['does not go by what was approved for another guest',
+    setRetention({ keep: 'keep-last=3' }), [...deletes(103, `[${itemOf(401)},${itemOf(400)}]`), approval(103)],
+    keepingAll, kept(103, 401, 400), approvedLoss(117, 401)],
+  ['needs one for a guest that joins',
+    joinJob(), deletes(110, `[${itemOf(401)},${itemOf(400)}]`), keeping(3), kept(110, 401, 400),
+    approvedLoss(110, 401)],
+  ['lets a recovery with further steps go on at that cost too',
+    [recover(), joinJob({ vmid: 103, job: 'strict' })], deletes(103),
+    jobs(forAll('strict', { node: 'ovh3', keep: { last: 2 } })), onlyDamagedStay(103)],
+  ['says what a Backup Server does where a move loses backups',
+    move(), [risk('deletes-backups', 103), fact(), approval(103)], strictOnOvh2, onServer, kept(103, 400)],
+  ['says nothing of it for a recovery that loses none', recover({ target: 'ovh2' }), NOTHING, strictOnOvh2, onServer],
+  ['judges a new guest and another each by itself',
+    [create(), joinJob(), destroy()],
+    [risk('may-delete-backups', 150, 'the earlier guest 150'), risk('may-delete-backups', 110, 'CT 110'), approval(110)],
+    jobs(backupJob('nightly', [150], keepsOne)), unreadable],
+  ['lets no backup of another expire as usual beside a guest that comes back',
+    [restore(ownBackup), joinJob()], [risk('deletes-backups', 110), fact('Expire as usual'), approval(110)],
+    jobs(backupJob('nightly', [150], keepsOne)), world({ backups: [aged(150, 400), aged(110, 400)] })],
+  ['names one guest whose list is too long, and spreads that list',
+    joinJob(),
+    [risk('deletes-backups', 110, 'DELETES 30 backups of CT 110'), ...Array.from({ length: 5 }, () => fact(/run: (?:[^,]+, ){5}[^,]+$/)), approval(110)],
+    world({ backups: days(400, 60).map((age) => aged(110, age, { protected: age % 2 === 0 })) })],
+  ['names a prune job of the Backup Server as such',
+    joinJob(),
+    [risk('deletes-backups', 110, "Backup job nightly", "with the Backup Server's job p"), fact(), approval(110)],
+    kept(110, 400), world({ serverPruneJobs: [SERVER_JOB] })],
+  ['speaks of the right to prune only for the storage of that job',
+    setRetention(), [fact(), fact('Datastore.Prune'), approval(103)], onServer,
+    jobs(backupJob('other', [], { storage: 'local' }), backupJob('nightly', [103]))],
+  ['trusts its approval although another guest had that danger',
+    create(), NOTHING, forNewGuests, unreadable,
+    around({ previous: planWith({ steps: [createCtStep('ovh1', 150, 'new', {})], risks: [{ code: 'may-delete-backups', vmid: 151, says: '' }] }) })],
 ], pruning);
 
 const inherits = (...words: string[]) => [risk('used-number', 150, ...words)];
@@ -279,6 +388,9 @@ table(usedNumberCheck, [
   ['speaks where there are other traces too',
     create(), inherits('1 backup', 'job a'), kept(150, 1), ofOtherCluster, jobs(backupJob('a', [150]))],
   ['says what it could not read', create(), [note('Not readable: HA.', 'number 150')], unanswered('haServices')],
+  ['looks on the target of its replication too',
+    [create(), replication({ vmid: 150, how: 'add', target: 'ovh2' })], inherits('1 disk on local-zfs of ovh2'),
+    world({ contents: { 'ovh2/local-zfs': [leftDisk(0)] } })],
 ]);
 
 // biome-ignore format: this is a table
@@ -286,6 +398,9 @@ table(sharedNumberCheck, [
   ['warns of a number that another cluster uses',
     create(), [risk('shared-number', 150, 'shares storage backups')], ofOtherCluster],
   ['says nothing of another number', create({ vmid: 151 }), NOTHING, ofOtherCluster],
+  ['says that another cluster does not answer',
+    create(), [note('Not checked')],
+    answering({ sharedVmids: async () => ({ storageByVmid: new Map(), hasGap: true }) })],
 ]);
 
 const withBindMount = (vmid: number) => disks(vmid, { rootfs: ROOT_DISK, mp0: '/tank/photos,mp=/photos' });

@@ -91,6 +91,13 @@ table(diskStorageCheck, [
     attachDisk(mayEndFailover), [risk('ha-without-disk', 103), LIKE_LEAVING_HA], alone, underHa(103),
     storage('pool', { shared: true }),
     disks(103, { rootfs: 'pool:vm-103-disk-0', unused0: ROOT_DISK, ide2: 'local:iso/a.iso,media=cdrom' })],
+  ['goes by the rule of this guest',
+    add, [risk('ha-without-disk', 103, '[ovh2]'), FREE], alone, ruled(110, { ovh4: 1 }, true),
+    ruled(103, { ovh2: 1 }, true)],
+  ['ends no failover where one of two disks is local already',
+    attachDisk(mayEndFailover), [risk('ha-without-disk', 103)], alone, underHa(103), storage('pool', { shared: true }),
+    disks(103, { rootfs: 'pool:vm-103-disk-0', mp1: ROOT_DISK })],
+  ['needs no room to exchange a disk', attachDisk({ ...onTank, disk: 'rootfs' }), NOTHING, free(0)],
 ], storage('tank'));
 
 const silent = (id: string, node = 'ovh1') => refused('unavailable', `Storage ${id} does not answer on ${node}`);
@@ -103,7 +110,7 @@ table(storageAnswersCheck, [
   ['asks none that another setting seems to name',
     create({ given: { hostname: 'tank', 'x-rootfs': 'tank', 'storage-x': 'tank' } }), NOTHING],
   ['asks the storage of the backup, on the node of the restore', restore({ node: 'ovh2' }), silent('backups', 'ovh2')],
-  ['asks it for a restore in place too', replace(), silent('backups')],
+  ['asks it for a restore in place too', replace({ node: 'ovh2' }), silent('backups', 'ovh2')],
   ['asks on the target of a move', move(), silent('local-zfs', 'ovh2')],
   ['asks nobody where HA chooses the target', move({ target: undefined }), NOTHING],
   ['asks the storage of a new disk', add, silent('tank')],

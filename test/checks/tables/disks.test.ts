@@ -83,6 +83,10 @@ table(disksOfOthersCheck, [
   ['reads the snapshots of 50 guests',
     destroy(), refused('conflict', 'CT 110'), inSnapshots(110, ROOT_DISK, 'v1'), manyGuests(49)],
   ['reads no snapshots of 51 guests', destroy(), NOTHING, inSnapshots(110, ROOT_DISK, 'v1'), manyGuests(50)],
+  ['calls it an attachment also where the plan does more',
+    [attachDisk(), start()], refused('conflict', 'would be attached'), borrower({}, UNUSED_DISK)],
+  ['has no doubt where no disk is at stake',
+    destroy(), NOTHING, guest(103, { volumes: [] }), unanswered('guestDetail', 110)],
 ]);
 
 const onlyOn = (...nodes: string[]) => world({ disksOn: { 110: nodes } });

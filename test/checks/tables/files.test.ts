@@ -4,16 +4,21 @@ import { fileCopiesCheck } from '../../../handlers/checks/file-copies.ts';
 import { fileSharersCheck } from '../../../handlers/checks/file-sharers.ts';
 import { isAboveAccessFiles, isAccessFile } from '../../../handlers/checks/files/access-files.ts';
 import { autoloadedFolderOf } from '../../../handlers/checks/files/autoloaded-folders.ts';
+import type { ArchiveSource, BackupSource } from '../../../src/core/archive-source.ts';
 import type { FileVersion, FileVersions, NodeReader } from '../../../src/core/nodes.ts';
+import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
+import { noRecords } from '../../support/views/call-command.ts';
 import { fileVersion } from '../../support/views/fake-files.ts';
-import { restoreFile } from './changes.ts';
-import { failure, guest, hidden, ssh } from './given.ts';
+import { restoreFile, stop, undoFile } from './changes.ts';
+import { all, answering, around, failure, type Given, guest, hidden, planWith, ssh } from './given.ts';
 import { action, NOTHING, refused, risk, table } from './table.ts';
 
 interface Files extends Pick<FileVersions, 'bind' | 'sharers'> {
   /** The version that is restored, and the one that is there now. */
   readonly old?: Partial<FileVersion>;
   readonly live?: Partial<FileVersion> | 'missing';
+  /** What a restore at the epoch has set aside. */
+  readonly kept?: Partial<FileVersion>;
   readonly below?: readonly string[] | 'unread';
   /** The links below /etc, and the texts and links of other paths. */
   readonly linksInEtc?: Readonly<Record<string, string>>;
@@ -24,13 +29,16 @@ interface Files extends Pick<FileVersions, 'bind' | 'sharers'> {
 }
 
 function files(parts: Files = {}) {
-  const { old, live, below = [], linksInEtc = {}, shown = {}, isOldProgram, isSilent, bind, sharers } = parts;
+  const { old, live, kept, below = [], linksInEtc = {}, shown = {}, isOldProgram, isSilent, bind, sharers } = parts;
   const versions = [
     fileVersion('v1', 1, 'old', old),
     ...(live === 'missing' ? [] : [fileVersion('live', 0, 'new', live)]),
   ];
   const answers = {
-    versions: async () => ({ versions, bind, sharers }),
+    async versions(_node: string, _vmid: number, { path }: { path: string }) {
+      const isKept = path === '/srv/a.before-restore-19700101T000000Z';
+      return { versions: isKept ? [fileVersion('live', 0, 'kept', kept)] : versions, bind, sharers };
+    },
     async folderContents(_node: string, _vmid: number, { path }: { path: string }) {
       if (path === '/etc') return Object.entries(linksInEtc).map(([path, target]) => ({ path, target }));
       return below === 'unread' ? failure() : below.map((path) => ({ path }));
@@ -59,6 +67,25 @@ const account = (shell: string) =>
   });
 const INDIRECT = gives('under another name');
 const sharedAs = (path: string, more: Files = {}) => files({ sharers: [{ vmid: 117, path }], ...more });
+function restoredBefore(inPlace: boolean, path = '/srv/a') {
+  const args = { vmid: 103, path, from: 'v1', overwrite: inPlace };
+  const step = nodeProgramStep({ cluster: 'off', node: 'ovh1', verb: 'file.restore', args } as never, {
+    name: '',
+    says: '',
+  });
+  const request = async () => ({ plan: planWith({ steps: [step] }), approvedAt: 0 }) as never;
+  return around({ records: { ...noRecords, request } });
+}
+
+const fromBackup = (file?: BackupSource['file']) =>
+  restoreFile({ from: { kind: 'backup', node: 'ovh1', storage: 'backups', volid: 'a', pathBase64: '', file } });
+const archive = (below: string[]) =>
+  answering({ summarizeBackupArchive: async () => ({ owner: { uid: 0, gid: 0, mode: 0o755 }, below }) as never });
+const notOpened: Given = (scene) => {
+  const nodes = scene.around.nodes!;
+  const versions = async () => ({ versions: [], unopened: [{ from: 'v1' }] }) as never;
+  scene.around = { nodes: { ...nodes, versions, openVersion: nodes.versions } };
+};
 
 // biome-ignore format: this is a table
 table(fileAccessCheck, [
@@ -106,6 +133,25 @@ table(fileAccessCheck, [
     restoreFile(), gives('in CT 117 wiki, /etc/shadow', 117), sharedAs('/etc/shadow')],
   ['shows no path of a hidden guest',
     restoreFile(), gives('may not see, it decides', 117), sharedAs('/etc/shadow'), hidden(117)],
+  ['judges an undo by what was set aside',
+    undoFile(), gives('mode 4755'), files({ kept: { mode: '4755' } }), restoredBefore(true)],
+  ['does not judge it by what it sets aside',
+    undoFile(), NOTHING, files({ live: { mode: '4755' } }), restoredBefore(true)],
+  ['brings nothing back with the undo of a copy',
+    undoFile(), NOTHING, files({ kept: { mode: '4755' } }), restoredBefore(false)],
+  ['takes the mode of a file from its backup',
+    fromBackup({ size: 1, mode: 0o4755, uid: 0, gid: 0, mtime: 0 }), gives('mode 4755'), archive([])],
+  ['looks into a folder of a backup', fromBackup(), gives('holds /srv/a/.htpasswd'), archive(['.htpasswd'])],
+  ['judges a version that another node has',
+    restoreFile({ from: { kind: 'node', node: 'ovh3', args: { path: '/srv/a', from: 'v1' } } as ArchiveSource }),
+    gives('mode 4755'), mode('4755')],
+  ['opens a version that is not open yet',
+    restoreFile(), gives('mode 4755'), all(files({ old: { mode: '4755' } }), notOpened)],
+  ['judges the file beside other changes', [stop(), restoreFile()], gives('mode 4755'), mode('4755')],
+  ['says nothing of the undo of a copy where every file is read',
+    undoFile(), NOTHING, restoredBefore(false, '/etc/sudoers.d/a')],
+  ['does not look into a file', restoreFile(), NOTHING, files({ below: 'unread' })],
+  ['goes on without the links of a container that cannot be read', restoreFile(), NOTHING, files({ isSilent: true })],
 ], files());
 
 const readable = (words: string) => [risk('copy-readable', 103, words)];
@@ -135,6 +181,8 @@ table(fileCopiesCheck, [
     restoreFile(), [risk('copy-loaded', 117, 'in a folder of a guest')], sharedAs('/etc/cron.d/a'), hidden(117)],
   ['refuses where the versions cannot be read',
     restoreFile(), refused('unavailable', /^Not done/), ssh({ versions: async () => failure() })],
+  ['judges what an undo sets aside',
+    undoFile(), readable('what it leads to'), files({ live: { type: 'symlink' } }), restoredBefore(true)],
 ], files());
 
 const PERMIT = action('file.restore', 'routine', 117, { needsPermit: true });
@@ -153,6 +201,8 @@ table(fileSharersCheck, [
   ['counts a template', restoreFile(), [ALSO, PERMIT], guest(117, { tags: [], template: true })],
   ['refuses where the token does not see that guest',
     restoreFile(), refused('no-privilege', 'VM.Audit'), files({ sharers: [{ vmid: 999, path: '/mnt/a' }] })],
+  ['asks for the permit to undo',
+    undoFile(), [ALSO, action('file.undo', 'routine', 117, { needsPermit: true })], restoredBefore(false)],
 ], sharedAs('/mnt/a'));
 
 const paths = (text: string) => text.trim().split(/\s+/);

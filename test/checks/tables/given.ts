@@ -141,6 +141,10 @@ export const unanswered = (method: keyof VisibleCluster, about?: string | number
     return { everything: { ...everything, [method]: ask } };
   });
 
+/** The cluster gives these answers in the place of its own. */
+export const answering = (answers: Partial<PlanContext['everything']>): Given =>
+  inContext(({ everything }) => ({ everything: { ...everything, ...answers } }));
+
 /** The bot has SSH access to every node, and these are their answers. */
 export const ssh = (answers: Partial<Omit<NodeReader, 'has'>>): Given =>
   around({ nodes: fakeNodes(['ovh1', 'ovh2', 'ovh3', 'ovh4'], answers) });

@@ -4,16 +4,19 @@ import { sameAddressCheck } from '../../../handlers/checks/same-address.ts';
 import { wayInCheck } from '../../../handlers/checks/way-in.ts';
 import type { NetworkCard } from '../../../src/core/cluster.ts';
 import type { Defaults } from '../../../src/core/defaults.ts';
-import { startStep } from '../../../src/core/operations/guest/power.ts';
+import { startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
+import { addToHaCall, haStep } from '../../../src/core/operations/ha.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { BOT, defaults } from '../../support/views/call-command.ts';
 import { card } from '../../support/views/fake-cluster-reader.ts';
 import {
   configure,
   create,
+  destroy,
   empty,
   ha,
   move,
+  powerOff,
   reboot,
   recover,
   replace,
@@ -23,6 +26,8 @@ import {
   stop,
 } from './changes.ts';
 import {
+  all,
+  answering,
   around,
   failure,
   guest,
@@ -36,7 +41,7 @@ import {
   underHa,
   world,
 } from './given.ts';
-import { action, fact, NOTHING, risk, table } from './table.ts';
+import { action, fact, NOTHING, type Row, risk, table } from './table.ts';
 
 /** Each container has the address 10.1.0.<vmid> on vmbr0, and the gateway 10.1.0.1. */
 const wired = (vmid: number, parts: Partial<NetworkCard>) =>
@@ -90,6 +95,25 @@ table(gatewayCheck, [
   // CT 117 and VM 200 run too.
   ['reads 200 guests for a guest',
     stop(), [fact('of 1 guest beyond')], manyGuests(199, { status: 'running', networks: [] })],
+  ['reads 300 for a node', reboot(), [fact('of 1 guest beyond')], manyGuests(298, { status: 'running', networks: [] })],
+  ['reads those of that node first',
+    reboot(), [risk('gateway', null, 'of 2000 g2000.'), fact('beyond')], gatewayOn('ovh1'),
+    manyGuests(300, { status: 'running', node: 'ovh2', networks: [] }), guest(2000, { status: 'running' }),
+    wired(103, { gateway: undefined }), wired(117, { gateway: undefined })],
+  ['reads nobody for a guest without a fixed address', stop(), NOTHING, wired(103, { ip: 'dhcp' }), off('ovh2')],
+  ['finds the address on a second card',
+    stop(), CUTS_OFF, behind103(), guest(103, { networks: [card('dhcp'), card('10.1.0.103/24')] })],
+  ['does not count a card without a bridge',
+    stop(), NOTHING, wired(103, { bridge: undefined }), behind103({ bridge: undefined })],
+  ['does not call it a pause where the guest is stopped too', [move(), stop()], CUTS_OFF, behind103()],
+  ['calls it a pause beside the drain of another node',
+    [move(), empty({ node: 'ovh4' })], [risk('gateway', 103, 'While it moves')], behind103()],
+  ['warns where HA stops a running guest', ha({ does: ['interrupts'] }), CUTS_OFF, behind103()],
+  ['warns of a stopped guest that is destroyed', destroy(), CUTS_OFF, behind103(), guest(103, { status: 'stopped' })],
+  ['does not warn where HA chooses, and all nodes have it',
+    [empty(), move({ target: undefined })], NOTHING, gatewayOn('ovh1', 'ovh2', 'ovh3', 'ovh4')],
+  ['does not count a guest with another gateway than the node',
+    reboot(), NOTHING, world({ addresses: { ovh1: ['10.1.0.2/24'] } })],
 ]);
 
 const byNode = (gateway: Record<string, string>) => config({ ct: { ...defaults.ct, gateway } });
@@ -130,6 +154,9 @@ table(leavesGatewayCheck, [
     recoverVm, [risk('leaves-gateway', 200, '10.1.0.1, and those on ovh3 10.2.0.1')], twoSites],
   ['does not within one site', recoverVm, NOTHING, oneSite],
   ['does not where its old node had none', recover({ vmid: 200, from: 'ovh4' }), NOTHING, twoSites],
+  ['goes by the address of the node that has failed',
+    recover({ from: 'ovh2' }), NOTHING, knownAs('10.1.0.1'), lostWith({ net0 })],
+  ['warns where that node only reboots', [reboot(), move()], leaves('leaves ovh1'), gatewayOn('ovh1')],
 ]);
 
 const bot = (parts: Partial<typeof BOT>) => around({ bot: { ...BOT, ...parts } });
@@ -167,6 +194,16 @@ const copyOf = (vmid: number, original: number) =>
   guest(vmid, { networks: [card('manual')], description: `CT ${original} as of today, restored for Alice by Bascule` });
 const manual = wired(117, { ip: 'manual' });
 const notAtBoot = guest(110, { onboot: false });
+const leases = answering({ containerInterfaces: async () => [{ name: 'eth0', addresses: ['10.1.0.117/24'] }] });
+const vms = all(guest(110, { type: 'qemu' }), guest(117, { type: 'qemu' }));
+const sameMac = all(wired(110, { mac: 'AA' }), wired(117, { mac: 'AA' }));
+/** With the three others of `fourNodes` and the twin, these are four more than are read. */
+const crowd = manyGuests(200, { networks: [] });
+const LIKELY = {
+  'its copy': { name: 'db-1-copy' },
+  'a sibling': { name: 'db-2' },
+  'a guest of its node': { node: 'ovh4' },
+};
 
 // biome-ignore format: this is a table
 table(sameAddressCheck, [
@@ -217,4 +254,54 @@ table(sameAddressCheck, [
     start110, NOTHING, twinOf(110),
     around({ previous: planWith({ risks: [{ code: 'other', vmid: 110, says: '' }] }) })],
   ['does not take an unread state of HA for none', start110, [fact('1 guest')], unanswered('haServices')],
+  ['does not mind the same address on another network', start110, NOTHING, wired(117, { tag: 2 })],
+  ['does not mind another MAC address', start110, NOTHING, wired(110, { mac: 'AA' }), wired(117, { mac: 'BB' })],
+  ['warns of an address that a container got by DHCP',
+    start110, clash(110, 'address 10.1.0.117'), wired(117, { ip: 'dhcp' }), leases],
+  ['compares no leases for a guest that asks for one itself',
+    start110, NOTHING, wired(110, { ip: 'dhcp' }), wired(117, { ip: 'dhcp' }), leases],
+  ['counts only the guest with the clash as no routine', [start110, start({ vmid: 190 })], clash(110), guest(190)],
+  ['does not count another run that stops that guest',
+    start110, NOTHING, stopped117(false), otherRun(stopStep({ node: 'ovh2', type: 'lxc', vmid: 117, name: '' }))],
+  ['counts another run that has HA start it',
+    start110, clash(110, 'another run'), stopped117(false),
+    otherRun(haStep('', '', addToHaCall({ type: 'lxc', vmid: 117 }, { state: 'started' }, undefined)))],
+  ['warns a copy whose original cannot be read',
+    start110, [risk('same-address', 110, 'may have the SAME ADDRESS', 'CT 117'), fact('1 guest'), noRoutine(110)],
+    copyOf(110, 117), off('ovh2')],
+  ['blames no boot for a shutdown, or for that of another node',
+    [powerOff(), reboot2, start110], [risk('same-address', 110, /^(?!.*boots)/), noRoutine(110)]],
+  ['reads nobody for a guest without a network', start110, NOTHING, guest(110, { networks: [] }), off('ovh2')],
+  ['does not warn a copy with a fixed address of its own', start110, NOTHING, copyOf(110, 117), twinOf(110), manual],
+  ['warns the copy of a VM whose address Proxmox does not know',
+    start110, [risk('same-address', 110, 'inside'), action('vm.start', 'disruptive', 110)], copyOf(110, 117), vms],
+  ['warns it where that of its original is unknown',
+    start110, [risk('same-address', 110, 'inside'), action('vm.start', 'disruptive', 110)], copyOf(110, 117),
+    twinOf(110), manual, vms],
+  ['does not where cloud-init sets the two apart', start110, NOTHING, copyOf(110, 117), twinOf(110), vms],
+  ['does not take a container for the original of a VM',
+    start110, NOTHING, copyOf(110, 117), guest(110, { type: 'qemu' })],
+  ['knows a new copy by the notes that it is given',
+    restore({ given: { onboot: '1', description: 'CT 117 as of today, restored for Alice by Bascule', net0: 'name=eth0,bridge=vmbr0,ip=manual' } }),
+    clash(150, 'its original'), manual],
+  ['warns of a rollback that HA starts', rollback({ vmid: 110 }), clash(110), notAtBoot, underHa(110)],
+  ['says nothing of a rollback to the same address',
+    [rollback({ vmid: 110 }), start110], NOTHING, notAtBoot, guest(110, { status: 'running' })],
+  ['warns of that for a guest that was off', [rollback({ vmid: 110 }), start110], clash(110), notAtBoot],
+  ['warns of the MAC address in a backup', replace(), clash(110, 'MAC address AA'), sameMac],
+  ['does not where the restore makes a new one', replace({ given: { unique: '1' } }), NOTHING, sameMac],
+  ['keeps the other cards of a backup', replace({ given: { net1: 'name=eth1,bridge=vmbr1' } }), clash(110)],
+  ['keeps the address of a VM whose card is given anew',
+    replace({ given: { net0: 'virtio,bridge=vmbr0' } }), clash(110),
+    guest(110, { networks: [{ name: 'net1' }, { ...taken[0]!, name: 'net0' }] })],
+  ['does not keep that of a container', replace({ given: { net0: 'name=eth0,bridge=vmbr0' } }), NOTHING],
+  ...Object.entries(LIKELY).map(([who, parts]): Row => [`reads ${who} first among many`, start110, [risk('same-address', 110, 'CT 2000'), fact('4 guests'), noRoutine(110)], twinOf(9), guest(110, { name: 'db-1', node: 'ovh4' }), crowd, guest(2000, { networks: [card('10.1.0.9/24')], ...parts })]),
+  ['reads its original first among many',
+    start110, [risk('same-address', 110, 'its original'), fact('4 guests'), noRoutine(110)], copyOf(110, 2000), crowd,
+    guest(2000, { node: 'ovh4', networks: [card('manual')] })],
+  ['finds a lease beside the second of two addresses',
+    start110, clash(110), guest(110, { networks: [{ ...card('10.9.0.1/24'), bridge: 'vmbr1' }, ...taken] }),
+    wired(117, { ip: 'dhcp' }), leases],
+  ['warns where one of two changes has HA start it',
+    [ha({ vmid: 110, how: 'add' }), stop({ vmid: 110, how: 'reboot' })], clash(110), notAtBoot],
 ], twinOf(117));

@@ -5,13 +5,15 @@ import { nodeSpareCheck } from '../../../handlers/checks/node-spare.ts';
 import { startsAtBootCheck } from '../../../handlers/checks/starts-at-boot.ts';
 import { unplannedGuestsCheck } from '../../../handlers/checks/unplanned-guests.ts';
 import type { CephSummary } from '../../../src/core/ceph.ts';
+import type { OfferedTemplate } from '../../../src/core/cluster.ts';
 import type { NextBoot } from '../../../src/core/node-updates.ts';
+import { downloadTemplateStep } from '../../../src/core/operations/downloads.ts';
 import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
 import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import { startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
 import { replaceStep } from '../../../src/core/operations/guest/restore.ts';
 import { nodePowerStep } from '../../../src/core/operations/node/power.ts';
-import { empty, maintenance, move, powerOff, reboot, stop, update } from './changes.ts';
+import { backUp, empty, maintenance, move, powerOff, reboot, stop, update } from './changes.ts';
 import {
   all,
   drained,
@@ -72,6 +74,7 @@ table(nodeMissedCheck, [
   ['does not let it go on while another node is off',
     reboot(), refused('conflict', 'ovh4 is unreachable', '"needs":["ovh4"]'), inTurn, off('ovh4')],
   ['lets it reboot the node that it has emptied', reboot(), NOTHING, inTurn, drained('ovh1')],
+  ['does not take the node itself for another that is off', reboot(), NOTHING, inTurn, off('ovh1')],
 ]);
 
 const wiki = { node: 'ovh2', type: 'lxc', vmid: 117, name: 'wiki' } as const;
@@ -105,6 +108,9 @@ table(nodeBusyCheck, [
   ['does not wait for work on other nodes', reboot(), NOTHING, otherRun(moveTo('ovh3'), startStep(wiki))],
   ['does not wait for the starts after a reboot',
     reboot(), NOTHING, otherRun(nodePowerStep('ovh1', 'reboot', {}), startStep(metabase))],
+  ['does not wait for a download here',
+    reboot(), NOTHING,
+    otherRun(downloadTemplateStep('ovh1', 'local', { file: 'a', from: 'b', name: 'a' } as OfferedTemplate))],
 ]);
 
 const goesDown = stop({ how: 'with-node' });
@@ -135,6 +141,7 @@ table(unplannedGuestsCheck, [
   ['does not let HA overwrite what only the node has',
     [endMaintenance, move({ target: 'ovh1' })], refused('conflict', 'delete what only ovh1 has'), inMaintenance,
     guest(103, { node: 'ovh3' }), ruled(103, { ovh1: 2 }), itsJob({ source: 'ovh3', target: 'ovh1', disabled: true })],
+  ['does not take another change of the guest for its move', [empty(), backUp()], STAYS],
 ]);
 
 // biome-ignore format: this is a table

@@ -1,8 +1,9 @@
 import { canRunThereCheck } from '../../../handlers/checks/can-run-there.ts';
 import { haCanStartCheck } from '../../../handlers/checks/ha-can-start.ts';
 import { stopStep } from '../../../src/core/operations/guest/power.ts';
-import { GIB } from '../../support/views/fake-cluster-reader.ts';
+import { GIB, job } from '../../support/views/fake-cluster-reader.ts';
 import {
+  BACKUP_OF_110,
   create,
   empty,
   giveBack,
@@ -30,6 +31,7 @@ import {
   preferring,
   ruled,
   ssh,
+  unanswered,
   underHa,
   world,
 } from './given.ts';
@@ -57,6 +59,12 @@ const everywhere = noBridge('ovh1', 'ovh2', 'ovh3', 'ovh4');
 /** ovh2 has 64 GiB, and CT 103 brings 4 GiB. */
 const promised = (bytes: number) => guest(117, { memoryTotal: bytes });
 const nearlyFull = node('ovh2', { memoryUsed: 62 * GIB });
+const in2Maintenance = node('ovh2', { hastate: 'maintenance' });
+const fourGiB = { memory: '4096' };
+const newVm = create({ ...on2, type: 'qemu', given: fourGiB });
+const start150 = start({ ...on2, vmid: 150 });
+const snippets = [{ key: 'hookscript', volid: 'local:snippets/a', storage: 'local' }] as const;
+const backupWithScript = world({ archived: { [BACKUP_OF_110]: { setup: { snippets } } } });
 
 // biome-ignore format: this is a table
 table(canRunThereCheck, [
@@ -108,6 +116,47 @@ table(canRunThereCheck, [
     restore(on2), [risk('may-not-start', null, 'no bridge vmbr0')], everywhere],
   ['does not where it is to be started', [restore(on2), start({ ...on2, vmid: 150 })], NO_BRIDGE, everywhere],
   ['does not in the place of a guest', replace(), refused('conflict', 'ovh1 has no bridge'), everywhere],
+  ['passes on the advice of the obstacle',
+    move(), refused('conflict', 'Next: free memory on ovh2'), node('ovh2', { memoryUsed: 64 * GIB })],
+  ['counts a node as back that the plan returns', [giveBack(on2), move()], NOTHING, underHa(103), in2Maintenance],
+  ['counts one as back whose maintenance it ends',
+    [maintenance({ ...on2, enable: false }), move()], NOTHING, underHa(103), in2Maintenance],
+  ['does not for the return of another node',
+    [giveBack({ node: 'ovh4' }), maintenance({ node: 'ovh4', enable: false }), move()],
+    refused('conflict', 'HA starts nothing on ovh2'), underHa(103), in2Maintenance],
+  ['counts a node as away whose maintenance the plan begins',
+    [maintenance(on2), move()], refused('conflict', 'HA starts nothing on ovh2'), underHa(103)],
+  ['leaves the rules of HA to HA where that moves it', move(), NOTHING, underHa(103), in2Maintenance, byHa()],
+  ['warns that HA moves it back',
+    move(), [risk('ha-failback', 103, 'ovh4')], ruled(103, { ovh4: 2, ovh1: 1, ovh2: 1 }), off('ovh4')],
+  ['does not in a plan for a whole node',
+    [empty(), move()], NOTHING, ruled(103, { ovh4: 2, ovh1: 1, ovh2: 1 }), off('ovh4')],
+  ['keeps other warnings in such a plan',
+    [empty(), move()], [risk('snippet', 103)], guest(103, { snippets }), unanswered('contents')],
+  ['adds up the memory only of its targets', [empty(), move({ target: 'ovh4' })], NOTHING, promised(65 * GIB)],
+  ['says that a recovered container needs a device',
+    recover(), [risk('tied-to-node', 103, 'dev0')], lost({ dev0: '/dev/ttyUSB0' })],
+  ['says that a recovered VM needs a card of its node',
+    recover({ vmid: 200, from: 'ovh3', target: 'ovh4' }), [risk('tied-to-node', 200, 'hostpci0')],
+    lost({ hostpci0: '01:00.0', net0: 'virtio,bridge=vmbr0' })],
+  ['keeps the code of another warning of a recovery',
+    recover(), [risk('memory-tight', 103)], lost(), node('ovh3', { memoryUsed: 62 * GIB })],
+  ['starts no new VM without free memory', [newVm, start150], refused('conflict', 'has 2 GiB free'), nearlyFull],
+  ['makes one that is not started', [newVm, start()], NOTHING, nearlyFull],
+  ['starts a new container all the same', [create({ ...on2, given: fourGiB }), start150], NOTHING, nearlyFull],
+  ['warns where a restored one is started',
+    [restore({ ...on2, given: fourGiB }), start150], [risk('memory-tight', null)], nearlyFull],
+  ['counts the memory that a replaced VM gives back',
+    [replace({ ...on2, vmid: 117, type: 'qemu', given: fourGiB }), start({ ...on2, vmid: 117 })], NOTHING, nearlyFull],
+  ['restores nothing without a right, on whichever node',
+    restore({ ...on2, given: card }), refused('no-privilege'),
+    world({ permissions: { '/': ['Sys.Audit', 'SDN.Audit'] } })],
+  ['restores a new guest without its hook script', restore(), NOTHING, backupWithScript, unanswered('contents')],
+  ['warns of that script for a restore in place',
+    replace(), [risk('snippet', 110)], backupWithScript, unanswered('contents'),
+    guest(110, { snippets: [{ ...snippets[0]!, volid: 'local:snippets/b' }] })],
+  ['does not where the guest uses it there today',
+    replace(), NOTHING, backupWithScript, unanswered('contents'), guest(110, { snippets })],
 ], mayUseNetworks);
 
 const add = ha({ how: 'add' });
@@ -149,4 +198,16 @@ table(haCanStartCheck, [
   ['follows a guest into a group',
     [haRule({ home: preferring(withReplica, true), vmids: undefined }), ha({ group: 'web' })], NOTHING, underHa(103)],
   ['shows no details of a hidden guest', add, [risk('ha-no-disks', 103, /^A guest that you may not see/)], hidden(103)],
+  ['prefers a paused job to another for its advice',
+    add, refused('conflict', 'only ovh4 may still have'),
+    world({ jobs: [job('103-0', 'ovh1', 'ovh3'), job('103-1', 'ovh1', 'ovh4', { disabled: true })] }),
+    noBridge('ovh3')],
+  ['does not take the job of another guest for its own',
+    add, refused('conflict', 'target:ovh2'), world({ jobs: [job('110-0', 'ovh1', 'ovh4')] })],
+  ['proposes no replication where that is not what lacks',
+    add, refused('conflict', /^(?!.*replication add)/), noBridge('ovh3')],
+  ['refuses only the guest that is new to HA',
+    [ha({ state: 'started' }), ha({ how: 'add', vmid: 110 })], refused('conflict', 'vmid:110'), alone, underHa(103)],
+  ['ends no failover of a guest that HA has ignored',
+    [rule({ ovh1: 1 }), ha({ state: 'started' })], NOTHING, underHa(110), underHa(103, { requested: 'ignored' })],
 ], mayUseNetworks);

@@ -5,10 +5,10 @@ import { rootOnlyCheck } from '../../../handlers/checks/root-only.ts';
 import type { ArchivedDisk } from '../../../src/core/backups.ts';
 import type { Grant } from '../../../src/core/kept-records.ts';
 import { grantEntry, granted } from '../../support/views/fake-access.ts';
-import { type FakeWorld, GIB, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { backup, type FakeWorld, GIB, NOW } from '../../support/views/fake-cluster-reader.ts';
 import { zfsOf, zfsSnapshot } from '../../support/views/fake-nodes.ts';
 import { BACKUP_OF_110, destroy, recover, replace, restore, rollback, start } from './changes.ts';
-import { around, disks, guest, ssh, storage, unanswered, world } from './given.ts';
+import { around, disks, guest, off, ssh, storage, unanswered, world } from './given.ts';
 import { NOTHING, note, type Row, refused, risk, table } from './table.ts';
 
 const holds = (parts: NonNullable<FakeWorld['archived']>[string]) => world({ archived: { [BACKUP_OF_110]: parts } });
@@ -43,6 +43,9 @@ table(rootOnlyCheck, [
     vmCopy, refused('no-privilege', 'on /mapping/hwrng'), holds({ hardwareRandom: true })],
   ['looks at the devices of a VM that is replaced',
     replace({ type: 'qemu' }), refused('no-privilege', 'usb0'), device('usb0'), guest(110, { unprivileged: false })],
+  ['has a way back for an unprivileged container', replace(), NOTHING],
+  ['takes no restore in place for a copy, whatever its notes say',
+    replace({ given: { description } }), refused('no-privilege', /--force 1 \{/), privileged],
 ]);
 
 const line = (key: string, value = 'x') => ({ key, value });
@@ -51,7 +54,7 @@ const idMap = line('lxc.idmap', 'u 0 100000 1000');
 const dropped = (...words: (string | RegExp)[]) => risk('raw-lines', 150, ...words);
 const mounting = (value: string) => lines(line('lxc.mount.entry', value));
 const DATA = [
-  '/tank srv none bind',
+  '/tank srv none bind,create=dir',
   '/devices srv none rbind',
   '/srv/dev srv none bind',
   '/dev/sdb srv ext4 rw',
@@ -146,7 +149,9 @@ const [EARLY, LATE] = [{ until: '20270101T000000Z' }, { until: '20270201T000000Z
 const replicas = (...hours: number[]) =>
   ssh({ zfsSnapshots: async () => zfsOf(hours.map((age) => zfsSnapshot('__replicate_103-0_1__', age))) });
 const VOLID = 'backups:backup/vzdump-lxc-103-2026_11_15-09_02_11.tar.zst';
-const backedUp = world({ backups: [{ vmid: 103, volid: VOLID, storage: 'backups', at: TAKEN / 1000, size: 1 }] });
+const backedUp = world({
+  backups: [backup(103, 1), { vmid: 103, volid: VOLID, storage: 'backups', at: TAKEN / 1000, size: 1 }],
+});
 const copyOf103 = restore({ backup: VOLID });
 
 // biome-ignore format: this is a table
@@ -191,4 +196,18 @@ table(oldAccessCheck, [
     copyOf103, [risk('access-returns', 150, 'nobody granted'), CHECKED], backedUp, history([[BEFORE, {}]])],
   ['does not for a copy that is destroyed again',
     [copyOf103, destroy({ vmid: 150 })], NOTHING, backedUp, history([[BEFORE, {}]])],
+  ['says nothing where sudo stays', rollback(), NOTHING, changed({ sudo: true }, { sudo: true })],
+  ['warns although another guest is destroyed',
+    [rollback(), destroy({ vmid: 110 })], [BACK, CHECKED], held(BEFORE, AFTER)],
+  ['says of each person whether that had sudo',
+    rollback(), [risk('access-lost', 103, ': alice, bob (sudo).'), CHECKED],
+    history([[AFTER, {}], [AFTER, { person: 'bob', user: 'bob', sudo: true }], [AFTER, { person: 'bob', user: 'bob2' }]])],
+  ['does not take one account of a person for another',
+    rollback(), [LOST, CHECKED], history([[BEFORE, {}], [AFTER, { user: 'second' }]])],
+  ['warns that access is lost where the backup is of another guest',
+    replace({ backup: VOLID }), [risk('access-lost', 110), CHECKED], backedUp,
+    history([[BEFORE, { vmid: 110, identity: 'BC:24:11:00:01:10' }]])],
+  ['warns that it is lost in a recovery', recover(), [LOST, CHECKED], history([[AFTER, {}]]), replicas(5), off('ovh1')],
+  ['calls a guest that gets its own number back no copy',
+    restore({ vmid: 103, backup: VOLID }), [BACK, CHECKED], backedUp, held(BEFORE, AFTER)],
 ]);

@@ -44,6 +44,8 @@ table(sizesFitCheck, [
   ['warns of a MiB more than that', memory(45 * 1024 + 1), SHORT],
   ['warns of all memory of the node', memory(64 * 1024), SHORT],
   ['refuses a MiB more than the node has', memory(64 * 1024 + 1), refused('conflict', '64 GiB memory in all')],
+  ['goes by the node of the guest',
+    set(200, { cores: 5 }), refused('conflict', 'ovh3 has 4 cores'), node('ovh3', { cores: 4 })],
 ]);
 
 const vmMemory = (mib: number) => set(200, { memory: mib });
@@ -87,6 +89,8 @@ table(vmLayoutCheck, [
     vmMemory(1002), refused('conflict', 'huge pages of 2 MiB', 'memory:1004'),
     vmHas({ numa: '1', sockets: '2', hugepages: '2' })],
   ['says nothing of a container', memory(512), NOTHING, world({ settings: { 103: { balloon: { now: '1024' } } } })],
+  ['minds that hotplug only where the memory changes',
+    set(200, { cores: 2 }), NOTHING, vmHas({ ...hotplug, hotplug: { now: 'memory', next: 'disk' }, memory: '1600' })],
 ]);
 
 const fiveCores = set(200, { cores: 5 });
@@ -116,6 +120,10 @@ table(sizesForHaCheck, [
     vmMemory(2049), UNKNOWN, unknownSize({ memoryTotal: undefined })],
   ['does not where nothing grows',
     set(200, { cores: 1, sockets: 2, memory: 2048 }), NOTHING, unknownSize({ cores: undefined })],
+  ['goes by the rule of this guest', fiveCores, NOTHING, ruled(103, { ovh2: 1 }), ruled(200, { ovh4: 1 }, true)],
+  ['takes more sockets for growth', set(200, { sockets: 2 }), UNKNOWN, unknownSize({ cores: undefined })],
+  ['takes fewer for none',
+    set(200, { sockets: 1 }), NOTHING, vmHas({ sockets: '2' }), unknownSize({ cores: undefined })],
 ], underHa(200), node('ovh2', { cores: 4, memoryTotal: 4 * GIB }));
 
 const pending = { cores: { now: '2', next: '4' } };
@@ -142,4 +150,10 @@ table(pendingSettingsCheck, [
     vmHas({ mp10: { now: '1', next: '2' }, mp2: { next: '1' }, balloon: { next: '512' }, vcpus: { now: '1', next: '2x' } })],
   ['names the guests that cannot be read',
     [stop(), start(off110)], [note('CT 103 robotoff', 'CT 110 metabase have')], off('ovh1')],
+  ['does not for a VM that moves alive', move(), NOTHING, guest(103, { type: 'qemu' })],
+  ['does not for a VM that wakes from hibernation', start(off110), NOTHING, guest(110, { vmstate: 'a:state' })],
+  ['names one that is removed',
+    stop({ vmid: 200 }), [risk('pending-settings', 200, '[cores removed]')],
+    vmHas({ cores: { now: '2', next: null } })],
+  ['names the one guest that cannot be read', stop(), [note('CT 103 robotoff has')], off('ovh1')],
 ], world({ settings: { 103: pending, 110: pending } }));

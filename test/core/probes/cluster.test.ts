@@ -1,6 +1,6 @@
 import type { CephSummary } from '../../../src/core/ceph.ts';
 import { failure, guest, itsJob, node, off, storage, unanswered, underHa, world } from '../../checks/tables/given.ts';
-import { fourNodes, GIB } from '../../support/views/fake-cluster-reader.ts';
+import { fourNodes, GIB, job } from '../../support/views/fake-cluster-reader.ts';
 import {
   api,
   apiFails,
@@ -33,6 +33,9 @@ table([
   ['is absent after one failed replication', settled, is('absent', 'fails: 103-0'), failing(1)],
   ['does not mind a job that the plan does not name', { ...settled, jobs: ['117-0'] }, is('done'), failing(1)],
   ['does not mind another job of that guest', settled, is('done'), failing(1, '103-1')],
+  ['looks at each of two jobs',
+    { ...settled, jobs: ['103-0', '117-0'] }, is('absent', 'fails: 103-0'), failing(1),
+    ({ world }) => world.jobs.push(job('117-0', 'ovh2', 'ovh3'))],
   ['does not wait for a disabled job', settled, is('done'), failing(1), itsJob({ disabled: true })],
   ['does not wait for one that is being removed', settled, is('done'), failing(1), itsJob({ removing: true })],
   ['does not take an unread state for a good one', settled, UNANSWERED, unanswered('replicationState', 'ovh1')],
@@ -118,7 +121,11 @@ table([
     awaits, is('done'), left, underHa(117, { requested: 'stopped' }), down117],
   ['does not wait for one that the plan does not name', spare, is('done'), left, underHa(117), down117],
   ['gives up with HA', awaits, is('absent', 'HA gave up', gaveUp), left, underHa(117, { crmState: 'error' }), down117],
+  ['gives up with HA on one of two',
+    { ...spare, arrive: [103, 117] }, is('absent', '', gaveUp), left, underHa(103, { crmState: 'migrate' }),
+    underHa(117, { crmState: 'error' }), down117],
   ['waits in a maintenance for the guests of HA', byHa, is('absent', 'still on'), inMaintenance, underHa(103)],
+  ['goes by the maintenance of this node', { ...byHa, node: 'ovh4' }, is('absent', 'has not begun'), inMaintenance],
   ['does not for other guests', byHa, is('done'), inMaintenance],
   ['does not for one that HA has given up', byHa, is('done'), inMaintenance, underHa(103, { crmState: 'error' })],
   ['is absent until HA has begun that maintenance',
@@ -150,6 +157,7 @@ function silentFor(times: number): Given {
 // biome-ignore format: this is a table
 table([
   ['is done once the node is off', powered('off'), is('done'), off('ovh1')],
+  ['does not go by another node', powered('off', { node: 'ovh2' }), is('absent'), off('ovh1')],
   ['is absent while it is up', powered('off'), is('absent', 'still up')],
   ['takes a single node for off after three silent tries', powered('off', { sole: true }), is('done'), silentFor(3)],
   ['does not after two', powered('off', { sole: true }), is('absent'), silentFor(2)],
