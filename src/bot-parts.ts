@@ -15,6 +15,7 @@ import type { Github } from './core/github.ts';
 import type { KubernetesConnection } from './core/kubernetes.ts';
 import type { Log } from './core/log.ts';
 import type { SshConnection } from './core/nodes.ts';
+import { withOldProgramGuard } from './core/old-programs/volume-guard.ts';
 import type { PbsConnection } from './core/pbs.ts';
 import type { PolicyJudge } from './core/policy.ts';
 import type { Schedule } from './core/schedule.ts';
@@ -30,7 +31,6 @@ import { EmergencyOverride } from './requests/emergency-override.ts';
 import { RequestMessages } from './requests/messages.ts';
 import { Planning, type PlanningParts } from './requests/planning.ts';
 import { Requests } from './requests/requests.ts';
-import { withOldProgramGuard } from './runs/old-node-programs.ts';
 
 /** What a bot is built from. When it stops, it closes the chats, the connections, the second factors and the store. */
 export interface BotParts {

@@ -1,9 +1,9 @@
 import { Failed } from '../../src/core/failure.ts';
 import type { NodeProgramInfo, NodeRequest, NodeRequestLimits } from '../../src/core/nodes.ts';
+import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { parseVerbAnswer } from '../../src/core/verbs/index.ts';
-import { releasedAgent } from './agent/released.ts';
 import { readNodeResult } from './answer.ts';
 import { downloadOpener, explainBrokenUpload, readDownload } from './archive-stream.ts';
 import { ChannelQueue } from './channel-queue.ts';

@@ -1,18 +1,17 @@
 import { randomBytes } from 'node:crypto';
 import { awaitAnswer } from '../../src/core/bystanders.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import { Failed, fail } from '../../src/core/failure.ts';
+import { fail } from '../../src/core/failure.ts';
 import type { FilePath, NodeProgramTransport, NodeReader } from '../../src/core/nodes.ts';
+import { programAbilities } from '../../src/core/old-programs/abilities.ts';
+import { askKnownQuestions } from '../../src/core/old-programs/questions.ts';
+import { withReasonOfReleasedUser } from '../../src/core/old-programs/reasons.ts';
+import { withoutUntrustedHashes } from '../../src/core/old-programs/untrusted-hashes.ts';
+import { ProgramVersions } from '../../src/core/old-programs/version-cache.ts';
 import { fillPlaceholders, type Json } from '../../src/core/plan.ts';
-import type { NodeAnswer, NodeQuestions } from '../../src/core/systems.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { NODE_VERBS } from '../../src/core/verbs/index.ts';
-import { ProgramVersions } from './program-versions.ts';
-import { withReasonOfReleasedUser } from './released-reasons.ts';
-import { withoutUntrustedHashes } from './untrusted-hashes.ts';
 import { nodeUpdateReader, type ReadVerb } from './update-answers.ts';
-
-const TOO_OLD = 'the program on the node is too old: update it with bascule node update';
 
 const MiB = 1024 * 1024;
 const READ_LIMITS = {
@@ -35,8 +34,7 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     awaitAnswer({ cluster, node, isOverSsh: true, ping: () => greet(node) }, ask);
   const hello = (node: string) => withinDeadline(node, () => greet(node));
   const versions = new ProgramVersions(async (node) => (await greet(node)).version, clock, withinDeadline);
-  const isVersion13OrLater = (node: string) => versions.isAtLeast(node, '1.3');
-  const isVersion15OrLater = (node: string) => versions.isAtLeast(node, '1.5');
+  const can = programAbilities(versions);
   const read: ReadVerb = async (node, verb, args, options = {}) => {
     const { subject, shows = subject, seconds: own } = NODE_VERBS[verb];
     const seconds = options.seconds ?? (typeof own === 'number' ? own : READ_LIMITS.seconds);
@@ -55,34 +53,22 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
       sent: 'refused',
     });
   };
-  /** An older program refuses the whole call for one question that it does not know, so the others are asked again. */
-  async function askQuestions(node: string, ask: NodeQuestions): Promise<Readonly<Record<string, NodeAnswer>>> {
-    try {
-      return (await read(node, 'system.facts', { ask })).answers;
-    } catch (error) {
-      if (!(error instanceof Failed)) throw error;
-      const { reason, about: unknown = '' } = error.failure;
-      if (reason !== 'unknown-question' || !Object.hasOwn(ask, unknown)) throw error;
-      const { [unknown]: _, ...others } = ask;
-      const answers = Object.keys(others).length > 0 ? await askQuestions(node, others) : {};
-      return { ...answers, [unknown]: { state: 'refused', why: TOO_OLD } };
-    }
-  }
   return {
     has: (node) => ssh?.has(node) ?? false,
     hello,
-    ...nodeUpdateReader(read, versions),
+    ...can.ofReader,
+    ...nodeUpdateReader(read, can),
     zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }),
     users: async (node, vmid, seconds) =>
       (await read(node, 'ct.users', { vmid }, { seconds })).users.map(withReasonOfReleasedUser),
     async accounts(node, vmid, login, seconds) {
       requireAccess(node, 'the accounts and keys inside containers');
-      const more = (await versions.isAtLeast(node, '1.9')) && { homes: true, ...(login !== undefined && { login }) };
+      const more = (await can.looksAtHomesAndSshd(node)) && { homes: true, ...(login !== undefined && { login }) };
       const found = await read(node, 'ct.users', { vmid, ...more }, { seconds });
       return { ...found, users: found.users.map(withReasonOfReleasedUser) };
     },
     async accessSupport(node) {
-      if (!(await versions.isAtLeast(node, '1.9'))) return 'old';
+      if (!(await can.looksAtHomesAndSshd(node))) return 'old';
       return (await hello(node)).verbs.includes('ct.ssh.prepare') ? 'installs' : 'looks';
     },
     jumpKeys: async (node, account) => (await read(node, 'jump.keys', { user: account })).keys,
@@ -90,14 +76,14 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     ports: async (node, vmid) => (await read(node, 'ct.ports', { vmid })).ports,
     unitLog: (node, asked) => read(node, 'unit.log', { ...asked }),
     logins: (node) => read(node, 'node.logins', {}),
-    systemFacts: askQuestions,
+    systemFacts: (node, questions) =>
+      askKnownQuestions(questions, async (ask) => (await read(node, 'system.facts', { ask })).answers),
     lostGuest: (node, guest) => read(node, 'guest.lost', { ...guest }),
     webSites: (node, vmid) => read(node, 'proxy.sites', { vmid }),
-    takesAnySite: (node) => versions.isAtLeast(node, '1.7'),
     checkReach: (node, asked) => read(node, 'proxy.reach', { ...asked }),
     async versions(node, vmid, path, volume) {
       const found = await read(node, 'file.versions', fileArgs(vmid, path, volume));
-      return withoutUntrustedHashes(found, () => isVersion15OrLater(node));
+      return withoutUntrustedHashes(found, () => can.hashesEveryVersion(node));
     },
     openVersion: (node, vmid, path, from) => read(node, 'file.versions', { vmid, ...path, from }),
     stat: (node, vmid, path, from, volume) => read(node, 'file.stat', { ...fileArgs(vmid, path, volume), from }),
@@ -106,12 +92,6 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
       const args = { ...fileArgs(vmid, path, volume), from, list: true };
       return (await read(node, 'file.stat', args)).below ?? undefined;
     },
-    restrictsCopiesToRoot: isVersion13OrLater,
-    undoChecksFolders: isVersion15OrLater,
-    reportsNodeTies: isVersion13OrLater,
-    knowsStorages: isVersion15OrLater,
-    opensBindMounts: isVersion15OrLater,
-    opensAnyStorage: (node) => versions.isAtLeast(node, '1.9'),
     measureArchive: (node, args) => read(node, 'file.pack', args),
     async *streamArchive(node, args) {
       const access = requireAccess(node, 'what a replica holds');

@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { chmodSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { releasedAgent } from '../../adapters/ssh/agent/released.ts';
-import { reasonOfReleasedFailure, withReasonOfReleasedUser } from '../../adapters/ssh/released-reasons.ts';
+import { releasedAgent } from '../../src/core/old-programs/releases.ts';
+import { reasonOfReleasedFailure, withReasonOfReleasedUser } from '../../src/core/old-programs/reasons.ts';
 import { allow, eachTestHasBoth, real } from './both.ts';
 import { hasHistory, releasedProgram } from './released.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { releasedAgent } from '../../adapters/ssh/agent/released.ts';
+import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import { FORCED_COMMAND } from '../../adapters/ssh/forced-command.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
 import { translateShellHabit } from '../../handlers/aliases.ts';

@@ -1,6 +1,6 @@
 import type { NodeAllowances } from '../../../src/core/node-allowances.ts';
 import type { NextBoot } from '../../../src/core/node-updates.ts';
-import { isVersionBefore } from '../../../src/core/program-version.ts';
+import { isVersionBefore } from '../../../src/core/old-programs/version.ts';
 import type { RawVerbAnswer, VerbArgs, VerbName } from '../../../src/core/verbs/index.ts';
 import type { EffectLog } from '../cluster/faults.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';

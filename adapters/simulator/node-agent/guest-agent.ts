@@ -1,5 +1,5 @@
 import { isAmongGuests } from '../../../src/core/node-allowances.ts';
-import { isVersionBefore } from '../../../src/core/program-version.ts';
+import { isVersionBefore } from '../../../src/core/old-programs/version.ts';
 import { NODE_VERBS, type VerbName } from '../../../src/core/verbs/index.ts';
 import { allowVmsLine } from '../../../src/core/vm-allowance.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';

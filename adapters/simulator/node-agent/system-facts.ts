@@ -1,4 +1,4 @@
-import { isVersionBefore } from '../../../src/core/program-version.ts';
+import { isVersionBefore } from '../../../src/core/old-programs/version.ts';
 import { backupsQuestions } from '../systems/backups.ts';
 import { configsQuestions } from '../systems/configs.ts';
 import { drivesQuestions } from '../systems/drives.ts';

@@ -1,4 +1,4 @@
-import { isVersionBefore } from '../../../src/core/program-version.ts';
+import { isVersionBefore } from '../../../src/core/old-programs/version.ts';
 import { archiveVerbs } from './archive.ts';
 import { backupJobVerbs } from './backup-jobs.ts';
 import { backupScheduleVerbs } from './backup-schedules.ts';

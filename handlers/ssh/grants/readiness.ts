@@ -3,13 +3,13 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { LoginFacts, SshNeed } from '../../../src/core/guest-logins.ts';
 import type { CtUser, GuestAccounts } from '../../../src/core/nodes.ts';
+import { planUidSteps } from '../../../src/core/old-programs/uid-placeholders.ts';
 import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { commandText } from '../../../src/core/text/card-text.ts';
 import { capitalize } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { kindAndVmid } from './granted-guest.ts';
 import { type PlannedGrant, SSH_PORT } from './key-lines.ts';
-import { planUidSteps } from './placeholders.ts';
 import { howToAllowInstalls, nameSshNeeds, prepareSshStep } from './prepare-step.ts';
 
 /** Before anybody approves a grant, this file finds out whether its login would work, and what must be done first. */

@@ -1,5 +1,6 @@
 import { GRANT_RECORDS, type Grant, grantKey } from '../../../src/core/kept-records.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
+import { withPlaceholder } from '../../../src/core/old-programs/uid-placeholders.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/operations/node-verb.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import { isRecordWrite, type Json, type PlannedStep } from '../../../src/core/plan.ts';
@@ -17,7 +18,6 @@ import {
   toGrantRecord,
   toPlannedGrant,
 } from './key-lines.ts';
-import { withPlaceholder } from './placeholders.ts';
 
 export { linuxAccountName, whyNotAccountName } from '../accounts/names.ts';
 export * from './key-lines.ts';

@@ -18,6 +18,7 @@ import { makeLog } from '../../core/log.ts';
 import { describeVoteCount, isSingleNode } from '../../core/membership.ts';
 import { siteConnector } from '../../core/network/connectors.ts';
 import { allowancesOfNode } from '../../core/node-allowances.ts';
+import { volumeFindings } from '../../core/old-programs/volume-findings.ts';
 import { withoutReplicationPrivileges, withPrivilegesOfSite } from '../../core/operations/privileges.ts';
 import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
 import { describeUntriedPve, UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
@@ -42,7 +43,6 @@ import { siteChecks } from './sites.ts';
 import { storeAndKeyChecks } from './store.ts';
 import { systemdChecks } from './systemd.ts';
 import { vnetFindings } from './vnets.ts';
-import { volumeFindings } from './volumes.ts';
 
 /** Runs `bascule doctor`, which prints a line for each thing the bot relies on. Resolves false when one is wrong. */
 export async function runDoctor(file: string, report: (line: string) => void = print): Promise<boolean> {

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256, nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
-import { releasedAgent } from '../../../adapters/ssh/agent/released.ts';
+import { releasedAgent } from '../../../src/core/old-programs/releases.ts';
 import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
 import { type NodeProgramTransport, openSsh } from '../../../adapters/ssh/index.ts';
 import { systemClock } from '../../../src/core/clock.ts';

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { nodeUpdateReader } from '../../../adapters/ssh/update-answers.ts';
 import type { NodeUpdates } from '../../../src/core/node-updates.ts';
+import { programAbilities } from '../../../src/core/old-programs/abilities.ts';
 import { parseVerbAnswer } from '../../../src/core/verbs/index.ts';
 import { answerOf, planOf, refusalOf } from '../../support/views/call-command.ts';
 import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
@@ -47,9 +48,10 @@ test('another major version of Ceph is refused also where the program 1.7.0 sees
   const offering = (name: string) => {
     const install = [{ name, from: '18.2.7-pve1', to: '19.2.3-pve1', security: false }];
     const { needrestart: _, missingSuites: __, ...oldAnswer } = waitingUpdates({ install });
-    const reader = nodeUpdateReader(async (_node, verb) => parseVerbAnswer(verb, oldAnswer).data as never, {
-      isAtLeast: async () => false,
-    });
+    const reader = nodeUpdateReader(
+      async (_node, verb) => parseVerbAnswer(verb, oldAnswer).data as never,
+      programAbilities({ isAtLeast: async () => false }),
+    );
     return { nodes: fakeNodes(['ovh1'], { ...reader, dryRun: async () => ({ would: [] }) }) };
   };
   const wanted = { node: 'ovh1', reboot: 'no' };

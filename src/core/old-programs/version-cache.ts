@@ -1,6 +1,6 @@
-import type { Clock } from '../../src/core/clock.ts';
-import { isVersionBefore } from '../../src/core/program-version.ts';
-import { toMs } from '../../src/core/time-units.ts';
+import type { Clock } from '../clock.ts';
+import { toMs } from '../time-units.ts';
+import { isVersionBefore } from './version.ts';
 
 /** This is long enough for all reads of one command. */
 const CACHE_MS = toMs(30);

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { volumeFindings } from '../../src/cli/doctor/volumes.ts';
-import type { NodeWriter } from '../../src/core/nodes.ts';
-import { withOldProgramGuard } from '../../src/runs/old-node-programs.ts';
-import { fakeView, fourNodes } from '../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../support/views/fake-nodes.ts';
-import { looseCall } from '../support/views/node-run.ts';
+import { volumeFindings } from '../../../src/core/old-programs/volume-findings.ts';
+import type { NodeWriter } from '../../../src/core/nodes.ts';
+import { withOldProgramGuard } from '../../../src/core/old-programs/volume-guard.ts';
+import { fakeView, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { looseCall } from '../../support/views/node-run.ts';
 
 const DISK = 'rpool/data/subvol-103-disk-0';
 const COPY = 'rpool/backup/subvol-103-disk-0';

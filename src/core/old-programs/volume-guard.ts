@@ -1,7 +1,8 @@
-import type { ClusterConnection } from '../core/cluster.ts';
-import { Failed, fail } from '../core/failure.ts';
-import type { NodeReader, NodeWriter, SshConnection } from '../core/nodes.ts';
-import type { NodeCall, NodeSource } from '../core/plan.ts';
+import type { ClusterConnection } from '../cluster.ts';
+import { Failed, fail } from '../failure.ts';
+import type { NodeReader, NodeWriter, SshConnection } from '../nodes.ts';
+import type { NodeCall, NodeSource } from '../plan.ts';
+import { parseZfsVolid } from '../pve/zfs-volumes.ts';
 import {
   correctOldZfsListing,
   findVolumeAmbiguity,
@@ -10,8 +11,7 @@ import {
   readOldZfsListing,
   readOldZfsListingByFiles,
   unlistedDatasets,
-} from '../core/pve/old-zfs-listing.ts';
-import { parseZfsVolid } from '../core/pve/zfs-volumes.ts';
+} from './zfs-listing.ts';
 
 /**
  * Keeps a node program from before 1.5.0 away from volumes that it would mix up. Every read and every step passes here,

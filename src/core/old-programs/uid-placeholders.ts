@@ -1,16 +1,17 @@
-import { fail } from '../../../src/core/failure.ts';
-import { isPlaceholderName, placeholderName } from '../../../src/core/guest-logins.ts';
-import { GRANT_RECORDS, grantSchema, type KeptRecords } from '../../../src/core/kept-records.ts';
-import type { CtUser } from '../../../src/core/nodes.ts';
-import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/operations/node-verb.ts';
-import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
-import type { AccountInGuest, PlannedGrant } from './key-lines.ts';
+import { fail } from '../failure.ts';
+import { isPlaceholderName, placeholderName } from '../guest-logins.ts';
+import { GRANT_RECORDS, type Grant, grantSchema, type KeptRecords } from '../kept-records.ts';
+import type { CtUser } from '../nodes.ts';
+import { nodeProgramStep, nodeProgramUndo } from '../operations/node-verb.ts';
+import type { NodeCall, PlannedStep } from '../plan.ts';
 
 /**
  * A node program from before 1.9.0 frees the uid of an account that it removes, and cannot be told which uid to give.
  * But useradd takes the one above the highest. So the bot has it add an account without keys, at or above the freed uid,
  * whose marker says for whom it stands.
  */
+
+type AccountInGuest = Pick<Grant, 'cluster' | 'vmid' | 'identity' | 'user'> & { readonly node: string };
 
 const nextUid = (users: readonly CtUser[]): number =>
   Math.max(999, ...users.map(({ uid }) => uid).filter((uid) => uid < 60_000)) + 1;
@@ -63,7 +64,7 @@ interface UidSteps {
 
 /** Throws conflict where a former holder would not get their own uid. */
 export async function planUidSteps(
-  access: PlannedGrant,
+  access: AccountInGuest,
   users: readonly CtUser[],
   kept: KeptRecords,
   what: string,
@@ -85,7 +86,7 @@ export async function planUidSteps(
 
 /** Names the accounts that an earlier version of the bot has removed from this guest. */
 async function readRemovedWithoutPlaceholder(
-  { cluster, vmid, identity }: PlannedGrant,
+  { cluster, vmid, identity }: AccountInGuest,
   users: readonly CtUser[],
   kept: KeptRecords,
 ): Promise<readonly string[]> {
@@ -100,7 +101,7 @@ async function readRemovedWithoutPlaceholder(
   );
 }
 
-function refuseFormerHolder({ user, node }: PlannedGrant, what: string): never {
+function refuseFormerHolder({ user, node }: AccountInGuest, what: string): never {
   return fail('conflict', {
     what,
     why: `${user} had an account there before, and the program on ${node} is too old to give them their home folder back`,
@@ -109,7 +110,7 @@ function refuseFormerHolder({ user, node }: PlannedGrant, what: string): never {
 }
 
 /** Makes a former holder's uid the next one. The placeholders above it make way, and fill the uids around it. */
-function planUidReturn(access: PlannedGrant, own: Placeholder, users: readonly CtUser[], what: string): UidSteps {
+function planUidReturn(access: AccountInGuest, own: Placeholder, users: readonly CtUser[], what: string): UidSteps {
   const placeholders = listPlaceholders(users);
   const others = placeholders
     .filter(({ name, uid }) => name !== own.name && uid >= own.formerUid)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ProgramVersions } from '../../../adapters/ssh/program-versions.ts';
+import { ProgramVersions } from '../../../src/core/old-programs/version-cache.ts';
 
 function nodeWith(version: string) {
   const node = { version, asked: 0, now: 0 };

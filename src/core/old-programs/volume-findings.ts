@@ -1,10 +1,10 @@
-import type { ClusterReader } from '../../core/cluster.ts';
-import type { DoctorFinding } from '../../core/doctor-finding.ts';
-import { Failed } from '../../core/failure.ts';
-import type { NodeReader } from '../../core/nodes.ts';
-import { guestLabel } from '../../core/pve/guest-label.ts';
-import { findVolumeAmbiguity, HOW_TO_UPDATE_NODE_PROGRAM, readOldZfsListing } from '../../core/pve/old-zfs-listing.ts';
-import { mapWithLimit } from '../../core/slices.ts';
+import type { ClusterReader } from '../cluster.ts';
+import type { DoctorFinding } from '../doctor-finding.ts';
+import { Failed } from '../failure.ts';
+import type { NodeReader } from '../nodes.ts';
+import { guestLabel } from '../pve/guest-label.ts';
+import { mapWithLimit } from '../slices.ts';
+import { findVolumeAmbiguity, HOW_TO_UPDATE_NODE_PROGRAM, readOldZfsListing } from './zfs-listing.ts';
 
 /** Warns of the containers, and replicas of containers, whose volumes an old node program would mix up. */
 export async function volumeFindings(node: string, reader: ClusterReader, nodes: NodeReader): Promise<DoctorFinding[]> {

@@ -1,7 +1,7 @@
 import type { ClusterReader, Volume } from '../cluster.ts';
 import { Failed } from '../failure.ts';
 import type { NodeReader, ZfsSnapshots, ZfsVolume } from '../nodes.ts';
-import { parseZfsVolid, readConfiguredVolumes } from './zfs-volumes.ts';
+import { parseZfsVolid, readConfiguredVolumes } from '../pve/zfs-volumes.ts';
 
 /**
  * A node program from before 1.5.0 takes the first data set whose name ends like a volume for that volume. This file

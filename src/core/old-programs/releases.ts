@@ -1,5 +1,5 @@
-import { isVersionBefore } from '../../../src/core/program-version.ts';
-import { NODE_VERBS, VERB_NAMES } from '../../../src/core/verbs/index.ts';
+import { NODE_VERBS, VERB_NAMES } from '../verbs/index.ts';
+import { isVersionBefore } from './version.ts';
 
 /** A version of bascule-node that an earlier release installed. */
 export interface ReleasedAgent {
