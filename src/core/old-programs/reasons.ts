@@ -4,7 +4,8 @@ import type { CtUser } from '../nodes.ts';
 /** Programs up to 1.8.0 give no reason codes. Their sentences cannot change any more, and are read only here. */
 
 export function reasonOfReleasedFailure(verb: string, { kind, why }: Pick<Failure, 'kind' | 'why'>): ReasonCode {
-  if (why === `there is no verb ${verb}`) return { reason: 'unknown-verb' };
+  // The first wording is that of 1.0.0.
+  if (why === `no verb is named ${verb}` || why === `there is no verb ${verb}`) return { reason: 'unknown-verb' };
   if (why === `this node does not allow ${verb}`) return { reason: 'verb-not-allowed' };
   if (why.startsWith('mode is not ')) return { reason: 'unknown-mode' };
   if (verb === 'file.stat' && kind === 'not-found' && why.startsWith('there is no /'))
