@@ -26,7 +26,9 @@ const ALSO_ON_POSTGRES = [
 
 const onLoopback = {
   root,
-  setupFiles: ['fixed-moment', 'seed', 'no-garbled-text', 'cheap-handshakes'].map((name) => `test/setup/${name}.ts`),
+  setupFiles: ['fixed-moment', 'seed', 'no-garbled-text', 'cheap-handshakes', 'field-checks'].map(
+    (name) => `test/setup/${name}.ts`,
+  ),
   retry,
   expect: patience,
   // Files share a process, since loading the bot costs more than most files do. So a test leaves nothing behind.

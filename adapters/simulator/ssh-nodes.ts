@@ -1,6 +1,5 @@
 import { NodeAgent } from './node-agent/index.ts';
 import { simulateScript } from './node-agent/script.ts';
-import { AGENT_VERBS } from './node-agent/verbs.ts';
 import type { Simulation } from './simulation.ts';
 import { newSshKey, type SeenSshCall, type SshAddress, SshListener, simulatedKeyFingerprint } from './ssh-server.ts';
 
@@ -31,7 +30,6 @@ export class SshNodes {
       tasks,
       effects,
       disks,
-      verbs: AGENT_VERBS,
       sha256: options.programSha256,
       keyFingerprint: simulatedKeyFingerprint(key.public),
     };

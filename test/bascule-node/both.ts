@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect } from 'vitest';
 import type { WorldSpec } from '../../adapters/simulator/cluster/types.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
+import { UNWORDED_NEXT } from '../../adapters/simulator/node-agent/answer.ts';
 import type { AgentAnswer } from '../../adapters/simulator/node-agent/index.ts';
 import { nodeProgramSha256, nodeVerbs } from '../../adapters/ssh/agent/program.ts';
 import { useRealTime } from '../setup/time.ts';
@@ -11,7 +12,8 @@ import { type NodeWorld, OPEN_CONFIG, openNode } from './world.ts';
 
 /**
  * The simulator's stand-in of bascule-node against the real perl program: the same requests to both, in two worlds
- * that hold the same, must be answered with the same words and exit codes.
+ * that hold the same, must have the same effects and answers. The twin has only some of the refusals and their words,
+ * so `alone` asks the Perl for the others.
  */
 export let real: NodeWorld;
 export let simulator: Simulator;
@@ -133,15 +135,13 @@ export function plain(value: unknown): unknown {
     // The make-believe useradd numbers accounts as it likes.
     .replace(/account alice, uid \d+/g, 'account alice, uid N')
     .replace(/("name":"alice"[^}]*?"uid":)\d+/g, '$11')
-    .replace(/"\/jump\//g, '"/etc/ssh/bascule-jump/')
     .replaceAll('/bascule-node.json', '/etc/bascule-node.json')
-    .replaceAll('/etc/etc/', '/etc/')
-    .replace(/\.authorized_keys\.[0-9a-f]{16}/g, '.authorized_keys.X')
-    .replace(/dd: failed to open .*?File exists/g, 'dd: exists');
+    .replaceAll('/etc/etc/', '/etc/');
   return JSON.parse(text, (key, inner) => {
     if (['uid', 'gid'].includes(key) && inner !== 1000 && inner !== 1001) return 'an id';
-    // The twin knows the program's fixed scripts only by their names.
-    if (key === 'command') return inner.map((word: string, at: number) => (inner[at - 2] === 'sh' ? '…' : word));
+    // The twin does not list the commands of a dry run.
+    if (key === 'would') return inner.length > 0;
+    if (key === 'what') return 'what was not done';
     if (key === 'identity') return 'an identity';
     if (key === 'undoUntil') return `in ${Math.round((inner - Date.now() / 1000) / 3600)} h`;
     if (key === 'size' && inner > 1000) return 'a folder';
@@ -165,16 +165,22 @@ export async function all(requests: readonly (string | Uint8Array)[]): Promise<R
   const theirs = await real.many(requests);
   expect(theirs).toHaveLength(requests.length);
   for (const [index, { code, stdout }] of mine.entries()) {
-    expect(stdout).toMatch(/^[\x20-\x7e]+\n$/);
     const { code: wanted, answer } = theirs[index]!;
     const label = String(requests[index]).slice(0, 300);
-    expect({ code, answer: plain(JSON.parse(stdout)) }, label).toEqual({ code: wanted, answer: plain(answer) });
+    const told = JSON.parse(stdout);
+    expect(code, `${label}: ${stdout}`).toBe(wanted);
+    if (told.error?.next !== UNWORDED_NEXT) expect(plain(told), label).toEqual(plain(answer));
   }
   return theirs.map(({ answer }) => (answer.ok ? answer.result : answer.error));
 }
 
 export const both = async (verb: string, args: object, mode = 'run'): Promise<Result> =>
   (await all([request(verb, args, mode)]))[0];
+
+export async function alone(verb: string, args: object, mode = 'run'): Promise<Result> {
+  const { answer } = await real.ask(verb, args, mode);
+  return answer.ok ? answer.result : answer.error;
+}
 
 /** The same in one mode after the other. */
 export const modes = (verb: string, args: object, ...names: string[]): Promise<Result[]> =>

@@ -3,8 +3,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import type { AgentVerb } from '../../adapters/simulator/node-agent/call.ts';
-import { AGENT_VERBS } from '../../adapters/simulator/node-agent/verbs.ts';
 import { nodeProgram } from '../../adapters/ssh/agent/program.ts';
 import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node-verb.ts';
@@ -56,14 +54,6 @@ test('the Perl has the same verbs and fields, and agrees on which change somethi
 test('every key of the config of a node is a right that some verb names', () => {
   const keys = /%CONFIG_KEYS =[^(]*\(([^)]*)\)/.exec(nodeProgram())?.[1]?.trim().split(/\s+/);
   expect(new Set(['v', 'verbs', ...VERB_NAMES.flatMap((verb) => NODE_VERBS[verb].rights)])).toEqual(new Set(keys));
-});
-
-test('the twin takes no further field, and probes the same verbs', () => {
-  const twin = forEachVerb((verb) => {
-    const { needs, may, probe }: AgentVerb = AGENT_VERBS[verb];
-    return [Object.keys({ ...needs, ...may }).sort(), probe !== undefined];
-  });
-  expect(twin).toEqual(forEachVerb((verb) => [Object.keys(NODE_VERBS[verb].args).sort(), isChangingVerb(verb)]));
 });
 
 test('what the real node has accepted and answered fits the definitions', () => {

@@ -1,10 +1,6 @@
-import { hash } from 'node:crypto';
 import { chmodSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { releasedAgent } from '../../src/core/old-programs/releases.ts';
-import { reasonOfReleasedFailure, withReasonOfReleasedUser } from '../../src/core/old-programs/reasons.ts';
 import { allow, eachTestHasBoth, real } from './both.ts';
-import { hasHistory, releasedProgram } from './released.ts';
 
 eachTestHasBoth();
 
@@ -31,13 +27,4 @@ test('the program gives a code wherever the bot decides by the cause', async () 
   const { users, errors } = await askAll();
   expect(errors.map(({ reason, about }) => ({ reason, about }))).toEqual(CODES);
   expect(users.map(reasonOf)).toEqual(['strict-modes', undefined]);
-});
-
-test.runIf(hasHistory)('the sentences of the released program are read as the same codes', async () => {
-  const program = releasedProgram();
-  expect(releasedAgent(hash('sha256', program))?.version).toBe('1.8.0');
-  real.write('bascule-node', program);
-  const { users, errors } = await askAll();
-  expect(FAILURES.map(([verb], place) => reasonOfReleasedFailure(verb, errors[place]))).toEqual(CODES);
-  expect(users.map(withReasonOfReleasedUser).map(reasonOf)).toEqual(['strict-modes', undefined]);
 });

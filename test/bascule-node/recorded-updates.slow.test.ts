@@ -28,7 +28,7 @@ test('the twin works out the same upgrade and the same digest', async () => {
     rebootAfter,
     rebootFor,
   }));
-  await saysOf('updates/refresh', (answer) => Object.keys(answer));
+  await saysOf('updates/refresh', (answer) => Object.keys(answer).sort());
 });
 
 test('the twin refuses and installs in the same words', async () => {
@@ -46,6 +46,6 @@ test('the twin refuses and installs in the same words', async () => {
   await clock.advance(1);
   packages.needrestart = gist(recording('updates/installed').answer).needrestart;
   await says('updates/installed');
-  await saysOf('updates/changed-late', (answer) => Object.keys(answer));
+  await saysOf('updates/changed-late', (answer) => Object.keys(answer).sort());
   expect(packages.offered.install).toEqual([]);
 });

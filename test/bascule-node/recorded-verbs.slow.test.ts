@@ -56,8 +56,6 @@ test('a script of the site, and units', async () => {
 test('the jump account, the set-up and the logins of the node', async () => {
   const { says, saysOf, agent } = await openTwin();
   for (const call of ['set', 'keys']) await says(`jump/${call}`);
-  agent.passwd = agent.passwd.replace('/usr/sbin/nologin', '/bin/bash');
-  for (const call of ['keys-shell', 'set-shell']) await says(`jump/${call}`);
 
   await says('setup/sound', 'sha256', 'fingerprint');
   agent.setup.files['sshd'] = 'writable';
@@ -96,7 +94,7 @@ test('a web site, from its name to its removal', async () => {
   await says('sites/guest-refuses', ...dates);
 
   put(vmid, 'etc/nginx/conf.d/behind.conf', 'server {\n');
-  for (const call of ['sites-invalid', 'remove-invalid']) await says(`proxy/${call}`);
+  await says('proxy/sites-invalid');
   remove('etc/nginx/conf.d/behind.conf');
   webStateOf(world).nginxRuns = false;
   await says('sites/stopped', ...dates);

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { GuestSpec } from '../../adapters/simulator/cluster/types.ts';
 import { ManualClock, startSimulator } from '../../adapters/simulator/index.ts';
+import { UNWORDED_NEXT } from '../../adapters/simulator/node-agent/answer.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { gist, recording } from './recordings.ts';
 
@@ -45,7 +46,9 @@ export async function openTwin(...guests: (Partial<GuestSpec> & { vmid: number }
     const config = JSON.parse(files['/etc/bascule-node.json']!);
     agent.config = { ...config, vmids: config.vmids.map(String) };
     const { stdout } = await agent.answer(Buffer.from(JSON.stringify({ v: 1, id: 'run-1', ...request })));
-    return { real: gist(answer), twin: gist(JSON.parse(stdout)) };
+    const [real, twin] = [gist(answer), gist(JSON.parse(stdout))];
+    if (twin.next === UNWORDED_NEXT) return { real: { kind: real.kind }, twin: { kind: twin.kind } };
+    return { real, twin };
   }
 
   return {

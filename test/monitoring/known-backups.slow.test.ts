@@ -4,6 +4,8 @@ import { readRecoveryState } from '../../handlers/recovery/forecast/cluster-stat
 import { systemClock } from '../../src/core/clock.ts';
 import { HOUR, MINUTE, toMs } from '../../src/core/time-units.ts';
 import { withKnownBackups } from '../../src/monitoring/known-backups/index.ts';
+import { installReleased } from '../released/node-programs/install.ts';
+import { hasHistory } from '../released/node-programs/programs.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** The reading token gets an empty list of backups from Proxmox. The bot learns of them elsewhere. */
@@ -96,15 +98,19 @@ test('of a Backup Server without its token, the logs say what was made, and the 
   await answerTo('backup list 103', 'Last backup UNKNOWN: CT 103', 'not all logs of ovh4');
 });
 
-test('with SSH the node lists them, unless it hides some guests or its program is older', async () => {
-  await open('pbs', { ssh: true });
-  await backUp('pbs', [102, 103]);
-  await answerTo('backup list 103', '1 backup: CT 103', 'pbs: the program on the node');
-  world.simulator.agent('ovh1').config!.vmids = ['103'];
-  await answerTo('backup list 102', '1 backup: CT 102', 'pbs: task logs');
-  Object.assign(world.simulator.agent('ovh1'), { version: '1.5.1' }).config!.vmids = ['100-999'];
-  await answerTo('backup list', 'NO backup job: cluster off', 'pbs: task logs');
-});
+test.runIf(hasHistory)(
+  'with SSH the node lists them, unless it hides some guests or its program is older',
+  async () => {
+    await open('pbs', { ssh: true });
+    await backUp('pbs', [102, 103]);
+    await answerTo('backup list 103', '1 backup: CT 103', 'pbs: the program on the node');
+    world.simulator.agent('ovh1').config!.vmids = ['103'];
+    await answerTo('backup list 102', '1 backup: CT 102', 'pbs: task logs');
+    installReleased('1.2.0', world.simulator.agent('ovh1'));
+    world.simulator.agent('ovh1').config!.vmids = ['100-999'];
+    await answerTo('backup list', 'NO backup job: cluster off', 'pbs: task logs');
+  },
+);
 
 test('the Backup Server of the storage is asked first, and not another with the same datastore', async () => {
   await open('pbs');

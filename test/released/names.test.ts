@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import { FORCED_COMMAND } from '../../adapters/ssh/forced-command.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
 import { translateShellHabit } from '../../handlers/aliases.ts';
@@ -21,6 +20,7 @@ import { CLI_VERBS } from '../../src/cli/verbs.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { isOptionRequired, makeRegistry } from '../../src/commands/registry.ts';
 import { configSchema } from '../../src/config/schema.ts';
+import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import { metricsText } from '../../src/health/metrics.ts';
 import { makeSqlite } from './opened.ts';
 

@@ -11,6 +11,8 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { installReleased } from '../released/node-programs/install.ts';
+import { hasHistory } from '../released/node-programs/programs.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** What a restore of files may open up: access that was taken away, and copies that others can read. */
@@ -123,34 +125,37 @@ test('only root can read what lies beside, and an undo opens the previous one ag
   expect([live(other), beside(other, 'undone')].map(modeOf)).toEqual(['644', '600']);
 });
 
-test('the card says who can read a copy that stays open, and where a program may load it', async () => {
-  await open();
-  for (const place of [then(SECRET), live(SECRET)]) put(place);
-  linkSync(live(SECRET), live('/srv/same.php'));
-  expect((await restore(SECRET, 'overwrite:yes')).card).toContain('since the same file has other names too');
-  expect((await restore('/etc/nginx/sites-enabled/default')).card).toContain(
-    'may load EVERY file in /etc/nginx/sites-enabled',
-  );
+test.runIf(hasHistory)(
+  'the card says who can read a copy that stays open, and where a program may load it',
+  async () => {
+    await open();
+    for (const place of [then(SECRET), live(SECRET)]) put(place);
+    linkSync(live(SECRET), live('/srv/same.php'));
+    expect((await restore(SECRET, 'overwrite:yes')).card).toContain('since the same file has other names too');
+    expect((await restore('/etc/nginx/sites-enabled/default')).card).toContain(
+      'may load EVERY file in /etc/nginx/sites-enabled',
+    );
 
-  world.simulator.agent('ovh2').version = '1.2.0';
-  world.clock.passes(60_000);
-  const { card } = await restore(SECRET);
-  expect(card).toContain(
-    'can be READ by every account (mode 0644), since the program on ovh2 is of an earlier release',
-  );
-  expect(card).not.toContain('Only root');
-  put(then('/opt/notes/today'));
-  mkdirSync(live('/opt'), { recursive: true });
-  expect((await restore('/opt/notes')).card).toContain('the bot cannot list all of /opt/notes');
-});
+    installReleased('1.2.0', world.simulator.agent('ovh2'));
+    world.clock.passes(60_000);
+    const { card } = await restore(SECRET);
+    expect(card).toContain(
+      'can be READ by every account (mode 0644), since the program on ovh2 is of an earlier release',
+    );
+    expect(card).not.toContain('Only root');
+    put(then('/opt/notes/today'));
+    mkdirSync(live('/opt'), { recursive: true });
+    expect((await restore('/opt/notes')).card).toContain('the bot cannot list all of /opt/notes');
+  },
+);
 
-test.each([
-  ['1.5.0', 11, false],
-  ['1.5.0', 5_000_000, true],
-  ['1.4.0', 11, true],
-])('program %s hides no version of %i bytes behind the same size and time', async (version, size, isUnsure) => {
+test.runIf(hasHistory).each([
+  ['of today', 11, false],
+  ['of today', 5_000_000, true],
+  ['1.2.0', 11, true],
+])('the program %s hides no version of %i bytes behind the same size and time', async (version, size, isUnsure) => {
   await open();
-  world.simulator.agent(world.simulator.world.guest(103)!.node).version = version;
+  if (version === '1.2.0') installReleased(version, world.simulator.agent('ovh2'));
   for (const [at, place] of [then('/opt/release'), live('/opt/release')].entries()) {
     put(place, String(at).repeat(size));
     utimesSync(place, 1_700_000_000, 1_700_000_000);
@@ -160,23 +165,27 @@ test.each([
   expect(card.includes('Same size and time, content not compared: current, older 1')).toBe(isUnsure);
 });
 
-test('an undo of a folder promises to keep new work only where the program on the node does', async () => {
-  await open();
-  const agent = world.simulator.agent(world.simulator.world.guest(103)!.node);
-  put(then('/opt/notes/2026/today'));
-  mkdirSync(live('/opt'), { recursive: true });
-  agent.version = '1.4.0';
-  const { id } = await restore('/opt/notes');
-  await world.oscar.clicks('Run it', 'restore');
-  await ends(id);
-  put(live('/opt/notes/2026/today'), 'new work');
-  const undo = await asks(`file undo run:${id}`);
-  expect(undo.card).toContain('changes inside the folder are NOT noticed');
-  expect(undo.card).not.toContain('nothing is done');
-  await world.oscar.says(`run cancel id:${undo.id}`);
-  await world.settled();
+test.runIf(hasHistory)(
+  'an undo of a folder promises to keep new work only where the program on the node does',
+  async () => {
+    await open();
+    const agent = world.simulator.agent(world.simulator.world.guest(103)!.node);
+    put(then('/opt/notes/2026/today'));
+    mkdirSync(live('/opt'), { recursive: true });
+    const { id } = await restore('/opt/notes');
+    await world.oscar.clicks('Run it', 'restore');
+    await ends(id);
+    const update = installReleased('1.2.0', agent);
+    world.clock.passes(60_000);
+    const undo = await asks(`file undo run:${id}`);
+    expect(undo.card).toContain('changes inside the folder are NOT noticed');
+    expect(undo.card).not.toContain('nothing is done');
+    await world.oscar.says(`run cancel id:${undo.id}`);
+    await world.settled();
 
-  agent.version = '1.5.0';
-  await world.oscar.says(`file undo run:${id}`);
-  await world.oscar.reads('was not undone', 'something in /opt/notes was changed since');
-});
+    update();
+    put(live('/opt/notes/2026/today'), 'new work');
+    await world.oscar.says(`file undo run:${id}`);
+    await world.oscar.reads('was not undone', 'something in /opt/notes was changed since');
+  },
+);

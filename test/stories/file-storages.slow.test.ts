@@ -2,6 +2,8 @@ import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { demoWorld } from '../../adapters/simulator/cluster/demo-world.ts';
+import { installReleased } from '../released/node-programs/install.ts';
+import { hasHistory } from '../released/node-programs/programs.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { answerTo, carriesOut } from '../support/fakes/file-requests.ts';
@@ -181,24 +183,24 @@ test('a snapshot that is deleted before the approval leaves the file as it is', 
   expect(textOf(132)).toBe('broken\n');
 });
 
-test('an older program gets no button for what it cannot do, and the card says how to update it', async () => {
-  const agent = world.simulator.agent('ovh1');
-  const { version } = agent;
-  onTestFinished(() => void Object.assign(agent, { version }));
-  agent.version = '1.8.0';
-  world.clock.passes(60_000);
-  const lines = [
-    `versions 131 ${CONF}`,
-    `show 131 ${CONF} from:before`,
-    `restore 131 ${CONF} from:${PBS}`,
-    `restore 137 ${CONF} from:${VZDUMP}`,
-  ];
-  for (const line of lines) {
-    const card = await answerTo(world, `file ${line}`);
-    expect(card).toContain('bascule node update');
-    expect(card).not.toMatch(/Replace|Save a copy|Put back/);
-  }
-});
+test.runIf(hasHistory)(
+  'an older program gets no button for what it cannot do, and the card says how to update it',
+  async () => {
+    installReleased('1.8.0', world.simulator.agent('ovh1'));
+    world.clock.passes(60_000);
+    const lines = [
+      `versions 131 ${CONF}`,
+      `show 131 ${CONF} from:before`,
+      `restore 131 ${CONF} from:${PBS}`,
+      `restore 137 ${CONF} from:${VZDUMP}`,
+    ];
+    for (const line of lines) {
+      const card = await answerTo(world, `file ${line}`);
+      expect(card).toContain('bascule node update');
+      expect(card).not.toMatch(/Replace|Save a copy|Put back/);
+    }
+  },
+);
 
 test('while a vzdump file is read the asker alone sees how far it is, and then the plan', async () => {
   const agent = world.simulator.agent('ovh1');

@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { wantedAllowances } from '../../src/config/wanted-allowances.ts';
-import { hasHistory, releasedProgram } from '../bascule-node/released.ts';
 import { OPEN_CONFIG, openNode } from '../bascule-node/world.ts';
+import { hasHistory, releasedProgram } from '../released/node-programs/programs.ts';
 import { openWorld } from '../support/fakes/bot-world.ts';
 
 /** The whole bot, with a script that the real node program runs on this machine. */
@@ -59,7 +59,7 @@ test('a risky script is ended with its children once a second person stops it to
 });
 
 test.runIf(hasHistory)('a released program cannot stop a script, and the card says so', async () => {
-  const { world, isAlive, letEnd } = await startScript(releasedProgram());
+  const { world, isAlive, letEnd } = await startScript(releasedProgram('1.8.0'));
   await world.nina.clicks('Stop');
   await world.oscar.reads('NOT stopped', 'older than 1.10.0', 'bascule node update ovh1');
   expect(isAlive()).toBe(true);

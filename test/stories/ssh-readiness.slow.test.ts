@@ -1,21 +1,21 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { installReleased } from '../released/node-programs/install.ts';
+import { hasHistory } from '../released/node-programs/programs.ts';
 import type { World } from '../support/fakes/bot-world.ts';
 import { accessIn, openAccess, REFUSED } from './ssh-access.ts';
 
 /** "Access granted" means that the line logs in, also in guests that lack something, and nobody inherits files. */
 
 let world: World;
-let version: string;
 const { inside, jump, keysOf } = accessIn(() => world);
 const agents = () => ['ovh1', 'ovh2', 'ovh3', 'ovh4'].map((node) => world.simulator.agent(node));
 
 beforeAll(async () => {
   world = await openAccess({}, 'ask');
-  version = world.simulator.agent('ovh1').version;
 });
 afterEach(() => {
-  for (const agent of agents()) Object.assign(agent, { version, config: { ...agent.config, verbs: agent.known } });
+  for (const agent of agents()) Object.assign(agent, { config: { ...agent.config, verbs: agent.known } });
   // The bot remembers the version of a program for half a minute.
   world.clock.passes(60_000);
 });
@@ -108,8 +108,8 @@ describe('ssh grant', () => {
 });
 
 describe('the uid of a revoked account', () => {
-  test('goes to nobody else with an old program either, and its holder gets it back', async () => {
-    for (const agent of agents()) agent.version = '1.8.0';
+  test.runIf(hasHistory)('goes to nobody else with an old program either, and its holder gets it back', async () => {
+    const update = installReleased('1.8.0', ...agents());
     await approved('ssh grant @alice 104', 'done', 'too old (bascule node update)');
     await world.oscar.reads('SSH access granted', 'CT 104', 'Not checked: sshd');
     const hers = uidOf(104, 'alice-hub');
@@ -121,36 +121,39 @@ describe('the uid of a revoked account', () => {
     expect(uidOf(104, 'oscar-hub')).not.toBe(hers);
     await refused('ssh grant @alice 104', 'too old to give them their home folder back');
 
-    for (const agent of agents()) agent.version = version;
+    update();
     await approved('ssh grant @alice 104', 'done', 'with the files of the former account');
     expect(uidOf(104, 'alice-hub')).toBe(hers);
   });
 
-  test('goes back to each of two people who take turns with an old program, also after a grant that failed', async () => {
-    for (const agent of agents()) agent.version = '1.8.0';
-    const visit = async (person: string) => {
-      await approved(`ssh grant @${person} 120`);
-      const uid = uidOf(120, `${person}-hub`);
-      await world.nina.says(`ssh revoke @${person} 120`);
-      await (person === 'alice' ? world.oscar : world.alice).clicks('Approve');
-      await world.becomes('done');
-      await world.settled();
-      return uid;
-    };
-    const uids = [await visit('alice'), await visit('oscar')];
-    const before = passwd(120);
-    world.simulator.onSsh({ verb: 'jump.keys.set', mode: 'run' }, REFUSED);
-    await approved('ssh grant @alice 120', 'failed');
-    expect(passwd(120)).toBe(before);
-    expect([await visit('alice'), await visit('oscar')]).toEqual(uids);
-  });
+  test.runIf(hasHistory)(
+    'goes back to each of two people who take turns with an old program, also after a grant that failed',
+    async () => {
+      installReleased('1.8.0', ...agents());
+      const visit = async (person: string) => {
+        await approved(`ssh grant @${person} 120`);
+        const uid = uidOf(120, `${person}-hub`);
+        await world.nina.says(`ssh revoke @${person} 120`);
+        await (person === 'alice' ? world.oscar : world.alice).clicks('Approve');
+        await world.becomes('done');
+        await world.settled();
+        return uid;
+      };
+      const uids = [await visit('alice'), await visit('oscar')];
+      const before = passwd(120);
+      world.simulator.onSsh({ verb: 'jump.keys.set', mode: 'run' }, REFUSED);
+      await approved('ssh grant @alice 120', 'failed');
+      expect(passwd(120)).toBe(before);
+      expect([await visit('alice'), await visit('oscar')]).toEqual(uids);
+    },
+  );
 
-  test('that an earlier version freed is passed over with an old program too', async () => {
+  test.runIf(hasHistory)('that an earlier version freed is passed over with an old program too', async () => {
     const hers = uidOf(110, 'alice-hub');
     await approved('ssh revoke @alice 110');
     for (const file of ['etc/passwd', 'etc/group'].map((path) => inside(110, path)))
       writeFileSync(file, readFileSync(file, 'utf8').replace(/^bascule-former.*\n/m, ''));
-    for (const agent of agents()) agent.version = '1.8.0';
+    installReleased('1.8.0', ...agents());
     world.clock.passes(60_000);
     await approved('ssh grant @oscar 110');
     expect(Number(uidOf(110, 'oscar-hub'))).toBe(Number(hers) + 1);

@@ -1,6 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { installReleased } from '../released/node-programs/install.ts';
+import { hasHistory } from '../released/node-programs/programs.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** CT 104 on ovh2, replicated to ovh1, with its root on rpool and its data on tank: both are subvol-104-disk-0. */
@@ -13,9 +15,9 @@ const NAME = 'subvol-104-disk-0';
 const OLD = 'before upgrade';
 const REPLICATED = '__replicate_104-0_1__';
 
-async function open(version = '1.5.0'): Promise<void> {
+async function open(version?: string): Promise<void> {
   world = await openWorld({ ssh: true, simulator: { speed: 0 } });
-  for (const node of ['ovh1', 'ovh2']) world.simulator.agent(node).version = version;
+  if (version === '1.2.0') installReleased(version, world.simulator.agent('ovh1'), world.simulator.agent('ovh2'));
   const at = Math.floor(world.clock.now() / 1000);
   world.guest(104)!.onDisk = ['nightly', OLD].map((name, index) => ({ name, at: at - 100 + index }));
 }
@@ -76,8 +78,8 @@ test('of two volumes of one name, the one that holds the path is read and restor
   await answer(`file show vmid:104 path:/srv/data/etc/shadow from:ovh1:${REPLICATED}`, 'shadow was not shown');
 });
 
-test('a program before 1.5.0 takes the one for the other, so the bot does not let it', async () => {
-  await open('1.4.0');
+test.runIf(hasHistory)('a program before 1.5.0 takes the one for the other, so the bot does not let it', async () => {
+  await open('1.2.0');
   addSecondPool();
   putNamesakes();
   const args = { vmid: 104, path: '/srv/data/etc/x.conf', from: 'live' };
@@ -95,19 +97,19 @@ test('a program before 1.5.0 takes the one for the other, so the bot does not le
   expect(namesakes()).toEqual(['local-zfs now', 'tank now']);
 });
 
-test('a copy that sorts before the disk is no disk of the guest', async () => {
+test.runIf(hasHistory)('a copy that sorts before the disk is no disk of the guest', async () => {
   await open();
   put(world.simulator.disks.copy(diskOn('ovh2', 'local-zfs'), 'ovh2', 'rpool/backup').change(), 'etc/motd', 'the copy');
   put(world.simulator.files(104), 'etc/motd', 'the disk');
   await answer('file show 104 /etc/motd', 'the disk');
-  world.simulator.agent('ovh2').version = '1.4.0';
+  installReleased('1.2.0', world.simulator.agent('ovh2'));
   world.clock.passes(60_000);
   await answer('file show 104 /etc/motd', `rpool/backup/${NAME} and rpool/data/${NAME} have the same name`);
   expect(await answer('snapshot list 104', 'nightly', 'HIDDEN; rootfs')).not.toContain('rootfs, ');
 });
 
-test('an old program that may not list snapshots still shows files, but none of a copy', async () => {
-  await open('1.4.0');
+test.runIf(hasHistory)('an old program that may not list snapshots still shows files, but none of a copy', async () => {
+  await open('1.2.0');
   const agent = world.simulator.agent('ovh2');
   agent.config = { ...agent.config!, verbs: agent.known.filter((verb) => verb !== 'zfs.snapshots') };
   put(world.simulator.files(104), 'etc/motd', 'the disk');
@@ -116,12 +118,15 @@ test('an old program that may not list snapshots still shows files, but none of 
   await answer('file show 104 /etc/motd', `rpool/backup/${NAME} only has the name of local-zfs:${NAME}`);
 });
 
-test.for(['1.5.0', '1.4.0'])('what is on a suspended pool is unknown, and not absent, with %s', async (version) => {
-  await open(version);
-  world.simulator.world.node('ovh2').pools = new Map([['local-zfs', 'SUSPENDED']]);
-  await answer('file show 104 /etc/hostname', 'was not shown', 'suspended');
-  await answer('snapshot list 104', 'cannot be read', 'suspended');
-});
+test.runIf(hasHistory).for(['the program of today', '1.2.0'])(
+  'what is on a suspended pool is unknown, and not absent, with %s',
+  async (version) => {
+    await open(version);
+    world.simulator.world.node('ovh2').pools = new Map([['local-zfs', 'SUSPENDED']]);
+    await answer('file show 104 /etc/hostname', 'was not shown', 'suspended');
+    await answer('snapshot list 104', 'cannot be read', 'suspended');
+  },
+);
 
 test('a snapshot with a blank in its name blocks a rollback, and the line that deletes it can be pasted', async () => {
   await open();
@@ -132,14 +137,17 @@ test('a snapshot with a blank in its name blocks a rollback, and the line that d
   await world.alice.reads(`${OLD} on rootfs`, `zfs destroy 'rpool/data/${NAME}@${OLD}'`);
 });
 
-test('space that snapshots share is theirs, and is not called the disk’s where that is unknown', async () => {
-  await open();
-  diskOn('ovh2', 'local-zfs').volume.sharedBySnapshots = 1500 * MIB;
-  const card = await answer('storage space ovh2 local-zfs', 'free only when all that hold it are deleted');
-  expect(card).toMatch(/1\.[56] GiB\W+3 snapshots of 104/);
-  expect(await answer('snapshot list 104', 'made with zfs at least')).toMatch(/All together\W+1\.[56] GiB/);
-  world.simulator.agent('ovh2').version = '1.4.0';
-  world.clock.passes(60_000);
-  const unsure = await answer('storage space ovh2 local-zfs', 'Disks of 104 mongodb, and what its snapshots share');
-  expect(unsure).toMatch(/at least \d+ MiB\W+2 snapshots of 104/);
-});
+test.runIf(hasHistory)(
+  'space that snapshots share is theirs, and is not called the disk’s where that is unknown',
+  async () => {
+    await open();
+    diskOn('ovh2', 'local-zfs').volume.sharedBySnapshots = 1500 * MIB;
+    const card = await answer('storage space ovh2 local-zfs', 'free only when all that hold it are deleted');
+    expect(card).toMatch(/1\.[56] GiB\W+3 snapshots of 104/);
+    expect(await answer('snapshot list 104', 'made with zfs at least')).toMatch(/All together\W+1\.[56] GiB/);
+    installReleased('1.2.0', world.simulator.agent('ovh2'));
+    world.clock.passes(60_000);
+    const unsure = await answer('storage space ovh2 local-zfs', 'Disks of 104 mongodb, and what its snapshots share');
+    expect(unsure).toMatch(/at least \d+ MiB\W+2 snapshots of 104/);
+  },
+);

@@ -1,4 +1,5 @@
 import { DAY } from '../../../src/core/time-units.ts';
+import { refuse } from './answer.ts';
 import type { RunningContainer } from './running-container.ts';
 
 /** An account in a container's passwd, shadow and group, as useradd and userdel leave it. Its strings are bytes. */
@@ -13,37 +14,27 @@ export interface ContainerAccount {
   readonly groups: readonly string[];
 }
 
-const FIELD_COUNT = { passwd: 7, shadow: 9, group: 4 };
-const ACCOUNT_NAME = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}\$?$/;
-
 const parseRows = (text: string): string[][] => text.split('\n').map((line) => line.split(':'));
 
 /** `now` is in epoch seconds. */
-export function usersOf(inside: RunningContainer, what: string, now: number): ContainerAccount[] {
-  const files = ['/etc/passwd', '/etc/shadow', '/etc/group'].map((path) => inside.mustRead(path, what));
-  // The real program reads the three files at once, and tells their rows apart by the number of fields.
-  const allRows = parseRows(files.join('\n'));
-  const rowsOf = (file: keyof typeof FIELD_COUNT) => allRows.filter((row) => row.length === FIELD_COUNT[file]);
+export function usersOf(inside: RunningContainer, now: number): ContainerAccount[] {
+  const rowsOf = (file: string) => parseRows(inside.mustRead(`/etc/${file}`)).filter((row) => row.length > 1);
   const shadowByName = new Map(rowsOf('shadow').map((row) => [row[0], row]));
   const groups = rowsOf('group').map(([name = '', , , members = '']) => ({ name, members: members.split(',') }));
-
-  const accounts: ContainerAccount[] = [];
-  for (const [name = '', , uid = '', , gecos = '', home = '', shell = ''] of rowsOf('passwd')) {
-    if (!ACCOUNT_NAME.test(name)) continue;
+  return rowsOf('passwd').map(([name = '', , uid, , gecos = '', home = '', shell = '']) => {
     const [, password = '', , , , , , expiryDay = ''] = shadowByName.get(name) ?? [];
     const ownGroups = groups.filter(({ members }) => members.includes(name));
-    accounts.push({
+    return {
       name,
-      uid: /^[0-9]{1,10}$/.test(uid) ? Number(uid) : -1,
+      uid: Number(uid),
       gecos,
-      home: /^\/[^\0]{0,1000}$/.test(home) ? home : '/',
+      home,
       shell,
       locked: /^[!*]/.test(password),
-      expired: /^[0-9]{1,9}$/.test(expiryDay) && Number(expiryDay) * DAY < now,
+      expired: expiryDay !== '' && Number(expiryDay) * DAY < now,
       groups: ownGroups.map((group) => group.name).sort(),
-    });
-  }
-  return accounts;
+    };
+  });
 }
 
 const withoutRow = (text: string, name: string): string =>
@@ -60,23 +51,13 @@ export const NO_HOME = '/nonexistent';
 /** The simulator cannot give files away, so this file in the guest says who owns each home that useradd has made. */
 export const HOME_OWNERS = '/var/lib/home-owners';
 
-/** Simulates `useradd --create-home --password '*'`. `what` says what did not happen if it refuses. */
-export function addAccount(
-  inside: RunningContainer,
-  { name, gecos, shell, home, uid, above = 999 }: NewAccount,
-  what: string,
-  now: number,
-): void {
-  const passwd = inside.mustRead('/etc/passwd', what);
-  const shadow = inside.mustRead('/etc/shadow', what);
-  const group = inside.mustRead('/etc/group', what);
-  if (parseRows(group).some((row) => row[0] === name))
-    inside.failAsProgram(
-      what,
-      'useradd',
-      `useradd: group ${name} exists - if you want to add this user to that group, use -g.`,
-      9,
-    );
+/** Simulates `useradd --create-home --password '*'`. */
+export function addAccount(inside: RunningContainer, account: NewAccount, now: number): void {
+  const { name, gecos, shell, home, uid, above = 999 } = account;
+  const passwd = inside.mustRead('/etc/passwd');
+  const shadow = inside.mustRead('/etc/shadow');
+  const group = inside.mustRead('/etc/group');
+  if (parseRows(group).some((row) => row[0] === name)) refuse('refused', `useradd: group ${name} exists`);
   const takenIds = [...parseRows(passwd), ...parseRows(group)].map((row) => Number(row[2]));
   const id = uid ?? Math.max(above, ...takenIds.filter((takenId) => takenId >= 1000 && takenId < 60_000)) + 1;
   inside.write('/etc/passwd', `${passwd}${name}:x:${id}:${id}:${gecos}:${home}:${shell}\n`);
@@ -91,18 +72,8 @@ export function addAccount(
 
 /** Simulates `userdel`, or `userdel --remove` if the home is to go too. */
 export function removeAccount(inside: RunningContainer, { name, home }: ContainerAccount, removesHome: boolean): void {
-  const what = `${name} was not removed`;
-  inside.write('/etc/passwd', withoutRow(inside.mustRead('/etc/passwd', what), name));
-  inside.write('/etc/shadow', withoutRow(inside.mustRead('/etc/shadow', what), name), 0o640);
-  const group = withoutRow(inside.mustRead('/etc/group', what), name).replace(/[^\n]*\n/g, (line) => {
-    const row = line.trimEnd().split(':');
-    if (!row[3]?.split(',').includes(name)) return line;
-    row[3] = row[3]
-      .split(',')
-      .filter((member) => member !== name)
-      .join(',');
-    return `${row.join(':')}\n`;
-  });
-  inside.write('/etc/group', group);
+  inside.write('/etc/passwd', withoutRow(inside.mustRead('/etc/passwd'), name));
+  inside.write('/etc/shadow', withoutRow(inside.mustRead('/etc/shadow'), name), 0o640);
+  inside.write('/etc/group', withoutRow(inside.mustRead('/etc/group'), name));
   if (removesHome) inside.remove(home);
 }

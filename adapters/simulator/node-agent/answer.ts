@@ -1,6 +1,6 @@
 import type { FailureKind, ReasonCode } from '../../../src/core/failure.ts';
 
-/** The simulated bascule-node answers with the words and exit codes of the real one (adapters/ssh/agent/README.md). */
+/** The simulated bascule-node answers with the exit codes of the real one (adapters/ssh/agent/README.md). */
 
 export type FaultKind = Exclude<FailureKind, 'no-quorum' | 'no-privilege'>;
 
@@ -18,35 +18,28 @@ export const FAULT_EXIT_CODES: Readonly<Record<FaultKind, number>> = {
 
 /** Throwing this ends a call with an expected failure. */
 export class AgentFault extends Error {
-  override readonly name = 'Fault';
-  readonly kind: FaultKind;
-  readonly what: string;
-  readonly why: string;
-  readonly next: string;
-  readonly code: ReasonCode;
-  constructor(kind: FaultKind, what: string, why: string, next: string, code: ReasonCode = {}) {
-    super(why);
-    this.code = code;
-    this.kind = kind;
-    this.what = what;
-    this.why = why;
-    this.next = next;
+  readonly failure: { kind: FaultKind; what: string; why: string; next: string } & ReasonCode;
+  constructor(failure: AgentFault['failure']) {
+    super(failure.why);
+    this.failure = failure;
   }
 }
 
 export function fault(kind: FaultKind, what: string, why: string, next: string, code?: ReasonCode): never {
-  throw new AgentFault(kind, what, why, next, code);
+  throw new AgentFault({ kind, what, why, next, ...code });
 }
 
-export function badInput(why: string, code?: ReasonCode): never {
-  return fault(
-    'bad-input',
-    'nothing was done',
-    why,
-    'update bascule-node on this node; if that does not help, report this',
-    code,
-  );
+export const UNWORDED_NEXT = 'check it on the node';
+
+/** Refuses with the kind of failure that the real program gives, where neither the demo nor a story shows its advice. */
+export function refuse(kind: FaultKind, why: string, code?: ReasonCode): never {
+  return fault(kind, 'nothing was done', why, UNWORDED_NEXT, code);
 }
+
+export const badInput = (why: string, code?: ReasonCode): never => refuse('bad-input', why, code);
+
+/** Answers the probe of a change that leaves no trace of who made it. */
+export const alreadyOrAbsent = (isSo: boolean, evidence: string) => ({ state: isSo ? 'already' : 'absent', evidence });
 
 /** Bytes travel through the program as strings of one character per byte. */
 export const utf8Bytes = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
@@ -73,33 +66,11 @@ export function tryDecodeUtf8(bytes: string): string | undefined {
   }
 }
 
-/** Does the same as `visibleBytes`, but gives one short line, as the `why` of a failure needs. */
-export const oneLine = (bytes: string): string => visibleBytes(bytes, 400).replace(/\s+/g, ' ').trim();
-
-/**
- * Writes one line of ASCII JSON with sorted keys. As in Perl, an undefined value is written as null, so an answer must
- * leave out a key that is meant to be absent.
- */
-export function encodeAnswer(answer: unknown): string {
-  const ascii = JSON.stringify(withSortedKeys(answer)).replace(
-    /[\u007f-\uffff]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
-  return `${ascii}\n`;
-}
+/** As in Perl, an undefined value is written as null, so an answer must leave out a key that is meant to be absent. */
+export const encodeAnswer = (answer: unknown): string => `${JSON.stringify(answer, (_, value) => value ?? null)}\n`;
 
 /** This is Perl's `cmp`. Unlike `localeCompare`, it does not depend on a language. */
 export function compareBytes(a: string, b: string): number {
   if (a === b) return 0;
   return a < b ? -1 : 1;
-}
-
-function withSortedKeys(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withSortedKeys);
-  if (value === null || typeof value !== 'object') return value ?? null;
-  return Object.fromEntries(
-    Object.entries(value)
-      .sort(([a], [b]) => compareBytes(a, b))
-      .map(([key, inner]) => [key, withSortedKeys(inner)]),
-  );
 }

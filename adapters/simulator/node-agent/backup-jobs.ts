@@ -1,142 +1,131 @@
+import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import { retentionFromProxmox, retentionParameter } from '../../../src/core/pve/retention.ts';
+import type { VerbArgs } from '../../../src/core/verbs/index.ts';
+import { parseSchedule } from '../cluster/calendar-events.ts';
 import type { SimulatedBackupJob } from '../cluster/state.ts';
-import { badInput, fault, oneLine } from './answer.ts';
-import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
-import * as field from './fields.ts';
-import { runOrRecord } from './guest.ts';
-import { mayTouch } from './vmid-ranges.ts';
+import { alreadyOrAbsent, refuse } from './answer.ts';
+import type { AgentCall, AgentVerbs } from './call.ts';
+import { beginClusterChange } from './guest.ts';
+import { mustAllowGuests } from './vmid-ranges.ts';
 
-/** backup.cover and backup.retention change backup jobs, which belong to the whole cluster. */
+/** The backup.* verbs change backup jobs, which belong to the whole cluster. */
 
-export const aBackupJob = field.aText(/^([A-Za-z0-9][A-Za-z0-9_.:-]{0,49})$/, 'the id of a backup job');
-const KINDS = '(?:last|hourly|daily|weekly|monthly|yearly)';
-export const aRetention = field.aText(
-  new RegExp(`^(keep-(?:all=1|${KINDS}=[0-9]{1,4}(?:,keep-${KINDS}=[0-9]{1,4}){0,5}))$`),
-  'a retention (keep-daily=7,keep-weekly=4)',
-);
-export const someVmids = (name: string, value: unknown): readonly number[] => {
-  if (!Array.isArray(value)) return badInput(`${name} is not a list`);
-  if (value.length === 0 || value.length > 500) return badInput(`${name} names no guest, or more than 500`);
-  return value.map((item, index) => field.aVmid(`${name}[${index}]`, item));
-};
+const findJob = ({ agent }: AgentCall, id: string) => agent.world.viewFrom(agent.node).backupJobs.get(id);
 
-function backupJob({ agent }: AgentCall, id: string, what: string): SimulatedBackupJob {
-  const job = agent.world.viewFrom(agent.node).backupJobs.get(id);
-  const why = `pvesh said: Parameter verification failed. (400) id: No such job '${id}' (exit code 255)`;
-  return job ?? fault('unavailable', what, why, `check it: pvesh get /cluster/backup/${id}`);
-}
+const requireJob = (call: AgentCall, id: string): SimulatedBackupJob =>
+  findJob(call, id) ?? refuse('not-found', 'there is no such job');
 
-/** Changes a job with pvesh, which fails without quorum. */
-function setBackupJob(call: AgentCall, id: string, what: string, settings: readonly string[], work: () => void): void {
-  runOrRecord(call, 'pvesh', ['set', `/cluster/backup/${id}`, ...settings], '', () => {
-    if (!call.agent.world.quorate(call.agent.node)) {
-      const why = `pvesh said: cfs-lock 'file-jobs_cfg' error: no quorum! (exit code 255)`;
-      fault('refused', what, why, `check it: pvesh get /cluster/backup/${id}`);
-    }
-    work();
-    call.agent.happened('backup.job', id);
-  });
-}
+const vmidsIn = (list = ''): number[] => (list.match(/\d+/g) ?? []).map(Number);
 
-interface CoverArgs {
-  readonly job: string;
-  readonly vmids: readonly number[];
-  readonly join: boolean;
+const parseRetention = (keep: string) =>
+  Object.fromEntries(keep.split(',').map((part) => part.split('=') as [string, string]));
+
+function beginJobChange(call: AgentCall, job: string, schedule?: string) {
+  call.beginChange();
+  if (schedule !== undefined && !parseSchedule(schedule)) refuse('refused', 'schedule: invalid calendar event');
+  beginClusterChange(call, 'backup.job', job);
+  return { job, changed: true };
 }
 
 /** A job for all guests lists those that it excludes; any other job lists those that it includes. */
-function jobGuestList(args: CoverArgs, call: AgentCall, what: string) {
-  const forbiddenGuest = args.vmids.find((vmid) => !mayTouch(call.config, vmid));
-  if (forbiddenGuest !== undefined) {
-    const why = `this node does not allow guest ${forbiddenGuest}`;
-    fault('forbidden', what, why, 'add it to vmids in /etc/bascule-node.json');
-  }
-  const job = backupJob(call, args.job, what);
-  if (job.pool !== undefined)
-    fault('conflict', what, `it takes the guests of pool ${oneLine(job.pool)}`, 'add them to that pool');
-
+function jobGuestList({ job: id, vmids, join }: VerbArgs<'backup.cover'>, call: AgentCall) {
+  mustAllowGuests(call.config, vmids);
+  const job = findJob(call, id) ?? refuse('unavailable', `pvesh said: No such job '${id}'`);
+  if (job.pool !== undefined) refuse('conflict', `it takes the guests of pool ${job.pool}`);
   const isForAll = job.vmid === 'all';
-  const setting: 'exclude' | 'vmid' = isForAll ? 'exclude' : 'vmid';
-  const listed = (job[setting] ?? '')
-    .split(/[,;\s]+/)
-    .filter(Boolean)
-    .map(Number);
-  const asked = new Set(args.vmids);
-  const wanted = listed.filter((vmid) => !asked.has(vmid));
-  const alreadyListed = listed.length - wanted.length;
-  const shouldBeListed = args.join !== isForAll;
-  if (shouldBeListed) wanted.push(...asked);
-  return {
-    job,
-    setting,
-    list: wanted.sort((a, b) => a - b).join(','),
-    guestsToChange: shouldBeListed ? asked.size - alreadyListed : alreadyListed,
-    guestsAsked: asked.size,
-  };
+  const setting = isForAll ? 'exclude' : 'vmid';
+  const listed = vmidsIn(job[setting]);
+  const shouldBeListed = join !== isForAll;
+  const wanted = listed.filter((vmid) => !vmids.includes(vmid));
+  if (shouldBeListed) wanted.push(...vmids);
+  const toChange = vmids.filter((vmid) => listed.includes(vmid) !== shouldBeListed).length;
+  return { job, toChange, settings: { [setting]: wanted.sort((a, b) => a - b).join(',') } };
 }
 
-function backupCover(args: CoverArgs, call: AgentCall) {
-  const what = `backup job ${args.job} was not changed`;
-  const { job, setting, list, guestsToChange } = jobGuestList(args, call, what);
-  if (guestsToChange === 0) return { job: args.job, changed: false };
-  const options = list === '' ? ['--delete', setting] : [`--${setting}`, list];
-  setBackupJob(call, args.job, what, options, () => {
-    job[setting] = list;
-  });
-  return { job: args.job, changed: true };
-}
-
-function backupCoverProbe(args: CoverArgs, call: AgentCall): object {
-  const { guestsToChange, guestsAsked } = jobGuestList(args, call, `backup job ${args.job} was not read`);
-  if (guestsToChange === 0) return { state: 'already', evidence: 'it is so; who changed it is not recorded' };
-  const evidence = `${guestsToChange} of ${guestsAsked} guests are not as asked`;
-  if (guestsToChange < guestsAsked) return { state: 'partial', evidence };
-  return { state: 'absent', evidence };
-}
-
-interface RetentionArgs {
-  readonly job: string;
-  readonly keep: string;
-  readonly was?: string;
-}
-
-/** Returns '' for a job that follows its storage. */
-function jobRetention({ pruneBackups }: SimulatedBackupJob): string {
+function jobRetention({ pruneBackups }: SimulatedBackupJob): string | undefined {
   const keep = retentionFromProxmox(pruneBackups);
-  if (keep === undefined) return '';
-  return retentionParameter(keep);
-}
-
-function backupRetention({ job: id, keep, was = '' }: RetentionArgs, call: AgentCall) {
-  const what = `the retention of backup job ${id} was not changed`;
-  const job = backupJob(call, id, what);
-  const current = jobRetention(job);
-  if (current === keep) return { job: id, changed: false, keep };
-  if (current !== was) fault('changed', what, `it keeps ${current || 'what its storage says'} by now`, 'ask again');
-  setBackupJob(call, id, what, ['--prune-backups', keep], () => {
-    job.pruneBackups = Object.fromEntries(keep.split(',').map((part) => part.split('=') as [string, string]));
-  });
-  return { job: id, changed: true, keep };
-}
-
-function backupRetentionProbe({ job: id, keep }: RetentionArgs, call: AgentCall): object {
-  const current = jobRetention(backupJob(call, id, `backup job ${id} was not read`));
-  const evidence = `it keeps ${current || 'what its storage says'}`;
-  if (current === keep) return { state: 'already', evidence };
-  return { state: 'absent', evidence };
+  return keep && retentionParameter(keep);
 }
 
 export const backupJobVerbs = {
-  'backup.cover': defineVerb({
-    needs: { job: aBackupJob, vmids: someVmids, join: field.aFlag },
-    may: {},
-    run: backupCover,
-    probe: backupCoverProbe,
-  }),
-  'backup.retention': defineVerb({
-    needs: { job: aBackupJob, keep: aRetention },
-    may: { was: aRetention },
-    run: backupRetention,
-    probe: backupRetentionProbe,
-  }),
+  'backup.cover': {
+    run(args, call) {
+      const { job, toChange, settings } = jobGuestList(args, call);
+      if (toChange === 0) return { job: job.id, changed: false };
+      const answer = beginJobChange(call, job.id);
+      Object.assign(job, settings);
+      return answer;
+    },
+    probe(args, call) {
+      const { toChange } = jobGuestList(args, call);
+      if (toChange === 0) return { state: 'already', evidence: 'it is so; who changed it is not recorded' };
+      const evidence = `${toChange} of ${args.vmids.length} guests are not as asked`;
+      return { state: toChange < args.vmids.length ? 'partial' : 'absent', evidence };
+    },
+  },
+  'backup.retention': {
+    run({ job: id, keep, was }, call) {
+      const job = requireJob(call, id);
+      const current = jobRetention(job);
+      if (current === keep) return { job: id, changed: false, keep };
+      if (current !== was) refuse('changed', `it keeps ${current ?? 'what its storage says'} by now`);
+      const answer = beginJobChange(call, id);
+      job.pruneBackups = parseRetention(keep);
+      return { ...answer, keep };
+    },
+    probe({ job, keep }, call) {
+      const current = jobRetention(requireJob(call, job));
+      return alreadyOrAbsent(current === keep, `it keeps ${current ?? 'what its storage says'}`);
+    },
+  },
+  'backup.add': {
+    run({ job, marker, schedule, storage, keep, vmids }, call) {
+      mustAllowGuests(call.config, vmids);
+      const existing = findJob(call, job);
+      if (existing && hasMarker(existing.comment, marker)) return { job, changed: false };
+      if (existing) refuse('conflict', 'there is a job of that name');
+      const answer = beginJobChange(call, job, schedule);
+      const vmid = vmids.toSorted((a, b) => a - b).join(',');
+      const fixed = { mode: 'snapshot', compress: 'zstd', enabled: true };
+      const made = { id: job, schedule, storage, vmid, ...fixed, pruneBackups: parseRetention(keep), comment: marker };
+      call.agent.world.state.backupJobs.set(job, made);
+      return answer;
+    },
+    probe({ job, marker }, call) {
+      const existing = findJob(call, job);
+      if (!existing) return { state: 'absent', evidence: 'there is no such job' };
+      if (hasMarker(existing.comment, marker)) return { state: 'done', evidence: 'it carries the marker' };
+      return { state: 'already', evidence: 'somebody else made a job of that name' };
+    },
+  },
+  'backup.remove': {
+    run({ job, marker }, call) {
+      const existing = findJob(call, job);
+      if (!existing) return { job, changed: false };
+      if (!hasMarker(existing.comment, marker)) refuse('forbidden', 'it does not carry that marker');
+      const answer = beginJobChange(call, job);
+      call.agent.world.state.backupJobs.delete(job);
+      return answer;
+    },
+    probe({ job }, call) {
+      if (findJob(call, job)) return { state: 'absent', evidence: 'it is still there' };
+      return { state: 'done', evidence: 'there is no such job' };
+    },
+  },
+  'backup.schedule': {
+    run({ job: id, schedule, was }, call) {
+      const job = requireJob(call, id);
+      const takesAnyGuest = job.vmid === 'all' || job.pool !== undefined;
+      mustAllowGuests(call.config, takesAnyGuest ? [100, 999_999_999] : vmidsIn(job.vmid));
+      if (job.schedule === schedule) return { job: id, changed: false };
+      if (job.schedule !== was) refuse('changed', `its schedule is ${job.schedule} by now`);
+      const answer = beginJobChange(call, id, schedule);
+      job.schedule = schedule;
+      return answer;
+    },
+    probe({ job, schedule }, call) {
+      const current = requireJob(call, job).schedule;
+      return alreadyOrAbsent(current === schedule, `its schedule is ${current}`);
+    },
+  },
 } satisfies Partial<AgentVerbs>;

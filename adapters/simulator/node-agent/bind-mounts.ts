@@ -1,6 +1,6 @@
 import type { SimulatedDisk } from '../disks/index.ts';
 import { lookUpPath } from '../disks/tree.ts';
-import { fault, visibleBytes } from './answer.ts';
+import { fault, refuse, visibleBytes } from './answer.ts';
 import type { AgentCall } from './call.ts';
 import type { LocalGuestConfig } from './guest.ts';
 import { datasetHolding, isWithin, plainPath, rawMounts } from './node-folders.ts';
@@ -23,19 +23,16 @@ export function bindPlace(asked: PathInContainer, key: string, call: AgentCall):
   mustNotBeInChildDataset(asked, key, source, call);
   const where = `${visibleBytes(asked.path, 100)} is in the bind mount ${key} of CT ${asked.vmid}`;
   const { dataset, point, disk } =
-    datasetHolding(source, call) ??
-    fault(
-      'unavailable',
-      NOTHING_DONE,
-      `${where}, and ${visibleBytes(source, 100)} is not on a ZFS data set (ext4)`,
-      'only files on ZFS have versions here: use the backups of that folder',
-    );
+    datasetHolding(source, call) ?? refuse('unavailable', `${where}, and ${source} is not on a ZFS data set (ext4)`);
   const below = source.slice(point.length + 1);
-  mustBeFolder(disk, below, `${where}, whose source ${visibleBytes(source, 100)}`);
+  const found = lookUpPath(disk.live(), below);
+  if ('missing' in found) refuse('unavailable', `${where}, whose source ${source} cannot be opened`);
+  if ('link' in found || found.stat.isSymbolicLink())
+    refuse('refused', `${where}, whose source ${source} goes through a symbolic link`);
   mustBeAllowed(dataset, where, call);
   const files = filesBelow(disk, below, visibleBytes(source.slice(1), 300));
   const { snapshots } = disk;
-  return { ...asked, dataset, storage: undefined, disk: files, snapshots, isFirstOfItsName: false, source, bind: key };
+  return { ...asked, dataset, storage: undefined, disk: files, snapshots, source, bind: key };
 }
 
 /** Proxmox binds a folder without what is mounted below it. */
@@ -58,24 +55,9 @@ function mustNotBeInChildDataset(
   );
 }
 
-function mustBeFolder(disk: SimulatedDisk, below: string, description: string): void {
-  const found = lookUpPath(disk.live(), below);
-  if ('stat' in found && found.stat.isDirectory()) return;
-  if ('link' in found || ('stat' in found && found.stat.isSymbolicLink()))
-    fault(
-      'refused',
-      NOTHING_DONE,
-      `${description} goes through a symbolic link`,
-      'check on the node who put the link there',
-    );
-  const why = `${description} cannot be opened: No such file or directory`;
-  fault('unavailable', NOTHING_DONE, why, 'check on the node that its data set is mounted');
-}
-
 function mustBeAllowed(dataset: string, where: string, { agent: { node }, config }: AgentCall): void {
   if (config.binds?.includes(dataset)) return;
-  const shellWord = dataset.includes(' ') ? `'${dataset}'` : dataset;
-  const next = `as root on ${node}, add "${dataset}" to the list binds in /etc/bascule-node.json; or repeat bascule setup node with --binds ${shellWord}`;
+  const next = `as root on ${node}, add "${dataset}" to the list binds in /etc/bascule-node.json; or repeat bascule setup node with --binds ${dataset}`;
   fault('forbidden', NOTHING_DONE, `${where}, and ${node} does not allow its data set ${dataset}`, next);
 }
 

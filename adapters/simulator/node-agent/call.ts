@@ -1,36 +1,29 @@
 import type { NodeAllowances } from '../../../src/core/node-allowances.ts';
 import type { NextBoot } from '../../../src/core/node-updates.ts';
-import { isVersionBefore } from '../../../src/core/old-programs/version.ts';
-import type { RawVerbAnswer, VerbArgs, VerbName } from '../../../src/core/verbs/index.ts';
+import type { ChangingVerbName, RawVerbAnswer, VerbArgs, VerbName } from '../../../src/core/verbs/index.ts';
 import type { EffectLog } from '../cluster/faults.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
 import type { SimulatedDisks } from '../disks/index.ts';
-import type { ArgsOf, FieldChecks } from './fields.ts';
 import type { OutsideNetwork } from './outside-network.ts';
 
 /** The node records each restore, for a later probe or undo. */
 export interface RestoreRecord {
-  readonly from: string;
+  /** The path inside the guest is bytes. */
+  readonly path: string;
   readonly overwrite: boolean;
   readonly stamp: string;
-  /** Records from before 1.5.0 lack this. */
-  readonly dataset?: string | undefined;
-  readonly volume: string;
-  readonly point: string;
-  readonly target: string;
   /** The overwritten version was kept under another name. */
   readonly kept: boolean;
   /** The kept version had this mode before it was restricted to root. */
-  readonly keptMode?: number | undefined;
-  readonly state: 'begun' | 'done' | 'undoing' | 'undone';
+  readonly keptMode: number | undefined;
   /** The restore was made at this time, in epoch seconds. */
   readonly at: number;
-  readonly ino?: number;
-  readonly ctime?: string;
-  /** This digest covers everything below a restored folder. Programs before 1.5.0 wrote none. */
-  readonly tree?: string | undefined;
+  /** These change with the restored entry, and with anything below it. */
+  readonly identity: string;
+  readonly tree: string;
+  isUndone?: true;
 }
 
 /** This is what verbs see of their node. Tests set or read its fields. */
@@ -45,8 +38,6 @@ export interface AgentState {
   readonly version: string;
   /** These are the names of all verbs, sorted. */
   readonly known: string[];
-  /** This is the text of the node's /etc/passwd. */
-  passwd: string;
   /** Each jump account has the text of its file in /etc/ssh/bascule-jump. */
   readonly jumpKeys: Map<string, string>;
   /** While this is set, reading a vzdump file stands at so many bytes. */
@@ -121,7 +112,6 @@ export interface AgentLogLine {
   readonly verb?: string;
   readonly mode?: string;
   readonly vmid?: number;
-  readonly user?: string;
   readonly outcome: string;
 }
 
@@ -131,53 +121,22 @@ export interface AgentCall {
   readonly config: AgentConfig;
   /** This is set if the call is about a VM, which root has allowed. */
   readonly vm?: SimulatedGuest | undefined;
-  /** This is set in a dry run, and collects the commands that would have changed something. */
-  readonly would?: { command: string[]; stdin: number }[];
+  /** A verb calls this before its first change. A dry run ends there. */
+  readonly beginChange: () => void;
   /** This archive followed the request. */
   readonly archive?: Buffer;
   /** A verb puts here what is to follow its answer. */
   readonly after: { archive?: Buffer };
 }
 
-export interface AgentVerb<Needs = FieldChecks, May = FieldChecks, Answer = object, Args = never> {
-  /** These fields are required. */
-  readonly needs: Needs;
-  /** These fields are optional. */
-  readonly may: May;
-  /** An archive follows its request. */
-  readonly archive?: boolean;
-  /** A dry run needs no answer. */
-  readonly run: (args: Args, call: AgentCall) => Answer | undefined | Promise<Answer | undefined>;
-  readonly probe?: (args: Args, call: AgentCall) => object;
-}
-
-/** Defines a verb so that the arguments of `run` and `probe` get the types of its fields. */
-export const defineVerb = <Needs extends FieldChecks, May extends FieldChecks, Answer>(
-  verb: AgentVerb<Needs, May, Answer, NoInfer<ArgsOf<Needs, May>>>,
-) => verb;
-
-type ChecksOf<Args, IsOptional> = {
-  readonly [Name in keyof Args as (undefined extends Args[Name] ? true : false) extends IsOptional
-    ? Name
-    : never]-?: FieldChecks[string];
-};
-
 /** With `boot`, and with `bytes`, these verbs answer something else. */
 type SecondAnswers = { 'update.list': NextBoot; 'file.pack': { bytes: number } };
+type Answer<V extends VerbName> = RawVerbAnswer<V> | SecondAnswers[V & keyof SecondAnswers];
+type Work<V extends VerbName, Result> = (args: VerbArgs<V>, call: AgentCall) => Result;
 
-/** The twin has every verb that is defined, with its fields and its answer. */
+/** The twin has every verb that is defined, with its answer, and with a probe if it can be a step. */
 export type AgentVerbs = {
-  readonly [V in VerbName]: AgentVerb<
-    ChecksOf<VerbArgs<V>, false>,
-    ChecksOf<VerbArgs<V>, true>,
-    RawVerbAnswer<V> | SecondAnswers[V & keyof SecondAnswers]
-  >;
+  readonly [V in VerbName]: { readonly run: Work<V, Answer<V> | Promise<Answer<V>>> } & (V extends ChangingVerbName
+    ? { readonly probe: Work<V, object> }
+    : { readonly probe?: never });
 };
-
-/** A program from before 1.3.0 neither lists folders nor restricts copies to root. */
-export const isBefore130 = ({ agent }: AgentCall): boolean => isVersionBefore(agent.version, '1.3.0');
-
-/** A program from before 1.5.0 identifies a volume by the last part of its data set's name. */
-export const isBefore150 = ({ agent }: AgentCall): boolean => isVersionBefore(agent.version, '1.5.0');
-
-export const isBefore190 = ({ agent }: AgentCall): boolean => isVersionBefore(agent.version, '1.9.0');

@@ -1,25 +1,17 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { readFileSync, readlinkSync, type Stats } from 'node:fs';
 import { toSeconds } from '../../../src/core/time-units.ts';
+import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import type { DiskSnapshot } from '../disks/index.ts';
 import { hostPath, joinRelative, listFolderNames, lookUpPath, lstatOf, resolveInVolume } from '../disks/tree.ts';
-import { badInput, fault, tryDecodeUtf8, visibleBytes } from './answer.ts';
-import { type AgentCall, type AgentVerbs, defineVerb, isBefore130, isBefore150, isBefore190 } from './call.ts';
-import * as field from './fields.ts';
+import { fault, tryDecodeUtf8, visibleBytes } from './answer.ts';
+import type { AgentCall } from './call.ts';
 import { localConfig } from './guest.ts';
-import { aVersionOrBackup, namesVzdumpFile, whyOutOfReach, withVzdumpFile } from './other-storages.ts';
-import {
-  type PathArgs,
-  type PathPlace,
-  placeOfPath,
-  requireSnapshot,
-  snapshotFacts,
-  versionName,
-  versionRoot,
-} from './paths.ts';
+import { namesVzdumpFile, whyOutOfReach, withVzdumpFile } from './other-storages.ts';
+import { type PathPlace, placeOfPath, requireSnapshot, snapshotFacts, versionName, versionRoot } from './paths.ts';
 import { sharedFacts } from './shared-data.ts';
 import { mountInVm } from './vm-files.ts';
-import { type GuestDataset, guestDatasets, snapshotsOf } from './volumes.ts';
+import { type GuestDataset, guestDatasets } from './volumes.ts';
 
 /** These verbs only read: zfs.snapshots, file.versions, file.stat and file.show. */
 
@@ -27,8 +19,8 @@ function zfsSnapshots({ vmid }: { vmid: number }, call: AgentCall) {
   const config = localConfig(call, vmid);
   const volumes = guestDatasets(call, vmid);
   const snapshots = volumes.flatMap((volume) =>
-    snapshotsOf(call, volume.disk).map((snapshot) => ({
-      ...volumeNames(volume, call),
+    volume.disk.snapshots.map((snapshot) => ({
+      ...volumeNames(volume),
       ...snapshotFacts(config, snapshot),
       used: uniqueBytes(snapshot),
       refer: volume.disk.volume.used,
@@ -38,26 +30,17 @@ function zfsSnapshots({ vmid }: { vmid: number }, call: AgentCall) {
   return {
     vmid,
     here: config !== undefined,
-    volumes: volumes.map((volume) => volumeFacts(volume, call)),
+    volumes: volumes.map(volumeFacts),
     snapshots: snapshots.sort((a, b) => a.taken - b.taken),
   };
 }
 
-function volumeNames({ dataset, storage, disk, role }: GuestDataset, call: AgentCall) {
-  const names = { dataset, volume: disk.name, role };
-  if (isBefore150(call)) return names;
-  return { ...names, storage };
-}
+const volumeNames = ({ dataset, storage, disk, role }: GuestDataset) => ({ dataset, volume: disk.name, role, storage });
 
-function volumeFacts(volume: GuestDataset, call: AgentCall) {
-  const { used, sharedBySnapshots = 0 } = volume.disk.volume;
-  const facts = { ...volumeNames(volume, call), type: volume.type, used, refer: used - sharedBySnapshots };
-  if (isBefore150(call)) return facts;
-  const usedBySnapshots = volume.disk.snapshots.reduce(
-    (sum, snapshot) => sum + uniqueBytes(snapshot),
-    sharedBySnapshots,
-  );
-  return { ...facts, usedBySnapshots };
+function volumeFacts(volume: GuestDataset) {
+  const { used, sharedBySnapshots: shared = 0 } = volume.disk.volume;
+  const usedBySnapshots = volume.disk.snapshots.reduce((sum, snapshot) => sum + uniqueBytes(snapshot), shared);
+  return { ...volumeNames(volume), type: volume.type, used, refer: used - shared, usedBySnapshots };
 }
 
 /** Makes up the number of bytes that no other snapshot shares. */
@@ -91,11 +74,7 @@ function isCopyRestrictedToRoot(root: string, relative: string): boolean {
 function kindOf(stat: Stats): string {
   if (stat.isFile()) return 'file';
   if (stat.isDirectory()) return 'directory';
-  if (stat.isSymbolicLink()) return 'symlink';
-  if (stat.isFIFO()) return 'fifo';
-  if (stat.isSocket()) return 'socket';
-  if (stat.isBlockDevice()) return 'block-device';
-  return 'character-device';
+  return stat.isSymbolicLink() ? 'symlink' : 'fifo';
 }
 
 export interface OpenedEntry {
@@ -115,37 +94,25 @@ const statFacts = ({ root, relative, stat }: OpenedEntry) => ({
 });
 
 /** Finds one version of a path, or ends the call. */
-export function mustOpenEntry(
-  place: PathPlace,
-  root: string,
-  from: string,
-  relative: string,
-  what: string,
-): OpenedEntry {
+export function mustOpenEntry(place: PathPlace, from: string, what: string): OpenedEntry {
+  const { relative } = place;
+  const root = versionRoot(place, from);
   const found = lookUpPath(root, relative);
   if ('stat' in found) return { root, relative, stat: found.stat };
   let name = visibleBytes(`${place.point}/${relative}`, 500);
   if (from !== 'live') name += ` in ${from}`;
-  if ('missing' in found)
-    return fault('not-found', what, `there is no ${name}`, 'file.versions lists what there is', {
-      reason: 'no-such-path',
-    });
-  return fault(
-    'refused',
-    what,
-    `${name}: it goes through a symbolic link`,
-    realPathAdvice(shownRealPath(place, found.real)),
-  );
+  if ('link' in found) return failAtLink(place, name, found, what);
+  const next = 'file.versions lists what there is';
+  return fault('not-found', what, `there is no ${name}`, next, { reason: 'no-such-path' });
 }
 
-export function shownRealPath(place: PathPlace, real: string | undefined): string | null {
-  if (real === undefined) return null;
-  return visibleBytes(`${place.point}/${real}`, 4000);
-}
+const shownRealPath = (place: PathPlace, real: string | undefined): string | null =>
+  real === undefined ? null : visibleBytes(`${place.point}/${real}`, 4000);
 
-export function realPathAdvice(real: string | null): string {
-  if (real === null) return 'check it inside the container';
-  return `use the real path: ${real}`;
+export function failAtLink(place: PathPlace, name: string, link: { real?: string }, what: string): never {
+  const real = shownRealPath(place, link.real);
+  const next = real === null ? 'check it inside the container' : `use the real path: ${real}`;
+  return fault('refused', what, `${name}: it goes through a symbolic link`, next);
 }
 
 const HASH_FILE_LIMIT = 4 * 1024 * 1024;
@@ -153,7 +120,7 @@ const HASH_FILE_LIMIT = 4 * 1024 * 1024;
 /** Larger files are not read for their identity. */
 const IDENTITY_FILE_LIMIT = 16 * HASH_FILE_LIMIT;
 
-const sha256Of = (bytes: Buffer | string): string => createHash('sha256').update(bytes).digest('hex');
+const sha256Of = (bytes: Buffer | string): string => hash('sha256', bytes);
 
 /**
  * On ZFS a file keeps its inode in all snapshots, and its change time shows every write. Snapshots are copies here, so
@@ -166,30 +133,16 @@ function identityOf({ root, relative, stat }: OpenedEntry): string {
   return sha256Of([content, stat.mode, stat.size, Math.round(stat.mtimeMs)].join(':')).slice(0, 16);
 }
 
-/** Hashes each content once, within a budget. Programs before 1.5.0 take the same size and time for the same content. */
-function cachingHasher(call: AgentCall): (entry: OpenedEntry, identity: string) => string | null {
-  const hashes = new Map<string, string>();
-  let budget = 16 * HASH_FILE_LIMIT;
-  return ({ root, relative, stat }, identity) => {
-    if (!stat.isFile()) return null;
-    const key = isBefore150(call) ? `${stat.size} ${Math.round(stat.mtimeMs)}` : identity;
-    if (!hashes.has(key) && stat.size <= Math.min(HASH_FILE_LIMIT, budget)) {
-      budget -= stat.size;
-      hashes.set(key, sha256Of(readFileSync(hostPath(root, relative))));
-    }
-    return hashes.get(key) ?? null;
-  };
-}
+const contentHashOf = ({ root, relative, stat }: OpenedEntry): string | null =>
+  stat.isFile() && stat.size <= HASH_FILE_LIMIT ? sha256Of(readFileSync(hostPath(root, relative))) : null;
 
-function fileVersions(args: PathArgs & { readonly from?: string }, call: AgentCall) {
+function fileVersions(args: VerbArgs<'file.versions'>, call: AgentCall) {
   const { from } = args;
-  if (from !== undefined && isBefore190(call)) badInput('file.versions has no argument from');
   const place = withVzdumpFile(placeOfPath(args, call), from, call);
   if (from !== undefined && from !== 'live') requireSnapshot(place, from);
   const versions = [];
   const troubles = [];
   let absent = 0;
-  const hashOf = cachingHasher(call);
   const snapshots = place.snapshots.toReversed().map((snapshot) => ({
     ...snapshotFacts(place.config, snapshot),
     name: versionName(snapshot),
@@ -210,7 +163,7 @@ function fileVersions(args: PathArgs & { readonly from?: string }, call: AgentCa
     else {
       const entry = { root, relative: place.relative, stat: found.stat };
       const identity = identityOf(entry);
-      versions.push({ from: name, ...facts, ...statFacts(entry), sha256: hashOf(entry, identity), identity });
+      versions.push({ from: name, ...facts, ...statFacts(entry), sha256: contentHashOf(entry), identity });
     }
   }
   const answer = {
@@ -225,7 +178,6 @@ function fileVersions(args: PathArgs & { readonly from?: string }, call: AgentCa
     ...sharedFacts(place, call),
   };
   if (call.vm) return { ...answer, mount: mountInVm(call.vm, place.path) };
-  if (isBefore150(call)) return answer;
   if (storageType === undefined) return { ...answer, storage: place.storage };
   const unopened = snapshots
     .filter(({ name }) => name !== from)
@@ -252,13 +204,9 @@ export function measureTree(root: string, relative: string): { entries: number; 
   return sum;
 }
 
-type VersionArgs = PathArgs & { readonly from: string };
-
-function openVersion(args: VersionArgs, call: AgentCall, what: string) {
+function openVersion(args: VerbArgs<'file.show'>, call: AgentCall, what: string) {
   const place = withVzdumpFile(placeOfPath(args, call), args.from, call);
-  if (args.from !== 'live') requireSnapshot(place, args.from);
-  const root = versionRoot(place, args.from);
-  const entry = mustOpenEntry(place, root, args.from, place.relative, what);
+  const entry = mustOpenEntry(place, args.from, what);
   const facts = {
     vmid: args.vmid,
     path: visibleBytes(place.path, 4000),
@@ -268,8 +216,6 @@ function openVersion(args: VersionArgs, call: AgentCall, what: string) {
   };
   return { entry, facts };
 }
-
-const LIST_LIMIT = 20_000;
 
 /** Lists every name below a folder, with the target of each link. */
 function listTree(root: string, folder: string, above = ''): { path: string; target?: string | null }[] {
@@ -286,20 +232,15 @@ function listTree(root: string, folder: string, above = ''): { path: string; tar
 const linkTarget = (root: string, relative: string): string =>
   visibleBytes(readlinkSync(hostPath(root, relative), 'buffer').toString('latin1'), 4000);
 
-function fileStat(args: VersionArgs & { readonly list?: boolean }, call: AgentCall) {
-  if (args.list !== undefined && isBefore130(call)) badInput('file.stat has no argument list');
+function fileStat(args: VerbArgs<'file.stat'>, call: AgentCall) {
   const { entry, facts } = openVersion(args, call, 'nothing was read');
   if (!entry.stat.isDirectory()) return facts;
-  if (args.list) {
-    const below = listTree(entry.root, entry.relative);
-    if (below.length > LIST_LIMIT) return { ...facts, below: null };
-    return { ...facts, below };
-  }
+  if (args.list) return { ...facts, below: listTree(entry.root, entry.relative) };
   const { entries, bytes } = measureTree(entry.root, entry.relative);
   return { ...facts, entries, bytes, complete: true };
 }
 
-function fileShow(args: VersionArgs, call: AgentCall) {
+function fileShow(args: VerbArgs<'file.show'>, call: AgentCall) {
   const { entry, facts } = openVersion(args, call, 'nothing was shown');
   if (entry.stat.isFile()) return { ...facts, ...shownFile(entry) };
   if (entry.stat.isDirectory()) return { ...facts, ...shownFolder(entry) };
@@ -328,20 +269,9 @@ function shownFolder({ root, relative }: OpenedEntry) {
   return { names: rows, whole: names.length <= 1000 };
 }
 
-const pathFields = { path: field.aPath, pathBase64: field.aPath64, volume: field.aVolume };
-const versionFields = { vmid: field.aVmid, from: aVersionOrBackup };
-
 export const fileVersionVerbs = {
-  'zfs.snapshots': defineVerb({ needs: { vmid: field.aVmid }, may: {}, run: zfsSnapshots }),
-  'file.versions': defineVerb({
-    needs: { vmid: field.aVmid },
-    may: { ...pathFields, from: aVersionOrBackup },
-    run: fileVersions,
-  }),
-  'file.stat': defineVerb({
-    needs: versionFields,
-    may: { ...pathFields, list: field.aFlag },
-    run: fileStat,
-  }),
-  'file.show': defineVerb({ needs: versionFields, may: pathFields, run: fileShow }),
-} satisfies Partial<AgentVerbs>;
+  'zfs.snapshots': { run: zfsSnapshots },
+  'file.versions': { run: fileVersions },
+  'file.stat': { run: fileStat },
+  'file.show': { run: fileShow },
+};

@@ -1,14 +1,11 @@
 import { isAmongGuests } from '../../../src/core/node-allowances.ts';
-import { isVersionBefore } from '../../../src/core/old-programs/version.ts';
 import { NODE_VERBS, type VerbName } from '../../../src/core/verbs/index.ts';
 import { allowVmsLine } from '../../../src/core/vm-allowance.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
-import { fault } from './answer.ts';
+import { fault, refuse } from './answer.ts';
 import type { AgentConfig, AgentState } from './call.ts';
 
 /** The way into a VM: what root allows, and how its guest agent fails. */
-
-export const knowsVms = ({ version }: AgentState): boolean => !isVersionBefore(version, '1.9.0');
 
 /** Returns the VM that a call is about, or undefined if the verb is to look for a container. */
 export function allowedVm(
@@ -17,7 +14,7 @@ export function allowedVm(
   verb: VerbName,
   vmid: number,
 ): SimulatedGuest | undefined {
-  if (!NODE_VERBS[verb].rights.includes('vms') || !knowsVms(agent)) return undefined;
+  if (!NODE_VERBS[verb].rights.includes('vms')) return undefined;
   const guest = agent.world.guest(vmid);
   if (guest?.kind !== 'qemu' || guest.node !== agent.node) return undefined;
   if (isAmongGuests(config.vms ?? [], vmid)) return guest;
@@ -29,10 +26,8 @@ export function allowedVm(
 export function assertVmReachable(guest: SimulatedGuest, mac: string | undefined, what: string): void {
   const { vmid } = guest;
   const its = /=((?:[0-9A-F]{2}:){5}[0-9A-F]{2})(?:,|$)/i.exec(String(guest.config['net0']))?.[1]?.toUpperCase();
-  if (mac !== undefined && its !== mac) {
-    const why = `its network card net0 is ${its ?? 'GONE'}, not ${mac}: it is another VM`;
-    fault('changed', what, why, 'check the guest number and ask again');
-  }
+  if (mac !== undefined && its !== mac)
+    refuse('changed', `its network card net0 is ${its ?? 'GONE'}, not ${mac}: it is another VM`);
   if (guest.lock !== undefined)
     fault('conflict', what, `VM ${vmid} is locked (${guest.lock})`, 'wait until the lock is gone');
   assertAgentAnswers(guest, what);
@@ -61,10 +56,10 @@ function assertAgentAnswers({ vmid, config, running, isAgentSilent }: SimulatedG
 export function assertVmFit(guest: SimulatedGuest, mac: string | undefined): void {
   const what = `VM ${guest.vmid} was not changed`;
   assertVmReachable(guest, mac, what);
-  const refuse = (why: string) => fault('conflict', what, why, 'do this in the VM by hand');
-  if (guest.agentTrouble === 'windows') refuse('it runs Windows, and this works only in Linux');
+  const unfit = (why: string) => fault('conflict', what, why, 'do this in the VM by hand');
+  if (guest.agentTrouble === 'windows') unfit('it runs Windows, and this works only in Linux');
   if (guest.agentTrouble === 'selinux')
-    refuse('SELinux confines its guest agent, which may not touch accounts or files');
+    unfit('SELinux confines its guest agent, which may not touch accounts or files');
 }
 
 /** Returns whether the agent stops with this command. */
@@ -78,12 +73,12 @@ export function countDownToSilence(guest: SimulatedGuest): boolean {
 }
 
 /** Counts a command that has changed the VM, and loses its answer if the agent is to stop now. */
-export function countAgentCommand(guest: SimulatedGuest, program: string): void {
+export function countAgentCommand(guest: SimulatedGuest): void {
   if (!countDownToSilence(guest)) return;
   fault(
     'in-doubt',
     `the result in VM ${guest.vmid} is UNKNOWN`,
-    `no result of ${program} came back: its guest agent told none in time, and it may still run`,
+    'no result came back: its guest agent told none in time, and the command may still run',
     'check the agent in the VM (systemctl status qemu-guest-agent), then ask again',
   );
 }

@@ -1,5 +1,5 @@
 import type { SimulatedGuest } from '../cluster/state.ts';
-import { fault, oneLine, utf8Bytes, visibleBytes } from './answer.ts';
+import { fault, refuse, utf8Bytes } from './answer.ts';
 import type { AgentCall } from './call.ts';
 
 /** Verbs read and change the containers of their own node through these functions. */
@@ -28,72 +28,29 @@ export function localConfig({ agent }: AgentCall, vmid: number): LocalGuestConfi
   };
 }
 
-export function requireLocalConfig(call: AgentCall, vmid: number): LocalGuestConfig {
-  return (
-    localConfig(call, vmid) ??
-    fault('not-found', `CT ${vmid} was not read`, 'it is not on this node', 'ask the node it is on')
-  );
+export function requireLocalConfig(call: AgentCall, vmid: number, mac?: string): LocalGuestConfig {
+  const config = localConfig(call, vmid);
+  if (!config) return fault('not-found', `CT ${vmid} was not read`, 'it is not on this node', 'ask the node it is on');
+  const actualMac = /(?:^|,)hwaddr=([0-9A-Fa-f:]{17})(?:,|$)/.exec(config.now['net0'] ?? '')?.[1]?.toUpperCase();
+  if (mac === undefined || actualMac === mac) return config;
+  const why = `its network card net0 is ${actualMac ?? 'gone'}, not ${mac}: it is another container`;
+  return fault('changed', `CT ${vmid} was not changed`, why, 'check the guest number and ask again');
 }
-
-export const guestLabelOf = ({ vm }: AgentCall, vmid: number): string => `${vm ? 'VM' : 'CT'} ${vmid}`;
-
-export const isRunning = (config: LocalGuestConfig): boolean => config.guest.running;
 
 /** If `mac` is given, net0 must have that address, so that another container with the same number is refused. */
 export function mustRun(call: AgentCall, vmid: number, mac?: string): LocalGuestConfig {
-  const config = requireLocalConfig(call, vmid);
-  if (mac !== undefined) mustHaveMac(config, vmid, mac);
-  if (!isRunning(config)) fault('conflict', `CT ${vmid} was not changed`, 'it is stopped', 'start it first');
+  const config = requireLocalConfig(call, vmid, mac);
+  if (!config.guest.running) fault('conflict', `CT ${vmid} was not changed`, 'it is stopped', 'start it first');
   return config;
 }
 
-export function mustHaveMac(config: LocalGuestConfig, vmid: number, mac: string): void {
-  const actualMac = /(?:^|,)hwaddr=([0-9A-Fa-f:]{17})(?:,|$)/.exec(config.now['net0'] ?? '')?.[1]?.toUpperCase();
-  if (actualMac !== mac)
-    fault(
-      'changed',
-      `CT ${vmid} was not changed`,
-      `its network card net0 is ${actualMac ?? 'gone'}, not ${mac}: it is another container`,
-      'check the guest number and ask again',
-    );
+export function mustNotBeLocked({ now: { lock } }: LocalGuestConfig, what: string, subject = 'it'): void {
+  if (lock !== undefined) fault('conflict', what, `${subject} is locked (${lock})`, 'wait until the lock is gone');
 }
 
-export function mustNotBeLocked(config: LocalGuestConfig, what: string, subject: string): void {
-  const { lock } = config.now;
-  if (lock !== undefined)
-    fault('conflict', what, `${subject} is locked (${oneLine(lock)})`, 'wait until the lock is gone');
-}
-
-/**
- * Runs a command that changes something, which `work` simulates. A dry run only records it. `program` is a program of
- * the node, or a place such as `CT 103:`; argv and stdin are bytes.
- */
-export function runOrRecord(
-  call: AgentCall,
-  program: string,
-  argv: readonly string[],
-  stdin: string,
-  work: () => void,
-): void {
-  if (call.would) {
-    call.would.push({ command: [program, ...argv].map((word) => visibleBytes(word, 500)), stdin: stdin.length });
-    return;
-  }
-  work();
-}
-
-/** Changes a config with pct, which fails without quorum. */
-export function runPct(call: AgentCall, what: string, vmid: number, argv: readonly string[], work: () => void): void {
-  runOrRecord(call, 'pct', argv, '', () => {
-    if (!call.agent.world.quorate(call.agent.node)) {
-      const file = `/etc/pve/nodes/${call.agent.node}/lxc/${vmid}.conf.tmp.${call.agent.tasks.nextPid()}`;
-      fault(
-        'refused',
-        what,
-        `pct said: unable to open file '${file}' - Permission denied (exit code 2)`,
-        `check pct config ${vmid}`,
-      );
-    }
-    work();
-  });
+/** Begins a change in /etc/pve, which fails without quorum, and records it as an effect. */
+export function beginClusterChange({ agent, beginChange }: AgentCall, kind: string, id: string | number): void {
+  beginChange();
+  if (!agent.world.quorate(agent.node)) refuse('refused', 'no quorum!');
+  agent.happened(kind, id);
 }

@@ -1,20 +1,8 @@
-import {
-  addAccount,
-  type ContainerAccount,
-  HOME_OWNERS,
-  type NewAccount,
-  NO_HOME,
-  removeAccount,
-  usersOf,
-} from './accounts.ts';
-import { fault } from './answer.ts';
-import { type AgentCall, isBefore190 } from './call.ts';
-import { fixedScript, type RunningContainer } from './running-container.ts';
+import { addAccount, type ContainerAccount, HOME_OWNERS, type NewAccount, NO_HOME, removeAccount } from './accounts.ts';
+import { refuse } from './answer.ts';
+import type { RunningContainer } from './running-container.ts';
 
 /** A placeholder keeps the uid of a removed account, and a later account of that name gets uid and home back. */
-
-/** A program from before 1.9.0 frees the uid, and does not look at homes. */
-export const keepsUids = (call: AgentCall): boolean => !isBefore190(call);
 
 export const isPlaceholder = ({ name }: ContainerAccount): boolean => /^bascule-former-\d+$/.test(name);
 
@@ -49,42 +37,25 @@ export function chooseHome(inside: RunningContainer, name: string, users: readon
 export function addAccountWithHome(
   inside: RunningContainer,
   account: Omit<NewAccount, 'home'>,
-  what: string,
-  call: AgentCall,
+  users: readonly ContainerAccount[],
+  now: number,
 ): void {
-  const { name, gecos, shell } = account;
-  const now = call.agent.now();
-  function add(home: string, options: readonly string[] = [], ids: Pick<NewAccount, 'uid' | 'above'> = {}): void {
-    const argv = ['useradd', '--create-home', '--password', '*', '--comment', gecos, '--shell', shell];
-    inside.run([...argv, '--home-dir', home, ...options, '--', name], '', () => {
-      if (!hasUseradd(inside)) fault('unavailable', what, `${inside.label} has no useradd`, 'install useradd in it');
-      addAccount(inside, { ...account, home, ...ids }, what, now);
-    });
-  }
-  const users = usersOf(inside, what, now);
-  const { path, uid } = chooseHome(inside, name, users);
-  if (!keepsUids(call)) {
-    add(`/home/${name}`);
-  } else if (uid === undefined) {
-    const above = Math.max(999, ...strayHomes(inside, users).flatMap((home) => (home.owner ? [] : home.uid)));
-    add(path, above > 999 ? ['--key', `UID_MIN=${above + 1}`] : [], { above });
-  } else {
-    for (const placeholder of users.filter((user) => user.uid === uid))
-      inside.run(['userdel', '--', placeholder.name], '', () => removeAccount(inside, placeholder, false));
-    add(path, ['--uid', String(uid)], { uid });
-    const file = `${path}/.ssh/authorized_keys`;
-    inside.run(fixedScript('as', name, ...fixedScript('retire', file, `${file}2`)), '', () => inside.remove(file));
-  }
+  const { path: home, uid } = chooseHome(inside, account.name, users);
+  const above = Math.max(999, ...strayHomes(inside, users).flatMap((stray) => (stray.owner ? [] : stray.uid)));
+  for (const placeholder of users.filter((user) => user.uid === uid))
+    inside.run(() => removeAccount(inside, placeholder, false));
+  inside.run(() => {
+    if (!hasUseradd(inside)) refuse('unavailable', `${inside.label} has no useradd`);
+    addAccount(inside, { ...account, home, uid, above }, now);
+  });
+  if (uid !== undefined) inside.run(() => inside.remove(`${home}/.ssh/authorized_keys`));
 }
 
 /** Only a system that is made of BusyBox lacks it. */
 export const hasUseradd = (inside: RunningContainer): boolean =>
   inside.stat('/usr/sbin/useradd') !== undefined || !inside.stat('/usr/bin/busybox');
 
-export function reserveUid(inside: RunningContainer, { uid }: ContainerAccount, what: string, call: AgentCall): void {
+export function reserveUid(inside: RunningContainer, { uid }: ContainerAccount, now: number): void {
   const placeholder = { name: `bascule-former-${uid}`, uid, gecos: '', home: NO_HOME, shell: '/bin/false' };
-  const locked = ['--no-create-home', '--no-log-init', '--home-dir', NO_HOME, '--shell', placeholder.shell];
-  inside.run(['useradd', '--non-unique', '--uid', String(uid), ...locked, '--', placeholder.name], '', () =>
-    addAccount(inside, placeholder, what, call.agent.now()),
-  );
+  inside.run(() => addAccount(inside, placeholder, now));
 }

@@ -1,25 +1,25 @@
+import { z } from 'zod';
 import { SCRIPT_RUNNING_VERBS } from '../../../src/core/script-stop.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
-import { isReadingVerb, isVerb, type VerbName } from '../../../src/core/verbs/index.ts';
+import { isReadingVerb, isVerb, VERB_NAMES, type VerbName } from '../../../src/core/verbs/index.ts';
 import type { EffectLog } from '../cluster/faults.ts';
 import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
 import type { SimulatedDisks } from '../disks/index.ts';
-import { AgentFault, badInput, encodeAnswer, FAULT_EXIT_CODES, fault, oneLine, utf8Bytes } from './answer.ts';
+import { AgentFault, badInput, encodeAnswer, FAULT_EXIT_CODES, fault } from './answer.ts';
 import type {
   AgentCall,
   AgentConfig,
   AgentLogins,
   AgentLogLine,
   AgentState,
-  AgentVerb,
-  AgentVerbs,
   RestoreRecord,
   ScriptResult,
 } from './call.ts';
-import * as field from './fields.ts';
+import { checkedArgs } from './fields.ts';
 import { allowedVm } from './guest-agent.ts';
 import { defaultOutsideNetwork, type OutsideNetwork } from './outside-network.ts';
+import { AGENT_VERBS } from './verbs.ts';
 import { mayTouch } from './vmid-ranges.ts';
 
 export interface AgentAnswer {
@@ -29,22 +29,17 @@ export interface AgentAnswer {
   readonly archive?: Buffer;
 }
 
-const REQUEST_LIMIT = 262_144;
 const CONFIG_PATH = '/etc/bascule-node.json';
-const REQUEST_DEPTH = 8;
-const REQUEST_KEYS = ['v', 'id', 'verb', 'mode', 'args'];
 
-const aVerb = field.aText(/^([a-z]{2,12}(?:[.][a-z]{2,12}){0,2})$/, 'the name of a verb');
-const aMode = field.aText(/^(run|probe|dry-run|stop)$/, 'run, probe, dry-run or stop');
+const requestSchema = z.strictObject({
+  v: z.literal(1),
+  id: z.string(),
+  verb: z.string(),
+  mode: z.enum(['run', 'probe', 'dry-run', 'stop']).default('run'),
+  args: z.looseObject({ vmid: z.number().optional() }),
+});
 
-/** The log line says what a call was about. Each field is set as soon as it has passed its check. */
-interface LoggedFields {
-  id?: string;
-  verb?: string;
-  mode?: string;
-  vmid?: number;
-  user?: string;
-}
+class DryRunEnded extends Error {}
 
 /** Simulates bascule-node on one node. `AgentState` describes the fields that verbs see. */
 export class NodeAgent implements AgentState {
@@ -54,15 +49,14 @@ export class NodeAgent implements AgentState {
   readonly effects: EffectLog;
   readonly disks: SimulatedDisks;
   sha256: string;
-  /** A test may set the version of an earlier release, and the verbs then behave as they did. */
+  /** `hello` reports this, and no verb depends on it. */
   version = '1.11.1';
   vzdumpProgress: AgentState['vzdumpProgress'];
   /** This is undefined when /etc/bascule-node.json is missing. */
   config: AgentConfig | undefined;
   /** A test may make the forced command of the bot's key fail: the program is missing, or sudo refuses it. */
   helper: 'there' | 'missing' | 'no-sudo' = 'there';
-  passwd =
-    'root:x:0:0:root:/root:/bin/bash\nbascule:x:997:997::/var/lib/bascule:/bin/sh\nbascule-jump:x:998:998::/nonexistent:/usr/sbin/nologin\n';
+  readonly known = [...VERB_NAMES];
   readonly jumpKeys = new Map<string, string>();
   readonly records = new Map<string, RestoreRecord>();
   readonly setup: AgentState['setup'];
@@ -72,7 +66,6 @@ export class NodeAgent implements AgentState {
   readonly outside: OutsideNetwork;
   listens: AgentState['listens'] = () => [22, 80];
   script: (text: string, vmid: number) => ScriptResult;
-  readonly #verbs: AgentVerbs;
   /** Calls run one after the other. */
   #lastCall: Promise<unknown> = Promise.resolve();
 
@@ -83,7 +76,6 @@ export class NodeAgent implements AgentState {
     effects: EffectLog;
     disks: SimulatedDisks;
     sha256: string;
-    verbs: AgentVerbs;
     script: NodeAgent['script'];
     /** This is the fingerprint of the bot's key. */
     keyFingerprint: string;
@@ -96,7 +88,6 @@ export class NodeAgent implements AgentState {
     this.sha256 = parts.sha256;
     this.script = parts.script;
     this.outside = defaultOutsideNetwork(parts.world);
-    this.#verbs = parts.verbs;
     this.setup = {
       // sshd -T prints prohibit-password under its older name.
       permitRootLogin: 'without-password',
@@ -104,11 +95,7 @@ export class NodeAgent implements AgentState {
       keyFingerprint: parts.keyFingerprint,
       files: {},
     };
-    this.config = { vmids: ['100-999999999'], verbs: this.known, sudo: true, jump: ['bascule-jump'] };
-  }
-
-  get known(): string[] {
-    return Object.keys(this.#verbs).sort();
+    this.config = { vmids: ['100-999999999'], verbs: [...this.known], sudo: true, jump: ['bascule-jump'] };
   }
 
   now(): number {
@@ -126,129 +113,77 @@ export class NodeAgent implements AgentState {
   }
 
   async #answer(input: Buffer): Promise<AgentAnswer> {
-    const logged: LoggedFields = {};
+    const { text, archive } = splitRequestAndArchive(input);
+    const request = parseRequest(text);
+    const { id, verb, mode } = request ?? {};
+    const logged = { id, verb, mode, vmid: request?.args.vmid };
     try {
       const after: AgentCall['after'] = {};
-      const result = await this.#handle(input, logged, after);
+      const result = await this.#handle(request ?? badInput('it is no request'), { after, archive });
       this.log.push({ ...logged, outcome: 'ok' });
-      return { stdout: encodeAnswer({ v: 1, id: logged.id, ok: true, result }), code: 0, ...after };
-    } catch (error) {
-      const { kind, what, why, next, code } = error instanceof AgentFault ? error : internalFailure(error);
-      this.log.push({ ...logged, outcome: kind });
-      const answer: Record<string, unknown> = { v: 1, ok: false, error: { kind, what, why, next, ...code } };
-      if (logged.id !== undefined) answer['id'] = logged.id;
-      return { stdout: encodeAnswer(answer), code: FAULT_EXIT_CODES[kind] };
+      return { stdout: encodeAnswer({ v: 1, id, ok: true, result }), code: 0, ...after };
+    } catch (thrown) {
+      const error = thrown instanceof AgentFault ? thrown.failure : internalFailure(thrown);
+      this.log.push({ ...logged, outcome: error.kind });
+      return { stdout: encodeAnswer({ v: 1, id, ok: false, error }), code: FAULT_EXIT_CODES[error.kind] };
     }
   }
 
-  #handle(input: Buffer, logged: LoggedFields, after: AgentCall['after']): ReturnType<AgentVerb['run']> {
-    const { text: requestText, archive } = splitRequestAndArchive(input);
-    if (requestText.length > REQUEST_LIMIT) badInput(`the request is larger than ${REQUEST_LIMIT} bytes`);
-    const request = parseRequest(requestText);
-    for (const key of Object.keys(request).sort())
-      if (!REQUEST_KEYS.includes(key)) badInput(`the request has an unknown field: ${oneLine(utf8Bytes(key))}`);
-    if (request.v !== 1) badInput('v is not 1');
-    logged.id = field.anId('id', request.id);
-    const name = aVerb('verb', request.verb);
-    if (!isVerb(name) || !Object.hasOwn(this.#verbs, name))
-      return badInput(`there is no verb ${name}`, { reason: 'unknown-verb' });
-    const verb: AgentVerb = this.#verbs[name];
-    logged.verb = name;
-    const mode = Object.hasOwn(request, 'mode') ? aMode('mode', request.mode) : 'run';
-    logged.mode = mode;
-    if (!isObject(request.args)) return badInput('args is not an object');
-    const args = field.checkedArgs(name, verb.needs, verb.may, request.args);
-    if (typeof args.vmid === 'number') logged.vmid = args.vmid;
-    if (typeof args.user === 'string') logged.user = args.user;
-    return this.#authorizeAndRun(name, verb, mode, args, { agent: this, after, archive });
-  }
-
-  /** The node's own config is checked before the verb reads anything. */
-  #authorizeAndRun(
-    name: VerbName,
-    verb: AgentVerb,
-    mode: string,
-    args: Record<string, unknown>,
-    parts: Omit<AgentCall, 'config'>,
-  ): ReturnType<AgentVerb['run']> {
-    const { config } = this;
-    if (!config)
-      return fault(
-        'forbidden',
-        'nothing was done',
-        `${CONFIG_PATH} is missing`,
-        'run what bascule setup node --script prints',
-      );
-    if (!config.verbs.includes(name))
-      fault('forbidden', 'nothing was done', `this node does not allow ${name}`, `add it to verbs in ${CONFIG_PATH}`, {
-        reason: 'verb-not-allowed',
-      });
-    if (typeof args.vmid === 'number' && !mayTouch(config, args.vmid))
-      fault(
-        'forbidden',
-        'nothing was done',
-        `this node does not allow guest ${args.vmid}`,
-        `add it to vmids in ${CONFIG_PATH}`,
-      );
-    const needsArchive = verb.archive === true && mode === 'run';
-    const hasArchive = parts.archive !== undefined;
-    if (needsArchive && !hasArchive) badInput(`an archive must follow a run of ${name}`);
-    if (hasArchive && !needsArchive) badInput(`no archive belongs to a ${mode} of ${name}`);
-    const call = { ...parts, config, vm: allowedVm(this, config, name, Number(args.vmid)) };
-    if (mode === 'probe') {
-      if (!verb.probe) return badInput(`${name} changes nothing, so there is nothing to probe`);
-      return verb.probe(args as never, call);
-    }
+  async #handle(request: z.output<typeof requestSchema>, parts: Pick<AgentCall, 'after' | 'archive'>): Promise<object> {
+    const { verb: name, mode } = request;
+    if (!isVerb(name)) return badInput(`there is no verb ${name}`, { reason: 'unknown-verb' });
+    const args = checkedArgs(name, request.args) as never;
+    const { vmid } = request.args;
+    const config = this.#configThatAllows(name, vmid);
+    const beginChange = () => {
+      if (mode === 'dry-run') throw new DryRunEnded();
+    };
+    const call = { ...parts, agent: this, config, beginChange, vm: allowedVm(this, config, name, Number(vmid)) };
+    const verb = AGENT_VERBS[name];
+    if (mode === 'probe') return verb.probe?.(args, call) ?? badInput(`${name} cannot be probed`);
     // Simulated scripts end at once.
     if (mode === 'stop')
       return SCRIPT_RUNNING_VERBS.includes(name) ? { running: false } : badInput(`${name} cannot be stopped`);
-    if (isReadingVerb(name) || mode !== 'dry-run') return verb.run(args as never, call);
-    const would: { command: string[]; stdin: number }[] = [];
-    return Promise.resolve(verb.run(args as never, { ...call, would })).then(() => ({ would }));
+    try {
+      const result = await verb.run(args, call);
+      return mode === 'dry-run' && !isReadingVerb(name) ? { would: [] } : result;
+    } catch (error) {
+      // The real program lists its commands. The bot only looks whether there are any.
+      if (error instanceof DryRunEnded) return { would: [{ command: [name], stdin: 0 }] };
+      throw error;
+    }
+  }
+
+  #configThatAllows(verb: VerbName, vmid: number | undefined): AgentConfig {
+    const { config } = this;
+    const forbid = (why: string, next: string, reason?: 'verb-not-allowed') =>
+      fault('forbidden', 'nothing was done', why, next, reason && { reason });
+    if (!config) return forbid(`${CONFIG_PATH} is missing`, 'run what bascule setup node --script prints');
+    if (!config.verbs.includes(verb))
+      forbid(`this node does not allow ${verb}`, `add it to verbs in ${CONFIG_PATH}`, 'verb-not-allowed');
+    if (vmid !== undefined && !mayTouch(config, vmid))
+      forbid(`this node does not allow guest ${vmid}`, `add it to vmids in ${CONFIG_PATH}`);
+    return config;
   }
 }
 
-function internalFailure(error: unknown): AgentFault {
+function internalFailure(error: unknown): AgentFault['failure'] {
   console.error('the simulated bascule-node itself failed:', error);
-  return new AgentFault(
-    'internal',
-    'the call failed',
-    oneLine(utf8Bytes(String(error))),
-    'report this with the line in syslog',
-  );
+  return { kind: 'internal', what: 'the call failed', why: String(error), next: 'report this with the line in syslog' };
 }
 
 /** A request that an archive follows begins with its own length: `+412` and a line break. */
 export function splitRequestAndArchive(input: Buffer): { readonly text: Buffer; readonly archive?: Buffer } {
-  if (input[0] !== 0x2b) return { text: input };
-  const [head = '', digits = ''] = /^\+([0-9]{1,8})[^0-9]?/.exec(input.toString('latin1', 0, 10)) ?? [];
-  if (digits === '' || Number(digits) > REQUEST_LIMIT) return badInput('the length of the request is missing after +');
+  const [head, digits] = /^\+([0-9]{1,8})\n/.exec(input.toString('latin1', 0, 10)) ?? [];
+  if (head === undefined) return { text: input };
   const end = head.length + Number(digits);
   return { text: input.subarray(head.length, end), archive: input.subarray(end) };
 }
 
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  value !== null && typeof value === 'object' && !Array.isArray(value);
-
-function parseRequest(input: Buffer): Record<string, unknown> {
-  const value = tryParseJson(input);
-  if (!isObject(value) || !isWellFormed(value, REQUEST_DEPTH)) return badInput('it is not a JSON object');
-  return value;
-}
-
-function tryParseJson(input: Buffer): unknown {
+function parseRequest(text: Buffer) {
   try {
-    return JSON.parse(new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(input));
+    return requestSchema.parse(JSON.parse(text.toString()));
   } catch {
-    return undefined; // The caller reports that this is not a JSON object.
+    return undefined; // The caller answers that this is no request.
   }
-}
-
-/** A value may not be nested deeper than `levels`, nor contain a lone surrogate. */
-function isWellFormed(value: unknown, levels: number): boolean {
-  if (typeof value === 'string') return value.isWellFormed();
-  if (value === null || typeof value !== 'object') return true;
-  return (
-    levels > 0 && Object.entries(value).every(([key, inner]) => key.isWellFormed() && isWellFormed(inner, levels - 1))
-  );
 }

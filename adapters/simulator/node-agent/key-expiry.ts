@@ -13,17 +13,12 @@ const EXPIRY_FORMAT = 'yyyyMMddHHmmss';
 const zoneOf = (inside: RunningContainer): string => inside.read('/etc/timezone')?.trim() ?? 'utc';
 
 /** Returns whether the container's sshd reads UTC. The call ends if it is too old for any key to expire. */
-export function mustSupportExpiry(inside: RunningContainer, what: string): boolean {
+export function mustSupportExpiry(inside: RunningContainer): boolean {
   const [, major, minor] = /OpenSSH_(\d+)\.(\d+)/.exec(inside.read('/usr/sbin/sshd') ?? '') ?? [];
   if (major === undefined) return true;
   const version = Number(major) * 1000 + Number(minor);
-  if (version < 7007)
-    fault(
-      'conflict',
-      what,
-      `the sshd of ${inside.label} is older than OpenSSH 7.7, so no key in it would expire by itself`,
-      `update openssh-server in the ${inside.noun}`,
-    );
+  const why = `the sshd of ${inside.label} is older than OpenSSH 7.7, so no key in it would expire by itself`;
+  if (version < 7007) fault('conflict', 'nothing was done', why, `update openssh-server in the ${inside.noun}`);
   return version >= 9001;
 }
 
@@ -34,8 +29,8 @@ const convertExpiry = (text: string, option: RegExp, fromZone: string, toZone: s
   });
 
 /** Converts the expiry of these lines to the container's local time, if its sshd needs that. */
-export function localizeExpiry(inside: RunningContainer, what: string, lines: readonly string[]): readonly string[] {
-  if (!lines.some((line) => UTC_EXPIRY.test(line)) || mustSupportExpiry(inside, what)) return lines;
+export function localizeExpiry(inside: RunningContainer, lines: readonly string[]): readonly string[] {
+  if (!lines.some((line) => UTC_EXPIRY.test(line)) || mustSupportExpiry(inside)) return lines;
   return lines.map((line) => convertExpiry(line, UTC_EXPIRY, 'utc', zoneOf(inside), ''));
 }
 

@@ -1,8 +1,7 @@
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
-import { badInput, fault, visibleBytes } from './answer.ts';
+import { fault, refuse, visibleBytes } from './answer.ts';
 import type { AgentCall, AgentState } from './call.ts';
-import type { FieldCheck } from './fields.ts';
 import { localConfig, mustRun } from './guest.ts';
 import { assertVmReachable } from './guest-agent.ts';
 
@@ -13,14 +12,6 @@ export interface RunTarget {
   readonly name: string;
   readonly guest?: SimulatedGuest;
 }
-
-export const aCountUpTo =
-  (most: number): FieldCheck<number> =>
-  (name, value) => {
-    if (typeof value !== 'number') return badInput(`${name} is not a number`);
-    if (!Number.isInteger(value) || value < 1 || value > most) return badInput(`${name} is not between 1 and ${most}`);
-    return value;
-  };
 
 export function failNotListed({ agent }: AgentCall, what: string, why: string): never {
   return fault('forbidden', what, why, `an admin runs: bascule setup node --allow | ssh root@${agent.node} sh`);
@@ -36,8 +27,7 @@ export function reachableTarget(
   if (vmid === undefined) return { name: node };
   if (localConfig(call, vmid)) return { name: `CT ${vmid}`, guest: mustRun(call, vmid, mac).guest };
   const guest = world.guest(vmid);
-  if (guest?.node !== node)
-    return fault('not-found', what, `guest ${vmid} is not on this node`, 'ask the node it is on');
+  if (guest?.node !== node) return refuse('not-found', `guest ${vmid} is not on this node`);
   assertVmReachable(guest, mac, what);
   return { name: `VM ${vmid}`, guest };
 }
@@ -61,26 +51,20 @@ interface RunKey {
 const keyOf = ({ run, vmid }: RunKey, subject: string): string => `${run}+${vmid ?? 'node'}+${subject}`;
 
 export function onceForRun<Answer>(
-  { agent }: AgentCall,
+  { agent, beginChange }: AgentCall,
   args: RunKey,
   subject: string,
-  what: string,
-  work: () => { readonly worked: boolean; readonly answer: Answer } | { readonly refusal: Parameters<typeof fault> },
+  work: () => { readonly worked: boolean; readonly answer: Answer },
 ): Answer {
+  beginChange();
   const runs = runsOf(agent);
   const key = keyOf(args, subject);
-  if (runs.has(key)) fault('conflict', what, 'it was already started under this id', 'check it, then start a new run');
-  const ended = work();
-  if ('refusal' in ended) {
-    runs.set(key, { state: 'partial', evidence: ended.refusal[2] });
-    return fault(...ended.refusal);
-  }
-  runs.set(key, {
-    state: ended.worked ? 'done' : 'partial',
-    evidence: 'the node has its result',
-    answer: ended.answer,
-  });
-  return ended.answer;
+  if (runs.has(key)) refuse('conflict', 'it was already started under this id');
+  // This stays if the work is refused.
+  runs.set(key, { state: 'partial', evidence: 'it was begun and refused' });
+  const { worked, answer } = work();
+  runs.set(key, { state: worked ? 'done' : 'partial', evidence: 'the node has its result', answer });
+  return answer;
 }
 
 export function probeOfRun({ agent }: AgentCall, args: RunKey, subject: string): object {

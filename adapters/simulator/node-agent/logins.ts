@@ -1,4 +1,4 @@
-import { type AgentCall, defineVerb } from './call.ts';
+import type { AgentCall } from './call.ts';
 
 /** node.logins reports what a test has set in place of the node's sshd and sudo. */
 function nodeLogins(_args: object, { agent }: AgentCall) {
@@ -11,4 +11,4 @@ function nodeLogins(_args: object, { agent }: AgentCall) {
   };
 }
 
-export const loginVerbs = { 'node.logins': defineVerb({ needs: {}, may: {}, run: nodeLogins }) };
+export const loginVerbs = { 'node.logins': { run: nodeLogins } };

@@ -6,8 +6,8 @@ export interface OutsideNetwork {
   /** Resolves a name. The list is empty if DNS does not know it. */
   addresses: (domain: string) => readonly string[];
   open: (address: string, port: number) => boolean;
-  /** Returns what certbot prints when it fails, or undefined when it gets a certificate. */
-  certbot: (domain: string) => string | undefined;
+  /** Returns why certbot gets no certificate and what helps, or undefined when it gets one. */
+  certbot: (domain: string) => { readonly why: string; readonly next: string } | undefined;
 }
 
 /** Every name below example.org resolves to this address. */

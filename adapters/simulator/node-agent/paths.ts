@@ -1,13 +1,14 @@
 import type { ZfsSnapshot } from '../../../src/core/nodes.ts';
+import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import type { DiskSnapshot } from '../disks/index.ts';
-import { badInput, fault, visibleBytes } from './answer.ts';
+import { badInput, fault, refuse, utf8Bytes, visibleBytes } from './answer.ts';
 import { bindPlace, mustNotBeRaw } from './bind-mounts.ts';
-import { type AgentCall, isBefore150, type RestoreRecord } from './call.ts';
+import type { AgentCall } from './call.ts';
 import { type LocalGuestConfig, localConfig, requireLocalConfig } from './guest.ts';
-import { mustBeInReach, namesVzdumpFile, volumeOnOtherStorage } from './other-storages.ts';
+import { namesVzdumpFile, volumeOnOtherStorage, whyOutOfReach } from './other-storages.ts';
 import type { PathPlace } from './place.ts';
 import { placeInVm } from './vm-files.ts';
-import { diskSettings, parsedVolume, requireVolume, snapshotsOf } from './volumes.ts';
+import { diskSettings, guestDatasets, parsedVolume } from './volumes.ts';
 
 /** This finds where a path of a container lies, and the snapshots of that place. */
 
@@ -32,13 +33,6 @@ export function snapshotFacts(config: LocalGuestConfig | undefined, snapshot: Di
 }
 
 export type { PathPlace };
-
-export interface PathArgs {
-  readonly vmid: number;
-  readonly path?: string;
-  readonly pathBase64?: string;
-  readonly volume?: string;
-}
 
 const NOTHING_DONE = 'nothing was done';
 
@@ -67,105 +61,61 @@ function mountOf(config: LocalGuestConfig, path: string) {
   return { key, settings: diskSettings(config.now[key]), point, relative: path.slice(point.length + 1) };
 }
 
-function pathOf({ path, pathBase64 }: PathArgs): string {
-  if (path !== undefined && pathBase64 === undefined) return path;
-  if (path === undefined && pathBase64 !== undefined) return pathBase64;
-  return badInput('give either path or pathBase64');
+/** With `volume` the path is relative to that volume's root, which is how replicas of guests on other nodes are read. */
+export function placeOfPath(args: Omit<VerbArgs<'file.versions'>, 'from'>, call: AgentCall): PathPlace {
+  const { vmid, volume, pathBase64 = '' } = args;
+  const path = args.path === undefined ? Buffer.from(pathBase64, 'base64').toString('latin1') : utf8Bytes(args.path);
+  // It names a file on this machine, below the folder of a volume.
+  if (!path.startsWith('/') || /\/\.\.?\/|\0/.test(`${path}/`)) badInput('path is not a plain absolute path');
+  if (call.vm || volume === undefined) return placeOfBytes(vmid, path, call);
+  if (parsedVolume(volume)?.owner !== vmid) badInput(`volume does not belong to guest ${vmid}`);
+  const config = localConfig(call, vmid);
+  return volumePlace({ vmid, config, path, point: '', relative: path.slice(1), settings: { volume } }, call);
 }
 
-/** With `volume` the path is relative to that volume's root, which is how replicas of guests on other nodes are read. */
-export function placeOfPath(where: PathArgs, call: AgentCall): PathPlace {
-  const { vmid, volume } = where;
-  const path = pathOf(where);
+export function placeOfBytes(vmid: number, path: string, call: AgentCall): PathPlace {
   if (call.vm) return placeInVm(call.vm, path, call);
-  if (volume !== undefined) {
-    const key = ownVolumeName(volume, vmid, call);
-    const config = localConfig(call, vmid);
-    return volumePlace({ vmid, config, path, point: '', relative: path.slice(1), settings: { volume } }, key, call);
-  }
-
   const config = requireLocalConfig(call, vmid);
   const { key, ...mount } = mountOf(config, path);
   const pathInContainer = { vmid, config, path, ...mount };
-  if (isBefore150(call)) return volumePlace(pathInContainer, key, call);
   mustNotBeRaw(vmid, config, path);
   const isBindMount = /^\/(?!dev\/)/.test(mount.settings.volume);
   if (isBindMount) return bindPlace(pathInContainer, key, call);
   const other = volumeOnOtherStorage(vmid, mount.settings.volume, call);
-  if (other) return { ...pathInContainer, ...other };
-  return volumePlace(pathInContainer, key, call);
+  return other ? { ...pathInContainer, ...other } : volumePlace(pathInContainer, call);
 }
 
-type PathOnVolume = Pick<PathPlace, 'vmid' | 'config' | 'path' | 'point' | 'relative'> & {
-  readonly settings: { readonly volume: string };
-};
-
-function volumePlace(pathOnVolume: PathOnVolume, key: string, call: AgentCall): PathPlace {
-  const { vmid, path, settings } = pathOnVolume;
-  const wanted = parsedVolume(settings.volume);
-  const location = `${visibleBytes(path, 300)} is on ${key} of CT ${vmid}`;
-  if (wanted && wanted.owner !== vmid) {
-    const next = 'only files on its own volumes have versions here';
-    fault('refused', NOTHING_DONE, `${location}, which belongs to guest ${wanted.owner}`, next);
-  }
-  const isContainerVolume = wanted !== undefined && /^(?:subvol|basevol)-/.test(wanted.volume);
-  const found = isContainerVolume ? requireVolume(call, NOTHING_DONE, wanted) : undefined;
-  if (!found)
-    fault(
-      'unavailable',
-      NOTHING_DONE,
-      `${location}, which is not a ZFS volume`,
-      'only files on ZFS volumes have versions here',
-    );
-  const { dataset, storage, disk, isFirstOfItsName } = found;
-  if (disk.volume.unmounted)
-    fault('unavailable', NOTHING_DONE, `${dataset} is not mounted on this node`, `zfs mount ${dataset}`);
-  const snapshots = snapshotsOf(call, disk);
-  return { ...pathOnVolume, dataset, storage, disk, snapshots, isFirstOfItsName };
-}
-
-/** Returns the name of a volume without its storage. The call ends unless the volume belongs to this guest. */
-function ownVolumeName(volume: string, vmid: number, call: AgentCall): string {
-  if (isBefore150(call) && volume.includes(':')) badInput('volume is not a volume (subvol-103-disk-0)');
-  const parsed = parsedVolume(volume);
-  if (parsed?.owner !== vmid) return badInput(`volume does not belong to guest ${vmid}`);
-  return parsed.volume;
-}
-
-/** Only a replica's place has no config, and verbs that write cannot name a replica. */
-export function configOfPlace({ config, vmid }: PathPlace): LocalGuestConfig {
-  if (!config) throw new Error(`CT ${vmid} has no config on this node`);
-  return config;
-}
-
-/** Before 1.5.0 a record had only the name, and meant the first data set of that name. */
-export function isPlaceOfRecord(place: PathPlace, { dataset, volume }: RestoreRecord): boolean {
-  if (volume !== place.disk.name) return false;
-  if (dataset === undefined) return place.isFirstOfItsName;
-  return dataset === place.dataset;
+function volumePlace(asked: Omit<PathPlace, 'dataset' | 'storage' | 'disk' | 'snapshots'>, call: AgentCall): PathPlace {
+  const volid = asked.settings['volume'] ?? '';
+  const wanted = parsedVolume(volid) ?? refuse('unavailable', `it is on ${volid}, which is not a ZFS volume`);
+  const [found, namesake] = guestDatasets(call, asked.vmid, wanted.storage).filter(
+    ({ disk }) => disk.name === wanted.volume,
+  );
+  if (!found) return refuse('not-found', `${volid} is not a ZFS volume of guest ${asked.vmid} on this node`);
+  if (namesake) refuse('conflict', `${volid} is on several storages`);
+  const { dataset, storage, disk } = found;
+  if (disk.volume.unmounted) refuse('unavailable', `${dataset} is not mounted on this node`);
+  return { ...asked, dataset, storage, disk, snapshots: disk.snapshots };
 }
 
 /** `live` means the current files, so a snapshot that is itself called `live` is written `@live`. */
 export const versionName = ({ name }: DiskSnapshot): string => (name === 'live' ? '@live' : name);
 
 export function requireSnapshot(place: PathPlace, from: string, guid?: string): DiskSnapshot {
+  if (from === 'live') badInput('from is live, and a snapshot is needed');
   const snapshot =
     place.snapshots.find((candidate) => versionName(candidate) === from) ??
     fault('not-found', NOTHING_DONE, `${place.dataset} has no snapshot ${from}`, 'file.versions lists them');
-  if (guid !== undefined && snapshot.guid !== guid)
-    fault(
-      'changed',
-      NOTHING_DONE,
-      `the snapshot ${from} is another one now (guid ${snapshot.guid})`,
-      'list the versions again',
-    );
+  const why = `the snapshot ${from} is another one now (guid ${snapshot.guid})`;
+  if (guid !== undefined && snapshot.guid !== guid) fault('changed', NOTHING_DONE, why, 'list the versions again');
   return snapshot;
 }
 
 /** Returns the folder on this machine that holds the current files or a snapshot. */
 export function versionRoot(place: PathPlace, from: string): string {
   if (from !== 'live') return place.disk.version(requireSnapshot(place, from));
-  mustBeInReach(place);
+  const why = whyOutOfReach(place);
+  if (why !== undefined) fault('conflict', NOTHING_DONE, why, 'start it, then try again');
   return place.disk.live();
 }
 

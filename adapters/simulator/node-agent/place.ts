@@ -22,7 +22,6 @@ export interface PathPlace {
   readonly source?: string;
   /** These are the snapshots that the program sees, oldest first. */
   readonly snapshots: readonly DiskSnapshot[];
-  readonly isFirstOfItsName: boolean;
   /** Only a volume that is not on ZFS has it. `dataset` is then its volid. */
   readonly storageType?: string;
 }

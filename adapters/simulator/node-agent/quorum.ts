@@ -1,6 +1,6 @@
 import { nodesVisibleFrom } from '../cluster/quorum.ts';
 import type { World } from '../cluster/world.ts';
-import { type AgentCall, defineVerb } from './call.ts';
+import type { AgentCall } from './call.ts';
 
 /** Lists which peers each of the two corosync links reaches, as corosync-cfgtool -s does. */
 function corosyncLinks(world: World, node: string) {
@@ -57,4 +57,4 @@ function quorumMembers(world: World, node: string, presentVotes: number) {
   return [...nodesWithFlags('A,NV,NMW'), { ...device, votes: 0, votesWhenUp: deviceVotes }];
 }
 
-export const quorumVerbs = { 'quorum.facts': defineVerb({ needs: {}, may: {}, run: quorumFacts }) };
+export const quorumVerbs = { 'quorum.facts': { run: quorumFacts } };

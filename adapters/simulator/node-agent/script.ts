@@ -1,17 +1,13 @@
-import { createHash } from 'node:crypto';
-import { fault, oneLine, visibleBytes } from './answer.ts';
-import { type AgentCall, type AgentVerbs, defineVerb, type ScriptResult } from './call.ts';
-import * as field from './fields.ts';
+import { hash } from 'node:crypto';
+import type { VerbArgs } from '../../../src/core/verbs/index.ts';
+import { refuse, utf8Bytes } from './answer.ts';
+import type { AgentCall, ScriptResult } from './call.ts';
+import { failNotListed, lastOutput } from './listed-runs.ts';
 import { RunningContainer } from './running-container.ts';
 
 /** ct.script runs a post-install script at most once per id. */
 
-interface ScriptArgs {
-  readonly vmid: number;
-  readonly run: string;
-  readonly script: string;
-  readonly minutes?: number;
-}
+type ScriptArgs = VerbArgs<'ct.script'>;
 
 /**
  * A script is never really run, since it would run on this machine. `echo` and `exit` do what they say. Every other
@@ -34,88 +30,32 @@ const scriptFolder = (args: ScriptArgs): string => `/var/lib/bascule/scripts/${a
 function ctScriptProbe(args: ScriptArgs, call: AgentCall): object {
   const inside = new RunningContainer(call, args.vmid);
   const folder = scriptFolder(args);
-  if (!inside.stat(folder)) return { state: 'absent', evidence: `no ${folder} in the container` };
-  const exit = inside.read(`${folder}/exit`);
-  if (exit === undefined)
-    return {
-      state: 'unknown',
-      evidence: `${folder} is there without an exit code: it was started, and whether it ended is unknown`,
-    };
-  const code = oneLine(exit.slice(0, 16));
-  const evidence = `${folder}/exit says ${code}`;
-  if (code === '0') return { state: 'done', evidence };
-  return { state: 'partial', evidence };
+  const exit = inside.read(`${folder}/exit`)?.trim();
+  if (exit === undefined) return { state: 'absent', evidence: `no ${folder} in the container` };
+  return { state: exit === '0' ? 'done' : 'partial', evidence: `${folder}/exit says ${exit}` };
 }
 
 /** A node's config may restrict scripts and site templates to those with certain hashes. */
-export function mustAllowHash(
-  { agent, config }: AgentCall,
-  kind: 'script' | 'template',
-  sha256: string,
-  what: string,
-): void {
-  if (config.scripts && !config.scripts.includes(sha256))
-    fault(
-      'forbidden',
-      what,
-      `this node does not allow the ${kind} with SHA-256 ${sha256}`,
-      `an admin runs: bascule setup node --allow | ssh root@${agent.node} sh`,
-    );
+export function allowedHash(call: AgentCall, kind: 'script' | 'template', text: string, what: string): string {
+  const sha256 = hash('sha256', text);
+  if (call.config.scripts && !call.config.scripts.includes(sha256))
+    failNotListed(call, what, `this node does not allow the ${kind} with SHA-256 ${sha256}`);
+  return sha256;
 }
 
 function ctScript(args: ScriptArgs, call: AgentCall) {
   const { vmid, script } = args;
   const folder = scriptFolder(args);
-  const what = `the script was not run in CT ${vmid}`;
-  const sha256 = createHash('sha256').update(Buffer.from(script, 'latin1')).digest('hex');
-  mustAllowHash(call, 'script', sha256, what);
+  const sha256 = allowedHash(call, 'script', script, `the script was not run in CT ${vmid}`);
   const inside = new RunningContainer(call, vmid);
-  const scriptsFolder = '/var/lib/bascule/scripts';
-  inside.run(['mkdir', '-p', '-m', '700', '--', scriptsFolder], '', () => inside.makeFolder(scriptsFolder, 0o700));
-  inside.run(['mkdir', '-m', '700', '--', folder], '', () => {
-    if (inside.stat(folder))
-      fault(
-        'conflict',
-        what,
-        `it was already started under this id, or its folder cannot be made: mkdir: cannot create directory '${folder}': File exists (exit code 1)`,
-        'check it, then start a new run',
-      );
-    inside.makeFolder(folder, 0o700);
-  });
-  inside.run(['dd', `of=${folder}/script`, 'conv=fsync', 'status=none'], script, () =>
-    inside.write(`${folder}/script`, script, 0o600),
-  );
-  inside.run(['chmod', '700', '--', `${folder}/script`], '', () => inside.write(`${folder}/script`, script, 0o700));
-  let result: ScriptResult = { exit: 0, stdout: '', stderr: '' };
-  inside.run([`${folder}/script`], '', () => {
-    call.agent.happened('ct.script', `${vmid}/${args.run}`);
-    result = call.agent.script(Buffer.from(script, 'latin1').toString('utf8'), vmid);
-  });
-  inside.run(['dd', `of=${folder}/exit`, 'conv=fsync', 'status=none'], `${result.exit}\n`, () =>
-    inside.write(`${folder}/exit`, `${result.exit}\n`, 0o600),
-  );
-  return {
-    vmid,
-    sha256,
-    exit: result.exit,
-    unready: result.unready ?? null,
-    stdout: tailOf(result.stdout),
-    stderr: tailOf(result.stderr),
-  };
+  call.beginChange();
+  if (inside.stat(folder)) refuse('conflict', 'it was already started under this id');
+  inside.makeFolder(folder, 0o700);
+  inside.write(`${folder}/script`, utf8Bytes(script), 0o700);
+  call.agent.happened('ct.script', `${vmid}/${args.run}`);
+  const { exit, unready = null, stdout, stderr } = call.agent.script(script, vmid);
+  inside.write(`${folder}/exit`, `${exit}\n`, 0o600);
+  return { vmid, sha256, exit, unready, stdout: lastOutput(stdout), stderr: lastOutput(stderr) };
 }
 
-/** Keeps the last 16 KiB. */
-function tailOf(text: string) {
-  const bytes = Buffer.from(text).toString('latin1');
-  const cut = bytes.length > 16_384;
-  return { text: visibleBytes(bytes.slice(-16_384), 20_000), bytes: bytes.length, cut };
-}
-
-export const scriptVerbs = {
-  'ct.script': defineVerb({
-    needs: { vmid: field.aVmid, run: field.anId, script: field.aScript },
-    may: { minutes: field.someMinutes },
-    run: ctScript,
-    probe: ctScriptProbe,
-  }),
-} satisfies Partial<AgentVerbs>;
+export const scriptVerbs = { 'ct.script': { run: ctScript, probe: ctScriptProbe } };

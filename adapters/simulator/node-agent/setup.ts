@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
-import * as field from './fields.ts';
+import type { AgentCall } from './call.ts';
 
 /** setup.facts describes a node as `bascule setup node` leaves it, apart from what a test has changed. */
 
@@ -45,6 +44,4 @@ function setupFacts(args: { account: string; jump?: string }, { agent }: AgentCa
   };
 }
 
-export const setupVerbs = {
-  'setup.facts': defineVerb({ needs: { account: field.aUser }, may: { jump: field.aUser }, run: setupFacts }),
-} satisfies Partial<AgentVerbs>;
+export const setupVerbs = { 'setup.facts': { run: setupFacts } };

@@ -1,7 +1,7 @@
 import { datasetOf } from '../cluster/zfs.ts';
 import { compareBytes, fault, visibleBytes } from './answer.ts';
-import { type AgentCall, isBefore150 } from './call.ts';
-import { localConfig } from './guest.ts';
+import type { AgentCall } from './call.ts';
+import { localConfig, mustNotBeLocked } from './guest.ts';
 import { type ContainerMount, isWithin, mountedDatasets, plainPath, rawMounts } from './node-folders.ts';
 import { mountPoints, type PathPlace } from './paths.ts';
 import { mayTouch } from './vmid-ranges.ts';
@@ -55,7 +55,7 @@ function sharersOf(place: PathPlace, call: AgentCall): { vmid: number; path: str
 
 /** Returns the `sharers` and `bind` of an answer. A guest outside `vmids` is reported without its number. */
 export function sharedFacts(place: PathPlace, call: AgentCall): object {
-  if (!place.config || isBefore150(call)) return {};
+  if (!place.config) return {};
   const sharers = sharersOf(place, call).map(({ vmid, path }) => {
     const shown = { path: visibleBytes(path, 12_000) };
     if (!mayTouch(call.config, vmid)) return shown;
@@ -69,7 +69,7 @@ export function sharedFacts(place: PathPlace, call: AgentCall): object {
 }
 
 export function mustBeWritable(place: PathPlace, what: string, call: AgentCall): void {
-  if (isBefore150(call)) return;
+  if (place.config) mustNotBeLocked(place.config, what, `CT ${place.vmid}`);
   const mount = `${visibleBytes(place.point || '/', 200)} of CT ${place.vmid}`;
   if (/^(?:1|on|yes|true)$/i.test(place.settings['ro'] ?? ''))
     fault('refused', what, `${mount} is mounted read-only`, 'ask for it in a container that may write there');
@@ -83,23 +83,13 @@ export function mustBeWritable(place: PathPlace, what: string, call: AgentCall):
 }
 
 /** Moving a folder aside takes along the mounts in it, and it stays the source of mounts that were bound from it. */
-export function mustAnchorNoMount(
-  place: PathPlace,
-  relative: string,
-  what: string,
-  next: string,
-  call: AgentCall,
-): void {
-  if (isBefore150(call)) return;
+export function mustHoldNoMount(place: PathPlace, relative: string, what: string, next: string, call: AgentCall): void {
+  for (const [point, key] of place.config ? mountPoints(place.config) : [])
+    if (point.startsWith(`${place.point}/${relative}/`))
+      fault('refused', what, `${point} is mounted below it (${key}) and would be moved away with it`, next);
   const path = pathOnNode(place, relative);
-  const containerAnchors = allMounts(call).flatMap(({ mounts }) =>
-    mounts.flatMap(({ point, source }) => {
-      if (source === undefined) return [];
-      const inside = mounts.filter((other) => other.point !== point && isWithin(other.point, point));
-      return [source, ...inside.map((other) => source + other.point.slice(point.length))];
-    }),
-  );
-  const anchors = [...mountedDatasets(call).map(({ point }) => point), ...containerAnchors];
+  const sources = allMounts(call).flatMap(({ mounts }) => mounts.flatMap(({ source }) => source ?? []));
+  const anchors = [...mountedDatasets(call).map(({ point }) => point), ...sources];
   const anchor = anchors.sort().find((candidate) => isWithin(candidate, path));
   if (anchor === undefined) return;
   const pathInContainer = visibleBytes(`${place.point}/${relative}${anchor.slice(path.length)}`, 300);

@@ -1,57 +1,34 @@
-import { createHash } from 'node:crypto';
-import { catchAllServers } from './default-servers.ts';
+import { hash } from 'node:crypto';
+import type { VerbArgs } from '../../../src/core/verbs/index.ts';
+import { utf8Bytes } from './answer.ts';
 import { directiveValues } from './nginx.ts';
 
-/** Writes and reads the file that nginx has for one site. */
+/** Writes and reads the file that nginx has for one site. It lacks the real one's servers for names that no site lists. */
 
-export const SITES = '/etc/nginx/conf.d';
-export const WEBROOT = '/var/lib/bascule-acme';
-export const LIVE = '/etc/letsencrypt/live';
+export const siteFile = (domain: string): string => `/etc/nginx/conf.d/bascule-${domain}.conf`;
+export const certificateFolder = (domain: string): string => `/etc/letsencrypt/live/bascule-${domain}`;
+const hashOfSiteText = (bytes: string): string => hash('sha256', Buffer.from(bytes, 'latin1'));
 
-export const siteFile = (domain: string): string => `${SITES}/bascule-${domain}.conf`;
-export const certificateName = (domain: string): string => `bascule-${domain}`;
-export const hashOfSiteText = (bytes: string): string =>
-  createHash('sha256').update(Buffer.from(bytes, 'latin1')).digest('hex');
+export const namesOfSite = ({ domain, aliases = [] }: VerbArgs<'proxy.certificate'>): string[] => [domain, ...aliases];
 
-export interface DomainArgs {
-  readonly vmid: number;
-  readonly domain: string;
-  readonly aliases?: readonly string[];
-  readonly mac?: string;
-}
-
-export const namesOfSite = ({ domain, aliases = [] }: DomainArgs): string[] => [domain, ...aliases];
-
-export interface SiteArgs extends DomainArgs {
-  readonly marker: string;
-  readonly guest?: number;
-  /** This is the MAC address of that guest. */
-  readonly owner?: string;
-  readonly address: string;
-  readonly port: number;
-  /** The template is bytes. */
-  readonly template: string;
-  readonly https: boolean;
-}
-
-export function siteText(args: SiteArgs): string {
-  const live = `${LIVE}/${certificateName(args.domain)}`;
+/** Returns bytes. */
+export function siteText(args: VerbArgs<'proxy.site'>): string {
+  const live = certificateFolder(args.domain);
   const values = {
     domain: args.domain,
     address: args.address,
     port: String(args.port),
     certificate: `${live}/fullchain.pem`,
     key: `${live}/privkey.pem`,
-    challenge: `location ^~ /.well-known/acme-challenge/ { root ${WEBROOT}; default_type text/plain; auth_basic off; }`,
+    challenge: 'location ^~ /.well-known/acme-challenge/ { root /var/lib/bascule-acme; auth_basic off; }',
   };
-  let template = args.template;
+  let template = utf8Bytes(args.template);
   // The part that needs the certificate comes last, and is left out until there is one.
   if (!args.https) template = template.replace(/^#[ \t]*https[ \t]*\n[\s\S]*/im, '');
   const inServerName = /((?<![\w$])server_name[^;\n]*?[ \t])\{domain\}(?=[\s;])/g;
   template = template.replace(inServerName, `$1${namesOfSite(args).join(' ')}`);
   const placeholder = /(?<!\$)\{(domain|address|port|certificate|key|challenge)\}/g;
-  const filled = template.replace(placeholder, (_, name: keyof typeof values) => values[name]);
-  let text = catchAllServers(filled) + (filled.endsWith('\n') ? filled : `${filled}\n`);
+  let text = template.replace(placeholder, (_, name: keyof typeof values) => values[name]);
   if (args.aliases) text = `# Also named ${args.aliases.join(' ')}\n${text}`;
   const madeFor = args.guest === undefined ? 'an address' : `guest ${args.guest} (${args.owner ?? ''})`;
   const header = `# Made by Bascule for ${madeFor} at ${args.address}:${args.port}, ${args.marker}`;

@@ -1,20 +1,12 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
-import {
-  ALLOWANCE_NAME,
-  isAmongGuests,
-  MAX_SCRIPT_ARGUMENTS,
-  MAX_SCRIPT_SECONDS,
-  whyValueIsRefused,
-} from '../../../src/core/node-allowances.ts';
-import type { RawVerbAnswer } from '../../../src/core/verbs/index.ts';
+import { isAmongGuests, whyValueIsRefused } from '../../../src/core/node-allowances.ts';
+import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
-import { badInput, fault, utf8Bytes } from './answer.ts';
-import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
-import * as field from './fields.ts';
-import { runOrRecord } from './guest.ts';
-import { aCountUpTo, failNotListed, lastOutput, onceForRun, probeOfRun, reachableTarget } from './listed-runs.ts';
+import { fault } from './answer.ts';
+import type { AgentCall, AgentVerbs } from './call.ts';
+import { failNotListed, lastOutput, onceForRun, probeOfRun, reachableTarget } from './listed-runs.ts';
 import { simulateScript } from './script.ts';
 
 /** `script.run` runs a script of the site, as its entry in `siteScripts` allows it. */
@@ -49,21 +41,7 @@ function playText(text: string, values: readonly string[]): SimulatedScriptEnd {
   return { exit, output: printed.replace(/\$([1-9])/g, (_, place: string) => values[Number(place) - 1] ?? '') };
 }
 
-const someValues: field.FieldCheck<readonly string[]> = (name, value) => {
-  if (Array.isArray(value) && value.length <= MAX_SCRIPT_ARGUMENTS && value.every((one) => typeof one === 'string'))
-    return value;
-  return badInput(`${name} is not a list of at most ${MAX_SCRIPT_ARGUMENTS} texts`);
-};
-
-const needs = {
-  run: field.anId,
-  name: field.aText(ALLOWANCE_NAME, 'the name of a script'),
-  script: field.aScript,
-  values: someValues,
-  seconds: aCountUpTo(MAX_SCRIPT_SECONDS),
-};
-const may = { vmid: field.aVmid, mac: field.aMac };
-type RunArgs = field.ArgsOf<typeof needs, typeof may>;
+type RunArgs = VerbArgs<'script.run'>;
 
 function mustBeListed({ name, vmid, seconds, values }: RunArgs, sha256: string, call: AgentCall, what: string): void {
   const refuse = (why: string) => failNotListed(call, what, why);
@@ -88,30 +66,20 @@ function runScript(args: RunArgs, call: AgentCall) {
   const { name, values } = args;
   const { agent } = call;
   const what = `the script ${name} was not run`;
-  const text = Buffer.from(args.script, 'latin1');
-  const sha256 = createHash('sha256').update(text).digest('hex');
+  const sha256 = hash('sha256', args.script);
   mustBeListed(args, sha256, call, what);
-  const target = reachableTarget(call, args, what);
-  let answer: RawVerbAnswer<'script.run'> | undefined;
-  runOrRecord(call, `${target.name}:`, [name, ...values.map(utf8Bytes)], args.script, () => {
-    answer = onceForRun(call, args, `script+${name}`, what, () => {
-      agent.happened('script.run', `${args.vmid ?? agent.node}/${name}/${args.run}`);
-      const run = { world: agent.world, node: agent.node, guest: target.guest, values };
-      const ended = simulatedScriptsOf(agent.world).get(name)?.(run) ?? playText(text.toString(), values);
-      const { end = 'exit', output } = ended;
-      const exit = end === 'exit' ? (ended.exit ?? 0) : null;
-      const seconds = end === 'late' ? args.seconds : 0;
-      return { worked: exit === 0, answer: { sha256, end, exit, seconds, output: lastOutput(output) } };
-    });
+  const { guest } = reachableTarget(call, args, what);
+  return onceForRun(call, args, `script+${name}`, () => {
+    agent.happened('script.run', `${args.vmid ?? agent.node}/${name}/${args.run}`);
+    const run = { world: agent.world, node: agent.node, guest, values };
+    const ended = simulatedScriptsOf(agent.world).get(name)?.(run) ?? playText(args.script, values);
+    const { end = 'exit', output } = ended;
+    const exit = end === 'exit' ? (ended.exit ?? 0) : null;
+    const seconds = end === 'late' ? args.seconds : 0;
+    return { worked: exit === 0, answer: { sha256, end, exit, seconds, output: lastOutput(output) } };
   });
-  return answer;
 }
 
 export const siteScriptVerbs = {
-  'script.run': defineVerb({
-    needs,
-    may,
-    run: runScript,
-    probe: (args, call) => probeOfRun(call, args, `script+${args.name}`),
-  }),
+  'script.run': { run: runScript, probe: (args, call) => probeOfRun(call, args, `script+${args.name}`) },
 } satisfies Partial<AgentVerbs>;

@@ -1,9 +1,9 @@
+import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import type { ContainerAccount } from './accounts.ts';
-import { badInput, fault } from './answer.ts';
-import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
-import * as field from './fields.ts';
+import { alreadyOrAbsent, fault, refuse } from './answer.ts';
+import type { AgentCall } from './call.ts';
 import { chooseHome, hasUseradd } from './homes.ts';
-import { fixedScript, RunningContainer } from './running-container.ts';
+import { RunningContainer } from './running-container.ts';
 
 /**
  * A simulated guest has a program if its file is there. Of sshd_config only `Port` and plain names in `AllowUsers` count,
@@ -60,25 +60,12 @@ export function loginFacts(inside: RunningContainer, name: string, users: readon
   };
 }
 
-interface PrepareArgs {
-  readonly vmid: number;
-  readonly mac?: string;
-  readonly users: readonly string[];
-  readonly install: readonly string[];
-  readonly port?: number;
-}
+type PrepareArgs = VerbArgs<'ct.ssh.prepare'>;
 
 function installNeeds(inside: RunningContainer, needs: readonly Need[], what: string, { agent }: AgentCall): string[] {
-  const manager =
-    readSshd(inside, []).manager ??
-    fault(
-      'conflict',
-      what,
-      `it lacks ${needs.join(' ')}, and has none of apt, dnf and apk`,
-      'install that in it by hand',
-    );
+  const manager = readSshd(inside, []).manager ?? refuse('conflict', 'it has none of apt, dnf and apk');
   const packages = needs.map((need) => manager[need]);
-  inside.run(fixedScript('install', ...packages), '', () => {
+  inside.run(() => {
     const trouble = agent.world.guest(inside.vmid)?.installTrouble;
     if (trouble) {
       const [why, next] = TROUBLES[trouble];
@@ -99,57 +86,26 @@ function installNeeds(inside: RunningContainer, needs: readonly Need[], what: st
 
 function prepare(args: PrepareArgs, call: AgentCall) {
   const { vmid, install } = args;
-  if (install.includes('sudo') && !call.config.sudo)
-    fault(
-      'forbidden',
-      'nothing was done',
-      'this node does not allow sudo for people',
-      'set sudo to true in /etc/bascule-node.json',
-    );
+  if (install.includes('sudo') && !call.config.sudo) refuse('forbidden', 'this node does not allow sudo for people');
   const inside = new RunningContainer(call, vmid, args.mac);
   const what = `${inside.label} is not ready for SSH access`;
   const { missing, port, runs, obstacles } = readSshd(inside, args.users);
   const needs = missing.filter((need) => install.includes(need));
   const installed = needs.length > 0 ? installNeeds(inside, needs, what, call) : [];
   if (!runs && !install.includes('sshd')) fault('conflict', what, 'its sshd does not run', 'ask for the access again');
-  if (!runs) inside.run(['systemctl', 'enable', '--now', 'ssh.service'], '', () => inside.remove(SWITCHED_OFF));
-  if (call.would) return undefined;
+  if (!runs) inside.run(() => inside.remove(SWITCHED_OFF));
   const changed = installed.length > 0 || !runs;
   if (changed) call.agent.happened('ct.ssh.prepare', vmid);
   if (args.port !== undefined && args.port !== port)
-    fault(
-      'conflict',
-      what,
-      `its sshd listens on port ${port}, and port ${args.port} was approved`,
-      'ask for the access again',
-    );
+    refuse('conflict', `its sshd listens on port ${port}, and port ${args.port} was approved`);
   for (const { why, next } of obstacles) fault('conflict', what, why, `inside the ${inside.noun}, ${next}`);
   return { vmid, installed, started: !runs, changed, port, doubts: [] };
 }
 
 function prepareProbe({ vmid, mac, install }: PrepareArgs, call: AgentCall): object {
   const { missing, runs } = readSshd(new RunningContainer(call, vmid, mac), []);
-  if (!runs || missing.some((need) => install.includes(need)))
-    return { state: 'absent', evidence: 'a program is missing, or sshd does not listen' };
-  return { state: 'already', evidence: 'nothing is missing, and sshd listens' };
+  const isReady = runs && !missing.some((need) => install.includes(need));
+  return alreadyOrAbsent(isReady, isReady ? 'nothing is missing, and sshd listens' : 'it is not ready');
 }
 
-const aNeed = field.aText(/^(accounts|sshd|sudo)$/, 'accounts, sshd or sudo');
-
-const someNeeds: field.FieldCheck<string[]> = (name, value) =>
-  Array.isArray(value) ? value.map((need) => aNeed(name, need)) : badInput(`${name} is not a list`);
-
-const someUsers: field.FieldCheck<string[]> = (name, value) => {
-  if (!Array.isArray(value) || value.length === 0 || value.length > 50)
-    return badInput(`${name} is not a list of 1 to 50 names`);
-  return value.map((user) => field.aUser(name, user));
-};
-
-export const sshdVerbs = {
-  'ct.ssh.prepare': defineVerb({
-    needs: { vmid: field.aVmid, users: someUsers, install: someNeeds },
-    may: { mac: field.aMac, port: field.aPort },
-    run: prepare,
-    probe: prepareProbe,
-  }),
-} satisfies Partial<AgentVerbs>;
+export const sshdVerbs = { 'ct.ssh.prepare': { run: prepare, probe: prepareProbe } };

@@ -1,4 +1,3 @@
-import { isVersionBefore } from '../../../src/core/old-programs/version.ts';
 import { backupsQuestions } from '../systems/backups.ts';
 import { configsQuestions } from '../systems/configs.ts';
 import { drivesQuestions } from '../systems/drives.ts';
@@ -14,9 +13,8 @@ import { spaceQuestions } from '../systems/space.ts';
 import { copiesQuestions } from '../systems/syncoid.ts';
 import { vpnQuestions } from '../systems/vpn.ts';
 import { webQuestions } from '../systems/web.ts';
-import { badInput, oneLine, utf8Bytes } from './answer.ts';
-import { type AgentVerbs, defineVerb } from './call.ts';
-import { checkedArgs } from './fields.ts';
+import { badInput } from './answer.ts';
+import type { AgentVerbs } from './call.ts';
 
 /** system.facts: each simulated system answers its own questions. */
 const questions: FactsQuestions = {
@@ -36,36 +34,14 @@ const questions: FactsQuestions = {
   ...configsQuestions,
 };
 
-function anObject(name: string, value: unknown): Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return badInput(`${name} is not an object`);
-  return value as Record<string, unknown>;
-}
-
-function someQuestions(field: string, value: unknown) {
-  const asked = anObject(field, value);
-  return Object.keys(asked)
-    .sort()
-    .map((name) => {
-      const question = questions[name];
-      if (!question || !Object.hasOwn(questions, name))
-        return badInput(`there is no question ${oneLine(utf8Bytes(name))}`, {
-          reason: 'unknown-question',
-          about: oneLine(utf8Bytes(name)),
-        });
-      const { needs = {}, may = {} } = question;
-      return { name, question, fields: checkedArgs(name, needs, may, anObject(name, asked[name])) };
-    });
-}
-
 export const systemFactsVerbs = {
-  'system.facts': defineVerb({
-    needs: { ask: someQuestions },
-    may: {},
+  'system.facts': {
     run({ ask }, { agent, config }) {
-      const tooNew = ask.find(({ question }) => isVersionBefore(agent.version, question.since ?? '1.0.0'));
-      if (tooNew) badInput(`there is no question ${tooNew.name}`);
-      const answers = ask.map(({ name, question, fields }) => [name, question.answer(agent, fields, config)]);
+      const answers = Object.entries(ask).map(([name, fields]) => {
+        if (Object.hasOwn(questions, name)) return [name, questions[name]?.answer(agent, fields, config)];
+        return badInput(`there is no question ${name}`, { reason: 'unknown-question', about: name });
+      });
       return { answers: Object.fromEntries(answers) };
     },
-  }),
+  },
 } satisfies Partial<AgentVerbs>;

@@ -1,46 +1,35 @@
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
-import { MAX_UNIT_LOG_LINES, shortUnitName, type UnitUse, unitsAllowedIn } from '../../../src/core/node-allowances.ts';
-import { SYSTEMD_UNIT_NAME } from '../../../src/core/systemd-units.ts';
-import type { RawVerbAnswer } from '../../../src/core/verbs/index.ts';
+import { shortUnitName, type UnitUse, unitsAllowedIn } from '../../../src/core/node-allowances.ts';
+import type { RawVerbAnswer, VerbArgs } from '../../../src/core/verbs/index.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { containerServicesOf } from '../systems/services.ts';
 import { reviveSitesOf } from '../systems/web.ts';
 import { fault } from './answer.ts';
-import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
-import * as field from './fields.ts';
-import { runOrRecord } from './guest.ts';
-import { aCountUpTo, failNotListed, lastOutput, onceForRun, probeOfRun, reachableTarget } from './listed-runs.ts';
+import type { AgentCall, AgentVerbs } from './call.ts';
+import { failNotListed, lastOutput, onceForRun, probeOfRun, reachableTarget } from './listed-runs.ts';
 
 /** `unit.restart` and `unit.log`. A restart mends a unit that has failed or was stopped, but not one that loops. */
 
 /** The lines of each unit's journal in a guest, by the unit's short name. A unit without any gets made-up ones. */
 export const unitJournalsOf = cachePerObject((_: SimulatedGuest) => new Map<string, string[]>());
 
-const aUnit = field.aText(SYSTEMD_UNIT_NAME, 'the name of a unit');
-
-interface UnitArgs {
-  readonly vmid: number;
-  readonly mac?: string;
-  readonly unit: string;
-}
-
 function stateOf(guest: SimulatedGuest, unit: string) {
   const { units } = containerServicesOf(guest);
   return units.get(shortUnitName(unit)) ?? units.get(`${shortUnitName(unit)}.service`) ?? 'running';
 }
 
-function reachUnit(args: UnitArgs, use: UnitUse, call: AgentCall, what: string) {
+function reachUnit(args: VerbArgs<'unit.restart' | 'unit.log'>, use: UnitUse, call: AgentCall, what: string) {
   const { vmid, unit } = args;
   if (!unitsAllowedIn({ units: call.config.units ?? [] }, vmid, use).includes(shortUnitName(unit)))
     failNotListed(call, what, `this node does not list the unit ${unit} under ${use} for guest ${vmid}`);
   const { name, guest } = reachableTarget(call, args, what);
   if (!guest) throw new Error(`${name} is no guest`);
-  let refusal: Parameters<typeof fault> | undefined;
-  if (stateOf(guest, unit) === 'missing')
-    refusal = ['not-found', what, `${name} has no unit ${unit}`, 'check its name'];
-  if (!containerServicesOf(guest).hasSystemd)
-    refusal = ['unavailable', what, `${name} has no systemd that answers`, `check it in ${name}`];
-  return { name, guest, refusal };
+  const mustHaveUnit = () => {
+    if (!containerServicesOf(guest).hasSystemd)
+      fault('unavailable', what, `${name} has no systemd that answers`, `check it in ${name}`);
+    if (stateOf(guest, unit) === 'missing') fault('not-found', what, `${name} has no unit ${unit}`, 'check its name');
+  };
+  return { guest, mustHaveUnit };
 }
 
 function journalLine({ agent }: AgentCall, text: string): string {
@@ -58,48 +47,34 @@ function journalOf(call: AgentCall, guest: SimulatedGuest, unit: string): string
   ];
 }
 
-function restartUnit(args: UnitArgs & { readonly run: string }, call: AgentCall) {
+function restartUnit(args: VerbArgs<'unit.restart'>, call: AgentCall) {
   const { vmid, unit } = args;
   const short = shortUnitName(unit);
-  const what = `${unit} was not restarted`;
-  const { name, guest, refusal } = reachUnit(args, 'restart', call, what);
-  let answer: RawVerbAnswer<'unit.restart'> | undefined;
-  runOrRecord(call, `${name}:`, ['systemctl', 'restart', '--', unit], '', () => {
-    answer = onceForRun<typeof answer>(call, args, `unit+${unit}`, what, () => {
-      if (refusal) return { refusal };
-      call.agent.happened('unit.restart', `${vmid}/${unit}/${args.run}`);
-      const started = journalLine(call, `Started ${short}.service.`);
-      unitJournalsOf(guest).set(short, [...journalOf(call, guest, unit), started]);
-      if (stateOf(guest, unit) === 'looping') {
-        const why = 'it is activating (auto-restart), with the result exit-code and exit code 1';
-        return { worked: false, answer: { unit, active: false, why } };
-      }
-      for (const key of [short, `${short}.service`]) containerServicesOf(guest).units.delete(key);
-      reviveSitesOf(call.agent, guest, short);
-      return { worked: true, answer: { unit, active: true, why: null } };
-    });
+  const { guest, mustHaveUnit } = reachUnit(args, 'restart', call, `${unit} was not restarted`);
+  return onceForRun<RawVerbAnswer<'unit.restart'>>(call, args, `unit+${unit}`, () => {
+    mustHaveUnit();
+    call.agent.happened('unit.restart', `${vmid}/${unit}/${args.run}`);
+    const started = journalLine(call, `Started ${short}.service.`);
+    unitJournalsOf(guest).set(short, [...journalOf(call, guest, unit), started]);
+    if (stateOf(guest, unit) === 'looping') {
+      const why = 'it is activating (auto-restart), with the result exit-code and exit code 1';
+      return { worked: false, answer: { unit, active: false, why } };
+    }
+    for (const key of [short, `${short}.service`]) containerServicesOf(guest).units.delete(key);
+    reviveSitesOf(call.agent, guest, short);
+    return { worked: true, answer: { unit, active: true, why: null } };
   });
-  return answer;
 }
 
-function readUnitLog(args: UnitArgs & { readonly lines: number }, call: AgentCall) {
+function readUnitLog(args: VerbArgs<'unit.log'>, call: AgentCall) {
   const { unit, lines } = args;
-  const { guest, refusal } = reachUnit(args, 'log', call, `the log of ${unit} was not read`);
-  if (refusal) fault(...refusal);
+  const { guest, mustHaveUnit } = reachUnit(args, 'log', call, `the log of ${unit} was not read`);
+  mustHaveUnit();
   const last = journalOf(call, guest, unit).slice(-lines);
   return { unit, output: lastOutput(last.map((line) => `${line}\n`).join('')) };
 }
 
 export const unitVerbs = {
-  'unit.restart': defineVerb({
-    needs: { vmid: field.aVmid, run: field.anId, unit: aUnit },
-    may: { mac: field.aMac },
-    run: restartUnit,
-    probe: (args, call) => probeOfRun(call, args, `unit+${args.unit}`),
-  }),
-  'unit.log': defineVerb({
-    needs: { vmid: field.aVmid, unit: aUnit, lines: aCountUpTo(MAX_UNIT_LOG_LINES) },
-    may: {},
-    run: readUnitLog,
-  }),
+  'unit.restart': { run: restartUnit, probe: (args, call) => probeOfRun(call, args, `unit+${args.unit}`) },
+  'unit.log': { run: readUnitLog },
 } satisfies Partial<AgentVerbs>;

@@ -1,17 +1,13 @@
 import type { UpdateStatus } from '../../../src/core/node-updates.ts';
+import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { kernelsIn, packagesOf, type SimulatedInstallation } from '../systems/packages.ts';
-import { fault } from './answer.ts';
-import { type AgentCall, type AgentState, type AgentVerbs, defineVerb } from './call.ts';
-import * as field from './fields.ts';
-import { runOrRecord } from './guest.ts';
+import { fault, refuse } from './answer.ts';
+import type { AgentCall, AgentState, AgentVerbs } from './call.ts';
 import { bootFactsOf, listNodeUpdates } from './update-list.ts';
 
 /** update.install starts apt and answers at once. Its probe and update.status tell how that goes on. */
 
-interface InstallArgs {
-  readonly digest: string;
-  readonly run: string;
-}
+type InstallArgs = VerbArgs<'update.install'>;
 
 const NOT_INSTALLED = 'nothing was installed';
 const logFileOf = (run: string): string => `/var/lib/bascule-updates/runs/${run}.log`;
@@ -26,7 +22,7 @@ function install({ digest, run }: InstallArgs, call: AgentCall) {
   });
   const earlier = packages.installations.get(run);
   if (earlier?.digest === digest) return answer(earlier);
-  if (earlier) fault('conflict', NOT_INSTALLED, 'this run has begun another upgrade', 'ask for the update again');
+  if (earlier) refuse('conflict', 'this run has begun another upgrade');
   const updates = listNodeUpdates(agent);
   const [obstacle] = updates.obstacles;
   if (obstacle) fault('conflict', NOT_INSTALLED, obstacle.why, obstacle.next);
@@ -42,11 +38,10 @@ function install({ digest, run }: InstallArgs, call: AgentCall) {
     touched: false,
     keptConfigs: [],
   };
-  runOrRecord(call, 'apt-get', ['dist-upgrade'], '', () => {
-    packages.installations.set(run, installation);
-    agent.happened('update.install', agent.node);
-    agent.world.clock.after(packages.installMs ?? 3 * agent.tasks.usualMs, () => finish(agent, installation));
-  });
+  call.beginChange();
+  packages.installations.set(run, installation);
+  agent.happened('update.install', agent.node);
+  agent.world.clock.after(packages.installMs ?? 3 * agent.tasks.usualMs, () => finish(agent, installation));
   return answer(installation);
 }
 
@@ -123,15 +118,6 @@ function probe({ run }: InstallArgs, { agent }: AgentCall): object {
 }
 
 export const updateInstallVerbs = {
-  'update.install': defineVerb({
-    needs: { digest: field.aText(/^([0-9a-f]{64})$/, 'a SHA-256 (64 hex digits)'), run: field.anId },
-    may: {},
-    run: install,
-    probe,
-  }),
-  'update.status': defineVerb({
-    needs: { run: field.anId },
-    may: {},
-    run: ({ run }, { agent }) => statusOf(run, agent),
-  }),
+  'update.install': { run: install, probe },
+  'update.status': { run: ({ run }, { agent }) => statusOf(run, agent) },
 } satisfies Partial<AgentVerbs>;

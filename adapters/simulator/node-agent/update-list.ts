@@ -17,8 +17,7 @@ import {
   type SimulatedUpgrade,
 } from '../systems/packages.ts';
 import { compareBytes } from './answer.ts';
-import { type AgentState, type AgentVerbs, defineVerb } from './call.ts';
-import * as field from './fields.ts';
+import type { AgentState, AgentVerbs } from './call.ts';
 
 /** update.list, update.refresh and update.check tell what waits on the node. */
 
@@ -232,11 +231,9 @@ function checkMajorUpgrade({ world, node }: AgentState): MajorUpgradeCheck {
 }
 
 export const updateListVerbs = {
-  'update.list': defineVerb({
-    needs: {},
-    may: { boot: field.aFlag, upgraded: field.aFlag },
+  'update.list': {
     run: ({ boot, upgraded }, { agent }) => (boot ? nextBoot(agent, upgraded ?? false) : listNodeUpdates(agent)),
-  }),
-  'update.refresh': defineVerb({ needs: {}, may: {}, run: (_, { agent }) => refresh(agent) }),
-  'update.check': defineVerb({ needs: {}, may: {}, run: (_, { agent }) => checkMajorUpgrade(agent) }),
+  },
+  'update.refresh': { run: (_, { agent }) => refresh(agent) },
+  'update.check': { run: (_, { agent }) => checkMajorUpgrade(agent) },
 } satisfies Partial<AgentVerbs>;

@@ -1,13 +1,11 @@
+import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { type ContainerAccount, removeAccount, usersOf } from './accounts.ts';
-import { badInput, fault, visibleBytes } from './answer.ts';
-import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
-import * as field from './fields.ts';
-import { guestLabelOf } from './guest.ts';
-import { addAccountWithHome, isPlaceholder, keepsUids, reserveUid, strayHomes } from './homes.ts';
+import { refuse, visibleBytes } from './answer.ts';
+import type { AgentCall } from './call.ts';
+import { addAccountWithHome, isPlaceholder, reserveUid, strayHomes } from './homes.ts';
 import { expiryInUtc, mustSupportExpiry } from './key-expiry.ts';
 import { keyFacts } from './key-lines.ts';
-import { readKeyFileAsUser } from './keys.ts';
-import { fixedScript, RunningContainer } from './running-container.ts';
+import { RunningContainer } from './running-container.ts';
 import { loginFacts } from './sshd.ts';
 import { strictTroubles } from './strict-modes.ts';
 
@@ -20,24 +18,15 @@ const isPerson = ({ uid }: ContainerAccount): boolean => uid >= 1000 && uid < 65
 const isOurs = ({ gecos }: ContainerAccount): boolean => gecos.startsWith('bascule=');
 const ADMIN_GROUPS = ['sudo', 'wheel', 'admin', 'root'];
 
-function ctUsers({ vmid, homes, login }: { vmid: number; homes?: boolean; login?: string }, call: AgentCall) {
-  if ((homes || login) && !keepsUids(call)) badInput(`ct.users has no field named ${homes ? 'homes' : 'login'}`);
+function ctUsers({ vmid, homes, login }: VerbArgs<'ct.users'>, call: AgentCall) {
   const inside = new RunningContainer(call, vmid);
-  const what = `the users of ${guestLabelOf(call, vmid)} are unknown`;
-  const users = usersOf(inside, what, call.agent.now());
-  if (users.length > 2000)
-    fault('refused', what, 'its passwd names more than 2000', `check it inside the ${inside.noun}`);
-  let reads = 0;
-  const reported = [];
-  for (const user of users) {
+  const users = usersOf(inside, call.agent.now());
+  const reported = users.flatMap((user) => {
     const files = ['authorized_keys', 'authorized_keys2']
       .map((name) => `${user.home}/.ssh/${name}`)
       .filter((path) => inside.stat(path));
-    if (files.length === 0 && (!isPerson(user) || (isPlaceholder(user) && keepsUids(call)))) continue;
-    reads += files.length;
-    if (reads > 100) fault('refused', what, 'more than 100 key files are in it', `check it inside the ${inside.noun}`);
-    reported.push(userFacts(inside, user, files));
-  }
+    return files.length > 0 || (isPerson(user) && !isPlaceholder(user)) ? userFacts(inside, user, files) : [];
+  });
   return {
     vmid,
     users: reported,
@@ -47,14 +36,10 @@ function ctUsers({ vmid, homes, login }: { vmid: number; homes?: boolean; login?
 }
 
 function userFacts(inside: RunningContainer, user: ContainerAccount, files: readonly string[]) {
-  const keys = [];
   const troubles = strictTroubles(inside, user, files);
-  for (const file of files) {
-    const read = readKeyFileAsUser(inside, user, file);
-    if ('text' in read)
-      keys.push(...keyFactsInUtc(inside, read.text).map((fact) => ({ ...fact, file: visibleBytes(file, 300) })));
-    else troubles.push({ why: visibleBytes(`${file}: ${read.why}`, 500) });
-  }
+  const keys = files.flatMap((file) =>
+    keyFactsInUtc(inside, inside.read(file) ?? '').map((fact) => ({ ...fact, file: visibleBytes(file, 300) })),
+  );
   const hasSudoLine = user.uid >= 1000 && inside.stat(sudoFile(user.name)) !== undefined;
   return {
     name: user.name,
@@ -80,31 +65,21 @@ function keyFactsInUtc(inside: RunningContainer, text: string) {
   });
 }
 
-const namedUser = (inside: RunningContainer, name: string, call: AgentCall): ContainerAccount | undefined =>
-  usersOf(inside, `the users of ${inside.label} are unknown`, call.agent.now()).find((user) => user.name === name);
+type AccountArgs = Pick<VerbArgs<'ct.user.ensure'>, 'vmid' | 'mac' | 'user' | 'adopt'>;
 
-function personOrFault({ label }: RunningContainer, user: ContainerAccount): void {
-  if (!isPerson(user))
-    fault(
-      'forbidden',
-      `${user.name} in ${label} was not changed`,
-      `it is a system account (uid ${user.uid})`,
-      'choose another name',
-    );
+export function findAccount({ vmid, mac, user: name }: AccountArgs, call: AgentCall) {
+  const inside = new RunningContainer(call, vmid, mac);
+  const users = usersOf(inside, call.agent.now());
+  return { inside, users, user: users.find((account) => account.name === name) };
 }
 
-interface EnsureArgs {
-  readonly vmid: number;
-  readonly mac?: string;
-  readonly user: string;
-  readonly marker: string;
-  readonly sudo: boolean;
-  readonly adopt?: boolean;
+function mustBeOursOrAdopted(user: ContainerAccount | undefined, { adopt }: AccountArgs): void {
+  if (user && !isPerson(user)) refuse('forbidden', `it is a system account (uid ${user.uid})`);
+  if (user && !isOurs(user) && !adopt) refuse('conflict', `the account ${user.name} was not made by Bascule`);
 }
 
-function ctUserEnsureProbe(args: EnsureArgs, call: AgentCall): object {
-  const inside = new RunningContainer(call, args.vmid, args.mac);
-  const user = namedUser(inside, args.user, call);
+function ctUserEnsureProbe(args: VerbArgs<'ct.user.ensure'>, call: AgentCall): object {
+  const { inside, user } = findAccount(args, call);
   const hasSudo = inside.stat(sudoFile(args.user)) !== undefined;
   if (!user) return { state: 'absent', evidence: `no account ${args.user}` };
   const hasMarker = user.gecos === gecosOf(args.marker);
@@ -116,33 +91,20 @@ function ctUserEnsureProbe(args: EnsureArgs, call: AgentCall): object {
   return { state: 'already', evidence };
 }
 
-function ctUserEnsure(args: EnsureArgs, call: AgentCall) {
+function ctUserEnsure(args: VerbArgs<'ct.user.ensure'>, call: AgentCall) {
   const { vmid, user: name, marker, sudo } = args;
-  const what = `${name} was not set up in ${guestLabelOf(call, vmid)}`;
-  if (sudo && !call.config.sudo)
-    fault('forbidden', what, 'this node does not allow sudo for people', 'set sudo to true in /etc/bascule-node.json');
-  const inside = new RunningContainer(call, vmid, args.mac);
-  const user = namedUser(inside, name, call);
-  if (user) {
-    personOrFault(inside, user);
-    if (!isOurs(user) && !args.adopt)
-      fault(
-        'conflict',
-        what,
-        'an account of this name is there already and was not made by Bascule',
-        'import it first (ssh import), or choose another name',
-      );
-  }
-  if (sudo && !inside.stat('/etc/sudoers.d'))
-    fault('conflict', what, `${guestLabelOf(call, vmid)} has no sudo`, 'install sudo in it, or grant without sudo');
+  if (sudo && !call.config.sudo) refuse('forbidden', 'this node does not allow sudo for people');
+  const { inside, users, user } = findAccount(args, call);
+  mustBeOursOrAdopted(user, args);
+  if (sudo && !inside.stat('/etc/sudoers.d')) refuse('conflict', `${inside.label} has no sudo`);
   if (!user) {
-    mustSupportExpiry(inside, what);
+    mustSupportExpiry(inside);
     const shell = inside.stat('/bin/bash') ? '/bin/bash' : '/bin/sh';
-    addAccountWithHome(inside, { name, gecos: gecosOf(marker), shell }, what, call);
+    addAccountWithHome(inside, { name, gecos: gecosOf(marker), shell }, users, call.agent.now());
   }
   const changedSudo = setSudo(inside, name, sudo);
   const changed = !user || changedSudo;
-  if (changed && !call.would) call.agent.happened('ct.user.ensure', `${vmid}/${name}`);
+  if (changed) call.agent.happened('ct.user.ensure', `${vmid}/${name}`);
   return { vmid, user: name, made: !user, sudo, changed };
 }
 
@@ -151,79 +113,34 @@ function setSudo(inside: RunningContainer, name: string, wanted: boolean): boole
   const file = sudoFile(name);
   const exists = inside.stat(file) !== undefined;
   if (wanted === exists) return false;
-  if (!wanted) {
-    inside.run(['rm', '-f', '--', file], '', () => inside.remove(file));
-    return true;
-  }
-  const line = `${name} ALL=(ALL:ALL) NOPASSWD: ALL\n`;
-  inside.run(fixedScript('replace', file, `${file}.new`, '0440'), line, () => inside.write(file, line, 0o440));
+  inside.run(() => (wanted ? inside.write(file, `${name} ALL=(ALL:ALL) NOPASSWD: ALL\n`, 0o440) : inside.remove(file)));
   return true;
 }
 
-interface RemoveArgs {
-  readonly vmid: number;
-  readonly mac?: string;
-  readonly user: string;
-  readonly home: string;
-  readonly adopt?: boolean;
-}
-
-function ctUserRemoveProbe(args: RemoveArgs, call: AgentCall): object {
-  const inside = new RunningContainer(call, args.vmid, args.mac);
-  const user = namedUser(inside, args.user, call);
+function ctUserRemoveProbe(args: AccountArgs, call: AgentCall): object {
+  const { inside, user } = findAccount(args, call);
   if (user) return { state: 'absent', evidence: `account ${args.user}, uid ${user.uid}, is there` };
   if (inside.stat(sudoFile(args.user)))
     return { state: 'partial', evidence: `no account ${args.user}, but its sudo line is left` };
   return { state: 'already', evidence: `no account ${args.user}; who removed it is not recorded` };
 }
 
-function ctUserRemove(args: RemoveArgs, call: AgentCall) {
+function ctUserRemove(args: VerbArgs<'ct.user.remove'>, call: AgentCall) {
   const { vmid, user: name, home } = args;
-  const what = `${name} was not removed from ${guestLabelOf(call, vmid)}`;
-  const inside = new RunningContainer(call, vmid, args.mac);
-  const user = namedUser(inside, name, call);
-  if (user) {
-    personOrFault(inside, user);
-    if (!isOurs(user) && !args.adopt)
-      fault(
-        'conflict',
-        what,
-        'the account was not made by Bascule',
-        'import it first (ssh import), or remove it by hand',
-      );
-  }
+  const { inside, user } = findAccount(args, call);
+  mustBeOursOrAdopted(user, args);
   const removedSudo = setSudo(inside, name, false);
   if (user) {
-    inside.run(['usermod', '--expiredate', '1', '--', name], '', () => {});
-    const argv = ['userdel'];
-    if (home === 'remove') argv.push('--remove');
-    argv.push('--', name);
-    inside.run(argv, '', () => removeAccount(inside, user, home === 'remove'));
-    if (keepsUids(call)) reserveUid(inside, user, what, call);
+    inside.run(() => removeAccount(inside, user, home === 'remove'));
+    reserveUid(inside, user, call.agent.now());
   }
   const changed = user !== undefined || removedSudo;
-  if (changed && !call.would) call.agent.happened('ct.user.remove', `${vmid}/${name}`);
+  if (changed) call.agent.happened('ct.user.remove', `${vmid}/${name}`);
   return { vmid, user: name, removed: user !== undefined, home, changed };
 }
 
-const userFields = { vmid: field.aVmid, user: field.aUser };
-
 export const userVerbs = {
-  'ct.users': defineVerb({
-    needs: { vmid: field.aVmid },
-    may: { homes: field.aFlag, login: field.aUser },
-    run: ctUsers,
-  }),
-  'ct.user.ensure': defineVerb({
-    needs: { ...userFields, marker: field.aMarker, sudo: field.aFlag },
-    may: { adopt: field.aFlag, mac: field.aMac },
-    run: ctUserEnsure,
-    probe: ctUserEnsureProbe,
-  }),
-  'ct.user.remove': defineVerb({
-    needs: { ...userFields, home: field.keepOrRemove },
-    may: { adopt: field.aFlag, mac: field.aMac },
-    run: ctUserRemove,
-    probe: ctUserRemoveProbe,
-  }),
-} satisfies Partial<AgentVerbs>;
+  'ct.users': { run: ctUsers },
+  'ct.user.ensure': { run: ctUserEnsure, probe: ctUserEnsureProbe },
+  'ct.user.remove': { run: ctUserRemove, probe: ctUserRemoveProbe },
+};

@@ -1,14 +1,11 @@
-import { isVersionBefore } from '../../../src/core/old-programs/version.ts';
 import { archiveVerbs } from './archive.ts';
 import { backupJobVerbs } from './backup-jobs.ts';
-import { backupScheduleVerbs } from './backup-schedules.ts';
-import { type AgentCall, type AgentVerbs, defineVerb, isBefore150 } from './call.ts';
+import type { AgentCall, AgentVerbs } from './call.ts';
 import { cephVerbs } from './ceph.ts';
 import { detachVerbs } from './detach.ts';
 import { discardVmVerbs } from './discard-vm.ts';
 import { configVerbs } from './features-and-unlock.ts';
 import { fileVersionVerbs } from './file-versions.ts';
-import { knowsVms } from './guest-agent.ts';
 import { haVerbs } from './ha.ts';
 import { keyVerbs } from './keys.ts';
 import { loginVerbs } from './logins.ts';
@@ -34,33 +31,30 @@ import { parseVmidRange } from './vmid-ranges.ts';
 
 /** This registers every verb that the simulated bascule-node knows. */
 
-function hello(_args: object, call: AgentCall) {
-  const { agent, config } = call;
-  const answer = {
+function hello(_args: object, { agent, config }: AgentCall) {
+  const siteScripts = (config.siteScripts ?? []).map((entry) => ({
+    ...entry,
+    args: entry.args.map((argument) => ({ optional: false, ...argument })),
+  }));
+  return {
     version: agent.version,
     sha256: agent.sha256,
     known: agent.known,
     verbs: [...config.verbs].sort(),
     vmids: config.vmids.map(parseVmidRange).map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)),
-    ...(knowsVms(agent) ? { vms: config.vms ?? [] } : {}),
+    vms: config.vms ?? [],
     sudo: config.sudo,
     jump: [...config.jump].sort(),
     scripts: config.scripts?.toSorted() ?? null,
     ...(config.privileged && { privileged: config.privileged }),
     ...(config.jumpToNodes !== undefined && { jumpToNodes: config.jumpToNodes }),
+    binds: (config.binds ?? []).toSorted(),
+    allowances: { siteScripts, units: config.units ?? [], faults: [] },
   };
-  if (isBefore150(call)) return answer;
-  const binds = (config.binds ?? []).toSorted();
-  if (isVersionBefore(agent.version, '1.7.0')) return { ...answer, binds };
-  const siteScripts = (config.siteScripts ?? []).map((entry) => ({
-    ...entry,
-    args: entry.args.map((argument) => ({ optional: false, ...argument })),
-  }));
-  return { ...answer, binds, allowances: { siteScripts, units: config.units ?? [], faults: [] } };
 }
 
 export const AGENT_VERBS: AgentVerbs = {
-  hello: defineVerb({ needs: {}, may: {}, run: hello }),
+  hello: { run: hello },
   ...userVerbs,
   ...keyVerbs,
   ...sshdVerbs,
@@ -81,7 +75,6 @@ export const AGENT_VERBS: AgentVerbs = {
   ...recoverVerbs,
   ...stuckVerbs,
   ...backupJobVerbs,
-  ...backupScheduleVerbs,
   ...haVerbs,
   ...cephVerbs,
   ...setupVerbs,

@@ -20,7 +20,6 @@ export function placeInVm(guest: SimulatedGuest, path: string, { agent }: AgentC
     disk: agent.disks.root(guest),
     settings: {},
     snapshots: [],
-    isFirstOfItsName: true,
   };
 }
 

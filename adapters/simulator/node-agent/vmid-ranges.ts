@@ -1,3 +1,4 @@
+import { refuse } from './answer.ts';
 import type { AgentConfig } from './call.ts';
 
 /** Returns the first and the last guest of an entry in /etc/bascule-node.json, such as `"100-199"` or `205`. */
@@ -8,3 +9,7 @@ export function parseVmidRange(range: string | number): readonly [number, number
 
 export const mayTouch = (config: AgentConfig, vmid: number): boolean =>
   config.vmids.map(parseVmidRange).some(([from, to]) => vmid >= from && vmid <= to);
+
+export function mustAllowGuests(config: AgentConfig, vmids: readonly number[]): void {
+  for (const vmid of vmids) if (!mayTouch(config, vmid)) refuse('forbidden', `this node does not allow guest ${vmid}`);
+}

@@ -1,11 +1,8 @@
-import { aText } from '../node-agent/fields.ts';
 import { mayTouch } from '../node-agent/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
 
 export const backupsQuestions: FactsQuestions = {
   backups: {
-    since: '1.6.0',
-    needs: { storage: aText(/^([A-Za-z][A-Za-z0-9_.-]{0,99})$/, 'the id of a storage') },
     answer({ world, node }, fields, config) {
       const id = String(fields['storage']);
       const storage = world.state.storages.get(id);

@@ -17,7 +17,6 @@ function originInNotes(notes: string) {
 
 export const configsQuestions: FactsQuestions = {
   configs: {
-    since: '1.11.0',
     answer({ world, node }, _fields, config) {
       if (!world.quorate(node)) return { state: 'failed', why: 'this node has no quorum' };
       const allowed = [...world.viewFrom(node).guests.values()].filter(({ vmid }) => mayTouch(config, vmid));

@@ -66,7 +66,6 @@ export const poolStalls = cachePerObject((_: World) => new Map<string, number>()
 
 export const drivesQuestions: FactsQuestions = {
   asleep: {
-    since: '1.4.0',
     answer: ({ world, node }) => ({
       state: 'ok',
       facts: {
@@ -77,7 +76,6 @@ export const drivesQuestions: FactsQuestions = {
     }),
   },
   txgs: {
-    since: '1.4.0',
     answer({ world, node }) {
       const stalledAt = poolStalls(world).get(node);
       const pools = world

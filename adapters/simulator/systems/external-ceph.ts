@@ -60,7 +60,6 @@ function status(isDiskDown: boolean): object {
 
 export const externalCephQuestions: FactsQuestions = {
   ceph: {
-    since: '1.4.0',
     answer({ world }) {
       if (!world.state.storages.has(STORAGE)) return { state: 'absent', why: 'no storage is on an external Ceph' };
       const health = externalCephState(world);

@@ -29,7 +29,7 @@ export const hostsQuestions: FactsQuestions = {
     }),
   },
   // The memory of a simulated node holds no cache.
-  arc: { since: '1.10.0', answer: () => ({ state: 'ok', facts: { bytes: 0 } }) },
+  arc: { answer: () => ({ state: 'ok', facts: { bytes: 0 } }) },
   kernelpin: {
     answer: ({ world, node }) => ({ state: 'ok', facts: { pinned: packagesOf(world, node).pinnedKernel ?? null } }),
   },

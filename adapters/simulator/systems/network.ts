@@ -1,7 +1,5 @@
-import { isIP } from 'node:net';
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
 import type { World } from '../cluster/world.ts';
-import { badInput } from '../node-agent/answer.ts';
 import type { FactsQuestion, FactsQuestions } from './question.ts';
 
 /** On each node one LACP bond of two legs, with a storage address for 9000-byte frames on it. */
@@ -21,12 +19,6 @@ export function setBondLeg(world: World, node: string, up: boolean): void {
 export const isBondLegUp = (world: World, node: string): boolean => !stateOf(world).pulled.has(node);
 
 const storageAddress = ({ nodeid }: { readonly nodeid: number }) => `172.22.${nodeid >> 8}.${nodeid & 255}`;
-
-function checkPingTargets(name: string, value: unknown): readonly { readonly address: string }[] {
-  if (!Array.isArray(value) || value.length > 40) return badInput(`${name} is not a list of at most 40`);
-  if (!value.every((target) => isIP(target?.address))) return badInput('address is not an IP address');
-  return [...value];
-}
 
 const networkAnswer =
   (
@@ -61,9 +53,8 @@ export const networkQuestions: FactsQuestions = {
   },
   corosync: { answer: networkAnswer((world, node) => [0, 1].map((link) => corosyncLink(world, node, link))) },
   pings: {
-    needs: { to: checkPingTargets },
     answer: networkAnswer((world, node, { to }) =>
-      checkPingTargets('to', to).map((target) => {
+      (to as readonly { readonly address: string }[]).map((target) => {
         const vm = [...world.state.guests.values()].find(
           ({ config, template }) => !template && String(config.ipconfig0).includes(`=${target.address}/`),
         );

@@ -1,15 +1,8 @@
 import { MIB } from '../../../src/core/byte-units.ts';
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
-import {
-  MAX_CONTAINERS_PER_NODE,
-  MAX_UNITS_PER_CONTAINER,
-  SYSTEMD_UNIT_NAME,
-} from '../../../src/core/systemd-units.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
-import { badInput } from '../node-agent/answer.ts';
 import type { AgentConfig, AgentState } from '../node-agent/call.ts';
-import * as field from '../node-agent/fields.ts';
 import { mayTouch } from '../node-agent/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
 
@@ -47,21 +40,6 @@ interface UnitsRequest {
   readonly units: readonly string[];
 }
 
-const unit = field.aText(SYSTEMD_UNIT_NAME, 'the name of a unit');
-
-function someUnits(name: string, value: unknown): string[] {
-  const isList = Array.isArray(value) && value.length > 0 && value.length <= MAX_UNITS_PER_CONTAINER;
-  if (!isList) return badInput(`${name} is not a list of 1 to ${MAX_UNITS_PER_CONTAINER}`);
-  return value.map((entry) => unit(name, entry));
-}
-
-function containers(name: string, value: unknown) {
-  const isObject = (entry: unknown) => typeof entry === 'object' && entry !== null && !Array.isArray(entry);
-  if (!Array.isArray(value) || value.length > MAX_CONTAINERS_PER_NODE || !value.every(isObject))
-    return badInput(`${name} is not a list of at most ${MAX_CONTAINERS_PER_NODE} objects`);
-  return value.map((entry) => field.checkedArgs(name, { vmid: field.aVmid, units: someUnits }, {}, entry));
-}
-
 function unitsOf({ vmid, units }: UnitsRequest, { world, node }: AgentState, config: AgentConfig) {
   const guest = world.guest(vmid);
   if (!mayTouch(config, vmid)) return { state: 'refused', why: 'it is not among the vmids of /etc/bascule-node.json' };
@@ -91,8 +69,6 @@ const NO_KILLS = { kills: 0, atLimit: 0 };
 
 export const servicesQuestions: FactsQuestions = {
   ctunits: {
-    since: '1.4.0',
-    needs: { containers },
     answer: (agent, fields, config) => ({
       state: 'ok',
       facts: {
@@ -104,7 +80,6 @@ export const servicesQuestions: FactsQuestions = {
     }),
   },
   oomkills: {
-    since: '1.4.0',
     answer({ world, node }, _, config) {
       const allowed = runningOn(world, node).filter(({ vmid }) => mayTouch(config, vmid));
       return { state: 'ok', facts: { boot: node, own: NO_KILLS, vms: NO_KILLS, containers: allowed.map(oomCounters) } };

@@ -7,8 +7,6 @@ import {
 } from '../api/guest-rows.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
-import { badInput } from '../node-agent/answer.ts';
-import { aFlag, aVmid, type FieldCheck } from '../node-agent/fields.ts';
 import { rawMounts } from '../node-agent/node-folders.ts';
 import { mayTouch } from '../node-agent/vmid-ranges.ts';
 import { diskSettings } from '../node-agent/volumes.ts';
@@ -80,17 +78,11 @@ function guestAgentAnswer(guest: SimulatedGuest | undefined) {
   return { state: 'ok', result: fileSystemsOf(guest) };
 }
 
-const vmids: FieldCheck<number[]> = (name, value) => {
-  if (!Array.isArray(value) || value.length > 8) return badInput(`${name} is not a list of at most 8 guests`);
-  return value.map((entry) => aVmid(name, entry));
-};
-
 const guestsOn = (world: World, node: string, kind: SimulatedGuest['kind']): SimulatedGuest[] =>
   [...world.state.guests.values()].filter((guest) => guest.node === node && guest.kind === kind);
 
 export const spaceQuestions: FactsQuestions = {
   volumes: {
-    since: '1.4.0',
     answer({ world, node }, _fields, config) {
       const running = guestsOn(world, node, 'lxc').filter((guest) => guest.running && mayTouch(config, guest.vmid));
       const containers = running.map((guest) => {
@@ -101,8 +93,6 @@ export const spaceQuestions: FactsQuestions = {
     },
   },
   filesystems: {
-    since: '1.4.0',
-    needs: { vmids },
     answer({ world, node }, fields, config) {
       const localVms = guestsOn(world, node, 'qemu');
       const vms = (fields['vmids'] as number[]).map((asked) => {
@@ -113,9 +103,7 @@ export const spaceQuestions: FactsQuestions = {
     },
   },
   holders: {
-    since: '1.4.0',
-    needs: { vmids, root: aFlag },
-    answer({ world, node, version }, fields, config) {
+    answer({ world, node }, fields, config) {
       const pools = world
         .storagesOf(node, world.state)
         .filter(({ type }) => type === 'zfspool')
@@ -140,7 +128,6 @@ export const spaceQuestions: FactsQuestions = {
           const folders = [
             { name: '/var/log', bytes: Math.max(0, usedDiskBytes(guest, 'rootfs') - FRESH_INSTALL_BYTES) },
           ];
-          if (version < '1.5.0') return { vmid: guest.vmid, folders };
           return { vmid: guest.vmid, folders, mounts: mountFolders(world, guest) };
         });
       return { state: 'ok', facts: { pools, root, containers } };

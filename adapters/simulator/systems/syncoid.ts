@@ -72,7 +72,6 @@ function datasetFacts(name: string, node: string, sourceDataset: string, until: 
 
 export const copiesQuestions: FactsQuestions = {
   copies: {
-    since: '1.4.0',
     answer({ world, node }, _fields, config) {
       const { syncoid } = jobsOf(world);
       const now = nowOf(world);

@@ -7,7 +7,6 @@ import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { hostPath, lstatOf } from '../disks/tree.ts';
 import type { AgentConfig, AgentState } from '../node-agent/call.ts';
-import * as field from '../node-agent/fields.ts';
 import { directiveValues, serverNames } from '../node-agent/nginx.ts';
 import { mayTouch } from '../node-agent/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
@@ -175,6 +174,6 @@ function vmAddresses(
 }
 
 export const webQuestions: FactsQuestions = {
-  vmaddresses: { since: '1.7.0', needs: { vmid: field.aVmid }, answer: vmAddresses },
-  sites: { since: '1.4.0', needs: { vmid: field.aVmid }, may: { guests: field.aFlag }, answer },
+  vmaddresses: { answer: vmAddresses },
+  sites: { answer },
 };

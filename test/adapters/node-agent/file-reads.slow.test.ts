@@ -163,6 +163,7 @@ describe('file.stat and file.show', () => {
     '/.zfs/snapshot/s1',
     '/a\u0000b',
     '/a\nb',
+    '',
     `/${'x'.repeat(300)}`,
   ])('refuse the path %j', async (path) => {
     expect((await ask('file.show', { path, from: 's1' })).error.kind).toBe('bad-input');

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { allow, both, eachTestHasBoth, modes, real, simulator } from '../../bascule-node/both.ts';
+import { allow, alone, both, eachTestHasBoth, modes, real, simulator } from '../../bascule-node/both.ts';
 
 /** HA: the program and the simulator's stand-in of it say the same, and leave the same behind. */
 eachTestHasBoth();
@@ -65,28 +65,28 @@ test('a group is made, changed, taken by a guest, and removed', async () => {
 
 test('guests that the node does not allow keep their rule and group', async () => {
   allow({ vmids: [103, 104] });
-  await both('ha.add', { ...ct, state: 'started', marker });
-  await both('ha.rule', { rule: 'web', guests: ['ct:103', 'ct:104'], nodes: 'ovh1', strict: false });
+  await alone('ha.add', { ...ct, state: 'started', marker });
+  await alone('ha.rule', { rule: 'web', guests: ['ct:103', 'ct:104'], nodes: 'ovh1', strict: false });
   allow({ vmids: [103] });
   const rule = { rule: 'web', nodes: 'ovh1', strict: false };
-  expect(await both('ha.rule', { ...rule, guests: ['ct:103', 'ct:104'], nodes: 'ovh2' })).toMatchObject({
+  expect(await alone('ha.rule', { ...rule, guests: ['ct:103', 'ct:104'], nodes: 'ovh2' })).toMatchObject({
     kind: 'forbidden',
     why: 'this node does not allow guest 104, which is in it',
   });
-  expect(await both('ha.rule', { ...rule, guests: ['ct:103'] })).toMatchObject({ kind: 'forbidden' });
-  expect(await both('ha.rule', { ...rule, guests: ['ct:104'] })).toMatchObject({ changed: true });
-  expect(await both('ha.add', { vmid: 104, type: 'ct', state: 'started', marker })).toMatchObject({
+  expect(await alone('ha.rule', { ...rule, guests: ['ct:103'] })).toMatchObject({ kind: 'forbidden' });
+  expect(await alone('ha.rule', { ...rule, guests: ['ct:104'] })).toMatchObject({ changed: true });
+  expect(await alone('ha.add', { vmid: 104, type: 'ct', state: 'started', marker })).toMatchObject({
     kind: 'forbidden',
   });
 });
 
 test('what is not a guest, state, name or node is refused', async () => {
   for (const wrong of [{ type: 'lxc' }, { state: 'on' }, { group: '-x' }, { failback: 1 }])
-    expect(await both('ha.set', { ...ct, ...wrong })).toMatchObject({ kind: 'bad-input' });
-  expect(await both('ha.set', ct)).toMatchObject({ kind: 'bad-input' });
+    expect(await alone('ha.set', { ...ct, ...wrong })).toMatchObject({ kind: 'bad-input' });
+  expect(await alone('ha.set', ct)).toMatchObject({ kind: 'bad-input' });
   for (const nodes of ['', 'ovh1,', 'ovh1 --force', '-x', 'ovh1:1000'])
-    expect(await both('ha.rule', { rule: 'home', guests: ['ct:103'], nodes, strict: true })).toMatchObject({
+    expect(await alone('ha.rule', { rule: 'home', guests: ['ct:103'], nodes, strict: true })).toMatchObject({
       kind: 'bad-input',
     });
-  expect(await both('ha.rule', { rule: 'home', guests: ['ct:103'] })).toMatchObject({ kind: 'bad-input' });
+  expect(await alone('ha.rule', { rule: 'home', guests: ['ct:103'] })).toMatchObject({ kind: 'bad-input' });
 });

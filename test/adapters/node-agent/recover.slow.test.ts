@@ -2,6 +2,7 @@ import { chmodSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
+import { UNWORDED_NEXT } from '../../../adapters/simulator/node-agent/answer.ts';
 import { nodeProgramSha256, nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import { type NodeWorld, OPEN_CONFIG, openNode } from '../../bascule-node/world.ts';
 
@@ -76,16 +77,15 @@ async function off(): Promise<void> {
   members({ ovh2: false });
 }
 
-const plain = (value: unknown) =>
-  JSON.parse(JSON.stringify(value).replaceAll(`${node.folder}/nodes`, '/etc/pve/nodes'));
-
 async function both(verb: string, args: object, mode = 'run') {
   const request = { v: 1, id: 'run-1', verb, mode, args: { vmid: 103, type: 'lxc', ...args } };
   const [stand, real] = [
     JSON.parse((await simulator.agent('ovh1').answer(Buffer.from(JSON.stringify(request)))).stdout),
     (await node.call(request)).answer,
   ];
-  expect(stand).toEqual(plain(real));
+  if (stand.error?.next === UNWORDED_NEXT) expect(stand.error.kind).toBe(real.error?.kind);
+  else if (mode === 'dry-run') expect(stand.result.would).toHaveLength(real.result.would.length);
+  else expect(stand).toEqual(real);
   return real.result ?? real.error;
 }
 

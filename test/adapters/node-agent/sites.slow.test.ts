@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { beforeEach, expect, test } from 'vitest';
-import { allow, both, eachTestHasBoth, marker, modes, put, real, simulator } from '../../bascule-node/both.ts';
+import { allow, alone, both, eachTestHasBoth, marker, modes, put, real, simulator } from '../../bascule-node/both.ts';
 
-/** Web sites behind an nginx in a container: the program and the simulator's stand-in of it do and say the same. */
+/** Web sites behind an nginx in a container: the program, and where `both` is asked, the effects of its twin. */
 eachTestHasBoth();
 
 const template = `server {
@@ -31,13 +31,8 @@ const site = {
   https: false,
 };
 const file = 'etc/nginx/conf.d/bascule-wiki.example.org.conf';
-const written = (): string[] => [real.inside(file), `${simulator.files(103)}/${file}`];
-/** What both have written, which is the same. */
-const text = (): string | undefined => {
-  const [mine, theirs] = written().map((path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined));
-  expect(mine).toBe(theirs);
-  return mine;
-};
+const text = (): string | undefined =>
+  existsSync(real.inside(file)) ? readFileSync(real.inside(file), 'utf8') : undefined;
 
 beforeEach(() => {
   put('etc/nginx/nginx.conf', 'http { include /etc/nginx/conf.d/*.conf; include /etc/nginx/sites-enabled/*; }\n');
@@ -114,7 +109,7 @@ test('nobody else’s name and nobody else’s file is taken', async () => {
 
 test('one that would take the unlisted names of https from a site of somebody else is refused at its first step', async () => {
   put('etc/nginx/sites-enabled/www', 'server { listen 0.0.0.0:443 ssl; server_name www.example.org; }\n');
-  expect(await both('proxy.site', site)).toMatchObject({
+  expect(await alone('proxy.site', site)).toMatchObject({
     kind: 'conflict',
     next: 'in CT 103, add default_server to the listen lines of www.example.org for *:443',
   });
@@ -147,13 +142,13 @@ test('what nginx refuses is taken away again, and what stood there before is bac
   expect(text()).toBe(before);
   put('etc/nginx/sites-enabled/broken', 'server {\n');
   expect(await both('proxy.site', site)).toMatchObject({ kind: 'conflict', why: expect.stringContaining('as it is') });
-  expect(await both('proxy.remove', about)).toMatchObject({ kind: 'conflict' });
+  expect(await alone('proxy.remove', about)).toMatchObject({ kind: 'conflict' });
   expect(text()).toBe(before);
 });
 
 test('a folder that nginx does not read is found out', async () => {
   put('etc/nginx/nginx.conf', 'http { include /etc/nginx/sites-enabled/*; }\n');
-  expect(await both('proxy.site', site)).toMatchObject({ why: 'nginx does not read /etc/nginx/conf.d/*.conf' });
+  expect(await alone('proxy.site', site)).toMatchObject({ why: 'nginx does not read /etc/nginx/conf.d/*.conf' });
   expect(text()).toBeUndefined();
 });
 
@@ -245,16 +240,15 @@ test('certbot’s refusals are told with what helps', async () => {
   ];
   for (const [words, why, next] of says) {
     writeFileSync(real.inside('certbot-says'), words);
-    simulator.agent('ovh1').outside.certbot = () => words;
-    expect(await both('proxy.certificate', about)).toMatchObject({ why, next });
+    expect(await alone('proxy.certificate', about)).toMatchObject({ why, next });
   }
 });
 
 test('certbot must be there, with an account', async () => {
   put('etc/letsencrypt/accounts/regr.json', '{}');
   for (const path of ['etc/letsencrypt/accounts/regr.json', 'usr/local/bin/certbot']) {
-    for (const root of [real.inside(''), simulator.files(103)]) rmSync(`${root}/${path}`);
-    expect(await both('proxy.certificate', about, 'dry-run')).toMatchObject({
+    rmSync(real.inside(path));
+    expect(await alone('proxy.certificate', about, 'dry-run')).toMatchObject({
       why: path.startsWith('usr') ? 'CT 103 has no certbot' : 'certbot in CT 103 has no account yet',
     });
   }
@@ -263,7 +257,7 @@ test('certbot must be there, with an account', async () => {
 test('several names share one file and one certificate, and each must be free', async () => {
   const aliases = ['www.example.org', 'docs.example.org'];
   const { guest: _, owner: __, ...ofAddress } = { ...site, aliases };
-  expect(await both('proxy.site', { ...site, aliases: ['*.old.example.org'] })).toMatchObject({
+  expect(await alone('proxy.site', { ...site, aliases: ['*.old.example.org'] })).toMatchObject({
     why: 'another site has the name *.old.example.org: /etc/nginx/conf.d/other.conf',
   });
   await both('proxy.site', ofAddress);
@@ -291,20 +285,20 @@ test('no site leads to a node, to loopback or to a link-local address, whatever 
   const { ip } = simulator.world.node('ovh1');
   real.write('machine/etc/pve/.members', `{"nodelist": {"ovh1": { "id": 1, "online": 1, "ip": "${ip}"}}}`);
   for (const address of [ip, '127.0.0.2', '169.254.0.9', '0.0.0.0', '224.0.0.1'])
-    expect(await both('proxy.site', { ...site, address }, 'dry-run'), address).toMatchObject({ kind: 'forbidden' });
+    expect(await alone('proxy.site', { ...site, address }, 'dry-run'), address).toMatchObject({ kind: 'forbidden' });
 });
 
 test('each server of a site has one before it for the names that no site lists, with its versions of TLS', async () => {
   const strict = template.replace('listen 443 ssl;', 'listen 443 ssl reuseport;\n ssl_protocols TLSv1.3;');
-  await both('proxy.certificate', about);
-  await both('proxy.site', { ...site, template: strict, https: true });
+  await alone('proxy.certificate', about);
+  await alone('proxy.site', { ...site, template: strict, https: true });
   expect(text()?.split('\n').slice(2, 4)).toEqual([
     'server { listen 80; server_name "~^(?!)"; return 444; }',
     expect.stringMatching(/^server \{ listen 443 ssl; ssl_protocols TLSv1.3; ssl_certificate .* return 444; \}$/),
   ]);
-  expect(await both('proxy.site', { ...site, domain: 'a.example.org' })).toMatchObject({ changed: true });
+  expect(await alone('proxy.site', { ...site, domain: 'a.example.org' })).toMatchObject({ changed: true });
   const greedy = { ...site, template: template.replace('443 ssl', '443 ssl default_server') };
-  expect(await both('proxy.site', greedy)).toMatchObject({ next: 'take default_server out of the template' });
+  expect(await alone('proxy.site', greedy)).toMatchObject({ next: 'take default_server out of the template' });
 });
 
 test('the server for unlisted names has what nginx reads from it for all sites, and opens no port of its own', async () => {
@@ -314,7 +308,7 @@ test('the server for unlisted names has what nginx reads from it for all sites, 
     'server { listen 8080; include /etc/nginx/own.conf; server_name {domain}; }',
     'server { include /etc/nginx/own.conf; server_name {domain}; }',
   ];
-  await both('proxy.site', { ...site, template: servers.join('\n') });
+  await alone('proxy.site', { ...site, template: servers.join('\n') });
   expect(text()?.match(/^.*(?=server_name "~)/gm)).toEqual([
     'server { listen 443; ssl on; underscores_in_headers on; include /etc/nginx/own.conf; ',
     'server { listen 8080; ',
@@ -323,18 +317,18 @@ test('the server for unlisted names has what nginx reads from it for all sites, 
 
 test('a template takes neither an address nor a name of its own making from other sites', async () => {
   const atOneAddress = template.replace('listen 80', 'listen 10.1.0.101:80');
-  expect((await both('proxy.site', { ...site, template: atOneAddress })).why).toBe(
+  expect((await alone('proxy.site', { ...site, template: atOneAddress })).why).toBe(
     'its template listens on 10.1.0.101:80, so the sites that listen on *:80 would no longer answer at that address',
   );
   const withShop = template.replace('{domain};', '{domain} shop.{domain};');
-  expect((await both('proxy.site', { ...site, domain: 'example.org', template: withShop })).why).toBe(
+  expect((await alone('proxy.site', { ...site, domain: 'example.org', template: withShop })).why).toBe(
     'another site has the name shop.example.org: /etc/nginx/conf.d/other.conf',
   );
 });
 
 test('a template with a password needs its file', async () => {
   const locked = { ...site, template: `${template}auth_basic_user_file /etc/nginx/{domain}.htpasswd;\n` };
-  expect(await both('proxy.site', locked)).toMatchObject({
+  expect(await alone('proxy.site', locked)).toMatchObject({
     next: 'make it in CT 103: htpasswd -c /etc/nginx/wiki.example.org.htpasswd USER',
   });
 });
@@ -353,9 +347,8 @@ Certbot failed to authenticate some domains (authenticator: webroot). The Certif
   Detail: Get "http://closed.example.org/": dial tcp 127.0.0.2:80: connect: connection refused
 `;
   writeFileSync(real.inside('certbot-says'), words);
-  simulator.agent('ovh1').outside.certbot = () => words;
   const names = { domain: 'd.example.org', aliases: ['nodns.example.org', 'closed.example.org'] };
-  expect((await both('proxy.certificate', { ...about, ...names })).why).toMatch(
+  expect((await alone('proxy.certificate', { ...about, ...names })).why).toMatch(
     /^Let's Encrypt could not check nodns.example.org, closed.example.org: Get .* could not resolve URL/,
   );
 });

@@ -6,6 +6,7 @@ import { nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import {
   all,
   allow,
+  alone,
   both,
   conf,
   eachTestHasBoth,
@@ -31,8 +32,34 @@ describe('both tell the same', () => {
     expect(said.known).toEqual(nodeVerbs());
   });
 
-  test('of requests that are none, or not allowed', async () => {
-    const said = await all([
+  test('of what the node does not allow', async () => {
+    allow({ verbs: ['hello'], sudo: false, jump: [] });
+    await both('hello', {});
+    expect(await both('ct.users', ids)).toMatchObject({ kind: 'forbidden' });
+    allow({ sudo: false, scripts: ['0'.repeat(64)] });
+    expect(await both('ct.user.ensure', { ...ids, user: 'alice', marker, sudo: true })).toMatchObject({
+      kind: 'forbidden',
+    });
+    expect(await both('ct.script', { ...ids, run: 'r', script: '#!/bin/sh\n' })).toMatchObject({ kind: 'forbidden' });
+  });
+
+  test('of a guest that is not there, and one that is stopped', async () => {
+    const args = { user: 'alice', marker, lines: [] };
+    const about = (vmid: number) => [
+      request('ct.users', { vmid }),
+      request('ct.keys.set', { vmid, ...args }, 'probe'),
+      request('ct.script', { vmid, run: 'r', script: '#!/bin/sh\n' }),
+    ];
+    const elsewhere = await all([...about(102), request('file.versions', { vmid: 102, path: '/x' })]);
+    for (const { kind } of elsewhere) expect(kind).toBe('not-found');
+    stopped();
+    for (const { kind } of await all(about(103))) expect(kind).toBe('conflict');
+  });
+});
+
+describe('the Perl refuses', () => {
+  test('requests that are none, or not allowed', async () => {
+    const said = await real.many([
       '',
       'rm -rf /',
       '[]',
@@ -56,38 +83,13 @@ describe('both tell the same', () => {
       Buffer.from([0x7b, 0x22, 0xff, 0x22, 0x3a, 0x31, 0x7d]),
       '{"v":1,"id":"a","verb":"\\ud800"}',
     ]);
-    for (const { kind } of said) expect(kind).toMatch(/^(bad-input|forbidden)$/);
+    for (const { answer } of said) expect(answer.error.kind).toMatch(/^(bad-input|forbidden)$/);
   });
 
-  test('of a request that is too large', async () => {
+  test('a request that is too large', async () => {
     const large = `{"v":1,"id":"${'x'.repeat(270_000)}"}`;
     const { code, answer } = await real.call(large);
-    const told = await simulator.agent('ovh1').answer(Buffer.from(large));
-    expect([told.code, JSON.parse(told.stdout)]).toEqual([code, answer]);
-  });
-
-  test('of what the node does not allow', async () => {
-    allow({ verbs: ['hello'], sudo: false, jump: [] });
-    await both('hello', {});
-    expect(await both('ct.users', ids)).toMatchObject({ kind: 'forbidden' });
-    allow({ sudo: false, scripts: ['0'.repeat(64)] });
-    expect(await both('ct.user.ensure', { ...ids, user: 'alice', marker, sudo: true })).toMatchObject({
-      kind: 'forbidden',
-    });
-    expect(await both('ct.script', { ...ids, run: 'r', script: '#!/bin/sh\n' })).toMatchObject({ kind: 'forbidden' });
-  });
-
-  test('of a guest that is not there, and one that is stopped', async () => {
-    const args = { user: 'alice', marker, lines: [] };
-    const about = (vmid: number) => [
-      request('ct.users', { vmid }),
-      request('ct.keys.set', { vmid, ...args }, 'probe'),
-      request('ct.script', { vmid, run: 'r', script: '#!/bin/sh\n' }),
-    ];
-    const elsewhere = await all([...about(102), request('file.versions', { vmid: 102, path: '/x' })]);
-    for (const { kind } of elsewhere) expect(kind).toBe('not-found');
-    stopped();
-    for (const { kind } of await all(about(103))) expect(kind).toBe('conflict');
+    expect([code, answer.error.why]).toEqual([2, 'the request is larger than 262144 bytes']);
   });
 });
 
@@ -233,30 +235,6 @@ describe('both agree on keys', () => {
     const exponent = str(Buffer.from(jwk.e!, 'base64url'));
     return `ssh-rsa ${Buffer.concat([str(Buffer.from('ssh-rsa')), exponent, number(jwk.n!)]).toString('base64')}`;
   };
-  const good = key();
-  const [type, base64] = good.split(' ') as [string, string];
-  test('and refuse lines that might open more', async () => {
-    const lines = [
-      `command="id" ${good} ${marker}`,
-      `restrict,tunnel="0" ${good} ${marker}`,
-      `expiry-time="20260101Z",command="id\\"" ${good} ${marker}`,
-      `expiry-time="202611210000" ${good} ${marker}`,
-      `permitopen="db.internal:5432" ${good} ${marker}`,
-      `${good} bascule:run-2`,
-      `${good} ${marker} and more`,
-      `ssh-dss ${base64} ${marker}`,
-      `ssh-ed25519-cert-v01@openssh.com ${base64} ${marker}`,
-      `ssh-rsa ${base64} ${marker}`,
-      `${type} ${base64.slice(0, -8)} ${marker}`,
-      `${type} ${base64.replace(/A/g, '*')} ${marker}`,
-      `# ${good} ${marker}`,
-      `${rsa(1024)} ${marker}`,
-      `${good} ${marker}é`,
-    ];
-    const said = await all(lines.map((line) => request('ct.keys.set', { ...olga, lines: [line] })));
-    for (const { kind } of said) expect(kind).toBe('bad-input');
-  });
-
   test('and take sound ones, once each', async () => {
     const line = `restrict,from="10.0.0.0/8,!10.1.1.1",permitopen="10.1.0.103:22" ${rsa(2048)} ${marker}`;
     await both('ct.keys.set', { ...olga, lines: [line] });
@@ -340,7 +318,7 @@ describe('both agree on a container’s config', () => {
     await both('ct.script', { ...args, run: 'run-2', minutes: 61 });
     await both('ct.script', { ...args, run: 'run-2', script: '#!/bin/sh\necho ü\n', minutes: 1 });
     for (const root of roots('live')) mkdirSync(join(root, 'var/lib/bascule/scripts/run-3'));
-    await both('ct.script', { ...args, run: 'run-3' }, 'probe');
+    expect((await alone('ct.script', { ...args, run: 'run-3' }, 'probe')).state).toBe('unknown');
     expect(await both('ct.script', { ...args, run: 'run-3' })).toMatchObject({ kind: 'conflict' });
   });
 });

@@ -1,6 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
 import { addCeph, cephOf, setCephDisk } from '../../../adapters/simulator/systems/ceph.ts';
 import { packagesOf } from '../../../adapters/simulator/systems/packages.ts';
+import { installReleased } from '../../released/node-programs/install.ts';
+import { hasHistory } from '../../released/node-programs/programs.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** What `node update` and `node reboot` do around a reboot, in a cluster with Ceph. */
@@ -129,17 +131,24 @@ test('no further node is begun while Ceph is at HEALTH_ERR, and a plain reboot n
   await world.oscar.reads('Approval needed: reboot', 'HEALTH_ERR (OSD_FULL)');
 });
 
-test('nodes with the program 1.8.0 and without ceph.noout are updated, and the cards say what is left out', async () => {
-  await open();
-  for (const node of ['ovh1', 'ovh2', 'ovh3']) {
-    const agent = world.simulator.agent(node);
-    agent.version = '1.8.0';
-    agent.config = { ...agent.config!, verbs: agent.config!.verbs.filter((verb) => verb !== 'ceph.noout') };
-  }
-  expect(await approve('node update ovh3', 'update node ovh3')).toMatch(/noout is NOT set.*NOT checked on ovh3/s);
-  await world.oscar.reads('Updated: ovh3', 'NOT checked on ovh3: DKMS modules and boot loader', 'bascule node update');
-  expect(nooutAtReboots).toEqual([false]);
-});
+test.runIf(hasHistory)(
+  'nodes with the program 1.8.0 and without ceph.noout are updated, and the cards say what is left out',
+  async () => {
+    await open();
+    for (const node of ['ovh1', 'ovh2', 'ovh3']) {
+      const agent = world.simulator.agent(node);
+      installReleased('1.8.0', agent);
+      agent.config = { ...agent.config!, verbs: agent.config!.verbs.filter((verb) => verb !== 'ceph.noout') };
+    }
+    expect(await approve('node update ovh3', 'update node ovh3')).toMatch(/noout is NOT set.*NOT checked on ovh3/s);
+    await world.oscar.reads(
+      'Updated: ovh3',
+      'NOT checked on ovh3: DKMS modules and boot loader',
+      'bascule node update',
+    );
+    expect(nooutAtReboots).toEqual([false]);
+  },
+);
 
 test('node reboot holds noout too, warns of another kernel, and fails where a metadata server stays away', async () => {
   await open(() => (ceph().lostDaemon = nooutAtReboots.length > 1 ? 'mds' : undefined));

@@ -1,6 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { installReleased } from '../../released/node-programs/install.ts';
+import { hasHistory } from '../../released/node-programs/programs.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { PROXY, SITE } from './sample-proxy.ts';
 
@@ -83,11 +85,14 @@ test('what must not be opened is refused with its cause, before anything connect
   expect(tried).toEqual([]);
 });
 
-test('a node with an older program still takes one name of a guest, and says what it lacks', async () => {
-  world.simulator.agent('ovh1').version = '1.6.0';
-  await answerTo('proxy add a.example.org,b.example.org 117 80', 'The program on ovh1 is too old');
-  await answerTo('proxy add wiki.example.org 117 80', 'nginx may show this site for names that no site lists');
-});
+test.runIf(hasHistory)(
+  'a node with an older program still takes one name of a guest, and says what it lacks',
+  async () => {
+    installReleased('1.2.0', world.simulator.agent('ovh1'));
+    await answerTo('proxy add a.example.org,b.example.org 117 80', 'The program on ovh1 is too old');
+    await answerTo('proxy add wiki.example.org 117 80', 'nginx may show this site for names that no site lists');
+  },
+);
 
 test('the plan says when a name is taken from a site with a regular expression, or a wildcard at its end', async () => {
   const names = String.raw`~^(?<team>.+)\.teams\.example\.org$ mail.*`;

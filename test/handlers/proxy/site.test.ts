@@ -35,10 +35,10 @@ test('a web site is published with a certificate, listed, and taken off again', 
 });
 
 test('without a certificate the site goes away again, and the card says until when', async () => {
-  const why =
-    'too many certificates (5) already issued for this exact set of identifiers in the last 168h0m0s, retry after 2026-12-27 01:06:44 UTC';
-  agent().outside.certbot = () =>
-    `An unexpected error occurred:\n${why}: see https://letsencrypt.org/docs/rate-limits/\n`;
+  agent().outside.certbot = () => ({
+    why: "Let's Encrypt gives no certificate for it now: too many certificates (5) already issued",
+    next: 'ask again after 2026-12-27 01:06:44 UTC',
+  });
   await world.alice.says('proxy add wiki.example.org 117 80');
   await world.oscar.clicks('Approve', 'wiki.example.org');
   const told = await world.alice.reads('FAILED, undone', 'wiki.example.org');

@@ -1,6 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
 import { addSyncoid } from '../../../adapters/simulator/systems/syncoid.ts';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
+import { installReleased } from '../../released/node-programs/install.ts';
+import { hasHistory } from '../../released/node-programs/programs.ts';
 import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** A whole bot beside a team that copies with syncoid: 102 and 120 go to ovh3, and 102 has a bind mount. */
@@ -61,9 +63,9 @@ test('the card of a lost node says where the copy of its guest is', async () => 
   await world.oscar.reads('ovh4', 'Copied by zfs send: 120 staging, copy on ovh3 is');
 });
 
-test('a node with an older program may hold copies', async () => {
+test.runIf(hasHistory)('a node with an older program may hold copies', async () => {
   await opens();
-  world.simulator.agent('ovh3').version = '1.3.0';
+  installReleased('1.2.0', world.simulator.agent('ovh3'));
   await minutes(2);
   expect(await answer('replication missing', 'zfs send are UNKNOWN on ovh3')).not.toContain('NO copy');
   await answer('system show copies', 'Snapshots on ovh3: the program on the node is too old');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { volumeFindings } from '../../../src/core/old-programs/volume-findings.ts';
 import type { NodeWriter } from '../../../src/core/nodes.ts';
+import { volumeFindings } from '../../../src/core/old-programs/volume-findings.ts';
 import { withOldProgramGuard } from '../../../src/core/old-programs/volume-guard.ts';
 import { fakeView, fourNodes } from '../../support/views/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/views/fake-nodes.ts';
