@@ -129,7 +129,12 @@ async function replicationRisks(
     });
   for (const [node, storages] of await readStoragesOf(targets, context)) {
     const there = storages && findUsable(storages, disk);
-    if (there) assertRoom(disk, there, node);
+    if (there && there.free === undefined && disk.bytes !== 0)
+      risks.push({
+        code: `storage-unknown:${node}`,
+        says: `Whether it fits on ${storage.id} of ${node} is not known.`,
+      });
+    else if (there) assertRoom(disk, there, node);
     else if (!storages) risks.push({ code: `storage-unknown:${node}`, says: describeUnread(node, storage) });
     else
       fail('conflict', {

@@ -32,6 +32,8 @@ table(diskStorageCheck, [
   ['does not count a job that is being removed', add, [FREE], itsJob({ removing: true }), free(0, 'ovh3')],
   ['does not count the job of another guest', addDisk({ ...onTank, vmid: 110 }), [FREE], free(0, 'ovh3')],
   ['does not take unknown room for enough', add, [risk('room-unknown', 103), fact('unknown')], alone, free(undefined)],
+  ['does not take unknown room on the target for enough',
+    add, [risk('storage-unknown:ovh3', 103, 'tank of ovh3'), ...COPIED], free(undefined, 'ovh3')],
   ['does not take an unknown size for a small one',
     moveDisk(), [risk('room-unknown', 103), FREE], alone, disks(103, { rootfs: ROOT_DISK })],
   ['moves a disk that fits exactly', moveDisk(), COPIED, free(8 * GIB)],
