@@ -40,6 +40,8 @@ eachTestHasNode({
   snapshots: `${VOLUME}@s1\t1795000000\t1\t1\t7\t0\n`,
   'root/etc/app.conf': 'now\n',
   [`${SNAPSHOT}/etc/app.conf`]: 'old\n',
+  // In the sandbox, whoever runs the tests would be root.
+  'tools/stat': `/usr/bin/stat "$@" | sed 's/^${process.getuid?.()}:/0:/'`,
   // Nothing is mounted or unpacked on the machine of this test.
   'tools/unshare': failing('not allowed'),
 });
