@@ -46,7 +46,7 @@ const slow = {
   hookTimeout: 2 * MINUTE,
 };
 
-const projects = [
+export const PROJECTS = [
   {
     ...onLoopback,
     name: 'everyday',
@@ -91,7 +91,13 @@ export default defineConfig({
     globalSetup: ['test/setup/memory-disk.ts', 'test/setup/compile-cache.ts'],
     reporters: ['default', new Shaky()],
     sequence: { sequencer: LongestFirst },
-    projects: projects.map((project, groupOrder) => ({
+    coverage: {
+      provider: 'v8',
+      include: ['{src,handlers,policies,adapters}/**/*.ts'],
+      exclude: ['adapters/web/page/**'],
+      reporter: ['text-summary', 'html', 'json'],
+    },
+    projects: PROJECTS.map((project, groupOrder) => ({
       extends: false,
       test: { ...project, sequence: { groupOrder } },
     })),
