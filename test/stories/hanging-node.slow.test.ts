@@ -143,13 +143,14 @@ describe('a command waits', () => {
     world.simulator.onRequest({ path: '/nodes/ovh4/lxc/120/status', times: 2 }, { kind: 'delay', ms: 4_000 });
     await world.oscar.says('show 120');
     oscar.uses('ct show', { vmid: '120' });
-    await Promise.all([world.oscar.reads('Waiting for ovh4…'), oscar.reads('Waiting for ovh4…')]);
+    await oscar.reads('Waiting for ovh4…');
     const cards = await Promise.all([
       world.oscar.reads('CT 120 staging: running'),
       oscar.reads('CT 120 staging: running'),
     ]);
     for (const card of cards) expect(card).not.toContain('does not answer');
-    expect(world.nina.sees().join()).not.toContain('Waiting for ovh4');
+    expect(world.oscar.waitingNotes()).toEqual([expect.stringContaining('Waiting for ovh4…')]);
+    expect(world.nina.waitingNotes()).toEqual([]);
     await expect.poll(() => oscar.sees().join()).not.toContain('Waiting for ovh4');
     expect(server.violations).toEqual([]);
   });

@@ -66,6 +66,8 @@ export interface Somebody {
   confirms(text: string): Promise<void>;
   /** Everything this person can see in #ops, oldest first, as it stands now. */
   sees(): string[];
+  /** The notes "Waiting for…". `sees` leaves them out, since a busy machine brings them to any test. */
+  waitingNotes(): string[];
   /** A copy of the newest message that holds all of these, as an old screen would go on showing it. */
   screen(...parts: string[]): SlackMessage;
   /** Waits until some message this person sees holds all of these; resolves that message's text. */
@@ -493,7 +495,9 @@ const discordOf = ({ token: botToken, guildId, apiUrl }: FakeDiscord, log: Retur
 export function somebody(slack: FakeSlack, id: string, name: string, logged: readonly string[]): Somebody {
   const user = slack.user(id, { name });
   const messages = (): SlackMessage[] => slack.messages(OPS, { as: id });
-  const sees = () => messages().map((message) => slack.visibleText(message));
+  const texts = () => messages().map((message) => slack.visibleText(message));
+  const isWaitingNote = (text: string) => /^.*Waiting for .*…\nThe answer follows here\./.test(text);
+  const sees = () => texts().filter((text) => !isWaitingNote(text));
   const withButton = (wanted: string | RegExp, holds = ''): Promise<SlackMessage> => {
     const fits = (label: string) => (typeof wanted === 'string' ? label === wanted : wanted.test(label));
     return slack.waitFor(
@@ -515,6 +519,7 @@ export function somebody(slack: FakeSlack, id: string, name: string, logged: rea
   };
   return {
     sees,
+    waitingNotes: () => texts().filter(isWaitingNote),
     screen(...parts) {
       const found = messages().findLast((one) => parts.every((part) => slack.visibleText(one).includes(part)));
       if (!found) throw new Error(`${name} sees no message with ${JSON.stringify(parts)}:\n${sees().join('\n----\n')}`);
