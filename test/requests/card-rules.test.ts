@@ -116,6 +116,9 @@ const progress = (done: number, total: number, says: RegExp) => ({ done, total, 
 // biome-ignore format: this is a table
 describe('running', () => test.each<Case>([
   ['one step that cannot be stopped', {}, { title: /^Running:/, tone: 'busy', buttons: [], lines: [], details: [], progress: progress(0, 1, /ready/) }],
+  ['a script beside another step', { ...script, ...planOf(...script.plan.steps, step('b')) }, { labels: ['Stop here'], footer: /^r1/ }],
+  ['a script that is asked to stop', { ...script, stopping: true }, { lines: [/asked to end the script/] }],
+  ['after an undo step', { ...two, steps: [row('undo:a:0', 'done'), row('b', 'failed')] }, { progress: progress(0, 2, /ready/) }],
   ['one step that can be undone', planOf(step('a', undoable)), { buttons: ['stop danger'], labels: [/undo/] }],
   ['the second of two', { ...two, steps: [row('a', 'done'), row('b', 'intent')], log: 'copying' }, { title: /step 2 of 2/, labels: ['Stop here'], progress: progress(1, 2, /^b$/), details: [/a/, /b/, 'copying'] }],
   ['both at once', { ...two, steps: [row('a', 'intent'), row('b', 'intent')] }, { title: /step 1 of 2/, progress: progress(0, 2, /^a, and 1 more/) }],
@@ -147,7 +150,9 @@ const lapse = { card: { title: 'Lapsed' } } as RequestCardContext['lapse'];
 describe('done', () => test.each<Case>([
   ['by a command that is gone', {}, { title: /^Done/, tone: 'good', lines: [], footer: /^r1/ }],
   ['with notes', { ...results({ lines: ['a'] }), plan: { notes: ['b'] } }, { title: 'Result', lines: ['a', 'b'] }],
-  ['with a warning', { ...results({ lines: ['a'] }), ...warned }, { title: /WARNINGS/, tone: 'warning', lines: [/low space/, 'a'] }],
+  ['with notes alone', { ...results({}), plan: { notes: ['b'] } }, { lines: ['b'] }],
+  ['with a warning, by a command that is gone', warned, { lines: [/low space/] }],
+  ['with a warning', { ...results({ lines: ['a'] }), ...warned }, { title: /WARNINGS/, tone: 'warning', lines: ['Warning: low space', 'a'], footer: /^r1/ }],
   ['badly, with a warning', { ...results({ tone: 'bad' }), ...warned }, { tone: 'bad', lines: [/low space/] }],
   ['with a warning that the result explains', { ...results({}, { explainsWarning: () => true }), ...warned }, { title: 'Result', tone: 'good' }],
   ['and no longer true', { ...results({}), lapse }, { title: 'Lapsed', footer: /^r1/ }],
@@ -225,7 +230,8 @@ test.each<[RequestRecord['state'], ...Case]>([
   ['withdrawn', 'by a person', { ...broke, ...endedBy('nina', 'bot') }, { title: /^Cancelled by nina/, lines: [NOTHING], details: [] }],
   ['withdrawn', 'by the bot', { ...broke, ...endedBy('bot') }, { title: /^Cancelled:/, lines: ['It broke', NOTHING] }],
   ['expired', 'with a short command', {}, { title: /^Expired/, lines: [NOTHING, /\/pve ct start vmid:103$/] }],
-  ['expired', 'with a long one', { request: { options: { vmid: '1'.repeat(200) } } }, { lines: [NOTHING] }],
+  ['expired', 'with one of 200 characters', { request: { options: { vmid: '1'.repeat(181) } } }, { lines: [NOTHING, /1{181}$/] }],
+  ['expired', 'with a longer one', { request: { options: { vmid: '1'.repeat(182) } } }, { lines: [NOTHING] }],
   ['superseded', 'by a new plan', broke, { title: /^Outdated/, lines: [NOTHING] }],
 ])('%s %s', (state, ...rest) => shows(state)(...rest));
 
@@ -241,6 +247,22 @@ test.each<[StepRecord, string[]]>([
   [row('a', 'in-doubt', { note: 'silent' }), ['? a: silent']],
   [row('a', 'in-doubt'), ['? a: result unknown']],
 ])('the line of a step: %#', (record, lines) => expect(begunStepLines([record], 'what is shown')).toEqual(lines));
+
+test.each([
+  [40, 10, /^✓/],
+  [41, 10, /^1 earlier step,/],
+])('steps have 820 characters of room: with %i more, there are %i lines', (more, count, first) => {
+  // Each line takes three characters beside its words, so the ten take 780 and what the first has more.
+  const steps = Array.from({ length: 10 }, (_, n) => row('x'.repeat(n === 0 ? 75 + more : 75), 'done'));
+  const lines = begunStepLines(steps);
+  expect([lines.length, lines[0]]).toEqual([count, expect.stringMatching(first)]);
+});
+
+test('an early step that is done or undone gives way, and one whose undo failed stays', () => {
+  const early = [row('a', 'done'), row('b', 'undone'), row('c', 'undo-failed', { note: 'locked' })];
+  const lines = begunStepLines([...early, ...Array.from({ length: 20 }, () => row('z', 'done'))]);
+  expect(lines.slice(0, 3)).toEqual([expect.stringMatching(/^2 earlier steps/), '✗ c', '✓ z']);
+});
 
 test('of many steps, the last twenty are shown, and the last five that did not end well', () => {
   const states = (n: number) => (n < 6 ? 'failed' : (['done', 'undone'] as const)[n % 2]!);

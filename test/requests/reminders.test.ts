@@ -29,6 +29,8 @@ test.each<[string, Scene, number[], string[]]>([
   ['the reminder is due at once', { rules: { remind: 0 } }, [0], ['reminder Please decide oscar']],
   ['the reminder would come later', { rules: { remind: 500 } }, [200, 500], ['escalated oscar']],
   ['the config says whom to mention', { rules: { escalateTo: ['U000NINA'] } }, [200], ['escalated U000NINA']],
+  ['it names only people on Discord', { rules: { escalateTo: ['1'.repeat(18)] } }, [200], ['escalated oscar']],
+  ['the card stands in a direct message', { request: { place: { ...PLACE, channel: 'D1' } } }, [100], ['reminder Still waiting ']],
   ['the cluster has left the config', { request: { cluster: 'gone' } }, [200], []],
   ['the cluster is read-only', { isReadOnly: [true] }, [100], []],
   ['it was for a while', { isReadOnly: [true, false] }, [100, 110], [REMINDS]],
@@ -52,7 +54,8 @@ test.each<[string, Scene, number[], string[]]>([
     },
     messages: {
       postBelow(_request: unknown, name: string, cardIn: (place: unknown) => Card) {
-        const { title, mentions } = cardIn(PLACE);
+        const { title, mentions, tone, lines } = cardIn(scene.request?.place ?? PLACE);
+        expect([tone, lines?.length]).toEqual(['warning', 2]);
         posted.push(`${name} ${title.split(/[,:]/)[0]} ${mentions}`);
         return isPosted();
       },

@@ -2,7 +2,15 @@ import { describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { StoredStep } from '../../src/core/store.ts';
-import { hasResultEnded, lapseOfResult, resultsEndedBy, storeLapse } from '../../src/requests/ended-results.ts';
+import {
+  cardStillOffers,
+  hasResultEnded,
+  lapseOfResult,
+  readStoredLapse,
+  resultsEndedBy,
+  standingResultsLike,
+  storeLapse,
+} from '../../src/requests/ended-results.ts';
 import { ResultRechecks } from '../../src/requests/result-rechecks.ts';
 import { failed, inTurn, JumpingClock, row } from '../runs/scripted.ts';
 import { sample } from './samples.ts';
@@ -22,6 +30,12 @@ function partsWith(requests: RequestRecord[], steps: StoredStep[] = [row(0)], re
       requests.filter(({ state }) => states?.includes(state) ?? true),
     request: async (id: string) => requests.find((request) => request.id === id),
     steps: async () => steps,
+    message: async (key: string) =>
+      ({
+        'card/drain': { card: { actions: [{ ref: 'a' }, { ref: 'b' }] } },
+        'card/return': { card: { actions: [{ ref: 'b' }] } },
+        'card/bare': { card: {} },
+      })[key],
     setting: async (key: string) => settings.get(key),
     saveSetting: async (key: string, value: string) => void settings.set(key, value),
     keptRecords: async () => [{ run: 'gone' }, { run: 'drain' }],
@@ -63,6 +77,29 @@ test.each([
   expect(await resultsEndedBy(run, parts)).toEqual(ids);
 });
 
+test.each([
+  ['answer/drain', 'b', true],
+  ['answer/drain', 'c', false],
+  ['notice/drain', 'b', false],
+  ['answer/return', 'b', false],
+  ['answer/gone', 'b', false],
+  ['answer/bare', 'b', false],
+  ['answer/unposted', 'b', false],
+])('the card of %s still offers %s: %s', async (notice, ref, isOffered) => {
+  const parts = partsWith([drain(), back(), drain({ id: 'bare' }), drain({ id: 'unposted' })]);
+  expect(await cardStillOffers({ notice, ref } as never, parts)).toBe(isOffered);
+});
+
+test.each([
+  [drain({ endedAt: 200 }), ['drain', 'standing']],
+  [drain({ state: 'failed' }), ['standing']],
+])('the results that stand about a node: %#', async (request, ids) => {
+  const later = (id: string, more = {}) => drain({ id, endedAt: 150, ...more });
+  const others = [later('standing'), later('failed', { state: 'failed' }), later('lab', { cluster: 'lab' })];
+  const parts = partsWith([request, drain({ id: 'ended' }), back({ state: 'done' }), ...others]);
+  expect((await standingResultsLike(request, parts)).map(({ id }) => id)).toEqual(ids);
+});
+
 const lapse = (...reasons: string[]) => ({
   reasons,
   card: { title: reasons.join(), tone: 'bad' as const },
@@ -73,6 +110,8 @@ test.each([
   [drain(), true],
   [drain({ endedAt: 101 }), false],
   [drain({ state: 'failed' }), false],
+  [drain({ command: 'node return' }), false],
+  [drain({ command: 'removed' }), false],
 ])('a lapse that was found at 100 stands on a card: %#', async (request, isShown) => {
   const parts = partsWith([]);
   await storeLapse(request, { lapse: lapse('a'), run: 'drain', at: 100, message: 'm' }, parts.store);
@@ -115,5 +154,53 @@ describe('a result is checked again and again', () => {
       }
     }
     expect(posted).toEqual(posts);
+  });
+});
+
+describe('a check of a result that was asked for in Slack', () => {
+  function checkerOf(findLapse: () => unknown, more: object = {}) {
+    const parts = partsWith([drain()], undefined, { findLapse });
+    const [clock, events] = [new JumpingClock(), [] as string[]];
+    const rechecks = new ResultRechecks({
+      ...{ ...parts, clock, people: { identify: () => ({}) }, planning: { viewFor() {} } },
+      config: { clusters: { off: { alerts: [{ discord: '1', kinds: [], tags: [], pools: [] }] } } },
+      clusters: new Map([['off', { reader: () => ({}) }]]),
+      outbox: {
+        show: (key: string, _place: unknown, { tone, mentions }: Card) => events.push(`${key} ${tone} [${mentions}]`),
+      },
+      messages: { draw: (id: string) => events.push(`draws ${id}`) },
+      ...more,
+    } as never);
+    async function tickAt(ms: number) {
+      clock.elapsedMs = ms;
+      rechecks.tick();
+      await rechecks.settled();
+    }
+    return { store: parts.store, clock, events, rechecks, tickAt };
+  }
+
+  test('takes back what was found about an earlier run, also where alerts go', async () => {
+    const { store, events, tickAt } = checkerOf(() => undefined);
+    await storeLapse(drain(), { lapse: lapse('a'), run: 'earlier', at: 1, message: 'm' }, store);
+    await tickAt(0);
+    expect(events).toEqual(['m/slack:C000OPS good [alice]', 'm/discord:1 good []', 'draws drain']);
+    expect(await readStoredLapse(drain(), store)).toBeUndefined();
+  });
+
+  test('changes nothing once the cluster has left the config', async () => {
+    const { store, events, tickAt } = checkerOf(() => undefined, { clusters: new Map() });
+    await storeLapse(drain(), { lapse: lapse('a'), run: 'drain', at: 1, message: 'm' }, store);
+    await tickAt(0);
+    expect(events).toEqual([]);
+  });
+
+  test('is repeated after 15 seconds, also when the clock is set back, but never twice at once', async () => {
+    const times: number[] = [];
+    const { clock, rechecks, tickAt } = checkerOf(() => void times.push(clock.elapsedMs));
+    for (const ms of [0, 14_999, 15_000, 0]) await tickAt(ms);
+    clock.elapsedMs = 20_000;
+    rechecks.tick();
+    await tickAt(40_000);
+    expect(times).toEqual([0, 15_000, 0, 40_000]);
   });
 });
