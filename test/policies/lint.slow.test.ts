@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { lintPolicies } from '../../policies/index.ts';
+import { lint } from '../../policies/lint.ts';
 import { site, someActions } from '../support/fakes/policy-questions.ts';
+import { forbid, only, permit, smallPolicies } from '../support/fakes/small-policies.ts';
 
 const roles = { sre: { includes: ['operator'] } };
 
@@ -100,4 +102,23 @@ when { resource.tags.contains("db") && context.approvers < 12 };
     expect(found['everything']).toContain('permits every change to everything');
     expect(found['hello']).not.toContain('everybody');
   });
+});
+
+const [START, DESTROY] = [only('ct.start'), only('ct.destroy')];
+const BOTH = 'action in [Action::"ct.start", Action::"ct.destroy"]';
+const myPermit = permit('when { true }', BOTH);
+const myForbid = forbid('', BOTH);
+
+// biome-ignore format: this is a table
+test.each<[string, string, Record<string, string>, RegExp?]>([
+  ['a permit that others give or forbid only in part', permit('when { true }'), { a: permit('', START), f: forbid('', DESTROY) }],
+  ['a permit that two others give together', myPermit, { a: permit('', START), b: permit('', DESTROY) }, /^changes no answer; the answers come from (a, b|b, a)$/],
+  ['a permit that is always forbidden', myPermit, { a: permit('', START), f: forbid() }, /^changes no answer; the answers come from f$/],
+  ['a forbid that another gives only in part', myForbid, { a: permit(), f: forbid('', START) }],
+  ['a forbid behind another', myForbid, { a: permit(), f: forbid(), g: forbid('', START) }, /^forbids only what is forbidden anyway; the answers come from f$/],
+  ['a forbid of what has no permit', myForbid, { f: forbid('', START) }, /^forbids only what nobody is permitted anyway$/],
+  ['a forbid that never applies', forbid('when { context.weekday > 7 }'), { a: permit() }, /^no question was found/],
+])('%s changes an answer or gets a remark', (_, mine, others, remark) => {
+  const said = lint(smallPolicies({ ...others, mine }), {}).map(({ says }) => says);
+  expect(said).toEqual(remark ? [expect.stringMatching(remark)] : []);
 });

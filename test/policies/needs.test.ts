@@ -49,6 +49,16 @@ test.each<[string, Rule, Partial<PolicyCircumstances>, string[]]>([
   ['a click or a proof', (c) => c.confirmed || c.proven, {}, ['confirmation']],
   ['a proof and a click', (c) => c.proven && c.confirmed, {}, ['confirmation', 'proof']],
   ['an approval besides the proof that was given', (c) => c.proven && c.of('operator') > 0, { proven: true }, ['operator 0/1']],
+  ['eight admins, or else more votes of weaker roles', (c) => c.of('admin') >= 8 || (c.of('sre') >= 5 && c.of('operator') >= 5), {}, ['admin 0/8']],
+  ['nine admins, where the search settles for weaker roles with no vote to spare', (c) => c.of('admin') >= 9 || (c.of('sre') >= 5 && c.of('operator') >= 5), {}, ['operator 0/5', 'sre 0/5']],
+  ['an sre or an admin, of whom the sre has less power', (c) => c.of('sre') > 0 || c.of('admin') > 0, {}, ['sre 0/1']],
+  ['nine people of any role', (c) => c.approvers >= 9, {}, ['operator 0/9']],
+  ['exactly two operators', (c) => c.of('operator') === 2, {}, ['operator 0/2']],
+  ['a reason, after typing', (c) => c.typed && c.reason !== '', { confirmed: true, typed: true }, ['reason']],
+  ['a second factor and a reason', (c) => c.secondFactor && c.reason !== '', {}, ['reason', 'factor of requester']],
+  ['a second factor of one who has approved', (c) => c.secondFactor, oneOperator, ['factor of approvers']],
+  ['a proof and an approval', (c) => c.proven && c.of('sre') > 0, {}, ['sre 0/1', 'proof']],
+  ['a click, besides the proof that was given', (c) => c.proven && c.confirmed, { proven: true }, ['confirmation']],
   ['ten admins, which nobody may ask for', (c) => c.of('admin') >= 10, {}, []],
   ['what nobody can give, after a proof', () => false, { proven: true }, []],
 ])('a policy wants %s', (_, rule, given, needs) => {
@@ -59,6 +69,19 @@ test.each<[string, Rule, Partial<PolicyCircumstances>, string[]]>([
     weakestApprover: () => 'operator',
   });
   expect(found.map(inShort)).toEqual(needs);
+});
+
+test('only approvals can be replaced by a proof', () => {
+  const needs = findNeeds(NOTHING_APPROVED as unknown as PolicyCircumstances, {
+    isAllowed: ({ confirmed, proven, approvers }) => confirmed && (proven || approvers > 0),
+    roles: ROLES,
+    countedRoles: [],
+    weakestApprover: () => 'sre',
+  });
+  expect(needs).toEqual([
+    { kind: 'confirmation' },
+    { kind: 'approvals', role: 'sre', have: 0, need: 1, orProof: true },
+  ]);
 });
 
 test('the best case has nine more votes of each role, every input and a proof', () => {

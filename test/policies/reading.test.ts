@@ -46,6 +46,8 @@ test.each([
   ['context.other.sre < context.approvers', [], ['approvers', 'other', 'sre'], false, false],
   ['context.a.approvals.sre < 1', [], ['a', 'approvals', 'sre'], false, false],
   ['resource has pool', [], ['pool'], false, true],
+  ['context.approvals has sre', [], ['approvals', 'sre'], false, false],
+  ['principal.id == "resource"', [], ['id'], false, false],
   ['context.weekday > 5', [], ['weekday'], true, false],
   ['context.minuteOfDay > 5', [], ['minuteOfDay'], true, false],
 ])('%s counts the roles %j and reads %j; the time: %s, the resource: %s', (condition, roles, attributes, time, resource) => {
@@ -133,6 +135,7 @@ test.each<[string, Policy['json'], object, boolean]>([
   ['nothing', parse(), { cluster: 'lab' }, true],
   ['nothing', parse(), { type: 'Node' }, true],
   ['tags', parse('resource.tags.contains("prod")'), { tags: ['prod'] }, true],
+  ['tags', parse('resource.tags.contains("prod")'), { name: 'other' }, false],
   ['a node', on('resource in Node::"off/ovh3"'), { node: 'ovh2' }, true],
   ['a node', on('resource in Node::"off/ovh3"'), { vmid: 104 }, false],
   ['the other guest', on('resource == Guest::"off/104"'), { vmid: 104 }, true],
@@ -141,6 +144,15 @@ test.each<[string, Policy['json'], object, boolean]>([
   const equivalence = new GuestEquivalence(policiesOf(parse(), policy));
   const [one, other] = [guest(), guest(differs)].map((resource) => JSON.stringify(equivalence.relevantPart(resource)));
   expect(one !== other).toBe(isToldApart);
+});
+
+test('only guests are reduced to what policies read', () => {
+  const equivalence = new GuestEquivalence([]);
+  const node = { type: 'Node', cluster: 'off', node: 'ovh1' } as const;
+  expect([node, guest()].map((resource) => equivalence.relevantPart(resource))).toEqual([
+    node,
+    { type: 'Guest', cluster: 'off' },
+  ]);
 });
 
 test.each([
@@ -176,5 +188,15 @@ describe('an answer is used again', () => {
     const cache = new AnswerCache(policiesOf(parse(), aboutStops), actions);
     expect(cache.answer({ ...first, ...both } as unknown as PolicyQuestion, () => false)).toBe(false);
     expect(cache.answer({ ...first, ...both, ...second } as unknown as PolicyQuestion, () => true)).toBe(!isUsedAgain);
+  });
+
+  test.each([
+    [256, true],
+    [257, false],
+  ])('after %i different questions: %s', (count, isUsedAgain) => {
+    const cache = new AnswerCache([], actions);
+    const inChannel = (channel: number) => ({ ...first, context: { channel } }) as unknown as PolicyQuestion;
+    for (let channel = 0; channel < count; channel += 1) cache.answer(inChannel(channel), () => true);
+    expect(cache.answer(inChannel(0), () => false)).toBe(isUsedAgain);
   });
 });
