@@ -238,6 +238,8 @@ table([
   ['is unknown after a kill', rolledBack, byTask('unknown'), task('qmrollback', KILLED)],
   ['is partial under the lock that a failure has left',
     rolledBack, byTask('partial'), task('qmrollback', FAILED), config(200, { lock: 'rollback' })],
+  ['is absent where the lock of a backup made it fail',
+    rolledBack, byTask('absent'), task('qmrollback', FAILED), config(200, { lock: 'backup' })],
   ['does not count the task of a person', rolledBack, is('absent'), task('qmrollback', OK, { who: 'root@pam' })],
   ['counts a task from five seconds before the step',
     rolledBack, byTask('done'), task('qmrollback', OK, { secondsAgo: 65 })],
