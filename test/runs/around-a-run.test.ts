@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { GuestLookup } from '../../src/core/guest-lookup.ts';
 import { protectionStep, renameStep } from '../../src/core/operations/guest/config.ts';
 import { shutdownStep, startStep } from '../../src/core/operations/guest/power.ts';
@@ -6,13 +6,14 @@ import { sizesStep } from '../../src/core/operations/guest/settings.ts';
 import { nodePowerStep } from '../../src/core/operations/node/power.ts';
 import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { ApiCall, PlannedStep } from '../../src/core/plan.ts';
+import { MAX_UNITS_PER_CONTAINER } from '../../src/core/systemd-units.ts';
 import { compareUnitsWithOriginal } from '../../src/runs/copy-units.ts';
 import { DowntimeTracker } from '../../src/runs/downtime.ts';
 import { waitUntilListed } from '../../src/runs/listed-guests.ts';
 import { lastStepHasWaited, secondsSinceLastStep } from '../../src/runs/pauses.ts';
 import { isRevertOfStep } from '../../src/runs/pending-settings.ts';
 import { runSignature } from '../../src/runs/signature.ts';
-import { CT, failed, inTurn, JumpingClock, move, row, START, VM } from './scripted.ts';
+import { CT, failed, goldenSteps, inTurn, JumpingClock, move, row, START, VM } from './scripted.ts';
 
 /** The small rules of runs, each with one case for each of its branches. */
 
@@ -101,6 +102,31 @@ describe('a bot starts', () => {
     expect(Number(settings.get('alive'))).toBe(START + signedMs);
   });
 
+  // biome-ignore format: this is a table
+  test.each([
+    [5 * MINUTE, 6 * MINUTE, false],
+    [6 * MINUTE, 5 * MINUTE, false],
+    [5 * MINUTE + 1, 5 * MINUTE + 1, true],
+  ])('and stands still for %i ms, or %i by the monotonic clock, which is a gap: %s', async (ms, monotonicMs, isGap) => {
+    const monotonic = vi.spyOn(performance, 'now').mockReturnValue(MINUTE);
+    onTestFinished(() => monotonic.mockRestore());
+    const { tracker, clock } = botOn(new Map(), 0);
+    expect(tracker.gapSinceLastTick()).toBeUndefined();
+    await clock.wait(ms);
+    monotonic.mockReturnValue(MINUTE + monotonicMs);
+    expect(tracker.gapSinceLastTick()).toEqual(isGap ? { from: START, until: START + ms, cause: 'stalled' } : undefined);
+  });
+
+  test('and stops within a minute of its sign of life, so it writes a last one', async () => {
+    const settings = new Map<string, string>();
+    const { tracker, clock } = botOn(settings, 0);
+    await tracker.gapBeforeStart();
+    await tracker.writeSignOfLife();
+    await clock.wait(1);
+    await tracker.signOff();
+    expect(Object.fromEntries(settings)).toEqual({ alive: String(START + 1), leading: 'no' });
+  });
+
   test('and its clock is set forward, which is no gap', async () => {
     const { tracker, clock } = botOn(new Map(), 0);
     tracker.gapSinceLastTick();
@@ -110,11 +136,12 @@ describe('a bot starts', () => {
 });
 
 // biome-ignore format: this is a table
-test.each<[string, PlannedStep[], (number[] | Error)[], number[][], number, number]>([
+test.each<[string, PlannedStep[], (number[] | Error)[], unknown[][], number, number]>([
   ['has changed nothing that the list shows', [protectionStep(CT, true), createSnapshotStep(CT, 'a', ''), nodePowerStep('ovh1', 'reboot', { goes: [103] })], [], [], 0, 0],
   ['has renamed guests', [renameStep(CT, 'a'), renameStep(VM, 'b')], [[]], [[103, 201]], 0, 0],
   ['has stopped one and moved one, which shows later', [shutdownStep(CT, 60), move(VM, 'ovh2')], [[201], [201], []], [[103, 201], [201], [201]], 375, 0],
   ['has started one, which never shows', [startStep(CT)], [[103]], Array(27).fill([103]), 875 + 24_000, 1],
+  ...['ct-create', 'ct-restore', 'ha-add'].map((command): [string, PlannedStep[], number[][], unknown[][], number, number] => [`is one of ${command}`, [...goldenSteps(command)], [[]], [expect.arrayContaining([expect.any(Number)])], 0, 0]),
   ['cannot read the list', [startStep(CT)], [failed('silent')], [[103]], 0, 1],
 ])('the end of a run that %s', async (_, doneSteps, answers, questions, waitedMs, warnings) => {
   const [asked, warned, clock, answer] = [[] as unknown[], [] as unknown[], new JumpingClock(), inTurn(answers)];
@@ -161,6 +188,9 @@ describe('units have failed in the copy out of a backup', () => {
     ['the node does not answer', both, failed('silent'), /^refused.*compared: silent$/s],
     ['it says nothing of units', both, {}, /^refused.*no answer$/s],
     ['it cannot read them', both, { ctunits: { state: 'failed', why: 'busy' } }, /^refused.*compared: busy$/s],
+    ['it lists no container', both, { ctunits: { state: 'ok', facts: { containers: [] } } }, /^refused.*cannot be read$/s],
+    ['it says nothing of the container', both, original({}), /^refused.*cannot be read$/s],
+    ['a unit has no state', both, original({ facts: [{ name: 'a.service' }] }), /^refused.*cannot be read$/s],
     ['the original is off', both, original({ why: 'stopped' }), /^refused.*compared: stopped$/s],
     ['the answer has another shape', both, original({ facts: 1 }), /^refused.*cannot be read$/s],
   ])('%s', async (_, failedUnits, facts, outcome) => {
@@ -170,5 +200,14 @@ describe('units have failed in the copy out of a backup', () => {
       ({ failure }) => `${failure.sent}: ${failure.why}`,
     );
     expect(said).toMatch(outcome);
+  });
+
+  test('the node of the original is asked for as many as it takes, and a bug in that is no answer', async () => {
+    const names = Array.from({ length: MAX_UNITS_PER_CONTAINER + 1 }, (_, n) => `u${n}.service`);
+    const systemFacts = vi.fn().mockRejectedValue(new TypeError('bug'));
+    const answer = { result: { failedUnits: ['a b', ...names] } };
+    await expect(compareUnitsWithOriginal(answer, CT, { systemFacts } as never)).rejects.toThrow('bug');
+    const containers = [{ vmid: 103, units: names.slice(0, -1) }];
+    expect(systemFacts.mock.calls).toEqual([['ovh1', { ctunits: { containers } }]]);
   });
 });

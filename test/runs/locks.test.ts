@@ -48,6 +48,10 @@ test.each<[string, RequestRecord, Parameters<typeof storeWith>, string | undefin
   ['its first guest is held', twoGuests(), [backup, [A]], 'backup-run', []],
   ['a drain works on its first guest', twoGuests(), [drain, ['nodes/off']], 'node-drain', []],
   ['a drain of an earlier release has that guest behind it', requestOf([startStep(CT)], { locks: [A] }), [drain, [A], emptied], undefined, [A]],
+  ['a drain works on another guest', requestOf([startStep(VM)], { locks: [B] }), [{ ...drain, plan: { ...drain.plan, locks: [...drain.plan.locks, B] } }, ['nodes/off']], undefined, [B]],
+  ['a lock that only ends like that of a guest lasts', requestOf(twoGuests().plan.steps, { locks: [A, B, 'new-guest/off'] }), [], undefined, [A, 'new-guest/off']],
+  ['a run with one part holds even what no step names', requestOf([startStep(CT)], { locks: [A, B] }), [], undefined, [A, B]],
+  ['a drain waits for other maintenance', drain, [backup, ['nodes/off']], 'backup-run', []],
   ['the end of access passes a drain', revoke, [drain, ['nodes/off']], undefined, [...ACCESS, A]],
   ['it passes a backup, without the lock of the guest', revoke, [backup, [A]], undefined, ACCESS],
   ['it waits for a move', revoke, [goldenRequest('ct-migrate'), [A]], 'ct-migrate', []],
@@ -82,4 +86,27 @@ test('a step of a drain waits only for a run on its own guest, and takes nothing
     'backup-run',
     [],
   ]);
+});
+
+test('a run that holds everything to its end neither gives back nor takes anything on its way', async () => {
+  const { store, heldBy } = storeWith();
+  const locks = new RunLocks(store, twoGuests({ undo }));
+  await locks.takeToBegin();
+  const onItsWay = [await locks.releaseBefore(1), await locks.takeForStep(1)];
+  expect([onItsWay, heldBy('r1')]).toEqual([
+    [false, undefined],
+    ['backup/off/ovh1', A, B],
+  ]);
+});
+
+test('a resumed drain gives back the locks that an earlier release has stored', async () => {
+  const { store, heldBy } = storeWith(drain, drain.plan.locks);
+  await new RunLocks(store, drain).releaseBefore(0);
+  expect(heldBy(drain.id)).toEqual(['nodes/off']);
+});
+
+test.each(['backup-retention', 'backup-schedule'])('%s holds all backup jobs', async (command) => {
+  const { store, heldBy } = storeWith();
+  await new RunLocks(store, goldenRequest(command)).takeToBegin();
+  expect(heldBy(command)).toContain('backup-jobs/off');
 });

@@ -40,6 +40,10 @@ describe('the last step is left out, or not', () => {
     ['somebody else had moved it away', [away, home], [{ sent: 0 }], { place: 'ovh2' }, /did not move it away/],
     ['somebody else had, and it is gone', [away, home], [{ sent: 0 }], { place: null }, /does not exist/],
     ['that was in another stage', [{ ...away, stage: 'ovh3' }, home], [{ sent: 0 }], { place: 'ovh2' }, undefined],
+    ['the run has only stopped it before', [shutdownStep(CT, 60), away], [{ sent: 0 }], { place: 'ovh1' }, undefined],
+    ['only its last move counts', [move(CT, 'ovh3'), away, home], [{ sent: 0 }, {}], { place: 'ovh2' }, undefined],
+    ['only the last reboot counts', [reboot, reboot, startStep(CT)], [rebooted, { ...rebooted, sent: 0 }], { hasStoppedAgain: true }, undefined],
+    ['it has an ordinary row', [reboot, startStep(CT)], [rebooted, { state: 'pending' }], {}, undefined],
     ['that was another guest', [move(VM, 'ovh2'), startStep(CT), home], [{ sent: 0 }], { place: 'ovh2' }, undefined],
   ])('%s', async (_, steps, rows, { place, hasStoppedAgain = false }, why) => {
     const request = requestOf(steps);
@@ -61,6 +65,19 @@ test.each([
   const sameGuest = { noteStartBeforeReboot: async () => {}, readGuestOfStep: async () => status && { status } };
   await noteStoppedGuests(1, request.plan, journal, sameGuest as unknown as SameGuestCheck);
   expect(journal.rows.map((one) => [one.n, one.result])).toEqual(result ? [[2, result]] : []);
+});
+
+test.each([
+  ['a reboot that takes it down', reboot, [1]],
+  ['a reboot that takes no guest down', nodePowerStep('ovh1', 'reboot', {}), []],
+  ['a step that is no reboot', note(), []],
+])('the later start of a guest is prepared, or not, before %s', async (_, first, prepared) => {
+  const request = requestOf([first, startStep(CT)]);
+  const { journal } = await journalOf(request, []);
+  const noted: number[] = [];
+  const sameGuest = { noteStartBeforeReboot: async (n: number) => noted.push(n), readGuestOfStep: async () => {} };
+  await noteStoppedGuests(0, request.plan, journal, sameGuest as unknown as SameGuestCheck);
+  expect(noted).toEqual(prepared);
 });
 
 describe('while ovh1 is emptied into ovh2 and rebooted', () => {
@@ -105,10 +122,61 @@ describe('while ovh1 is emptied into ovh2 and rebooted', () => {
     ['ovh1 has booted once more', [[1000, up('ovh1', 39)]], back, [], /ovh1 was away/],
     ['ovh1 boots once more later', [[1000, up('ovh1', 500)], [1010, up('ovh1', 100)]], back, [], /ovh1 was away/],
     ['ovh2 has booted at the same time', [[1000, up('ovh2', 100)]], back, [], /ovh2 was away/],
+    ['ovh1 is up again before its step has ended', [[0, up('ovh1', 5000)], [10, up('ovh1', 5)]], rebooting, [], undefined],
+    ['ovh2 has been up since the run began', [[1000, up('ovh2', 940)]], [], [], undefined],
+    ['ovh2 goes during the reboot of ovh1', [[0, off('ovh2', 'fence')]], rebooting, [], /ovh2 is unreachable/],
+    ['two nodes are lost', [[0, off('ovh2', 'fence')], [10, off('ovh1', 'fence')]], [], [], /ovh2 .*; ovh1 /],
     ['ovh1 goes again after its reboot', [[1000, off('ovh1', 'fence')]], back, [], /ovh1 is unreachable/],
   ])('%s', async (_, polls, rows, missing, why) => {
     const { lost } = await watch(polls, rows);
     expect([lost.missing, lost.why]).toEqual([missing, why && expect.stringMatching(why)]);
+  });
+
+  test.each([
+    ['a gate waits for it', { probes: [{ kind: 'cluster-settled', nodes: ['ovh3'] }], seconds: 0 }, ['ovh3']],
+    ['a gate waits for something else', { probes: [{ kind: 'other', nodes: ['ovh3'] }], seconds: 0 }, []],
+  ])('a node that no step works on is missed only if %s', async (_, gate, missing) => {
+    const { lost } = await watch([[0, off('ovh3')]], [], [{ ...reboot, gate } as unknown as PlannedStep]);
+    expect(lost.missing).toEqual(missing);
+  });
+
+  test('a step that waits for HA to place guests ends with the loss of any node, and only then', async () => {
+    const settle = { probe: { ...reboot.probe, arrive: [] }, seconds: 60 };
+    const plan = [move(CT, 'ovh2'), { ...reboot, settle } as unknown as PlannedStep];
+    const [well, bad] = [await watch([[0, up('ovh2')]], [], plan), await watch([[0, off('ovh2', 'fence')]], [], plan)];
+    expect([well.signals[1]?.aborted, bad.signals[1]?.reason]).toEqual([false, expect.stringContaining('ovh2')]);
+    expect(bad.lost.spares(2)).toBe(false);
+  });
+
+  test('a bug in reading the nodes is not taken for silence', async () => {
+    await expect(watch([[0, new TypeError('bug')]])).rejects.toThrow('bug');
+  });
+
+  test('a reboot that fits between two polls is no crash', async () => {
+    const request = requestOf(steps);
+    const { journal, clock } = await journalOf(request, []);
+    const nodes = inTurn([[up('ovh1', 5000)], [up('ovh1', 5)]]);
+    const lost = new LostNodes(request, journal, { reader: () => ({ nodes }) } as never, clock);
+    await lost.poll();
+    await journal.write(row(1, { endedAt: START }), 'result');
+    await lost.poll();
+    expect(lost.why).toBeUndefined();
+  });
+
+  test('a node that was missing is no longer once its reboot is ordered', async () => {
+    const request = requestOf(steps);
+    const { journal, clock } = await journalOf(request, []);
+    const lost = new LostNodes(
+      request,
+      journal,
+      { reader: () => ({ nodes: inTurn([[off('ovh1')]]) }) } as never,
+      clock,
+    );
+    await lost.poll();
+    const before = lost.missing;
+    await journal.write(rebooting[0]!, 'intent');
+    await lost.poll();
+    expect([before, lost.missing]).toEqual([['ovh1'], []]);
   });
 
   test('a node that was shut down stays off as planned', async () => {
@@ -158,6 +226,7 @@ test.each([
   [{ needsReboot: false, other: true }, true],
   [{ needsReboot: true, other: false }, false],
   [{}, false],
+  ['text', false],
   [null, false],
   [undefined, false],
 ])('after an installation that reports %j, a reboot is needless: %s', async (result, isNeedless) => {

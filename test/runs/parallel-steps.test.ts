@@ -56,3 +56,21 @@ test('a step that may not run beside others waits for all before it, and they fo
   );
   expect(names).toEqual([['a', 'b'], ['c'], ['d'], ['e']]);
 });
+
+test('a step that says nothing of others runs by itself', async () => {
+  const { ends, over, running } = work([step('a')]);
+  expect(await running()).toEqual(['a']);
+  ends('a');
+  await over;
+});
+
+test('a heavy step begins beside light ones', async () => {
+  expect(await work([light('a'), heavy('b')]).running()).toEqual(['a', 'b']);
+});
+
+test('a bug in one step is passed on without waiting for the others', async () => {
+  const { fails, over, running } = work([light('a'), light('b')]);
+  await running();
+  fails('a', new TypeError('bug'));
+  await expect(over).rejects.toThrow('bug');
+});

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { changesOfStep } from '../../src/core/changes/step-changes.ts';
 import type { Failure } from '../../src/core/failure.ts';
 import { shutdownStep, startStep } from '../../src/core/operations/guest/power.ts';
 import type { Plan, PlannedStep } from '../../src/core/plan.ts';
@@ -34,6 +35,9 @@ const twoGuests = (more: Partial<Plan> = {}) =>
 const starts = (count: number) =>
   requestOf(Array.from({ length: count }, (_, n) => alone(startStep({ ...CT, vmid: 100 + n }))));
 const [drain, update] = [goldenRequest('node-drain'), goldenRequest('node-update')];
+const givenBack = update.plan.steps.findIndex((step) =>
+  changesOfStep(step).some(({ kind }) => kind === 'node-returned'),
+);
 const gated = requestOf([{ ...startStep(CT), gate: { probes: [], seconds: 0 } }, startStep(VM)]);
 const lifted = requestOf([
   { ...startStep(CT), name: 'a', temporary: true },
@@ -57,6 +61,8 @@ test.each<[string, RequestRecord, StoredStep[], number, number, number[][]]>([
   ['its first guest was left out', drain, [row(0, { sent: 0 })], 1, 0, [[1, 2]]],
   ['its first guest has moved', drain, [row(0)], 1, 0, [[1]]],
   ['it is empty', drain, [row(0), row(1)], 2, 0, []],
+  ['the node is given back', update, [], givenBack, 0, []],
+  ['a plan has 40 steps', starts(40), [], 1, 0, [[1, 2]]],
   ['an update is to be installed', update, [], 3, 0, [[3]]],
   ['a plan has 39 steps', starts(39), [], 1, 0, [[1]]],
   ['a plan has 80 steps', starts(80), [], 1, 0, [[1, 2, 3]]],
@@ -93,6 +99,48 @@ test.each<[string, RequestRecord, number, Partial<Failure>, string, number]>([
 test('once a check has stopped the run, no step beside it begins', async () => {
   const { before } = await checksOf(starts(3), [], ([n]) => (n === 1 ? { kind: 'forbidden' } : undefined));
   expect([(await before(1)).kind, (await before(2)).kind]).toEqual(['stop', 'stop']);
+});
+
+test('a guest that was checked along with another is not checked again within a minute', async () => {
+  const { before, asked } = await checksOf(starts(40), []);
+  for (const n of [1, 2, 3]) await before(n);
+  expect(asked).toEqual([
+    [1, 2],
+    [3, 4],
+  ]);
+});
+
+test('a guest is not refused for one that was checked along with it', async () => {
+  const { before, asked } = await checksOf(starts(40), [], (steps) => (steps.includes(2) ? {} : undefined));
+  expect([(await before(1)).kind, (await before(2)).kind]).toEqual(['go', 'refused']);
+  expect(asked).toEqual([[1, 2], [1], [2, 3], [2]]);
+});
+
+test('a node whose first guest may go is not checked whole again', async () => {
+  const { before, asked } = await checksOf(drain, []);
+  await before(0);
+  await before(1);
+  expect(asked).toEqual([[1]]);
+});
+
+describe('a step of a drain', () => {
+  test.each([
+    ['is up', { online: true }, 'go', false],
+    ['is missing', { online: false }, 'again', false],
+    ['is lost', { online: false, hastate: 'fence' }, 'stop', true],
+  ])('whose node %s', async (_, node, kind, ends) => {
+    const sameGuest = { locateGuestOfStep: async () => 'ovh1' };
+    const { journal, context, store } = await journalOf(drain, [], { sameGuest });
+    let freed = 0;
+    Object.assign(store, { lockHolder: async () => undefined, unlock: async () => {} });
+    Object.assign(context.parts, { onLocksFreed: () => freed++ });
+    const connection = { reader: () => ({ nodes: async () => [{ name: 'ovh1', ...node }] }) };
+    const turns = new StepTurns(context, journal, connection as never);
+    await turns.reach(0);
+    await turns.reach(1);
+    const verdict = await turns.before(0, drain.plan.steps[0]!);
+    expect([verdict.kind, turns.endsBefore(0), freed]).toEqual([kind, ends, 1]);
+  });
 });
 
 describe('a step whose guest another run holds', () => {

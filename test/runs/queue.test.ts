@@ -9,6 +9,7 @@ import {
   passesWorkInPlace,
   type RunLane,
   recoveryOvertakes,
+  requestsSharingLocks,
   runLaneOf,
   waitingForRunNote,
   worksInPlace,
@@ -48,6 +49,10 @@ test.each<[string, RequestRecord, RunLane]>([
   ['a start and a move', both('ct-start', 'ct-migrate'), 'long'],
   ['a snapshot and a move', both('snapshot-create', 'ct-migrate'), 'long'],
   ['a snapshot, and the deletion of an old one', requestOf([createSnapshotStep(CT, 'b', ''), deleteSnapshotStep(CT, 'a', 1)]), 'urgent'],
+  ...['ct-create', 'ct-destroy', 'snapshot-rollback', 'snapshot-delete', 'backup-delete', 'file-restore', 'node-reboot', 'node-update', 'node-drain'].map(
+    (command): [string, RequestRecord, RunLane] => [command, goldenRequest(command), 'long']),
+  ['a backup', goldenRequest('backup-run'), 'urgent'],
+  ['new access', goldenRequest('ssh-grant'), 'short'],
   ['a recovery', goldenRequest('ct-recover'), 'emergency'],
   ['a move by an override', votedBy('ct-migrate', 'confirm', 'break-glass'), 'emergency'],
 ])('the lane of %s', (_, request, lane) => expect(runLaneOf(request)).toBe(lane));
@@ -73,6 +78,7 @@ test.each<[string, RequestRecord, boolean, boolean]>([
   ['a backup', goldenRequest('backup-run'), false, true],
   ['the move of a disk, with its shutdown', goldenRequest('disk-move'), false, true],
   ['a backup and a move', both('backup-run', 'ct-migrate'), false, false],
+  ['a stop, a backup and a start', requestOf(['ct-stop', 'backup-run', 'ct-start'].flatMap(goldenSteps)), false, true],
   ['a stop', goldenRequest('ct-stop'), false, false],
   ['a plan that this version cannot read', ofLaterVersion, false, false],
 ])('%s: whether it passes work in place, and whether it is such work', (_, request, passes, isInPlace) => {
@@ -107,4 +113,14 @@ test('a recovery overtakes every run but another recovery whose target is up', (
   expect(recoveryOvertakes(backup, backup)).toBe(false);
   expect(describeRivalRun(recovery, { ...backup, state: 'in-doubt' })).toMatch(/UNKNOWN.*does not wait/);
   expect(describeRivalRun(recovery, recovery)).toMatch(/has not ended.*waits for it/);
+});
+
+test('new access does not wait for node maintenance, unless it comes with a move', () => {
+  expect([goldenRequest('ssh-grant'), both('ssh-grant', 'ct-migrate')].map(isUrgent)).toEqual([true, false]);
+});
+
+test('the rivals of a request are the others that share one of its locks', () => {
+  const locking = (id: string, ...locks: string[]) => ({ ...requestOf([], { locks }), id });
+  const all = [locking('own', 'a', 'b'), locking('rival', 'b', 'c'), locking('stranger', 'c')];
+  expect(requestsSharingLocks(all[0]!, all).map(({ id }) => id)).toEqual(['rival']);
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { ChangedGuest } from '../../src/core/changes/change.ts';
+import { type ChangedGuest, isGuestChange } from '../../src/core/changes/change.ts';
+import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { CurrentGuest, GuestLookup } from '../../src/core/guest-lookup.ts';
 import { backupStep } from '../../src/core/operations/backups.ts';
 import { protectionStep, renameStep } from '../../src/core/operations/guest/config.ts';
@@ -13,7 +14,19 @@ import { rollbackStep } from '../../src/core/operations/snapshots.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
 import type { RunnerParts } from '../../src/runs/runner-hooks.ts';
 import { SameGuestCheck } from '../../src/runs/same-guest.ts';
-import { CT, current, failed, goldenSteps, inTurn, JumpingClock, move, requestOf, START, VM } from './scripted.ts';
+import {
+  CT,
+  current,
+  failed,
+  goldenSteps,
+  inTurn,
+  JumpingClock,
+  move,
+  note,
+  requestOf,
+  START,
+  VM,
+} from './scripted.ts';
 
 /** Before each call, the number must still belong to the guest that was approved. Each case is about its last step. */
 
@@ -48,6 +61,8 @@ const silent = failed('ovh1 is silent');
 const create = createCtStep('ovh1', 103, 'web', {});
 const destroyed = { wasDestroyed: async () => true };
 const noCard = { planned: { identity: undefined }, found: is({ identity: undefined }) };
+const [haRemoval, haAddition] = [goldenSteps('ha-remove'), goldenSteps('ha-add')];
+const inPlanOf = (steps: readonly PlannedStep[]) => ({ vmid: changesOfPlan({ steps }).find(isGuestChange)!.vmid });
 const recovery = goldenSteps('ct-recover');
 
 // biome-ignore format: this is a table
@@ -59,6 +74,13 @@ test.each<[string, Scene, RegExp | undefined]>([
   ['it is gone, and its replication was to be disabled', { steps: [switchReplicationStep('103-0', true)], found: [undefined] }, /does not exist/],
   ['it is gone, and comes back in a later step', { steps: [switchReplicationStep('103-0', true), create], n: 0 }, undefined],
   ['it is gone, and another one comes later', { steps: [startStep(CT), createCtStep('ovh1', 104, 'b', {})], n: 0, found: [undefined] }, /does not exist/],
+  ['it is gone, and was to leave HA', { steps: haRemoval, n: 0, planned: inPlanOf(haRemoval), found: [undefined] }, undefined],
+  ['it is gone, and was to join HA', { steps: haAddition, n: 0, planned: inPlanOf(haAddition), found: [undefined] }, /does not exist/],
+  ['it is gone, and a later step only starts it', { steps: [protectionStep(CT, true), startStep(CT)], n: 0, found: [undefined] }, /does not exist/],
+  ['it is gone, and was made by an earlier step', { steps: after(create), found: [undefined] }, /does not exist/],
+  ['the plan does not know it', { planned: { vmid: 104 } }, undefined],
+  ['the run has replaced it by a backup', { steps: [{ ...create, probe: { ...CT, kind: 'guest-replaced' }, call: { ...create.call, params: { vmid: 103, restore: 1, force: 1, ostemplate: 'nas:backup/vzdump-lxc-103.tar' } } } as unknown as PlannedStep, startStep(CT)], found: is({ identity: 'other' }) }, undefined],
+  ['the run has set something else, and it has another name', { steps: after(protectionStep(CT, true)), found: is({ name: 'db' }) }, /another name/],
   ['it is to be made', { steps: [create] }, undefined],
   ['it is a VM now', { found: is({ type: 'qemu' }) }, ANOTHER],
   ['it has another MAC address', { found: is({ identity: 'other' }) }, ANOTHER],
@@ -137,6 +159,9 @@ describe('a step has failed after 60 s', () => {
     ['it has the same process', { steps: moves, found: [...is({ pid: 1 }), ...is({ pid: 1, uptime: 1 })] }, /^$/],
     ['it is younger than the step', { steps: moves, found: [...is({ pid: 1 }), ...is({ uptime: 59 })] }, /was interrupted/],
     ['it is as old as the step', { steps: moves, found: is({ pid: 2, uptime: 60 }) }, /^$/],
+    ['a VM is younger than the step, and the bot was restarted', { steps: [move(VM, 'ovh2')], planned: VM, found: [current(VM, { uptime: 59, node: 'ovh2' })] }, /was interrupted/],
+    ['nothing tells its age', { steps: moves, found: is() }, /^$/],
+    ['it is gone', { steps: moves, found: [undefined] }, /^$/],
     ['a VM has moved live', { steps: [move(VM, 'ovh2')], planned: VM, found: [current(VM, { pid: 1 }), current(VM, { pid: 2, node: 'ovh2' })] }, /^$/],
     ['a VM has another process on its node', { steps: [move(VM, 'ovh2')], planned: VM, found: [current(VM, { pid: 1 }), current(VM, { pid: 2 })] }, /was interrupted/],
   ])('%s', async (_, scene, lines) => {
@@ -185,4 +210,29 @@ test.each<(check: SameGuestCheck) => Promise<unknown>>([
   await expect(
     ask(checkOf({ found: [bug, ...is()], lookup: { lastStart: inTurn<string>([bug]) } }).check),
   ).rejects.toBe(bug);
+});
+
+test('a guest is read where its step expects it, and a silent node is asked again after 1 s and 5 s', async () => {
+  const asked: unknown[] = [];
+  const find = async (guest: unknown) => {
+    asked.push(guest);
+    throw silent;
+  };
+  const { check, clock } = checkOf({ steps: [startStep({ ...CT, node: 'ovh2' })], lookup: { find } });
+  await check.objectionToStep(0);
+  expect([asked, clock.elapsedMs]).toEqual([Array(3).fill({ node: 'ovh2', type: 'lxc', vmid: 103 }), 6000]);
+});
+
+test('starts are looked for from a minute before a reboot, and then from the reboot on', async () => {
+  const asked: number[] = [];
+  const { check } = checkOf({ lookup: { lastStart: async (_guest, since) => void asked.push(since) } });
+  await check.noteStartBeforeReboot(0);
+  await check.hasStoppedAgain(0, START + 5);
+  expect(asked).toEqual([START - 60_000, START + 5]);
+});
+
+test('a step about no guest reads none', async () => {
+  const { check } = checkOf({ steps: [note()] });
+  const answers = [check.readGuestOfStep(0), check.locateGuestOfStep(0), check.hasStoppedAgain(0, START)];
+  expect(await Promise.all(answers)).toEqual([undefined, undefined, false]);
 });

@@ -4,6 +4,7 @@ import { sizesStep } from '../../src/core/operations/guest/settings.ts';
 import { createSnapshotStep } from '../../src/core/operations/snapshots.ts';
 import type { ApiCall, PlannedStep, Probe, UndoCall } from '../../src/core/plan.ts';
 import type { StoredStep } from '../../src/core/store.ts';
+import { leaveSharedStateToOthers } from '../../src/runs/shared-state.ts';
 import { RunUndo } from '../../src/runs/undo.ts';
 import { CT, failed, inTurn, journalOf, NODE_CALL, note, requestOf, row, sees } from './scripted.ts';
 
@@ -101,6 +102,17 @@ test.each<[string, Scene, string[], (string | RegExp)[]]>([
   ['its task still has the lock', { ...unlocks, ...failedAnd('running', { locked: true }) }, [], [/running/]],
   ['it ended well, so there is no lock', unlocks, ['a'], []],
   ['its lock was lifted before a restart', { ...unlocks, rows: [FAILED, undoRow({})] }, ['a'], []],
+  ['its undo had begun, and what is there now is somebody else’s', { steps: [step('a', { undo: [back('x'), back('y')] })], ...failedAnd('already'), rows: [FAILED, undoRow({})] }, [], []],
+  ['one of its undo calls needs the marker, and it is half done', { ...one({ undo: [back('x'), back('y', { needsMarker: true })] }), rows: [FAILED], probes: { 'snapshot-exists': sees('partial'), ...marker('absent') } }, ['x', 'y'], []],
+  ['it is half done, and its undo needs no marker', { rows: [FAILED], probes: { 'snapshot-exists': sees('partial'), ...marker('absent') } }, [], [/partial/]],
+  ['its guest is gone, and a further undo call is left', { ...one({ undo: [back('x', { needsMarker: true }), back('y')] }), probes: marker('done') }, ['y'], []],
+  ['its undo needs the marker, and is about no guest', one({ undo: [back('a', { needsMarker: true, probe: note().probe })] }), ['a'], []],
+  ['its second undo call was not begun before a restart', { ...one({ undo: [back('x'), back('y')] }), rows: [{}, undoRow({})], objection: 'another guest' }, [], [/Undoing y: not done/]],
+  ['a step that goes with another has not begun', { steps: [step('a'), step('b', { goesWith: 'a' }), step('c', { goesWith: 'a' })], rows: [{}, { state: 'pending' }], refuses: 'a' }, [], [/did not work/]],
+  ['independent steps have not begun', { steps: [step('a', { alone: true }), step('b', { alone: true })], rows: [{ state: 'pending' }] }, [], []],
+  ['an independent record cannot be read', { steps: [{ ...note(), alone: true }], rows: [FAILED], probes: { book: sees('unknown') } }, [], [/seen unknown/]],
+  ['an independent step whose state did not come is half done', { ...one({ alone: true, settle: { probe: SNAPSHOT.probe, seconds: 1 } }), ...failedAnd('partial') }, [], [/seen partial/]],
+  ['a setting is applied, and the other has a third value', { ...sizes, rows: [FAILED], settings: { cores: { now: '4' }, swap: { now: '7' } } }, [], [/swap is now 7/]],
   ['its guest has our marker', { ...marked, probes: marker('absent') }, ['a'], []],
   ['its guest is gone', { ...marked, probes: marker('done') }, [], []],
   ['its guest is somebody else’s', { ...marked, probes: marker('already') }, [], [/not done, seen already/]],
@@ -149,6 +161,37 @@ test('the journal says which steps were undone, also those that went with anothe
   const { undo, journal } = await undoOf({ steps, rows: [{}, {}, FAILED, {}], refuses: 'd' });
   await undo.undoAll();
   expect(steps.map((_, n) => journal.row(n)?.state)).toEqual(['undone', 'undone', 'failed', 'done']);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, Scene, number, string]>([
+  ['settings that are as before were never applied', { ...sizes, rows: [FAILED], settings: OLD }, 0, 'failed'],
+  ['they were undone if that had begun', { ...sizes, rows: [FAILED, undoRow({})], settings: OLD }, 0, 'undone'],
+  ['a begun undo of what is somebody else’s by now has failed', { ...marked, rows: [{}, undoRow({ state: 'intent' })], probes: marker('already') }, 1000, 'failed'],
+  ['the end of a shared state is not undone with it', { steps: [...shared.steps, step('b', { goesWith: 'a' })], rows: [{ state: 'undone' }, {}] }, 1, 'done'],
+])('in the journal, %s', async (_, scene, n, state) => {
+  const { undo, journal } = await undoOf(scene);
+  await undo.undoAll();
+  expect(journal.row(n)?.state).toBe(state);
+});
+
+test('a temporary state that somebody else claims is not ended', async () => {
+  const { undo, sent } = await undoOf({ ...shared, probes: { book: sees('absent') } });
+  expect([await undo.undoTemporarySteps(), sent]).toEqual([[], []]);
+});
+
+test.each<[string, PlannedStep, ProbeAnswer['state'], string | undefined]>([
+  ['a plain step is left to its call', step('z'), 'already', undefined],
+  ['so is a shared state that is absent', shared.steps[0]!, 'absent', undefined],
+  ['one that is there is left to whoever has set it', shared.steps[0]!, 'already', 'done'],
+  ['one that cannot be read is not set', shared.steps[0]!, 'unknown', 'failed'],
+  ['one that this run has not set is not ended', step('b', { goesWith: 'a' }), 'absent', 'done'],
+  ['a step that goes with a plain one is left to its call', step('b', { goesWith: 'y' }), 'absent', undefined],
+])('%s', async (_, planned, seen, state) => {
+  const steps = [step('y'), ...shared.steps, planned];
+  const { journal } = await undoOf({ steps, rows: [], probes: { 'snapshot-exists': sees(seen) } });
+  await leaveSharedStateToOthers({ steps }, 2, planned, journal);
+  expect(journal.row(2)?.state).toBe(state);
 });
 
 test('a run that is not undone ends only its temporary steps that have begun', async () => {

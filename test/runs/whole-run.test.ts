@@ -4,7 +4,7 @@ import { destroyStep } from '../../src/core/operations/guest/destroy.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
 import type { ApiCall, PlannedStep, Probe } from '../../src/core/plan.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
-import type { StoredStep } from '../../src/core/store.ts';
+import type { NewAuditEntry, StoredStep } from '../../src/core/store.ts';
 import { PlanRun } from '../../src/runs/run.ts';
 import { CT, failed, JumpingClock, requestOf, row, START, sees } from './scripted.ts';
 
@@ -44,6 +44,7 @@ async function run(scene: Scene) {
     ...scene.request,
   };
   const sent: string[] = [];
+  const audit: NewAuditEntry[] = [];
   const writer = {
     name: 'off',
     async send({ path }: ApiCall) {
@@ -65,7 +66,8 @@ async function run(scene: Scene) {
       keptRecord: async () => scene.claim,
       stopAsked: async () => sent.length >= cancelsAfter,
     },
-    async changeRequestState(_id: string, from: string[], state: string, fields: object) {
+    async changeRequestState(_id: string, from: string[], state: string, fields: object, entries: NewAuditEntry[]) {
+      audit.push(...entries);
       if (from.includes(request.state)) Object.assign(request, { state, ...fields });
     },
   };
@@ -78,7 +80,7 @@ async function run(scene: Scene) {
   const connection = { writer, guestLookup: { findOutdatedInList: async () => [] } };
   const parts = { store, side, clock: new JumpingClock(), clusters: new Map([['off', connection]]), ssh: new Map() };
   await new PlanRun(parts as never, request as RequestRecord, new AbortController().signal, scene.cutOff).finish();
-  return { ...request, sent: sent.join(' ') };
+  return { ...request, sent: sent.join(' '), audit };
 }
 
 const lifted = [step('a', { temporary: true }), step('b'), step('c'), step('d', { goesWith: 'a', undo: [] })];
@@ -91,6 +93,7 @@ const shared = [
   step('a', { temporary: true, shared: { shelf: 's', key: 'k' } }),
   step('d', { goesWith: 'a', undo: [] }),
 ];
+const oneAtATime = { beside: { most: 1, heavy: false } };
 const beside = { beside: { most: 2, heavy: false } };
 
 // biome-ignore format: this is a table
@@ -113,6 +116,21 @@ test.each<[string, Scene, string, string, RegExp, RegExp[]]>([
   ['its stage goes on, and the next does not begin', { steps: [alone('a', { stage: '1' }), alone('b', { stage: '1' }), alone('c', { stage: '2' })], refuses: 'a' }, 'a b', 'failed', /^1 of 3/, []],
   ['nor after a step in doubt', { steps: [alone('a', { stage: '1' }), alone('b', { stage: '2' })], loses: 'a' }, 'a', 'in-doubt', /"a"/, [/^a: /]],
   ['steps beside each other are cancelled', { steps: [alone('a', beside), alone('b', beside)], cancelsAfter: 0 }, '', 'failed', /on request/, []],
+  ['one of them is refused, so the next does not begin', { steps: [step('a', oneAtATime), step('b', oneAtATime), step('c')], refuses: 'a' }, 'a', 'failed', /^a failed: refused$/, []],
+  ['one of them ends well after another was refused', { steps: [step('a', beside), step('b', beside), step('c')], refuses: 'a' }, 'a b -b', 'failed', /^a failed: refused$/, []],
+  ['one that had begun is followed to its end first', { steps: [step('a', oneAtATime), step('b', oneAtATime)], rows: [{ state: 'pending', sent: 0 }, { state: 'intent' }], refuses: 'a', probes: { 'guest-running': sees('done') } }, 'a -b -a', 'failed', /^a failed/, []],
+  ['two that had begun are both followed', { steps: [step('a', oneAtATime), step('b', oneAtATime)], rows: [{ state: 'failed', sent: 0 }, { state: 'intent' }], probes: { 'guest-running': sees('done'), 'guest-gone': sees('done') } }, '-b', 'failed', /^a failed/, []],
+  ['one does not wait for a neighbour that it needs', { steps: [alone('a', beside), alone('b', { ...beside, needs: ['a'] })] }, 'a b', 'done', /^$/, []],
+  ['but is not tried once that has failed', { steps: [alone('a', oneAtATime), alone('b', { ...oneAtATime, needs: ['a'] })], refuses: 'a' }, 'a', 'failed', /b: not tried/, []],
+  ['a step needs what its own needs need', { steps: [alone('a'), alone('b', { needs: ['a'] }), alone('c', { needs: ['b'] })], rows: [{ state: 'failed', sent: 0 }, {}] }, '', 'failed', /^2 of 3.*c: not tried/s, []],
+  ['stages follow each other', { steps: [alone('a', { stage: '1' }), alone('b', { stage: '2' })] }, 'a b', 'done', /^$/, []],
+  ['the last step is in doubt', { steps: [step('a'), step('b')], loses: 'b' }, 'a b', 'in-doubt', /"b"/, [/^b: /]],
+  ['it is resumed in an undo whose reason is lost', { request: { state: 'undoing' }, rows: [{}] }, '-a', 'failed', /on request/, []],
+  ['an independent step had failed before a long absence', { steps: [alone('a'), step('b'), step('c')], rows: [{ state: 'failed', sent: 0, note: 'x\ny' }, { state: 'pending' }], cutOff: 'away' }, '', 'failed', /^away/, [/^a: x; y$/, /^Not begun: b; c$/]],
+  ['a step that has ended is not asked about its node', { steps: [step('a', whileOff), step('b')], rows: [{}], nodeMayBeOn: 'ovh2 is back' }, 'b', 'done', /^$/, []],
+  ['one that was only noted is', { steps: [step('a'), step('b', whileOff)], rows: [{}, { state: 'pending' }], nodeMayBeOn: 'ovh2 is back' }, '-a', 'failed', /ovh2 is back$/, []],
+  ['a guest that is another by now is not replaced', { steps: [backup, replace], probes: { 'guest-gone': sees('already'), 'guest-unused': sees('done') } }, 'a', 'failed', /seen already$/, []],
+  ['another guest does not matter to a step that destroys none', { probes: { 'guest-gone': sees('already') } }, 'a b c', 'done', /^$/, []],
   ['a step is not needed', { steps: [step('a'), step('b', { onlyIf: { step: 'a', reports: 'due' } }), step('c')], rows: [{ result: { due: false } }] }, 'c', 'done', /^$/, []],
   ['a gate stays shut', { steps: [step('a'), step('b', { gate: { probes: [probe], seconds: 0 } })] }, 'a -a', 'failed', /^b: not done, seen absent$/, []],
   ['its new guest is still its own', { steps: [step('a'), step('b', { own: true })] }, 'a b', 'done', /^$/, []],
@@ -136,4 +154,18 @@ test.each<[string, Scene, string, string, RegExp, RegExp[]]>([
 ])('%s', async (_, scene, sent, state, note, left) => {
   const lines = left.map((line) => expect.stringMatching(line));
   expect(await run(scene)).toMatchObject({ sent, state, note: expect.stringMatching(note), left: lines });
+});
+
+test.each<[string, Scene, object]>([
+  ['a person', { cancelsAfter: 1 }, { why: 'stopped on request', stoppedBy: 'person' }],
+  ['a person during the last step', { cancelsAfter: 2 }, { why: 'stopped on request', stoppedBy: 'person' }],
+  ['a refusal', { refuses: 'b' }, { why: 'b failed: refused' }],
+])('the audit has the undo and the outcome of a run that was ended by %s', async (_, scene, undo) => {
+  const rows = [{ upid: 'UPID:1' }];
+  const { audit, note, endedAt } = await run({ rows, ...scene });
+  expect(endedAt).toBe(START);
+  expect(audit.map(({ kind, body }) => [kind, body])).toStrictEqual([
+    ['undo', undo],
+    ['outcome', { state: 'failed', note, left: [], upids: ['UPID:1'] }],
+  ]);
 });
