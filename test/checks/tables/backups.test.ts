@@ -106,6 +106,18 @@ table(backupsEndCheck, [
     [110, 103].map((vmid) => risk('backups-end', vmid, 'CT 103 robotoff, CT 110 metabase'))],
   ['warns of the nodes of a first rule that a guest new to HA gets',
     [rule({ ovh1: 2, ovh4: 1 }), ha({ how: 'add' })], ends('to ovh4, CT'), jobs(bound, backupJob('other', [117]))],
+  ['says nothing of a guest that is not listed', move({ vmid: 999 }), NOTHING],
+  ['says nothing of the guests under HA when another one moves',
+    move({ vmid: 117 }), NOTHING, underHa(103), jobs(backupJob('bound', [103], { node: 'ovh1' }))],
+  ['names each job that ends, and each storage',
+    move(), ends('NO backup to backups or local: job bound', ', and job second'),
+    jobs(bound, forAll('second', { node: 'ovh1', storage: 'local' }), forAll('far', { storage: 'far' })),
+    storage('far', { content: ['backup'] })],
+  ['names a sure move apart from one that HA chooses',
+    [move(), move({ vmid: 110, target: undefined })],
+    [...ends('On ovh2, CT 103 robotoff has'), risk('backups-end', 110, 'takes it to ovh2 or ovh3 or ovh4, CT 110')]],
+  ['names the nodes of several guests in order',
+    [move({ target: 'ovh3' }), move({ vmid: 110 })], [103, 110].map((vmid) => risk('backups-end', vmid, 'On ovh2 or ovh3,'))],
 ], jobs(bound));
 
 const nightly = backupJob('nightly', [103, 117]);
@@ -356,6 +368,18 @@ table(prunedBackupsCheck, [
   ['trusts its approval although another guest had that danger',
     create(), NOTHING, forNewGuests, unreadable,
     around({ previous: planWith({ steps: [createCtStep('ovh1', 150, 'new', {})], risks: [{ code: 'may-delete-backups', vmid: 151, says: '' }] }) })],
+  ['says nothing of a Backup Server for a recovery that loses nothing',
+    recover({ target: 'ovh2' }), NOTHING, strictOnOvh2, onServer],
+  ['says nothing of a guest that is not listed', joinJob({ vmid: 999 }), NOTHING, kept(999, 400)],
+  ['says nothing of the rule of a job that is not listed', setRetention({ job: 'none' }), NOTHING, kept(103, 400)],
+  ['does not count a job that the guest does not join',
+    joinJob({ job: 'other' }), NOTHING, kept(110, 400), jobs(backupJob('nightly', [], keepsOne), backupJob('other', []))],
+  ['goes by the last of two moves', [move(), move({ target: 'ovh3' })], NOTHING, strictOnOvh2, kept(103, 400)],
+  ['warns although another guest is destroyed', [joinJob(), destroy()], deletes(110), kept(110, 400)],
+  ['asks for an admin for an unread guest although another one is new',
+    [joinJob(), create()], [risk('may-delete-backups', 110), approval(110)], unreadable],
+  ['does not let a backup expire as usual because another guest comes back',
+    [joinJob(), restore(ownBackup)], deletes(110), kept(110, 400)],
 ], pruning);
 
 const inherits = (...words: string[]) => [risk('used-number', 150, ...words)];

@@ -235,4 +235,6 @@ table(snapshotsEndCheck, [
   ['knows that a TPM state is qcow2 on 10.0', tpm, NOTHING, version(10, 0)],
   ['knows that other disks are qcow2 on 8.4', moveDisk(ofVm), NOTHING, version(8, 4)],
   ['leaves an unknown storage to another check', addDisk({ storage: 'none' }), NOTHING],
+  ['says nothing of a guest that is not listed', addDisk({ ...onTank, vmid: 999 }), NOTHING],
+  ['knows that a TPM state is qcow2 on 9.2', tpm, NOTHING, version(9, 2)],
 ], ofType('dir'));

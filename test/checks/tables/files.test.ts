@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { fileAccessCheck } from '../../../handlers/checks/file-access.ts';
 import { fileCopiesCheck } from '../../../handlers/checks/file-copies.ts';
@@ -11,7 +12,7 @@ import { noRecords } from '../../support/views/call-command.ts';
 import { fileVersion } from '../../support/views/fake-files.ts';
 import { restoreFile, stop, undoFile } from './changes.ts';
 import { all, answering, around, failure, type Given, guest, hidden, planWith, ssh } from './given.ts';
-import { action, NOTHING, refused, risk, table } from './table.ts';
+import { action, NOTHING, type Row, refused, risk, table } from './table.ts';
 
 interface Files extends Pick<FileVersions, 'bind' | 'sharers'> {
   /** The version that is restored, and the one that is there now. */
@@ -39,12 +40,13 @@ function files(parts: Files = {}) {
       const isKept = path === '/srv/a.before-restore-19700101T000000Z';
       return { versions: isKept ? [fileVersion('live', 0, 'kept', kept)] : versions, bind, sharers };
     },
-    async folderContents(_node: string, _vmid: number, { path }: { path: string }) {
-      if (path === '/etc') return Object.entries(linksInEtc).map(([path, target]) => ({ path, target }));
+    async folderContents(_node: string, _vmid: number, { path }: { path: string }, from: string) {
+      if (path === '/etc')
+        return from === 'live' ? Object.entries(linksInEtc).map(([path, target]) => ({ path, target })) : [];
       return below === 'unread' ? failure() : below.map((path) => ({ path }));
     },
-    show: async (_node: string, _vmid: number, { path }: { path: string }) =>
-      shown[path] ?? failure(isSilent ? 'unavailable' : 'not-found'),
+    show: async (_node: string, _vmid: number, { path }: { path: string }, from: string) =>
+      (from === 'live' ? shown[path] : undefined) ?? failure(isSilent ? 'unavailable' : 'not-found'),
     restrictsCopiesToRoot: async () => !isOldProgram,
   };
   return ssh(answers as unknown as NodeReader);
@@ -65,6 +67,21 @@ const account = (shell: string) =>
       '/home/bob/.ssh/authorized_keys': { target: '../../../srv/a' },
     },
   });
+const afterHomes = (count: number) =>
+  files({
+    shown: {
+      '/etc/passwd': { text: Array.from({ length: count + 1 }, (_, n) => `u:x:5:5::/home/${n}:/bin/sh`).join('\n') },
+      [`/home/${count}/.ssh/authorized_keys`]: { target: '/srv/a' },
+    },
+  });
+const setuidOnlyAt =
+  (...place: Parameters<NodeReader['versions']>): Given =>
+  (scene) => {
+    const versions = async (...asked: unknown[]) => ({
+      versions: [fileVersion('v1', 1, 'old', isDeepStrictEqual(asked, place) ? { mode: '4755' } : {})],
+    });
+    scene.around = { nodes: { ...scene.around.nodes!, versions: versions as never } };
+  };
 const INDIRECT = gives('under another name');
 const sharedAs = (path: string, more: Files = {}) => files({ sharers: [{ vmid: 117, path }], ...more });
 function restoredBefore(inPlace: boolean, path = '/srv/a') {
@@ -152,6 +169,24 @@ table(fileAccessCheck, [
     undoFile(), NOTHING, restoredBefore(false, '/etc/sudoers.d/a')],
   ['does not look into a file', restoreFile(), NOTHING, files({ below: 'unread' })],
   ['goes on without the links of a container that cannot be read', restoreFile(), NOTHING, files({ isSilent: true })],
+  ['says nothing of a guest that is not listed', restoreFile({ vmid: 999 }), NOTHING, mode('4755')],
+  ...['TrustedUserCAKeys  =  /srv/a ', 'AuthorizedKeysFile /srv/b \t /srv/a', 'AuthorizedKeysFile %h/a', 'AuthorizedKeysFile /srv/%U'].map(
+    (line): Row => [`reads the line ${line} of sshd`, restoreFile(), INDIRECT, sshd(line)]),
+  ...['AuthorizedKeysFile /srv/b  /srv/c ', 'AuthorizedKeysFile /srv/.', 'AuthorizedKeysFile /a', 'AuthorizedKeysFile /%u/b', 'AuthorizedKeysFile'].map(
+    (line): Row => [`does not take the file for one of the line ${line}`, restoreFile(), NOTHING, sshd(line)]),
+  ['does not take two blanks in such a line for a home', at('/srv/a/'), NOTHING, sshd('AuthorizedKeysFile /srv/b  /srv/c')],
+  ['takes a relative path with a folder for one in a home', restoreFile(), INDIRECT, sshd('AuthorizedKeysFile srv/a')],
+  ['follows the keys of an account with git-shell', restoreFile(), INDIRECT, account('/usr/bin/git-shell')],
+  ['does not take /sbin/shutdown for a shell', restoreFile(), NOTHING, account('/sbin/shutdown')],
+  ['follows the keys of the twentieth home', restoreFile(), INDIRECT, afterHomes(19)],
+  ['does not ask for those of the next', restoreFile(), NOTHING, afterHomes(20)],
+  ['does not take a file below /etc for a link',
+    restoreFile(), NOTHING, files({ linksInEtc: { sudoers: undefined as never } })],
+  ['reads the version of the other node there',
+    restoreFile({ from: { kind: 'node', node: 'ovh3', args: { path: '/b', from: 'v1', volume: 'disk' } } as ArchiveSource }),
+    gives('mode 4755'), setuidOnlyAt('ovh3', 103, { path: '/b' }, 'disk')],
+  ['reads the version of a snapshot on the node of the guest',
+    restoreFile(), gives('mode 4755'), setuidOnlyAt('ovh1', 103, { path: '/srv/a' }, undefined)],
 ], files());
 
 const readable = (words: string) => [risk('copy-readable', 103, words)];
@@ -218,7 +253,14 @@ describe('a path', () => {
       /etc/crontab /etc/anacrontab /etc/cron.d/a /etc/rc.local /etc/rc2.d/a /etc/ld.so.preload /etc/profile.d/a
       /etc/apt/apt.conf.d/a /var/spool/cron/root /etc/systemd/system/a /usr/local/lib/systemd/user/a /lib/tmpfiles.d/a
       /root/.bashrc /www/.htaccess /www/site.htpasswd /db/pg_hba.conf /etc/redis/redis.conf /etc/mongodb.conf
-      /var/lib/mysql/mysql/user.MYD /etc/exports /etc/samba/smb.conf /etc/mosquitto/acl /etc/freeradius/3.0/users`);
+      /var/lib/mysql/mysql/user.MYD /etc/exports /etc/samba/smb.conf /etc/mosquitto/acl /etc/freeradius/3.0/users
+      /srv/authorizedkeys /srv/.authorized_principals /a/.shosts /etc/shosts.equiv /a/.google_authenticator
+      /etc/subgid /etc/login.defs /etc/securetty /etc/shells /etc/sudoers-rs /etc/sudo.conf /etc/doas.d/a
+      /etc/dropbear/a /etc/krb5.keytab /etc/conf.d/dropbear /lib/security /usr/lib/pam.d/su /etc/cron /etc/inittab
+      /etc/profile /etc/bash.bashrc /var/spool/at /run/systemd/system.control/a /usr/lib/sysusers.d /root/.zshenv
+      /www/.htgroup /www/.htgroups.old /www/HTDIGEST /a/my_passwd /db/pg_ident.conf /etc/ppp/pap-secrets
+      /etc/mongod.conf /srv/mongo-key /srv/mongokeyfile /srv/my.acl /var/lib/mysql/mysql/global_priv.MAI
+      /etc/exports.d/a /etc/clickhouse-server/users.d/a /etc/elasticsearch/users /etc/elasticsearch/users_roles`);
     expect(deciding.filter((path) => !isAccessFile(path))).toEqual([]);
   });
 
@@ -226,15 +268,19 @@ describe('a path', () => {
     const harmless = paths(`
       /home/a/.ssh/known_hosts /etc/hosts /srv/etc/shadow /etc/shadow.txt /etc/groups /etc/sshuttle /srv/sudoers.md
       /etc/default/sshguard /srv/etc/cron.d/a /srv/var/spool/cron /etc/systemd/journald.conf /home/a/.bashrc
-      /root/.bashrc.old /srv/passwd.txt /db/pg_hba.conf.sample /srv/etc/exports /srv/lib/security`);
+      /root/.bashrc.old /srv/passwd.txt /db/pg_hba.conf.sample /srv/etc/exports /srv/lib/security
+      /a/.rhosts.old /etc/hosts.allowed /srv/authorized /lib/securityx /lib/a/b/security /etc/init.data /etc/profiles
+      /srv/etc/default/ssh /srv/etc/profile /var/spool/attic /srv/lib/systemd/system /lib/tmpfiles.docs
+      /srv/root/.bashrc /www/htaccess/a /srv/mypasswd /etc/redis.conf.sample /srv/mongo/key /srv/.acl
+      /var/lib/mysql/mysql/user.MYD.old /etc/exports.bak /srv/etc/mosquitto/acl /etc/mosquitto/acl.example`);
     expect(harmless.filter(isAccessFile)).toEqual([]);
   });
 
   test('lies above such files if it is a home or a folder of the system', () => {
     const above = paths('/etc /etc/systemd /root /home /home/a /lib /usr /usr/lib /usr/local /var /var/spool');
-    expect([...above, ...paths('/srv /srv/etc /home/a/b /var/www /usr/share')].filter(isAboveAccessFiles)).toEqual(
-      above,
-    );
+    expect(
+      [...above, ...paths('/srv /srv/etc /etc/a /home/a/b /var/www /usr/share')].filter(isAboveAccessFiles),
+    ).toEqual(above);
   });
 
   test.each([

@@ -7,7 +7,7 @@ import type { Grant } from '../../../src/core/kept-records.ts';
 import { grantEntry, granted } from '../../support/views/fake-access.ts';
 import { backup, type FakeWorld, GIB, NOW } from '../../support/views/fake-cluster-reader.ts';
 import { zfsOf, zfsSnapshot } from '../../support/views/fake-nodes.ts';
-import { BACKUP_OF_110, destroy, recover, replace, restore, rollback, start } from './changes.ts';
+import { BACKUP_OF_110, create, destroy, recover, replace, restore, rollback, start } from './changes.ts';
 import { around, disks, guest, off, ssh, storage, unanswered, world } from './given.ts';
 import { NOTHING, note, type Row, refused, risk, table } from './table.ts';
 
@@ -210,4 +210,18 @@ table(oldAccessCheck, [
   ['warns that it is lost in a recovery', recover(), [LOST, CHECKED], history([[AFTER, {}]]), replicas(5), off('ovh1')],
   ['calls a guest that gets its own number back no copy',
     restore({ vmid: 103, backup: VOLID }), [BACK, CHECKED], backedUp, held(BEFORE, AFTER)],
+  ['says nothing of another guest where the card is unknown', recover(), NOTHING, held(BEFORE, AFTER, { vmid: 110 })],
+  ['does not take the old access to a replaced guest for that on the backup of another',
+    replace({ backup: VOLID }), NOTHING, backedUp, unanswered('backupGuest'), held(BEFORE, AFTER, { vmid: 110 })],
+  ['does not take the access to its original for that to a copy',
+    copyOf103, NOTHING, backedUp, history([[AFTER, {}]])],
+  ['says nothing of a new guest', create({ vmid: 103 }), NOTHING, history([[AFTER, {}]])],
+  ['warns that an end is brought forward', rollback(), [LOST, CHECKED], changed(EARLY, LATE)],
+  ['takes a backup without a time for one of any moment',
+    replace({ vmid: 103, backup: VOLID }), [BACK, CHECKED], backedUp, unanswered('backups'), held(AFTER, AFTER + 1)],
+  ['goes by the card in the backup, also for access that was granted in another cluster',
+    copyOf103, [risk('access-returns', 150), CHECKED], backedUp, history([[BEFORE, { cluster: 'lab' }]])],
+  ['names people in the order of their ids',
+    rollback(), [risk('access-lost', 103, '[alice,bob]'), CHECKED],
+    history([[AFTER, { person: 'bob', user: 'bob' }], [AFTER, {}]])],
 ]);
