@@ -72,6 +72,24 @@ test.each<[string, object, Course]>([
   expect([courseAfter(news), news[0]?.offers, aftermath]).toEqual([course, undefined, {}]);
 });
 
+test.each([
+  [{}, [{ command: 'ct migrate', options: { vmid: '103', target: 'ovh2' } }]],
+  [{ unproven: 'ovh2 has failed again' }, undefined],
+])('the end of a cleanup with %j offers the guests that are away these ways home: %j', (more, offers) => {
+  const guests = { 103: { type: 'lxc', node: 'ovh1' }, 110: { type: 'lxc', node: 'ovh2' } };
+  const aftermath = { saidCleanup: 'x', mayGoHome: [103, 110, 999], ...more };
+  const [end] = reportedBy((context) =>
+    endFailoverCleanup({ ...context, world: worldWith({ guests }) }, 'ovh2', aftermath as never),
+  );
+  expect(end).toMatchObject({
+    kind: 'failover-cleanup',
+    incident: 'failover/ovh2',
+    from: 'ovh2',
+    endedAt: NOW,
+    offers,
+  });
+});
+
 describe('a node is back', () => {
   const failedMove = (move: object = {}, request = 'started') => ({
     request,
@@ -96,6 +114,27 @@ describe('a node is back', () => {
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', node as never, outage as never), { services });
     expect([courseAfter(news), `${news[0]?.kind} ${news[0]?.severity}`]).toEqual([course, kind]);
     expect([node.open, node.unsolved]).toEqual([undefined, course === 'stays open' ? outage : undefined]);
+  });
+
+  // biome-ignore format: this is a table
+  test.each<[string, object, object | undefined, object]>([
+    ['after a failover', {}, undefined, {}],
+    ['after a moment', { moved: 0, confirmed: false, said: undefined }, undefined, { instead: ['node-lost'] }],
+    ['and a guest is down', {}, failedMove(), { stillDown: [], up: NOW }],
+  ])('%s, and these facts go with it', (_, more, service, facts) => {
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
+    const services = service ? { 'ct:103': service } : {};
+    const news = reportedBy((context) => reportNodeBack(context, 'ovh2', { open: outage, cutSilent: true } as never, outage as never), { services });
+    expect(news).toMatchObject([{ incident: 'node/ovh2', node: 'ovh2', at: NOW, startedAt: NOW - 600 }]);
+    expect({ ...news[0]?.facts, followed: undefined }).toEqual(facts);
+  });
+
+  test('and its last guest runs only later, so the alert ends with the time of its return', () => {
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, said: 'x', rescue: [] };
+    const node = { unsolved: outage, backAt: NOW - 300 };
+    const news = reportedBy((context) => reportNodeBack(context, 'ovh2', node as never, outage as never));
+    expect([courseAfter(news), news[0]?.at]).toEqual(['resolved', NOW - 300]);
+    expect(node).toStrictEqual({ backAt: NOW - 300 });
   });
 });
 

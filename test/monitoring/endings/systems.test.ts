@@ -94,6 +94,9 @@ describe('a SAN', () => {
     ['ovh1/paths', 'the node lists nothing', [], {}, undefined],
     ['ovh1/else', 'the key is unknown', ['lun'], paths(['lun']), undefined],
     ['ovh1/paths', 'what is gone was forgotten', [], { ...paths(['lun']), forgetful: ['ovh1'] }, /counts as removed/],
+    ['ovh1/volumes', 'another node has forgotten something', ['a'], { ...maps, forgetful: ['ovh2'] }, true],
+    ['ovh1/volumes', 'only another node lists it', ['a'], { multipath: { ovh2: maps.multipath.ovh1 } }, undefined],
+    ['ovh1/volumes', 'it is one of the groups', ['b'], groups, true],
     ['ovh1/volumes', 'what is gone was forgotten', [], { ...maps, forgetful: ['ovh1'] }, /counts as removed/],
   ])('%s: %s', (name, _, about, known, end) => {
     const key = `san/${name}`;
@@ -118,6 +121,7 @@ describe('the web sites a and b', () => {
     return isHealthy(key) || ended[key];
   };
 
+  // biome-ignore format: this is a table
   test.each<[string, string, SiteStatus[], true | string | undefined]>([
     ['site/a', 'both answer', [site('a'), site('b'), site('c', failing())], true],
     ['site/a', 'one still fails', [site('a'), site('b', failing('open'))], undefined],
@@ -128,6 +132,9 @@ describe('the web sites a and b', () => {
     ['upstreams', 'the proxy reaches both', [site('a', failing('open')), site('b', failing('refused'))], true],
     ['upstreams', 'it does not reach one', [site('a'), site('b', failing('timeout'))], undefined],
     ['upstreams', 'it is not known to reach one', [site('a'), site('b', failing())], undefined],
+    ['site/a', 'one fails behind a proxy that reaches it', [site('a', failing('refused')), site('b')], undefined],
+    ['upstreams', 'both answer', [site('a'), site('b')], true],
+    ['certificate/a', 'both last long, although one fails', [site('a', { ...lasts(80), ...failing() }), site('b', lasts(80))], true],
     ['certificate/a', 'both last long', [site('a', lasts(80)), site('b', lasts(80))], true],
     ['certificate/a', 'one still ends soon', [site('a', lasts(80)), site('b', lasts(1))], undefined],
     ['certificate/a', 'one serves none', [site('a', lasts(80)), site('b')], undefined],
@@ -138,6 +145,7 @@ describe('the web sites a and b', () => {
       ['the proxy has answered', { memory: { at: NOW } }, true],
       ['it has not answered', { memory: {} }, undefined],
       ['it is switched off', { memory: { at: NOW }, excuse: off }, 'proxy is stopped'],
+      ['it has answered, and its node is away', { memory: { at: NOW }, excuse: { sort: 'away' } }, true],
       ['there is no proxy any more', undefined, undefined],
     ])('%s', (_, proxy, end) => expect(endOf(key, [site('a', failing())], proxy)).toBe(end));
   });

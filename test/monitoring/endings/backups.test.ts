@@ -1,0 +1,73 @@
+import { describe, expect, test } from 'vitest';
+import type { DetectorWorld } from '../../../src/core/news.ts';
+import type { PbsAlert, PbsRun } from '../../../src/monitoring/detectors/backup-server/memory.ts';
+import { pbsNoLongerSeenNews, pbsSuccessNews } from '../../../src/monitoring/detectors/backup-server/news.ts';
+import { assignBackupNewsToAlerts, givenUpBackupNews } from '../../../src/monitoring/detectors/backups/alerts.ts';
+import { courseOf, NOW } from './course.ts';
+
+/** How the alerts about failed backups and about the jobs of a backup server end. */
+
+describe('a job of a backup server', () => {
+  const run = { server: 'pbs', datastore: 'main', work: 'verify', id: 'v1', at: NOW, facts: {} } as PbsRun;
+
+  test('that ends well resolves its alert', () => {
+    const news = pbsSuccessNews(run, 'alert');
+    expect([courseOf(news), news.incident, news.severity, news.lines ?? []]).toEqual(['resolved', 'alert', 'info', []]);
+    expect(news).toMatchObject({ kind: 'backup-verify-finished', jobId: 'v1', facts: { datastore: 'main' } });
+  });
+
+  test('that ends no alert is a note in a thread of its own, with what is doubtful', () => {
+    const news = pbsSuccessNews({ ...run, doubtful: true, facts: { stillBadChunks: 3 } });
+    expect(news).toMatchObject({ phase: 'note', severity: 'warning', incident: expect.stringMatching(/v1\/ran$/) });
+    expect(news.text).toContain('3 chunks');
+  });
+
+  test('that is gone is no longer seen', () => {
+    const news = pbsNoLongerSeenNews({ incident: 'alert', run } as PbsAlert, NOW, 'It was removed.');
+    expect([courseOf(news), news.incident]).toEqual(['no longer seen', 'alert']);
+    expect(news.text).toMatch(/failed verification of datastore main.*It was removed/s);
+  });
+});
+
+test.each([
+  [[], /backup nightly.*not made good/s],
+  [[103, 999], /backup of 103.*not made good/s],
+  [[999], /backup of .*999.*no longer has/s],
+])('the backups of %j are given up, of which only guest 103 is left', (vmids, text) => {
+  const world = { guests: { 103: { vmid: 103, name: 'web' } } } as unknown as DetectorWorld;
+  const news = givenUpBackupNews('backup/nightly', vmids, NOW, world);
+  expect([courseOf(news), news.kind, news.incident]).toEqual(['no longer seen', 'backup-recent', 'backup/nightly']);
+  expect(news.text).toMatch(text);
+});
+
+describe('a backup run ends', () => {
+  const world = {
+    guests: { 103: { vmid: 103, node: 'ovh1' }, 110: { vmid: 110, node: 'ovh1' } },
+  } as unknown as DetectorWorld;
+  const waitsFor = (...vmids: number[]) =>
+    vmids.map((vmid) => ({ node: 'ovh1', vmid, storage: 'nas', since: NOW - 60 }));
+  const [NIGHTLY, OF_103] = ['backup/nightly', 'backup/103'];
+
+  /** `jobId` is undefined for a run by hand. Each outcome names an alert, what becomes of it, and words of the news. */
+  // biome-ignore format: this is a table
+  test.each<[string, object, string | undefined, Record<number, string>, RegExp[]]>([
+    ['and fails for the first time', {}, 'nightly', { 103: 'failed' }, [/^backup\/nightly opens/]],
+    ['and fails again', { [NIGHTLY]: waitsFor(103) }, 'nightly', { 103: 'failed' }, [/^backup\/nightly goes-on/]],
+    ['well, without an alert', {}, 'nightly', { 103: 'ok' }, [/^backup\/nightly note/]],
+    ['well, for the guest that had failed', { [NIGHTLY]: waitsFor(103) }, 'nightly', { 103: 'ok', 110: 'ok' }, [/^backup\/nightly resolved 103\S* is backed up again/]],
+    ['well, without the guest that had failed', { [NIGHTLY]: waitsFor(103) }, 'nightly', { 110: 'ok' }, [/^backup\/nightly note/, /^backup\/nightly no longer seen .*103/]],
+    ['well by hand, for the only guest that a job had missed', { [NIGHTLY]: waitsFor(103) }, undefined, { 103: 'ok' }, [/^backup\/nightly resolved/]],
+    ['well by hand, for one of two', { [NIGHTLY]: waitsFor(103, 110) }, undefined, { 103: 'ok' }, [/^backup\/nightly note/]],
+    ['well, for two alerts', { [NIGHTLY]: waitsFor(110), [OF_103]: waitsFor(103) }, 'nightly', { 103: 'ok', 110: 'ok' }, [/^backup\/nightly resolved/, /^backup\/103 resolved/]],
+    ['badly, but well for the guest of another alert', { [OF_103]: waitsFor(103), 'backup/110': waitsFor(110) }, 'nightly', { 103: 'ok', 110: 'failed' }, [/^backup\/nightly opens/, /^backup\/103 resolved Backed up again: 103\S*$/]],
+    ['well, on another storage than its alert waits for', { [OF_103]: [{ ...waitsFor(103)[0], storage: 'far' }] }, undefined, { 103: 'ok' }, [/^backup\/103\/other note/]],
+  ])('%s', (_, waiting, jobId, results, outcomes) => {
+    const guests = Object.entries(results).map(([vmid, result]) => ({ vmid: Number(vmid), result }));
+    const severity = guests.every(({ result }) => result === 'ok') ? 'info' : 'error';
+    const news = { node: 'ovh1', jobId, guests, severity, text: 'Its own words', facts: { storage: 'nas' } };
+    const memory = { jobs: [], waiting, lost: {}, good: {} };
+    const all = assignBackupNewsToAlerts(memory as never, news as never, { log: { guests: [] }, end: NOW } as never, world);
+    const said = all.map((one) => `${one.incident} ${one.phase === 'ends' ? courseOf(one) : one.phase} ${one.text}`);
+    expect(said).toEqual(outcomes.map((outcome) => expect.stringMatching(outcome)));
+  });
+});
