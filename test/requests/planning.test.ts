@@ -1,5 +1,7 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { currentDeadline } from '../../src/core/bystanders.ts';
 import type { PlanContext } from '../../src/core/command.ts';
+import { Deadline } from '../../src/core/deadline.ts';
 import type { Person } from '../../src/core/person.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import type { PolicyNeed, PolicyQuestion } from '../../src/core/policy.ts';
@@ -24,9 +26,10 @@ interface Scene {
   readonly ignoresResource?: string;
   readonly asksProtection?: string;
   readonly identity?: object;
+  readonly parts?: object;
 }
 
-function planningOf({ refuses, needs: needsOf, ignoresResource, asksProtection, identity }: Scene = {}) {
+function planningOf({ refuses, needs: needsOf, ignoresResource, asksProtection, identity, parts }: Scene = {}) {
   const asked: PolicyQuestion[] = [];
   function decide(question: PolicyQuestion) {
     asked.push(question);
@@ -63,6 +66,7 @@ function planningOf({ refuses, needs: needsOf, ignoresResource, asksProtection, 
       requests: async () => [sample(), sample({ id: 'r2', cluster: 'lab' })],
       searchAudit: () => ['off', 'lab'].map((cluster) => ({ body: { cluster } })),
     },
+    ...parts,
   } as never);
   return { planning, asked, reader: readerOf('off') as never };
 }
@@ -175,6 +179,45 @@ describe('a plan', () => {
     const storage = { settings: { fingerprint: 'aa:bb' } } as never;
     expect(backupServers?.map(({ name, serves }) => [name, serves(storage)])).toEqual([['near', true]]);
     expect([everything.name, heldBack, await underWay()]).toMatchObject(['off', undefined, [{}, {}]]);
+  });
+
+  test('reaches GitHub, roles, orders and the nodes through its context', async () => {
+    const nodes = { has: () => true };
+    const parts = {
+      github: { keys: (login: string) => [`key of ${login}`] },
+      people: { roleSourcesOf: (id: string) => [`role of ${id}`] },
+      orders: (cluster: string) => ({ keepOff: [cluster] }),
+      ssh: new Map([['off', { reader: nodes }]]),
+    };
+    const command = commandOf();
+    await planningOf({ parts }).planning.plan(command, {}, asking);
+    const { github, rolesOf, keepOffOrders, clusters, root } = command.context;
+    const answers = [await github.keys('ben'), await rolesOf('ben'), await keepOffOrders(), root];
+    expect(answers).toEqual([['key of ben'], ['role of ben'], ['off'], '/pve ']);
+    expect(clusters.map((cluster) => cluster.nodes.has('ovh1'))).toEqual([true, false, false]);
+  });
+
+  test.each([[undefined], [['its own']]])('with the notes %j also names who did not answer', async (notes) => {
+    const missed = [{ cluster: 'off', name: 'ovh2', node: 'ovh2' }];
+    const spy = vi.spyOn(Deadline.prototype, 'missed', 'get').mockReturnValue(missed);
+    onTestFinished(() => spy.mockRestore());
+    const plan = await planningOf().planning.plan(commandOf({ notes }), {}, asking);
+    expect(plan.notes).toEqual([...(notes ?? []), expect.stringMatching(/^Not checked: ovh2,/)]);
+  });
+
+  test.each([
+    [alice, true],
+    [nightly, false],
+  ])('is checked again in its run, under a deadline only for a person: %#', async (person, hasDeadline) => {
+    const seen: unknown[] = [];
+    const inspect = (_changes: unknown, { previous }: PlanContext) => {
+      seen.push(previous, currentDeadline() !== undefined);
+      return {};
+    };
+    const { planning } = planningOf({ parts: { checks: [{ inspect }] } });
+    const next = { part: { kind: 'work', steps: PLAN.steps }, steps: PLAN.steps } as never;
+    expect(await planning.checkNextSteps(sample(), next, person)).toMatchObject({ guests: [{ vmid: 103 }] });
+    expect(seen).toEqual([PLAN, hasDeadline]);
   });
 
   // After ten minutes, a policy wants an approval of whatever has no reason.
