@@ -2,6 +2,7 @@
 import type {
   ActionConstraint,
   EntityUidJson,
+  PatternElem,
   PolicyJson,
   PrincipalConstraint,
   ResourceConstraint,
@@ -44,6 +45,17 @@ export function attributesRead(policy: PolicyJson): readonly string[] {
   const names: unknown[] = [];
   walk(policy.conditions, (node) => names.push(node['attr']));
   return names.flat().filter((name) => typeof name === 'string');
+}
+
+/** Makes up one text for each pattern that the attribute is matched against with `like`. */
+export function textsLike(policy: PolicyJson, attribute: string): readonly string[] {
+  const texts: string[] = [];
+  walk(policy.conditions, (node) => {
+    const like = node['like'] as { readonly left?: unknown; readonly pattern: readonly PatternElem[] } | undefined;
+    if (!like || attributeAccessOf(like.left)?.attr !== attribute) return;
+    texts.push(like.pattern.map((part) => (part === 'Wildcard' ? 'x' : part.Literal)).join(''));
+  });
+  return texts;
 }
 
 /** Any way to read the time names one of these two attributes. A text that happens to hold such a word does no harm. */

@@ -1,7 +1,7 @@
 import type { PolicyJson } from '@cedar-policy/cedar-wasm/nodejs';
 import type { PolicyCircumstances, PolicyQuestion, PolicyResource } from '../src/core/policy.ts';
 import { DAY, HOUR, MINUTE } from '../src/core/time-units.ts';
-import { appliesToAction, countedRoles, mentionsOf, type PolicyMentions } from './inspect.ts';
+import { appliesToAction, countedRoles, mentionsOf, type PolicyMentions, textsLike } from './inspect.ts';
 import type { Policy } from './read.ts';
 import { actionAndGroups, type SchemaAction } from './schema.ts';
 
@@ -36,6 +36,7 @@ const clamp = (value: number, min: number, max: number): number => Math.min(max,
  * remark stays until the policy is fixed.
  */
 export class SampleQuestions {
+  readonly #policy: PolicyJson;
   readonly #mentions: PolicyMentions;
   readonly #countedRoles: readonly string[];
   readonly #roles: ReadonlyMap<string, readonly string[]>;
@@ -49,6 +50,7 @@ export class SampleQuestions {
     actions: readonly SchemaAction[],
     schedules: readonly NamedSchedule[],
   ) {
+    this.#policy = policy;
     this.#mentions = mentionsOf(policy);
     this.#countedRoles = countedRoles(policy);
     this.#roles = roles;
@@ -189,9 +191,9 @@ export class SampleQuestions {
     return clamp(this.#number('minuteOfDay', usual), 0, LAST_MINUTE);
   }
 
-  /** Picks `usual`, or a text that the policy compares the attribute with. */
+  /** Picks `usual`, a text that the policy compares the attribute with, or one that fits a pattern for it. */
   #text(attribute: string, usual: string): string {
-    return this.#pick([usual, ...this.#mentions.texts(attribute)]);
+    return this.#pick([usual, ...this.#mentions.texts(attribute), ...textsLike(this.#policy, attribute)]);
   }
 
   /** Picks `usual`, a number that the policy compares the attribute with, or a neighbour of that number. */

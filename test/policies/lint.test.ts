@@ -48,6 +48,10 @@ test('a permit is not lifted by approvals, however many it names', () => {
   expect(remarksOn(permit('when { context.approvers < 10 }'))).toEqual([]);
 });
 
+test('a forbid for guests whose names fit a pattern gets no remark', () => {
+  expect(remarksOn(forbid('when { resource is Guest && resource.name like "db-*" }'), { all: permit() })).toEqual([]);
+});
+
 test('a remark says where its policy stands, and names are compared with those of the config', () => {
   const loaded = smallPolicies({ mine: permit('when { resource in Cluster::"lab" }') });
   expect(lint(loaded, { Cluster: ['off', 'home'] })).toEqual([

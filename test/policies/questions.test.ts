@@ -139,6 +139,7 @@ describe('the questions of the linter', () => {
     ['resource.node', 'resource.name == "x"', ['pve1', 'x']],
     ['resource.id', 'true', ['r']],
     ['resource.pool', 'true', []],
+    ['resource.name', 'resource.name like "db-*" || resource.pool like "a*" || "b" like "c"', ['db-x', 'web']],
     ['person.automation', 'true', []],
     ['person.automation', 'principal == Automation::"other"', []],
     ['context.riskCodes', 'true', []],
