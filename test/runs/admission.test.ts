@@ -134,3 +134,50 @@ test('a run that cannot go on names the steps that are begun and not undone', as
     },
   ]);
 });
+
+const recovery = goldenRequest('ct-recover');
+const onItsGuest = (command: string, state: string) => {
+  const request = goldenRequest(command);
+  return { ...request, id: `${state} ${command}`, state, plan: { ...request.plan, locks: recovery.plan.locks } };
+};
+const backup = onItsGuest('backup-run', 'running');
+
+// The first rival holds the locks.
+// biome-ignore format: this is a table
+test.each<[string, (typeof backup)[], string[], string[] | undefined]>([
+  ['takes the guest from a backup, after its last check', [backup], ['check', 'running'], [backup.id]],
+  ['does not mind a second recovery that has not begun', [backup, onItsGuest('ct-recover', 'approved')], ['check', 'running'], [backup.id]],
+  ['waits for one that has', [backup, onItsGuest('ct-recover', 'running')], ['waits for run running ct-recover'], undefined],
+  ['waits for one that holds the guest', [onItsGuest('ct-recover', 'in-doubt')], ['waits for run in-doubt ct-recover'], undefined],
+])('a recovery %s', async (_, rivals, expected, takenFrom) => {
+  const events: string[] = [];
+  let overtaken: readonly string[] | undefined;
+  const store = {
+    // Only the recovery is offered to the runner, and only until something has happened to it.
+    async requests({ states, cluster }: { states: string[]; cluster?: string }) {
+      if (cluster) return events.length === 0 ? [recovery] : [];
+      return rivals.filter(({ state }) => states.includes(state));
+    },
+    request: async (id: string) => [recovery, ...rivals].find((request) => request.id === id),
+    async lock(_id: string, _locks: string[], from: string[]) {
+      if (!from.includes(rivals[0]!.id)) return rivals[0]!.id;
+      overtaken = from;
+      return undefined;
+    },
+    unlock() {},
+    async changeRequestState(_id: string, _from: string[], state: string, { note }: { note: string }) {
+      events.push(note.replace(/ on the same guest.*/s, '') || state);
+      return false;
+    },
+  };
+  async function lastCheck() {
+    events.push('check');
+    return { go: true };
+  }
+  const onBroken = (error: unknown) => events.push(String(error));
+  const parts = { store, cluster: 'off', clock: new JumpingClock(), side: { lastCheck, changed() {} }, onBroken };
+  const runner = new Runner(parts as never);
+  await runner.wake();
+  await runner.stop();
+  expect([events, overtaken]).toEqual([expected, takenFrom]);
+});

@@ -1,4 +1,5 @@
-import { describe, expect, test } from 'vitest';
+import { setImmediate } from 'node:timers/promises';
+import { describe, expect, test, vi } from 'vitest';
 import type { ProbeAnswer } from '../../src/core/call-result.ts';
 import { shutdownStep, startStep } from '../../src/core/operations/guest/power.ts';
 import { nodePowerStep } from '../../src/core/operations/node/power.ts';
@@ -146,6 +147,23 @@ describe('while ovh1 is emptied into ovh2 and rebooted', () => {
     const [well, bad] = [await watch([[0, up('ovh2')]], [], plan), await watch([[0, off('ovh2', 'fence')]], [], plan)];
     expect([well.signals[1]?.aborted, bad.signals[1]?.reason]).toEqual([false, expect.stringContaining('ovh2')]);
     expect(bad.lost.spares(2)).toBe(false);
+  });
+
+  test('the nodes are read after each pause while the work goes on, and not after it', async () => {
+    const request = requestOf(steps);
+    const { journal, clock } = await journalOf(request, []);
+    const pauses: (() => void)[] = [];
+    clock.wait = () => new Promise((resolve) => pauses.push(resolve));
+    const nodes = vi.fn(async () => []);
+    const lost = new LostNodes(request, journal, { reader: () => ({ nodes }) } as never, clock);
+    const endPause = async () => {
+      await setImmediate();
+      pauses.shift()?.();
+      await setImmediate();
+    };
+    await lost.watchDuring(() => endPause().then(endPause));
+    await endPause();
+    expect([nodes.mock.calls.length, pauses]).toEqual([2, []]);
   });
 
   test('a bug in reading the nodes is not taken for silence', async () => {
