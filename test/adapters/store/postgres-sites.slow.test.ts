@@ -113,7 +113,10 @@ describe.skipIf(!started)('PostgreSQL', () => {
     const url = await postgres.fresh();
     const line = await startBreakingLine(url);
     await expectStandbyToLeadAfter(url, line.url, async (endLeader, standbyComplains) => {
-      await Promise.all([line.breakAt(statement, fault), endLeader()]);
+      const broken = line.breakAt(statement, fault);
+      // Each try begins with these. If the leader ended first, a try that is already past them would get the lead.
+      if (/keepalives|advisory_lock/.test(statement)) await broken;
+      await Promise.all([broken, endLeader()]);
       await standbyComplains();
     });
   });
