@@ -173,7 +173,7 @@ function describeMissingJobs(guests: readonly GuestWithoutBackupJob[], hasJobToJ
 }
 
 function endOfMissingJobs(memory: BackupCoverageMemory, { vmids }: ToldGuests, world: DetectorWorld) {
-  const { templates, none = [], jobs = [], guestsAt = 0, noneAt = 0 } = memory;
+  const { templates, jobs = [], guestsAt = 0, noneAt = 0 } = memory;
   // A destroyed guest leaves Proxmox's list of guests without a job before it is missed in the list of all guests.
   const mayBeDestroyed = (vmid: number) => {
     const guest = world.guests[vmid];
@@ -181,8 +181,7 @@ function endOfMissingJobs(memory: BackupCoverageMemory, { vmids }: ToldGuests, w
     return !jobs.some((job) => job.enabled && backupJobIncludes(job, guest));
   };
   if (guestsAt < noneAt && vmids.some(mayBeDestroyed)) return undefined;
-  const isLeftOut = (vmid: number) => templates.includes(vmid) || none.some((guest) => guest.vmid === vmid);
-  const removed = vmids.filter((vmid) => !(vmid in world.guests) || isLeftOut(vmid));
+  const removed = vmids.filter((vmid) => !(vmid in world.guests) || templates.includes(vmid));
   if (removed.length === 0)
     return { ...PROVEN_WELL, ...worded(cardText`Now in a backup job: ${listGuestsByVmid(vmids, world)}`) };
   const title = cardText`${listGuestsByVmid(removed, world)} without a backup job`;
