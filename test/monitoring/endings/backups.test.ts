@@ -1,7 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { DetectorWorld } from '../../../src/core/news.ts';
 import type { PbsAlert, PbsRun } from '../../../src/monitoring/detectors/backup-server/memory.ts';
-import { pbsNoLongerSeenNews, pbsSuccessNews } from '../../../src/monitoring/detectors/backup-server/news.ts';
+import {
+  damageClearedNews,
+  pbsNoLongerSeenNews,
+  pbsSuccessNews,
+} from '../../../src/monitoring/detectors/backup-server/news.ts';
 import { assignBackupNewsToAlerts, givenUpBackupNews } from '../../../src/monitoring/detectors/backups/alerts.ts';
 import { courseOf, NOW } from './course.ts';
 
@@ -14,12 +18,22 @@ describe('a job of a backup server', () => {
     const news = pbsSuccessNews(run, 'alert');
     expect([courseOf(news), news.incident, news.severity, news.lines ?? []]).toEqual(['resolved', 'alert', 'info', []]);
     expect(news).toMatchObject({ kind: 'backup-verify-finished', jobId: 'v1', facts: { datastore: 'main' } });
+    expect(news.text).toMatch(/^Verification OK/);
   });
 
   test('that ends no alert is a note in a thread of its own, with what is doubtful', () => {
     const news = pbsSuccessNews({ ...run, doubtful: true, facts: { stillBadChunks: 3 } });
     expect(news).toMatchObject({ phase: 'note', severity: 'warning', incident: expect.stringMatching(/v1\/ran$/) });
     expect(news.text).toContain('3 chunks');
+  });
+
+  test.each<[object | undefined, RegExp]>([
+    [{ passed: ['vm/1'] }, /^Verification OK.*\nPassed.*vm\/1\S*$/],
+    [{ passed: ['vm/1'], gone: ['vm/2'] }, /^1 damaged backup .*\nNo longer listed.*vm\/2.*\nPassed.*vm\/1/],
+    [{ gone: ['ns/a/vm/2', 'vm/2'] }, /^1 damaged backup .*\nNo longer listed.*ns\/a\/vm\/2\S*$/],
+    [undefined, /lists no backup as damaged any more$/],
+  ])('whose damage ends as %j names each backup once', (damage, text) => {
+    expect(damageClearedNews({ incident: 'alert', run, damage } as PbsAlert, NOW).text).toMatch(text);
   });
 
   test('that is gone is no longer seen', () => {
@@ -69,5 +83,6 @@ describe('a backup run ends', () => {
     const all = assignBackupNewsToAlerts(memory as never, news as never, { log: { guests: [] }, end: NOW } as never, world);
     const said = all.map((one) => `${one.incident} ${one.phase === 'ends' ? courseOf(one) : one.phase} ${one.text}`);
     expect(said).toEqual(outcomes.map((outcome) => expect.stringMatching(outcome)));
+    for (const one of all.slice(1)) expect(one.kind).toBe(one.unseen ? 'backup-recent' : 'backup-succeeded');
   });
 });

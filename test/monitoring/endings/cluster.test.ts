@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { DAY } from '../../../src/core/time-units.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../../../src/monitoring/conditions/corosync-links.ts';
+import { LivingAlone } from '../detector-driver.ts';
 import { type Case, NOW, Watched } from './course.ts';
 
 /** How the alerts about certificates, corosync links, votes and the QDevice end. */
@@ -34,6 +35,15 @@ describe('a certificate of ovh1 expires in five days', () => {
     const cluster = certificates(new Watched(), [authority, lasting(5)]);
     happens(cluster);
     expect(cluster.course(`certificate/ovh1/${FILE}`)).toBe(course);
+  });
+
+  test.each([
+    [90, /was renewed/],
+    [5, /is valid until/],
+  ])('a shorter limit ends the alert, and the certificate lasts %i days', (days, text) => {
+    const cluster = certificates(new Watched(new LivingAlone()), [lasting(5)]);
+    cluster.watch.limits = { ...cluster.watch.limits, certificate: DAY };
+    expect(certificates(cluster, [lasting(days)]).last(`certificate/ovh1/${FILE}`).text).toMatch(text);
   });
 });
 
@@ -73,6 +83,7 @@ describe('corosync link 1 is cut between ovh1 and ovh2', () => {
     const cluster = links(links(members(new Watched(), 'ovh1', 'ovh2', 'ovh3'), true, false), true, false);
     happens(cluster);
     expect(cluster.course('link/1')).toBe(course);
+    if (course === 'resolved') expect(cluster.last('link/1').text).toMatch(/after (1 min|\d+ s)/);
   });
 });
 
@@ -98,6 +109,11 @@ describe('ovh1 and ovh2 were given a second vote', () => {
     const cluster = votes(votes(new Watched(), usual), changed);
     happens(cluster);
     expect(cluster.course('quorum/votes')).toBe(course);
+  });
+
+  test('the end lists the votes', () => {
+    const end = votes(votes(votes(new Watched(), usual), changed), usual).last('quorum/votes');
+    expect([end.facts, end.text]).toEqual([{ votes: usual, expected: usual }, expect.stringMatching(/ovh1 1.*ovh3 1/)]);
   });
 });
 

@@ -1,5 +1,5 @@
 import type { News } from '../../../src/core/news.ts';
-import { Living } from '../detector-driver.ts';
+import { Living, type LivingAlone } from '../detector-driver.ts';
 
 /** What the tables of this folder share. Each opens an alert, lets one thing happen, and says what becomes of the alert. */
 
@@ -16,8 +16,12 @@ const BYSTANDER = { type: 'lxc', vmid: 100, node: 'ovh1', name: 'dns', status: '
 
 /** A cluster that is looked at once a minute. */
 export class Watched {
-  readonly watch = new Living();
+  readonly watch: LivingAlone;
   at = NOW;
+
+  constructor(watch: LivingAlone = new Living()) {
+    this.watch = watch;
+  }
 
   sees(endpoint: string, data: unknown, status = 200): this {
     this.watch.sees(endpoint, data, this.at, { status });

@@ -44,7 +44,7 @@ test.each<[string, object, object, Course]>([
   const service = { node: 'ovh1', error: NOW - DAY, ...more };
   const news = reportedBy((context) => seeServiceAfterError(context, { sid: 'ct:103', ...row } as never, service as never));
   expect(courseAfter(news)).toBe(course);
-  for (const end of news) expect(end).toMatchObject({ incident: 'ha/ct:103', startedAt: NOW - DAY, endedAt: NOW });
+  for (const end of news) expect(end).toMatchObject({ kind: 'service-error', severity: 'critical', incident: 'ha/ct:103', startedAt: NOW - DAY, endedAt: NOW, facts: { needsManual: expect.anything() } });
 });
 
 test.each<[string, object, string | undefined, Course, RegExp]>([
@@ -52,11 +52,14 @@ test.each<[string, object, string | undefined, Course, RegExp]>([
   ['stays where it is', {}, undefined, 'no longer seen', /stays on ovh1/],
   ['was removed from HA', { missed: 1 }, undefined, 'no longer seen', /removed/],
   ['has moved before anybody was told', { tries: { since: NOW } }, 'ovh2', 'stays open', /^$/],
+  ['has moved at the first try', { tries: undefined }, 'ovh2', 'stays open', /^$/],
 ])('a guest that HA failed to move %s', (_, more, to, course, text) => {
   const service = { node: 'ovh1', target: 'ovh2', tries: { since: NOW - 300, told: true }, ...more };
   const news = reportedBy((context) => endFailedMoves(context, 'ct:103', service as never, to));
   expect([courseAfter(news), news[0]?.text ?? '']).toEqual([course, expect.stringMatching(text)]);
   expect(Object.keys(service)).not.toContain('tries');
+  const end = { kind: 'ha-move-failing', severity: 'warning', incident: 'ha/ct:103/move', from: 'ovh1', to };
+  for (const one of news) expect(one).toMatchObject(end);
 });
 
 test.each<[string, object, Course]>([
@@ -70,6 +73,7 @@ test.each<[string, object, Course]>([
 ])('the cleanup after a failover %s', (_, aftermath, course) => {
   const news = reportedBy((context) => endFailoverCleanup(context, 'ovh2', aftermath as never));
   expect([courseAfter(news), news[0]?.offers, aftermath]).toEqual([course, undefined, {}]);
+  for (const { text } of news) expect(text).toMatch(course === 'resolved' ? /nothing is left/ : /failed again/);
 });
 
 test.each([
@@ -121,12 +125,48 @@ describe('a node is back', () => {
     ['after a failover', {}, undefined, {}],
     ['after a moment', { moved: 0, confirmed: false, said: undefined }, undefined, { instead: ['node-lost'] }],
     ['and a guest is down', {}, failedMove(), { stillDown: [], up: NOW }],
+    ['with changes that only it has', { rescue: [{ job: '103-0' }] }, undefined, { rescue: [{ job: '103-0' }] }],
   ])('%s, and these facts go with it', (_, more, service, facts) => {
     const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
     const services = service ? { 'ct:103': service } : {};
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', { open: outage, cutSilent: true } as never, outage as never), { services });
     expect(news).toMatchObject([{ incident: 'node/ovh2', node: 'ovh2', at: NOW, startedAt: NOW - 600 }]);
     expect({ ...news[0]?.facts, followed: undefined }).toEqual(facts);
+  });
+
+  const cutOff = { cutSince: NOW - 600, answeredAt: NOW };
+  // biome-ignore format: this is a table
+  test.each<[string, object, object, RegExp, [] | undefined]>([
+    ['from a failover', {}, cutOff, /is back, after 10 min$/, undefined],
+    ['and that was found late', { isFoundLate: true }, {}, /is back, after at most 10 min$/, undefined],
+    ['after a moment', { moved: 0, confirmed: false }, {}, /answers again/, undefined],
+    ['and had only lost its quorum', { moved: 0 }, cutOff, /ran all the time/, []],
+    ['and had fallen silent without quorum', { moved: 0 }, { ...cutOff, cutSilent: true }, /is back/, undefined],
+    ['and was never cut off', { moved: 0 }, {}, /is back/, undefined],
+  ])('%s, which its words say', (_, more, node, text, stillDown) => {
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
+    const news = reportedBy((context) => reportNodeBack(context, 'ovh2', { ...node } as never, outage as never));
+    expect(news).toMatchObject([{ text: expect.stringMatching(text), facts: { stillDown } }]);
+  });
+
+  test.each([
+    [{}, ['node-lost opens', 'node-back goes-on']],
+    [{ said: 'x' }, ['node-back goes-on']],
+  ])('and its outage is posted first unless it was: %j', (more, said) => {
+    const lists = { guests: [], stillDown: [], movedStopped: [], rescue: [] };
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, ...lists, ...more };
+    const news = reportedBy((context) => reportNodeBack(context, 'ovh2', {} as never, outage as never, true), {
+      nodes: {},
+      jobs: {},
+    });
+    expect(news.map(({ kind, phase }) => `${kind} ${phase}`)).toEqual(said);
+  });
+
+  test('but since an unknown time, which is a fault of the program', () => {
+    const unsolved = {} as never;
+    expect(() => reportedBy((context) => reportNodeBack(context, 'ovh2', { unsolved } as never, unsolved))).toThrow(
+      /since when/,
+    );
   });
 
   test('and its last guest runs only later, so the alert ends with the time of its return', () => {
@@ -146,7 +186,9 @@ test.each<[(string | undefined)[], Course]>([
 ])('two guests that stayed down after an outage are %j', (states, course) => {
   const guests = Object.fromEntries(states.flatMap((status, vmid) => (status ? [[vmid, { vmid, status }]] : [])));
   const memory = { ran: {}, stillDown: { outage: [{ vmid: 0 }, { vmid: 1 }] } };
-  expect(courseAfter(restartedGuestsDetector.passTime?.(memory, NOW, worldWith({ guests })))).toBe(course);
+  const news = restartedGuestsDetector.passTime?.(memory, NOW, worldWith({ guests }));
+  expect(courseAfter(news)).toBe(course);
+  for (const end of news ?? []) expect(end).toMatchObject({ kind: 'guest-up', incident: 'outage' });
   expect('outage' in memory.stillDown).toBe(course === 'stays open');
 });
 
@@ -169,6 +211,14 @@ describe('after a mail', () => {
     const passTime = () => notificationsDetector.passTime?.(memory, NOW, worldWith(world));
     expect([courseAfter(passTime()), passTime()]).toEqual([course, []]);
   });
+
+  test('each end is that of its node or its disk', () => {
+    const memory = { ...structuredClone(notificationsDetector.initialMemory), ...fenced(600), ...disk(2 * DAY) };
+    expect(notificationsDetector.passTime?.(memory, NOW, worldWith(online))).toMatchObject([
+      { kind: 'node-back', incident: 'node/ovh2', node: 'ovh2', startedAt: NOW - 600 },
+      { kind: 'system-mail', incident: 'sda', facts: { disk: 'sda' }, text: expect.stringContaining('does not prove') },
+    ]);
+  });
 });
 
 test.each<[object, Course]>([
@@ -180,6 +230,8 @@ test.each<[object, Course]>([
   const news = endHangingBackupAlert({ node: 'ovh1', start: NOW - DAY, ...task } as never, NOW);
   expect(courseAfter(news)).toBe(course);
   for (const { at } of news) expect(at).toBe('end' in task ? NOW - 5 : NOW);
+  const text = expect.stringMatching(course === 'resolved' ? /ran for (23|24|1 d)/ : /did not end well/);
+  for (const end of news) expect(end).toMatchObject({ kind: 'backup-recent', severity: 'info', text });
 });
 
 test.each<[string[], string[], Course]>([
@@ -206,8 +258,20 @@ test.each<[string, object, Course]>([
     row: { id: '103-0', guest: 103, source: 'ovh1', target: 'ovh2', ...times, ...more },
     open: { at: NOW - 900 },
   };
-  expect(courseAfter(checkReplicationJob(job as never, NOW, worldWith(), 0))).toBe(course);
+  const news = checkReplicationJob(job as never, NOW, worldWith(), 0);
+  expect(courseAfter(news)).toBe(course);
   expect('open' in job).toBe(course === 'stays open');
+  const text = expect.stringMatching(
+    course === 'resolved' ? /last run (1 min|60 s) ago/ : /is (disabled|being removed),/,
+  );
+  const end = { kind: 'replication-recovered', incident: 'replication/103-0', facts: { lastSync: NOW - 60 }, text };
+  for (const one of news) expect(one).toMatchObject(end);
+});
+
+test('a replication that is disabled before it ever ran has no time of a last run', () => {
+  const row = { id: '103-0', target: 'ovh2', last_sync: 0, fail_count: 0, disable: true };
+  const [end] = checkReplicationJob({ row, open: { at: NOW } } as never, NOW, worldWith(), 0);
+  expect(end?.facts).toEqual({ state: 'disabled' });
 });
 
 test.each<[true | undefined, Course]>([
@@ -215,7 +279,8 @@ test.each<[true | undefined, Course]>([
   [true, 'no longer seen'],
 ])('questions had no answer; that one of them was dropped is %s', (isUnproven, course) => {
   const alert = { since: NOW - 900, isUnproven, questions: [{ source: 'api', topic: 'disks', node: 'ovh1' }] };
-  expect(courseAfter([answeredAgainNews('unanswered/ovh1', alert as never, NOW, worldWith())])).toBe(course);
+  const end = answeredAgainNews('unanswered/ovh1', alert as never, NOW, worldWith());
+  expect([courseOf(end), end.kind]).toEqual([course, 'monitored-again']);
 });
 
 describe('a ZFS pool', () => {
@@ -244,6 +309,12 @@ describe('a ZFS pool', () => {
     const [news] = updateDamageAlert(memory as never, POOL, errors, NOW);
     expect(news?.phase === 'ends' ? courseOf(news) : news?.phase).toBe(outcome);
     if (before !== undefined) expect(POOL in memory.damaged).toBe(news?.phase !== 'ends');
+    if (!news) return;
+    const counted = typeof errors === 'number' && { dataErrors: errors };
+    const facts = news.phase === 'ends' ? { pool: 'tank' } : { pool: 'tank', isDamaged: true, ...counted };
+    expect([news.incident, news.node, news.facts]).toEqual(['zfs/ovh1/tank/data', 'ovh1', facts]);
+    if (news.phase === 'ends') expect([news.kind, news.severity]).toEqual(['zfs-ok', 'info']);
+    else expect(news.text).toContain('tank');
   });
 
   test.each([
@@ -261,6 +332,7 @@ describe('the Ceph alert of an earlier release', () => {
   // biome-ignore format: this is a table
   test.each<[string, object[], true | undefined, Course, object]>([
     ['Ceph is healthy', [ceph([])], undefined, 'resolved', {}],
+    ['Ceph is healthy, and nothing is unknown', [ceph([], { unknown: [] })], undefined, 'resolved', {}],
     ['Ceph does not answer', [ceph([], { unknown: ['silent'] })], undefined, 'stays open', { told: 'x' }],
     ['only other things are healthy', [ceph([], { part: 'external' }), ceph([], { system: 'vpn' })], undefined, 'stays open', { told: 'x' }],
     ['it is taken over under its key', [ceph(['ceph'], { unknown: ['silent'] })], undefined, 'stays open', {}],
@@ -271,5 +343,6 @@ describe('the Ceph alert of an earlier release', () => {
     const memory = { told: 'x', waits };
     const news = earlierCephIncidentDetector.readAnswer(memory, { at: NOW } as never, worldWith({ systems }));
     expect([courseAfter(news), memory]).toEqual([course, remembered]);
+    for (const end of news) expect(end).toMatchObject({ kind: 'ceph-ok', incident: 'ceph' });
   });
 });

@@ -50,7 +50,8 @@ describe('201 and 202 run twice, on ovh1 and ovh2', () => {
   });
 
   test('an end without proof names only the guest that still runs', () => {
-    const { guests } = cards(opened().lists([onOvh2]), 'ovh2', 201).last('twice/ovh2');
+    const { guests, text } = cards(opened().lists([onOvh2]), 'ovh2', 201).last('twice/ovh2');
+    expect(text).toContain('still runs on ovh2');
     expect(guests).toMatchObject([{ vmid: 201 }]);
   });
 
@@ -61,6 +62,7 @@ describe('201 and 202 run twice, on ovh1 and ovh2', () => {
   ])('their end advises on a replication that %s', (_, jobs, advice) => {
     const end = cards(opened().sees('/cluster/replication', jobs), 'ovh2').last('twice/ovh2');
     expect(end.advice && { id: end.advice.id, needs: end.advice.needs }).toEqual(advice);
+    expect(end.lines ?? []).toEqual([]);
   });
 });
 
@@ -110,6 +112,17 @@ describe('a VM is halted', () => {
     expect(cluster.course('guest/201/halted')).toBe(course);
     expect(cluster.last('guest/201/halted').guest?.vmid).toBe(201);
   });
+
+  test('its end has no duration, and says whether it runs', () => {
+    const endAfter = (rows: object[]) =>
+      new Watched()
+        .lists([{ status: 'io-error' }], 2)
+        .lists(rows, 2)
+        .last('guest/201/halted');
+    expect(endAfter([{}]).text).toMatch(/runs again on ovh1/);
+    expect(endAfter([{ status: 'stopped' }]).text).toMatch(/is stopped now/);
+    expect(endAfter([]).startedAt).toBeUndefined();
+  });
 });
 
 describe('a lock was left behind', () => {
@@ -155,6 +168,26 @@ describe('a backup has left a guest frozen', () => {
     expect(201 in frozen).toBe(news?.phase !== 'ends');
   });
 
+  test.each<[FrozenGuests, string | undefined, string, string]>([
+    [{}, undefined, 'opens', 'erp'],
+    [{ 201: NOW - DAY }, 'shop', 'goes-on', 'shop'],
+  ])('with %j frozen before, the alert names it and says how to thaw it', (frozen, name, phase, shown) => {
+    const backups = [{ vmid: 201, name, type: 'qemu', result: 'ok', notThawed: 'got timeout' } as Backup];
+    const guests = { 201: { vmid: 201, name: 'erp', node: 'ovh1', status: 'running', tags: [] } };
+    const news = checkFrozenGuests(frozen, backups, { node: 'ovh1', at: undefined }, { guests });
+    const alert = { kind: 'guest-locked', severity: 'critical', phase, incident: 'guest/201/frozen', node: 'ovh1' };
+    expect(news).toMatchObject([
+      { ...alert, guest: { vmid: 201, name: shown }, advice: { id: 'thaw', needs: ['ovh1'] } },
+    ]);
+    expect([frozen, news[0]?.text]).toEqual([{ 201: true }, expect.stringContaining('Got timeout')]);
+  });
+
+  test('a good backup of another guest says nothing, and one without a freeze says why it proves nothing', () => {
+    const backups = [202, 201].map((vmid) => ({ vmid, result: 'ok' }) as Backup);
+    const news = checkFrozenGuests({ 201: NOW }, backups, { node: 'ovh1', at: NOW }, { guests: {} });
+    expect(news).toMatchObject([{ incident: 'guest/201/frozen', text: expect.stringContaining('did not freeze') }]);
+  });
+
   test.each([
     ['running', []],
     ['unknown', []],
@@ -165,6 +198,7 @@ describe('a backup has left a guest frozen', () => {
     const guests: DetectorWorld['guests'] = status ? { 201: { vmid: 201, node: 'ovh1', status, tags: [] } } : {};
     const news = endAlertsOfStoppedFrozenGuests(frozen, NOW, { guests });
     expect(news.map(courseOf)).toEqual(courses);
+    for (const { incident } of news) expect(incident).toBe('guest/201/frozen');
     expect(news.map(({ guest }) => guest?.vmid)).toEqual(201 in frozen ? [] : [201]);
   });
 });
@@ -184,6 +218,21 @@ describe('201 and 202 have no backup job', () => {
 
   test.each<Case>([
     ['both join one', (c) => jobs(c, nightly('100,201,202')), 'resolved'],
+    [
+      'both join one, and a new guest has none',
+      (c) => jobs(c.lists([...both, { vmid: 203 }]), nightly('100,201,202'), 203),
+      'resolved',
+    ],
+    [
+      'they join one of two',
+      (c) => jobs(c, nightly('100')).sees('/cluster/backup', [{ ...nightly('100'), id: 'weekly' }, nightly('201,202')]),
+      'resolved',
+    ],
+    [
+      'both lists of the same second agree',
+      (c) => c.lists(both).sees('/cluster/backup-info/not-backed-up', []),
+      'resolved',
+    ],
     ['one joins', (c) => jobs(c, nightly('100,201'), 202).lists(both), 'stays open'],
     ['they join a disabled job', (c) => jobs(c, nightly('100,201,202', 0)).lists(both), 'stays open'],
     ['one joins, and the other is no longer called uncovered', (c) => jobs(c, nightly('100,201')), 'stays open'],
@@ -198,6 +247,7 @@ describe('201 and 202 have no backup job', () => {
     const cluster = jobs(new Watched().lists(both), nightly('100'), 201, 202).waits(60);
     happens(cluster);
     expect(cluster.waits(60).course('backup-coverage')).toBe(course);
+    if (course === 'no longer seen') expect(cluster.last('backup-coverage').text).toMatch(/^202.*Removed/s);
   });
 });
 
@@ -225,5 +275,7 @@ describe('the backups of 201 and 202 are too old', () => {
     archives(cluster).waits(60);
     happens(cluster);
     expect(cluster.waits(60).course('backup-age')).toBe(course);
+    if (course !== 'stays open') expect(cluster.last('backup-age').kind).toBe('backup-recent');
+    if (course === 'no longer seen') expect(cluster.last('backup-age').text).toMatch(/of 202.*no new backup/s);
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { guestPart } from '../../../src/core/text/parts.ts';
 import { DAY } from '../../../src/core/time-units.ts';
 import { DEFAULT_MONITORING_LIMITS } from '../../../src/monitoring/detectors/index.ts';
 import { isKubernetesHealthy, unprovenKubernetesEnds } from '../../../src/monitoring/systems/kubernetes/alert-ends.ts';
@@ -37,6 +38,13 @@ describe('Kubernetes', () => {
     ['snapshot', 'the newest is two days old', { snapshots: read({ newest: NOW - 2 * DAY }) }, /no longer monitored/],
     ['snapshot', 'there is none', { snapshots: read({}) }, /no longer monitored/],
     ['snapshot', 'they are not read', {}, /no longer monitored/],
+    ['snapshot', 'they have not answered', { snapshots: {} }, /no longer monitored/],
+    ['unread', 'pods have not answered', { pods: {} }, /still cannot be read/],
+    ['api', 'it was never asked', {}, undefined],
+    ['node/k1', 'nodes have not answered', { nodes: {} }, /k1 was removed/],
+    ['node/k1', 'nodes were never read', {}, /k1 was removed/],
+    ['volumes/k1', 'they have not answered', { volumes: {} }, undefined],
+    ['pods/shop/web', 'pods have not answered', { pods: {} }, /none is ready/],
     ['node/k1', 'it is ready', nodes('True'), true],
     ['node/k1', 'it is not ready', nodes('Unknown'), /k1 was cordoned/],
     ['node/k3', 'it is not listed', nodes('True'), /k3 was removed/],
@@ -139,6 +147,15 @@ describe('the web sites a and b', () => {
     ['certificate/a', 'one still ends soon', [site('a', lasts(80)), site('b', lasts(1))], undefined],
     ['certificate/a', 'one serves none', [site('a', lasts(80)), site('b')], undefined],
   ])('%s: %s', (name, _, sites, end) => expect(endOf(`web/${name}`, sites)).toBe(end));
+
+  test('an end names the proxy only where that is switched off, and a site is too', () => {
+    const guest = { vmid: 105 };
+    const sites = [site('a', failing(), { sort: 'away', says: 'x' }), site('b', failing(), off)];
+    expect(endOf('web/site/a', sites, { guest, excuse: off })).toEqual([guestPart(guest, off.says)]);
+    expect(endOf('web/site/a', sites, { guest, excuse: { sort: 'away' } })).toBe(off.says);
+    expect(endOf('web/site/a', sites, { guest })).toBe(off.says);
+    expect(endOf('web/site/a', [site('a', failing())], { guest, excuse: off })).toBeUndefined();
+  });
 
   describe.each(['web/proxy', 'web/nginx-config'])('%s', (key) => {
     test.each<[string, object | undefined, true | string | undefined]>([

@@ -48,6 +48,7 @@ describe('at 2000, a trouble that is known since 1000', () => {
     ['has used up that excuse', { after: 300, excusedFor: 1000 }, { since: 1000 }, true],
     ['is too urgent for an excuse', { after: 299, excusedFor: 5000 }, { since: 1000 }, true],
     ['is excused while its node starts', { after: 300 }, { since: 1000, excusedUntil: 2001 }, false],
+    ['is no longer excused once its node has started', { after: 300 }, { since: 1000, excusedUntil: 2000 }, true],
   ])('%s', (_, timing, bond, isPosted) => {
     const news = track({ bond }, 2000, { troubles: [trouble(timing)] });
     expect(news).toMatchObject(
@@ -145,6 +146,22 @@ describe('the trouble of a system is no longer found', () => {
     expect(news).toMatchObject([
       { text, kind: kinds.ok, node: 'ovh1', facts: { system: 'network', subject: 'bond0' } },
     ]);
+  });
+
+  test('its report leaves out ignored advice, and what only the alerts need', () => {
+    const advice = ['network/ovh1', 'network/ovh2'].map((about) => ({ key: about, says: 'x', next: 'y' }));
+    const reportOf = (assessment: SystemAssessment) => {
+      const detector = detectorForSystem({
+        ...{ system: 'network', title: 'Network', kinds, initialMemory: {} },
+        ...{ queries: () => [], readsEndpoint: () => false, record() {}, assess: () => assessment },
+      });
+      const memory = structuredClone(detector.initialMemory);
+      detector.passTime(memory, 0, ignoring('network/ovh1'));
+      return memory.report;
+    };
+    const report = { system: 'network', title: 'Network', troubles: [] };
+    expect(reportOf(assessed({ advice, ended: {} }))).toEqual({ ...report, advice: [advice[1]] });
+    expect(reportOf(healthy)).toEqual({ ...report, advice: [] });
   });
 
   test('a key of which nothing is said is not healthy', () => {
