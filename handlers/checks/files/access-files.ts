@@ -99,5 +99,5 @@ const resolveLink = (link: string, target: string): string => posix.resolve(posi
 /** The pattern matches the path and all below it. In sshd's settings `%h` is a home and `%u` an account. */
 function pathPattern(path: string): RegExp {
   const escaped = path.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-  return new RegExp(`^${escaped.replace(/^%h/, '.*').replaceAll(/%[uU]/g, '[^/]+')}(?:/|$)`);
+  return new RegExp(`^${escaped.replaceAll('%h', '.*').replaceAll(/%[uU]/g, '[^/]+')}(?:/|$)`);
 }
