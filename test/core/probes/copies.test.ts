@@ -41,6 +41,8 @@ table([
   ['is absent after a failure, whoever holds the lock',
     made, byTask('absent', FAILED), task('vzdump', FAILED), backupLock],
   ['is partial where a kill has left the lock', made, byTask('partial'), task('vzdump', KILLED), backupLock],
+  ['is absent where the guest is gone after a kill', made, byTask('absent'), task('vzdump', KILLED), gone(103)],
+  ['is absent under another lock after a kill', made, byTask('absent'), task('vzdump', KILLED), config(103, { lock: 'disk' })],
   ['is absent where it has left none', made, byTask('absent'), task('vzdump', KILLED)],
   ['does not take an unread storage for an empty one', made, UNANSWERED, apiFails(CONTENT)],
   ['names a backup that holds the disks', holding('rootfs'), is('done', '', { result: VOLID }), ours, archived],
@@ -101,6 +103,7 @@ table([
 
 // biome-ignore format: this is a table
 table([
+  ['needs no list of guests for a job without a pool', takes(true, 103), is('already'), apiFails('/cluster/resources')],
   ['is so with all guests', takes(true, 103, 117), is('already')],
   ['is partial with some', takes(true, 103, 110), is('partial', /takes 103$/)],
   ['is absent with none', takes(true, 110), is('absent', 'none')],
@@ -201,6 +204,9 @@ table([
   ['is done under the lock of a later snapshot', taken, byTask('done'), task('vzsnapshot', OK), v1(), lock('snapshot')],
   ['is unknown under that lock without a task', taken, is('unknown', 'under the lock'), v1(), lock('snapshot')],
   ['is partial under it after a kill', taken, byTask('partial'), task('vzsnapshot', KILLED), v1(), lock('snapshot')],
+  ['is unknown under it after a failure', taken, byTask('unknown'), task('vzsnapshot', FAILED), v1(), lock('snapshot')],
+  ['is done under another lock', taken, is('done'), v1(), lock('backup')],
+  ['is absent without snapshot and task', taken, is('absent')],
   ['is unknown while it is half made',
     taken, byTask('unknown', 'half made (prepare)'), task('vzsnapshot', OK), v1({ snapstate: 'prepare' })],
   ['is absent after a failure', taken, byTask('absent'), task('vzsnapshot', FAILED)],
@@ -218,6 +224,7 @@ table([
   ['is done without it', dropped, is('done')],
   ['is absent while it is there', dropped, is('absent'), v1()],
   ['takes one from a second later for another', dropped, is('already'), v1({ snaptime: 101 })],
+  ['is absent under another lock', dropped, is('absent'), v1({ snapstate: 'prepare' }), lock('backup')],
   ['knows ours by its mark', undone, is('absent'), v1()],
   ['takes one without that for another', undone, is('already'), v1({ description: '' })],
   ['is partial where our task has half deleted it',
@@ -240,6 +247,7 @@ table([
     rolledBack, byTask('partial'), task('qmrollback', FAILED), config(200, { lock: 'rollback' })],
   ['is absent where the lock of a backup made it fail',
     rolledBack, byTask('absent'), task('qmrollback', FAILED), config(200, { lock: 'backup' })],
+  ['is absent where the guest is gone after a failure', rolledBack, byTask('absent'), task('qmrollback', FAILED), gone(200)],
   ['does not count the task of a person', rolledBack, is('absent'), task('qmrollback', OK, { who: 'root@pam' })],
   ['counts a task from five seconds before the step',
     rolledBack, byTask('done'), task('qmrollback', OK, { secondsAgo: 65 })],

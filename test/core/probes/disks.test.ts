@@ -27,6 +27,8 @@ table([
   ['is partial where only its size is written down',
     added, is('partial', 'qm set 200 --revert scsi1'), scsi1({ next: 'local-zfs:10.5,backup=1' })],
   ['does not take a disk of another storage for ours', added, is('already', OTHER), scsi1({ now: OTHER, next: DISK })],
+  ['does not take the number in the name of a file for a size',
+    added, is('done'), scsi1({ now: 'local-zfs:200/vm-200-disk-1.qcow2' })],
   ['is unknown without the guest', added, is('unknown'), gone(200)],
   ['follows a guest that has moved', added, is('done'), guest(200, { node: 'ovh2' }), scsi1({ now: DISK })],
   ['does not answer for a node that is off', added, UNANSWERED, off('ovh3')],
@@ -44,6 +46,7 @@ table([
     attached, is('done', '', pending), scsi1({ next: DISK })],
   ['is partial where it waits to replace another',
     attached, is('partial', '--revert scsi1'), scsi1({ now: OTHER, next: DISK })],
+  ['is unknown without the guest', attached, is('unknown'), gone(200)],
   ['waits for its task', attached, byTask('running'), task('qmconfig', RUNS)],
 ]);
 
@@ -55,6 +58,9 @@ table([
   ['is absent while the volume is there, under any key', removed, is('absent', 'as scsi1'), scsi1({ now: DISK })],
   ['is partial while its deletion is pending',
     removed, is('partial', '--revert unused0'), scsi1({ now: DISK, next: null }, 'unused0')],
+  ['is done where only a pending line names the volume', removed, is('done'), scsi1({ next: DISK })],
+  ['is absent where another line is to take its place', removed, is('absent'), scsi1({ now: DISK, next: OTHER })],
+  ['waits for its task', removed, byTask('running'), task('qmconfig', RUNS)],
   ['does not take a guest that is gone for a deleted disk', removed, is('unknown'), gone(200)],
 ]);
 
@@ -72,6 +78,7 @@ table([
   ['is partial after a kill', moved, byTask('partial', 'pvesm list tank'), task('qmmove', KILLED), old],
   ['is partial under the lock of our task', moved, byTask('partial', 'qm unlock 200'), task('qmmove', KILLED), locked],
   ['is unknown under a lock of nobody known', moved, is('unknown'), locked],
+  ['is absent under another lock', moved, is('absent'), config(200, { scsi1: DISK, lock: 'backup' })],
   ['is unknown without the key', moved, is('unknown')],
   ['is unknown without the guest', moved, is('unknown'), gone(200)],
 ]);
@@ -103,6 +110,7 @@ const sized = (size: string) => config(200, { scsi0: `${OTHER},size=10G`, scsi1:
 table([
   ['is done at the size', grownNew, is('done', DISK), sized('10G')],
   ['is absent below it', grownNew, byTask('absent', FAILED), task('resize', FAILED, VM), sized('10239M')],
+  ['is absent without a size', grownNew, is('absent', 'no known size'), config(200, { scsi1: DISK })],
   ['is absent above it', grownNew, is('absent'), sized('10241M')],
   ['is absent without the guest', grownNew, is('absent', 'no scsi1'), gone(200)],
   ['waits for its task', grownNew, byTask('running'), task('resize', RUNS, VM)],
