@@ -32,6 +32,7 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
     attempt(() => everything.storages(guest.node)),
   ]);
   const disks = await disksAtStake(guest, context);
+  if (!disks) return [usersUnknown(guest, 'the storages do not list them')];
   if (disks.length === 0) return [];
   const localStorages = (answerOf(storages) ?? []).filter(({ shared }) => !shared);
   const isLocal = disks.every((volid) => localStorages.some(({ id }) => volid.startsWith(`${id}:`)));
@@ -54,16 +55,27 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
   }
   const [firstUnread] = unread;
   if (!firstUnread) return [];
-  const says = `Whether another guest uses its disks is unknown: the configuration of ${label(firstUnread.guest)} cannot be read.`;
-  return [{ code: 'disk-users-unknown', vmid: guest.vmid, says }];
+  return [usersUnknown(guest, `the configuration of ${label(firstUnread.guest)} cannot be read`)];
 }
 
-/** A create that was cut off leaves a configuration without disks, and then all that has its number goes with it. */
-async function disksAtStake(guest: GuestDetail, { changes, everything }: CheckContext): Promise<readonly string[]> {
+const usersUnknown = ({ vmid }: GuestDetail, why: string): PlanRisk => ({
+  code: 'disk-users-unknown',
+  vmid,
+  says: `Whether another guest uses its disks is unknown: ${why}.`,
+});
+
+/**
+ * A create that was cut off leaves a configuration without disks, and then all that has its number goes with it.
+ * Resolves undefined if these cannot be listed.
+ */
+async function disksAtStake(
+  guest: GuestDetail,
+  { changes, everything }: CheckContext,
+): Promise<readonly string[] | undefined> {
   const single = changes
     .filter((change) => change.kind === 'attach-disk' || change.kind === 'remove-disk')
     .filter(({ vmid }) => vmid === guest.vmid);
   if (single.length > 0) return single.map(({ volid }) => volid);
   if (guest.volumes.length > 0) return volumesDeletedWithGuest(guest).map(({ volid }) => volid);
-  return answerOf(await attempt(() => everything.disksOf(guest))) ?? [];
+  return answerOf(await attempt(() => everything.disksOf(guest)));
 }

@@ -77,6 +77,8 @@ table(disksOfOthersCheck, [
     destroy({ vmid: 190 }), NOTHING, borrower(), off('ovh2', 'ovh3')],
   ['looks at all disks with its number where it has none itself',
     destroy(), IN_USE, guest(103, { volumes: [] }), world({ strays: { 103: [ROOT_DISK] } }), borrower()],
+  ['says that the disks with its number cannot be listed',
+    destroy(), [risk('disk-users-unknown', 103, 'do not list them')], guest(103, { volumes: [] }), unanswered('disksOf')],
   ['says that a guest in reach cannot be read',
     destroy(), [risk('disk-users-unknown', 103, 'CT 110')], unanswered('guestDetail', 110)],
   // CT 110 is the first guest in reach.
