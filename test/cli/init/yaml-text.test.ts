@@ -124,7 +124,9 @@ test('whatever is set in the example config, all its lines stay in their order',
       expect(path.reduce((inner, name) => inner[name], parse(after))).toEqual(wanted);
       const now = after.split('\n');
       let from = 0;
-      for (const line of example.split('\n')) {
+      // A setting between braces is written into their line.
+      const takesIt = (line: string) => path.some((name) => line.includes(`${name}: {`));
+      for (const line of example.split('\n').filter((line) => !takesIt(line))) {
         from = now.indexOf(line, from) + 1;
         expect(from, line).toBeGreaterThan(0);
       }
