@@ -1,5 +1,5 @@
 # The config of Bascule. Copy it to bascule.yaml; `npm run bascule -- start` reads it.
-# Unknown keys are refused with line and column. Every setting is explained in docs/settings.md.
+# Unknown keys are refused with line and column. Every setting is explained in docs/reference/settings.md.
 # Secrets stay out of this file: ${env:NAME} takes them from the environment, ${file:/path} from a file.
 
 # To start with: monitor only. One chat platform, one cluster, a token that can only read. The bot changes nothing.

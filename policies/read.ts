@@ -111,7 +111,7 @@ function failWithFaults(faults: readonly string[]): never {
   fail('bad-input', {
     what: 'the policies were not loaded',
     why: lines.join('\n'),
-    next: 'correct the named lines; docs/policies.md shows what a policy may say',
+    next: 'correct the named lines; docs/reference/policies.md shows what a policy may say',
   });
 }
 

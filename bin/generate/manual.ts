@@ -65,8 +65,8 @@ export const generatedPages: Readonly<Record<string, () => string>> = {
       'watch-only': `\`\`\`yaml\n${monitoringOnlyConfig()}\`\`\``,
       screen: `\`\`\`\n${read('test/golden/cli/init.txt')}\`\`\``,
     }),
-  'docs/commands.md': () => fillParts('docs/commands.md', { commands: commandsPage() }),
-  'docs/settings.md': () => fillParts('docs/settings.md', { settings: settingsTable() }),
+  'docs/reference/commands.md': () => fillParts('docs/reference/commands.md', { commands: commandsPage() }),
+  'docs/reference/settings.md': () => fillParts('docs/reference/settings.md', { settings: settingsTable() }),
   'docs/operations.md': () => fillParts('docs/operations.md', { schedules: schedulesTable() }),
 };
 

@@ -17,7 +17,7 @@ export function refusedConfigError(
   const maskSecrets = (line: string) => longestFirst.reduce((text, value) => text.replaceAll(value, '[secret]'), line);
   const sorted = problems.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   const why = sorted.map(maskSecrets).join('\n');
-  let next = 'correct the file; docs/settings.md explains every setting';
+  let next = 'correct the file; docs/reference/settings.md explains every setting';
   if (unsetVariables === problems.length)
     next = 'run bascule init, which asks for it, or write it into the .env file beside the config';
   return new Failed(failure('bad-input', { what: 'The config was refused', why, next }));

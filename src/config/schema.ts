@@ -25,7 +25,7 @@ import { viaProxySetting } from './schema-via-proxy.ts';
 
 /**
  * The config is one YAML file, which is read once at the start. This schema is the single source of the defaults, the
- * settings reference (docs/settings.md) and the JSON Schema for editors. Unknown keys are errors.
+ * settings reference (docs/reference/settings.md) and the JSON Schema for editors. Unknown keys are errors.
  */
 
 const pbs = z

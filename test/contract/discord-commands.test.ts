@@ -103,7 +103,7 @@ describe('commands on Discord', () => {
     const surplus = entries.flatMap(({ name, options }) => options.slice(25).map(() => name));
     const advice =
       'Discord takes 25 options, cluster: included, and ct create has used them up. Put the new one into the config or ' +
-      'into another option; or leave one more out in adapters/discord/commands.ts, and say so here and in docs/commands.md';
+      'into another option; or leave one more out in adapters/discord/commands.ts, and say so here and in docs/reference/commands.md';
     expect(surplus.length, `${surplus.join(', ')}: ${advice}`).toBeLessThanOrEqual(expected.length);
     const missing = entries.flatMap((one) => {
       const registered = JSON.stringify(discordCommands([one]));

@@ -10,11 +10,11 @@ import type { PolicyCircumstances } from '../../src/core/policy.ts';
 import { describePolicyNeed } from '../../src/core/policy.ts';
 import { ask, judge, request, robotoff, site, tuesday, votesOf } from '../support/fakes/policy-questions.ts';
 
-const readme = readFileSync(new URL('../../docs/policies.md', import.meta.url), 'utf8');
+const readme = readFileSync(new URL('../../docs/reference/policies.md', import.meta.url), 'utf8');
 const yaml = /```yaml\n([\s\S]*?)```/.exec(readme)![1]!;
 const examples = [...readme.matchAll(/```cedar\n([\s\S]*?)```/g)].map(([, text]) => text!);
 
-describe('docs/policies.md', () => {
+describe('docs/reference/policies.md', () => {
   test('names every built-in action and every circumstance', () => {
     const missing = [...BUILT_IN_ACTIONS.map(({ action }) => action), ...Object.keys(tuesday)].filter(
       (name) => !readme.includes(`\`${name}\``),

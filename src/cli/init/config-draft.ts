@@ -8,7 +8,7 @@ import { settingAt, withSetting } from './yaml-text.ts';
 
 const BYTE_ORDER_MARK = '\uFEFF';
 
-const NEW_CONFIG = `# The config of Bascule. docs/settings.md explains every setting; bascule init adds more.
+const NEW_CONFIG = `# The config of Bascule. docs/reference/settings.md explains every setting; bascule init adds more.
 `;
 
 export interface RevertibleDraft extends ConfigDraft {

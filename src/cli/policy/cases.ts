@@ -219,6 +219,6 @@ function refuse(file: string, why: string): never {
   return fail('bad-input', {
     what: `The tests in ${file} were not run`,
     why,
-    next: 'correct the file; docs/policies.md shows how to write tests',
+    next: 'correct the file; docs/reference/policies.md shows how to write tests',
   });
 }

@@ -51,6 +51,6 @@ function refuseWithoutTests(why: string): never {
   return fail('bad-input', {
     what: 'No test was run',
     why,
-    next: 'write a test as docs/policies.md shows, then: bascule policy test FILE',
+    next: 'write a test as docs/reference/policies.md shows, then: bascule policy test FILE',
   });
 }
