@@ -155,7 +155,7 @@ readonly: true
 #
 # hooks: { host: 0.0.0.0, port: 8765, publicUrl: 'https://bascule.example.org' }
 
-# The bot's own schedules; without a line here each runs as docs/operations.md lists it.
+# The bot's own schedules; without a line here each runs as docs/reference/settings.md lists it.
 #
 # automations:
 #   key-drift: { schedule: '*/15 * * * *', budget: 20 }   # budget: requests a day and cluster

@@ -3,8 +3,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { automations } from '../../handlers/index.ts';
+import { alertKindTables } from './alert-kinds/index.ts';
 import { fiveJobsTable } from './five-jobs.ts';
-import { alertKindsList, failoverCard } from './manual-cards.ts';
 import { commandsPage, goalsTable } from './manual-commands.ts';
 import { settingsTable } from './manual-settings.ts';
 import { markdownTable } from './markdown-table.ts';
@@ -37,6 +37,7 @@ function describeCron(pattern: string): string {
   const [minute = '', hour = '', , , weekday = '*'] = pattern.split(' ');
   const step = /^\*\/(\d+)$/.exec(minute)?.[1];
   if (step) return `every ${step} min`;
+  if (minute === '*') return 'every minute';
   if (hour === '*') return `every hour, at minute ${minute}`;
   return `every ${WEEKDAYS[weekday] ?? 'day'} at ${hour.padStart(2, '0')}:${minute.padStart(2, '0')}`;
 }
@@ -58,16 +59,15 @@ function fillParts(file: string, parts: Readonly<Record<string, string>>): strin
 export const generatedPages: Readonly<Record<string, () => string>> = {
   'README.md': () => fillParts('README.md', { goals: goalsTable() }),
   'docs/five-jobs.md': () => fillParts('docs/five-jobs.md', { sites: fiveJobsTable() }),
-  'docs/alerts.md': () => fillParts('docs/alerts.md', { kinds: alertKindsList() }),
-  'docs/node-failure.md': () => fillParts('docs/node-failure.md', { card: failoverCard() }),
   'docs/getting-started.md': () =>
     fillParts('docs/getting-started.md', {
       'watch-only': `\`\`\`yaml\n${monitoringOnlyConfig()}\`\`\``,
       screen: `\`\`\`\n${read('test/golden/cli/init.txt')}\`\`\``,
     }),
   'docs/reference/commands.md': () => fillParts('docs/reference/commands.md', { commands: commandsPage() }),
-  'docs/reference/settings.md': () => fillParts('docs/reference/settings.md', { settings: settingsTable() }),
-  'docs/operations.md': () => fillParts('docs/operations.md', { schedules: schedulesTable() }),
+  'docs/reference/settings.md': () =>
+    fillParts('docs/reference/settings.md', { settings: settingsTable(), schedules: schedulesTable() }),
+  'docs/reference/alerts.md': () => fillParts('docs/reference/alerts.md', { kinds: alertKindTables() }),
 };
 
 if (import.meta.main) {

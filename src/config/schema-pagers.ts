@@ -61,7 +61,7 @@ const settings = z.strictObject({
   fields: z
     .record(z.string().regex(/^[\w-]{1,40}$/), z.union([secretSetting('What the service wants there.'), z.int()]))
     .default({})
-    .describe('More fields of the JSON, if the service needs them: docs/alerts.md shows which.'),
+    .describe('More fields of the JSON, if the service needs them: docs/reference/alerts.md shows which.'),
   severity: z
     .enum(['notice', 'warning', 'error', 'critical'])
     .optional()

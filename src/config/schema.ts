@@ -236,7 +236,7 @@ export const configSchema = z.strictObject({
       }),
     )
     .default({})
-    .describe('The bot’s own schedules by name (docs/operations.md lists them).'),
+    .describe('The bot’s own schedules by name (docs/reference/settings.md lists them).'),
   readonly: z
     .boolean()
     .default(false)

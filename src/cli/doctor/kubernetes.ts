@@ -6,8 +6,8 @@ import { countOf } from '../../core/text/format.ts';
 import { type DoctorCheck, failedFinding, okFinding } from './check.ts';
 
 const REMEDIES: Readonly<Record<number, string>> = {
-  401: 'make a new token, as docs/systems.md shows',
-  403: 'bind the ClusterRole of docs/systems.md to its account',
+  401: 'make a new token, as docs/reference/alerts.md shows',
+  403: 'bind the ClusterRole of docs/reference/alerts.md to its account',
 };
 const remedyOf = (status: number): string => REMEDIES[status] ?? 'check url: and ca: of systems.kubernetes';
 

@@ -23,7 +23,7 @@ export function assertSystemdRuns(): void {
   fail('bad-input', {
     what: 'The service was not installed',
     why: 'systemd does not run on this machine',
-    next: 'leave out --service, and let Docker or your own supervisor run bascule start: see docs/operations.md',
+    next: 'leave out --service, and let Docker or your own supervisor run bascule start: see docs/docker.md',
   });
 }
 

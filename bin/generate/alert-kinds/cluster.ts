@@ -1,0 +1,200 @@
+// These are the kinds of alerts about what Proxmox itself runs. The figures are the defaults of src/monitoring.
+import { AFTER_A_DAY, type KindDescriptions } from './description.ts';
+
+const NODE_IS_BACK = 'The node is back.';
+const WITH_NODE = 'With the alert of its node.';
+const BACKED_UP = 'A later backup of these guests succeeds.';
+const JOB_SUCCEEDS = 'The job succeeds.';
+
+export const NODES = {
+  'node-lost': [
+    ['A node is unreachable. This is critical after 1 to 3 min.', ['warning', 'critical'], NODE_IS_BACK],
+    ['A node that had been drained is unreachable.', 'error', NODE_IS_BACK],
+  ],
+  'node-reboot': [['A node reboots. After 15 min it counts as unreachable.', ['notice', 'warning'], NODE_IS_BACK]],
+  'node-shutdown': [['A node was shut down.', ['notice', 'warning'], NODE_IS_BACK]],
+  'node-maintenance': [['A node is in maintenance mode.', 'notice', 'Maintenance mode ends.']],
+  'node-fencing-started': [['Proxmox reports by webhook that it is fencing a node.', 'critical', WITH_NODE]],
+  'node-fenced': [['Proxmox reports by webhook that it has fenced a node.', 'critical', WITH_NODE]],
+  'fencing-stalled': [['Fencing takes more than 150 s, so HA starts no guests.', 'critical', WITH_NODE]],
+  'node-back': { reports: 'A node is back after an outage.' },
+  'node-unreachable-brief': { reports: 'A node is back before its outage became critical.' },
+  'node-back-from-maintenance': { reports: 'A node has left maintenance mode.' },
+  'host-trouble': [
+    ['A service of a node has failed for 5 min.', 'warning', 'The service runs.'],
+    ['A clock is over 50 ms off or not synchronised for 10 min (chrony, SSH).', 'warning', 'The clock is right.'],
+    [
+      'CPU is at 90 % or memory at 95 % for 30 min. The ZFS cache and running backups are allowed for.',
+      'warning',
+      'The load is 5 points lower for 10 min.',
+    ],
+    ['Something is not working 5 min after a node has started.', 'warning', 'Everything works again.'],
+    ['A node killed a process for lack of memory (SSH).', ['warning', 'error'], 'After 25 h without a kill.'],
+  ],
+  'host-back': { reports: 'Everything works 5 min after a node has started.' },
+  'host-ok': { reports: 'The end of `host-trouble`.' },
+  'quorum-lost': [['The cluster has no quorum.', 'critical', 'It has quorum.']],
+  'quorum-restored': { reports: 'The end of `quorum-lost`.' },
+  'qdevice-lost': [['The QDevice is not connected in two checks in a row.', 'warning', 'It is connected.']],
+  'qdevice-back': { reports: 'The end of `qdevice-lost`.' },
+  'votes-unexpected': [
+    [
+      'Votes were changed in the Corosync config, or lowered with `pvecm expected`.',
+      'warning',
+      'They are restored. A changed config is accepted after a day.',
+    ],
+  ],
+  'votes-expected': { reports: 'The end of `votes-unexpected`.' },
+  'link-down': [['A Corosync link is down in two checks in a row (SSH).', 'warning', 'The link is up.']],
+  'link-up': { reports: 'The end of `link-down`.' },
+} satisfies KindDescriptions;
+
+export const HA = {
+  'ha-failover': [
+    ['HA started a guest elsewhere. After a planned shutdown this is a warning.', ['warning', 'critical'], WITH_NODE],
+  ],
+  'ha-failover-failed': [['HA could not start a guest of a failed node elsewhere.', 'critical', WITH_NODE]],
+  'recovery-stalled': [['No node can take a guest of a failed node.', 'critical', WITH_NODE]],
+  'failover-cleanup': [
+    [
+      'Replication or failback is still disabled after an outage.',
+      'warning',
+      'The jobs have run again and failback is on.',
+    ],
+  ],
+  'service-error': [['An HA guest is in the state `error`.', 'critical', 'The guest runs.']],
+  'service-relocated-after-start-failure': [['HA moved a guest because it did not start.', 'warning', AFTER_A_DAY]],
+  'ha-move-failing': [
+    ['HA failed to move a guest three times in a row.', 'warning', 'The guest moves, or HA stops trying for 10 min.'],
+  ],
+  'ha-disarmed': [['HA is disarmed.', 'notice', 'HA is armed.']],
+  'ha-armed': { reports: 'The end of `ha-disarmed`.' },
+  'ha-failback': { reports: 'HA moved a guest back to its preferred node.' },
+  'ha-master-changed': { reports: 'Another node became the HA master.' },
+  'planned-migration': { reports: 'An HA guest was migrated on purpose.' },
+} satisfies KindDescriptions;
+
+export const GUESTS = {
+  'guest-down': [
+    ['A guest is down for 90 s, although nobody stopped it.', 'warning', 'The guest runs.'],
+    ['QEMU has halted a VM for 45 s, usually because its storage is full.', 'error', 'The VM runs.'],
+  ],
+  'guest-restarted': [['A guest was down unexpectedly and has started again.', 'warning', AFTER_A_DAY]],
+  'guest-locked': [
+    [
+      'No running task explains a lock for 10 min (1 h for `pct mount` and `pct fstrim`).',
+      'warning',
+      'The lock is gone.',
+    ],
+    [
+      'The task that holds a lock has run for 2 h (12 h to migrate, clone, create or move a disk).',
+      'warning',
+      'The lock is gone.',
+    ],
+    ['A backup froze a guest’s file systems and could not thaw them.', 'critical', 'A later backup thaws them.'],
+  ],
+  'guest-runs-twice': [['A guest runs on two nodes.', 'critical', 'The second copy has stopped.']],
+  'guest-service-failed': [
+    ['A unit in `systems.services` is down or missing for 2 min (SSH).', ['warning', 'error'], 'The unit runs.'],
+    ['It restarts three times in 15 min.', 'error', 'It runs for 15 min.'],
+    ['It has been starting or stopping for 10 min.', 'error', 'The unit runs.'],
+  ],
+  'guest-out-of-memory': [
+    [
+      'A process in a container was killed for lack of memory (SSH).',
+      'warning',
+      'The container gets more memory, or after 25 h without a kill.',
+    ],
+  ],
+  'site-down': [
+    ['A site or port does not answer, or returns 500 or higher, for 2 min.', 'error', 'It answers.'],
+    ['The reverse proxy is down or reaches none of its sites for 2 min (SSH).', 'critical', 'It answers.'],
+    ['nginx has rejected its configuration for 15 min (SSH).', 'warning', 'nginx accepts it.'],
+  ],
+  'certificate-expiring': [
+    [
+      'The certificate of a node or site expires within 14 days (`watch.certificate`). It is critical once expired.',
+      ['warning', 'critical'],
+      'It is renewed.',
+    ],
+  ],
+  'guest-up': { reports: 'A guest runs again, or is no longer locked.' },
+  'guest-service-ok': { reports: 'The end of `guest-service-failed` or `guest-out-of-memory`.' },
+  'site-ok': { reports: 'The end of `site-down`.' },
+  'certificate-ok': { reports: 'The end of `certificate-expiring`.' },
+  'ct-created': { reports: 'A container was created.' },
+} satisfies KindDescriptions;
+
+export const BACKUPS = {
+  'backup-failed': [['A backup job failed for all its guests, or a tape backup failed.', 'error', BACKED_UP]],
+  'backup-partial': [['A backup job failed for some of its guests.', 'error', BACKED_UP]],
+  'backup-aborted': [['A backup was stopped, or its node failed meanwhile.', ['warning', 'error'], BACKED_UP]],
+  'backup-hangs': [['A backup has run for a day, or for 12 h with no output in the last 4.', 'error', 'It ends.']],
+  'backup-too-old': [['A guest’s last backup is older than 26 h (`watch.backupTooOld`).', 'warning', BACKED_UP]],
+  'backup-not-covered': [['A guest is in no backup job. New guests get a day.', 'warning', 'It is in a job.']],
+  'backup-verify-failed': [['A verify job on a Backup Server failed.', 'error', 'The backups verify or are gone.']],
+  'backup-sync-failed': [['A sync job on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],
+  'datastore-gc-failed': [['Garbage collection on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],
+  'datastore-prune-failed': [['A prune job on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],
+  'system-backup-missing': [
+    ['Something [other than a guest](#other-backups) has no recent backup.', 'notice', 'It has one.'],
+  ],
+  'backup-succeeded': { reports: 'A backup job succeeded.' },
+  'backup-succeeded-with-warnings': { reports: 'A backup job succeeded with warnings.' },
+  'backup-node-died': { reports: 'Nothing. The name is accepted, but this event is reported as `backup-aborted`.' },
+  'backup-covered': { reports: 'The end of `backup-not-covered`.' },
+  'backup-recent': { reports: 'The end of `backup-too-old` or `backup-hangs`.' },
+  'backup-verify-finished': { reports: 'A verify job succeeded.' },
+  'backup-sync-finished': { reports: 'A sync job succeeded.' },
+  'datastore-gc-finished': { reports: 'Garbage collection succeeded.' },
+  'datastore-prune-finished': { reports: 'A prune job succeeded.' },
+  'system-backup-ok': { reports: 'The end of `system-backup-missing`.' },
+} satisfies KindDescriptions;
+
+export const REPLICATION = {
+  'replication-failed': [
+    ['A job has failed three times, or for 15 min (`watch.replicationFailing`).', 'error', JOB_SUCCEEDS],
+  ],
+  'replication-overdue': [['A job has not started although it is well past due.', 'warning', JOB_SUCCEEDS]],
+  'replication-never-run': [['A job has not run within 2 h, or 1 h after it was due.', 'warning', JOB_SUCCEEDS]],
+  'copy-stale': [
+    [
+      'Snapshots or copies by syncoid are missing for 1.5 times their usual interval plus 90 min (SSH).',
+      'warning',
+      'A new one arrives.',
+    ],
+    ['A machine in `shell.copyHosts` cannot be read while copies are due there.', 'warning', 'It can be read.'],
+  ],
+  'replication-recovered': { reports: 'A job that failed or was late has succeeded.' },
+  'replication-followup-of-failover': { reports: 'A job fails only because one of its nodes is down.' },
+  'replication-direction-switched': { reports: 'A job was reversed, because its guest has moved.' },
+  'replication-job-created': { reports: 'A replication job was created.' },
+  'replication-job-removed': { reports: 'A replication job was removed.' },
+  'copy-ok': { reports: 'The end of `copy-stale`.' },
+} satisfies KindDescriptions;
+
+export const MONITORING = {
+  'cluster-blind': [
+    [
+      'A cluster does not answer for 2 min (`watch.blind`). This is critical after 5 min.',
+      ['error', 'critical'],
+      'It answers.',
+    ],
+    ['The state of HA is no longer being updated.', 'error', 'It is updated.'],
+  ],
+  'not-monitored': [
+    ['`pvestatd` hangs, or guests or tasks cannot be listed, for 5 min.', 'error', 'The check works.'],
+    ['Backups cannot be listed for 1 h.', 'error', 'The check works.'],
+    [
+      'Another check fails three times and for 15 min (1 h for certificates and updates, 6 h for a guest agent).',
+      'warning',
+      'The check works.',
+    ],
+  ],
+  'system-mail': [['A webhook forwards a mail to root, for example from smartd.', ['notice', 'error'], AFTER_A_DAY]],
+  'unparseable-notification': [['A webhook could not be understood.', 'warning', AFTER_A_DAY]],
+  'cluster-seen': { reports: 'The end of `cluster-blind`.' },
+  'monitored-again': { reports: 'The end of `not-monitored`.' },
+  'updates-available': { reports: 'Package updates are available.' },
+  test: { reports: 'A test notification.' },
+} satisfies KindDescriptions;

@@ -1,0 +1,12 @@
+import type { NewsKind } from '../../../src/core/news.ts';
+import type { Severity } from '../../../src/core/severity.ts';
+
+/** One reason for which a kind is reported. Two severities are the lowest and the highest that it can have. */
+export type AlertCase = readonly [when: string, severity: Severity | readonly [Severity, Severity], ends: string];
+
+/** A kind either opens alerts, or reports an event that is no problem of its own, such as the end of an alert. */
+export type KindDescription = readonly AlertCase[] | { readonly reports: string };
+
+export type KindDescriptions = Readonly<Partial<Record<NewsKind, KindDescription>>>;
+
+export const AFTER_A_DAY = 'After a day.';
