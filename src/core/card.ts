@@ -178,12 +178,13 @@ export interface Fact {
   readonly label: string;
   readonly value: string;
   /**
-   * Where it stands on the card of a request that waits. By default it stands above the buttons while there is room.
-   * - `in-summary`: above the buttons, however long the plan is.
-   * - `in-details`: below them, however short it is.
-   * - `among-guests`: as by default, but it is one of a list of guests, and the card counts those that find no room.
+   * Where it stands on the card of a request that waits. By default it stands under Details.
+   * - `in-summary`: above the buttons.
+   * - `among-dangers`: above the buttons, and marked as a danger.
+   * - `in-details`: under Details, after the other facts.
+   * - `among-guests`: as by default. It is one of a list of guests.
    */
-  readonly stands?: 'in-summary' | 'in-details' | 'among-guests';
+  readonly stands?: 'in-summary' | 'among-dangers' | 'in-details' | 'among-guests';
   /** The card of the result repeats it. */
   readonly isInResult?: true;
 }

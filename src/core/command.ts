@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { ByHand, ByHandFacts } from './by-hand.ts';
-import type { Card, CommandOffer } from './card.ts';
+import type { Card, CardText, CommandOffer } from './card.ts';
 import type {
   AlertContext,
   ControlContext,
@@ -9,6 +9,7 @@ import type {
   SuggestionContext,
   SwitchContext,
 } from './command-contexts.ts';
+import type { Danger } from './dangers.ts';
 import type { Guest } from './guests.ts';
 import type { KeptRecords } from './kept-records.ts';
 import type { VisibleLastSeen } from './last-seen.ts';
@@ -190,6 +191,17 @@ export interface AddressHolders {
   readonly unread: number;
 }
 
+/**
+ * A command's own words on the card of its plan. Its `lines` stand between the dangers and the buttons, and its `facts`
+ * go under Details. The bot chooses the tone by the risk.
+ */
+export interface PlanPreview extends Card {
+  /** One short line on what will happen. It stands before the dangers, so it never reassures. */
+  readonly summary?: CardText;
+  /** What can hurt, besides the risks of the plan. These are not part of the fingerprint. */
+  readonly dangers?: readonly Danger[];
+}
+
 /** A card that may offer commands as buttons. A person who presses one is judged as if they had typed the command. */
 export type CardWithOffers = Card & { readonly offers?: readonly CommandOffer[] };
 
@@ -208,10 +220,10 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
   /** Reads the cluster without changing it. If the command cannot be carried out, it throws Failed with the reason. */
   plan(options: ParsedOptions<O>, context: PlanContext<NoInfer<I>>): Promise<PlanBody<I>>;
   /**
-   * The card that people see before they approve. The bot adds the missing approvals and the buttons, and replaces
-   * `{run}` with the id of the request.
+   * What people read before they approve. The bot adds the plan's risks, the missing approvals and the buttons, and
+   * replaces `{run}` with the id of the request.
    */
-  preview(plan: Plan<I>): Card;
+  preview(plan: Plan<I>): PlanPreview;
   /** The card of a run that succeeded. The bot itself makes those of undos, and most of failures. */
   result(plan: Plan<I>, run: RunRecord): CardWithOffers;
   /** The card of a run that failed, where the command knows more than the bot's own card. Undefined leaves it to that. */
