@@ -1,6 +1,6 @@
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 
-/** Connections are refused, accepted and never served, or accepted and broken at once. Only `refuse` frees the port. */
+/** Connections are refused, accepted and never served, or accepted and broken at once. */
 export type PortOutage = 'refuse' | 'hang' | 'reset';
 
 /** A TCP port that can stop answering and come back on the same number. */
@@ -10,6 +10,7 @@ export class SwitchablePort {
   readonly #sockets = new Set<Socket>();
   #tcp: Server | undefined;
   #outage: PortOutage | undefined;
+  #placeholder: Socket | undefined;
   #lastSwitch: Promise<void> = Promise.resolve();
   #port: number;
 
@@ -40,8 +41,12 @@ export class SwitchablePort {
     this.#outage = undefined;
     const tcp = createServer({ noDelay: true }, (socket) => this.#accept(socket));
     this.#tcp = tcp;
+    this.#placeholder?.destroy();
     await new Promise<void>((resolve, reject) => {
-      tcp.once('error', reject);
+      tcp.once('error', (error) => {
+        this.#tcp = undefined;
+        reject(error);
+      });
       tcp.listen(this.#port, this.#host, resolve);
     });
     this.#port = (tcp.address() as AddressInfo).port;
@@ -70,7 +75,20 @@ export class SwitchablePort {
     const tcp = this.#tcp;
     if (how !== 'refuse' || !tcp) return;
     this.#tcp = undefined;
-    await new Promise<void>((resolve) => tcp.close(() => resolve()));
+    const closed = new Promise<void>((resolve) => tcp.close(() => resolve()));
+    this.#holdNumber();
+    await closed;
+  }
+
+  /**
+   * The system would give a free number to the next program that asks for any port. A socket that is connected to
+   * itself keeps the number taken, and all other connections are still refused.
+   */
+  #holdNumber(): void {
+    const [host, port] = [this.#host, this.#port];
+    this.#placeholder = connect({ host, port, localAddress: host, localPort: port }).unref();
+    // Where the system allows no such socket, the number is free until the port comes back.
+    this.#placeholder.on('error', () => undefined);
   }
 
   comeBack(): Promise<void> {
@@ -85,6 +103,7 @@ export class SwitchablePort {
 
   async close(): Promise<void> {
     this.cut();
+    this.#placeholder?.destroy();
     const tcp = this.#tcp;
     this.#tcp = undefined;
     if (tcp) await new Promise<void>((resolve) => tcp.close(() => resolve()));
