@@ -81,7 +81,8 @@ test('no button of the demo’s troubles is refused, with quorum or without', as
   expect(withQuorum.length).toBeGreaterThan(8);
   expect(withQuorum).not.toContain('Retry 117');
   for (const { group, begin } of demoTroubles) if (group === 'Network') begin(world.simulator);
-  await goesOn(360, 120);
+  // The nodes reset within two minutes, and a button that has long been right is checked again within five more.
+  await goesOn(600, 120);
   expect(await pressAllWithoutRefusal()).toContain('Show quorum');
 }, 180_000);
 
