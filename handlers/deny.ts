@@ -6,9 +6,9 @@ import { optional, reasonOption, requestIdOption } from './options/index.ts';
 
 export const deny = defineCommand({
   name: 'deny',
-  summary: 'Say no to a request that waits for approval, and why',
+  summary: 'Deny a pending request, and give a reason',
   examples: ['deny id:2sjvpvxb reason:"an import runs until 15:00"'],
-  options: { id: requestIdOption, reason: optional(reasonOption, 'Why not: whoever asked reads it') },
+  options: { id: requestIdOption, reason: optional(reasonOption, 'Why you deny it; the requester sees this') },
   positional: ['id', 'reason'],
   action: 'deny',
   risk: 'control',

@@ -54,8 +54,8 @@ export const auditShow = defineCommand({
         },
       }),
     ),
-    since: optional(pastTimeOption('since', 'From then on: a date, or an age such as 7d')),
-    until: optional(pastTimeOption('until', 'Before then: a date, or an age such as 1h')),
+    since: optional(pastTimeOption('since', 'Start of the period: a date, or an age such as 7d')),
+    until: optional(pastTimeOption('until', 'End of the period: a date, or an age such as 1h')),
     reads: optional(yesNoOption('reads', 'Also commands that only looked; default: no, unless action: names one')),
     page: optional(
       defineOption({

@@ -40,7 +40,7 @@ const options = {
   volume: optional(unusedDiskOption),
   instead: optional(
     { ...volumeOption, example: 'instead:rootfs' },
-    'The disk whose place it takes: rootfs, mp0, scsi0; default: it becomes a further disk',
+    'The disk that it replaces: rootfs, mp0, scsi0; default: it becomes a further disk',
   ),
   path: optional(mountPointOption),
   backup: optional(diskBackupOption),

@@ -30,7 +30,7 @@ import { waitUntilReady, withWaitForHa } from './return/wait-for-ha.ts';
 
 export const nodeReturn = defineCommand({
   name: 'node return',
-  summary: 'End the maintenance of a node, and bring home the guests that node drain moved away',
+  summary: 'End the maintenance of a node, and move back the guests that node drain moved away',
   examples: ['node return ovh2'],
   options: { node: nodeOption },
   positional: ['node'],

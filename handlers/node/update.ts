@@ -20,7 +20,7 @@ import { planUpdateStage, type UpdateStage } from './update/stage.ts';
 
 export const nodeUpdate = defineCommand({
   name: 'node update',
-  summary: 'Install the waiting packages on nodes, one after the other, and reboot those that need it',
+  summary: 'Install package updates on nodes, one after the other, and reboot those that need it',
   examples: ['node update ovh2', 'node update all', 'node update ovh1,ovh2 reboot:no'],
   options: {
     node: nodesOption,

@@ -37,7 +37,7 @@ export const unusedDiskOption = defineOption({
   read: patternReader(/^[\w/][\w.:/@+-]{0,200}$/, 'the name of a disk'),
 });
 
-export const diskBackupOption = yesNoOption('backup', 'Whether backups of the guest hold it; default: yes');
+export const diskBackupOption = yesNoOption('backup', 'Whether it is included in backups; default: yes');
 
 export const diskReplicateOption = yesNoOption(
   'replicate',

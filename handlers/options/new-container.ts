@@ -38,7 +38,7 @@ export const newVmidOption = defineOption({
 
 /** A person who types the vmid once more is stopped at a mistake before there is a plan. */
 export const confirmOption = defineOption({
-  summary: 'The number again, to be sure; the card asks for it anyway',
+  summary: 'The number again, as confirmation; otherwise the card asks for it',
   example: 'confirm:…',
   read: integerReader('a vmid', 100, 999_999_999),
 });

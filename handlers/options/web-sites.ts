@@ -96,7 +96,7 @@ export const siteGuestOption = defineOption({
 });
 
 export const upstreamAddressOption = defineOption({
-  summary: 'IPv4 address of the web site, if it is in no guest or its guest does not tell it',
+  summary: 'IPv4 address of the web site, if it is not in a guest or cannot be detected',
   example: 'address:10.1.0.50',
   read: readUpstreamAddress,
 });

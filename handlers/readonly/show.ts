@@ -2,7 +2,7 @@ import { defineCommand } from '../../src/core/command.ts';
 
 export const readonlyShow = defineCommand({
   name: 'readonly show',
-  summary: 'Where nothing can be changed now, who turned that on, why and until when',
+  summary: 'Which clusters are in read-only mode, who turned it on, why and until when',
   examples: ['readonly show'],
   options: {},
   action: 'readonly.show',

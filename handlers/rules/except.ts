@@ -10,13 +10,13 @@ import { houseRuleOption } from './exceptions/rule-option.ts';
 
 export const rulesExcept = defineCommand({
   name: 'rules except',
-  summary: 'Let a guest differ from a house rule, with a reason in its notes',
+  summary: 'Exempt a guest from a house rule, with a reason in its notes',
   examples: ['rules except 104 swap reason:"the database needs it"', 'rules except 110 onboot reason:test expires:30d'],
   options: {
     vmid: guestOption,
     rule: houseRuleOption,
-    reason: { ...reasonOption, summary: 'Why it may differ; everybody who sees the guest can read it' },
-    expires: optional(expiresOption, 'How long it may differ; default: with no end'),
+    reason: { ...reasonOption, summary: 'Reason for the exception; everybody who sees the guest can read it' },
+    expires: optional(expiresOption, 'How long the exception lasts; default: with no end'),
   },
   positional: ['vmid', 'rule'],
   action: 'rules.except',

@@ -9,7 +9,7 @@ import { countsAsBackup } from '../guest/backups.ts';
 
 export const backupTests = defineSchedule({
   name: 'backup-tests',
-  summary: 'Restores the backup of another guest each night to prove it; off unless the config names it',
+  summary: 'Tests the backup of a different guest each night; off unless the config names it',
   schedule: '40 4 * * *',
   budget: 3,
   optIn: true,

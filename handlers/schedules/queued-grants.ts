@@ -19,7 +19,7 @@ import { LOGIN_IN_DOUBT } from '../ssh/grants/readiness.ts';
 
 export const queuedGrants = defineSchedule({
   name: GRANT_QUEUE_SCHEDULE,
-  summary: 'Carries out what was approved for guests that did not run, once they do',
+  summary: 'Applies approved changes of SSH access to stopped guests when they start',
   schedule: '*/2 * * * *',
   budget: 100,
   run: (context) => run(context),

@@ -12,7 +12,7 @@ type RestartIntent = { readonly unit: string; readonly guest: string };
 
 export const serviceRestart = defineCommand({
   name: 'service restart',
-  summary: 'Restart a service in a container or VM, if root has listed it',
+  summary: 'Restart a service in a container or VM, if the node allows it',
   examples: ['service restart vmid:103 unit:nginx'],
   options: guestAndUnitOptions('restart'),
   positional: ['vmid', 'unit'],

@@ -10,7 +10,7 @@ const MAX_BUTTONS = 5;
 
 export const systemList = defineCommand({
   name: 'system list',
-  summary: 'What the guests stand on, a line for each: Ceph, SAN, network, VPN, storage, Kubernetes, nodes',
+  summary: 'The state of Ceph, SAN, network, VPN, storage, Kubernetes and the nodes, one line for each',
   examples: ['system list'],
   options: {},
   action: 'system.list',

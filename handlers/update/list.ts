@@ -11,7 +11,7 @@ import { isUpdateOpen, readFreshUpdates } from './packages/read.ts';
 
 export const updateList = defineCommand({
   name: 'update list',
-  summary: 'The packages that wait on each node, and whether a reboot is due',
+  summary: 'Available package updates for each node, and whether a reboot is due',
   examples: ['update list', 'update list ovh2'],
   aliases: ['updates', 'apt update', 'apt-get update', 'apt list …'],
   options: { node: optional(nodeOption, 'Only this node, with each package; default: all nodes') },

@@ -35,7 +35,7 @@ const containerDefaults = z
       .tuple([z.int().min(100), z.int().min(100)])
       .refine(([first, last]) => first <= last, 'must begin with the smaller number')
       .optional()
-      .describe('First and last number for new containers. Without it: the next free one.'),
+      .describe('First and last number for new containers. Default: the next free one.'),
     template: z
       .string()
       .default('debian-13-standard')
@@ -46,7 +46,7 @@ const containerDefaults = z
     memory: quantitySetting('MiB', z.int().min(16)).prefault(1024).describe('Memory, MiB.'),
     swap: quantitySetting('MiB', z.int().min(0)).prefault(256).describe('Swap, MiB.'),
     ...containerNetworkSettings,
-    nameserver: z.string().optional().describe('DNS servers, with spaces between them. Without it: those of the node.'),
+    nameserver: z.string().optional().describe('DNS servers, with spaces between them. Default: those of the node.'),
     searchdomain: z.string().optional().describe('DNS search domain.'),
     unprivileged: z.boolean().default(true).describe('Whether containers are unprivileged.'),
     onboot: z.boolean().default(true).describe('Whether they start when the node boots.'),
@@ -101,10 +101,10 @@ const shell = z
 
 const sshAccess = z
   .strictObject({
-    lease: durationOrNeverSetting('minutes', 'How long SSH access lasts if nobody says otherwise.').prefault('8h'),
+    lease: durationOrNeverSetting('minutes', 'Default duration of SSH access.').prefault('8h'),
     longest: durationOrNeverSetting(
       'months',
-      'The longest time that anybody may ask for. never allows access with no end.',
+      'Maximum duration of SSH access. The value never allows access that does not expire.',
     ).prefault('90d'),
     sudo: z.boolean().default(true).describe('Whether people may ask for sudo. A policy decides who gets it.'),
     jump: z
@@ -113,7 +113,7 @@ const sshAccess = z
         account: account
           .default('bascule-jump')
           .describe('Account for jumps on that node. `bascule setup node` creates it.'),
-        host: z.string().describe('Address of that node for people outside.'),
+        host: z.string().describe('Address at which people reach the jump host.'),
         port,
       })
       .optional()
@@ -133,10 +133,10 @@ const snapshotRule = z
     tags: tagListSchema.default([]).describe('Guests with any of these tags.'),
     keep: z
       .strictObject({
-        hourly: longDurationSetting('How long hourly snapshots are kept. Without it: none are made.').optional(),
-        daily: longDurationSetting('How long daily snapshots are kept. Without it: none are made.').optional(),
-        weekly: longDurationSetting('How long weekly snapshots are kept. Without it: none are made.').optional(),
-        monthly: longDurationSetting('How long monthly snapshots are kept. Without it: none are made.').optional(),
+        hourly: longDurationSetting('How long hourly snapshots are kept. Without it, none are made.').optional(),
+        daily: longDurationSetting('How long daily snapshots are kept. Without it, none are made.').optional(),
+        weekly: longDurationSetting('How long weekly snapshots are kept. Without it, none are made.').optional(),
+        monthly: longDurationSetting('How long monthly snapshots are kept. Without it, none are made.').optional(),
       })
       .describe('Which snapshots are made, and how long they are kept, for example 36h, 5d, 2mo.'),
   })
@@ -158,11 +158,15 @@ const proxy = z
     upstreams: z
       .array(z.cidrv4({ error: 'must be an IPv4 network such as 10.1.0.0/24, or one address with /32' }))
       .default([])
-      .describe('Networks to which a site may lead by a typed address. Never a node’s own. Empty: only guests.'),
+      .describe(
+        'Networks that a site may point to by address. Addresses of nodes are always refused. Empty: only guests.',
+      ),
     addresses: z
       .array(z.union([z.ipv4(), z.ipv6()]))
       .default([])
-      .describe('Public addresses of the proxy. A domain that leads elsewhere is refused. Empty: not checked.'),
+      .describe(
+        'Public addresses of the proxy. A domain that resolves to another address is refused. Empty: not checked.',
+      ),
   })
   .describe('The reverse proxy for web sites. Without it, none can be published.');
 
@@ -183,7 +187,9 @@ const approvals = z
     ),
     escalateTo: mentionIdsSchema
       .default([])
-      .describe('Who is mentioned then. Slack: U…, S… (group) or here. Discord: a user id or role:ID.'),
+      .describe(
+        'Who is mentioned when a request is escalated. Slack: U…, S… (group) or here. Discord: a user id or role:ID.',
+      ),
   })
   .describe('Requests that wait for approval.');
 
@@ -209,13 +215,15 @@ export const alertRule = {
     .describe('Whether critical alerts also mention the admins. `init` switches it on.'),
   quiet: z
     .strictObject({
-      from: timeOfDaySchema.describe('Local time of the cluster.'),
-      to: timeOfDaySchema.describe('Local time of the cluster. If it is earlier than from, it is on the next day.'),
+      from: timeOfDaySchema.describe('Start of the quiet hours, in the time zone of the cluster.'),
+      to: timeOfDaySchema.describe(
+        'End of the quiet hours, in the time zone of the cluster. It may be on the next day.',
+      ),
       days: z
         .array(z.int().min(1).max(7))
         .optional()
-        .describe('Days on which they begin, from 1 (Monday) to 7 (Sunday). Default: every day.'),
-      breakThrough: z.boolean().default(false).describe('Whether critical alerts are posted all the same.'),
+        .describe('Days on which the quiet hours begin, from 1 (Monday) to 7 (Sunday). Default: every day.'),
+      breakThrough: z.boolean().default(false).describe('Whether critical alerts are posted during quiet hours.'),
     })
     .refine(({ from, to }) => from !== to, 'must not begin and end at the same time')
     .optional()
@@ -246,10 +254,10 @@ const monitoringRules = z
     ),
     storageFull: quantitySetting('%', z.int().min(50).max(99))
       .prefault(90)
-      .describe('From this percentage on, a storage counts as full.'),
+      .describe('Usage in percent at which a storage raises an alert.'),
     diskFull: quantitySetting('%', z.int().min(50).max(99))
       .prefault(90)
-      .describe('From this percentage on, the disk of a guest or the root disk of a node counts as full.'),
+      .describe('Usage in percent at which the disk of a guest or the root disk of a node raises an alert.'),
     driveWorn: quantitySetting('%', z.int().min(0).max(90))
       .prefault(10)
       .describe('The bot posts when an SSD has no more than this percentage of its life left.'),
@@ -262,12 +270,12 @@ const monitoringRules = z
     certificate: longDurationSetting('The bot posts this long before a certificate expires.').prefault('14d'),
     replicationFailing: durationSetting('The bot posts when a replication has failed for this long.').prefault('15min'),
     systemsFailing: intervalSetting(
-      'The bot posts when a bond leg, a tunnel, a share or the like has failed for this long. At most 5min.',
+      'The bot posts when a bond member, a tunnel or a share has failed for this long. At most 5min.',
       5 * MINUTE,
     ).prefault('5min'),
     blind: durationSetting('The bot posts when the cluster has not answered for this long.').prefault('2min'),
     blindCritical: durationSetting(
-      'After this long without an answer the alert is critical. Without it: 5min, or watch.blind if that is longer.',
+      'After this long without an answer the alert is critical. Default: 5min, or watch.blind if that is longer.',
     ).optional(),
     hookSecret: secretSetting(
       'Password for webhooks of this cluster, at least 16 characters. Without it, they are refused.',
@@ -309,7 +317,7 @@ export const clusterSchema = z
       .string()
       .optional()
       .describe(
-        'Path of a copy of /etc/pve/pve-root-ca.pem, instead of fingerprints. It stays right when certificates are renewed.',
+        'Path of a copy of /etc/pve/pve-root-ca.pem, instead of fingerprints. It remains valid when certificates are renewed.',
       ),
     viaProxy: viaProxySetting,
     zone: z
@@ -319,7 +327,7 @@ export const clusterSchema = z
       .describe('Time zone of the cluster, for times on cards and in policies.'),
     channels: nameListSchema
       .default([])
-      .describe('Ids of channels in which commands are for this cluster, unless they name another.'),
+      .describe('IDs of the channels in which commands apply to this cluster by default.'),
     readonly: z
       .boolean()
       .default(false)
@@ -328,14 +336,16 @@ export const clusterSchema = z
       .record(z.string(), nameListSchema)
       .default({})
       .describe(
-        'Which nodes are in which place. `quorum` then shows what happens if the link between two places fails.',
+        'The nodes at each location. `quorum` then shows what happens if the link between two locations fails.',
       ),
     alerts: z
       .array(channelSchemaWith(alertRule))
       .default([])
       .describe('Channels for alerts, and which alerts are posted in each.'),
     digest: z
-      .strictObject({ at: timeOfDaySchema.default('08:00').describe('Local time of the cluster.') })
+      .strictObject({
+        at: timeOfDaySchema.default('08:00').describe('Time of the daily report, in the time zone of the cluster.'),
+      })
       .prefault({})
       .describe('The daily report.'),
     approvals: approvals.prefault({}),

@@ -49,7 +49,7 @@ export const containerNetworkSettings = {
   vlan: z
     .preprocess((tag) => (typeof tag === 'string' && /^\s*\d+\s*$/.test(tag) ? Number(tag) : tag), vlanTag)
     .optional()
-    .describe('VLAN tag of eth0. Without it: untagged.'),
+    .describe('VLAN tag of eth0. Default: untagged.'),
   address: addressSetting(4)
     .default('10.1.0.{vmid}/24')
     .describe(
@@ -63,7 +63,7 @@ export const containerNetworkSettings = {
     ),
   address6: addressSetting(6)
     .optional()
-    .describe('IPv6: auto (SLAAC), dhcp, a range, or an address such as fd00:1::{vmid}/64. Without it: none.'),
+    .describe('IPv6: auto (SLAAC), dhcp, a range, or an address such as fd00:1::{vmid}/64. Default: none.'),
   gateway6: gatewaySetting(6).optional().describe('IPv6 gateway of a fixed address6, written like gateway.'),
 };
 

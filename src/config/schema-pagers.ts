@@ -45,7 +45,7 @@ const settings = z.strictObject({
   service: z
     .enum(PAGER_SERVICES)
     .optional()
-    .describe('Which service it is. Without it: ntfy, Gotify or PagerDuty if url and fields show that, else webhook.'),
+    .describe('Which service it is. Default: ntfy, Gotify or PagerDuty if url and fields show that, else webhook.'),
   url: secretSetting('Address of the service, https://…. It may hold a login, as user:password@ or ?token=….').refine(
     (url) => isUnavailable(url) || isHttpsOrLoopback(url),
     'must be an address that begins with https://',

@@ -23,12 +23,17 @@ const wholeNumber = z.int().min(0).max(999_999_999);
 
 const scriptOption = z.strictObject({
   summary: summary.optional().describe('What it means, for forms and help. Default: the values that it takes.'),
-  choices: z.array(argument).min(1).max(25).optional().describe('It takes one of these words.'),
+  choices: z.array(argument).min(1).max(25).optional().describe('The allowed values.'),
   min: wholeNumber.optional().describe('With max: the smallest number. Default: 0.'),
-  max: wholeNumber.optional().describe('It takes a whole number up to this one.'),
-  pattern: z.string().min(1).max(200).optional().describe("It takes text that fits this as a whole: '[a-z0-9.-]+'"),
-  maxLength: z.int().min(1).max(200).optional().describe('With pattern: the most characters. Default: 64.'),
-  default: argument.optional().describe('Its value if nobody gives one. Without it: the option is required.'),
+  max: wholeNumber.optional().describe('The largest allowed whole number.'),
+  pattern: z
+    .string()
+    .min(1)
+    .max(200)
+    .optional()
+    .describe("A regular expression that the whole value must match, such as '[a-z0-9.-]+'"),
+  maxLength: z.int().min(1).max(200).optional().describe('With pattern: the maximum length. Default: 64.'),
+  default: argument.optional().describe('The default value. Without it, the option is required.'),
 });
 
 const vmids = z.array(z.int({ error: 'must be the number of a guest, since nodes know no names' }).min(100)).min(1);
@@ -58,16 +63,18 @@ const script = z
     risk: z
       .enum(['routine', 'disruptive', 'destructive'])
       .default('disruptive')
-      .describe('What it can do at worst. Policies ask for approvals by this.'),
+      .describe('The risk level of the script, which decides the approvals that it needs.'),
     timeout: intervalSetting('After this long it is stopped. At most 55min.', MAX_SCRIPT_SECONDS).prefault('5min'),
     alerts: z
       .array(alertKindSchema)
       .default([])
-      .describe('Kinds of alerts on whose cards it is a button, for example disk-full.'),
+      .describe('Kinds of alerts that offer the script as a button, for example disk-full.'),
     output: z
       .enum(['private', 'card'])
       .default('private')
-      .describe('Who sees what it prints. private: who may read files, with script output. card: the whole channel.'),
+      .describe(
+        'Who sees the output. private: people who may read files, with the command script output. card: the whole channel.',
+      ),
   })
   .describe('One script. It runs as root, and only where root of the node has allowed it too.');
 

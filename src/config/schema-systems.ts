@@ -16,18 +16,18 @@ const kubernetes = z
       .url({ protocol: /^https$/, error: 'must be an address that begins with https://' })
       .refine((url) => !/[@?#]/.test(url), 'must be without a user, a password, ? and #')
       .describe('Address of its API: https://k8s.example:6443'),
-    token: secretSetting('Token of a service account that may only list.').refine(
+    token: secretSetting('Token of a read-only service account.').refine(
       (token) => /^[\x21-\x7e]{16,}$/.test(token),
       'must have at least 16 characters, and no blanks or line breaks',
     ),
-    ca: nonEmptyText.optional().describe('Path of the certificate of its CA. Without it: the CAs of this machine.'),
+    ca: nonEmptyText.optional().describe('Path of the certificate of its CA. Default: the CAs of this machine.'),
     viaProxy: viaProxySetting,
     namespaces: z
       .array(z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'must be lower-case letters, digits and dashes'))
       .min(1)
       .max(50)
       .optional()
-      .describe('Only pods of these namespaces. Without it: all, or the token’s own if it may see no others.'),
+      .describe('Only pods of these namespaces. Default: all, or the token’s own if it may see no others.'),
   })
   .describe('A Kubernetes cluster that the bot monitors. It changes nothing there.');
 
@@ -45,7 +45,7 @@ const backups = z
       )
       .default({})
       .describe(
-        'Where you keep backups that the bot cannot see, in your own words and without secrets: by etc, etc-pve, etcd, store, ceph, ceph/POOL, key or key/STORAGE.',
+        'Notes on where you keep backups that the bot cannot see. Write no secrets. The keys are etc, etc-pve, etcd, store, ceph, ceph/POOL, key or key/STORAGE.',
       ),
     storeGuest: z
       .int()
@@ -72,9 +72,11 @@ const serviceRule = z
 
 const tagSettings = z.strictObject({
   ignore: z.array(z.enum(GUEST_CHECKS)).default([]).describe('What is not checked for guests with this tag.'),
-  diskFull: quantitySetting('%', z.int().min(50).max(99)).optional().describe('Instead of watch.diskFull.'),
+  diskFull: quantitySetting('%', z.int().min(50).max(99))
+    .optional()
+    .describe('Overrides watch.diskFull for guests with this tag.'),
   copyTooOld: longDurationSetting(
-    'How old a copy by syncoid or zfs send may get. Without it: its own rhythm decides.',
+    'Maximum age of a copy made by syncoid or zfs send. Default: derived from how often it is renewed.',
   ).optional(),
 });
 
@@ -101,7 +103,7 @@ const web = z
     ]),
   )
   .refine((addresses) => Object.keys(addresses).length <= 200, 'must not name more than 200 addresses')
-  .describe('Sites and ports that the bot asks itself, by name. Those of house.proxy are found without this.');
+  .describe('Named web sites and ports to monitor. The sites of house.proxy are monitored automatically.');
 
 /** The block `systems:` of a cluster. It holds only what the bot cannot find by itself. */
 export const systemsSchema = z
@@ -110,7 +112,7 @@ export const systemsSchema = z
       .array(nonEmptyText)
       .default([])
       .describe(
-        'What is gone or wanted so: a system such as vpn, or a key that its card names, such as network/ovh1/bond0.',
+        'What raises no alerts: a whole system such as vpn, or the key of one item, such as network/ovh1/bond0.',
       ),
     byTag: z
       .record(z.string().regex(/^[a-z0-9_][a-z0-9_+.-]*$/, 'must be a tag of Proxmox, in lower case'), tagSettings)
@@ -127,7 +129,7 @@ export const systemsSchema = z
       )
       .refine((addresses) => Object.keys(addresses).length <= 16, 'must not name more than 16 addresses')
       .default({})
-      .describe('Addresses that every node must reach by ping, by name: a switch, the SAN, another site.'),
+      .describe('Named addresses that every node must be able to ping, such as a switch or the SAN.'),
     web: web.default({}),
     services: z.array(serviceRule).default([]).describe('Services in containers that must run. No others are checked.'),
     kubernetes: kubernetes.optional(),

@@ -14,7 +14,9 @@ const imageUrl = z
   .refine((url) => !/\.(xz|gz|bz2|zst|zip|tar|ova|iso)$/i.test(url), 'must be a disk image that is not packed');
 
 const image = z.strictObject({
-  url: imageUrl.describe('Address from which the node downloads it. Take one that names a build, and not latest.'),
+  url: imageUrl.describe(
+    'Address from which the node downloads it. Use the address of a specific build, not of latest.',
+  ),
   checksum: z
     .string(CHECKSUM_PROBLEM)
     .overwrite((text) =>
@@ -28,7 +30,7 @@ const image = z.strictObject({
   format: z
     .enum(['qcow2', 'raw', 'vmdk'])
     .optional()
-    .describe('Format of the file. Without it: raw or vmdk if the address ends so, and otherwise qcow2.'),
+    .describe('Format of the file. Default: raw or vmdk if the address ends so, and otherwise qcow2.'),
 });
 
 export const vmDefaultsSchema = z
@@ -38,21 +40,21 @@ export const vmDefaultsSchema = z
       .record(sourceName, vmid)
       .default({})
       .describe('VM templates with a cloud-init drive: the name that people type, and the number.'),
-    image: z
-      .string()
-      .optional()
-      .describe('Image or template that is taken if nobody names one. Without it: the first.'),
+    image: z.string().optional().describe('Image or template to use when the request names none. Default: the first.'),
     keysWithoutEnd: z
       .boolean()
       .default(false)
-      .describe('Allows the owner’s keys in a new VM, where they have no end, although house.ssh.longest sets one.'),
-    importStorage: z.string().default('local').describe('Storage that keeps the images. It needs the content import.'),
+      .describe('Allows adding the owner’s keys to a new VM even though they never expire, despite house.ssh.longest.'),
+    importStorage: z
+      .string()
+      .default('local')
+      .describe('Storage that keeps the images. It must allow the content type import.'),
     range: z
       .tuple([vmid, vmid])
       .refine(([first, last]) => first <= last, 'must begin with the smaller number')
       .optional()
-      .describe('First and last number for new VMs. Without it: house.ct.range.'),
-    storage: z.string().optional().describe('Storage of the disks. Without it: house.ct.storage.'),
+      .describe('First and last number for new VMs. Default: house.ct.range.'),
+    storage: z.string().optional().describe('Storage of the disks. Default: house.ct.storage.'),
     disk: quantitySetting('GiB', z.int().min(1).max(100_000)).prefault(20).describe('Boot disk, GiB.'),
     cores: z.int().min(1).max(512).default(2).describe('CPU cores.'),
     memory: quantitySetting('MiB', z.int().min(64)).prefault(2048).describe('Memory, MiB.'),

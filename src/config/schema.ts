@@ -117,10 +117,14 @@ const anchor = z
     file: z
       .string()
       .optional()
-      .describe('A file that gets a line for each anchor. Best on the disk of another machine.'),
+      .describe(
+        'File that records the latest position of the audit log, so that a shortened log is detected. Keep it on another machine.',
+      ),
     webhook: z
       .strictObject({
-        url: z.url({ protocol: /^https?$/ }).describe('Gets a POST with {"at", "head"}.'),
+        url: z
+          .url({ protocol: /^https?$/ })
+          .describe('Receives the latest position of the audit log, as a POST with {"at", "head"}.'),
         secret: secretSetting('Signs the request: header X-Bascule-Signature, sha256=HMAC of the body.').refine(
           (value) => value.length >= 16,
           'must have at least 16 characters',
@@ -130,7 +134,7 @@ const anchor = z
       .describe('A log collector, or another service that keeps what it gets.'),
     chat: serviceChannelSchema.optional().describe('A channel in which anchors are posted.'),
     every: intervalSetting(
-      'How often anchors are written while there are new records. Also when the bot stops, and in the file after each decision.',
+      'How often the position is written if there are new records. It is also written when the bot stops, and to the file after each decision.',
       WEEK,
     ).prefault('1h'),
   })
@@ -186,9 +190,7 @@ export const configSchema = z.strictObject({
         .default('https://api.github.com')
         .describe('Address of the GitHub API. GitHub Enterprise: https://HOST/api/v3'),
       webUrl: secureUrl.optional().describe('Address that serves LOGIN.keys. Default: the one that belongs to apiUrl.'),
-      token: secretSetting(
-        'Any GitHub token. It needs no rights, but with one GitHub allows more requests.',
-      ).optional(),
+      token: secretSetting('Any GitHub token. It needs no permissions, and raises the rate limit.').optional(),
       ca: z.string().optional().describe('Path of the certificate of a private CA, for GitHub Enterprise.'),
     })
     .prefault({})
@@ -288,12 +290,12 @@ export const configSchema = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'Bots on one PostgreSQL share the clusters among them. Without it, one does everything and the others stand by.',
+      'Whether bots that share a PostgreSQL database divide the clusters among them. Otherwise one works and the others stand by.',
     ),
   keys: z
     .string()
     .default('var/keys')
-    .describe('Folder for the keys of the bot, which it creates. Store their backup apart from that of the data.'),
+    .describe('Folder for the keys of the bot, which it creates. Back it up separately from the store.'),
   audit: z
     .strictObject({ anchor: anchor.prefault({}) })
     .prefault({})

@@ -14,7 +14,7 @@ export function lastLinesForCard(lines: readonly string[]): readonly string[] {
 }
 
 export const pagesBackOption = defineOption({
-  summary: 'How many pages before its end; default: 0',
+  summary: 'How many pages to go back from the end; default: 0',
   example: 'back:1',
   read: integerReader('a number of pages', 0, 99),
 });

@@ -27,7 +27,7 @@ export const VM_CREATE_OPTIONS = {
   hostname: { ...hostnameOption, summary: 'Name of the new VM: letters, digits, hyphens' },
   node: optional(nodeOption, 'Node to create it on; default: the one with most free memory'),
   image: { ...optional(vmImageOption), alsoNamed: 'template' },
-  person: optional(personOption, 'Its owner, whose GitHub keys go in with no end; default: you'),
+  person: optional(personOption, 'Its owner, whose GitHub keys are added permanently; default: you'),
   vmid: optional(newVmidOption, 'Number of the new VM; default: the next free one'),
   storage: optional(storageOption, 'Storage of its disks'),
   disk: optional(rootDiskOption, 'Size of the boot disk in GiB'),
