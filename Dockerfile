@@ -15,6 +15,8 @@ RUN node bin/build.js
 RUN npm ci --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund
 
 FROM node:24-slim
+# `init` and `node update` log in to the nodes with the admin's own root login.
+RUN apt-get update && apt-get install -y --no-install-recommends openssh-client && rm -rf /var/lib/apt/lists/*
 # `container` tells the bot that no other account is there: a volume may then be open to all.
 ENV NODE_ENV=production container=docker BASCULE_CONFIG=/data/bascule.yaml
 WORKDIR /app
@@ -22,6 +24,9 @@ COPY --from=build /build/node_modules ./node_modules
 COPY --from=build /build/dist ./dist
 COPY package.json LICENSE ./
 COPY bin/bascule.cjs ./bin/bascule.cjs
+COPY bin/bascule-image ./bin/bascule-image
+RUN chmod 755 bin/bascule-image
+RUN ln -s /app/bin/bascule-image /usr/local/bin/bascule
 # `docker exec … node src/main.ts doctor` works as in earlier images.
 RUN mkdir src && ln -s ../dist/main.js src/main.ts
 # The root file system may be read-only (docker run --read-only): only /data is written, and it belongs to `node`.
@@ -31,5 +36,5 @@ USER node
 # The store is beside the config, in /data/var, unless the config says otherwise.
 HEALTHCHECK --interval=30s --timeout=5s --start-period=20s --retries=3 \
   CMD ["node", "-e", "fetch('http://127.0.0.1:8080/healthz').then(r => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
-ENTRYPOINT ["node", "bin/bascule.cjs"]
+ENTRYPOINT ["bascule"]
 CMD ["start", "--config", "/data/bascule.yaml", "--health", "8080"]

@@ -6,6 +6,7 @@ const isInImage = (env: NodeJS.ProcessEnv): boolean => env['container'] === 'doc
 
 /** Writes what people type for `bascule` where this runs, so that the line can be copied as it is. */
 export function howToCall(verb: string, env: NodeJS.ProcessEnv = process.env): string {
+  if (isUnderCompose(env)) return `bascule ${verb}`;
   if (isInImage(env)) return `docker run -it --rm -v bascule:/data bascule ${verb}`;
   // The command that `bascule init --service` installs sets this.
   if (env['BASCULE_COMMAND'] !== undefined) return `sudo bascule ${verb}`;
@@ -17,25 +18,37 @@ export function howToCall(verb: string, env: NodeJS.ProcessEnv = process.env): s
 
 /** Says in a sentence how the bot can go on without this terminal. */
 export function howToKeepRunning(env: NodeJS.ProcessEnv = process.env): string {
-  if (isInImage(env)) return `To keep it running, stop it here first, then type: ${DOCKER_RUN_DETACHED}`;
+  if (isInImage(env)) return `To keep it running, stop it here first, then type: ${howToStartImage(env)}`;
   if (isSystemdRunning())
     return `To keep it running after you log out, stop it and type: ${howToCall('init --service', env)}`;
   return 'docs/operations.md shows how to keep it running after you log out.';
 }
 
+/** compose.yaml sets this. The host then has bin/bascule-compose as its command `bascule`. */
+const isUnderCompose = (env: NodeJS.ProcessEnv): boolean => env['BASCULE_COMPOSE'] !== undefined;
+
 /** The image alone starts the bot with the config in its volume. */
-const DOCKER_RUN_DETACHED =
-  'docker run -d --name bascule --restart unless-stopped --read-only -v bascule:/data bascule';
+function howToStartImage(env: NodeJS.ProcessEnv): string {
+  if (isUnderCompose(env)) return 'docker compose up -d';
+  return 'docker run -d --name bascule --restart unless-stopped --read-only -v bascule:/data bascule';
+}
+
+/** Writes a call whose output is a script. With a terminal, Docker would end its lines with CR LF, which sh refuses. */
+export function howToPrintScript(verb: string, env: NodeJS.ProcessEnv = process.env): string {
+  if (isInImage(env) && !isUnderCompose(env)) return `docker run --rm -v bascule:/data bascule ${verb}`;
+  return howToCall(verb, env);
+}
 
 /** Writes the line that starts the bot once all is set up. */
 export const howToStart = (env: NodeJS.ProcessEnv = process.env): string =>
-  isInImage(env) ? DOCKER_RUN_DETACHED : howToCall('start', env);
+  isInImage(env) ? howToStartImage(env) : howToCall('start', env);
 
 /**
  * Feeds one of the bot's files to a command in the shell where people type `bascule`. In the image, the file is in the
  * volume.
  */
 export function commandReadingBotFile(path: string, command: string, env: NodeJS.ProcessEnv = process.env): string {
+  if (isUnderCompose(env)) return `docker compose run --rm -T --entrypoint cat bascule ${path} </dev/null | ${command}`;
   if (isInImage(env)) return `docker run --rm -v bascule:/data --entrypoint cat bascule ${path} | ${command}`;
   // The shell that typed sudo may not open the service's folder.
   if (env['SUDO_USER'] !== undefined && isInside(path, servicePlaces().configFolder))

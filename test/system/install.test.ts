@@ -1,5 +1,15 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { builtinModules } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';
@@ -40,7 +50,7 @@ const licences = ({ licenses = [] }: Component) =>
 let place: string;
 let app: string;
 
-/** Does what WORKDIR, COPY and RUN say. Paths of the image are below `place`; what is for `/data` needs root. */
+/** Does what WORKDIR, COPY and RUN say. Paths of the image are below `place`; steps for the system itself need root. */
 function buildImage(repository: string): void {
   let folder = place;
   for (const [, word, rest = ''] of dockerfile.matchAll(/^(WORKDIR|COPY|RUN) (.+)$/gm)) {
@@ -48,7 +58,7 @@ function buildImage(repository: string): void {
       folder = join(place, rest);
       mkdirSync(folder, { recursive: true });
     } else if (word === 'RUN') {
-      if (!rest.includes('/data')) execFileSync('sh', ['-c', rest], { cwd: folder, stdio: 'pipe', env: npmAlone });
+      if (!/ \/\w/.test(rest)) execFileSync('sh', ['-c', rest], { cwd: folder, stdio: 'pipe', env: npmAlone });
     } else {
       const [, stage, names = ''] = /^(--from=\w+ )?(.+)$/.exec(rest)!;
       const [to = '', ...from] = names.split(' ').reverse();
@@ -62,6 +72,9 @@ function buildImage(repository: string): void {
     }
   }
   app = folder;
+  const [, target = '', link = ''] = /^RUN ln -s (\/\S+) \/usr\/local\/bin\/(\S+)$/m.exec(dockerfile)!;
+  for (const name of ['bin', 'data']) mkdirSync(join(place, name));
+  symlinkSync(join(place, target), join(place, 'bin', link));
 }
 
 beforeAll(() => {
@@ -74,11 +87,11 @@ beforeAll(() => {
 afterEach(endAll);
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
-const [, entry = ''] = /^ENTRYPOINT (.+)$/m.exec(dockerfile)!;
+const [, entry = ''] = /^ENTRYPOINT \["(.+)"\]$/m.exec(dockerfile)!;
 
 /** Runs the image's entry point. */
 const bascule = (args: readonly string[], env: Record<string, string> = {}): Run =>
-  run([...(JSON.parse(entry) as [string]), ...args], { cwd: app, env });
+  run([join(place, 'bin', entry), ...args], { cwd: app, env });
 
 describe('a production install', () => {
   test('holds what is needed to run, and nothing that only tests need', () => {
@@ -186,7 +199,7 @@ describe('the watch-only config of bascule.example.yaml, in a production install
   test('becomes ready, answers, writes nothing but its store and its compile cache, and ends when told', async () => {
     const data = join(place, 'data');
     const home = join(place, 'home');
-    for (const folder of [data, home]) mkdirSync(folder);
+    mkdirSync(home);
     const port = await freePort();
     const config = parse(monitoringOnlyConfig()) as WatchOnly;
     config.slack.apiUrl = slack.apiUrl;

@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { nodeRemovalScript, nodeUpdateScript } from '../../../adapters/ssh/setup-upkeep.ts';
 import { readConfig } from '../../config/read.ts';
 import { fail } from '../../core/failure.ts';
-import { howToCall } from '../how-to-call.ts';
+import { howToCall, howToPrintScript } from '../how-to-call.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { namedOrOnlyCluster } from './cluster.ts';
@@ -93,9 +93,9 @@ function reportFailures(failed: readonly string[], verb: 'update' | 'remove'): n
   print(`\nFAILED on ${failed.join(', ')}. Fix what stands above, then type the same again.`);
   if (process.env['SUDO_USER'] !== undefined)
     print(
-      `Under sudo, ssh has the keys of root, not yours. With yours: ${howToCall(`node ${verb} --script`)} | ssh root@NODE sh`,
+      `Under sudo, ssh has the keys of root, not yours. With yours: ${howToPrintScript(`node ${verb} --script`)} | ssh root@NODE sh`,
     );
-  else print(`Or run this as root there: what ${howToCall(`node ${verb} --script`)} prints.`);
+  else print(`Or run this as root there: what ${howToPrintScript(`node ${verb} --script`)} prints.`);
   return 1;
 }
 
