@@ -5,7 +5,13 @@ import type { DiscordApi } from './api.ts';
 import { discordErrorCode, isTransient } from './errors.ts';
 import { footerMarkOf, nonceOf } from './message-ids.ts';
 import { EMPTY_MESSAGE, MISSING_PERMISSIONS, THREAD_ARCHIVED } from './refusals.ts';
-import { type DiscordMessageBody, leadingMentions, renderEmbedMessage, renderTextMessage } from './render.ts';
+import {
+  type DiscordMessageBody,
+  leadingMentions,
+  renderEmbedMessage,
+  renderTextMessage,
+  withDetailsBehindButton,
+} from './render.ts';
 
 /** Creates and edits the message of a card, with less on it where the bot lacks a permission. */
 
@@ -35,7 +41,7 @@ async function retryWithoutFiles<T>(card: Card, show: (card: Card) => Promise<T>
     const wanted = wholePlan?.file ? [...files, wholePlan.file] : files;
     if ((!card.picture && wanted.length === 0) || why === undefined) throw error;
     const missing = wanted.map(({ name }) => `${name} is missing: ${why}.`);
-    const { details = [], ...rest } = withoutPlanFile(withPictureAsText(card));
+    const { details = [], ...rest } = withoutPlanFile(withPictureAsText(withDetailsBehindButton(card)));
     // Details that find no room are left out from their end.
     return await show({ ...rest, files: [], details: [...missing, ...details] });
   }

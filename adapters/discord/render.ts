@@ -125,7 +125,7 @@ interface Button {
  * the message can be found again by what it was posted for.
  */
 export function renderEmbedMessage(whole: Card, mark?: string): DiscordMessageBody {
-  const card = withPointerIfCut(whole, EMBED_DESCRIPTION_MAX);
+  const card = withPointerIfCut(withDetailsBehindButton(whole), EMBED_DESCRIPTION_MAX);
   const description = renderSectionsWithin(cardSections(card), EMBED_DESCRIPTION_MAX);
   const footer = renderFooter(card.footer, mark);
   const embed: APIEmbed = {
@@ -154,7 +154,7 @@ export function renderTextMessage(card: Card, mark?: string): DiscordMessageBody
   const footerLine = smallPrint(escapeForDiscordWithin(footer ?? '', FOOTER_MAX));
   const joinLines = (...lines: (string | undefined)[]) => lines.filter(Boolean).join('\n');
   const room = CONTENT_MAX - joinLines(content, title, footerLine).length - 2;
-  const shown = withPointerIfCut(card, room);
+  const shown = withPointerIfCut(withDetailsBehindButton(card), room);
   const description = renderSectionsWithin(cardSections(shown), room);
   return {
     ...rest,
@@ -164,12 +164,23 @@ export function renderTextMessage(card: Card, mark?: string): DiscordMessageBody
   };
 }
 
+/** Buttons always stand below an embed, and nothing in it can be folded. So the details of a plan come on request. */
+export function withDetailsBehindButton(card: Card): Card {
+  if (card.wholePlan?.detailsRef === undefined) return card;
+  const { actions = [], details = [] } = card;
+  const { detailsRef: ref, ...wholePlan } = card.wholePlan;
+  const shown = actions.filter(({ isInDetails }) => !isInDetails);
+  const hasMore = details.length > 0 || shown.length < actions.length;
+  return { ...card, actions: hasMore ? [...shown, { ref, label: 'Details' }] : shown, details: [], wholePlan };
+}
+
 /** A plan that does not fit `room` says so in its first line, which is never left out, and comes as a file too. */
 function withPointerIfCut(card: Card, room: number): Card {
   const { wholePlan, lines = [], files = [] } = card;
   if (!wholePlan || wholePlan.isShortened || (sectionsFitWithin(cardSections(card), room) && !hasOverlongLine(card)))
     return card;
-  const shortened = { ...card, lines: [pointToWholePlan(wholePlan), ...lines] };
+  const pointer = pointToWholePlan({ ...wholePlan, file: wholePlan.file ?? files[0] });
+  const shortened = { ...card, lines: [pointer, ...lines] };
   return wholePlan.file ? { ...shortened, files: [...files, wholePlan.file] } : shortened;
 }
 

@@ -70,20 +70,22 @@ function cardBlocks(card: Card, tableStyle: TableStyle, prefix: string, file?: s
   const blocks: Block[] = [{ type: 'header', text: { type: 'plain_text', text: title, emoji: false } }];
   blocks.push(...cardBodyBlocks(card, MESSAGE_BUDGET - reserved, tableStyle));
   if (card.picture && file !== undefined) blocks.push(imageBlock(card.picture, file));
-  if (buttons.length > 0) {
-    const elements = buttons.map((action, index) => buttonElement(action, `${BUTTON_ID_PREFIX}${prefix}${index}`));
-    blocks.push({ type: 'actions', elements });
-  }
-  blocks.push(...notes.map(smallPrint));
+  const row = (some: readonly CardButton[]): Block[] => {
+    const elements = some.map((one) => buttonElement(one, `${BUTTON_ID_PREFIX}${prefix}${buttons.indexOf(one)}`));
+    return elements.length > 0 ? [{ type: 'actions', elements }] : [];
+  };
+  blocks.push(...row(buttons.filter(({ isInDetails }) => !isInDetails)), ...notes.map(smallPrint));
+  blocks.push(...row(buttons.filter(({ isInDetails }) => isInDetails)));
   if (mentions.length > 0)
     blocks.push({ type: 'rich_text', elements: [{ type: 'rich_text_section', elements: mentions }] });
   return blocks;
 }
 
-function smallPrintTexts({ actions = [], details = [], footer = '' }: Card): string[] {
+function smallPrintTexts({ actions = [], details = [], footer = '', wholePlan }: Card): string[] {
   const texts: string[] = [];
   if (actions.length > BUTTONS_MAX) texts.push(moreItemsNote(actions.length - BUTTONS_MAX, 'button'));
-  texts.push(fitLines(details.map(visibleWords), DETAILS_MAX, LINE_MAX, 'line').join('\n'));
+  const label = wholePlan && details.length > 0 ? ['Details'] : [];
+  texts.push([...label, ...fitLines(details.map(visibleWords), DETAILS_MAX, LINE_MAX, 'line')].join('\n'));
   texts.push(fitPlainText(footer, FOOTER_MAX, ''));
   return texts.filter(Boolean);
 }

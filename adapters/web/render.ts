@@ -19,6 +19,8 @@ import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../../src/co
 export interface CardView {
   readonly title: string;
   readonly tone: Tone;
+  /** Its tone tells what may happen, and not what has. */
+  readonly isPlan?: true;
   readonly lines: readonly TextView[];
   readonly facts: readonly { readonly label: string; readonly value: TextView }[];
   readonly table?: TableView;
@@ -50,6 +52,7 @@ export interface ActionView {
   readonly ref: string;
   readonly label: string;
   readonly style: 'plain' | 'primary' | 'danger';
+  readonly isInDetails?: true;
 }
 
 /**
@@ -104,6 +107,7 @@ export function render(original: Card, addressOf?: (picture: Picture) => string)
     footer: card.footer === undefined ? undefined : toShortLine(card.footer, LIMITS.text),
     cuts,
   };
+  if (card.wholePlan) view.isPlan = true;
   if (card.files?.length)
     view.files = card.files.map((file) => ({ ...file, name: toShortLine(file.name, LIMITS.label) }));
   return view;
@@ -148,6 +152,7 @@ function renderProgress({ done, total, says }: NonNullable<Card['progress']>): N
 }
 
 /** A button without words is still a button that must be told apart: it shows its reference. */
-function renderAction({ ref, label, style }: CardButton): ActionView {
-  return { ref, label: toShortLine(label, LIMITS.label).trim() || ref, style: style ?? 'plain' };
+function renderAction({ ref, label, style, isInDetails }: CardButton): ActionView {
+  const view = { ref, label: toShortLine(label, LIMITS.label).trim() || ref, style: style ?? 'plain' } as const;
+  return isInDetails ? { ...view, isInDetails } : view;
 }

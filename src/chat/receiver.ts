@@ -33,6 +33,7 @@ import { type ButtonCommand, type ButtonMeaning, ChatForms } from './forms.ts';
 import { HandlerContexts } from './handler-contexts.ts';
 import { homeTabRequests } from './home-tab.ts';
 import { FailedWithButtons, storeOfferButtons, withActions } from './offer-buttons.ts';
+import { planDetailsCard } from './plan-details.ts';
 import { EventLoopQueue, type RateLimitKind, RateLimits } from './rate-limits.ts';
 import { deliveryId, refusalRecord } from './refusals.ts';
 import { handleRequestClick } from './request-buttons.ts';
@@ -92,6 +93,11 @@ export class ChatReceiver implements ChatListener {
     let about: string | undefined;
     const work = async () => {
       if (!(await this.#admit('clicks', click))) return;
+      const details = await planDetailsCard(click.ref, click.place, this.#parts.store);
+      if (details) {
+        await click.reply(details);
+        return;
+      }
       const { person, doubt } = await this.#parts.people.identify(click.actor);
       meaning = await this.#forms.meaningOf(click);
       if ('command' in meaning) {

@@ -148,12 +148,14 @@ export interface CardFile {
 
 /** The ways to read a plan that its card does not show whole. */
 export interface WholePlan {
-  /** It is left out where the bot may not attach files. */
+  /** It is left out where the bot may not attach files, and where the card has it among its files already. */
   readonly file?: CardFile;
   /** The command that shows the plan, as people type it. */
   readonly command: string;
   /** The card is too long for any chat. So it points to the whole plan already, which is its only file. */
   readonly isShortened?: true;
+  /** A chat that can only put text above the buttons shows a button with this reference in place of the details. */
+  readonly detailsRef?: string;
 }
 
 export function pointToWholePlan({ file, command }: WholePlan): string {
@@ -164,10 +166,10 @@ export function pointToWholePlan({ file, command }: WholePlan): string {
 /** Where its file does not arrive, a card must not send people to it. */
 export function withoutPlanFile(card: Card): Card {
   if (!card.wholePlan) return card;
-  const { command, isShortened } = card.wholePlan;
-  const pointer = pointToWholePlan({ command, file: card.files?.[0] });
-  const lines = card.lines?.map((line) => (line === pointer ? pointToWholePlan({ command }) : line));
-  return { ...card, lines, files: [], wholePlan: { command, isShortened } };
+  const { file: _file, ...wholePlan } = card.wholePlan;
+  const pointer = pointToWholePlan({ ...wholePlan, file: card.files?.[0] });
+  const reword = (line: CardText) => (line === pointer ? pointToWholePlan(wholePlan) : line);
+  return { ...card, lines: card.lines?.map(reword), details: card.details?.map(reword), files: [], wholePlan };
 }
 
 /** `busy` means that work goes on and the card will be edited. */
@@ -212,6 +214,8 @@ export interface CardButton {
   readonly ref: string;
   readonly label: string;
   readonly style?: 'primary' | 'danger';
+  /** It is seldom needed, and stands with the details of a plan. */
+  readonly isInDetails?: true;
 }
 
 /** A button that starts a command. */

@@ -11,7 +11,6 @@ import {
   SCRIPT_IS_BEING_STOPPED,
   STOP_NEEDS_SECOND_PERSON,
 } from '../core/script-stop.ts';
-import { cardText } from '../core/text/card-text.ts';
 import { quotedReasonLines } from './denial.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { failedRunCard, unknownResultCard } from './failed-cards.ts';
@@ -173,7 +172,7 @@ function doneCard(request: RequestRecord, scene: RequestCardContext): CardWithOf
 
 /** The request was denied, cancelled, expired or outdated. What it would have done is kept only in the details. */
 function neverRanCard(request: RequestRecord, scene: RequestCardContext): Card {
-  const { facts = [], lines: planLines = [], details = [] } = planCard(request, scene);
+  const { lines: planLines, details } = planCard(request, scene);
   const { note, plan, state } = request;
   const denial = request.votes.find(({ kind }) => kind === 'deny');
   const endedBy = scene.audit?.findLast(({ kind, who }) => kind === 'outcome' && who !== 'bot')?.who;
@@ -195,7 +194,7 @@ function neverRanCard(request: RequestRecord, scene: RequestCardContext): Card {
     title: `${result}: ${titleInSentence(plan)}`,
     tone: 'plain',
     lines,
-    details: [...planLines, ...facts.map(({ label, value }) => cardText`${label}: ${value}`), ...details],
+    details: [...planLines, ...details],
     footer: requestFooter(request, scene),
   };
 }

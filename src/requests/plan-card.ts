@@ -1,10 +1,11 @@
 import type { Card, CardText } from '../core/card.ts';
 import type { ChangeCommand, ResultLapse } from '../core/command.ts';
 import type { PolicyVerdict } from '../core/policy.ts';
-import { type AuditEntry, type RequestRecord, requesterReason, type StepRecord } from '../core/request.ts';
+import type { AuditEntry, RequestRecord, StepRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
 import { mapCardTextWords } from '../core/text/card-text.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
+import { layOutPlan } from './plan-layout.ts';
 
 /** This file holds what all cards of a request share, whatever state it is in. */
 
@@ -47,26 +48,29 @@ export function buttonRef(request: string, verb: ButtonVerb, fingerprint: string
   return `${request}.${verb}.${fingerprint.slice(0, 8)}`;
 }
 
+const DETAILS_REF_END = '.details';
+
+/** This button changes nothing, so it has no row in the store. */
+export const detailsRef = (request: string): string => `${request}${DETAILS_REF_END}`;
+
+export const requestOfDetailsRef = (ref: string): string | undefined =>
+  ref.endsWith(DETAILS_REF_END) ? ref.slice(0, -DETAILS_REF_END.length) : undefined;
+
 /** Shows what the request would do: the command's own preview, its dangers, and why it is wanted. */
-export function planCard(request: RequestRecord, scene: RequestCardContext): Card {
+export function planCard(
+  request: RequestRecord,
+  scene: RequestCardContext,
+): Card & Required<Pick<Card, 'lines' | 'details'>> {
   const { plan } = request;
   const preview = scene.command?.preview(withEarlierFactsPlaced(plan)) ?? { title: plan.title, tone: 'plain' as const };
-  const previewLines = preview.lines ?? [];
-  const risks = [...new Set(plan.risks.map((risk) => risk.says))].filter((line) => !previewLines.includes(line));
+  const { tone, lines, details } = layOutPlan(request, preview, scene.rivals);
   // A preview may name a command about this very request, whose id it does not know.
   const withRunId = (text: string) => text.replaceAll('{run}', request.id);
-  const lines: CardText[] = [...previewLines, ...risks, ...(plan.notes ?? [])].map((line) =>
-    mapCardTextWords(line, withRunId),
-  );
-  lines.push(...(scene.rivals ?? []));
-  const reason = requesterReason(request);
-  const showsReason = preview.facts?.some(({ value }) => value === reason);
-  if (reason !== '' && !showsReason) lines.push(`Reason: ${reason}`);
-  const details = preview.details?.map((line) => mapCardTextWords(line, withRunId));
+  const fill = (line: CardText) => mapCardTextWords(line, withRunId);
   // A script and its arguments are shown as they run, and a `{run}` in them is their own.
   const showsScript = preview.code?.some((block) => block.startsWith('#!'));
   const code = showsScript ? preview.code : preview.code?.map(withRunId);
-  return { ...preview, lines, details, code };
+  return { title: preview.title, tone, lines: lines.map(fill), table: preview.table, code, details: details.map(fill) };
 }
 
 /** Every card of a request ends with its id, its cluster, who asked and who approved. */

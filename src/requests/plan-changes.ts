@@ -1,6 +1,5 @@
-import type { Card } from '../core/card.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
-import type { ChangeCommand } from '../core/command.ts';
+import type { ChangeCommand, PlanPreview } from '../core/command.ts';
 import { canonicalJson } from '../core/json.ts';
 import type { Plan } from '../core/plan.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
@@ -47,10 +46,10 @@ function compare(before: readonly string[], now: readonly string[]): readonly st
 }
 
 /** Splits the words of a card into clauses: `1 core, 8 GiB disk. No HA.` has three. */
-function clausesOf({ facts = [], lines = [], title }: Card): readonly string[] {
+function clausesOf({ dangers = [], facts = [], lines = [], summary, title }: PlanPreview): readonly string[] {
   const texts = [
     title,
-    ...lines.map(cardTextAsString),
+    ...[...(summary ? [summary] : []), ...dangers.map(({ says }) => says), ...lines].map(cardTextAsString),
     ...facts.map(({ label, value }) => `${label}: ${cardTextAsString(value)}`),
   ];
   return texts.flatMap((text) => text.split(/, |(?<=[.;]) /)).map((clause) => clause.replace(/[.;]$/, ''));

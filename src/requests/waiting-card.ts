@@ -1,18 +1,16 @@
-import type { Card, CardButton, CardFact, CardText } from '../core/card.ts';
+import type { Card, CardButton, CardText } from '../core/card.ts';
 import { titleForApprovers } from '../core/plan-title.ts';
 import type { PolicyNeed } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
-import { cardEndTime, cardText } from '../core/text/card-text.ts';
+import { cardText, cardTimeNear } from '../core/text/card-text.ts';
 import { capitalize, countOf } from '../core/text/format.ts';
+import { isRecovery } from '../runs/queue.ts';
 import { confirmationWord } from './forms.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { fitPlanToCard } from './whole-plan.ts';
 
 /** This is the card of a request that waits for people: what it would do, for whom it waits, and the buttons. */
-
-/** People read about so many lines before they decide. Facts that do not fit go into the details. */
-const LINES_READ = 5;
 
 const VOTED = {
   approve: 'approved',
@@ -23,19 +21,9 @@ const VOTED = {
 } as const;
 
 export function waitingRequestCard(request: RequestRecord, scene: RequestCardContext): Card {
-  const { facts = [], lines: planLines = [], details = [], ...card } = planCard(request, scene);
+  const card = planCard(request, scene);
   const { needs, why } = scene.verdict;
-  const factLines = facts.map(({ label, value }) => cardText`${label}: ${value}`);
-  const roomForFacts = Math.max(0, LINES_READ - planLines.length);
-
-  const shown: CardText[] = [...planLines, ...factLines.slice(0, roomForFacts)];
-  const foldedGuests = facts.slice(roomForFacts).filter(isAmongGuests).length;
-  // A list of guests that ends early would read as the whole list.
-  if (foldedGuests > 0 && facts.slice(0, roomForFacts).some(isAmongGuests))
-    shown.push(`… and ${countOf(foldedGuests, 'more guest')} under Details`);
-  const folded = [...factLines.slice(roomForFacts), ...details];
-  const text = { lines: shown, details: folded, code: card.code, table: card.table };
-  const planText = fitPlanToCard(text, askedAgainLines(request.note), request, scene.root);
+  const planText = fitPlanToCard(card, askedAgainLines(request.note), request, scene.root);
 
   const lines = [...planText.lines];
   if (scene.isHiddenFromApprovers)
@@ -56,15 +44,13 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
   };
 }
 
-const isAmongGuests = ({ stands }: CardFact): boolean => stands === 'among-guests';
-
 /** Says who has voted so far, what is still missing, and until when. */
 function statusLine(request: RequestRecord, scene: RequestCardContext): CardText {
   const votes = request.votes
     .filter((vote) => vote.fingerprint === request.fingerprint && vote.kind !== 'deny')
     .map((vote) => `${scene.nameOf(vote.person)} ${VOTED[vote.kind]}`);
   const soFar = votes.length > 0 ? votes.join(', ') : `${scene.nameOf(request.requester)} asks`;
-  const until = cardEndTime(request.expiresAt, scene.now, scene.zone);
+  const until = cardTimeNear(request.expiresAt, scene.now, scene.zone);
   let waiting = 'Open';
   if (scene.verdict.needs.length > 0)
     waiting = `Waiting for ${describeMissingVotes(request, scene).join(', and for ')}`;
@@ -132,7 +118,9 @@ function waitingActions(request: RequestRecord, { refusedButtons, verdict }: Req
   // What cannot be approved just now can be denied all the same.
   if (needsApproval || why !== '') buttons.push({ verb: 'deny', label: 'Deny' });
   buttons.push({ verb: 'withdraw', label: 'Cancel request' });
-  if (needsApproval) buttons.push({ verb: 'break-glass', label: 'Emergency override…' });
+  // It is seldom needed, except to bring back the guests of a failed node.
+  const place = isRecovery(request) ? {} : ({ isInDetails: true } as const);
+  if (needsApproval) buttons.push({ verb: 'break-glass', label: 'Emergency override…', ...place });
   return buttons
     .filter(({ verb }) => !refusedButtons?.has(verb))
     .map(({ verb, ...action }) => ({ ref: buttonRef(request.id, verb, request.fingerprint), ...action }));

@@ -5,6 +5,7 @@ import { cardTextAsString } from '../core/text/card-text.ts';
 import { layOutTable } from '../core/text/table.ts';
 import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../core/text/untrusted.ts';
 import { withRoot } from '../messages/command-prefix.ts';
+import { detailsRef } from './plan-card.ts';
 
 /** People must be able to read all that they approve. A plan that a chat would cut comes as a file beside its card. */
 
@@ -40,17 +41,22 @@ export function fitPlanToCard(
   const paragraphs = parts.filter((part) => part.length > 0).map((part) => part.join('\n'));
   const name = `plan-${id}-${fingerprint.slice(0, 8)}.txt`;
   const file: CardFile = { name, type: 'text/plain', text: `${paragraphs.join('\n\n')}\n` };
-  const wholePlan = { file, command: `${root}approval show ${id}` };
+  const ways = { command: `${root}approval show ${id}`, detailsRef: detailsRef(id) };
+  const wholePlan = { ...ways, file };
   const shown = { ...text, lines: [...askedAgain, ...text.lines] };
-  if (!fitsEveryChat([...askedAgain, ...lines], details, [...table, ...code])) {
+  const above = [...askedAgain, ...lines];
+  const blocks = [...table, ...code];
+  if (!fitsEveryChat(above, details, blocks)) {
     const pointer = pointToWholePlan(wholePlan);
+    const shortened = { ...shown, details: firstDetails(details), files: [file] };
+    // Where only the details are too long, all that decides is still on the card, and the pointer stays out of its way.
+    if (fitsEveryChat(above, [pointer, ...shortened.details], blocks))
+      return { ...shortened, details: [pointer, ...shortened.details], wholePlan: ways };
     return {
-      ...shown,
+      ...shortened,
       lines: [pointer, ...shown.lines],
       code: text.code && code.map(firstCodeLines),
-      details: firstDetails(details),
-      files: [file],
-      wholePlan: { command: wholePlan.command, isShortened: true },
+      wholePlan: { ...ways, isShortened: true },
     };
   }
   // Only Discord's adapter knows whether it has less room, as in a channel where the bot lacks Embed Links.

@@ -82,7 +82,7 @@ describe.each(['posted', 'posted with a mention', 'edited'])('without Embed Link
 
   test.each([35, 60])('names the command that shows all %i lines, where Attach Files lacks too', async (count) => {
     room.discord.deny('ops', 'EmbedLinks', 'AttachFiles');
-    await show(waitingCard({ lines: linesOf(count - 17), details: linesOf(17) }));
+    await show(waitingCard({ lines: linesOf(count), details: linesOf(17) }));
     const { card, file } = shown();
     expect(file).toBeUndefined();
     expect(card).toMatch(/This card is SHORTENED.* with \/pve approval show k3f2bqsj/);

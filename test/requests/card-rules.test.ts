@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
+import type { PlanPreview } from '../../src/core/command.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
 import { nodePowerStep } from '../../src/core/operations/node/power.ts';
 import { LEFT_ALONE } from '../../src/core/own-work.ts';
@@ -54,7 +55,10 @@ const row = (name: string, state: StepRecord['state'], more: Partial<StepRecord>
   ...more,
 });
 const planOf = (...steps: PlannedStep[]) => ({ plan: { steps } });
-const previews = (card: Partial<Card>) => ({ command: { preview: () => ({ title: 'Plan', tone: 'plain', ...card }) } });
+const risks = (...codes: string[]) => ({ plan: { risks: codes.map((code) => ({ code, says: code })) } });
+const previews = (card: Partial<PlanPreview>) => ({
+  command: { preview: () => ({ title: 'Plan', tone: 'plain', ...card }) },
+});
 const needs = (...missing: PolicyNeed[]) => ({ verdict: { needs: missing, why: '' } });
 const votes = (...given: RequestRecord['votes']) => ({ request: { votes: given } });
 const facts = (count: number, stands?: string) =>
@@ -79,19 +83,26 @@ describe('waiting', () => test.each<Case>([
   ['where nobody may approve', { ...needs(approvals()), refusedButtons: new Set(['approve', 'break-glass']) }, { lines: [/Nobody may approve/, ASKS], buttons: ['deny', 'withdraw'] }],
   ['where nobody may, and nobody needs to', { ...needs({ kind: 'confirmation' }), refusedButtons: new Set(['approve']) }, { lines: [ASKS] }],
   ['again', { request: { note: 'it changed\nmore cores' } }, { lines: [/again: it changed$/, 'More cores', ASKS], files: [] }],
-  ['with dangers, notes, rivals and a reason', { ...previews({ lines: ['a'] }), plan: { risks: ['a', 'b', 'b'].map((says) => ({ code: says, says })), notes: ['see {run}'] }, rivals: ['rival'], request: { options: { reason: 'why' } } }, { lines: ['a', 'b', 'see r1', 'rival', /: why$/, ASKS], files: undefined }],
-  ['with a reason that a fact shows', { ...previews({ facts: [...facts(1)!, { label: 'For', value: 'why' }] }), request: { options: { reason: 'why' } } }, { lines: ['f0: v', 'For: why', ASKS] }],
-  ['with more facts than fit', previews({ lines: ['a', 'b', 'c'], facts: facts(3), details: ['of {run}'] }), { lines: ['a', 'b', 'c', 'f0: v', 'f1: v', ASKS], details: ['f2: v', 'of r1'] }],
-  ['with more guests than fit', previews({ lines: ['a', 'b', 'c'], facts: [...facts(1)!, ...facts(3, 'among-guests')!, ...facts(1)!] }), { lines: ['a', 'b', 'c', /f0/, /f0/, /2 more guests/, ASKS] }],
-  ['with guests that all fit', previews({ facts: [...facts(1, 'among-guests')!, ...facts(5)!] }), { lines: [/f0/, /f0/, /f1/, /f2/, /f3/, ASKS] }],
-  ['with guests of whom none fits', previews({ lines: [...'abcdef'], facts: facts(2, 'among-guests') }), { lines: [...'abcdef', ASKS], details: [/f0/, /f1/] }],
+  ['with dangers, notes, rivals and a reason', { ...previews({ lines: ['a'] }), plan: { risks: ['a', 'b', 'b'].map((says) => ({ code: says, says })), notes: ['see {run}'] }, rivals: ['rival'], request: { options: { reason: 'why' } } }, { lines: ['⚠️ a', '⚠️ b', 'see r1', 'rival', /: why$/, ASKS], files: undefined }],
+  ['with a reason that a fact shows', { ...previews({ facts: [...facts(1)!, { label: 'For', value: 'why' }] }), request: { options: { reason: 'why' } } }, { lines: ['For: why', ASKS], details: ['f0: v'] }],
+  ['with facts', previews({ lines: ['a'], facts: [...facts(2, 'among-guests')!, ...facts(1, 'in-summary')!, { label: 'Lost', value: 'all', stands: 'among-dangers' }], details: ['of {run}'] }), { lines: ['⚠️ Lost: all', 'a', 'f0: v', ASKS], details: ['f0: v', 'f1: v', 'of r1'] }],
+  ['with dangers of each rank', { ...previews({ summary: 'will', lines: ['fine'], dangers: [{ code: 'no-undo', says: 'undo' }] }), ...risks('prod-tag', 'queued', 'new-code', 'quorum:ovh1') }, { tone: 'bad', lines: ['will', '⚠️ quorum:ovh1', '⚠️ new-code', '⚠️ undo', '⚠️ prod-tag', 'fine', ASKS], details: ['queued'] }],
+  ['with one sentence for a note and a danger', { plan: { risks: ['queued', 'sudo'].map((code) => ({ code, says: 'a' })) } }, { lines: ['⚠️ a', ASKS], details: [] }],
+  ['with a danger that a chat would cut', { plan: { risks: [{ code: 'a', says: `${'word '.repeat(150)}end` }] } }, { lines: [/^⚠️ (word ){95}word$/, /^⚠️ … (word ){54}end$/, ASKS], files: undefined }],
+  ['with nothing but a note', { ...previews({ tone: 'warning' }), ...risks('ended') }, { tone: 'plain' }],
+  ['with a caution', risks('prod-tag'), { tone: 'warning' }],
+  ['with an unknown danger', risks('new-code'), { tone: 'warning' }],
+  ['to disrupt', { request: { risk: 'disruptive' } }, { tone: 'warning' }],
+  ['to destroy', { request: { risk: 'destructive' } }, { tone: 'bad' }],
+  ['to do something else that disrupts', { plan: { also: [{ action: 'ssh.grant', risk: 'disruptive' }] } }, { tone: 'warning' }],
+  ['to do to a guest what destroys', { plan: { guests: [guest(103, { actions: [{ action: 'ct.destroy', risk: 'destructive' }] })] } }, { tone: 'bad' }],
   ['with a line to type', previews({ code: ['echo {run}'] }), { code: ['echo r1'] }],
   ['with a script, which is shown as it runs', previews({ code: ['#!/bin/sh', 'echo {run}'] }), { code: ['#!/bin/sh', 'echo {run}'] }],
   ['with a line that just fits', previews({ lines: ['x'.repeat(600)] }), { files: undefined }],
-  ['with a line that a chat would cut', previews({ lines: ['a', 'x'.repeat(601)], code: ['ls'] }), { lines: [/./, 'a', /x/, ASKS], code: ['ls'], wholePlan: { command: '/pve approval show r1', isShortened: true }, files: [{ name: 'plan-r1-f1.txt', type: 'text/plain', text: `Start CT 103 web\n\na\n${'x'.repeat(601)}\n\nls\n` }] }],
+  ['with a line that a chat would cut', previews({ lines: ['a', 'x'.repeat(601)], code: ['ls'] }), { lines: [/./, 'a', /x/, ASKS], code: ['ls'], wholePlan: { command: '/pve approval show r1', detailsRef: 'r1.details', isShortened: true }, files: [{ name: 'plan-r1-f1.txt', type: 'text/plain', text: `Start CT 103 web\n\na\n${'x'.repeat(601)}\n\nls\n` }] }],
   ['with a hundred lines', previews({ code: [Array(100).fill('x').join('\n')] }), { files: undefined }],
   ['with one more', previews({ code: [Array(101).fill('x').join('\n')] }), { files: [expect.anything()] }],
-  ['with too many details', previews({ details: Array(16).fill('x'.repeat(99)) }), { details: [...Array(12).fill(/^x{99}$/), /4 more lines/] }],
+  ['with too many details', previews({ details: Array(16).fill('x'.repeat(99)) }), { lines: [ASKS], details: [/SHORTENED/, ...Array(12).fill(/^x{99}$/), /4 more lines/] }],
   ['with too much text', previews({ code: [Array(40).fill('x'.repeat(99)).join('\n')] }), { code: [/^(x{99}\n){8}.*32 more lines/] }],
 ])('%s', shows('waiting')));
 

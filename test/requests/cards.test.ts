@@ -63,7 +63,8 @@ function reads(more: Partial<RequestRecord>, scene: Partial<RequestCardContext> 
   );
   const { actions = [], code = [], lines = [], progress, title } = card;
   const bar = progress ? [`${progress.done}/${progress.total} ${progress.says}`] : [];
-  const buttons = actions.length > 0 ? [actions.map(({ label }) => `[${label}]`).join(' ')] : [];
+  const shown = actions.filter(({ isInDetails }) => !isInDetails);
+  const buttons = shown.length > 0 ? [shown.map(({ label }) => `[${label}]`).join(' ')] : [];
   return [title, ...lines.map(cardTextAsString), ...bar, ...code, ...buttons].map((line) => withRoot(line, '/pve '));
 }
 
@@ -73,10 +74,8 @@ test('waiting for somebody else, who is named, with the time it ends', () => {
       "Approval needed: create CT 100 newbie on ovh1",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
       "Replicated to ovh3 every 5 min. No backup job, no HA.",
-      "Free on local-zfs: 412 GiB",
-      "Memory of ovh1: 20/64 GiB used",
-      "Alice asks. Waiting for 1 approval (Oscar or Nina) until 21:02 CET (less than 1 h left)",
-      "[Approve] [Deny] [Cancel request] [Emergency override…]",
+      "Alice asks. Waiting for 1 approval (Oscar or Nina) until 21:02 CET",
+      "[Approve] [Deny] [Cancel request]",
     ]
   `);
 });
@@ -93,10 +92,8 @@ test('asked again, with what is new, after one of two has approved', () => {
       "Asked again: new since the last plan: HA keeps it off",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
       "Replicated to ovh3 every 5 min. No backup job, no HA.",
-      "Free on local-zfs: 412 GiB",
-      "Memory of ovh1: 20/64 GiB used",
-      "Oscar approved. Waiting for 1 more approval (Nina), and for Alice to type 100 until 21:02 CET (less than 1 h left)",
-      "[Confirm…] [Approve] [Deny] [Cancel request] [Emergency override…]",
+      "Oscar approved. Waiting for 1 more approval (Nina), and for Alice to type 100 until 21:02 CET",
+      "[Confirm…] [Approve] [Deny] [Cancel request]",
     ]
   `);
 });
@@ -108,10 +105,8 @@ test('on hold while nothing may be changed: it can only be denied or cancelled',
       "On hold: create CT 100 newbie on ovh1",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
       "Replicated to ovh3 every 5 min. No backup job, no HA.",
-      "Free on local-zfs: 412 GiB",
-      "Memory of ovh1: 20/64 GiB used",
       "Not now: The bot is in read-only mode.",
-      "Alice asks. Open until 21:02 CET (less than 1 h left)",
+      "Alice asks. Open until 21:02 CET",
       "[Deny] [Cancel request]",
     ]
   `);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Card } from '../../src/core/card.ts';
+import { type Card, withoutPlanFile } from '../../src/core/card.ts';
 import { fitFailureToCard, fitPlanToCard } from '../../src/requests/whole-plan.ts';
 import { sample } from './samples.ts';
 
@@ -15,7 +15,7 @@ const fit = ({ askedAgain = [], ...text }: Text, note = '') =>
   fitPlanToCard({ lines: [], details: [], ...text }, askedAgain, sample({ fingerprint: '0123456789', note }), '/pve ');
 
 const fileWith = (text: string) => ({ name: 'plan-r1-01234567.txt', type: 'text/plain', text });
-const command = '/pve approval show r1';
+const ways = { command: '/pve approval show r1', detailsRef: 'r1.details' };
 
 describe('a plan', () => {
   // biome-ignore format: this is a table
@@ -30,7 +30,7 @@ describe('a plan', () => {
     ['details of 1,500 characters', (more) => ({ details: [...lines(2, 499), ...lines(1, 499 + more)] })],
     ['3,200 characters in all', (more) => ({ lines: lines(6, 399), code: lines(1, 399), details: lines(1, 399 + more) })],
   ])('with %s is shown whole, and with one more it is shortened', (_, textWith) => {
-    expect([0, 1].map((more) => fit(textWith(more)).wholePlan?.isShortened)).toEqual([undefined, true]);
+    expect([0, 1].map((more) => fit(textWith(more)).files?.length)).toEqual([undefined, 1]);
   });
 
   test('that fits keeps its text, and has a file ready with each part as a paragraph', () => {
@@ -39,12 +39,12 @@ describe('a plan', () => {
     expect(fit({ ...text, askedAgain: ['{root}again'] })).toEqual({
       ...text,
       lines: ['{root}again', '{root}a', 'b'],
-      wholePlan: { file, command },
+      wholePlan: { file, ...ways },
     });
   });
 
   test('that is asked again takes the file of the plan before off its card', () => {
-    const wholePlan = { file: fileWith('Start CT 103 web\n\na\n'), command };
+    const wholePlan = { file: fileWith('Start CT 103 web\n\na\n'), ...ways };
     expect(fit({ lines: ['a'] }, 'it has changed')).toEqual({ lines: ['a'], details: [], wholePlan, files: [] });
   });
 
@@ -55,8 +55,15 @@ describe('a plan', () => {
       lines: [expect.stringMatching(/SHORTENED.*plan-r1-01234567\.txt.*\/pve approval show r1$/), 'again', ...long],
       details: ['b'],
       files: [fileWith(`Start CT 103 web\n\nagain\n\n${long[0]}\n\nb\n`)],
-      wholePlan: { command, isShortened: true },
+      wholePlan: { ...ways, isShortened: true },
     });
+  });
+
+  test('of which only the details are too long points to its file there, also when the file does not arrive', () => {
+    const card = { title: '', tone: 'plain', ...fit({ lines: ['a'], details: lines(6, 299) }) } as const;
+    const rest = [...lines(4, 299), '… 2 more lines'];
+    expect(card).toMatchObject({ lines: ['a'], details: [expect.stringMatching(/SHORTENED.*\.txt/), ...rest] });
+    expect(withoutPlanFile(card).details).toEqual([expect.stringMatching(/whole plan with \/pve approval/), ...rest]);
   });
 
   test('keeps 1,200 characters of details beside its file, and counts the rest', () => {

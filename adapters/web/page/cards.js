@@ -10,9 +10,15 @@ const TONES = {
   busy: { sign: '', word: 'In progress: ' },
 };
 
+/** A red plan has not failed. */
+const DANGEROUS_PLAN = { sign: '!', word: 'Danger: ' };
+const DANGER_MARK = '⚠️';
+
 /** Draws a card (CardView of render.ts). `press(action, button)` is called for its buttons. */
 export function drawCard(card, press) {
-  const tone = TONES[card.tone] ?? TONES.plain;
+  const tone = card.isPlan && card.tone === 'bad' ? DANGEROUS_PLAN : (TONES[card.tone] ?? TONES.plain);
+  const actions = card.actions.filter(({ isInDetails }) => !isInDetails);
+  const foldedActions = card.actions.filter(({ isInDetails }) => isInDetails);
   return h(
     'article',
     { class: 'card', 'data-tone': card.tone, tabindex: '-1', 'aria-live': card.tone === 'busy' ? 'off' : undefined },
@@ -23,12 +29,7 @@ export function drawCard(card, press) {
       h('span', { class: 'unseen' }, tone.word),
       h('span', {}, card.title),
     ),
-    card.lines.length > 0 &&
-      h(
-        'ul',
-        { class: 'lines' },
-        card.lines.map((line) => h('li', {}, drawText(line))),
-      ),
+    card.lines.length > 0 && drawLines(card.lines),
     card.facts.length > 0 && drawFacts(card.facts),
     card.progress && drawProgress(card.progress),
     card.table && drawTable(card.table, card.title),
@@ -36,8 +37,8 @@ export function drawCard(card, press) {
     card.picture && drawPicture(card.picture),
     card.files?.length > 0 && h('p', { class: 'files' }, card.files.map(drawFile)),
     card.cuts.length > 0 && h('p', { class: 'cuts' }, card.cuts.join(' · ')),
-    card.actions.length > 0 && drawActions(card.actions, press),
-    card.details?.length > 0 && drawDetails(card.details),
+    actions.length > 0 && drawActions(actions, press),
+    card.details.length + foldedActions.length > 0 && drawDetails(card.details, foldedActions, press),
     card.footer && h('p', { class: 'footer' }, card.footer),
   );
 }
@@ -61,16 +62,19 @@ function drawFile({ name, type, text }) {
   return link;
 }
 
-function drawDetails(lines) {
+function drawLines(lines) {
+  const items = lines.map((line) => h('li', {}, drawText(line)));
+  for (const item of items) item.classList.toggle('hurts', item.textContent.startsWith(DANGER_MARK));
+  return h('ul', { class: 'lines' }, items);
+}
+
+function drawDetails(lines, actions, press) {
   return h(
     'details',
     { class: 'details' },
     h('summary', {}, 'Details'),
-    h(
-      'ul',
-      { class: 'lines' },
-      lines.map((line) => h('li', {}, drawText(line))),
-    ),
+    drawLines(lines),
+    actions.length > 0 && drawActions(actions, press),
   );
 }
 

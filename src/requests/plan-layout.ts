@@ -1,0 +1,73 @@
+import type { Card, CardFact, CardText, Tone } from '../core/card.ts';
+import type { PlanPreview } from '../core/command.ts';
+import { type Danger, rankOf, worstFirst } from '../core/dangers.ts';
+import { type RequestRecord, requesterReason } from '../core/request.ts';
+import { cardText, cardTextAsString } from '../core/text/card-text.ts';
+
+/** Every plan has this one layout: what will happen, what can hurt, what else decides, and the rest under Details. */
+
+export const DANGER_MARK = '⚠️ ';
+/** Chats cut a line at 600 characters. This leaves room for the names and commands that are filled in later. */
+const DANGER_PIECE = /\S.{0,479}(?=\s|$)|\S{480}/gsu;
+
+type Layout = Required<Pick<Card, 'tone' | 'lines' | 'details'>>;
+
+/** `rivals` are the lines about other runs on the same guest. */
+export function layOutPlan(request: RequestRecord, preview: PlanPreview, rivals: readonly string[] = []): Layout {
+  const { plan } = request;
+  const { summary, facts = [], lines = [], details = [] } = preview;
+  const warnings = facts.filter(({ stands }) => stands === 'among-dangers');
+  const ranked = withoutRepeats(
+    worstFirst([
+      ...(preview.dangers ?? []),
+      ...plan.risks,
+      ...warnings.map((fact) => ({ code: 'caution', says: factLine(fact) })),
+    ]),
+  );
+  const dangers = ranked.filter((danger) => rankOf(danger) !== 'note');
+  const notes = ranked.filter((danger) => rankOf(danger) === 'note');
+  const isNoDanger = (line: CardText) => !dangers.some(({ says }) => says === line);
+
+  const reason = requesterReason(request);
+  const otherFacts = facts.filter((fact) => !warnings.includes(fact));
+  const isReason = ({ value }: CardFact) => reason !== '' && value === reason;
+  const deciding = otherFacts.filter((fact) => fact.stands === 'in-summary' || isReason(fact));
+  return {
+    tone: toneOf(request, dangers),
+    lines: [
+      ...(summary === undefined ? [] : [summary]),
+      ...dangers.flatMap(dangerLines),
+      ...lines.filter(isNoDanger),
+      ...deciding.map(factLine),
+      ...(plan.notes ?? []),
+      ...rivals,
+      ...(reason === '' || deciding.some(isReason) ? [] : [`Reason: ${reason}`]),
+    ],
+    details: [
+      ...notes.map(({ says }) => says),
+      ...otherFacts.filter((fact) => !deciding.includes(fact)).map(factLine),
+      ...details,
+    ],
+  };
+}
+
+const factLine = ({ label, value }: CardFact): CardText => cardText`${label}: ${value}`;
+
+/** Several guests often share one sentence. It stays where it stands first. */
+const withoutRepeats = (dangers: readonly Danger[]): readonly Danger[] =>
+  [...Map.groupBy(dangers, ({ says }) => cardTextAsString(says)).values()].flatMap((same) => same.slice(0, 1));
+
+/** A danger that a chat would cut goes on in further lines. */
+function dangerLines({ says }: Danger): readonly CardText[] {
+  const pieces = cardTextAsString(says).match(DANGER_PIECE) ?? [];
+  if (pieces.length <= 1) return [cardText`${DANGER_MARK}${says}`];
+  return pieces.map((piece, index) => `${DANGER_MARK}${index > 0 ? '… ' : ''}${piece}`);
+}
+
+/** A routine command can take other actions with it, such as a `ct create` that also gives access. */
+function toneOf({ plan, risk }: RequestRecord, dangers: readonly Danger[]): Tone {
+  const actions = [...(plan.also ?? []), ...(plan.guests ?? []).flatMap((guest) => guest.actions)];
+  const risks = [risk, ...actions.map((action) => action.risk)];
+  if (risks.includes('destructive') || dangers.some((danger) => rankOf(danger) === 'grave')) return 'bad';
+  return risks.includes('disruptive') || dangers.length > 0 ? 'warning' : 'plain';
+}
