@@ -89,14 +89,14 @@ readonly: true
 #         memory: 1024
 #         swap: 256
 #         bridge: vmbr0
-#         address: 10.1.0.{vmid}/24              # or dhcp, or a range; VLANs and IPv6: docs/new-containers.md
+#         address: 10.1.0.{vmid}/24              # or dhcp, or a range; VLANs and IPv6: docs/five-jobs.md
 #         gateway: 10.1.0.1
 #         nameserver: 10.1.0.53
 #         searchdomain: example.org
 #         tags: [bascule]
 #         replicateTo: [ovh3, ovh1]              # the first that is not the node of the container
 #         replicateSchedule: '*/5'
-#       rules: { backup: true, swap: false }     # the house rules that you choose: docs/house-rules.md
+#       rules: { backup: true, swap: false }     # the house rules that you choose: docs/guests.md
 #       ssh:                                     # people's access to containers
 #         lease: 8h                              # without expires:
 #         longest: 90d                           # never allows access with no end
@@ -105,12 +105,12 @@ readonly: true
 #         removedKeys: apply                     # a key removed from GitHub is removed at once; default: ask
 #       snapshots:                               # on a schedule; Bascule deletes only snapshots that it made
 #         - { tags: [prod], keep: { hourly: 36h, daily: 5d, monthly: 2mo } }
-#       proxy: { vmid: 101, template: site.conf, addresses: [203.0.113.10] }  # for proxy add: docs/web-sites.md
+#       proxy: { vmid: 101, template: site.conf, addresses: [203.0.113.10] }  # for proxy add: docs/maintenance.md
 #       scripts: { base: scripts/base.sh }       # run once in new containers by name: ct create … setup:base
 #       units:                                   # for service restart and service log, and their buttons on alerts
 #         - { guests: [101], restart: [nginx], log: [nginx] }
 
-# Your own scripts. Each is a command, here `script prune-logs`. Root of each node must allow it too: docs/scripts.md.
+# Your own scripts. Each is a command, here `script prune-logs`. Root of each node must allow it: docs/maintenance.md.
 #
 # scripts:
 #   prune-logs:

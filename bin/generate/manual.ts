@@ -58,7 +58,7 @@ function fillParts(file: string, parts: Readonly<Record<string, string>>): strin
 /** For each page with generated parts, a function that gives the whole text that it must have. */
 export const generatedPages: Readonly<Record<string, () => string>> = {
   'README.md': () => fillParts('README.md', { goals: goalsTable() }),
-  'docs/five-jobs.md': () => fillParts('docs/five-jobs.md', { sites: fiveJobsTable() }),
+  'docs/reference/limits.md': () => fillParts('docs/reference/limits.md', { sites: fiveJobsTable() }),
   'docs/getting-started.md': () =>
     fillParts('docs/getting-started.md', {
       'watch-only': `\`\`\`yaml\n${monitoringOnlyConfig()}\`\`\``,

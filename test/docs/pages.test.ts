@@ -63,7 +63,7 @@ describe('what the pages name exists', () => {
 
   test('verbs of bascule named in the manual exist', () => {
     const named = MANUAL.flatMap((page) => [
-      ...read(page).matchAll(/(?:bascule --|src\/main\.ts) ([a-z]+)(?: ([a-z]+))?/g),
+      ...read(page).matchAll(/(?:bascule --|`bascule|src\/main\.ts) ([a-z]+)(?: ([a-z]+))?/g),
     ]);
     expect(named.length).toBeGreaterThan(15);
     const unknown = named.filter(([, first, second]) => !CLI_VERBS.has(first!) && !CLI_VERBS.has(`${first} ${second}`));
@@ -87,7 +87,8 @@ describe('what the pages name exists', () => {
             /`(?:\/pve )?((?:ct|vm|node|cluster|replication|quorum|snapshot|ssh|person|file|alert|backup)(?: [a-z]+)?(?: \w+:\S+)+)`/g,
           ),
           ...text.matchAll(/`\/pve ([a-z :]+)`/g),
-          ...text.matchAll(/^\/pve (.+)$/gm),
+          // A script is a command only where a config declares it.
+          ...text.matchAll(/^\/pve (?!script )(.+)$/gm),
         ].map(([, line]) => line!);
       }),
     ];

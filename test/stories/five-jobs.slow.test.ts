@@ -13,7 +13,7 @@ import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { withRounds } from '../support/fakes/replication-rounds.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';
 
-/** Every cell of the table in docs/five-jobs.md. Each guest, snapshot and backup is made from chat, as a team would. */
+/** Every cell of the table in docs/reference/limits.md. Each guest, snapshot and backup is made from chat. */
 
 let world: World;
 

@@ -35,7 +35,7 @@ export function requireVmRules({ defaults }: PlanContext, what: string): VmRules
   return fail('not-found', {
     what,
     why: 'The config names no cloud image and no template for VMs',
-    next: cardText`an admin adds house.vm to the config, as docs/new-vms.md shows; ${commandText('ct create')} makes a container`,
+    next: cardText`an admin adds house.vm to the config, as docs/guests.md shows; ${commandText('ct create')} makes a container`,
   });
 }
 

@@ -102,7 +102,7 @@ async function askForHostKeys(prompter: Prompter, { addresses, entry, jump, key,
     asks: `Paste the lines with SHA256, one for each node (${[...addresses.keys()].join(', ')})`,
     help: `
 The bot gets an account on each node that may run one program and nothing else. ${SCRIPT_FILE} makes that account, one
-line for sudo and a few for sshd; the rest of it is the program. docs/ssh-access.md says what the account can do.
+line for sudo and a few for sshd; the rest of it is the program. docs/reference/rights.md says what the account can do.
 A node needs sudo, which Proxmox does not install: apt-get install sudo
 Type this here, or run the script in your own way as root on each node. It prints the host key of the node.
 
