@@ -26,6 +26,7 @@ readonly: true
 # discord:
 #   botToken: ${env:DISCORD_BOT_TOKEN}
 #   guild: '123456789012345678'                  # in quotes, or YAML rounds the number
+#   shortMenu: true                              # /start only, without /ct start and /vm start
 
 # Slack over HTTP instead of Socket Mode, when the bot is reachable from outside:
 #

@@ -1,6 +1,7 @@
 import type { People } from './access/people.ts';
 import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot-parts.ts';
 import { ChatReceiver } from './chat/receiver.ts';
+import { shortMenuSpelling } from './core/short-menu.ts';
 import type { StoredOffer } from './core/store.ts';
 import { toMs } from './core/time-units.ts';
 import { AuditAnchors } from './health/audit-anchors.ts';
@@ -37,7 +38,10 @@ export type WiredBot = ReturnType<typeof wireBot>;
 export function wireBot(given: BotParts, isConnected: () => boolean) {
   const findPeople = (): People => side.people;
   const links = linkFinder(given);
-  const chats = given.chats.map((chat) => chatWithPrefix(chat, commandPrefixAt(chat, given.config), findPeople, links));
+  const chats = given.chats.map((chat) => {
+    const spell = chat.hasShortMenu ? (text: string): string => spellForShortMenu(text) : undefined;
+    return chatWithPrefix(chat, commandPrefixAt(chat, given.config), findPeople, links, spell);
+  });
   const clusters = withBackupOwners({ ...given, seen: () => ({ ...seen, backupJobs }) });
   const backupJobs = (cluster: string) => monitoredBackupJobs(poller.memory(cluster));
   const parts: BotParts = { ...given, chats, clusters };
@@ -53,6 +57,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
 
   const side: RequestPipeline = buildRequestPipeline(parts, outbox, (cluster) => incidents.systems(cluster));
   const { people, planning, messages, requests, notices, readOnly, names, secondFactor, override, offerChecks } = side;
+  const spellForShortMenu = shortMenuSpelling(side.registry.menu);
   const downtime = new DowntimeTracker(store, clock);
   const reminders = new Reminders({ config, store, people, planning, messages, clock });
   const lapses = new ResultRechecks({ ...side, config, store, outbox, clock, log, onBroken });

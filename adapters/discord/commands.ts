@@ -1,6 +1,7 @@
 import { ApplicationCommandOptionType, ApplicationCommandType, InteractionContextType } from 'discord.js';
 import type { MenuEntry, MenuOption } from '../../src/core/chat.ts';
 import { fail } from '../../src/core/failure.ts';
+import { namesOutsideShortMenu } from '../../src/core/short-menu.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import {
   CHOICE_MAX,
@@ -32,11 +33,16 @@ interface Subcommand {
 }
 
 interface ValueOption {
-  readonly type: ApplicationCommandOptionType.String | ApplicationCommandOptionType.User;
+  readonly type:
+    | ApplicationCommandOptionType.String
+    | ApplicationCommandOptionType.Integer
+    | ApplicationCommandOptionType.User;
   readonly name: string;
   readonly description: string;
   readonly required?: true;
   readonly autocomplete?: true;
+  readonly min_value?: number;
+  readonly max_value?: number;
   readonly choices?: readonly { readonly name: string; readonly value: string }[];
 }
 
@@ -50,11 +56,16 @@ interface CommandPath {
   readonly entry: MenuEntry;
 }
 
+export interface MenuLength {
+  /** Each command is registered under one name only. */
+  readonly shortMenu?: boolean;
+}
+
 /** The root commands for the menu, in the order of their nouns. Throws Failed internal when Discord would refuse one. */
-export function discordCommands(menu: readonly MenuEntry[]): DiscordCommand[] {
-  const roots = [...Map.groupBy(commandPaths(menu), (path) => path.root)].map(([root, paths]) =>
-    buildRootCommand(root, paths),
-  );
+export function discordCommands(menu: readonly MenuEntry[], { shortMenu }: MenuLength = {}): DiscordCommand[] {
+  const leftOut = shortMenu ? namesOutsideShortMenu(menu) : undefined;
+  const offered = commandPaths(menu).filter(({ entry }) => !leftOut?.has(entry.name));
+  const roots = [...Map.groupBy(offered, (path) => path.root)].map(([root, paths]) => buildRootCommand(root, paths));
   if (roots.length > COMMANDS_MAX) failAsUnfit('the menu', `has ${roots.length} nouns, Discord allows ${COMMANDS_MAX}`);
   if (menu.some(({ name }) => name === PERSON_COMMAND)) roots.push(PERSON_MENU_COMMAND);
   return roots;
@@ -71,7 +82,10 @@ const PERSON_MENU_COMMAND: DiscordCommand = {
   contexts: [InteractionContextType.Guild],
 };
 
-/** Finds a menu entry by what Discord calls it: the root command and its subcommand, if any. */
+/**
+ * Finds a menu entry by what Discord calls it: the root command and its subcommand, if any. It also knows the names that
+ * the short menu leaves out, since a client may still show an earlier registration.
+ */
 export function createCommandFinder(
   menu: readonly MenuEntry[],
 ): (root: string, verb?: string) => MenuEntry | undefined {
@@ -170,6 +184,10 @@ export function optionWithPicker({ options }: MenuEntry): string | undefined {
   return options.find(({ takesPerson }) => takesPerson)?.name;
 }
 
+/**
+ * Options for yes or no are choices and no booleans: Discord spells those True and False, so a line that is pasted from a
+ * card, such as `overwrite:yes`, would not be taken. Guests and sizes are texts, since they also take `wiki` and `4G`.
+ */
 function buildOption(option: MenuOption, owner: string): ValueOption {
   let built: ValueOption = {
     type: ApplicationCommandOptionType.String,
@@ -177,6 +195,9 @@ function buildOption(option: MenuOption, owner: string): ValueOption {
     description: fitDescription(option.summary, `${owner} ${option.name}`),
   };
   if (option.required) built = { ...built, required: true };
+  const { range } = option;
+  if (range)
+    return { ...built, type: ApplicationCommandOptionType.Integer, min_value: range.min, max_value: range.max };
   const choices = fixedChoices(option);
   if (choices) return { ...built, choices: choices.map((value) => ({ name: value, value })) };
   if (option.completes || option.choices) return { ...built, autocomplete: true };

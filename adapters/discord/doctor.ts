@@ -10,12 +10,13 @@ import type { MenuEntry } from '../../src/core/chat.ts';
 import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import { checkSnowflake } from './api.ts';
 import { examineChannels } from './channels.ts';
+import { discordCommands, type MenuLength } from './commands.ts';
 import { failedFromDiscordError } from './errors.ts';
 import { inviteUrl } from './invitation.ts';
 import { compareCommands } from './register.ts';
 import { closeRest, newRest } from './rest.ts';
 
-export interface DiscordToExamine {
+export interface DiscordToExamine extends MenuLength {
   readonly botToken: string;
   readonly guildId: string;
   readonly apiUrl: string;
@@ -27,7 +28,7 @@ export interface DiscordToExamine {
 
 /** Checks the token, the server, channels, roles, and whether the commands are those of this version. Changes nothing. */
 export async function examineDiscord(
-  { botToken, guildId, apiUrl, channels, roles }: DiscordToExamine,
+  { botToken, guildId, apiUrl, channels, roles, shortMenu }: DiscordToExamine,
   menu: readonly MenuEntry[],
 ): Promise<readonly DoctorFinding[]> {
   const rest = newRest(apiUrl, botToken, 0);
@@ -44,7 +45,7 @@ export async function examineDiscord(
     ];
     if (!application.id) return findings;
     findings.push(await examineServer(rest, application.id, guildId));
-    findings.push(await examineCommands(rest, application.id, guildId, menu));
+    findings.push(await examineCommands(rest, application.id, guildId, menu, { shortMenu }));
     findings.push(...(await examineChannels(rest, guildId, channels)));
     const botId = application.bot?.id ?? application.id;
     if (roles.length > 0) findings.push(...(await examineRoles(rest, guildId, botId, roles)));
@@ -74,10 +75,12 @@ async function examineCommands(
   application: string,
   guildId: string,
   menu: readonly MenuEntry[],
+  length: MenuLength,
 ): Promise<DoctorFinding> {
   const about = 'Discord: commands';
   try {
-    const { changed, added, altered, removed } = await compareCommands(rest, application, guildId, menu);
+    const wanted = discordCommands(menu, length);
+    const { changed, added, altered, removed } = await compareCommands(rest, application, guildId, wanted);
     if (!changed) return { about, state: 'ok', says: 'as this version has them' };
     const says = `${added.length} missing, ${altered.length} of another version, ${removed.length} too many`;
     return { about, state: 'warning', says, remedy: 'the bot registers them at its next start' };

@@ -7,6 +7,7 @@ import type { DrawPicture } from '../../src/core/picture.ts';
 import { beforeDeadline } from './acknowledge.ts';
 import { createDiscordApi } from './api.ts';
 import { examineChannels } from './channels.ts';
+import type { MenuLength } from './commands.ts';
 import { RecentIds } from './deduplicate.ts';
 import { createEditQueue } from './edit-queue.ts';
 import { createEditTokens } from './edit-tokens.ts';
@@ -27,7 +28,7 @@ export { inviteUrl } from './invitation.ts';
 export type { DiscordEvent, DiscordLog } from './log.ts';
 export { describeCommandChanges, type Registered, type RegisterOptions, registerCommands } from './register.ts';
 
-export interface DiscordOptions {
+export interface DiscordOptions extends MenuLength {
   readonly botToken: string;
   /** This is used only to register commands; the running bot learns it from Discord. */
   readonly applicationId?: string;
@@ -56,7 +57,7 @@ const DRAIN_MS = 10_000;
  * again; posts and edits work without the gateway.
  */
 export function createDiscord(options: DiscordOptions): Chat {
-  const { botToken, guildId, log, apiUrl = DISCORD_API, clock = realClock } = options;
+  const { botToken, guildId, log, shortMenu, apiUrl = DISCORD_API, clock = realClock } = options;
   const api = createDiscordApi(apiUrl, botToken, log, options.draw);
   const post = createDiscordPoster(api, clock);
   const tokens = createEditTokens(clock);
@@ -102,6 +103,7 @@ export function createDiscord(options: DiscordOptions): Chat {
 
   return {
     platform: 'discord',
+    hasShortMenu: shortMenu,
     async start(receiver) {
       const gateway = await createGatewayClient(apiUrl, identifyThrottler);
       removed = undefined;
@@ -124,7 +126,7 @@ export function createDiscord(options: DiscordOptions): Chat {
     },
     async registerMenu(menu, signal) {
       const applicationId = options.applicationId ?? client?.application?.id;
-      const { changed } = await registerCommands({ botToken, applicationId, guildId, apiUrl, signal }, menu);
+      const { changed } = await registerCommands({ botToken, applicationId, guildId, apiUrl, shortMenu, signal }, menu);
       if (changed) log({ level: 'info', says: 'the commands of this version are registered' });
     },
     nameOf(userId) {

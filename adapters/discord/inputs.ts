@@ -47,7 +47,7 @@ export function readSlashCommand(
   let focused: SlashCommandInput['focused'];
   for (const option of subcommand?.options ?? topLevel) {
     if (option.value === undefined) continue;
-    // Texts and picked members come as text. Any other value is passed on as JSON, so that the command refuses it and shows it.
+    // Commands read text. A number becomes its digits, and whatever else may come is shown by the command that refuses it.
     const value = typeof option.value === 'string' ? option.value : JSON.stringify(option.value);
     if (option.focused) focused = { name: option.name, value };
     else options[option.name] = value;

@@ -190,7 +190,7 @@ function isThreadClosed(error: unknown): boolean {
 
 /** Where no thread can be started, the reply may be given up: the card above it says the same in short. */
 async function startThread(api: DiscordApi, place: Required<ChatPlace>, card: Card): Promise<void> {
-  const name = truncate(visibleLine(card.title).trim(), THREAD_NAME_MAX) || 'Details';
+  const name = truncate(visibleLine(card.threadName ?? card.title).trim(), THREAD_NAME_MAX) || 'Details';
   try {
     await api.startThread(place.channel, place.thread, name);
   } catch (error) {

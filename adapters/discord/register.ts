@@ -3,12 +3,12 @@ import type { MenuEntry } from '../../src/core/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { canonicalJson } from '../../src/core/plan.ts';
 import { checkSnowflake } from './api.ts';
-import { type DiscordCommand, discordCommands, PERSON_MENU_LABEL } from './commands.ts';
+import { type DiscordCommand, discordCommands, type MenuLength, PERSON_MENU_LABEL } from './commands.ts';
 import { failedFromDiscordError, isMissingPermission } from './errors.ts';
 import { inviteUrl } from './invitation.ts';
 import { closeRest, DISCORD_API, newImpatientRest } from './rest.ts';
 
-export interface RegisterOptions {
+export interface RegisterOptions extends MenuLength {
   readonly botToken: string;
   /** Without it, Discord is asked which application the token belongs to. */
   readonly applicationId?: string;
@@ -41,9 +41,9 @@ export async function registerCommands(options: RegisterOptions, menu: readonly 
   let application = options.applicationId;
   try {
     application ??= await fetchApplicationId(rest, signal);
-    const difference = await compareCommands(rest, application, options.guildId, menu, signal);
-    if (difference.changed)
-      await rest.put(commandsRoute(application, options.guildId), { body: discordCommands(menu), signal });
+    const wanted = discordCommands(menu, options);
+    const difference = await compareCommands(rest, application, options.guildId, wanted, signal);
+    if (difference.changed) await rest.put(commandsRoute(application, options.guildId), { body: wanted, signal });
     return { ...difference, application };
   } catch (error) {
     const failed = failedFromDiscordError(error, 'Slash commands NOT registered on Discord');
@@ -58,16 +58,16 @@ export async function registerCommands(options: RegisterOptions, menu: readonly 
 const commandsRoute = (application: string, guild: string) =>
   Routes.applicationGuildCommands(checkSnowflake(application), checkSnowflake(guild));
 
-/** How the server's commands differ from those of the menu. */
+/** How the server's commands differ from the wanted ones. */
 export async function compareCommands(
   rest: REST,
   application: string,
   guild: string,
-  menu: readonly MenuEntry[],
+  wanted: readonly DiscordCommand[],
   signal?: AbortSignal,
 ): Promise<CommandChanges> {
   const stored = (await rest.get(commandsRoute(application, guild), { signal })) as StoredCommand[];
-  return diffCommands(stored, discordCommands(menu));
+  return diffCommands(stored, wanted);
 }
 
 async function fetchApplicationId(rest: REST, signal?: AbortSignal): Promise<string> {

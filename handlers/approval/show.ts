@@ -4,13 +4,13 @@ import { defineCommand } from '../../src/core/command.ts';
 import { titleInSentence } from '../../src/core/plan-title.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { requestFacts, voteLines } from '../cards/requests.ts';
-import { defineOption, optional, requestIdOption } from '../options/index.ts';
+import { defineOption, optional, requestIdOption, wholeNumber } from '../options/index.ts';
 import { describeEffect, splitIntoCardParts } from './plan-text/effects.ts';
 
 const part = defineOption<number>({
   summary: 'Which part of a long plan; default: the first',
   example: 'part:2',
-  read: (text) => (/^[1-9]\d{0,3}$/.test(text) ? { value: Number(text) } : { problem: 'part is a number from 1' }),
+  ...wholeNumber('the number of a part', 1, 9999),
 });
 
 /** With more beside it, Discord would cut the first part. */

@@ -14,6 +14,7 @@ import {
   pastTimeOption,
   personOption,
   requestIdOption,
+  wholeNumber,
   yesNoOption,
 } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
@@ -61,8 +62,7 @@ export const auditShow = defineCommand({
       defineOption({
         summary: 'Which page; the first is the newest',
         example: 'page:2',
-        read: (text) =>
-          /^[1-9]\d{0,4}$/.test(text) ? { value: Number(text) } : { problem: 'page is a number from 1 on' },
+        ...wholeNumber('the number of a page', 1, 99_999),
       }),
     ),
   },

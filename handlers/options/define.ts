@@ -21,12 +21,13 @@ interface Spec<T> {
   readonly longest?: number;
   readonly completes?: CompletionSource;
   readonly choices?: readonly string[];
+  readonly range?: CommandOption['range'];
   readonly takes?: CommandOption['takes'];
 }
 
 /** Defines a required option. */
 export function defineOption<T>(spec: Spec<T>): CommandOption<T> {
-  const { summary, completes, choices, takes, example } = spec;
+  const { summary, completes, choices, range, takes, example } = spec;
   const hint = example.endsWith('…') ? '' : `, for example ${example}`;
   const schema = z.string({ error: `${optionName(spec)} is missing${hint}` }).transform((text, context) => {
     const reading = readTyped(text, spec);
@@ -34,7 +35,7 @@ export function defineOption<T>(spec: Spec<T>): CommandOption<T> {
     context.issues.push({ code: 'custom', message: `${reading.problem}${hint}`, input: text });
     return z.NEVER;
   });
-  return { schema: schema as z.ZodType<T, string | undefined>, summary, completes, choices, takes, example };
+  return { schema: schema as z.ZodType<T, string | undefined>, summary, completes, choices, range, takes, example };
 }
 
 const optionName = ({ example }: { readonly example: string }): string => example.split(':')[0]!;
@@ -143,13 +144,15 @@ export function checkTimeText(text: string, side: 'past' | 'future'): OptionRead
   return { value: text };
 }
 
-export function integerReader(expected: string, min: number, max: number): (text: string) => OptionReading<number> {
-  return (text) => {
+/** Makes an option take a whole number. `expected` completes "is not …" in the message. */
+export function wholeNumber(expected: string, min: number, max: number): Pick<Spec<number>, 'range' | 'read'> {
+  const read = (text: string): OptionReading<number> => {
     if (!/^\d{1,12}$/.test(text)) return { problem: `${quoteTyped(text)} is not ${expected}` };
     const value = Number(text);
     if (value >= min && value <= max) return { value };
     return { problem: `${quoteTyped(text)} is not ${expected}: it must be ${min} to ${max}` };
   };
+  return { range: { min, max }, read };
 }
 
 export function sizeReader(unit: 'GiB' | 'MiB', min: number, max: number) {

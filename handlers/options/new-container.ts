@@ -1,13 +1,13 @@
 import {
   DNS_LABEL,
   defineOption,
-  integerReader,
   labelReader,
   NO_WORDS,
   type OptionReading,
   patternReader,
   quoteTyped,
   sizeReader,
+  wholeNumber,
   YES_WORDS,
 } from './define.ts';
 
@@ -33,14 +33,14 @@ export const hostnameOption = defineOption({
 export const newVmidOption = defineOption({
   summary: 'Number of the new container; default: the next free one',
   example: 'vmid:112',
-  read: integerReader('a vmid', 100, 999_999_999),
+  ...wholeNumber('a vmid', 100, 999_999_999),
 });
 
 /** A person who types the vmid once more is stopped at a mistake before there is a plan. */
 export const confirmOption = defineOption({
   summary: 'The number again, as confirmation; otherwise the card asks for it',
   example: 'confirm:…',
-  read: integerReader('a vmid', 100, 999_999_999),
+  ...wholeNumber('a vmid', 100, 999_999_999),
 });
 
 export const templateOption = defineOption<string>({
@@ -75,7 +75,7 @@ export const memoryOption = defineOption({
 export const coresOption = defineOption({
   summary: 'Processor cores',
   example: 'cores:2',
-  read: integerReader('a number of cores', 1, 512),
+  ...wholeNumber('a number of cores', 1, 512),
 });
 
 /** The value is false for no replication, true for the configured target, or the name of a target. */

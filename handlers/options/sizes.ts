@@ -1,13 +1,13 @@
 import type { DiskSize } from '../../src/core/guest-settings.ts';
 import { readSize } from '../../src/core/text/read-size.ts';
-import { defineOption, integerReader, quoteTyped, sizeReader } from './define.ts';
+import { defineOption, quoteTyped, sizeReader, wholeNumber } from './define.ts';
 
 /** These options give new sizes to a guest that exists. */
 
 export const newCoresOption = defineOption({
   summary: 'Processor cores; of a VM with several sockets, for each of them',
   example: 'cores:4',
-  read: integerReader('a number of cores', 1, 512),
+  ...wholeNumber('a number of cores', 1, 512),
 });
 
 /** The value is in MiB. */

@@ -1,6 +1,6 @@
 import { domainToASCII } from 'node:url';
 import { parseIpAddress } from '../../src/core/ip-addresses.ts';
-import { defineOption, integerReader, type OptionReading, quoteTyped } from './define.ts';
+import { defineOption, type OptionReading, quoteTyped, wholeNumber } from './define.ts';
 import { readGuest } from './guests.ts';
 
 /** These options describe a web site behind the reverse proxy. */
@@ -110,5 +110,5 @@ export const siteTemplateOption = defineOption({
 export const portOption = defineOption({
   summary: 'Port that the web site has in its guest, or at its address',
   example: 'port:8080',
-  read: integerReader('a port', 1, 65_535),
+  ...wholeNumber('a port', 1, 65_535),
 });

@@ -4,7 +4,7 @@ import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { requireListedVerb } from '../operations/script-and-unit-steps.ts';
-import { defineOption, integerReader, optional } from '../options/index.ts';
+import { defineOption, optional, wholeNumber } from '../options/index.ts';
 import { readUnitLogByHand } from './units/by-hand.ts';
 import { failMayNotReadFiles } from './units/file-contents.ts';
 import { assertGuestRuns } from './units/inside-guest.ts';
@@ -16,7 +16,7 @@ const DEFAULT_LINES = 20;
 const linesOption = defineOption({
   summary: `How many lines; default: ${DEFAULT_LINES}`,
   example: 'lines:40',
-  read: integerReader('a number of lines', 1, MAX_UNIT_LOG_LINES),
+  ...wholeNumber('a number of lines', 1, MAX_UNIT_LOG_LINES),
 });
 
 export const serviceLog = defineCommand({

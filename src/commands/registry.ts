@@ -82,6 +82,7 @@ function menuOption(name: string, option: CommandOption): MenuOption {
     summary: option.summary,
     required: isOptionRequired(option),
     choices: option.choices,
+    range: option.range,
     completes: option.completes !== undefined,
     takesPerson: option.completes === 'person' || undefined,
   };

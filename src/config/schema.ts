@@ -107,6 +107,10 @@ const discord = z.strictObject({
     .string()
     .regex(/^\d{17,20}$/, 'must be a server id of 17 to 20 digits')
     .describe('Id of your Discord server, in quotes.'),
+  shortMenu: z
+    .boolean()
+    .default(false)
+    .describe('Lists each command once: /start without /ct start and /vm start, and no old names.'),
   apiUrl: secureUrl
     .default('https://discord.com/api')
     .describe('Address of the Discord API. For a proxy, set HTTPS_PROXY instead.'),

@@ -32,6 +32,8 @@ export interface Card {
   readonly mentions?: readonly string[];
   /** Attachments of the message. An empty list removes those that it had. A private card never has any. */
   readonly files?: readonly CardFile[];
+  /** On a reply, it names the request or alert above it. Where threads have names, a new one gets this. */
+  readonly threadName?: string;
   /** People decide on this card, so a chat that has to cut it must say so first, and lead them to all of it. */
   readonly wholePlan?: WholePlan;
   /** Only the person who asked may see it, because it holds addresses, keys or a refusal. */

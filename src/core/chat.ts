@@ -77,6 +77,8 @@ export const GROUP_MEMORY_MS = toMs(WEEK);
 /** A chat platform. Slack, Discord and the demo's web page all have this shape. */
 export interface Chat {
   readonly platform: Platform;
+  /** People can type only the commands of the short menu there, so cards must name no others. */
+  readonly hasShortMenu?: boolean;
   start(receiver: ChatListener): Promise<void>;
   /** Gives the platform the list of commands, where it keeps one. It throws Failed, and works without `start`. */
   registerMenu?(menu: readonly MenuEntry[], signal: AbortSignal): Promise<void>;
@@ -163,6 +165,8 @@ export interface MenuOption {
   readonly required: boolean;
   /** If the list is there, no other values are allowed. */
   readonly choices?: readonly string[];
+  /** If it is there, the value is a whole number within these limits and has no other spelling. */
+  readonly range?: { readonly min: number; readonly max: number };
   /** {@link ChatListener.complete} has values for this option. */
   readonly completes: boolean;
   /** A mention is a value of this option, so a platform may offer its own picker of people. */

@@ -61,6 +61,8 @@ export interface CommandOption<T = unknown> {
   readonly isSuggested?: (value: string, context: SuggestionContext) => Promise<boolean>;
   /** If the list is there, no other values are allowed. The platforms show it. */
   readonly choices?: readonly string[];
+  /** If it is there, the value is a whole number within these limits. Platforms may then take nothing but digits. */
+  readonly range?: { readonly min: number; readonly max: number };
   /**
    * Which further words belong to an unquoted value; by default none.
    * - `line`: all up to the next option, as in `reason:disk is full`.

@@ -13,6 +13,8 @@ import { silenceCovers } from './silences.ts';
 export const nodeBackKeyPrefix = ({ cluster, node = '', startedAt = 0 }: News): string =>
   `back/${cluster}/${node}/${startedAt}/`;
 
+import { alertThreadName } from './thread-cards.ts';
+
 /**
  * That a node is fully back is no alert, but somebody waits to read it. It is posted where a warning about the node would
  * go, and mentions nobody. A check by the API alone adds little to the node's own alert, so it goes into that thread.
@@ -34,7 +36,8 @@ export async function postNodeFullyBack(
     tone,
     footer: `Cluster ${cluster}`,
   });
-  const post = (place: ChatPlace) => outbox.show(`${nodeBackKeyPrefix(news)}${placeKey(place)}`, place, card);
+  const post = (place: ChatPlace, shown = card) =>
+    outbox.show(`${nodeBackKeyPrefix(news)}${placeKey(place)}`, place, shown);
 
   if (facts?.overSsh) {
     const [asWarning] = groupNews([], [{ ...news, severity: 'warning', phase: 'opens' }], now).changed;
@@ -47,8 +50,9 @@ export async function postNodeFullyBack(
 
   const nodeAlert = recent.find(({ key }) => key === `node/${node ?? ''}`);
   if (!nodeAlert) return;
+  const reply = { ...card, threadName: alertThreadName(nodeAlert) };
   for (const { place } of messages.routes(nodeAlert)) {
     const { posted } = (await store.message(incidentCardKey(nodeAlert.id, place))) ?? {};
-    if (posted) await post({ ...place, thread: posted.thread ?? posted.message });
+    if (posted) await post({ ...place, thread: posted.thread ?? posted.message }, reply);
   }
 }

@@ -39,8 +39,16 @@ function isSaidAgain({ news: history }: Incident, news: News): boolean {
 
 export function threadLineCard(incident: Incident, line: Omit<AdviceLine, 'print'>, scene: AlertCardContext): Card {
   const lines = currentThreadLines(incident, line, scene);
-  return { title: newsHeadline(line), tone: threadLineTone(line), lines: lines.length > 0 ? lines : undefined };
+  return {
+    title: newsHeadline(line),
+    tone: threadLineTone(line),
+    lines: lines.length > 0 ? lines : undefined,
+    threadName: alertThreadName(incident),
+  };
 }
+
+/** The card of an alert changes with its news, while its thread is named after what began it. */
+export const alertThreadName = ({ news: [first] }: Incident): string | undefined => first && newsHeadline(first);
 
 function threadLineTone({ phase, severity, unseen }: Omit<AdviceLine, 'print'>): Card['tone'] {
   if (phase !== 'ends') return incidentTone({ state: 'open', severity, news: [] });

@@ -62,10 +62,30 @@ export function cardWithPrefix(card: Card, root: string, writePerson: WritePerso
   if (lines) filled.lines = lines.map(fillText);
   if (facts) filled.facts = facts.map(({ label, value }) => ({ label: withNames(label), value: fillText(value) }));
   if (progress) filled.progress = { ...progress, says: fill(progress.says) };
+  if (card.threadName) filled.threadName = fill(card.threadName);
   if (details) filled.details = details.map(fillText);
   const foot = [footer ?? '', ...hints.map(cardTextAsString)].filter((text) => text !== '');
   if (foot.length > 0) filled.footer = fill(foot.join(' · '));
   return filled;
+}
+
+/** Writes the commands that a text names as they must be typed in a chat. */
+export type SpellCommands = (text: string) => string;
+
+/** A block of code may quote a file, so it is changed only if it is one line that begins with a command. */
+function cardWithSpelling(card: Card, root: string, spell: SpellCommands): Card {
+  const spellText = (text: CardText) => mapCardTextWords(text, spell);
+  const isCommandLine = (block: string) => block.startsWith(root) && !block.includes('\n');
+  const { code, details, facts, footer, lines, progress, table, title } = card;
+  const spelled = { ...card, title: spell(title) };
+  if (lines) spelled.lines = lines.map(spellText);
+  if (facts) spelled.facts = facts.map((fact) => ({ ...fact, value: spellText(fact.value) }));
+  if (table) spelled.table = { ...table, rows: table.rows.map((row) => row.map(spell)) };
+  if (code) spelled.code = code.map((block) => (isCommandLine(block) ? spell(block) : block));
+  if (progress) spelled.progress = { ...progress, says: spell(progress.says) };
+  if (details) spelled.details = details.map(spellText);
+  if (footer) spelled.footer = spell(footer);
+  return spelled;
 }
 
 /** Wraps a chat, so that every card gets its command prefix, the names of people and the addresses of its links. */
@@ -74,9 +94,12 @@ export function chatWithPrefix(
   root: string,
   names: () => PersonNames = () => NO_NAMES,
   findLink: FindLink = async () => undefined,
+  spell?: SpellCommands,
 ): Chat {
-  const prepare = async (card: Card, reader: Pick<ChatPlace, 'platform' | 'channel'>) =>
-    withLinks(await cardWithNames(card, root, names()), reader, findLink);
+  const prepare = async (card: Card, reader: Pick<ChatPlace, 'platform' | 'channel'>) => {
+    const filled = await cardWithNames(card, root, names());
+    return withLinks(spell ? cardWithSpelling(filled, root, spell) : filled, reader, findLink);
+  };
   const withPreparedReplies = <T extends { readonly place: ChatPlace; readonly reply: Reply }>(ask: T): T => ({
     ...ask,
     reply: async (card: Card, key?: string) => ask.reply(await prepare(card, ask.place), key),

@@ -145,7 +145,7 @@ export class RequestMessages {
     const posted = (await store.message(requestCardKey(request.id)))?.posted;
     if (!posted) return;
     const place = threadOf(posted);
-    await outbox.show(`denied/${request.id}`, place, denialCard(request, nameOf, place));
+    await outbox.show(`denied/${request.id}`, place, asReply(denialCard(request, nameOf, place), request));
   }
 
   /** The card also stands on other platforms and, once nobody has answered, where alerts go. Every copy is kept up to date. */
@@ -190,7 +190,7 @@ export class RequestMessages {
       for (const { posted } of messages) {
         if (!posted) continue;
         const place = threadOf(posted);
-        await outbox.show(`${name}/${request.id}/${placeKey(place)}`, place, card(place));
+        await outbox.show(`${name}/${request.id}/${placeKey(place)}`, place, asReply(card(place), request));
       }
       return messages.length > 0 && messages.every(({ posted }) => posted);
     });
@@ -284,7 +284,7 @@ export class RequestMessages {
     await this.#parts.outbox.show(
       `thread/${request.id}/${step.n}`,
       threadOf(posted),
-      withoutHiddenGuests(card, request),
+      asReply(withoutHiddenGuests(card, request), request),
     );
   }
 }
@@ -294,6 +294,12 @@ function withoutHiddenGuests(card: Card, { plan }: RequestRecord): Card {
   const { actions: _buttons, ...words } = card;
   return { ...card, ...redactHiddenGuestsInJson(words, visibilityOfRequester(plan)) };
 }
+
+/** Any reply may be the first one, which starts the thread. The title of the plan stays true whatever becomes of it. */
+const asReply = (card: Card, request: RequestRecord): Card => ({
+  ...card,
+  threadName: withoutHiddenGuests({ title: request.plan.title, tone: 'plain' }, request).title,
+});
 
 const STEP_RESULTS: Readonly<Partial<Record<StoredStep['state'], string>>> = {
   failed: 'FAILED',

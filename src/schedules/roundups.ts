@@ -139,7 +139,8 @@ export class Roundups {
     const [first] = parts;
     if (!first) return true;
     const isNew = !(await store.message(roundup));
-    await outbox.show(roundup, first.place, first.inShort ? weeklyRoundupCard(parts) : threadRoundupCard(parts));
+    const head = first.inShort ? weeklyRoundupCard(parts) : threadRoundupCard(parts);
+    await outbox.show(roundup, first.place, head);
     if (first.inShort) return true;
 
     if (isNew) await outbox.firstTryResult(roundup);
@@ -148,7 +149,8 @@ export class Roundups {
     // A roundup that was given up has no id, and so no thread.
     if (posted.message === '') return true;
     const thread = { ...first.place, thread: posted.thread ?? posted.message };
-    for (const { key, card } of parts) if (changedKeys.includes(key)) await outbox.show(key, thread, card);
+    for (const { key, card } of parts)
+      if (changedKeys.includes(key)) await outbox.show(key, thread, { ...card, threadName: head.title });
     return true;
   }
 

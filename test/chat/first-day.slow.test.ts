@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { registered } from '../contract/discord-server-with-bot.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import { atDiscord, type OnDiscord } from '../support/fakes/discord-people.ts';
 import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
@@ -17,6 +18,7 @@ beforeAll(async () => {
   world = await openWorld({
     ssh: true,
     discord,
+    shortMenu: true,
     automations: [],
     cluster: { alerts, house: { ssh: { longest: 'never' } }, approvals: { remind: '0min' } },
   });
@@ -125,4 +127,37 @@ test('admins are mentioned on critical alerts only', async () => {
     );
     expect(alert.content).toBe(severity === 'critical' ? `<@${discord.user('alice').id}>` : '');
   }
+});
+
+test('cards name the commands of the short menu on Discord, and those of always on Slack', async () => {
+  expect(() => alice.uses('ct shutdown', { vmid: '120' })).toThrow('"shutdown" is not registered');
+  alice.uses('destroy', { vmid: '120' });
+  expect(await alice.reads('shut it down first')).toContain(' /shutdown 120');
+  await world.alice.says('destroy 120');
+  expect(await world.alice.reads('shut it down first')).toContain('/pve ct shutdown 120');
+  alice.uses('help', { command: 'ct resize' });
+  expect(await alice.reads('/resize', 'cores')).not.toContain('/ct resize');
+});
+
+test('a number field reaches the plan, and the thread is named after the request', async () => {
+  expect(() => alice.uses('resize', { vmid: '120', cores: '0' })).toThrow('out of range');
+  alice.uses('ct create', { hostname: 'numbers', node: 'ovh1', vmid: '177', cores: '3' });
+  await alice.reads('177 numbers');
+  await oscar.clicks('Approve');
+  const thread = () => [...discord.world.channels.values()].find(({ type, name }) => type === 11 && /177/.test(name));
+  await expect.poll(() => thread()?.name).toBe((await world.request()).plan.title);
+  await world.settled();
+  expect(Number(world.guest(177)?.config.cores)).toBe(3);
+});
+
+test('a client that still shows the commands of 0.3.0, all names with texts only, is answered', async () => {
+  const asReleased = world.bot.receiver.menu.map((entry) => ({
+    ...entry,
+    options: entry.options.map(({ range: _, ...option }) => option),
+  }));
+  registered(discord, asReleased);
+  alice.uses('ct resize', { vmid: '120', cores: '7' });
+  await expect.poll(async () => (await world.request()).options).toMatchObject({ cores: '7' });
+  alice.uses('snapshot keep', { vmid: 'nobody', keep: 'monthly' });
+  await alice.reads('The config has no rules for snapshots');
 });

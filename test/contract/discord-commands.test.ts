@@ -107,7 +107,7 @@ describe('commands on Discord', () => {
     expect(surplus.length, `${surplus.join(', ')}: ${advice}`).toBeLessThanOrEqual(expected.length);
     const missing = entries.flatMap((one) => {
       const registered = JSON.stringify(discordCommands([one]));
-      const left = one.options.filter(({ name }) => !registered.includes(`"type":3,"name":"${name}"`));
+      const left = one.options.filter(({ name }) => !registered.includes(`"name":"${name}","description"`));
       return left.map(({ name }) => `${one.name} ${name}`);
     });
     expect(missing).toEqual(expected);
@@ -120,8 +120,9 @@ describe('commands on Discord', () => {
   });
 
   test.skipIf(!discordApiPresent)('Discord’s own description of its API takes every command', () => {
-    const all = asJson(makeRegistry(commands, ['a', 'b'], sharedOptions).menu);
-    expect([...all, ...asJson(menu)].flatMap(commandSchemaProblems)).toEqual([]);
+    const whole = makeRegistry(commands, ['a', 'b'], sharedOptions).menu;
+    const short = discordCommands(whole, { shortMenu: true }) as unknown as Json[];
+    expect([...asJson(whole), ...short, ...asJson(menu)].flatMap(commandSchemaProblems)).toEqual([]);
   });
 
   test.each([

@@ -80,6 +80,17 @@ test('details go into a thread that hangs on the message, which is started once'
   expect(room.discord.calls('create-thread').filter((call) => call.status === 201)).toHaveLength(1);
 });
 
+test.each([
+  ['what its replies are about', 'Update 4 nodes', 'Update 4 nodes'],
+  ['as much of that as fits', 'x'.repeat(120), `${'x'.repeat(99)}…`],
+  ['a reply that an earlier release has queued', undefined, 'Moving CT 102: done'],
+])('a thread is named after %s', async (_, threadName, expected) => {
+  const { message } = await room.chat.post(room.place, plain('Running'), 'card/q8', false);
+  const reply = { ...plain('Moving CT 102: done'), threadName };
+  await room.chat.post({ ...room.place, thread: message }, reply, 'thread/q8/1', false);
+  expect(room.discord.world.channels.get(message)?.name).toBe(expected);
+});
+
 test('a channel that does not exist, and ids that are none, are refused with certainty', async () => {
   const gone = { ...room.place, channel: '100000000000000001' };
   expect(await failureOf(room.chat.post(gone, plain('x'), 'k', false))).toMatchObject({

@@ -24,7 +24,9 @@ function told(posted: PostedMessage | undefined, step: Partial<StoredStep>, log:
     ours: true,
     ...step,
   };
-  return new RequestMessages(parts).stepEnded({ id: 'r1', plan: {} } as RequestRecord, whole, log).then(() => shown);
+  return new RequestMessages(parts)
+    .stepEnded({ id: 'r1', plan: { title: 'Tidy CT 103' } } as RequestRecord, whole, log)
+    .then(() => shown);
 }
 const posted: PostedMessage = { platform: 'slack', channel: 'C1', message: '1.1' };
 
@@ -36,6 +38,7 @@ test('what a script printed, although no task of Proxmox did it', async () => {
     tone: 'bad',
     lines: ['exit code 3'],
     code: ['begun\nno such package'],
+    threadName: 'Tidy CT 103',
   });
 });
 

@@ -37,6 +37,7 @@ function toCommandOption(declared: SiteScriptOption): CommandOption<string | und
     summary,
     example: `${name}:${exampleValueOf(declared)}`,
     choices: declared.type === 'choice' ? declared.choices : undefined,
+    range: declared.type === 'number' ? { min: declared.min, max: declared.max } : undefined,
     read(typed) {
       const value = asDeclared(typed, declared);
       const why = whyNotScriptValue(declared, value);

@@ -26,11 +26,17 @@ export async function setUpDiscordChat(
   try {
     const server = await chooseServer(prompter, draft, bot, self);
     draft.set(['discord', 'botToken'], draft.get(['discord', 'botToken']) ?? draft.secret(BOT_TOKEN_VARIABLE, token));
+    // People on a server that is already set up are used to the commands that they have.
+    const shortMenu = (draft.get(['discord', 'shortMenu']) ?? draft.get(['discord', 'guild']) === undefined) === true;
     draft.set(['discord', 'guild'], server);
+    if (shortMenu) draft.set(['discord', 'shortMenu'], true);
     draft.save();
     const clusters = (draft.get(['clusters']) ?? {}) as Config['clusters'];
     const { menu } = commandRegistryFor({ clusters });
-    await registerCommands({ botToken: token, applicationId: self.application, guildId: server, apiUrl }, menu);
+    await registerCommands(
+      { botToken: token, applicationId: self.application, guildId: server, apiUrl, shortMenu },
+      menu,
+    );
     prompter.say('The commands are registered. Every member sees them, and the bot decides who may use which.');
     const channelSetup = await askForChannel(prompter, bot, server);
     if (!asksPerson) return channelSetup;

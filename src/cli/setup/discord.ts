@@ -15,9 +15,9 @@ export async function setupDiscord({ config: file }: OptionValues): Promise<void
       why: 'the config has no discord:',
       next: 'add discord: with botToken and guild, as bascule.example.yaml shows',
     });
-  const { botToken, guild: guildId, apiUrl } = config.discord;
+  const { botToken, guild: guildId, apiUrl, shortMenu } = config.discord;
   const { menu } = commandRegistryFor(config, await loadCommands(config));
-  const registered = await registerCommands({ botToken, guildId, apiUrl }, menu);
+  const registered = await registerCommands({ botToken, guildId, apiUrl, shortMenu }, menu);
   print(
     [
       ...describeCommandChanges(registered),

@@ -37,12 +37,25 @@ test('one token and two names are all it takes: server, application and commands
     apiUrl: discord.apiUrl,
     botToken: '${env:DISCORD_BOT_TOKEN}',
     guild: discord.guildId,
+    shortMenu: true,
   });
   expect(draft.get(['clusters', 'home', 'alerts'])).toEqual([{ discord: discord.channel('ops'), mentionAdmins: true }]);
   expect(draft.get(['clusters', 'home', 'approvals'])).toEqual({ remind: '0min' });
   expect(discord.world.commands.guild.map(({ name }) => name)).toContain('quorum');
   expect(terminal.config() + shown).not.toContain(discord.token);
   expect(chatStep.isDone(draft)).toBe(true);
+});
+
+test.each([
+  ['a new set-up gets the short menu', false],
+  ['a server that the config already names keeps every command', true],
+])('%s', async (_, isKnown) => {
+  const draft = terminal.draft();
+  if (isKnown) draft.set(['discord', 'guild'], discord.guildId);
+  draft.save();
+  await terminal.runs(chatStep, answers());
+  expect(terminal.draft().get(['discord', 'shortMenu'])).toBe(isKnown ? undefined : true);
+  expect(discord.world.commands.guild.some(({ name }) => name === 'factor')).toBe(isKnown);
 });
 
 test('a bot on no server yet gets its invitation, with the rights it needs, and then the server is found', async () => {

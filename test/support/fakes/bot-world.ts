@@ -139,6 +139,8 @@ export interface WorldOptions {
   readonly polls?: 'always';
   /** A Discord server beside Slack, where everybody has an account as well; the cluster has a channel on both. */
   readonly discord?: FakeDiscord;
+  /** That server has the short menu, as one that `init` has set up. */
+  readonly shortMenu?: boolean;
   /** The audit is sealed, with this key. */
   readonly sealer?: AuditSealer;
   /** These schedules instead of the bot's own. */
@@ -470,7 +472,7 @@ async function openBot({ config, simulator, slack, logged, clock, options }: Bot
   const bot = assembleBot({
     config,
     commands: await loadCommands(config),
-    chats: options.discord ? [chat, discordOf(options.discord, log)] : [chat],
+    chats: options.discord ? [chat, discordOf(options.discord, log, options.shortMenu)] : [chat],
     store,
     clusters,
     // What the network may take is real time, also while a story lets hours pass.
@@ -489,8 +491,11 @@ async function openBot({ config, simulator, slack, logged, clock, options }: Bot
   return { bot, store, url: chat.url };
 }
 
-const discordOf = ({ token: botToken, guildId, apiUrl }: FakeDiscord, log: ReturnType<typeof makeLog>) =>
-  createDiscord({ botToken, guildId, apiUrl, log: (event) => log.info({ discord: event }, 'discord') });
+const discordOf = (
+  { token: botToken, guildId, apiUrl }: FakeDiscord,
+  log: ReturnType<typeof makeLog>,
+  shortMenu?: boolean,
+) => createDiscord({ botToken, guildId, apiUrl, shortMenu, log: (event) => log.info({ discord: event }, 'discord') });
 
 export function somebody(slack: FakeSlack, id: string, name: string, logged: readonly string[]): Somebody {
   const user = slack.user(id, { name });
