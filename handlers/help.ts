@@ -1,9 +1,13 @@
-import type { Card, Fact } from '../src/core/card.ts';
+import type { Card, CardText, Fact } from '../src/core/card.ts';
 import type { MenuEntry, MenuOption } from '../src/core/chat.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
+import { withoutAges } from '../src/core/incident.ts';
 import { initCommandLine } from '../src/core/init-steps.ts';
+import { keepOffText } from '../src/core/keep-off.ts';
+import { cardText } from '../src/core/text/card-text.ts';
 import { countOf } from '../src/core/text/format.ts';
+import { readOpenAlerts } from './alert/open/worst-first.ts';
 import { GOALS } from './help/topics/goals.ts';
 import { namesOtherCommand, nearestSearchWord, searchHelp } from './help/topics/search.ts';
 import { defineOption, optional } from './options/index.ts';
@@ -11,6 +15,7 @@ import { defineOption, optional } from './options/index.ts';
 /** This many rows fit the screen of a phone. */
 const MAX_GOALS = 9;
 const MAX_MATCHES = 6;
+const MAX_ALERTS = 3;
 
 export const help = defineCommand({
   name: 'help',
@@ -51,11 +56,12 @@ export const help = defineCommand({
 
 const nounOf = (entry: MenuEntry): string => entry.name.replace(/ .*/, '');
 
-function goalsCard(
+async function goalsCard(
   commands: readonly MenuEntry[],
   allowed: readonly MenuEntry[],
-  { asker, root }: ReadContext,
-): CardWithOffers {
+  context: ReadContext,
+): Promise<CardWithOffers> {
+  const { asker, root } = context;
   const names = new Set(commands.map(({ name }) => name));
   const goals = GOALS.filter(({ command }) => names.has(command)).slice(0, MAX_GOALS);
   const title = `What you can do, ${asker.name}`;
@@ -66,13 +72,28 @@ function goalsCard(
   return {
     title,
     tone: 'plain',
-    lines: [`Search by a word: ${root}help disk`],
+    lines: names.has('alert list') ? await openAlertLines(context) : [],
     facts: goals.map(({ line, wants }) => ({ label: wants, value: root + line })),
     details: howToAllow(allowed),
-    footer: `GUEST: name or number. All: ${root}help all`,
+    footer: `GUEST: name or number. Search by a word: ${root}help disk. All: ${root}help all`,
     offers: [{ label: `All ${commands.length} commands`, command: 'help', options: { command: 'all' } }],
     private: true,
   };
+}
+
+/** Whoever asks for help at night most likely has one of these problems. Each title links to the card of its alert. */
+async function openAlertLines({ alerts, clusters }: ReadContext): Promise<readonly CardText[]> {
+  const { open, keepOff } = await readOpenAlerts(alerts, clusters);
+  if (open.length === 0) return ['No open alerts.'];
+  const worst = await Promise.all(
+    open.slice(0, MAX_ALERTS).map(async (incident) => {
+      const { title } = await alerts.card(withoutAges(incident));
+      const cluster = clusters.length > 1 ? ` (cluster ${incident.cluster})` : '';
+      return cardText`${{ says: title, to: { alert: incident.id } }}${cluster}`;
+    }),
+  );
+  const heading = `${countOf(open.length, 'open alert')}${open.length > MAX_ALERTS ? ', the worst' : ''}:`;
+  return [heading, ...worst, ...keepOff.map((order) => keepOffText(order))];
 }
 
 /** Says once how an admin allows those of the commands that this bot is not set up for. */

@@ -18,10 +18,18 @@ export const factorReset = defineCommand({
   version: 1,
   plan: ({ person }, context) => plan(person, context),
   preview: (plan) =>
-    previewCard(plan, [
-      `${plan.target.name} can then approve nothing that needs a second factor, until they have a new one.`,
-      `Next: before you approve, call ${plan.target.name}, do not ask in chat: somebody may have taken over the account.`,
-    ]),
+    previewCard(
+      plan,
+      [`${plan.target.name} can then approve nothing that needs a second factor, until they have a new one.`],
+      {
+        dangers: [
+          {
+            code: 'wrong-person',
+            says: `Before you approve, call ${plan.target.name}, do not ask in chat: somebody may have taken over the account.`,
+          },
+        ],
+      },
+    ),
   result: (plan, run) =>
     resultCard(`Second factor removed: ${plan.target.name}`, run, [
       `Next: for a new one, at the terminal of the bot’s machine: bascule enrol ${plan.target.id}`,

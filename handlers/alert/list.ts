@@ -9,16 +9,14 @@ import {
   withoutAges,
 } from '../../src/core/incident.ts';
 import { keepOffText } from '../../src/core/keep-off.ts';
-import type { Severity } from '../../src/core/news.ts';
 import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { choiceOption, clusterOption, optional } from '../options/index.ts';
+import { readOpenAlerts, SEVERITIES_WORST_FIRST } from './open/worst-first.ts';
 
 const MAX_LISTED = 50;
 /** The end of a list longer than this may be cut off, so its next step stands right below the worst problem. */
 const SHORT_LIST = 10;
-/** So many open problems are read, so that the worst is found however old it is. */
-const MAX_READ = 5000;
 
 export const alertList = defineCommand({
   name: 'alert list',
@@ -38,10 +36,7 @@ export const alertList = defineCommand({
     const named = typed === ALL_CLUSTERS && !configured.includes(typed) ? undefined : typed;
     const filter = named === undefined ? {} : { cluster: named };
     const clusters = configured.filter((name) => named === undefined || name === named);
-    const unsorted = await alerts.list({ ...filter, states: ['open'], limit: MAX_READ });
-    const orders = await Promise.all(clusters.map((name) => alerts.orders(name)));
-    const keepOff = orders.flatMap((ofCluster) => ofCluster.keepOff);
-    const open = worstFirst(unsorted, new Set(keepOff.map(({ alert }) => alert)));
+    const { open, keepOff } = await readOpenAlerts(alerts, clusters, filter);
     const resolved =
       options.state === 'all' ? await alerts.list({ ...filter, states: ['resolved'], limit: MAX_LISTED }) : [];
     const incidents = [...open, ...resolved].slice(0, MAX_LISTED);
@@ -98,21 +93,6 @@ function incidentLine(
   if (showsAllClusters) about.push(`cluster ${incident.cluster}`);
   if (state !== 'open') about.push(state);
   return cardText`${{ says: title, to: { alert: id } }}: ${about.join(', ')}, since ${cardTimeNear(alertSince(incident), now, zone)} · ${id}`;
-}
-
-const SEVERITIES_WORST_FIRST: readonly Severity[] = ['critical', 'error', 'warning', 'notice', 'info'];
-
-/**
- * Among problems of one severity, those that keep a node off come first, then those that nobody has taken up, then the
- * newest.
- */
-function worstFirst(open: readonly Incident[], keepOffAlerts: ReadonlySet<string>): readonly Incident[] {
-  const rank = ({ severity, id, acknowledged, snoozed, held }: Incident): number => {
-    const isTakenUp = (acknowledged ?? snoozed ?? held) !== undefined;
-    const rankInSeverity = keepOffAlerts.has(id) ? 0 : 1 + Number(isTakenUp);
-    return SEVERITIES_WORST_FIRST.indexOf(severity) * 3 + rankInSeverity;
-  };
-  return open.toSorted((a, b) => rank(a) - rank(b) || b.openedAt - a.openedAt);
 }
 
 /** A line for each cluster, the worst first. `open` must be sorted that way too. */

@@ -55,7 +55,11 @@ export const alertSilence = defineCommand({
   preview(plan) {
     let atTheEnd = 'Problems that are still open when it ends are posted then.';
     if (plan.intent.seconds === null) atTheEnd = 'It stays in the daily report until somebody ends it.';
-    return previewCard(plan, [atTheEnd, 'Nothing is posted meanwhile, but {root}alert list still shows all problems.']);
+    return previewCard(plan, [atTheEnd], {
+      dangers: [
+        { code: 'caution', says: 'Nothing is posted meanwhile, but {root}alert list still shows all problems.' },
+      ],
+    });
   },
   result: (plan, run) =>
     resultCard(`Silenced: ${plan.intent.what}`, run, [

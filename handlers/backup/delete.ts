@@ -35,7 +35,10 @@ export const backupDelete = defineCommand({
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, ['The guest and its other backups do not change. This backup cannot be brought back.']),
+    previewCard(plan, [], {
+      dangers: [{ code: 'destroys-data', says: 'This backup cannot be brought back.' }],
+      details: ['The guest and its other backups do not change.'],
+    }),
   result: ({ intent }, run) => resultCard(`Backup deleted: ${intent.guest}, of ${intent.made}`, run),
 });
 

@@ -45,13 +45,14 @@ export const backupRetention = defineCommand({
   version: 1,
   plan,
   preview(plan) {
-    let effect = 'No backup is deleted by this change.';
-    if (deletesBackups(plan))
-      effect = 'Backups are deleted after the next backup of each guest, and cannot be brought back.';
-    return previewCard(plan, [
-      `Now it keeps ${plan.intent.before} of each guest. Protected backups always stay.`,
-      effect,
-    ]);
+    const before = `Now it keeps ${plan.intent.before} of each guest.`;
+    const details = ['Protected backups always stay.'];
+    if (!deletesBackups(plan)) return previewCard(plan, [before, 'No backup is deleted by this change.'], { details });
+    details.push('Backups are deleted after the next backup of each guest.');
+    return previewCard(plan, [before], {
+      dangers: [{ code: 'no-undo', says: 'Deleted backups cannot be brought back.' }],
+      details,
+    });
   },
   result(plan, run) {
     const { job, after, schedule, was } = plan.intent;

@@ -7,7 +7,7 @@ import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatAge, formatBytes } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
+import { dangersOf, guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { backupJobsIfPermitted, disksNotBackedUp, newestUsableBackup } from '../guest/backups.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
@@ -60,14 +60,17 @@ export const backupRun = defineCommand({
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, [
+    previewCard(plan, ['Older backups are kept.'], {
+      dangers: dangersOf('caution', leftOutLines(plan)),
       // A VM that is off is started paused for it and ended after; its system does not boot (qemu-server 9.2, source).
-      `${POWER_UNCHANGED_LINE} Other changes to it wait until the backup is done.`,
-      'Older backups are kept.',
-      ...leftOutLines(plan),
-    ]),
+      details: [`${POWER_UNCHANGED_LINE} Other changes to it wait until the backup is done.`],
+    }),
   result: (plan, run) =>
-    resultCard(`${plan.intent.guest} is backed up to ${plan.intent.storage}`, run, leftOutLines(plan)),
+    resultCard(
+      `${plan.intent.guest} is backed up to ${plan.intent.storage}${plan.intent.leftOut ? ', but NOT all of it' : ''}`,
+      run,
+      leftOutLines(plan),
+    ),
 });
 
 function leftOutLines({ intent: { leftOut } }: Plan<RunIntent>): readonly string[] {

@@ -2,7 +2,7 @@ import { BACKUP_CHECK_SCRIPT, failedUnitsIn } from '../../src/core/backup-check.
 import { MIB } from '../../src/core/byte-units.ts';
 import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
-import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { destroyStep } from '../../src/core/operations/guest/destroy.ts';
 import { POWER_GUEST, startStep, stopStep } from '../../src/core/operations/guest/power.ts';
@@ -15,7 +15,7 @@ import type { RunRecord } from '../../src/core/request.ts';
 import { formatAge, formatDayNear } from '../../src/core/text/format.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
-import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { dangersOf, guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { missingFromCopyLines, rawLinesBlock, restoredGuestType } from '../guest/restore/copy-cards.ts';
 import { type StepOrReason, whyNodeWouldRefuse } from '../guest/restore/detach.ts';
 import type { CopyIntent } from '../guest/restore/intent.ts';
@@ -152,15 +152,14 @@ async function serviceCheckStep(
   return { step: { ...step, goesWith: 'restore' } };
 }
 
-function preview(plan: Plan<TestIntent>): Card {
+function preview(plan: Plan<TestIntent>): PlanPreview {
   const { guest, rawLines, services, vmid } = plan.intent;
   const checking = services ? 'checks its services, ' : '';
   return {
-    ...previewCard(plan, [
-      `Restores it as ${vmid}, starts that copy without network, ${checking}and removes it again.`,
-      `${guest} itself is not touched.`,
-      ...missingFromCopyLines(plan),
-    ]),
+    ...previewCard(plan, [`${guest} itself is not touched.`], {
+      summary: `Restores it as ${vmid}, starts that copy without network, ${checking}and removes it again.`,
+      dangers: dangersOf('caution', missingFromCopyLines(plan)),
+    }),
     ...rawLinesBlock(rawLines),
   };
 }

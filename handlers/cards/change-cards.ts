@@ -1,21 +1,37 @@
 import type { Card, CardText, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
+import type { PlanPreview } from '../../src/core/command.ts';
+import type { Danger } from '../../src/core/dangers.ts';
 import type { Plan, PlanTarget } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 
-/** Most changes share this preview. The pipeline adds the risks, and what the request still waits for. */
-export function previewCard(plan: Plan, lines: readonly CardText[], facts: readonly Fact[] = plan.observations): Card {
+/** What a preview has besides its lines. By default its facts are the observations of the plan. */
+export interface PreviewParts extends Pick<PlanPreview, 'summary' | 'dangers' | 'details'> {
+  readonly facts?: readonly Fact[];
+}
+
+/**
+ * Most changes share this preview. The pipeline adds the risks, and what the request still waits for. `lines` stand
+ * above the buttons, so what can hurt belongs to `dangers`, and what only informs to `details`.
+ */
+export function previewCard(plan: Plan, lines: readonly CardText[], parts: PreviewParts = {}): PlanPreview {
+  const { summary, dangers = [], details = [], facts = plan.observations } = parts;
   const factsThatStand = (where: Fact['stands']) =>
     facts.filter(({ stands }) => stands === where).map(({ label, value }) => `${label}: ${value}`);
-  const card: Card = {
+  const allDetails = [...details, ...factsThatStand('in-details')];
+  return {
     title: plan.title,
     tone: plan.risks.length > 0 ? 'warning' : 'plain',
+    summary,
+    dangers: dangers.length > 0 ? dangers : undefined,
     lines: [...lines, ...factsThatStand('in-summary').map((line) => `${line}.`)],
     facts: facts.filter(({ stands }) => stands !== 'in-summary' && stands !== 'in-details'),
+    details: allDetails.length > 0 ? allDetails : undefined,
   };
-  const details = factsThatStand('in-details');
-  return details.length > 0 ? { ...card, details } : card;
 }
+
+export const dangersOf = (code: string, lines: readonly CardText[]): readonly Danger[] =>
+  lines.map((says) => ({ code, says }));
 
 export function resultCard(title: string, run: RunRecord, lines: readonly CardText[] = []): Card {
   return { title, tone: 'good', lines, footer: `Run ${run.id}` };

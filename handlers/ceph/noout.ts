@@ -39,10 +39,11 @@ export const cephNoout = defineCommand({
   version: 1,
   plan: (wanted, context): Promise<PlanBody<NooutIntent>> => plan(wanted.for, wanted.reason ?? '', context),
   preview: (plan) =>
-    previewCard(plan, [
-      'While it is set, Ceph makes no new copies of the data on disks that stop or fail.',
-      AT_ITS_END,
-    ]),
+    previewCard(plan, [AT_ITS_END], {
+      dangers: [
+        { code: 'caution', says: 'While it is set, Ceph makes no new copies of the data on disks that stop or fail.' },
+      ],
+    }),
   result: (plan, run) =>
     resultCard(`Ceph noout is set for ${formatWholeDuration(plan.intent.seconds)} on cluster ${plan.cluster}`, run, [
       AT_ITS_END,

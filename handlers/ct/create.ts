@@ -55,7 +55,7 @@ import {
 import { resolveNetworkRequest } from './create/network-request.ts';
 import { findNetworkRisks } from './create/network-risks.ts';
 import { chooseContainerPlacement } from './create/placement.ts';
-import { planReplicationJob, whyNoReplicaIsNeeded } from './create/replication.ts';
+import { missingReplicaFacts, planReplicationJob, whyNoReplicaIsNeeded } from './create/replication.ts';
 import {
   containerSetupSteps,
   createLockHint,
@@ -240,7 +240,7 @@ async function plan(wanted: CreateRequest, context: PlanContext<CtCreateIntent>)
       { code: `hostname-free:${hostname}`, says: `the name ${hostname} is free` },
       ...ips.map((ip) => ({ code: `address-free:${ip}`, says: `no guest has ${ip}` })),
     ],
-    observations: [...creationFacts(container), ...ofNetwork.observations],
+    observations: [...creationFacts(container), ...missingReplicaFacts(place, context), ...ofNetwork.observations],
     risks: [...ofNetwork.risks, ...memoryRisks(container), ...(access?.risks ?? [])],
     steps: withBackupSteps(steps, backup.steps),
     reserves,

@@ -42,10 +42,12 @@ export const ctUnlock = defineCommand({
   preview: (plan) =>
     plan.intent.run === undefined
       ? unlockPreview(plan)
-      : previewCard(plan, [
-          'Its create was interrupted, so it is incomplete: destroy it afterwards.',
-          'Its node first checks again that no task uses it.',
-        ]),
+      : previewCard(plan, [], {
+          dangers: [
+            { code: 'caution', says: 'Its create was interrupted, so it is incomplete: destroy it afterwards.' },
+          ],
+          details: ['Its node first checks again that no task uses it.'],
+        }),
   result: (plan, run) =>
     plan.intent.run === undefined
       ? unlockResult('lxc', plan, run)

@@ -52,9 +52,10 @@ export const diskAdd = defineCommand({
   preview(plan) {
     const { backup, path, type } = plan.intent;
     const lines = [type === 'lxc' ? `It is mounted at ${path ?? 'its path'}, and is empty.` : INSIDE_VM_LINE];
-    if (backup) lines.push('Backups of the guest hold it from now on.');
-    if (plan.steps.length > 1) lines.push(LIFTS_PROTECTION_LINE);
-    return previewCard(plan, [...lines, POWER_UNCHANGED_LINE]);
+    const details = [POWER_UNCHANGED_LINE];
+    if (backup) details.push('Backups of the guest hold it from now on.');
+    if (plan.steps.length > 1) details.push(LIFTS_PROTECTION_LINE);
+    return previewCard(plan, lines, { details });
   },
   result,
 });

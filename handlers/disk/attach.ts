@@ -73,11 +73,13 @@ export const diskAttach = defineCommand({
   plan,
   preview(plan) {
     const hasStep = (name: string) => plan.steps.some((step) => step.name === name);
-    const lines = [OLD_DATA_LINE];
-    if (plan.intent.path !== undefined) lines.push(`It is mounted at ${plan.intent.path}.`);
-    if (hasStep('unprotect')) lines.push(LIFTS_PROTECTION_LINE);
-    lines.push(hasStep('shutdown') ? 'The guest is shut down for this, and then started again.' : POWER_UNCHANGED_LINE);
-    return previewCard(plan, lines);
+    const lines = plan.intent.path === undefined ? [] : [`It is mounted at ${plan.intent.path}.`];
+    const dangers = [{ code: 'older-disk', says: OLD_DATA_LINE }];
+    const details = hasStep('unprotect') ? [LIFTS_PROTECTION_LINE] : [];
+    if (hasStep('shutdown'))
+      dangers.push({ code: 'interrupts', says: 'The guest is shut down for this, and then started again.' });
+    else details.push(POWER_UNCHANGED_LINE);
+    return previewCard(plan, lines, { dangers, details });
   },
   result,
 });

@@ -6,6 +6,7 @@ import {
   type ParsedOptions,
   type PlanBody,
   type PlanContext,
+  type PlanPreview,
 } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { MOVE_DISK, moveDiskStep } from '../../src/core/operations/disk/move.ts';
@@ -51,21 +52,21 @@ export const diskMove = defineCommand({
   risk: 'disruptive',
   version: 1,
   plan,
-  preview: (plan) =>
-    previewCard(plan, [
-      describeInterruption(plan.intent),
-      `The old disk ${plan.intent.from} stays as an unused one, until somebody removes it.`,
-    ]),
+  preview,
   result,
 });
 
 /** Proxmox moves neither a disk of a running container nor the TPM state of a running VM (8.4 and 9.2, source). */
 const movesWhileRunning = (type: GuestType, key: string): boolean => type === 'qemu' && key !== 'tpmstate0';
 
-function describeInterruption({ key, running, type }: DiskMoveIntent): string {
-  if (!running) return 'It stays off, and cannot be started until the copy is done.';
-  if (movesWhileRunning(type, key)) return 'It goes on running, and its disk is slower during the copy.';
-  return 'It is shut down, is DOWN for the whole copy, and is then started again.';
+function preview(plan: Plan<DiskMoveIntent>): PlanPreview {
+  const { from, key, running, type } = plan.intent;
+  const details = [`The old disk ${from} stays as an unused one, until somebody removes it.`];
+  if (!running) return previewCard(plan, ['It stays off, and cannot be started until the copy is done.'], { details });
+  if (movesWhileRunning(type, key))
+    return previewCard(plan, ['It goes on running, and its disk is slower during the copy.'], { details });
+  const says = 'It is shut down, is DOWN for the whole copy, and is then started again.';
+  return previewCard(plan, [], { dangers: [{ code: 'interrupts', says }], details });
 }
 
 async function plan(

@@ -27,11 +27,10 @@ export const diskRemove = defineCommand({
   version: 1,
   plan,
   preview(plan) {
-    const lines = [
-      'Deletes all data on it, with its ZFS snapshots. This CANNOT be undone: backups leave out unused disks.',
-    ];
-    if (plan.steps.length > 1) lines.push(LIFTS_PROTECTION_LINE);
-    return previewCard(plan, [...lines, POWER_UNCHANGED_LINE]);
+    const says =
+      'Deletes all data on it, with its ZFS snapshots. This CANNOT be undone: backups leave out unused disks.';
+    const details = plan.steps.length > 1 ? [LIFTS_PROTECTION_LINE, POWER_UNCHANGED_LINE] : [POWER_UNCHANGED_LINE];
+    return previewCard(plan, [], { dangers: [{ code: 'destroys-data', says }], details });
   },
   result: ({ intent, target }, run) => resultCard(`Disk deleted: ${intent.volid} of ${target.id} ${target.name}`, run),
 });

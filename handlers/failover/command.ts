@@ -1,6 +1,6 @@
 import type { Card, CardText } from '../../src/core/card.ts';
 import type { GuestType } from '../../src/core/cluster.ts';
-import { type ChangeCommand, type CommandOption, defineCommand } from '../../src/core/command.ts';
+import { type ChangeCommand, type CommandOption, defineCommand, type PlanPreview } from '../../src/core/command.ts';
 import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
 import { PRIVILEGES_IF_REPLICATED } from '../../src/core/operations/privileges.ts';
 import type { Plan } from '../../src/core/plan.ts';
@@ -54,21 +54,25 @@ function staysDisabled(jobs: readonly string[]): string {
   return `Replication ${jobs.join(', ')} ${stay} disabled`;
 }
 
-function preview(plan: Plan<RecoverIntent>): Card {
+function preview(plan: Plan<RecoverIntent>): PlanPreview {
   const { from, to, lock, noDisksOn, replication: jobs } = plan.intent;
-  const lines = [
-    noDisksOn
-      ? `HA has put it on ${noDisksOn} without its disks. Only its configuration is moved.`
-      : `${from} must be OFF: if it still runs, the guest runs twice and its data is damaged.`,
-  ];
+  const lines: string[] = [];
+  const dangers = [];
+  if (noDisksOn) lines.push(`HA has put it on ${noDisksOn} without its disks. Only its configuration is moved.`);
+  else
+    dangers.push({
+      code: 'destroys-data',
+      says: `${from} must be OFF: if it still runs, the guest runs twice and its data is damaged.`,
+    });
   if (lock !== null) {
     lines.push(`It is not started: a backup held it when ${from} failed, and it has to be unlocked on ${to} first.`);
   }
   if (jobs.length > 0) {
     const them = jobs.length === 1 ? 'it' : 'them';
-    lines.push(`${staysDisabled(jobs)} until somebody enables ${them}, so that ${from} keeps its newer data.`);
+    const says = `${staysDisabled(jobs)} until somebody enables ${them}, so that ${from} keeps its newer data.`;
+    dangers.push({ code: 'caution', says });
   }
-  return previewCard(plan, lines);
+  return previewCard(plan, lines, { dangers });
 }
 
 function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Card {

@@ -1,6 +1,6 @@
-import type { Card } from '../../src/core/card.ts';
+import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
-import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FilePath, FileVersion } from '../../src/core/nodes.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node-verb.ts';
@@ -11,7 +11,7 @@ import type { RunRecord } from '../../src/core/request.ts';
 import { countOf, formatAge, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { type CallPlace, nodeCall } from '../../src/core/verbs/call.ts';
-import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { dangersOf, guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, pathForPlan, splitPath, typedPath } from '../guest/file-paths.ts';
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
@@ -61,16 +61,17 @@ export const fileRestore = defineCommand({
 const HOW_TO_REPLACE = 'To put it in place instead, ask again with overwrite:yes.';
 const NEEDS_RESTART = 'A service that uses the old one needs a restart to see the restored one.';
 
-function preview(plan: Plan<FileRestoreIntent>): Card {
+function preview(plan: Plan<FileRestoreIntent>): PlanPreview {
   const { intent } = plan;
-  const lines = [describePlacement(intent)];
-  if (!intent.inPlace) lines.push(HOW_TO_REPLACE);
-  if (intent.onNode !== undefined)
-    lines.push(`It is in a bind mount: this changes ${intent.onNode} of ${intent.node} itself.`);
-  lines.push(`${intent.keeps}.`, ...rootOnlyLines(intent));
-  if (intent.replaces) lines.push(NEEDS_RESTART);
-  lines.push(`Nothing is deleted. For 24 h, {root}file undo undoes it, while the guest stays on ${intent.node}.`);
-  return previewCard(plan, lines);
+  const { inPlace, node, onNode, replaces } = intent;
+  const placement = describePlacement(intent);
+  const details = [`${intent.keeps}.`, ...rootOnlyLines(intent)];
+  if (replaces) details.unshift(placement, NEEDS_RESTART);
+  details.push(`Nothing is deleted. An undo is possible for 24 h, while the guest stays on ${node}.`);
+  const lines = replaces ? [] : [placement];
+  lines.push(inPlace ? 'For 24 h, {root}file undo undoes it.' : HOW_TO_REPLACE);
+  const ofNode = onNode === undefined ? [] : [`It is in a bind mount: this changes ${onNode} of ${node} itself.`];
+  return previewCard(plan, lines, { dangers: dangersOf('changes-node', ofNode), details });
 }
 
 function result(plan: Plan<FileRestoreIntent>, run: RunRecord): Card {
@@ -230,8 +231,8 @@ function restoreObservations(
   { clock, zone }: PlanContext,
 ): Plan['observations'] {
   const current = live ? `${describeType(live)}, changed ${formatIsoDateTime(toMs(live.mtime), zone)}` : 'none';
-  const facts = [
-    { label: 'Version', value: describeAge(version, clock.now(), zone) },
+  const facts: Fact[] = [
+    { label: 'Version', value: describeAge(version, clock.now(), zone), stands: 'in-summary' },
     { label: 'Type', value: describeType(version, weight) },
     { label: 'Owner', value: ownerText(version) },
     { label: 'Current one', value: current },

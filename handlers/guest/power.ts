@@ -1,4 +1,3 @@
-import type { Card } from '../../src/core/card.ts';
 import type { Guest, HaService } from '../../src/core/cluster.ts';
 import {
   type ChangeCommand,
@@ -6,6 +5,7 @@ import {
   defineCommand,
   type PlanBody,
   type PlanContext,
+  type PlanPreview,
 } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haIsMoving, haIsStarting } from '../../src/core/ha.ts';
@@ -17,12 +17,12 @@ import { guestStatusWord } from '../../src/core/pve/guest-status.ts';
 import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatAge, formatWholeDuration } from '../../src/core/text/format.ts';
-import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { guestTarget, type PreviewParts, previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { ctOption, optional, timeoutOption, vmOption } from '../options/index.ts';
 import { readHaService } from './ha-and-tags.ts';
-import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, FORCED_OFF_IF_LATE, IF_LATE_UNDER_HA } from './shutdown.ts';
+import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, FORCED_OFF, IF_LATE_UNDER_HA } from './shutdown.ts';
 
 /** Start, shutdown, stop and reboot of containers and VMs are eight commands that differ in one row of a table. */
 
@@ -38,12 +38,18 @@ interface VerbRow {
   /** The state that the guest must be in. */
   readonly needs: Guest['status'];
   /** What will happen, for the preview. */
-  readonly effect: (seconds: number, type: GuestType, managed: boolean) => string;
+  readonly effect: (seconds: number, type: GuestType, managed: boolean) => PreviewParts;
   readonly result: string;
   readonly step: (guest: Guest, seconds: number) => PlannedStep;
 }
 
-const NOT_FORCED = 'It is not forced off.';
+/** `ifLate` says what happens to a guest that is not off in time, unless it simply runs on. */
+function shutdownEffect(asks: string, down: string, seconds: number, ifLate: string | undefined): PreviewParts {
+  const interrupts = { code: 'interrupts', says: down };
+  if (ifLate === undefined) return { dangers: [interrupts], details: [`${asks} It is not forced off.`] };
+  const late = { code: 'may-force-off', says: `If not off after ${formatWholeDuration(seconds)}, ${ifLate}` };
+  return { dangers: [interrupts, late], details: [asks] };
+}
 
 const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
   start: {
@@ -52,7 +58,7 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
     done: 'started',
     summary: { lxc: 'and wait until it runs', qemu: 'or resume a halted one, and wait until it runs' },
     needs: 'stopped',
-    effect: () => 'Starts it and waits until it runs.',
+    effect: () => ({ summary: 'Starts it and waits until it runs.' }),
     result: 'runs',
     step: (guest) => startStep(guest),
   },
@@ -67,7 +73,8 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
     needs: 'running',
     effect: (seconds, type, managed) => {
       const asks = `Asks it to shut down and waits ${formatWholeDuration(seconds)}.`;
-      return `${asks} ${managed ? IF_LATE_UNDER_HA[type] : NOT_FORCED}`;
+      const ifLate = managed ? IF_LATE_UNDER_HA[type] : undefined;
+      return shutdownEffect(asks, 'It stays DOWN until somebody starts it.', seconds, ifLate);
     },
     result: 'is shut down',
     step: shutdownStep,
@@ -78,7 +85,7 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
     done: 'stopped',
     summary: 'by force: unsaved data is lost',
     needs: 'running',
-    effect: () => 'Forces it off: unsaved data is lost.',
+    effect: () => ({ dangers: [{ code: 'interrupts', says: 'Forces it off: unsaved data is lost.' }] }),
     result: 'is stopped',
     step: stopStep,
   },
@@ -93,8 +100,8 @@ const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
     needs: 'running',
     // lxc-stop kills what is left after the time, QEMU gives up (pve-container 6.1, qemu-server 9.1, source).
     effect: (seconds, type) => {
-      const afterTimeout = type === 'lxc' ? FORCED_OFF_IF_LATE : NOT_FORCED;
-      return `Asks it to shut down, waits up to ${formatWholeDuration(seconds)}, then starts it again. ${afterTimeout}`;
+      const asks = `Asks it to shut down, waits up to ${formatWholeDuration(seconds)}, then starts it again.`;
+      return shutdownEffect(asks, 'It is DOWN meanwhile.', seconds, type === 'lxc' ? FORCED_OFF : undefined);
     },
     result: 'was rebooted and runs',
     step: rebootStep,
@@ -105,7 +112,9 @@ const RESUME: VerbRow = {
   ...VERBS.start,
   order: 'Resume',
   needs: 'paused',
-  effect: () => `Lets it go on where it halted, and checks that it still runs ${STAYS_RUNNING_SECONDS} s later.`,
+  effect: () => ({
+    summary: `Lets it go on where it halted, and checks that it still runs ${STAYS_RUNNING_SECONDS} s later.`,
+  }),
   step: resumeStep,
 };
 
@@ -236,13 +245,12 @@ function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | un
   });
 }
 
-function preview(plan: Plan<PowerIntent>, type: GuestType, verb: PowerVerb): Card {
+function preview(plan: Plan<PowerIntent>, type: GuestType, verb: PowerVerb): PlanPreview {
   // Plans of earlier versions say it only by their risk.
   const managed = plan.intent.managed ?? plan.risks.some(({ code }) => code === 'ha-managed');
   const row = plan.intent.resumes ? RESUME : VERBS[verb];
-  const lines = [row.effect(plan.intent.seconds ?? 0, type, managed)];
-  if (verb === 'start' && managed) lines.push('HA starts it: its wanted state becomes "started".');
-  return previewCard(plan, lines);
+  const lines = verb === 'start' && managed ? ['HA starts it: its wanted state becomes "started".'] : [];
+  return previewCard(plan, lines, row.effect(plan.intent.seconds ?? 0, type, managed));
 }
 
 function label(type: GuestType, plan: Plan): string {

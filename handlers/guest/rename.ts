@@ -1,5 +1,5 @@
 import type { Guest } from '../../src/core/cluster.ts';
-import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import {
   CONFIGURE_GUEST,
@@ -36,7 +36,7 @@ export const renameContainer = defineCommand({
   byHand: renameByHand('lxc'),
   privileges: RENAME_CT_PRIVILEGES,
   plan: ({ vmid, hostname }, context: PlanContext<RenameIntent>) => planRename('lxc', vmid, hostname, context),
-  preview: (plan) => previewCard(plan, [`${POWER_UNCHANGED_LINE} ${INSIDE_CONTAINER}`, OLD_NAME_ELSEWHERE]),
+  preview: (plan) => preview(plan, INSIDE_CONTAINER),
   result: (plan, run) => resultCard(renamedTitle(plan), run, [INSIDE_CONTAINER]),
 });
 
@@ -51,7 +51,7 @@ export const renameVm = defineCommand({
   byHand: renameByHand('qemu'),
   privileges: CONFIGURE_GUEST.privileges,
   plan: ({ vmid, hostname }, context: PlanContext<RenameIntent>) => planRename('qemu', vmid, hostname, context),
-  preview: (plan) => previewCard(plan, [`${POWER_UNCHANGED_LINE} ${INSIDE_VM}`, OLD_NAME_ELSEWHERE]),
+  preview: (plan) => preview(plan, INSIDE_VM),
   result: (plan, run) => resultCard(renamedTitle(plan), run, [INSIDE_VM]),
 });
 
@@ -92,4 +92,9 @@ async function planRename(
     reserves: [`hostname/${reader.name}/${hostname}`],
     locks: [`guest/${reader.name}/${vmid}`],
   };
+}
+
+function preview(plan: Plan, inside: string): PlanPreview {
+  const dangers = [{ code: 'caution', says: OLD_NAME_ELSEWHERE }];
+  return previewCard(plan, [inside], { dangers, details: [POWER_UNCHANGED_LINE] });
 }

@@ -8,12 +8,15 @@ import { MINUTE } from '../../src/core/time-units.ts';
 
 export const DEFAULT_SHUTDOWN_SECONDS = { lxc: MINUTE, qemu: 3 * MINUTE } as const;
 
-export const FORCED_OFF_IF_LATE = 'If that takes longer, it is FORCED OFF: unsaved data is lost.';
+export const FORCED_OFF = 'it is FORCED OFF: unsaved data is lost.';
 
-/** HA shuts a VM down with forceStop, and a container without (pve-ha-manager 5, source). */
+/**
+ * What happens to a guest that is not off in time. HA shuts a VM down with forceStop, and a container without
+ * (pve-ha-manager 5, source).
+ */
 export const IF_LATE_UNDER_HA = {
-  lxc: 'If that takes longer, it runs on, but HA gives up on it (state "error").',
-  qemu: FORCED_OFF_IF_LATE,
+  lxc: 'it runs on, but HA gives up on it (state "error").',
+  qemu: FORCED_OFF,
 } as const;
 
 /** Proxmox refuses a shutdown and a reboot: a paused guest could not react (qemu-server 9.2, source). */

@@ -48,7 +48,7 @@ export const haAdd = defineCommand({
   plan,
   preview: (plan) => {
     const stays = plan.intent.state === 'stopped' ? 'stopped' : 'as it is, without a restart';
-    return previewCard(plan, [`It stays ${stays}.`, `HA may run it on: ${plan.intent.home}.`]);
+    return previewCard(plan, [`HA may run it on: ${plan.intent.home}.`], { details: [`It stays ${stays}.`] });
   },
   result: (plan, run) =>
     resultCard(`Under HA: ${plan.target.id} ${plan.target.name}`, run, [

@@ -27,9 +27,9 @@ export const haRemove = defineCommand({
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, [
-      `It stays as it is, without a restart. If ${plan.intent.node} fails, it stays down until somebody starts it.`,
-    ]),
+    previewCard(plan, ['It stays as it is, without a restart.'], {
+      dangers: [{ code: 'caution', says: `If ${plan.intent.node} fails, it stays down until somebody starts it.` }],
+    }),
   result: (plan, run) =>
     resultCard(`Not under HA any more: ${plan.target.id} ${plan.target.name}`, run, [
       `If ${plan.intent.node} fails, it stays down until somebody starts it.`,

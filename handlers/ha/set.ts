@@ -1,6 +1,6 @@
 import type { Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaPlacement, HaService, HaSetup } from '../../src/core/cluster.ts';
-import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha.ts';
 import {
@@ -54,11 +54,22 @@ export const haSet = defineCommand({
   needsSsh: { unless: 'Sys.Console' },
   version: 1,
   plan,
-  preview: (plan) => previewCard(plan, settingLines(plan)),
-  result: (plan, run) => resultCard(`HA changed: ${plan.target.id} ${plan.target.name}`, run, settingLines(plan)),
+  preview,
+  result: (plan, run) =>
+    resultCard(
+      `HA changed: ${plan.target.id} ${plan.target.name}, wanted state ${plan.intent.state}, may run on ${plan.intent.home}`,
+      run,
+      settingLines(plan),
+    ),
 });
 
-function settingLines({ intent }: Plan<HaIntent>): readonly string[] {
+function preview(plan: Plan<HaIntent>): PlanPreview {
+  const [home, state, failback] = settingLines(plan);
+  if (plan.intent.state === 'started') return previewCard(plan, [home, state, failback]);
+  return previewCard(plan, [home, failback], { dangers: [{ code: 'caution', says: state }] });
+}
+
+function settingLines({ intent }: Plan<HaIntent>): readonly [home: string, state: string, failback: string] {
   const failback = intent.failback ? 'HA moves it there again' : 'it stays where it is';
   return [
     `HA may run it on: ${intent.home}.`,

@@ -11,7 +11,13 @@ import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { nodeOption, optional, silenceForOption, untilTimeOption } from '../options/index.ts';
 import { type DrainIntent, drainPreview, drainResult } from './drain/cards.ts';
 import { chooseDrainTargets } from './drain/choose-targets.ts';
-import { assertStuckMayGoDown, describeDrainMove, drainRisks, interruptedFirst } from './drain/consequences.ts';
+import {
+  assertStuckMayGoDown,
+  describeDrainMove,
+  drainRisks,
+  interruptedFirst,
+  interruptionFacts,
+} from './drain/consequences.ts';
 import { whyNodeMustStayOn } from './drain/must-stay-on.ts';
 import { drainSilenceStep, resolveDrainSilence } from './drain/silence.ts';
 import { planDrainSteps } from './drain/steps.ts';
@@ -95,6 +101,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
     expectedSeconds: MINUTE * (1 + stuck.length) + Math.ceil(estimateMovingSeconds([...moves, ...stoppedMoves])),
     guards,
     observations: [
+      ...interruptionFacts(moves, guests, 'DOWN'),
       ...factPerGuest([...interruptedFirst(moves), ...stoppedMoves], guests, describeDrainMove, 'move to other nodes'),
       ...factPerGuest(stay, guests, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),
       ...pausedReplicationFacts(guests),

@@ -51,9 +51,9 @@ function preview(plan: Plan<ReturnIntent>) {
   const lines: string[] = [];
   if (botMoves) lines.push(...describeConcurrency(plan, 'Moves its guests home'));
   if (haMoves) lines.push('HA moves its own guests home as soon as the maintenance ends.');
-  const downtime = 'Containers are down meanwhile, VMs go on running.';
-  lines.push(botMoves ? `${downtime} You can stop it at any time.` : downtime);
-  return previewCard(plan, lines);
+  const details = botMoves ? ['You can stop it at any time.'] : [];
+  const dangers = [{ code: 'interrupts', says: 'Containers are down while they move, VMs go on running.' }];
+  return previewCard(plan, lines, { dangers, details });
 }
 
 function result({ intent, steps }: Plan<ReturnIntent>, run: RunRecord) {

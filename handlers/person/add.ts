@@ -38,17 +38,15 @@ export const personAdd = defineCommand({
 function preview(plan: Plan<GithubLinkIntent>) {
   const isRelink = plan.risks.some(({ code }) => code === RELINK_RISK);
   const mayProve = plan.intent.own && !isRelink;
-  const lines = [
-    'The keys of that login open everything this person may use: be sure that it is theirs.',
-    `Next: before you approve, call ${plan.target.name}, do not ask in chat.`,
-  ];
+  const says = `Before you approve, call ${plan.target.name}, do not ask in chat. The keys of that login open everything this person may use.`;
+  const lines: string[] = [];
   if (mayProve) {
     lines.push(
       `Or ${plan.target.name} proves it: run the command below where the key is, then {root}person prove id:{run} signature:"…" with its whole output.`,
     );
   }
   const details = [`Linux accounts: ${plan.intent.user}`, ...plan.intent.keys.map((key) => `+ ${key}`)];
-  const card = { ...previewCard(plan, lines), details };
+  const card = previewCard(plan, lines, { dangers: [{ code: 'wrong-person', says }], details });
   if (!mayProve) return card;
   return { ...card, code: [proofSignCommand(plan, '{run}')] };
 }

@@ -46,11 +46,9 @@ export const personRemove = defineCommand({
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, [
-      ...plan.intent.ends,
-      ...plan.intent.left,
-      'Home folders stay. If one part fails, the others are done all the same.',
-    ]),
+    previewCard(plan, [...plan.intent.ends, ...plan.intent.left], {
+      details: ['Home folders stay. If one part fails, the others are done all the same.'],
+    }),
   result: (plan, run) =>
     revocationResult(plan, run, {
       left: 'Access removed, but NOT everywhere',

@@ -32,10 +32,15 @@ export const proxyAdd = defineCommand({
   version: 1,
   plan: planPublishing,
   preview: (plan) =>
-    previewCard(plan, [
-      `Everybody who can reach the proxy${plan.intent.password ? ' and has the password' : ''} can then open port ${plan.intent.port} of ${upstreamLabel(plan)}.`,
-      `nginx in ${plan.intent.proxy} gets one new file. Its other sites go on without a break.`,
-    ]),
+    previewCard(plan, [], {
+      dangers: [
+        {
+          code: 'opens-access',
+          says: `Everybody who can reach the proxy${plan.intent.password ? ' and has the password' : ''} can then open port ${plan.intent.port} of ${upstreamLabel(plan)}.`,
+        },
+      ],
+      details: [`nginx in ${plan.intent.proxy} gets one new file. Its other sites go on without a break.`],
+    }),
   result: (plan, run) => {
     const { aliases, domain, https, ownCertificate, password } = plan.intent;
     const lines = [describeRenewal(plan.intent)];

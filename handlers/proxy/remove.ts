@@ -33,10 +33,10 @@ export const proxyRemove = defineCommand({
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, [
-      `${allNamesOfSite(plan.intent).join(', ')} can no longer be opened. ${upstreamOf(plan.intent)} is not changed.`,
-      'A certificate that Bascule got for it is deleted. To have it back, publish it again.',
-    ]),
+    previewCard(plan, ['A certificate that Bascule got for it is deleted. To have it back, publish it again.'], {
+      dangers: [{ code: 'interrupts', says: `${allNamesOfSite(plan.intent).join(', ')} can no longer be opened.` }],
+      details: [`${upstreamOf(plan.intent)} is not changed.`],
+    }),
   result: (plan, run) =>
     resultCard(`Removed from the proxy: ${plan.intent.domain}`, run, [
       `${upstreamOf(plan.intent)} was not changed. The DNS records of the domain still lead to the proxy.`,

@@ -28,12 +28,14 @@ export const replicationAdd = defineCommand({
   version: 1,
   plan: (wanted, context: PlanContext<NewReplicationIntent>) => planNewReplicationJob(wanted, context),
   preview: (plan) =>
-    previewCard(plan, [
-      `Copies it to ${plan.intent.target} ${describeSchedule(plan.intent.schedule)} (job ${plan.intent.job}).`,
-      'The first run copies everything, later ones only the changes.',
-    ]),
+    previewCard(plan, [], {
+      summary: `Copies it to ${plan.intent.target} ${describeSchedule(plan.intent.schedule)} (job ${plan.intent.job}).`,
+      details: ['The first run copies everything, later ones only the changes.'],
+    }),
   result: (plan, run) =>
-    resultCard(`Replication added: ${plan.target.id} ${plan.target.name} to ${plan.intent.target}`, run, [
-      `Job ${plan.intent.job} runs ${describeSchedule(plan.intent.schedule)}. The first run copies everything.`,
-    ]),
+    resultCard(
+      `Replication added: ${plan.target.id} ${plan.target.name} to ${plan.intent.target}, first copy follows`,
+      run,
+      [`Job ${plan.intent.job} runs ${describeSchedule(plan.intent.schedule)}. The first run copies everything.`],
+    ),
 });

@@ -7,7 +7,7 @@ import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { replicationJobOption } from '../options/index.ts';
 import { type ReplicationJobIntent, replicationJobPlan, requireReplicationJob } from './jobs/existing-job.ts';
 
-const MOVE_WARNING = 'That copy is still overwritten if the guest moves there, as HA does with failback on.';
+const MOVE_WARNING = 'The copy is still overwritten if the guest moves there, as HA does with failback on.';
 
 /**
  * This command is routine, and asks nothing that could be slow: once a failed node is back, replication deletes what
@@ -41,10 +41,12 @@ export const replicationDisable = defineCommand({
     });
   },
   preview: (plan) =>
-    previewCard(plan, [
-      `${plan.intent.target} keeps its copy as it is now. New data is not copied until the job is enabled again.`,
-      MOVE_WARNING,
-    ]),
+    previewCard(plan, [`${plan.intent.target} keeps its copy as it is now.`], {
+      dangers: [
+        { code: 'caution', says: 'New data is not copied until the job is enabled again.' },
+        { code: 'caution', says: MOVE_WARNING },
+      ],
+    }),
   result: (plan, run) =>
     resultCard(`Replication job ${plan.intent.job} is disabled`, run, [
       `${plan.intent.target} keeps its copy as it is now.`,

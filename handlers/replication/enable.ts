@@ -39,6 +39,10 @@ export const replicationEnable = defineCommand({
     });
   },
   preview: (plan) =>
-    previewCard(plan, [`Its next run overwrites the copy on ${plan.intent.target} with the current data.`]),
+    previewCard(plan, [], {
+      dangers: [
+        { code: 'caution', says: `Its next run overwrites the copy on ${plan.intent.target} with the current data.` },
+      ],
+    }),
   result: (plan, run) => resultCard(`Replication job ${plan.intent.job} is enabled`, run),
 });

@@ -33,7 +33,10 @@ export const replicationRemove = defineCommand({
       observations: [{ label: 'Last copy', value: describeLastSync(state, context) }],
     });
   },
-  preview: (plan) => previewCard(plan, [`Deletes the copy on ${plan.intent.target} within a minute.`]),
+  preview: (plan) =>
+    previewCard(plan, [], {
+      dangers: [{ code: 'no-undo', says: `Deletes the copy on ${plan.intent.target} within a minute.` }],
+    }),
   result: (plan, run) =>
     resultCard(`Replication job ${plan.intent.job} is being removed`, run, [
       `It and its copy on ${plan.intent.target} are gone within a minute.`,

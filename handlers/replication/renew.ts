@@ -47,11 +47,16 @@ export const replicationRenew = defineCommand({
     return { ...deletion, steps: [...deletion.steps, addAgain] };
   },
   preview: (plan) =>
-    previewCard(plan, [
-      `Deletes the copy on ${plan.intent.target}, then copies everything. Until that has ended there is no copy.`,
-    ]),
+    previewCard(plan, [], {
+      dangers: [
+        {
+          code: 'no-undo',
+          says: `Deletes the copy on ${plan.intent.target}, then copies everything. Until that has ended there is no copy.`,
+        },
+      ],
+    }),
   result: (plan, run) =>
-    resultCard(`Replication renewed: ${plan.target.name} to ${plan.intent.target}`, run, [
+    resultCard(`Replication renewed: ${plan.target.name} to ${plan.intent.target}, new copy follows`, run, [
       'It begins within a minute and copies everything. See how it ends: {root}replication list',
     ]),
 });

@@ -90,7 +90,7 @@ export const replicationRun = defineCommand({
   },
   preview: (plan) => previewCard(plan, [`Starts within a minute. ${plan.intent.target} then has the current data.`]),
   result: (plan, run) =>
-    resultCard(`Replication job ${plan.intent.job} has run`, run, [
+    resultCard(`Replication job ${plan.intent.job} has run: the copy on ${plan.intent.target} is up to date`, run, [
       `${plan.intent.target} now has the data from after this request.`,
     ]),
 });

@@ -23,7 +23,9 @@ export const serviceRestart = defineCommand({
   version: 1,
   plan: ({ vmid, unit }, context: PlanContext<RestartIntent>) => plan(vmid, unit, context),
   preview: (plan) =>
-    previewCard(plan, [`What needs ${plan.intent.unit} is interrupted until it runs again. The guest keeps running.`]),
+    previewCard(plan, ['The guest keeps running.'], {
+      dangers: [{ code: 'interrupts', says: `What needs ${plan.intent.unit} is interrupted until it runs again.` }],
+    }),
   result: ({ intent }, run) =>
     resultCard(`Service restarted: ${intent.unit} in ${intent.guest}`, run, ['systemd says that it is active.']),
   failedResult({ intent: { unit, guest }, target }, { steps: [step] }) {

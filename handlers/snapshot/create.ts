@@ -47,17 +47,14 @@ export const snapshotCreate = defineCommand({
   version: 1,
   plan,
   preview(plan) {
-    const lines = [
-      `Saves disks and configuration, not memory. ${POWER_UNCHANGED_LINE}`,
-      'A snapshot is no backup: it is on the same disks.',
-    ];
-    if (plan.intent.copies) lines.push(`It is replicated too: ${plan.intent.copies}.`);
-    return previewCard(plan, lines);
+    const details = [POWER_UNCHANGED_LINE];
+    if (plan.intent.copies) details.push(`It is replicated too: ${plan.intent.copies}.`);
+    return previewCard(plan, [], { summary: 'Saves disks and configuration, not memory.', details });
   },
-  result: (plan, run) =>
-    resultCard(`Snapshot created: ${plan.intent.snapshot} of ${plan.intent.guest}`, run, [
-      'It uses more and more space until it is deleted.',
-    ]),
+  result: (plan, run) => ({
+    ...resultCard(`Snapshot created: ${plan.intent.snapshot} of ${plan.intent.guest}`, run),
+    details: ['It uses more and more space until it is deleted.'],
+  }),
 });
 
 async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<CreateIntent>> {

@@ -36,7 +36,10 @@ export const snapshotDelete = defineCommand({
   version: 1,
   plan: ({ vmid, snapshot }, context: PlanContext<DeleteIntent>) => plan(vmid, snapshot, context),
   preview: (plan) =>
-    previewCard(plan, ['The guest does not change. Nothing can be restored from this snapshot any more.']),
+    previewCard(plan, [], {
+      dangers: [{ code: 'no-undo', says: 'Nothing can be restored from this snapshot any more.' }],
+      details: ['The guest does not change.'],
+    }),
   result: (plan, run) => resultCard(`Snapshot deleted: ${plan.intent.snapshot} of ${plan.intent.guest}`, run),
 });
 

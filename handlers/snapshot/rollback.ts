@@ -1,6 +1,6 @@
 import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest, GuestDetail, HaService, Snapshot, Snapshots } from '../../src/core/cluster.ts';
-import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
 import { deleteSnapshotStep, ROLL_BACK, rollbackStep } from '../../src/core/operations/snapshots.ts';
@@ -319,13 +319,13 @@ function replicationBaseRisks(
 const isLost = ({ zfs }: Extract<SnapshotsOnNode, { readonly kind: 'seen' }>, to: Snapshot, job: string): boolean =>
   zfsSnapshotsNewerThan(zfs, to.name).lost.some(({ name }) => name.startsWith(`__replicate_${job}_`));
 
-function preview(plan: Plan<RollbackIntent>): Card {
+function preview(plan: Plan<RollbackIntent>): PlanPreview {
   const after: Readonly<Record<Afterwards, string>> = {
     started: 'Puts its disks and configuration back, then starts it.',
     stopped: 'Puts its disks and configuration back, and leaves it stopped.',
     memory: 'Puts its disks, configuration and memory back. It runs on from that moment.',
   };
-  return previewCard(plan, [after[plan.intent.afterwards]]);
+  return previewCard(plan, [], { summary: after[plan.intent.afterwards] });
 }
 
 function result(plan: Plan<RollbackIntent>, run: RunRecord): Card {

@@ -15,7 +15,8 @@ import {
 } from '../options/index.ts';
 import { fullDateMoment, fullDateOfStamp } from '../options/time-limits.ts';
 import { githubLoginOption } from '../person/link/plan.ts';
-import { githubLinkLines } from './grants/first-access.ts';
+import { NO_JUMP_HOST_CONFIGURED } from './accounts/preconditions.ts';
+import { githubLinkWarnings } from './grants/first-access.ts';
 import type { GrantIntent } from './grants/intent.ts';
 import { sshLoginLine, sshTarget } from './grants/key-lines.ts';
 import { planGrant } from './grants/plan-grant.ts';
@@ -67,15 +68,22 @@ function preview(plan: Plan<GrantIntent>) {
   const { keys } = intent;
   if (intent.moot) return previewCard(plan, [`Nothing is changed in the guest: ${intent.moot}.`]);
   const sudo = intent.sudo ? 'WITH sudo' : 'no sudo';
-  const card = previewCard(plan, [
-    ...githubLinkLines(plan),
-    `Account ${intent.user}, ${countOf(keys.length, 'key')} of ${intent.login} on GitHub, ${sudo}, ${describePlannedEnd(plan)}.`,
-    describeRoute(plan),
-    ...portLines(intent),
-    describeAccountSetup(intent),
-  ]);
-  // The fingerprints are whole, for people who compare them.
-  return { ...card, details: keys.map((key) => `+ ${key}`) };
+  const account = `Account ${intent.user}, ${countOf(keys.length, 'key')} of ${intent.login} on GitHub, ${sudo}`;
+  const end = describePlannedEnd(plan);
+  const titleSaysEnd = !intent.waits && intent.until === undefined;
+  const { dangers, details = [] } = githubLinkWarnings(plan);
+  return previewCard(plan, [titleSaysEnd ? `${account}.` : `${account}, ${end}.`, ...missingJumpLines(intent)], {
+    dangers,
+    details: [
+      ...details,
+      `The access is given ${end}.`,
+      ...jumpLines(intent),
+      ...portLines(intent),
+      describeAccountSetup(intent),
+      // The fingerprints are whole, for people who compare them.
+      ...keys.map((key) => `+ ${key}`),
+    ],
+  });
 }
 
 const portLines = ({ port }: GrantIntent): readonly string[] =>
@@ -96,11 +104,17 @@ function describePlannedEnd({ intent }: Plan<GrantIntent>): string {
 
 const hasEnd = ({ until, lease }: GrantIntent): boolean => until !== undefined || lease !== undefined;
 
-function describeRoute(plan: Plan<GrantIntent>): string {
-  const { noJump, address, jump, port } = plan.intent;
-  if (jump === undefined) return `Without a jump host: ${noJump ?? 'none is set up'}.`;
+function jumpLines(intent: GrantIntent): readonly string[] {
+  const { address, jump, port } = intent;
+  if (jump === undefined) return [];
   const route = `Via jump host ${jump}, only to ${address === undefined ? 'the guest' : sshTarget(address, port)}`;
-  return hasEnd(plan.intent) ? `${route} and only until then.` : `${route}.`;
+  return [hasEnd(intent) ? `${route} and only until then.` : `${route}.`];
+}
+
+/** A site that has no jump host has chosen so, and is not told again. */
+function missingJumpLines({ jump, noJump = NO_JUMP_HOST_CONFIGURED }: GrantIntent): readonly string[] {
+  if (jump !== undefined || noJump === NO_JUMP_HOST_CONFIGURED) return [];
+  return [`Without a jump host: ${noJump}.`];
 }
 
 function result(plan: Plan<GrantIntent>, run: RunRecord) {
@@ -118,7 +132,7 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
   }
   const lines: CardText[] = [hasEnd(intent) ? cardText`Ends ${end}. Open sessions are not closed then.` : noEnd];
   if (intent.links) lines.push(`${name} is linked to ${intent.login} on GitHub now.`);
-  if (intent.jump === undefined) lines.push(describeRoute(plan));
+  lines.push(...missingJumpLines(intent));
   if (intent.address === undefined) lines.push(...portLines(intent));
   for (const { label, value, isInResult } of plan.observations)
     if (isInResult) lines.push(cardText`${label}: ${value}.`);

@@ -68,11 +68,8 @@ export const sshAdopt = defineCommand({
     const { matches, stays } = plan.intent;
     const details = [...matches];
     if (stays.length > 0) details.push('Not imported:', ...shortened(stays));
-    const card = previewCard(plan, [
-      ...ownerLines(plan),
-      'Nobody gains or loses access. From now on the bot checks these keys, and can remove them.',
-    ]);
-    return { ...card, details };
+    details.push('From now on the bot checks these keys, and can remove them.');
+    return previewCard(plan, [...ownerLines(plan), 'Nobody gains or loses access.'], { details });
   },
   result: (plan, run) => ({
     ...resultCard(

@@ -63,11 +63,10 @@ export const sshRevoke = defineCommand({
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, [
-      ...plan.intent.ends,
-      ...plan.intent.left,
-      'Home folders stay. Open sessions are closed only where the account is removed.',
-    ]),
+    previewCard(plan, [...plan.intent.ends, ...plan.intent.left], {
+      dangers: [{ code: 'caution', says: 'Open sessions are closed only where the account is removed.' }],
+      details: ['Home folders stay.'],
+    }),
   result: (plan, run) =>
     revocationResult(plan, run, {
       left: 'SSH access removed, but NOT all of it',

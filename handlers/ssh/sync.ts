@@ -1,5 +1,5 @@
 import type { Guest } from '../../src/core/cluster.ts';
-import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../src/core/github.ts';
 import type { Grant } from '../../src/core/kept-records.ts';
@@ -50,19 +50,20 @@ export const sshSync = defineCommand({
     if (context.asker.automation === GRANT_QUEUE_SCHEDULE) return planQueuedKeyRemoval(wanted, context);
     return plan(wanted, context);
   },
-  preview: (plan) => previewCard(plan, previewLines(plan)),
+  preview,
   result: (plan, run) =>
-    resultCard(`GitHub keys applied: ${plan.target.name}`, run, [
-      ...plan.intent.diff,
-      `Access to ${plan.intent.places}`,
-      ...plan.intent.left,
-    ]),
+    resultCard(
+      `GitHub keys applied: ${plan.target.name}${plan.intent.left.length > 0 ? ', but NOT everywhere yet' : ''}`,
+      run,
+      [...plan.intent.diff, `Access to ${plan.intent.places}`, ...plan.intent.left],
+    ),
 });
 
-function previewLines({ intent }: Plan<KeySyncIntent>): readonly string[] {
-  const lines = [...intent.diff, `Access to ${intent.places}`];
-  if (intent.keys === '0') lines.push('No key is left: they cannot log in until GitHub shows one.');
-  return [...lines, ...intent.left];
+function preview(plan: Plan<KeySyncIntent>): PlanPreview {
+  const { diff, keys, left, places } = plan.intent;
+  const says = 'No key is left: they cannot log in until GitHub shows one.';
+  const dangers = keys === '0' ? [{ code: 'interrupts', says }] : [];
+  return previewCard(plan, [...diff, `Access to ${places}`, ...left], { dangers });
 }
 
 /** How the keys of one grant can be changed now. */

@@ -32,7 +32,12 @@ export const taskStop = defineCommand({
   risk: 'disruptive',
   version: 1,
   plan: ({ id }, context: PlanContext<StopIntent>) => plan(id, context),
-  preview: (plan) => previewCard(plan, ['The task gets 5 s to clean up, and is then killed.']),
+  preview: (plan) =>
+    previewCard(plan, [], {
+      dangers: [
+        { code: 'interrupts', says: 'The task gets 5 s to clean up, and is then killed. Its work may be half done.' },
+      ],
+    }),
   result: ({ intent, target }, run) =>
     resultCard(`Task ended: ${intent.task}`, run, [
       'Its work may be half done.',

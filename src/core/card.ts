@@ -189,6 +189,8 @@ export interface Fact {
    * - `among-guests`: as by default. It is one of a list of guests.
    */
   readonly stands?: 'in-summary' | 'among-dangers' | 'in-details' | 'among-guests';
+  /** Among the dangers, this code ranks it (dangers.ts). By default it is a caution. */
+  readonly code?: string;
   /** The card of the result repeats it. */
   readonly isInResult?: true;
 }

@@ -21,7 +21,7 @@ export function layOutPlan(request: RequestRecord, preview: PlanPreview, rivals:
     worstFirst([
       ...(preview.dangers ?? []),
       ...plan.risks,
-      ...warnings.map((fact) => ({ code: 'caution', says: factLine(fact) })),
+      ...warnings.map((fact) => ({ code: fact.code ?? 'caution', says: factLine(fact) })),
     ]),
   );
   const dangers = ranked.filter((danger) => rankOf(danger) !== 'note');

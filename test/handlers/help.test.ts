@@ -8,9 +8,10 @@ import { formFields, labelOfOption } from '../../src/commands/form-fields.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { MenuEntry } from '../../src/core/chat.ts';
+import type { Incident } from '../../src/core/incident.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
-import { answerOf } from '../support/views/call-command.ts';
+import { answerOf, noAlerts } from '../support/views/call-command.ts';
 import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 
 const registry = makeRegistry(commands, ['off'], sharedOptions);
@@ -21,7 +22,27 @@ const found = async (word: string) => (await help(word)).facts?.map(({ label }) 
 const onlyReads = registry.menu.filter(({ risk }) => risk === 'read');
 
 describe('help', () => {
-  test('begins with a few things that people want, of those that the asker may do', async () => {
+  test('names what is broken and the five jobs first, also for somebody who may do everything', async () => {
+    const { facts = [], lines } = await help();
+    expect(lines).toEqual(['No open alerts.']);
+    expect(
+      facts.slice(0, 6).map(({ value }) => parse(cardTextAsString(value).replace('/pve ', '')).command.name),
+    ).toEqual(['alert list', 'ct create', 'ssh grant', 'replication add', 'quorum', 'file restore']);
+  });
+
+  test('counts the open alerts and names the worst three, but only for somebody who may list them', async () => {
+    const open = (['notice', 'warning', 'critical', 'error'] as const).map(
+      (severity) =>
+        ({ id: severity, severity, cluster: 'off', state: 'open', openedAt: 0, news: [] }) as unknown as Incident,
+    );
+    const alerts = { ...noAlerts, list: async () => open };
+    const linesFor = async (menu: readonly MenuEntry[]) =>
+      (await answerOf('help', {}, fourNodes(), { menu, alerts })).lines?.map(cardTextAsString);
+    expect(await linesFor(registry.menu)).toEqual(['4 open alerts, the worst:', 'critical', 'error', 'warning']);
+    expect(await linesFor(registry.menu.filter(({ name }) => name !== 'alert list'))).toEqual([]);
+  });
+
+  test('shows a few things that people want, of those that the asker may do', async () => {
     const { facts = [] } = await help();
     expect(facts).toHaveLength(9);
     expect(facts).toContainEqual({ label: 'Reboot a guest', value: '/pve reboot GUEST' });

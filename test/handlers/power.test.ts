@@ -10,10 +10,11 @@ async function atTheEnd(command: string, ha: 'started' | 'ignored' | undefined):
   const world = fourNodes();
   if (ha) world.services = [{ sid, node: 'ovh1', state: ha, requested: ha }];
   const { preview } = commandNamed(command) as ChangeCommand;
-  return cardTextAsString(preview(await planOf(command, { vmid }, world)).lines![0]!);
+  const { dangers = [], details = [] } = preview(await planOf(command, { vmid }, world));
+  return cardTextAsString(dangers.find(({ code }) => code === 'may-force-off')?.says ?? details[0]!);
 }
 
-const FORCED = 'If that takes longer, it is FORCED OFF: unsaved data is lost.';
+const FORCED = 'it is FORCED OFF: unsaved data is lost.';
 
 test.each([
   ['ct shutdown', undefined, 'It is not forced off.'],

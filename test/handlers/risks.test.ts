@@ -156,7 +156,7 @@ describe('risks', () => {
     world.snapshots[200] = [snapshot('golden', 3, { memory: true })];
     const plan = await planOf('snapshot rollback', { vmid: '200', snapshot: 'golden' }, world);
     expect(plan.steps.map((step) => step.name)).toEqual(['rollback']);
-    expect((commandNamed('snapshot rollback') as ChangeCommand).preview(plan).lines?.[0]).toContain('memory back');
+    expect((commandNamed('snapshot rollback') as ChangeCommand).preview(plan).summary).toContain('memory back');
   });
 
   test('deleting says whose it is, and that the copies lose it too', async () => {

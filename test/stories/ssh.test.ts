@@ -261,7 +261,7 @@ describe('a link', () => {
     await world.alice.reads(
       'give SSH access: nina to CT 103',
       'and link them to nina-hub on GitHub',
-      'Next: before you approve, call nina',
+      'Call nina first, do not ask in chat: is the GitHub account nina-hub theirs?',
       'Waiting for 1 approval',
     );
     expect(await book(GITHUB_LINK_RECORDS)).toEqual([]);

@@ -1,11 +1,12 @@
 import type { Card, CardText } from '../../../src/core/card.ts';
+import type { PlanPreview } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatMiB, formatWholeDuration } from '../../../src/core/text/format.ts';
 import { toMs } from '../../../src/core/time-units.ts';
-import { resultCard } from '../../cards/change-cards.ts';
+import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { fullDateMoment } from '../../options/time-limits.ts';
 import { sshLoginLine } from '../../ssh/grants/key-lines.ts';
 import { nameSshNeeds } from '../../ssh/grants/prepare-step.ts';
@@ -18,26 +19,24 @@ import {
   describePlannedAddresses,
   networkDetailLines,
 } from './network-lines.ts';
+import { missingReplicaLines } from './replication.ts';
 import { loginSeenBy } from './ssh-readiness.ts';
 
 /** These are the cards of `ct create`: the plan that people approve, and the result. */
 
 type CreatePlan = Plan<CtCreateIntent>;
 
-export function ctCreatePreview(plan: CreatePlan): Card {
-  const { intent, observations, risks } = plan;
+export function ctCreatePreview(plan: CreatePlan): PlanPreview {
+  const { intent } = plan;
   let sizes = `${countOf(intent.cores, 'core')}, ${formatMiB(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
   for (const { gib, path } of intent.mounts ?? []) sizes += `, ${gib} GiB at ${path}`;
   let summary = `${sizes}, ${describePlannedAddresses(intent)}`;
   if (!intent.start) summary += '. It is not started';
   const { lines, details } = describeAccess(plan);
-  return {
-    title: plan.title,
-    tone: risks.length > 0 ? 'warning' : 'plain',
-    lines: [summary, redundancyLine(plan), ...downloadLines(plan), ...lines, ...setupLines(plan)],
-    facts: observations,
-    details: [...details, ...configurationLines(plan)],
-  };
+  return previewCard(plan, [redundancyLine(plan), ...lines, ...setupLines(plan)], {
+    summary,
+    details: [...downloadLines(plan), ...details, ...configurationLines(plan)],
+  });
 }
 
 /** Proxmox does not report the size of a template beforehand, so the line says what is usual. */
@@ -57,11 +56,13 @@ export function redundancyLine({ intent }: Plan<RedundancyIntent>): string {
     if (backupJobs === undefined) return 'Whether a job backs it up is unknown.';
     return backupJobs.length === 0 ? 'No backup job.' : `Backup job ${backupJobs.join(', ')}.`;
   }
-  let replication = intent.needsNoReplica ? 'Its disk is on a shared storage.' : 'NOT replicated.';
-  if (replicateTo && schedule) replication = `Replicated to ${replicateTo} ${describeSchedule(schedule)}.`;
-  if (backupJobs === undefined) return `${replication} No HA.`;
-  if (backupJobs.length === 0) return `${replication} No backup job, no HA.`;
-  return `${replication} Backup job ${backupJobs.join(', ')}, no HA.`;
+  const sentences: string[] = [];
+  if (replicateTo && schedule) sentences.push(`Replicated to ${replicateTo} ${describeSchedule(schedule)}.`);
+  else if (intent.needsNoReplica) sentences.push('Its disk is on a shared storage.');
+  if (backupJobs === undefined) sentences.push('No HA.');
+  else if (backupJobs.length === 0) sentences.push('No backup job, no HA.');
+  else sentences.push(`Backup job ${backupJobs.join(', ')}, no HA.`);
+  return sentences.join(' ');
 }
 
 /** Only an expert checks these, so they go into the details. */
@@ -88,13 +89,10 @@ function describeAccess(plan: CreatePlan): { readonly lines: readonly string[]; 
   const names = people.map(({ user }) => user).join(', ');
   let terms = leaseSeconds === null ? 'with NO END' : formatWholeDuration(leaseSeconds);
   if (sudo) terms += ', with sudo';
-  terms += jump ? ` via jump host ${jump.node}` : ', WITHOUT a jump host';
-  const lines = [`SSH access for ${names}: ${terms}.`];
-  if (plan.intent.installs) lines.push(`Installs ${nameSshNeeds(plan.intent.installs)}, if missing.`);
-  return {
-    lines,
-    details: people.flatMap(({ user, keys }) => keys.map((key) => `Key of ${user}: ${key}`)),
-  };
+  if (jump) terms += ` via jump host ${jump.node}`;
+  const details = people.flatMap(({ user, keys }) => keys.map((key) => `Key of ${user}: ${key}`));
+  if (plan.intent.installs) details.push(`Installs ${nameSshNeeds(plan.intent.installs)}, if missing.`);
+  return { lines: [`SSH access for ${names}: ${terms}.`], details };
 }
 
 /** The script is too long for the card. Its checksum says which it is, and people read it before they approve. */
@@ -129,7 +127,7 @@ export function ctCreateResult(plan: CreatePlan, run: RunRecord): Card {
   let card = resultCard(resultTitle(intent, run), run, [
     ...lines,
     ...misfits,
-    ...resultLines(intent, run),
+    ...resultLines(plan, run),
     ...jumpLaterLines(plan),
   ]);
   if (isLacking || misfits.length > 0) card = { ...card, tone: 'warning' };
@@ -153,12 +151,12 @@ function resultTitle(intent: CtCreateIntent, run: RunRecord): string {
   return `Created, not started: CT ${vmid} ${hostname} on ${node}, ${ip}`;
 }
 
-function resultLines(intent: CtCreateIntent, run: RunRecord): readonly CardText[] {
-  const { access, backupJobs, node, replicateTo, setup, vmid, zone } = intent;
+function resultLines(plan: CreatePlan, run: RunRecord): readonly CardText[] {
+  const { access, backupJobs, node, setup, vmid, zone } = plan.intent;
   const lines: CardText[] = [];
   if (access) lines.push(accessLine(access, zone, run));
   if (setup) lines.push(`The script ${setup.name} ran in it; its output is in the thread.`);
-  if (!replicateTo && !intent.needsNoReplica) lines.push(`It is not replicated: only ${node} has it.`);
+  lines.push(...missingReplicaLines(plan));
   if (backupJobs?.length === 0)
     lines.push(cardText`No job backs it up${aside`: ${commandText('backup cover', { vmid })} adds it to one`}.`);
   if (!access)

@@ -1,5 +1,7 @@
+import type { Fact } from '../../../src/core/card.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import type { Plan } from '../../../src/core/plan.ts';
 import { checkCalendarEvent } from '../../../src/core/pve/calendar-event.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
 import { freeReplicationJobId } from '../../replication/safeguards/new-job.ts';
@@ -27,6 +29,21 @@ export async function planReplicationJob(vmid: number, target: string, context: 
     unchecked: unchecked && `right to replicate not checked: ${unchecked}`,
   };
 }
+
+const NOT_REPLICATED = 'NOT replicated';
+
+/** A missing replica is news only where the config asks for one. Elsewhere the site has chosen to do without. */
+export function missingReplicaFacts(
+  place: Pick<ContainerPlacement, 'isOnlyNode' | 'node' | 'replicaOn' | 'storage'>,
+  { defaults }: Pick<PlanContext, 'defaults'>,
+): readonly Fact[] {
+  const isExpected = defaults.ct.replicateTo.length > 0 && !whyNoReplicaIsNeeded(place).needsNoReplica;
+  if (!isExpected || place.replicaOn !== undefined) return [];
+  return [{ label: NOT_REPLICATED, value: `only ${place.node.name} has it`, stands: 'among-dangers' }];
+}
+
+export const missingReplicaLines = ({ observations }: Plan): readonly string[] =>
+  observations.filter(({ label }) => label === NOT_REPLICATED).map(({ value }) => `It is not replicated: ${value}.`);
 
 export function whyNoReplicaIsNeeded({
   isOnlyNode,

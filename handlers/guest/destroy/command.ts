@@ -53,7 +53,10 @@ const SHARED = {
   privileges: [...DESTROY_GUEST.privileges, ...CONFIGURE_GUEST.privileges, ...PRIVILEGES_IF_REPLICATED],
   risk: 'destructive',
   version: 1,
-  preview: (plan: Plan<DestroyIntent>) => previewCard(plan, ['Deletes its disks. Only a backup can bring it back.']),
+  preview: (plan: Plan<DestroyIntent>) =>
+    previewCard(plan, [], {
+      dangers: [{ code: 'destroys-data', says: 'Deletes its disks. Only a backup can bring it back.' }],
+    }),
 } as const;
 
 export const destroyContainer = defineCommand({

@@ -1,6 +1,6 @@
 import type { Card } from '../../../src/core/card.ts';
 import type { GuestType } from '../../../src/core/cluster.ts';
-import { type ChangeCommand, type CommandOption, defineCommand } from '../../../src/core/command.ts';
+import { type ChangeCommand, type CommandOption, defineCommand, type PlanPreview } from '../../../src/core/command.ts';
 import { MIGRATE_GUEST } from '../../../src/core/operations/guest/migrate.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { asMigrationResult } from '../../../src/core/pve/migration-result.ts';
@@ -8,7 +8,7 @@ import { GUEST_NOUN, GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
 import type { RunRecord, StepRecord } from '../../../src/core/request.ts';
 import { formatDuration } from '../../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
-import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import { ctOption, optional, targetOption, vmOption } from '../../options/index.ts';
 import { publishedSitesFacts } from '../../proxy/sites/published.ts';
 import { type MigrationIntent, planMigration } from './plan.ts';
@@ -49,7 +49,7 @@ export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions, Migr
       const sites = await publishedSitesFacts(await context.reader.findGuest(wanted.vmid, type), context, 'migrate');
       return { ...plan, observations: [...plan.observations, ...sites] };
     },
-    preview,
+    preview: (plan) => preview(type, plan),
     result: (plan, run) => result(type, plan, run),
   });
 }
@@ -67,9 +67,12 @@ function aliasesFor(type: GuestType): readonly string[] {
   return aliases;
 }
 
-function preview(plan: Plan<MigrationIntent>): Card {
+function preview(type: GuestType, plan: Plan<MigrationIntent>): PlanPreview {
   const [downtime, ...facts] = plan.observations;
-  return previewCard(plan, downtime ? [downtime.value] : [], facts);
+  const lines = downtime ? [downtime.value] : [];
+  const goesDown = type === 'lxc' && plan.intent.running;
+  if (!goesDown) return previewCard(plan, lines, { facts });
+  return previewCard(plan, [], { dangers: dangersOf('interrupts', lines), facts });
 }
 
 function result(type: GuestType, plan: Plan<MigrationIntent>, run: RunRecord): Card {

@@ -112,8 +112,16 @@ export function describeConcurrency({ steps }: Plan, opening: string): readonly 
 export function summarizeDowntime(guest: GuestDetail, target: MigrationTarget): string {
   if (guest.status === 'stopped') return 'stays off';
   if (guest.type === 'qemu') return 'goes on running';
-  if (target.unknownSizes.length > 0) return 'down for an UNKNOWN time';
-  return `down for about ${formatDuration(roundUp(secondsToCopy(estimateBytesToCopy(guest, target)) + RESTART_SECONDS))}`;
+  return `down for ${describeLongestDowntime([{ guest, place: target }])}`;
+}
+
+/** The longest time for which one of these containers is down while it moves: `about 20 s`. */
+export function describeLongestDowntime(
+  moves: readonly { readonly guest: GuestDetail; readonly place: MigrationTarget }[],
+): string {
+  if (moves.some(({ place }) => place.unknownSizes.length > 0)) return 'an UNKNOWN time';
+  const bytes = Math.max(0, ...moves.map(({ guest, place }) => estimateBytesToCopy(guest, place)));
+  return `about ${formatDuration(roundUp(secondsToCopy(bytes) + RESTART_SECONDS))}`;
 }
 
 export function describeDowntime(guest: GuestDetail, target: MigrationTarget, speed: number | undefined): string {

@@ -198,7 +198,7 @@ function suggestReplication(
   )
     return [];
   const add = `{root}replication add vmid:${vmid} target:${destination.node}`;
-  return [{ label: 'Shorter', value: `replicate it first, and it is down for seconds: ${add}` }];
+  return [{ label: 'Shorter', value: `replicate it first, and it is down for seconds: ${add}`, stands: 'in-summary' }];
 }
 
 /** Says what becomes of replication and HA. */

@@ -50,7 +50,11 @@ export function protectionCommand(type: GuestType, verb: Verb) {
     risk,
     version: 1,
     plan: ({ vmid }, context: PlanContext<ProtectionIntent>) => planProtection(type, verb, vmid, context),
-    preview: (plan) => previewCard(plan, [`From then on ${means}`, POWER_UNCHANGED_LINE]),
+    preview(plan) {
+      const says = `From then on ${means}`;
+      const effect = VERBS[verb].isOn ? { summary: says } : { dangers: [{ code: 'caution', says }] };
+      return previewCard(plan, [], { ...effect, details: [POWER_UNCHANGED_LINE] });
+    },
     result(plan, run) {
       const card = resultCard(`${done}: ${label(plan)}`, run, [`From now on ${means}`]);
       if (isOn) return card;

@@ -1,6 +1,6 @@
-import type { Card, Fact } from '../../../src/core/card.ts';
+import type { Fact } from '../../../src/core/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster.ts';
-import type { CardWithOffers } from '../../../src/core/command.ts';
+import type { CardWithOffers, PlanPreview } from '../../../src/core/command.ts';
 import type { SizeSettings } from '../../../src/core/operations/guest/settings.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { CurrentDiskSize } from '../../../src/core/pve/disk-size.ts';
@@ -8,7 +8,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatBytes, formatMiB } from '../../../src/core/text/format.ts';
-import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import type { DiskResize } from './disk.ts';
 import type { ResizeIntent } from './intent.ts';
 import { type RequestedSizes, type SizeKey, sizeKeysOf } from './sizes.ts';
@@ -71,20 +71,20 @@ function sizeBefore(from: CurrentDiskSize): string {
 
 const isVm = ({ command }: Plan<ResizeIntent>): boolean => command.startsWith('vm ');
 
-export const resizePreview = (plan: Plan<ResizeIntent>): Card =>
-  previewCard(plan, [
-    ...timingLines(plan),
-    ...roundedLines(plan.intent),
-    ...diskLines(plan.intent),
-    ...partitionLines(plan),
-  ]);
+export function resizePreview(plan: Plan<ResizeIntent>): PlanPreview {
+  const { intent, target } = plan;
+  const details = [...roundedLines(intent), ...partitionLines(plan)];
+  if (intent.waits.length > 0)
+    details.unshift(
+      `For the new ${intent.waits.join(' and ')}, run {root}vm reboot vmid:${target.id} afterwards. A reboot from inside the VM is not enough.`,
+    );
+  if (intent.disk !== undefined && intent.smaller && !intent.capped)
+    details.push(`A smaller ${intent.disk} deletes nothing, and can grow again.`);
+  return previewCard(plan, timingLines(intent), { dangers: dangersOf('no-undo', lastingDiskLines(intent)), details });
+}
 
-function timingLines({ intent: { running, waits }, target }: Plan<ResizeIntent>): readonly string[] {
-  if (waits.length > 0)
-    return [
-      `It goes on running. It gets the new ${waits.join(' and ')} only with a full stop and start.`,
-      `For that, run {root}vm reboot vmid:${target.id} afterwards. A reboot from inside the VM is not enough.`,
-    ];
+function timingLines({ running, waits }: ResizeIntent): readonly string[] {
+  if (waits.length > 0) return [`It gets the new ${waits.join(' and ')} only with a full stop and start.`];
   if (running === undefined) return [];
   if (running) return ['It goes on running, and has the new sizes at once.'];
   return ['It stays off, and has the new sizes when it starts.'];
@@ -95,11 +95,10 @@ function roundedLines({ memory, roundedFrom }: ResizeIntent): readonly string[] 
   return [`${roundedFrom} MiB are rounded up to ${memory} MiB: with memory hotplug, Proxmox gives whole modules only.`];
 }
 
-function diskLines({ capped, disk, smaller }: ResizeIntent): readonly string[] {
+function lastingDiskLines({ capped, disk, smaller }: ResizeIntent): readonly string[] {
   if (disk === undefined) return [];
   if (capped) return [`Only root can take the limit from ${disk} again, on its node.`];
-  if (smaller) return [`A smaller ${disk} deletes nothing, and can grow again.`];
-  return [`A larger ${disk} CANNOT be undone.`];
+  return smaller ? [] : [`A larger ${disk} CANNOT be undone.`];
 }
 
 function partitionLines(plan: Plan<ResizeIntent>): readonly string[] {

@@ -1,9 +1,10 @@
 import type { Card, CardText } from '../../../src/core/card.ts';
+import type { PlanPreview } from '../../../src/core/command.ts';
 import type { GuestType, Plan } from '../../../src/core/plan.ts';
 import { GUEST_TOOL, GUEST_WORD } from '../../../src/core/pve/type-words.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
-import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import type { CopyIntent } from './intent.ts';
 import { emptyDisksLines, ID_MAP_LINE, nodePathsNotRestoredLines, summarizeRawLineKeys } from './left-out.ts';
 import { putBackRawLinesCommand } from './root-commands.ts';
@@ -25,19 +26,20 @@ export function rawLinesBlock(lines: readonly string[] = []): Pick<Card, 'code'>
   return { code: [lines.join('\n')] };
 }
 
-export function restoredCopyPreview(plan: CopyPlan): Card {
+export function restoredCopyPreview(plan: CopyPlan): PlanPreview {
   const { backup, gone, guest, network, rawLines, start, storage } = plan.intent;
-  let origin = `The copy is made from its backup. ${guest} itself is not touched.`;
+  let origin = `${guest} itself is not touched.`;
   if (gone)
     origin = `This cluster has no ${guest} now. Its backup becomes a new ${GUEST_WORD[restoredGuestType(plan)]}.`;
+  const dangers = dangersOf('caution', [...missingFromCopyLines(plan), ...tiedLines(plan)]);
+  const details = [
+    `Backup ${backup}`,
+    `Disks on ${storage}; it does not start with its node, and HA and replication leave it out`,
+    addressLine(plan),
+  ];
   return {
-    ...previewCard(plan, [origin, startLine(start, network), ...missingFromCopyLines(plan), ...tiedLines(plan)]),
+    ...previewCard(plan, [origin, startLine(start, network)], { dangers, details }),
     ...rawLinesBlock(rawLines),
-    details: [
-      `Backup ${backup}`,
-      `Disks on ${storage}; it does not start with its node, and HA and replication leave it out`,
-      addressLine(plan),
-    ],
   };
 }
 
@@ -108,7 +110,8 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   }
 
   const state = start ? 'runs' : 'is stopped';
-  const card = { ...resultCard(`Restored: ${vmid} ${name} ${state} on ${node}`, run, lines), details };
+  const effect = gone ? 'Restored' : `Copy restored, ${guest} unchanged`;
+  const card = { ...resultCard(`${effect}: ${vmid} ${name} ${state} on ${node}`, run, lines), details };
   if (toPutBack.length === 0) return card;
   return { ...card, code: [putBackRawLinesCommand(vmid, backup, { withoutIdMap: hasIdMap })] };
 }

@@ -1,5 +1,5 @@
-import type { Card, CardText } from '../../../src/core/card.ts';
-import type { CardWithOffers } from '../../../src/core/command.ts';
+import type { CardText } from '../../../src/core/card.ts';
+import type { CardWithOffers, PlanPreview } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
@@ -13,14 +13,21 @@ import { putBackRawLinesCommand } from './root-commands.ts';
 
 /** These are the cards of a restore under the old vmid, before and after the run. */
 
-export function restoreInPlacePreview(plan: Plan<InPlaceIntent>): Card {
-  const { backup, newerLines = [], rawLines = [] } = plan.intent;
+export function restoreInPlacePreview(plan: Plan<InPlaceIntent>): PlanPreview {
+  const { back, backup, newerLines = [], rawLines = [], safety } = plan.intent;
   const settings =
     rawLines.length > 0 ? 'Its other settings and its firewall rules are' : 'Settings and firewall rules are also';
+  const details = [`Backup ${backup}`, `${settings} those of the backup; HA and pool stay`];
+  if (safety && !back)
+    details.unshift(
+      'Without the new backup nothing is replaced. If the restore fails, the card says how to bring it back from that backup.',
+    );
+  // These lines continue each other, so they are one danger.
+  const oldCopies = oldCopiesLines(plan).join(' ');
+  const dangers = oldCopies === '' ? [] : [{ code: 'caution', says: oldCopies }];
   return {
-    ...previewCard(plan, [...procedureLines(plan.intent), ...oldCopiesLines(plan)]),
+    ...previewCard(plan, procedureLines(plan.intent), { dangers, details }),
     ...rawLinesBlock([...rawLines, ...newerLines]),
-    details: [`Backup ${backup}`, `${settings} those of the backup; HA and pool stay`],
   };
 }
 
@@ -28,11 +35,7 @@ function procedureLines({ back, guest, safety, start }: InPlaceIntent): readonly
   const startLine = start ? 'It is started at the end.' : 'It is not started.';
   if (back) return [`This cluster has no ${guest} now. It gets its old number, name and address back.`, startLine];
   if (!safety) return ['It has no disks now, so there is nothing to back up first.', startLine];
-  return [
-    `First all its disks are backed up to ${safety}. Without that backup nothing is replaced.`,
-    startLine,
-    'If the restore fails, the card says how to bring it back from the new backup.',
-  ];
+  return [`First all its disks are backed up to ${safety}.`, startLine];
 }
 
 export function restoreInPlaceResult(plan: Plan<InPlaceIntent>, run: RunRecord): CardWithOffers {

@@ -13,22 +13,25 @@ export interface Goal {
 const goal = (wants: string, line: string, command = line): Goal => ({ wants, line, command });
 
 /**
- * The README's table is written from this list. `help` shows the first ones that the person can do, so the most wanted
- * come first.
+ * The README's table is written from this list. `help` shows the first ones that the person can do, so what is broken
+ * comes first, then the five main jobs, and then the most wanted of the others.
  */
 export const GOALS: readonly Goal[] = [
   goal('See what is broken', 'alert list'),
+  goal('Create a container', 'ct create NAME', 'ct create'),
+  goal('Give somebody SSH access', 'ssh grant @PERSON GUEST', 'ssh grant'),
+  goal('Replicate a guest to another node', 'replication add GUEST NODE', 'replication add'),
+  goal('Know how many nodes may fail', 'quorum'),
+  goal('Get a file back from a snapshot', 'file restore GUEST /etc/hosts from:SNAPSHOT', 'file restore'),
   goal('See the whole cluster', 'cluster status'),
   goal('Look at a guest', 'show GUEST', 'ct show'),
-  goal('Start a guest', 'start GUEST', 'ct start'),
   goal('Reboot a guest', 'reboot GUEST', 'ct reboot'),
+  goal('Start a guest', 'start GUEST', 'ct start'),
   goal('Check the backups', 'backup list'),
   goal('See what fills a disk', 'storage space'),
   goal('Restore a guest', 'restore GUEST', 'ct restore'),
-  goal('Create a container', 'ct create NAME', 'ct create'),
   goal('See what waits for approval', 'approval list'),
   goal('See Ceph, network and VPN', 'system list'),
-  goal('Know how many nodes may fail', 'quorum'),
   goal('See the load as graphs', 'show GUEST graph:week', 'ct show'),
   goal('Print what to do when a node fails', 'recovery plan'),
   {
@@ -44,7 +47,6 @@ export const GOALS: readonly Goal[] = [
   goal('Update all nodes with one approval', 'node update all', 'node update'),
   goal('Empty a node before a reboot', 'node drain NODE', 'node drain'),
   goal('Start a guest of a failed node elsewhere', 'recover GUEST', 'ct recover'),
-  goal('Give somebody SSH access', 'ssh grant @PERSON GUEST', 'ssh grant'),
   goal('Publish a web site of a guest', 'proxy add wiki.example.org GUEST port:80', 'proxy add'),
   goal('Create a VM', 'vm create NAME', 'vm create'),
   goal('See why a task of Proxmox failed', 'task list failed:yes', 'task list'),

@@ -1,5 +1,5 @@
-import type { Card, Fact } from '../../../src/core/card.ts';
-import type { CardWithOffers } from '../../../src/core/command.ts';
+import type { Fact } from '../../../src/core/card.ts';
+import type { CardWithOffers, PlanPreview } from '../../../src/core/command.ts';
 import { wasLeftAlone } from '../../../src/core/own-work.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
@@ -26,20 +26,20 @@ export type DrainIntent = {
   readonly quiet: string | null;
 };
 
-export function drainPreview(plan: Plan<DrainIntent>): Card {
+export function drainPreview(plan: Plan<DrainIntent>): PlanPreview {
   const { moves, node, quiet } = plan.intent;
-  const lines: string[] = [];
+  let summary = 'No guest has to move.';
+  const details: string[] = [];
   if (moves.length > 0) {
     const hasHidden = moves.some(({ guest }) => guest === null);
     const guests = hasHidden ? 'its guests' : countOf(moves.length, 'guest');
-    const [pace, ...reasons] = describeConcurrency(plan, `Moves ${guests}`);
-    lines.push(`${pace ?? ''} You can stop it at any time.`, ...reasons);
-  } else {
-    lines.push('No guest has to move.');
+    const [pace = '', ...reasons] = describeConcurrency(plan, `Moves ${guests}`);
+    summary = pace;
+    details.push(...reasons, 'You can stop it at any time.');
   }
-  if (quiet === null) lines.push(`Alerts about ${node} are not silenced: switching it off raises one.`);
-  else lines.push(`While ${node} is off, that raises no alarm ${quiet}. If it is still off then, it alarms.`);
-  return previewCard(plan, lines);
+  if (quiet === null) details.push(`Alerts about ${node} are not silenced: switching it off raises one.`);
+  else details.push(`While ${node} is off, that raises no alarm ${quiet}. If it is still off then, it alarms.`);
+  return previewCard(plan, [], { summary, details });
 }
 
 /** Risks with these codes mean that others depend on the node, although no guest runs there. */

@@ -1,6 +1,7 @@
+import type { Fact } from '../../../src/core/card.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
-import { summarizeDowntime } from '../../guest/migration/downtime.ts';
+import { describeLongestDowntime, summarizeDowntime } from '../../guest/migration/downtime.ts';
 import { HIDDEN_GUESTS_LABEL, type NodeGuests } from '../maintenance/guests.ts';
 import { overcommitRisk } from './capacity.ts';
 import type { DrainMove, StuckGuest } from './placement.ts';
@@ -37,7 +38,23 @@ export function assertStuckMayGoDown(
   fail('conflict', { what, why: stuckReasons(stuck, guests).join('\n'), next });
 }
 
-/** Only the first few moves fit above the buttons. A running container is always restarted by a move. */
+/** The details name every guest, so a few are enough among the dangers. */
+const MOST_GUESTS_NAMED = 3;
+
+/** Warns of the running containers among these moves. `down` begins the warning: `DOWN twice`. */
+export function interruptionFacts(moves: readonly DrainMove[], { named }: NodeGuests, down: string): readonly Fact[] {
+  const containers = moves.filter(({ guest }) => guest.type === 'lxc');
+  if (containers.length === 0) return [];
+  const time = describeLongestDowntime(containers);
+  const label = containers.length > 1 ? `${down}, at worst for ${time}` : `${down} for ${time}`;
+  const value = named(
+    containers.map(({ guest }) => guest),
+    MOST_GUESTS_NAMED,
+  );
+  return [{ label, value, stands: 'among-dangers', code: 'interrupts' }];
+}
+
+/** A card cuts its details from the end. A running container is always restarted by a move. */
 export const interruptedFirst = (moves: readonly DrainMove[]): readonly DrainMove[] => [
   ...moves.filter(({ guest }) => guest.type === 'lxc'),
   ...moves.filter(({ guest }) => guest.type !== 'lxc'),

@@ -7,6 +7,7 @@ import {
   defineCommand,
   type PlanBody,
   type PlanContext,
+  type PlanPreview,
 } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
@@ -83,7 +84,7 @@ export function nodePowerCommand(verb: NodePowerVerb): ChangeCommand<PowerOption
     risk: 'disruptive',
     version: 1,
     plan: (wanted, context) => planNodePower(verb, wanted, context),
-    preview: (plan) => previewCard(plan, previewLines(verb, plan)),
+    preview: (plan) => preview(verb, plan),
     result: reboots ? rebootResult : shutdownResult,
   });
 }
@@ -165,16 +166,24 @@ function assertGuestsMayGoDown(
   fail('conflict', { what, why: `Guests would go down: ${named(running)}`, next });
 }
 
-function previewLines(verb: NodePowerVerb, { intent }: NodePowerPlan): readonly string[] {
-  const hasGuests = intent.guests.length > 0;
-  let aboutGuests = 'No guest runs there.';
-  if (hasGuests)
-    aboutGuests =
-      'Its guests are shut down first. One that takes longer than 3 minutes is FORCED OFF: unsaved data is lost.';
-  if (verb === 'shutdown')
-    return [aboutGuests, 'The bot cannot switch it on again: that takes its power button or its management card.'];
-  if (hasGuests) return [aboutGuests, `It ends when ${intent.node} is back and its guests run again.`];
-  return [aboutGuests, `It ends when ${intent.node} is back.`];
+const FORCED_OFF_IF_LATE = {
+  code: 'may-force-off',
+  says: 'A guest not off after 3 min is FORCED OFF: unsaved data is lost.',
+};
+
+const NO_POWER_ON = {
+  code: 'no-undo',
+  says: 'The bot cannot switch it on again: that takes its power button or its management card.',
+};
+
+function preview(verb: NodePowerVerb, plan: NodePowerPlan): PlanPreview {
+  const { guests, node } = plan.intent;
+  const hasGuests = guests.length > 0;
+  const lines = hasGuests ? [] : ['No guest runs there.'];
+  const dangers = hasGuests ? [FORCED_OFF_IF_LATE] : [];
+  if (verb === 'shutdown') return previewCard(plan, lines, { dangers: [...dangers, NO_POWER_ON] });
+  const end = `It ends when ${node} is back${hasGuests ? ' and its guests run again' : ''}.`;
+  return previewCard(plan, lines, { dangers, details: [end] });
 }
 
 function rebootResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {

@@ -6,6 +6,7 @@ import { formatDuration } from '../../../src/core/text/format.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 import { estimateMovingSeconds, summarizeDowntime } from '../../guest/migration/downtime.ts';
 import { mostImportantPackagesFirst } from '../../update/packages/words.ts';
+import { interruptionFacts } from '../drain/consequences.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { factPerGuest } from '../maintenance/guests.ts';
 import { rebootNooutFacts } from '../maintenance/noout.ts';
@@ -33,18 +34,15 @@ export function updatePlanFacts(stages: readonly UpdateStage[], ceph: CephSummar
   ];
 }
 
-const MOST_GUESTS_NAMED = 8;
-
 function interruptedFacts(stages: readonly UpdateStage[]): readonly Fact[] {
   const cycles = stages.flatMap(({ cycle }) => cycle ?? []);
-  const containers = cycles
-    .flatMap(({ moves }) => moves.map(({ guest }) => guest))
-    .filter(({ type }) => type === 'lxc');
   const [first] = cycles;
-  if (!first || containers.length === 0) return [];
-  return [
-    { label: 'Restarted by each move', value: first.guests.named(containers, MOST_GUESTS_NAMED), stands: 'in-summary' },
-  ];
+  if (!first) return [];
+  return interruptionFacts(
+    cycles.flatMap(({ moves }) => moves),
+    first.guests,
+    'DOWN twice',
+  );
 }
 
 function moveFacts({ cycle, intent: { node } }: UpdateStage, type: GuestType): readonly Fact[] {

@@ -1,5 +1,5 @@
 import type { Card, CommandOffer } from '../../../src/core/card.ts';
-import type { CardWithOffers } from '../../../src/core/command.ts';
+import type { CardWithOffers, PlanPreview } from '../../../src/core/command.ts';
 import type { SiteScriptResult } from '../../../src/core/node-allowances.ts';
 import { isNodeCall, type Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
@@ -10,9 +10,10 @@ import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { lastLinesForCard } from '../../service/units/last-lines.ts';
 import type { ScriptIntent } from './plan.ts';
 
-export function scriptPreviewCard(plan: Plan<ScriptIntent>): Card {
+export function scriptPreviewCard(plan: Plan<ScriptIntent>): PlanPreview {
   const { summary, values, timeout, sha256, output } = plan.intent;
-  const lines = [summary, `It runs as root, for at most ${formatWholeDuration(timeout)}. This cannot be undone.`];
+  const says = `It runs as root, for at most ${formatWholeDuration(timeout)}. This cannot be undone.`;
+  const lines: string[] = [];
   if (output === 'card') lines.push('What it prints is posted here.');
   const script = scriptTextOf(plan);
   const shown = hideLiteralSecrets(script);
@@ -23,9 +24,13 @@ export function scriptPreviewCard(plan: Plan<ScriptIntent>): Card {
   // When the script changes while a request waits, the next card names this as the difference.
   const version = { label: 'Version of the script', value: sha256.slice(0, 12) };
   return {
-    ...previewCard(plan, lines, [version, ...plan.observations]),
+    ...previewCard(plan, lines, {
+      summary,
+      dangers: [{ code: 'no-undo', says }],
+      details: [`SHA-256 ${sha256}`],
+      facts: [version, ...plan.observations],
+    }),
     code: [args.join('\n'), shown.trimEnd()].filter(Boolean),
-    details: [`SHA-256 ${sha256}`],
   };
 }
 

@@ -42,6 +42,9 @@ export type SshRoute =
   | { readonly jump: NonNullable<Grant['jump']>; readonly isLeased?: boolean }
   | { readonly none: string; readonly address?: string };
 
+/** Stored plans hold this as their reason to have no jump host, so its words stay. */
+export const NO_JUMP_HOST_CONFIGURED = 'the config names none (house.ssh.jump)';
+
 /**
  * Chooses the jump host where that is possible. sshd's permitopen names an address, so a container that has none now
  * gets no jump host: the card says so, and people connect directly. Throws when the configured jump host cannot be
@@ -57,7 +60,7 @@ export async function chooseSshRoute(
   const { jump } = defaults.ssh;
   const current = await findCurrentAddress(detail, [4, 6], context);
   const address = 'ip' in current ? current.ip : current.unchecked;
-  if (!jump) return { none: 'the config names none (house.ssh.jump)', address };
+  if (!jump) return { none: NO_JUMP_HOST_CONFIGURED, address };
   if ('none' in current) return { none: `the ${containerOrVm(detail)} ${current.none}`, address };
   if (!wantsJump) return { none: 'as asked for (jump:no)', address };
   const withoutJump = `ask with jump:no, if they can reach ${current.ip} without it`;

@@ -1,4 +1,4 @@
-import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import type { PlanBody, PlanContext, PlanPreview } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
@@ -65,10 +65,13 @@ export function withGithubLink(
 }
 
 /** Those who approve have to know that the request also links the person. */
-export function githubLinkLines({ intent }: Plan<GrantIntent>): readonly string[] {
-  if (!intent.links) return [];
-  return [
-    `${intent.name} is linked to ${intent.login} on GitHub with it: the keys of that login open everything they may use.`,
-    `Next: before you approve, call ${intent.name} and ask for their login, do not ask in chat.`,
-  ];
+export function githubLinkWarnings({ intent }: Plan<GrantIntent>): Pick<PlanPreview, 'dangers' | 'details'> {
+  if (!intent.links) return {};
+  const { login, name } = intent;
+  return {
+    dangers: [
+      { code: 'wrong-person', says: `Call ${name} first, do not ask in chat: is the GitHub account ${login} theirs?` },
+    ],
+    details: [`${name} is linked to ${login} on GitHub with it: the keys of that login open everything they may use.`],
+  };
 }

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Card, CardText } from '../../../src/core/card.ts';
+import type { PlanPreview } from '../../../src/core/command.ts';
 import { canonicalIp } from '../../../src/core/ip-addresses.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
@@ -9,22 +10,23 @@ import { allowVmsLine } from '../../../src/core/vm-allowance.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { redundancyLine } from '../../ct/create/cards.ts';
 import { describePlannedAddresses, networkDetailLines } from '../../ct/create/network-lines.ts';
+import { missingReplicaLines } from '../../ct/create/replication.ts';
 import type { VmCreateIntent } from './intent.ts';
 
 /** These are the cards of `vm create`: the plan that people approve, and the result. */
 
 type CreatePlan = Plan<VmCreateIntent>;
 
-export function vmCreatePreview(plan: CreatePlan): Card {
+export function vmCreatePreview(plan: CreatePlan): PlanPreview {
   const { intent } = plan;
-  const { owner } = intent;
+  const { owner, source } = intent;
   const sizes = `${countOf(intent.cores, 'core')}, ${formatMiB(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
-  let summary = `${sizes}, ${describePlannedAddresses(intent)}`;
+  let summary = `From ${source.name}: ${sizes}, ${describePlannedAddresses(intent)}`;
   if (!intent.start) summary += '. It is not started';
   const access = `SSH access for ${owner.user}, with their GitHub keys.`;
-  const lines = [summary, redundancyLine(plan), sourceLine(intent), access];
   const keys = owner.keys.map((key) => `Key of ${owner.user}: ${key}`);
-  return { ...previewCard(plan, lines), details: [...keys, ...configurationLines(intent)] };
+  const details = [sourceLine(intent), access, ...keys, ...configurationLines(intent)];
+  return previewCard(plan, [redundancyLine(plan)], { summary, details });
 }
 
 function sourceLine({ source }: VmCreateIntent): string {
@@ -58,12 +60,12 @@ export function vmCreateResult(plan: CreatePlan, run: RunRecord): Card {
   if (isSilent) title = `Created, NO answer yet: VM ${vmid} ${hostname} runs on ${where}`;
   if (!intent.start) title = `Created, not started: VM ${vmid} ${hostname} on ${where}`;
   const misfits = plan.risks.filter(({ code }) => code.endsWith('-fits-no-network')).map(({ says }) => says);
-  const card = resultCard(title, run, [answerLine(intent, ip, seen), ...misfits, ...aftercareLines(intent, ip)]);
+  const card = resultCard(title, run, [answerLine(intent, ip, seen), ...misfits, ...aftercareLines(plan, ip)]);
   return {
     ...card,
     tone: isSilent || misfits.length > 0 ? 'warning' : card.tone,
     code: [`ssh ${owner.user}@${ip ?? 'ADDRESS'}`],
-    details: [...networkDetailLines(intent), redundancyLine(plan)],
+    details: [...networkDetailLines(intent), redundancyLine(plan), ...laterUseLines(intent)],
   };
 }
 
@@ -82,16 +84,21 @@ function answerLine(
   return `Whether it has booted was NOT checked: ${why}.`;
 }
 
-function aftercareLines(intent: VmCreateIntent, ip: string | undefined): readonly CardText[] {
-  const { backupJobs, mac, node, owner, vmid } = intent;
+function laterUseLines({ node, upgrade, vmid }: VmCreateIntent): readonly string[] {
+  const lines = [
+    `SSH access for others and file restores need qemu-guest-agent in it, which most cloud images lack, and root’s permission: ${allowVmsLine(vmid, node)}`,
+  ];
+  if (upgrade) lines.push('Its first boot installs updates, so its package manager is locked for some minutes.');
+  return lines;
+}
+
+function aftercareLines(plan: CreatePlan, ip: string | undefined): readonly CardText[] {
+  const { intent } = plan;
+  const { backupJobs, mac, owner, vmid } = intent;
   const lines: CardText[] = [`${owner.user} has its keys in it with no end, and sudo.`];
   if (ip === undefined) lines.push(`Your DHCP server or router shows its address, under ${mac}.`);
   if (intent.hasJumpHost) lines.push('The jump host does not take these keys: log in from a network that reaches it.');
-  lines.push(
-    `SSH access for others and file restores need qemu-guest-agent in it, which most cloud images lack, and root’s permission: ${allowVmsLine(vmid, node)}`,
-  );
-  if (intent.upgrade) lines.push('Its first boot installs updates, so its package manager is locked for some minutes.');
-  if (!intent.replicateTo && !intent.needsNoReplica) lines.push(`It is not replicated: only ${node} has it.`);
+  lines.push(...missingReplicaLines(plan));
   if (backupJobs?.length === 0)
     lines.push(cardText`No job backs it up${aside`: ${commandText('backup cover', { vmid })} adds it to one`}.`);
   return lines;

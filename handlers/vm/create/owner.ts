@@ -37,15 +37,9 @@ export async function resolveVmOwner(
     });
   }
   const { newcomer, risks } = await resolveInitialUser(typed ?? context.asker.id, context, what);
-  const noEnd = 'This access has NO END, and the bot cannot remove it: somebody has to do that inside the VM.';
-  return {
-    ...newcomer,
-    risks: [
-      ...risks,
-      { code: 'sudo', says: `${newcomer.user} may do everything in it, as root.` },
-      { code: 'no-expiry', says: noEnd },
-    ],
-  };
+  // Policies can name either code. People read one sentence, since a card leaves out what it has said already.
+  const says = `${newcomer.user} gets PERMANENT root access: the bot cannot remove it.`;
+  return { ...newcomer, risks: [...risks, { code: 'sudo', says }, { code: 'no-expiry', says }] };
 }
 
 /** Proxmox wants the keys percent-encoded inside the form. The id of the run is filled in later, and needs no encoding. */

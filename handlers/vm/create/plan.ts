@@ -17,7 +17,7 @@ import {
 } from '../../ct/create/network.ts';
 import { resolveNetworkRequest } from '../../ct/create/network-request.ts';
 import { findNetworkRisks } from '../../ct/create/network-risks.ts';
-import { planReplicationJob, whyNoReplicaIsNeeded } from '../../ct/create/replication.ts';
+import { missingReplicaFacts, planReplicationJob, whyNoReplicaIsNeeded } from '../../ct/create/replication.ts';
 import { addressReservation } from '../../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../../guest/hostname-and-vmid.ts';
 import { readUsedVmids } from '../../guest/used-vmids.ts';
@@ -77,7 +77,7 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
       { code: `hostname-free:${hostname}`, says: `the name ${hostname} is free` },
       ...ips.map((ip) => ({ code: `address-free:${ip}`, says: `no guest has ${ip}` })),
     ],
-    observations: [...facts, ...ofNetwork.observations],
+    observations: [...facts, ...missingReplicaFacts(place, context), ...ofNetwork.observations],
     risks: [...ofNetwork.risks, ...owner.risks],
     steps: [...steps, ...backup.steps],
     reserves,

@@ -39,9 +39,9 @@ describe('backup run', () => {
     world.guests[0] = { ...world.guests[0]!, volumes };
     const plan = await run({}, world);
     expect(plan.risks.map(({ code }) => code)).toEqual(['suspends']);
-    expect((commandNamed('backup run') as ChangeCommand).preview(plan).lines).toContain(
-      'NOT backed up: mp0 /mnt/photos',
-    );
+    expect((commandNamed('backup run') as ChangeCommand).preview(plan).dangers).toEqual([
+      { code: 'caution', says: 'NOT backed up: mp0 /mnt/photos' },
+    ]);
   });
 
   test('asks nothing of the size of the last one where blocks are kept once', async () => {

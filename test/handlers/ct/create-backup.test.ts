@@ -16,7 +16,7 @@ describe('a new container', () => {
   const create = (four: ReturnType<typeof fourNodes>, more = {}) =>
     planOf('ct create', { hostname: 'hello', node: 'ovh1', ...more }, four);
   const backupIn = (plan: Plan) =>
-    /Backup job (.*), no HA|$/.exec(String((commandNamed('ct create') as ChangeCommand).preview(plan).lines?.[1]))?.[1];
+    /Backup job (.*), no HA|$/.exec(String((commandNamed('ct create') as ChangeCommand).preview(plan).lines?.[0]))?.[1];
 
   test('joins the only backup job once all else is done', async () => {
     world = await openWorld({ ssh: true });

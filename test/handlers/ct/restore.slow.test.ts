@@ -14,7 +14,7 @@ describe('ct restore', () => {
     simulator.world.volumes.push({ ...file, volid: 'backups:backup/vzdump-lxc-110-x.tar.zst', ctime });
     await world.oscar.says('ct restore vmid:110 start:yes');
     await world.nina.clicks('Approve', 'CT 110 metabase');
-    const card = await world.oscar.reads('Restored: 100 metabase-backup-', 'runs');
+    const card = await world.oscar.reads('unchanged: 100 metabase-backup-', 'runs');
     expect(card).toContain('Left out, since it belongs to the node: its hook script, dev0');
     expect(simulator.effects.all.map(({ kind }) => kind)).toEqual(['restore', 'ct.detach', 'start']);
     expect(world.guest(100)!.config).not.toHaveProperty('hookscript');

@@ -36,7 +36,7 @@ describe('ct restore', () => {
       'CT 110 metabase itself is not touched',
     );
     await world.nina.clicks('Approve', 'CT 110 metabase');
-    const card = await world.oscar.reads('Restored: 100 metabase-backup-', 'is stopped');
+    const card = await world.oscar.reads('unchanged: 100 metabase-backup-', 'is stopped');
     expect(card).toContain('It has no network');
     expect(card).toContain('ct start vmid:100');
     expect(world.guest(110)).toEqual(original);
@@ -116,7 +116,7 @@ describe('ct restore', () => {
     };
     expect((await refusal({ start: 'yes' }, world)).why).toContain('would share hookscript, dev0 with the original');
     const { preview } = commandNamed('ct restore') as ChangeCommand;
-    expect(preview(await restoring({}, world)).lines?.at(-1)).toContain(
+    expect(preview(await restoring({}, world)).dangers?.at(-1)?.says).toContain(
       'Before you start it, on ovh1: pct set 100 --delete hookscript,dev0',
     );
   });

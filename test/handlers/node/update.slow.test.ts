@@ -70,9 +70,10 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
   expect(plan).toContain('4. ovh4: 3 updates (1 security), no reboot.');
   expect(plan).toContain('Installed packages CANNOT be undone.');
   const [aboveButtons] = plan.split('[Approve]');
-  expect(aboveButtons).toContain('moves 4 guests away and back.');
+  expect(aboveButtons).toContain('REBOOT of 3 nodes, one after the other.');
+  expect(plan).toContain('moves 4 guests away and back.');
   expect(aboveButtons).toContain('Takes: about 1 h 10 min');
-  expect(aboveButtons).toContain('Restarted by each move: 102 off-query, 101 proxy, 117 wiki, 104 mongodb');
+  expect(aboveButtons).toContain('⚠️ DOWN twice, at worst for about ');
   await reaches('end-ovh1', 'done');
   await reaches('end-ovh2', 'done');
 

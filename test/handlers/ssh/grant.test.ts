@@ -59,10 +59,8 @@ describe('ssh grant', () => {
     );
     expect(codes(plan)).toEqual(['sudo']);
     const { details, lines: said } = previewOf(plan);
-    expect(said!.slice(0, 2)).toEqual([
-      'Account alice-hub, 2 keys of Alice-Hub on GitHub, WITH sudo, for 2 h from the approval.',
-      'Via jump host ovh1, only to 10.1.0.103:22 and only until then.',
-    ]);
+    expect(said).toEqual(['Account alice-hub, 2 keys of Alice-Hub on GitHub, WITH sudo.']);
+    expect(details).toContain('Via jump host ovh1, only to 10.1.0.103:22 and only until then.');
     expect(details).toContain(`+ ${keyOf('alice').fingerprint} ed25519`);
   });
 

@@ -26,7 +26,7 @@ describe('vm restore', () => {
     const original = structuredClone(world.guest(200));
     await world.oscar.says('vm restore vmid:200 start:yes');
     await world.nina.clicks('Approve', 'VM 200 docker-staging');
-    expect(await world.oscar.reads('Restored: 100 docker-staging-backup-', 'runs')).toContain('It has no network');
+    expect(await world.oscar.reads('unchanged: 100 docker-staging-backup-', 'runs')).toContain('It has no network');
     expect(world.guest(200)).toEqual(original);
     const copy = world.guest(100)!;
     expect(copy).toMatchObject({ running: true, kind: 'qemu', config: { onboot: 0 } });

@@ -1,0 +1,93 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import type { ChangeCommand } from '../../src/core/command.ts';
+import type { Plan } from '../../src/core/plan.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { commandNamed, defaults, planOf } from '../support/views/call-command.ts';
+import { fourNodes } from '../support/views/fake-cluster-reader.ts';
+import { normal } from '../support/views/normal-cases.ts';
+
+type Around = NonNullable<Parameters<typeof planOf>[3]>;
+
+async function normalPlan(name: string, more: Readonly<Record<string, string>> = {}, site: Around = {}): Promise<Plan> {
+  const [options, arrange, around] = normal[name]!;
+  const world = fourNodes();
+  arrange(world);
+  return planOf(name, { ...options, ...more }, world, { ...around, ...site });
+}
+
+/** The tests of each command keep this plan up to date. */
+function goldenPlanOf(name: string): Plan {
+  return JSON.parse(readFileSync(new URL(`../golden/plans/${name.replace(' ', '-')}.json`, import.meta.url), 'utf8'))
+    .plan;
+}
+
+const commandOf = ({ command }: Plan) => commandNamed(command) as ChangeCommand;
+const resultOf = (plan: Plan) => commandOf(plan).result(plan, { id: 'r-1', state: 'done', steps: [], left: [] });
+const bothCards = (plan: Plan) => JSON.stringify([commandOf(plan).preview(plan), resultOf(plan)]);
+
+function dangersOf(plan: Plan): readonly string[] {
+  const { dangers = [], facts = [] } = commandOf(plan).preview(plan);
+  const warnings = facts.filter(({ stands }) => stands === 'among-dangers');
+  return [
+    ...[...dangers, ...plan.risks].map(({ says }) => cardTextAsString(says)),
+    ...warnings.map(({ label, value }) => `${label}: ${cardTextAsString(value)}`),
+  ];
+}
+
+test.each([
+  ['file restore', /^REPLACES the current/],
+  ['vm create', /^alice-hub gets PERMANENT root access/],
+  ['node update', /^DOWN twice for about 20 s: 103 robotoff$/],
+  ['node update', /STARTED.*110 metabase|110 metabase.*START/],
+  ['node update', /CANNOT be undone/],
+  ['node drain', /^DOWN for about 20 s: 103 robotoff$/],
+  ['node reboot', /FORCED OFF/],
+  ['node shutdown', /cannot switch it on again/],
+  ['ct stop', /unsaved data is lost/],
+  ['ct shutdown', /stays DOWN/],
+  ['ct reboot', /after 2 min, it is FORCED OFF/],
+  ['vm reboot', /DOWN/],
+  ['ct migrate', /down for about 20 s/],
+  ['ct resize', /rootfs CANNOT be undone/],
+  ['ct destroy', /Deletes its disks/],
+  ['ct recover', /ovh2 must be OFF/],
+  ['disk move', /DOWN for the whole copy/],
+  ['disk remove', /CANNOT be undone/],
+  ['backup delete', /cannot be brought back/],
+  ['replication remove', /Deletes the copy on ovh3/],
+  ['person add', /call Bob/],
+])('%s has this among its dangers: %s', (name, danger) => {
+  expect(dangersOf(goldenPlanOf(name))).toContainEqual(expect.stringMatching(danger));
+});
+
+test.each(['ct create', 'ct start', 'vm migrate', 'snapshot create', 'replication add'])(
+  '%s warns of nothing where nothing can hurt',
+  (name) => {
+    expect(dangersOf(goldenPlanOf(name))).toEqual([]);
+  },
+);
+
+test.each(['ct create', 'vm create'])('%s speaks of a missing replica only where the site replicates', async (name) => {
+  const departing = await normalPlan(name, { replicate: 'no' });
+  expect(dangersOf(departing)).toContain('NOT replicated: only ovh1 has it');
+  expect(resultOf(departing).lines).toContain('It is not replicated: only ovh1 has it.');
+
+  const site = normal[name]![2]?.defaults ?? defaults;
+  const chosen = await normalPlan(name, {}, { defaults: { ...site, ct: { ...site.ct, replicateTo: [] } } });
+  expect(bothCards(chosen)).not.toMatch(/not replicated/i);
+});
+
+test('ssh grant speaks of a missing jump host only where the site has one', async () => {
+  expect(bothCards(await normalPlan('ssh grant', { jump: 'no' }))).toContain('Without a jump host: as asked for');
+  const chosen = await normalPlan(
+    'ssh grant',
+    {},
+    { defaults: { ...defaults, ssh: { ...defaults.ssh, jump: undefined } } },
+  );
+  expect(bothCards(chosen)).not.toMatch(/jump host/i);
+});
+
+test('the result of a restore as a copy says in its title that the guest is unchanged', () => {
+  expect(resultOf(goldenPlanOf('ct restore')).title).toMatch(/^Copy restored, CT 103 robotoff unchanged: 100 /);
+});
