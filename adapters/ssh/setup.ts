@@ -263,6 +263,17 @@ function allowancesTask({ allowances }: Site): string {
 `;
 }
 
+/**
+ * Proxmox VE comes without sudo. The lists of a new node may be empty or old, and without a subscription their update
+ * ends with an error although Debian's have arrived. apt-get must not read the rest of this script as its input.
+ */
+const INSTALL_SUDO = `install_sudo() { DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-remove sudo </dev/null; }
+if ! command -v visudo >/dev/null; then
+  echo 'installing sudo'
+  install_sudo || { apt-get update -qq </dev/null || true; install_sudo; } ||
+    { echo 'Nothing was changed, as sudo could not be installed: apt-get install sudo, then run this again' >&2; exit 1; }
+fi`;
+
 function installScript(site: Site, { helper, helperSha256, config, sudoers, sshd }: NodeFiles): string {
   return `#!/bin/sh
 # Sets up one Proxmox VE node for Bascule. Run it as root; run again, it changes only what differs.
@@ -271,7 +282,7 @@ function installScript(site: Site, { helper, helperSha256, config, sudoers, sshd
 set -eu
 umask 077
 [ "$(id -u)" = 0 ] || { echo 'run this as root' >&2; exit 1; }
-command -v visudo >/dev/null || { echo 'Nothing was changed, as sudo is missing: apt-get install sudo, then run this again' >&2; exit 1; }
+${INSTALL_SUDO}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 changed=0
@@ -337,9 +348,8 @@ function ansibleRole(
   const vmsTask = guestsTask(site, 'vms', 'The VMs in which SSH access and files are allowed');
   const privilegedTask = guestsTask(site, 'privileged', 'The privileged containers inside which changes are allowed');
   const tasks = `---
-- name: sudo is installed (if not, apt-get install sudo)
-  ansible.builtin.command: visudo -V
-  changed_when: false
+- name: sudo is installed
+  ansible.builtin.apt: { name: sudo, state: present }
 - name: The helper
   ansible.builtin.copy: { src: bascule-node, dest: ${NODE_PROGRAM_PATH}, owner: root, group: root, mode: '0755', validate: perl -Tc %s }
 - name: The helper's checksum

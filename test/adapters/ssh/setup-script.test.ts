@@ -1,5 +1,14 @@
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -31,7 +40,9 @@ function node(vms?: string[]) {
     .split(helper)
     .map((part) => part.replace(/\/(?=(?:etc|run|usr\/local)\/)/g, `${root}/`))
     .join(helper);
-  const env = { ...process.env, PATH: `${root}/bin:${process.env['PATH']}`, ROOT: root };
+  // This machine's own visudo must not be found.
+  const path = process.env['PATH']!.split(':').filter((folder) => !folder.endsWith('/sbin'));
+  const env = { ...process.env, PATH: [`${root}/bin`, ...path].join(':'), ROOT: root };
   return {
     file: (name: string) => join(root, name),
     runWithOnlyStandIns: () =>
@@ -56,11 +67,26 @@ test('sshd is reloaded when the set-up changed something, and only then', () => 
   expect(run()).toEqual({ asked: 'reload ssh\n', says: 'wrote /etc/ssh/sshd_config.d/50-bascule.conf\n' });
 });
 
-test('without sudo the set-up stops before it writes anything', () => {
+test('where sudo cannot be installed, the set-up stops before it writes anything', () => {
   const { file, runWithOnlyStandIns } = node();
   rmSync(file('bin/visudo'));
+  writeFileSync(file('bin/apt-get'), '#!/bin/sh\nexit 100\n', { mode: 0o755 });
   expect(runWithOnlyStandIns()).toMatchObject({ status: 1, stderr: expect.stringContaining('apt-get install sudo') });
   expect(readdirSync(file('usr/local/sbin'))).toEqual([]);
+});
+
+test('sudo is installed on a new node, whose lists are empty and whose enterprise repository refuses', () => {
+  const { file, run } = node();
+  renameSync(file('bin/visudo'), file('packaged-visudo'));
+  // Like the real one, it reads its input, which must not be the rest of the script.
+  const aptGet = `cat >/dev/null
+    case $1 in
+      update) touch "$ROOT/lists"; exit 100 ;;
+      install) [ -e "$ROOT/lists" ] && cp "$ROOT/packaged-visudo" "$ROOT/bin/visudo" ;;
+    esac`;
+  writeFileSync(file('bin/apt-get'), `#!/bin/sh\n${aptGet}\n`, { mode: 0o755 });
+  expect(run().says).toMatch(/^installing sudo\n.*wrote \/etc\/sudoers.d\/bascule\n/s);
+  expect(run().says).toBe('nothing to change\n');
 });
 
 test('a first set-up allows only the VMs that are named', () => {
