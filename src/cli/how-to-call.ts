@@ -1,8 +1,16 @@
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
+import { findProgram } from './find-program.ts';
 import { isInside, isSystemdRunning, servicePlaces } from './systemd/places.ts';
+import { findProgramFiles } from './systemd/program.ts';
 
 const isInImage = (env: NodeJS.ProcessEnv): boolean => env['container'] === 'docker';
+
+/** A global installation links the command to the launcher. Another installation of that name does not count. */
+function isOnPath(env: NodeJS.ProcessEnv): boolean {
+  const command = findProgram('bascule', env);
+  return command !== undefined && realpathSync(command) === findProgramFiles().launcher;
+}
 
 /** Writes what people type for `bascule` where this runs, so that the line can be copied as it is. */
 export function howToCall(verb: string, env: NodeJS.ProcessEnv = process.env): string {
@@ -10,6 +18,7 @@ export function howToCall(verb: string, env: NodeJS.ProcessEnv = process.env): s
   if (isInImage(env)) return `docker run -it --rm -v bascule:/data bascule ${verb}`;
   // The command that `bascule init --service` installs sets this.
   if (env['BASCULE_COMMAND'] !== undefined) return `sudo bascule ${verb}`;
+  if (isOnPath(env)) return env['SUDO_USER'] === undefined ? `bascule ${verb}` : `sudo bascule ${verb}`;
   // A checkout runs its sources.
   const isCheckout = existsSync(join(import.meta.dirname, '../main.ts'));
   // With --no, npx never fetches a package of that name from a registry.

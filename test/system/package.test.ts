@@ -58,6 +58,9 @@ beforeAll(() => {
 
   symlinkSync(join(root, 'node_modules'), join(repository, 'node_modules'));
   npm(repository, 'pack', '--pack-destination', place);
+  // This is the line of the manual, with another prefix than the machine's.
+  npm(repository, 'install', '--global', '--install-links', '.', '--prefix', folder('global'));
+  rmSync(repository, { recursive: true });
   folders['a tarball'] = folder('tarball');
   npm(folders['a tarball'], 'install', join(place, `bascule-${manifest.version}.tgz`));
 }, 900_000);
@@ -83,6 +86,16 @@ describe.each(['a tarball', 'a git address'] as const)('installed from %s', (sou
     demo.child.kill('SIGTERM');
     await until('nothing is left', () => groupOf(demo).length === 0);
   });
+});
+
+test('the installation of the manual gives the command bascule, which outlives the clone and names itself so', async () => {
+  const env = { PATH: `${join(place, 'global/bin')}:${PATH}` };
+  const { out, ended } = run(['bascule', 'init'], { cwd: place, env });
+  expect(await ended, out()).toBe(1);
+  expect(out()).toMatch(/which asks: bascule init$/m);
+  const local = bascule(['init', '--config', 'none.yaml'], { env });
+  await local.ended;
+  expect(local.out()).toMatch(/which asks: npx --no bascule init$/m);
 });
 
 describe('every command works from the package', () => {

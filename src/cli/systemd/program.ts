@@ -19,7 +19,9 @@ export function findProgramFiles(): ProgramFiles {
     if (root === dirname(root)) throw new Error('bin/bascule.cjs is not above this file');
     root = dirname(root);
   }
-  const [folder = root] = root.split(`${sep}node_modules${sep}`);
+  const [project = root] = root.split(`${sep}node_modules${sep}`);
+  // A global installation belongs to no project, and has the libraries in its own folder.
+  const folder = existsSync(join(project, 'package.json')) ? project : root;
   return { node: realpathSync(process.execPath), launcher: join(root, 'bin/bascule.cjs'), folder };
 }
 
