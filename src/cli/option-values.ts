@@ -18,8 +18,6 @@ export interface OptionValues extends InitValues {
   readonly script?: boolean;
   readonly json?: boolean;
   readonly ansible?: string;
-  readonly login?: string;
-  readonly via?: string;
   readonly 'public-key'?: string;
   readonly vmids?: string;
   readonly allow?: boolean;

@@ -36,8 +36,8 @@ const cluster: CliOption = {
 };
 
 const rootLoginOptions: CliVerb['options'] = {
-  login: { value: 'USER', says: 'Your account on the nodes, if it has sudo without a password. Default: root.' },
-  via: { value: 'USER@HOST', says: 'Your jump host. Default: that of the config, if it has one.' },
+  login: initFlags.login,
+  via: initFlags.via,
   script: { says: 'Prints the script instead, to run as root in your own way.' },
 };
 

@@ -22,9 +22,11 @@ import {
   confirmCertificate,
   freeName,
   hasCluster,
+  offerToMakeToken,
   tokenVariableFor,
   typableName,
 } from './proxmox.ts';
+import { askHowMuchBotMayDo } from './scope.ts';
 import type { ConfigDraft, InitRun, InitStep, Prompter } from './types.ts';
 import { keepScriptsOnTheirCluster, takeUsualSettings } from './usual-settings.ts';
 
@@ -41,14 +43,13 @@ export const clusterStep = (run: InitRun): InitStep => ({
     const configured = readDraftClusters(run.file, draft);
     const atAddress = configured.find((cluster) => hasOneOf(cluster, [url]));
     if (atAddress) return keepCluster(prompter, atAddress, run);
-    const trust = await confirmCertificate(prompter, url, 'pve');
-    const changes = await prompter.confirm({
-      name: 'changes',
-      asks: 'May the bot also change things, with approvals in chat? You can allow it later: bascule init --changes',
-      initial: false,
-    });
+    const changes = await askHowMuchBotMayDo(prompter, run.flags);
+    const made = await offerToMakeToken(prompter, { url, changes }, run);
+    // A fingerprint that somebody has named must hold, whatever the node says.
+    const ownFingerprint = run.flags.fingerprint === undefined ? made?.fingerprint : undefined;
+    const trust = await confirmCertificate(prompter, url, 'pve', ownFingerprint);
     let seen: FirstLook | undefined;
-    const token = await askForProxmoxToken(prompter, { url, trust, changes }, async (connection) => {
+    const token = await askForProxmoxToken(prompter, { url, trust, changes, made }, async (connection) => {
       seen = await lookAtCluster(connection, url, trust, changes);
     });
     if (!seen) throw new Error('a token was taken without a look at the nodes');

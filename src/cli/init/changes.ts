@@ -6,17 +6,19 @@ import { fail } from '../../core/failure.ts';
 import type { HabitAnswerSources } from './habits/ask.ts';
 import {
   type ClusterInDraft,
+  completeRights,
   settleHabits,
   settleHabitsAndRights,
   trySurvey,
   withDraftCluster,
 } from './habits/index.ts';
-import { askForMissingRights, commandNeedsOf, type RightsForHabits } from './habits/rights.ts';
+import { commandNeedsOf, type RightsForHabits } from './habits/rights.ts';
 import { envVariableAt, isSecretMissing } from './missing-secrets.ts';
 import {
   askForProxmoxToken,
   clustersInDraft,
   explainInitError,
+  offerToMakeToken,
   privilegeProblem,
   tokenVariableFor,
 } from './proxmox.ts';
@@ -37,13 +39,13 @@ export const allowChangesStep = (file: string, sources: HabitAnswerSources, mean
     const cluster = { name, entry, draft };
     const site = isSecretMissing(draft, ['clusters', name, 'token']) ? undefined : await trySurvey(cluster);
     if (site === undefined || 'problem' in site) {
-      await replaceToken(prompter, draft, { name, entry, changes: true });
+      await replaceToken(prompter, draft, { name, entry, changes: true }, sources);
       await settleHabitsAndRights(prompter, cluster, sources);
     } else {
       const rights = await settleHabits(prompter, cluster, site, sources);
       if (!(await keepsToken(prompter, cluster, sources)))
-        await replaceToken(prompter, draft, { name, entry, changes: true, rights });
-      await withDraftCluster(cluster, (connection) => askForMissingRights(prompter, connection, rights));
+        await replaceToken(prompter, draft, { name, entry, changes: true, rights }, sources);
+      await completeRights(prompter, cluster, rights, sources);
     }
     endReadonly(draft, name);
     draft.save();
@@ -62,7 +64,7 @@ async function keepsToken(prompter: Prompter, cluster: ClusterInDraft, { canAsk,
 }
 
 /** This step asks for the token of each cluster whose variable the config names and nobody has set. */
-export const missingTokensStep = (file: string): InitStep => ({
+export const missingTokensStep = (file: string, sources: TokenSources = { flags: {} }): InitStep => ({
   name: 'token',
   heading: 'Proxmox',
   isDone: (draft) => clustersInDraft(draft).every(({ name }) => !isSecretMissing(draft, ['clusters', name, 'token'])),
@@ -72,13 +74,15 @@ export const missingTokensStep = (file: string): InitStep => ({
       const path = ['clusters', name, 'token'];
       if (!isSecretMissing(draft, path)) continue;
       prompter.say(
-        `\nThe token of cluster ${name} is missing: ${envVariableAt(draft, path) ?? 'its variable'} is neither in the environment nor in the file beside the config. Paste the token below if you still have it, or make a new one.`,
+        `\nThe token of cluster ${name} is missing: ${envVariableAt(draft, path) ?? 'its variable'} is neither in the environment nor in the file beside the config. If you still have it, choose to paste it below. Otherwise make a new one.`,
       );
-      await replaceToken(prompter, draft, { name, entry, changes: !readonly && !entry.readonly });
+      await replaceToken(prompter, draft, { name, entry, changes: !readonly && !entry.readonly }, sources);
       prompter.say(`Connected to cluster ${name}.`);
     }
   },
 });
+
+type TokenSources = Pick<HabitAnswerSources, 'flags' | 'rootScripts'>;
 
 interface TokenRequest {
   readonly name: string;
@@ -92,6 +96,7 @@ async function replaceToken(
   prompter: Prompter,
   draft: ConfigDraft,
   { name, entry, changes, rights }: TokenRequest,
+  sources: TokenSources,
 ): Promise<void> {
   const trust: TlsTrust = {
     fingerprints: entry.fingerprints,
@@ -101,7 +106,9 @@ async function replaceToken(
   const url = await firstReachableUrl(entry);
   const replicates = rights?.replicates ?? entry.house.ct.replicateTo.length > 0;
   const needs = rights && commandNeedsOf(rights);
-  const token = await askForProxmoxToken(prompter, { url, trust, changes, replicates, needs, vm: entry.house.vm });
+  const wanted = { url, changes, replicates, needs, vm: entry.house.vm };
+  const made = await offerToMakeToken(prompter, wanted, sources);
+  const token = await askForProxmoxToken(prompter, { ...wanted, trust, made });
   const path = ['clusters', name, 'token'];
   draft.set(path, draft.secret(envVariableAt(draft, path) ?? tokenVariableFor(name, draft), token));
 }

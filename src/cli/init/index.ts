@@ -19,9 +19,11 @@ import { addPagerStep } from './pager.ts';
 import { approverStep, colleagueStep } from './people.ts';
 import { createPrompter } from './prompter.ts';
 import { clustersInDraft, hasCluster } from './proxmox.ts';
+import { rootScriptsFor } from './root-scripts.ts';
 import { reviewSavedAnswers, runInitSteps } from './run-steps.ts';
 import { openSavedAnswers, type SavedAnswers } from './saved-answers.ts';
-import { sshStep } from './ssh.ts';
+import { wantsChanges, wantsNodeAccounts } from './scope.ts';
+import { firstSshStep, sshStep } from './ssh.ts';
 import { StoppedByUser } from './terminal-input.ts';
 import { separateTokenInEnvironment } from './token-in-environment.ts';
 import type { ConfigDraft, InitRun, InitStep } from './types.ts';
@@ -43,8 +45,8 @@ export async function runInit(options: OptionValues): Promise<number> {
   const stepOptions = (['changes', 'ssh', 'wake', 'service'] as const)
     .filter((name) => options[name])
     .map((name) => ` --${name}`);
-  // These say which server the run is about.
-  for (const name of ['cluster', 'pve-address', 'pbs-address'] as const)
+  // These say which server the run is about, and how to log in there.
+  for (const name of ['cluster', 'pve-address', 'pbs-address', 'login', 'via'] as const)
     if (options[name]) stepOptions.push(` --${name} ${options[name]}`);
   // However the questions end, the service must be able to read what they have written.
   const shareFiles = () => service && shareNewFiles(service);
@@ -87,6 +89,7 @@ export async function askQuestions(options: OptionValues): Promise<boolean> {
     flags: options,
     env,
     canAsk: terminal !== undefined,
+    rootScripts: rootScriptsFor(options, usedFlags, terminal !== undefined),
     usedFlags,
     meant: { name: named?.name },
   };
@@ -94,8 +97,11 @@ export async function askQuestions(options: OptionValues): Promise<boolean> {
   if (hasCluster(draft) && options['pve-address'] === undefined)
     await refuseUnusedFlags({ ...run, flags: { cluster: options.cluster } }, draft);
   const stoppedAt = options.changes ? undefined : clusterAddedBeforeStop(answers, draft);
-  const habitsStep = firstHabitsStep(file, run, () => (run.meant.isNew ? run.meant.name : stoppedAt));
+  const addedCluster = () => (run.meant.isNew ? run.meant.name : stoppedAt);
+  const habitsStep = firstHabitsStep(file, run, addedCluster);
+  const nodesStep = firstSshStep(run, () => (wantsNodeAccounts(answers) ? addedCluster() : undefined));
   const steps = await planSteps(run, habitsStep);
+  if (options.ssh !== false) steps.push(options.ssh ? sshStep(run) : nodesStep);
   const isAllDone = steps.every((step) => step.isDone(draft));
   if (terminal && !isAllDone)
     print(
@@ -111,7 +117,7 @@ export async function askQuestions(options: OptionValues): Promise<boolean> {
     const adding = { cluster: clusterStep(run), backupServer: backupServerStep(run) };
     const approver = approverStep(false);
     const newApprover = { ...approver, isDone: () => !run.meant.isNew || approver.isDone(draft) };
-    steps.push(amendStep(adding), habitsStep, chatStep, newApprover);
+    steps.push(amendStep(adding), habitsStep, chatStep, newApprover, nodesStep);
   }
   let wantsService = options.service === true;
   if (terminal && options.service === undefined && !options['no-start'])
@@ -127,9 +133,9 @@ export async function askQuestions(options: OptionValues): Promise<boolean> {
   return wantsService;
 }
 
-/** Somebody who stopped after the token of a cluster that allows changes goes on with its containers. */
+/** Somebody who stopped after the token of a cluster that allows changes goes on with its containers and nodes. */
 function clusterAddedBeforeStop(answers: SavedAnswers, draft: ConfigDraft): string | undefined {
-  if (answers.get('changes') !== 'yes') return undefined;
+  if (!wantsChanges(answers)) return undefined;
   const isAdded = (name: string) => settingAt(answers.configBefore ?? '', ['clusters', name]) === undefined;
   return clustersInDraft(draft).findLast(({ name }) => isAdded(name))?.name;
 }
@@ -140,13 +146,12 @@ async function planSteps(run: InitRun, habitsStep: InitStep): Promise<InitStep[]
   if (flags.changes === false) steps.push(forbidChangesStep(meant));
   if (flags.changes) steps.push(allowChangesStep(file, run, meant));
   // Chat comes after the cluster, so that its channel can be set there.
-  steps.push(missingTokensStep(file), chatStep, backupServerStep(run));
+  steps.push(missingTokensStep(file, run), chatStep, backupServerStep(run));
   if (flags.wake) steps.push(addPagerStep(() => usedFlags.has('wake')));
   const isApproverNamed = flags.approver !== undefined;
   if (canAsk || isApproverNamed || flags.alone !== undefined) steps.push(approverStep(isApproverNamed));
   if (flags.colleague !== undefined) steps.push(colleagueStep);
   // A script gives the other secrets in the environment, and doctor names those that are missing.
   if (canAsk) steps.push(otherSecretsStep);
-  if (flags.ssh) steps.push(sshStep(file, flags['ssh-jump'] !== undefined, flags['ssh-vms']?.split(','), meant));
   return steps;
 }

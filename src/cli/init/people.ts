@@ -28,22 +28,27 @@ export function addPerson(draft: ConfigDraft, { account, id, name, handle = name
   draft.set(['people', freeName], { name, [account]: id, roles: [role] });
 }
 
+/** This answers the question for an approver. A person of that name is typed with @ before it. */
+const NOBODY: NamedChatEntity = { id: 'nobody', name: 'nobody' };
+
 /** Nobody approves their own request: somebody else must be listed before the first change. */
 export const approverStep = (isNamed: boolean): InitStep => ({
   name: 'approver',
   heading: 'Approvals',
   isDone: (draft) => !mayChange(draft) || !isAlone(draft),
   async run(prompter, draft) {
-    const question = 'Nobody approves their own request. Do you work alone on this cluster?';
-    if (!isNamed && (await prompter.confirm({ name: 'alone', asks: question, initial: false })))
+    const question = 'Do you work alone on this cluster?';
+    if (!isNamed && (await prompter.confirm({ name: 'alone', asks: question, initial: false, onlyByFlag: true })))
       return workAlone(prompter, draft);
     const person = await askForColleague(prompter, draft, {
       name: 'approver',
       asks: 'Who else may approve changes?',
-      help: '\nOne colleague is enough to begin with. To add more, type bascule init again.',
+      help: '\nA second person approves what you ask for. One colleague is enough to begin with. If you work alone, type nobody.',
+      takesNobody: !isNamed,
       fits: async (found) =>
         isListed(draft, found) ? `${found.name} is listed already. Name somebody else.` : undefined,
     });
+    if (person.id === NOBODY.id) return workAlone(prompter, draft);
     addPerson(draft, person, 'operator');
     prompter.say(`${person.name} may now ask for changes and approve yours.`);
   },
@@ -111,10 +116,14 @@ function isAlone(draft: ConfigDraft): boolean {
   );
 }
 
+interface ColleagueQuestion extends Pick<NameQuestion<NamedChatEntity>, 'name' | 'asks' | 'help' | 'fits'> {
+  readonly takesNobody?: boolean;
+}
+
 async function askForColleague(
   prompter: Prompter,
   draft: ConfigDraft,
-  question: Pick<NameQuestion<NamedChatEntity>, 'name' | 'asks' | 'help' | 'fits'>,
+  { takesNobody, ...question }: ColleagueQuestion,
 ): Promise<Person> {
   const account = firstSetUpService(draft) ?? 'discord';
   const { findPeople, showsNamesIn } = SERVICE_SETUPS[account];
@@ -122,7 +131,7 @@ async function askForColleague(
     ...question,
     example: 'oscar',
     sign: '@',
-    find: (typed) => findPeople(draft, typed),
+    find: async (typed) => (takesNobody && typed.toLowerCase() === NOBODY.name ? [NOBODY] : findPeople(draft, typed)),
     absent: `Type the name as ${showsNamesIn} shows it.`,
   });
   return { ...person, account };

@@ -12,7 +12,8 @@ import type { VmRules } from '../../core/vm-rules.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
 import { readPastedToken } from './pasted-token.ts';
 import { fetchServerCertificate, namesFingerprint, parseProxmoxAddress, whyNotProxmox } from './proxmox-server.ts';
-import type { ConfigDraft, Prompter } from './types.ts';
+import { hostOfUrl } from './root-scripts.ts';
+import type { ConfigDraft, InitRun, Prompter } from './types.ts';
 
 /** This file has the questions about a Proxmox server: its address, its certificate and a token. */
 
@@ -48,11 +49,31 @@ const CERTIFICATE_QUESTIONS = {
   pbs: { name: 'pbs-fingerprint', machine: 'server', knownTo: 'that server', port: 8007 },
 } as const;
 
-/** No secret goes there before somebody has compared the certificate. */
-export async function confirmCertificate(prompter: Prompter, url: string, product: 'pve' | 'pbs'): Promise<TlsTrust> {
+const printFingerprintLine = (port: number): string =>
+  `openssl s_client -connect localhost:${port} </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -sha256`;
+
+/**
+ * No secret goes there before the certificate was compared: by a person, or with `ownFingerprint`, which the machine
+ * has printed over the admin's own login.
+ */
+export async function confirmCertificate(
+  prompter: Prompter,
+  url: string,
+  product: 'pve' | 'pbs',
+  ownFingerprint?: string,
+): Promise<TlsTrust> {
   const { name, machine, knownTo, port } = CERTIFICATE_QUESTIONS[product];
   const { fingerprint, isKnown } = await fetchServerCertificate(url);
   if (isKnown) return {};
+  if (ownFingerprint !== undefined) {
+    if (namesFingerprint(ownFingerprint, fingerprint)) {
+      prompter.say(`The ${machine} has confirmed its certificate over your login.`);
+      return { fingerprints: [fingerprint] };
+    }
+    prompter.say(
+      `\nCAUTION: the ${machine} itself prints another certificate than ${url} shows. Unless a proxy of yours is in front of it, somebody may be in between.`,
+    );
+  }
   await prompter.text({
     name,
     remember: fingerprint,
@@ -64,7 +85,7 @@ The certificate of ${url} is one that only ${knownTo} knows, as usual:
 
 Compare it, so that nobody between here and there can read the token. Type this on the ${machine}:
 
-  openssl s_client -connect localhost:${port} </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -sha256`,
+  ${printFingerprintLine(port)}`,
     check: async (text, isFlag) => {
       // It may have changed while somebody went to the node.
       const now = await fetchServerCertificate(url);
@@ -82,7 +103,6 @@ Compare it, so that nobody between here and there can read the token. Type this 
 
 export interface WantedToken {
   readonly url: string;
-  readonly trust: TlsTrust;
   readonly changes: boolean;
   readonly replicates?: boolean;
   /** The block gives what these need. By default they are all commands, without replication on a single node. */
@@ -91,50 +111,77 @@ export interface WantedToken {
   readonly vm?: VmRules;
 }
 
+function tokenScriptFor(wanted: WantedToken): string {
+  const needs: readonly CommandWithPrivileges[] = wanted.needs ?? commands;
+  const changingCommands = wanted.changes ? needs.map((command) => withPrivilegesOfSite(command, wanted.vm)) : [];
+  const onSingleNode = wanted.needs ? undefined : changingCommands.map(withoutReplicationPrivileges);
+  return pveSetupScript(changingCommands, wanted.replicates, onSingleNode);
+}
+
+/** The script has printed this over the admin's own login. */
+export interface MadeToken {
+  readonly printed: string;
+  readonly fingerprint: string | undefined;
+}
+
+/** Resolves undefined if the person brings the token: by pasting it, or in a file. */
+export async function offerToMakeToken(
+  prompter: Prompter,
+  wanted: WantedToken,
+  { rootScripts, flags }: Pick<InitRun, 'rootScripts' | 'flags'>,
+): Promise<MadeToken | undefined> {
+  if (!rootScripts || flags['pve-token-file'] !== undefined) return undefined;
+  const script = `${printFingerprintLine(CERTIFICATE_QUESTIONS.pve.port)}\n${tokenScriptFor(wanted)}`;
+  const { answer, printed } = await rootScripts.offer(prompter, {
+    name: 'make-token',
+    help: `\nThe bot needs this script to run on one node. ${describeSetupScript(wanted.changes)}\n\n${script}`,
+    script: `${script}\n`,
+    hosts: hostOfUrl(wanted.url),
+    printsSecret: true,
+  });
+  if (answer !== 'yes') return undefined;
+  return { printed, fingerprint: /^sha256 Fingerprint=(\S+)$/im.exec(printed)?.[1] };
+}
+
 /**
- * Asks the person to make a token and paste it. `inspect` reads the cluster with it; if it throws, the question
- * is asked again.
+ * Takes the token that was made, or asks the person to make one and paste it. `inspect` reads the cluster with it; if
+ * it throws, the question is asked again.
  */
 export async function askForProxmoxToken(
   prompter: Prompter,
-  wanted: WantedToken,
+  wanted: WantedToken & { readonly trust: TlsTrust; readonly made: MadeToken | undefined },
   inspect: (connection: ClusterConnection) => Promise<void> = async () => undefined,
 ): Promise<string> {
-  const { url, trust, changes, replicates = false } = wanted;
-  const needs: readonly CommandWithPrivileges[] = wanted.needs ?? commands;
-  const changingCommands = changes ? needs.map((command) => withPrivilegesOfSite(command, wanted.vm)) : [];
-  const onSingleNode = wanted.needs ? undefined : changingCommands.map(withoutReplicationPrivileges);
+  const { url, trust, changes, made, replicates = false } = wanted;
   let token: string | undefined;
+  const check = async (text: string) => {
+    const read = readPastedToken(text);
+    if ('problem' in read) return read.problem;
+    const connection = connectProxmox({ name: 'new', urls: [url], token: read.token, tls: trust, clock: systemClock });
+    try {
+      const problem = await privilegeProblem(connection, changes, replicates);
+      if (problem) return problem;
+      await inspect(connection);
+      token = read.token;
+      return undefined;
+    } catch (error) {
+      return explainInitError(error);
+    } finally {
+      await connection.close();
+    }
+  };
+  const problem = made && (await check(made.printed));
+  if (token !== undefined) return token;
+  if (problem) prompter.say(`\nThe script has run, but its token cannot be used. ${problem}`);
   await prompter.secret({
     name: 'pve-token',
     asks: 'Paste the last line that it prints',
     help: `
 Paste this into a root shell of any node. ${describeSetupScript(changes)}
 
-${pveSetupScript(changingCommands, replicates, onSingleNode)}
+${tokenScriptFor(wanted)}
 `,
-    check: async (text) => {
-      const read = readPastedToken(text);
-      if ('problem' in read) return read.problem;
-      const connection = connectProxmox({
-        name: 'new',
-        urls: [url],
-        token: read.token,
-        tls: trust,
-        clock: systemClock,
-      });
-      try {
-        const problem = await privilegeProblem(connection, changes, replicates);
-        if (problem) return problem;
-        await inspect(connection);
-        token = read.token;
-        return undefined;
-      } catch (error) {
-        return explainInitError(error);
-      } finally {
-        await connection.close();
-      }
-    },
+    check,
   });
   if (token === undefined) throw new Error('a token was taken without a look at it');
   return token;

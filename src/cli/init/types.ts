@@ -48,6 +48,35 @@ export interface Prompter {
   }): Promise<boolean>;
 }
 
+export interface RootScriptOffer {
+  /** This is the name of the question. */
+  readonly name: string;
+  /** This shows what the script does. */
+  readonly help: string;
+  readonly script: string;
+  /** These are the addresses to log in to, by the name that stands before their output. */
+  readonly hosts: ReadonlyMap<string, string>;
+  /** The bot's own jump host serves the admin too, unless `--via` names another. */
+  readonly via?: string | undefined;
+  /** Of a script that prints a token, only the errors are shown. */
+  readonly printsSecret?: boolean;
+  /** `skip` is an answer too. */
+  readonly canBeSkipped?: boolean;
+  /** Says in a sentence what is still wrong after the script has run everywhere. */
+  verify?(printed: string): Promise<string | undefined>;
+}
+
+export interface RootScriptOutcome {
+  readonly answer: 'yes' | 'no' | 'skip';
+  /** This is the output of the hosts where the script has succeeded. */
+  readonly printed: string;
+}
+
+export interface RootScripts {
+  /** Shows the script, and runs it through the admin's own login if they agree. */
+  offer(prompter: Prompter, offer: RootScriptOffer): Promise<RootScriptOutcome>;
+}
+
 /** The steps of one run are about this cluster: the one that was named, added or recognised, if any. */
 export interface MeantCluster {
   name?: string | undefined;
@@ -64,6 +93,8 @@ export interface InitRun {
   readonly env?: NodeJS.ProcessEnv;
   /** Somebody is at a terminal. */
   readonly canAsk: boolean;
+  /** Without this, people paste the scripts for the nodes themselves. */
+  readonly rootScripts?: RootScripts | undefined;
   /** These flags have had their effect. */
   readonly usedFlags: Set<string>;
   readonly meant: MeantCluster;

@@ -129,6 +129,8 @@ const peopleJump = (key: string): FlagRule => ({
 
 const WITH_SSH: FlagRule = { counts: 'It counts with --ssh.' };
 
+const WITH_ROOT_LOGIN: FlagRule = { counts: 'It counts at a terminal, where init offers to run a script on a node.' };
+
 /** A pager that the config has already is recognised before these are asked for. */
 const PAGER_DETAIL: FlagRule = {
   isSo: (_, { draft, usedFlags, pagersBefore }) =>
@@ -175,6 +177,8 @@ const RULES: Readonly<Partial<Record<FlagName, FlagRule>>> = {
     counts: 'It counts with the --pbs-address of a server that the config does not have yet.',
   },
   ...Object.fromEntries(HABITS.map((habit) => [HABIT_QUESTIONS[habit].flag, habitRule(habit)])),
+  login: WITH_ROOT_LOGIN,
+  via: WITH_ROOT_LOGIN,
   'ssh-host-keys': WITH_SSH,
   'ssh-jump': WITH_SSH,
   'ssh-jump-key': { counts: 'It counts with --ssh and --ssh-jump.' },

@@ -1,4 +1,3 @@
-import { stripVTControlCharacters } from 'node:util';
 import { nodeRemovalScript, nodeUpdateScript } from '../../../adapters/ssh/setup-upkeep.ts';
 import { readConfig } from '../../config/read.ts';
 import { fail } from '../../core/failure.ts';
@@ -6,7 +5,7 @@ import { howToCall, howToPrintScript } from '../how-to-call.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { namedOrOnlyCluster } from './cluster.ts';
-import { type AdminLogin, EXIT_CODE_NO_LOGIN, jumpDestination, runScriptAsRoot } from './root-login.ts';
+import { type AdminLogin, jumpDestination, runScriptOnNode } from './root-login.ts';
 
 /** `bascule node update` and `bascule node remove` run a script on nodes, by the admin's own root login. */
 
@@ -81,10 +80,8 @@ function pickNodes(names: readonly string[], logins: LoginsByNode): LoginsByNode
 async function runOnEach(logins: LoginsByNode, script: string): Promise<readonly string[]> {
   const failed: string[] = [];
   for (const [node, login] of logins) {
-    print(`${node}: logging in as ${login.user}@${login.host}`);
-    const code = await runScriptAsRoot(login, script, (line) => print(`${node}: ${stripVTControlCharacters(line)}`));
-    if (code === EXIT_CODE_NO_LOGIN) print(`${node}: ssh failed. --login names another account, and --via a jump host`);
-    if (code !== 0) failed.push(node);
+    const output = await runScriptOnNode(node, login, script, { say: print });
+    if (output === undefined) failed.push(node);
   }
   return failed;
 }

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { stripVTControlCharacters } from 'node:util';
 import { fail } from '../../core/failure.ts';
 
 /** Runs a script as root on a node, with the `ssh` of the person at the terminal. The bot's key has no part in it. */
@@ -14,9 +15,9 @@ export interface AdminLogin {
 }
 
 /** `ssh` ends with this code when the fault is its own and not that of the remote command. */
-export const EXIT_CODE_NO_LOGIN = 255;
+const EXIT_CODE_NO_LOGIN = 255;
 
-const USUAL_SSH_PORT = 22;
+export const USUAL_SSH_PORT = 22;
 
 /** Writes a jump host as `ssh -J` takes it. */
 export function jumpDestination({ user, host, port }: Omit<AdminLogin, 'via'>): string {
@@ -34,14 +35,38 @@ export function rootLoginArguments({ user, host, port, via }: AdminLogin): reado
   return [...words, 'sh'];
 }
 
-/** Resolves with the exit code. `ssh` asks for passwords and new host keys at the terminal by itself. */
-export async function runScriptAsRoot(
+interface ShownOutput {
+  readonly say: (line: string) => void;
+  /** Only standard error is shown then. */
+  readonly printsSecret?: boolean | undefined;
+}
+
+/** Shows each line behind the name of the node. Resolves with the standard output, or undefined if the script failed. */
+export async function runScriptOnNode(
+  node: string,
   login: AdminLogin,
   script: string,
-  onLine: (line: string) => void,
+  { say, printsSecret }: ShownOutput,
+): Promise<string | undefined> {
+  say(`${node}: logging in as ${login.user}@${login.host}`);
+  const printed: string[] = [];
+  const code = await runScriptAsRoot(login, script, (line, isError) => {
+    if (!isError) printed.push(line);
+    if (isError || !printsSecret) say(`${node}: ${stripVTControlCharacters(line)}`);
+  });
+  if (code === EXIT_CODE_NO_LOGIN) say(`${node}: ssh failed. --login names another account, and --via a jump host`);
+  return code === 0 ? printed.join('\n') : undefined;
+}
+
+/** Resolves with the exit code. `ssh` asks for passwords and new host keys at the terminal by itself. */
+async function runScriptAsRoot(
+  login: AdminLogin,
+  script: string,
+  onLine: (line: string, isError: boolean) => void,
 ): Promise<number> {
   const ssh = spawn('ssh', rootLoginArguments(login));
-  for (const input of [ssh.stdout, ssh.stderr]) createInterface({ input }).on('line', onLine);
+  for (const input of [ssh.stdout, ssh.stderr])
+    createInterface({ input }).on('line', (line) => onLine(line, input === ssh.stderr));
   // A refused login closes the pipe early, and the exit code reports that.
   ssh.stdin.on('error', () => undefined);
   ssh.stdin.end(script);

@@ -244,12 +244,13 @@ test('the menu adds a cluster, and goes on to its containers and an approver', a
   await person.sees('add a Proxmox Backup Server');
   await person.answers('What do you want to change?', 'cluster');
   await person.answers('Address of any Proxmox node', namesake.urls[0]!);
+  await person.answers('How much may the bot do?', 'change');
+  await person.answers('Run it as root on', 'no');
   await person.answers('Does the node print the same?', 'yes');
-  await person.answers('May the bot also change things', 'y');
   await person.answers('Paste the last line', namesake.token('bascule@pve!operate'));
   await person.answers('Name for this one', 'nice');
   await person.answers('Take these?', '');
-  await person.answers('Do you work alone on this cluster?', 'y');
+  await person.answers('Who else may approve changes?', 'nobody');
   expect(await person.ended, person.said()).toBe(0);
   expect(config().clusters['nice']).toMatchObject({ readonly: false, alerts: [{ slack: 'C000OPS' }] });
 });

@@ -87,7 +87,7 @@ const plain = (screen: string) =>
     .replaceAll(/all \d+ read-only/g, 'all read-only')
     .replaceAll(/(manifest_json=).*/g, '$1…');
 
-test('ten answers lead from nothing to a bot that says how many nodes may fail', async () => {
+test('eleven answers and one pasted script lead from nothing to a bot that says how many nodes may fail', async () => {
   rmSync(join(folder, 'bascule.env'));
   // Only where the local Slack is.
   writeFileSync(join(folder, 'bascule.yaml'), `# written by hand\nslack: { apiUrl: '${slack.apiUrl}' } # ours\n`);
@@ -98,9 +98,10 @@ test('ten answers lead from nothing to a bot that says how many nodes may fail',
     return person.answers(question, text);
   };
   await answers('Address of any Proxmox node', address());
+  await answers('How much may the bot do?', '');
+  await answers('Run it as root on', 'no');
   await person.sees(simulator.fingerprint);
   await answers('Does the node print the same?', 'yes');
-  await answers('May the bot also change things', '');
   await answers('Paste the last line', ` "${simulator.token('bascule@pve!watch')}"`);
   await person.sees('Connected to cluster off through 4 nodes.');
   await answers('Where do you want to talk to the bot?', 'Slack');
@@ -123,7 +124,6 @@ test('ten answers lead from nothing to a bot that says how many nodes may fail',
   // An empty folder has no config to keep; this one names the local Slack.
   const copied = 'Your config as it was is kept as bascule.yaml.old.\n';
   expect(plain(screen)).toContain(copied);
-  // docs/getting-started.md shows it: npm run docs.
   await expect(`$ npm run --silent bascule -- init
 ${plain(screen).replace(copied, '')}
 In #ops on Slack:
@@ -145,8 +145,7 @@ Typed: the command, ${typed.length} answers (${empty} of them only Enter), and /
 test('who stops in the middle goes on there, and is warned when the certificate is another one since', async () => {
   const first = init();
   await first.answers('Address of any Proxmox node', address());
-  await first.answers('Does the node print the same?', 'yes');
-  await first.sees('May the bot also change things');
+  await first.sees('How much may the bot do?');
   first.press('\u0003');
   expect(await first.ended).toBe(130);
   expect(first.said()).toContain('To go on: npm run --silent bascule -- init');
@@ -155,7 +154,9 @@ test('who stops in the middle goes on there, and is warned when the certificate 
   await second.sees(`Address of any Proxmox node  ${address()}`);
   await second.answers('Keep these answers?', '');
   await second.sees(`Address of any Proxmox node: ${address()}, as before`);
-  await second.answers('May the bot also change things', 'n');
+  await second.answers('How much may the bot do?', 'watch');
+  await second.answers('Run it as root on', 'no');
+  await second.answers('Does the node print the same?', 'yes');
   await second.sees('Paste the last line');
   second.press('\u0003');
   expect(await second.ended).toBe(130);
@@ -172,9 +173,10 @@ test('who stops in the middle goes on there, and is warned when the certificate 
 test('every answer can be taken back: within a step, into the step before, and after a stop', async () => {
   const first = init('--fingerprint', simulator.fingerprint);
   await first.answers('Address of any Proxmox node', address());
-  await first.answers('May the bot also change things', 'y');
-  await first.answers('Paste the last line', 'back');
-  await first.answers('May the bot also change things', 'n');
+  await first.answers('How much may the bot do?', 'change');
+  await first.answers('Run it as root on', 'back');
+  await first.answers('How much may the bot do?', 'watch');
+  await first.answers('Run it as root on', 'no');
   await first.answers('Paste the last line', simulator.token('bascule@pve!watch'));
   await first.sees('Connected to cluster off');
   await first.answers('Chat wakes nobody at night.', 'back');
@@ -193,7 +195,8 @@ test('every answer can be taken back: within a step, into the step before, and a
   await second.sees('a pager or phone service?  yes');
   await second.answers('Keep these answers?', 'n');
   await second.answers(`Address of any Proxmox node (Enter for ${address()})`, '');
-  await second.answers('May the bot also change things', '');
+  await second.answers('How much may the bot do?', '');
+  await second.answers('Run it as root on', 'no');
   await second.answers('Paste the last line', simulator.token('bascule@pve!watch'));
   await second.answers('a pager or phone service? (Y/n)', 'n');
   await second.answers('Install the bot as a systemd service', 'n');
@@ -212,8 +215,8 @@ test('an address that is corrected with its option stays corrected', async () =>
     person.press('\u0003');
     expect(await person.ended).toBe(130);
   };
-  await stops('Does the node print the same?', '--pve-address', wrong);
-  await stops(`The certificate of ${right}`, '--pve-address', right);
+  await stops('How much may the bot do?', '--pve-address', wrong);
+  await stops('How much may the bot do?', '--pve-address', right);
   await stops(`Address of any Proxmox node: ${right}, as before`);
 });
 
@@ -222,10 +225,13 @@ test('a wrong answer is asked again, with a sentence that says what to do', asyn
   await person.answers('Address of any Proxmox node', slack.apiUrl.replace(/^http:\/\/([^/]+).*/, '$1'));
   await person.sees('does not speak https');
   await person.answers('Address of any Proxmox node', `'${simulator.urls[0]}/#v1:0'`);
+  await person.answers('How much may the bot do?', 'change');
+  await person.answers('Run it as root on', 'maybe');
+  await person.sees('Type yes to run it');
+  await person.answers('Run it as root on', 'no');
   await person.answers('Does the node print the same?', 'no');
   await person.sees('Type back, and then the right one.');
   await person.answers('Does the node print the same?', `sha256 Fingerprint=${simulator.fingerprint}`);
-  await person.answers('May the bot also change things', 'y');
   await person.answers('Paste the last line', `bascule@pve!watch=${'0'.repeat(8)}-0000-0000-0000-000000000000`);
   await person.sees('Proxmox does not accept the token bascule@pve!watch');
   await person.answers('Paste the last line', simulator.token('nobody@pve!none'));
@@ -235,7 +241,7 @@ test('a wrong answer is asked again, with a sentence that says what to do', asyn
   await person.answers('Paste the last line', simulator.token('bascule@pve!operate'));
   await person.answers('Take these?', '');
   await person.answers('Chat wakes nobody at night.', '');
-  await person.answers('Do you work alone on this cluster?', 'y');
+  await person.answers('Who else may approve changes?', 'nobody');
   await person.sees('All is well. To start the bot: npm run --silent bascule -- start');
   expect(await person.ended).toBe(0);
   expect(config()).not.toContain('readonly');
@@ -243,7 +249,8 @@ test('a wrong answer is asked again, with a sentence that says what to do', asyn
 
 test('later, one answer each lets the bot change things and log in to the nodes', async () => {
   const first = init('--pve-address', address(), '--fingerprint', simulator.fingerprint);
-  await first.answers('May the bot also change things', '');
+  await first.answers('How much may the bot do?', '');
+  await first.answers('Run it as root on', 'no');
   await first.answers('Paste the last line', simulator.token('bascule@pve!watch'));
   await first.answers('Chat wakes nobody at night.', '');
   expect(await first.ended).toBe(0);
@@ -251,9 +258,9 @@ test('later, one answer each lets the bot change things and log in to the nodes'
 
   const changes = init('--changes');
   await changes.answers('Take these?', '');
+  await changes.answers('Run it as root on', 'no');
   await changes.answers('Paste the last line', simulator.token('bascule@pve!operate'));
   await changes.sees('People may now ask for changes on off.');
-  await changes.answers('Do you work alone on this cluster?', 'n');
   await changes.answers('Who else may approve changes?', 'Oscar');
   expect(await changes.ended).toBe(0);
   expect(config()).toContain('readonly: false');
@@ -262,6 +269,7 @@ test('later, one answer each lets the bot change things and log in to the nodes'
   writeFileSync(join(folder, 'bascule_ed25519'), simulator.sshKey, { mode: 0o600 });
   const ssh = init('--ssh');
   await ssh.answers('Through which node do people log in to containers?', '');
+  await ssh.answers('Run it as root on', 'no');
   const lines = simulator.nodes.map((node) => {
     const { host, port, hostKey } = simulator.ssh(node);
     return `${node} ${host}:${port} ${hostKey}`;

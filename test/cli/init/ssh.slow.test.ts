@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
+import type { InitValues } from '../../../src/cli/init/flags.ts';
 import { sshStep } from '../../../src/cli/init/ssh.ts';
 import { readConfig } from '../../../src/config/read.ts';
 import { startSshServer } from '../../support/fakes/ssh-server.ts';
@@ -25,6 +26,9 @@ afterEach(async () => {
   await simulator.close();
 });
 
+const stepWith = (flags: InitValues) =>
+  sshStep({ file: terminal.file, flags, canAsk: true, usedFlags: new Set(), meant: {} });
+
 const hostKeys = () =>
   simulator.nodes
     .map((node) => {
@@ -36,7 +40,7 @@ const hostKeys = () =>
 test('nodes that only another host reaches are set up through it, and people pass one of them', async () => {
   const gate = await startSshServer({ user: 'ops', authorized: publicKeyOf(simulator.sshKey), forwards: true });
   try {
-    const shown = await terminal.runs(sshStep(terminal.file, true), {
+    const shown = await terminal.runs(stepWith({ 'ssh-jump': 'gate' }), {
       'ssh-jump': ['gate', `ops@127.0.0.1:${gate.port}`],
       'ssh-jump-key': ['yes', simulator.ssh('ovh1').hostKey, `256 ${gate.hostKey} root@gate (ED25519)`],
       'people-jump': 'ovh1',
@@ -55,6 +59,14 @@ test('nodes that only another host reaches are set up through it, and people pas
     expect(shell!.jump).toEqual({ user: 'ops', host: '127.0.0.1', port: gate.port, hostKeys: [gate.hostKey] });
     expect(house.ssh.jump).toMatchObject({ node: 'ovh1', host: 'ssh.example.org', account: 'bascule-jump' });
     expect(gate.logins).toBeGreaterThan(1);
+
+    // A second run keeps the jump host, and the node that it skips.
+    const again = { 'ssh-jump': `ops@127.0.0.1:${gate.port}`, 'ssh-jump-key': gate.hostKey };
+    const others = hostKeys().replace(/^ovh1.*\n/, '');
+    expect(await terminal.runs(stepWith({}), { ...again, 'ssh-host-keys': [others, 'skip'] })).toContain(
+      'Skipped: ovh1.',
+    );
+    expect(readConfig(terminal.file).clusters['off']!.shell).toEqual(shell);
   } finally {
     await gate.close();
   }
@@ -64,7 +76,7 @@ test('nodes that do not answer lead to the option for a jump host', async () => 
   await Promise.all(simulator.nodes.map((node) => simulator.sshd(node).goDark('refuse')));
   const answers = { 'ssh-jump': 'none', 'people-jump': 'none', 'ssh-host-keys': hostKeys() };
   // The question comes again, and then nobody answers.
-  await expect(terminal.runs(sshStep(terminal.file, false), answers)).rejects.toThrow(
+  await expect(terminal.runs(stepWith({}), answers)).rejects.toThrow(
     /If only another host can reach them, .* init --ssh --ssh-jump USER@HOST/,
   );
 });

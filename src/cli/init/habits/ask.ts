@@ -1,5 +1,5 @@
 import type { InitValues } from '../flags.ts';
-import type { Prompter } from '../types.ts';
+import type { Prompter, RootScripts } from '../types.ts';
 import { proposeHabits } from './propose.ts';
 import { HABIT_QUESTIONS, readHabitAnswer } from './questions.ts';
 import { HABITS, type Habit, type HabitProposal, type SettledHabits, type SiteSurvey } from './types.ts';
@@ -11,6 +11,7 @@ export interface HabitAnswerSources {
   readonly env?: NodeJS.ProcessEnv;
   /** Somebody is at a terminal. */
   readonly canAsk: boolean;
+  readonly rootScripts?: RootScripts | undefined;
 }
 
 /** Shows the proposals, and lets a person take them all or change any. It returns every habit, the written ones too. */

@@ -89,7 +89,18 @@ export async function settleHabitsAndRights(prompter: Prompter, cluster: Cluster
     return;
   }
   const rights = await settleHabits(prompter, cluster, site, sources);
-  await withDraftCluster(cluster, (connection) => askForMissingRights(prompter, connection, rights));
+  await completeRights(prompter, cluster, rights, sources);
+}
+
+export function completeRights(
+  prompter: Prompter,
+  cluster: ClusterInDraft,
+  rights: RightsForHabits,
+  { rootScripts }: HabitAnswerSources,
+): Promise<void> {
+  const [url] = cluster.entry.urls;
+  const asRoot = rootScripts && url !== undefined ? { rootScripts, url } : undefined;
+  return withDraftCluster(cluster, (connection) => askForMissingRights(prompter, connection, rights, asRoot));
 }
 
 /** This step follows the questions about a cluster that was added, where they allowed changes. */

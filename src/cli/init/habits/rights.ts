@@ -5,7 +5,8 @@ import { commands } from '../../../../handlers/index.ts';
 import type { ClusterConnection } from '../../../core/cluster.ts';
 import { PRIVILEGES_IF_REPLICATED, withoutReplicationPrivileges } from '../../../core/operations/privileges.ts';
 import { explainInitError } from '../proxmox.ts';
-import type { Prompter } from '../types.ts';
+import { hostOfUrl } from '../root-scripts.ts';
+import type { Prompter, RootScripts } from '../types.ts';
 
 /** These facts about a site decide which rights its token for changes gets. */
 export interface RightsForHabits {
@@ -53,22 +54,36 @@ const WHAT_A_RIGHT_ALLOWS: Readonly<Record<string, string>> = {
 };
 
 /** A token that was made before the habits were known may lack rights for them. This shows the lines that add those. */
-export async function askForMissingRights(prompter: Prompter, connection: ClusterConnection, wanted: RightsForHabits) {
-  const lines = await findMissingGrants(connection, wanted);
-  if (lines.length === 0) return;
-  prompter.say(`\nFor that, the token needs more. Paste this into a root shell of any node:\n\n${lines.join('\n')}`);
+export async function askForMissingRights(
+  prompter: Prompter,
+  connection: ClusterConnection,
+  wanted: RightsForHabits,
+  asRoot?: { readonly rootScripts: RootScripts; readonly url: string },
+): Promise<void> {
+  const lines = (await findMissingGrants(connection, wanted)).join('\n');
+  if (lines === '') return;
+  const verify = async () => {
+    try {
+      const isGranted = (await findMissingGrants(connection, wanted)).length === 0;
+      return isGranted ? undefined : 'The token still lacks it. Did the lines print an error?';
+    } catch (error) {
+      return explainInitError(error);
+    }
+  };
+  const offered = await asRoot?.rootScripts.offer(prompter, {
+    name: 'grant-rights',
+    help: `\nFor that, the token needs more. This script adds it:\n\n${lines}`,
+    script: `{\n${lines}\n} </dev/null\n`,
+    hosts: hostOfUrl(asRoot.url),
+    canBeSkipped: true,
+    verify,
+  });
+  if (offered && offered.answer !== 'no') return;
+  prompter.say(`\nFor that, the token needs more. Paste this into a root shell of any node:\n\n${lines}`);
   await prompter.text({
     name: 'habit-rights',
     asks: 'Type done, or skip to leave it for later',
     initial: 'done',
-    async check(text) {
-      if (/^(skip|later|no?)$/i.test(text)) return undefined;
-      try {
-        const isGranted = (await findMissingGrants(connection, wanted)).length === 0;
-        return isGranted ? undefined : 'The token still lacks it. Did the lines print an error?';
-      } catch (error) {
-        return explainInitError(error);
-      }
-    },
+    check: async (text) => (/^(skip|later|no?)$/i.test(text) ? undefined : verify()),
   });
 }
