@@ -29,7 +29,7 @@ body:
       description: >-
         Run `bascule selftest`, and paste the file `bascule-selftest-ID.txt`. It has no name, address or secret, unlike
         the lines in the terminal. The selftest makes a container on your cluster and removes it again; see
-        docs/selftest.md. If you cannot run it, say why.
+        docs/installation.md#selftest. If you cannot run it, say why.
       render: text
     validations:
       required: true

@@ -183,7 +183,7 @@ function changesText({ changes, major, replicates, backupRights }: PveSetup): re
 }
 
 /** This is what Proxmox lets anybody do who has the token, whatever the bot does with it. */
-const PRIVILEGE_ALLOWS: Readonly<Record<string, string>> = {
+export const PRIVILEGE_ALLOWS: Readonly<Record<string, string>> = {
   'VM.Allocate': 'create guests, and destroy any guest with its disks',
   'VM.Backup': 'make, read and delete backups, and restore one over its guest',
   'VM.Clone': 'copy any VM or container with its data',

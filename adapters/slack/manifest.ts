@@ -29,7 +29,7 @@ export const OPTIONAL_SCOPES: readonly string[] = [
 ];
 
 /** With this, `bascule init` needs no invitation to a public channel. The running bot does not use it. */
-const SETUP_SCOPES: readonly string[] = ['channels:join'];
+export const SETUP_SCOPES: readonly string[] = ['channels:join'];
 
 /** The app manifest that `bascule setup slack` prints, to be pasted at api.slack.com/apps. */
 export function slackManifest(menu: readonly MenuEntry[], root: string, mode: SlackConnectionMode): SlackManifest {

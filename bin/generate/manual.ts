@@ -6,6 +6,7 @@ import { automations } from '../../handlers/index.ts';
 import { alertKindTables } from './alert-kinds/index.ts';
 import { fiveJobsTable } from './five-jobs.ts';
 import { commandsPage, goalsTable } from './manual-commands.ts';
+import { rightsTables } from './manual-rights.ts';
 import { settingsTable } from './manual-settings.ts';
 import { markdownTable } from './markdown-table.ts';
 
@@ -59,11 +60,9 @@ function fillParts(file: string, parts: Readonly<Record<string, string>>): strin
 export const generatedPages: Readonly<Record<string, () => string>> = {
   'README.md': () => fillParts('README.md', { goals: goalsTable() }),
   'docs/reference/limits.md': () => fillParts('docs/reference/limits.md', { sites: fiveJobsTable() }),
-  'docs/getting-started.md': () =>
-    fillParts('docs/getting-started.md', {
-      'watch-only': `\`\`\`yaml\n${monitoringOnlyConfig()}\`\`\``,
-      screen: `\`\`\`\n${read('test/golden/cli/init.txt')}\`\`\``,
-    }),
+  'docs/installation.md': () =>
+    fillParts('docs/installation.md', { 'watch-only': `\`\`\`yaml\n${monitoringOnlyConfig()}\`\`\`` }),
+  'docs/reference/rights.md': () => fillParts('docs/reference/rights.md', rightsTables()),
   'docs/reference/commands.md': () => fillParts('docs/reference/commands.md', { commands: commandsPage() }),
   'docs/reference/settings.md': () =>
     fillParts('docs/reference/settings.md', { settings: settingsTable(), schedules: schedulesTable() }),

@@ -1,4 +1,3 @@
-import { PermissionFlagsBits } from 'discord.js';
 import { afterEach, describe, expect, test } from 'vitest';
 import { pveSetupText } from '../../adapters/proxmox/setup-text.ts';
 import { DEMO_VM_SETTINGS } from '../../adapters/simulator/cluster/cloud-images.ts';
@@ -15,31 +14,13 @@ import { withPrivilegesOfSite } from '../../src/core/operations/privileges.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { read } from './pages.ts';
 
-const DISCORD = read('docs/setup-discord.md');
-const SLACK = read('docs/setup-slack.md');
-const OPERATIONS = read('docs/operations.md');
-/** In the order in which somebody types them: first the token that reads, then the one that changes. */
-const RIGHTS = read('docs/setup-proxmox.md') + read('docs/allow-changes.md');
+const INSTALLATION = read('docs/installation.md');
 const registry = makeRegistry(commands, ['off', 'home'], sharedOptions);
 
-describe('the chat apps', () => {
-  test('the Discord invitation asks for exactly the rights that the page names', () => {
-    const number = BigInt(/permissions=(\d+)/.exec(DISCORD)![1]!);
-    const held = Object.entries(PermissionFlagsBits)
-      .filter(([, bit]) => (number & bit) === bit)
-      .map(([name]) => name);
-    const named = /The number stands for ([^.]+)\./.exec(DISCORD)![1]!.split(/, | and /);
-    const flags = named.map((name) => name.replace(/^View Channels$/, 'View Channel').replaceAll(' ', ''));
-    expect([...new Set(held.map((name) => name.toLowerCase()))].sort()).toEqual(
-      flags.map((name) => name.toLowerCase()).sort(),
-    );
-  });
-
-  test('the bot’s name to invite in Slack is that of the manifest', () => {
-    const manifest = JSON.stringify(slackManifest(registry.menu, '/pve', { socket: true }));
-    const [, name] = /"bot_user":\{"display_name":"([^"]+)"/.exec(manifest)!;
-    expect(SLACK).toContain(`/invite @${name}`);
-  });
+test('the bot’s name to invite in Slack is that of the manifest', () => {
+  const manifest = JSON.stringify(slackManifest(registry.menu, '/pve', { socket: true }));
+  const [, name] = /"bot_user":\{"display_name":"([^"]+)"/.exec(manifest)!;
+  expect(INSTALLATION).toContain(`/invite @${name}`);
 });
 
 const setup = { cluster: 'home', url: 'http://x', hasSecret: true, reachable: true, replicates: false };
@@ -78,34 +59,21 @@ test('package.json names the same Nodes as the launcher', () => {
 });
 
 test('the manual names the Node that Bascule needs', () => {
-  expect(OPERATIONS).toContain(`Node ${launcher.OLDEST_NODE} or newer`);
+  expect(INSTALLATION).toContain(`Node ${launcher.OLDEST_NODE} or newer`);
 });
 
-test.each([
-  ['8.4', 8],
-  ['9.2', 9],
-])('the rights that the manual gives on PVE %s are those that setup pve prints', (_, major) => {
-  const printed = pveSetupText({ ...setup, changes: commands, major });
-  const lines = [...printed.matchAll(/^(?:# +)?(pveum .+)$/gm)].map(([, line]) => line!);
-  expect(lines.length).toBeGreaterThan(12);
-  expect(lines.filter((line) => !RIGHTS.includes(line))).toEqual([]);
-});
-
-/** The `pveum` lines of the manual as rights of a simulated cluster, for one version. */
+/** The `pveum` lines to which the manual leads, with the optional ones, as rights of a simulated cluster. */
 function rightsOf(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'roles' | 'tokens' | 'acl'> {
-  const roles = new Map<string, string[]>();
-  for (const [, id, privileges] of RIGHTS.matchAll(/pveum role add (\w+) --privs '([^']+)'/g)) {
-    const privs = privileges!.split(',');
-    // The manual shows the roles for 9 first and then those that differ on 8.
-    if (!roles.has(id!) || pve === '8.4') roles.set(id!, privs);
-  }
+  const printed = pveSetupText({ ...setup, changes: commands, major: Number.parseInt(pve, 10) });
+  const lines = printed.replaceAll(/^# +(?=pveum )/gm, '');
+  const roles = [...lines.matchAll(/^pveum role add (\w+) --privs '([^']+)'/gm)];
   const grants = [
-    ...RIGHTS.matchAll(/^pveum acl modify (\S+) --roles (\w+)(?: --users '([^']+)')?(?: --tokens '([^']+)')?$/gm),
+    ...lines.matchAll(/^pveum acl modify (\S+) --roles (\w+)(?: --users '([^']+)')?(?: --tokens '([^']+)')?$/gm),
   ];
   return {
     users: [{ userid: 'bascule@pve' }],
-    roles: [...roles].map(([id, privs]) => ({ id, privs })),
-    tokens: [...RIGHTS.matchAll(/^pveum user token add (\S+) (\w+) --privsep 1$/gm)].map(([, user, name]) => ({
+    roles: roles.map(([, id, privileges]) => ({ id: id!, privs: privileges!.split(',') })),
+    tokens: [...lines.matchAll(/^pveum user token add (\S+) (\w+) --privsep 1$/gm)].map(([, user, name]) => ({
       id: `${user}!${name}`,
       privsep: true,
     })),
@@ -115,7 +83,7 @@ function rightsOf(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'roles' | 'toke
   };
 }
 
-describe.each(['8.4', '9.2'] as const)('the rights that the manual gives, on PVE %s', (pve) => {
+describe.each(['8.4', '9.2'] as const)('the rights that setup pve prints, on PVE %s', (pve) => {
   let world: World | undefined;
   afterEach(async () => {
     await world?.close();
