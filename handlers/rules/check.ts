@@ -11,6 +11,7 @@ import { describeUnchosenRules, withUnchosenRules } from './breaches/unchosen-ru
 import { addressFixCommands } from './report/address-commands.ts';
 import { breachTable, hasBreaches, ruleFixOffers } from './report/cards.ts';
 import { describeLoginFix } from './report/login-commands.ts';
+import { describeSnapshotFix } from './report/snapshot-commands.ts';
 import { describeSystemAdvice, systemsWithAdvice } from './report/system-advice.ts';
 
 export const rulesCheck = defineCommand({
@@ -60,6 +61,7 @@ function cardOf(
   const code: string[] = [];
   if (fixable)
     lines.push(cardText`Next: ${commandText('rules fix', { vmid: fixable.guest.vmid })}, or a button for all guests`);
+  lines.push(...describeSnapshotFix(guestReport, context));
   if (addresses.length > 0) {
     lines.push('A wrong address is changed by hand. Connections to the guest break.');
     code.push(addresses.join('\n'));

@@ -17,7 +17,13 @@ export const rulesNew = defineSchedule({
   schedule: '*/10 * * * *',
   budget: 0,
   after: ['rules fix', 'rules except'],
-  run: (context) => run(context),
+  run: (context) => run({ ...context, defaults: withoutSnapshotRule(context.defaults) }),
+});
+
+/** A snapshot takes weeks to become old. The weekly list is soon enough, and a round is spared a request for each guest. */
+const withoutSnapshotRule = (defaults: ScheduleContext['defaults']): ScheduleContext['defaults'] => ({
+  ...defaults,
+  rules: { ...defaults.rules, snapshots: false },
 });
 
 /** A new guest is still being set up, so it is not reported for this long. */

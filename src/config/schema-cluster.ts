@@ -300,6 +300,9 @@ const house = z.strictObject({
   units: unitRulesSchema,
   proxy: proxy.optional(),
   snapshots: z.array(snapshotRule).default([]).describe('Snapshots on a schedule.'),
+  maxSnapshotAge: longDurationSetting('The house rule snapshots reports older ones that no schedule deletes.').prefault(
+    '30d',
+  ),
 });
 
 export const clusterSchema = z

@@ -13,6 +13,7 @@ export const houseRulesSchema = z
     address: houseRule('Containers have the address of house.ct.address, where that follows the vmid.'),
     replication: houseRule('Guests with disks on ZFS are replicated, where house.ct.replicateTo names nodes.'),
     backup: houseRule('Guests are in a backup job.'),
+    snapshots: houseRule('Guests have no forgotten snapshot: none is older than house.maxSnapshotAge.'),
     rootLogin: houseRule('Only the other nodes can log in to a node as root. The bot needs SSH access to see it.'),
     sudo: houseRule('People who may use sudo on a node log in with a key, not with a password.'),
   })
@@ -32,8 +33,10 @@ export function withImpliedHouseRules(house: unknown): unknown {
   const { ct = {}, rules = {} } = house;
   if (!isBlock(ct) || !isBlock(rules)) return house;
   const implied: string[] = RULES_WITH_VALUE.filter((rule) => ct[rule] !== undefined);
+  if (house['maxSnapshotAge'] !== undefined) implied.push('snapshots');
   // Up to 0.2.0 all rules were on, and people listed those that they did not want. Such a list has chosen the others.
-  const named = Object.values(rules);
+  const { snapshots: _addedLater, ...earlierRules } = rules;
+  const named = Object.values(earlierRules);
   if (named.length > 0 && named.every((isOn) => isOn === false)) implied.push(...RULES_WITHOUT_VALUE);
   return { ...house, rules: { ...Object.fromEntries(implied.map((rule) => [rule, true])), ...rules } };
 }

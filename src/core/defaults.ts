@@ -16,6 +16,8 @@ export interface Defaults {
   readonly units?: readonly UnitRule[];
   /** Which guests get snapshots on a schedule, and how long those are kept. */
   readonly snapshots: readonly SnapshotRule[];
+  /** After so many seconds, a snapshot that nothing will delete breaks the rule `snapshots`. */
+  readonly maxSnapshotAge: number;
   /** Without it, web sites cannot be published. */
   readonly proxy?: ProxyRules;
   /** The name or address of the machine through which the bot itself reaches the nodes over SSH. */
@@ -42,7 +44,7 @@ export interface ProxyRules {
 }
 
 /** The rules about guests, by the names that people type. {@link CtRules} says what each wants of a guest. */
-export const GUEST_RULES = ['onboot', 'protection', 'swap', 'address', 'replication', 'backup'] as const;
+export const GUEST_RULES = ['onboot', 'protection', 'swap', 'address', 'replication', 'backup', 'snapshots'] as const;
 export type GuestRule = (typeof GUEST_RULES)[number];
 /** The rules about logins to the nodes. */
 export const NODE_RULES = ['rootLogin', 'sudo'] as const;

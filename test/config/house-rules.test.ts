@@ -8,6 +8,8 @@ test.each<[string, object | undefined, string]>([
     { ct: { swap: 0, replicateTo: ['b'], memory: 512 } },
     'swap',
   ],
+  ['gives an age for snapshots has that rule', { maxSnapshotAge: '2w' }, 'snapshots'],
+  ['switches off only the rule for snapshots has chosen no other by that', { rules: { snapshots: false } }, ''],
   ['names a rule has that one', { rules: { backup: true, swap: false } }, 'backup'],
   ['switches a rule off wins over its value', { ct: { swap: 0 }, rules: { swap: false, sudo: true } }, 'sudo'],
   [

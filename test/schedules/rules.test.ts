@@ -104,3 +104,20 @@ test('a node that lets root in from anywhere is news, and names of people are no
   await world.runs('rules-new');
   await world.oscar.reads('Resolved: house rules, ovh2');
 });
+
+test('a forgotten snapshot is on the weekly list, costs a round nothing, and the line on the card plans to delete it', async () => {
+  world = await openWorld({
+    cluster: { alerts: [{ slack: OPS }], house: { rules: { snapshots: true, onboot: true } } },
+  });
+  const snaptime = Math.floor(world.clock.now() / 1000) - 45 * 86_400;
+  world.guest(120)!.snapshots.push({ name: 'before-v2', description: '', snaptime, config: { ...config(120) } });
+  const before = world.simulator.requests.length;
+  await world.runs('rules-new');
+  expect(world.simulator.requests.slice(before).filter(({ path }) => path.endsWith('/snapshot'))).toEqual([]);
+  await world.runs('rules-weekly');
+  await world.oscar.reads('House rules, weekly list', '1 old snapshot, 45 d');
+  await world.alice.says('rules check');
+  const [line = ''] = /snapshot delete \S+ snapshot:[\w-]+/.exec(await world.alice.reads('To delete the oldest')) ?? [];
+  await world.alice.says(line);
+  await world.alice.reads('snapshot before-v2 of CT 120');
+});

@@ -7,6 +7,7 @@ import { copiedDisks, diskCopyStatusOf, wereCopiesSearched } from '../../../src/
 import { type RulesContext, withFixObstacles } from '../fixes/obstacles.ts';
 import { type RuleFacts, readRuleFacts } from './facts.ts';
 import { type CheckedGuest, checkGuestAgainstRules } from './of-guest.ts';
+import { findOldSnapshots } from './old-snapshots.ts';
 
 /** This is the result of checking all visible guests against the house rules. */
 export interface GuestRulesReport {
@@ -30,13 +31,15 @@ export async function checkGuestRules(context: RulesContext, only?: readonly Gue
   const { reader, defaults, clock, zone, copies } = context;
   const sent = (guest: Guest) =>
     diskCopyStatusOf(copiedDisks(guest, copies), toSeconds(clock.now()), wereCopiesSearched(guest, copies));
-  const facts = { ...(await readRuleFacts(reader, requiresReplication(defaults), only)), sent };
+  const read = await readRuleFacts(reader, requiresReplication(defaults), only);
+  const snapshots = await findOldSnapshots(defaults.rules.snapshots ? read.guests : [], context);
+  const facts = { ...read, sent, oldSnapshots: snapshots.byGuest };
   const today = formatIsoDateTime(clock.now(), zone).slice(0, 10);
   const all = await inSlices(facts.guests, (slice) =>
     slice.map((guest) => checkGuestAgainstRules(guest, defaults, facts, today)),
   );
   const checked = all.toSorted((a, b) => b.breaches.length - a.breaches.length || a.guest.vmid - b.guest.vmid);
-  return { facts: facts, checked, gaps: gapsOf(facts, defaults) };
+  return { facts, checked, gaps: [...gapsOf(facts, defaults), ...snapshots.gaps] };
 }
 
 export const hasGuestRules = ({ rules }: Pick<Defaults, 'rules'>): boolean => GUEST_RULES.some((rule) => rules[rule]);

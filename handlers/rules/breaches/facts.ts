@@ -12,6 +12,7 @@ import type { DiskCopyStatus } from '../../../src/core/zfs-copies.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { backupJobsIfPermitted } from '../../guest/backups.ts';
+import type { OldSnapshot } from './old-snapshots.ts';
 
 /** The house rules are checked against these facts, which are read once for all guests. */
 export interface RuleFacts {
@@ -26,6 +27,8 @@ export interface RuleFacts {
   readonly storages: ReadonlyMap<string, readonly Storage[]>;
   /** It returns the state of a guest's copy by syncoid or zfs send, where one was seen. */
   readonly sent?: (guest: Guest) => DiskCopyStatus | undefined;
+  /** The forgotten snapshots by vmid. They are read only for the rule `snapshots`. */
+  readonly oldSnapshots?: ReadonlyMap<number, readonly OldSnapshot[]>;
 }
 
 /** `replicates` says that the rules ask for replication. With `only`, just those guests are read. */

@@ -2,7 +2,8 @@ import { cachePerObject } from '../../../src/core/cache-per-object.ts';
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { Defaults, GuestRule } from '../../../src/core/defaults.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
-import { formatMiB } from '../../../src/core/text/format.ts';
+import { countOf, formatAge, formatMiB } from '../../../src/core/text/format.ts';
+import { DAY } from '../../../src/core/time-units.ts';
 import { describeAddressMismatch } from '../../guest/address.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
 import { type RuleException, readRuleException } from '../exceptions/tag-and-notes.ts';
@@ -66,6 +67,7 @@ function findBreaches(guest: GuestDetail, { ct, rules }: Rules, facts: RuleFacts
   if (ct.replicateTo.length > 0) found.push(replicationBreach(guest, facts));
   if (facts.backups && !facts.backups.some((job) => job.enabled && backupJobIncludes(job, guest)))
     found.push({ rule: 'backup', says: 'NO backup job', fixable: true });
+  found.push(snapshotBreach(guest, facts));
   return found.filter((breach) => breach !== undefined).filter(({ rule }) => rules[rule]);
 }
 
@@ -88,6 +90,15 @@ function swapBreach({ swap = DEFAULT_SWAP_MIB }: GuestDetail, wanted: number): B
 function addressBreach(guest: GuestDetail, ct: Rules['ct']): Breach | undefined {
   const says = describeAddressMismatch(guest, ct);
   return says === undefined ? undefined : { rule: 'address', says, fixable: false };
+}
+
+function snapshotBreach({ vmid }: GuestDetail, { oldSnapshots }: RuleFacts): Breach | undefined {
+  const old = oldSnapshots?.get(vmid) ?? [];
+  const [oldest] = old;
+  if (!oldest) return undefined;
+  const age = formatAge(oldest.age > DAY ? oldest.age - (oldest.age % DAY) : oldest.age);
+  const says = `${countOf(old.length, 'old snapshot')}, ${old.length > 1 ? 'up to ' : ''}${age}`;
+  return { rule: 'snapshots', says, fixable: false };
 }
 
 const byGuest = cachePerObject((jobs: RuleFacts['jobs']) => Map.groupBy(jobs, ({ guest }) => guest));

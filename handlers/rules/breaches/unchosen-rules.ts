@@ -11,7 +11,9 @@ const unchosenRulesOf = ({ ct, rules }: Rules) =>
 
 export function withUnchosenRules(defaults: Defaults): Defaults {
   const unchosen = Object.fromEntries(unchosenRulesOf(defaults).map((rule) => [rule, true]));
-  return { ...defaults, rules: { ...defaults.rules, ...unchosen } };
+  const rules: Defaults['rules'] = { ...defaults.rules, ...unchosen };
+  // `init` leaves this rule out, so it is off only where the site has switched it off, or all of the others.
+  return { ...defaults, rules: { ...rules, snapshots: rules.snapshots ?? Object.values(rules).includes(true) } };
 }
 
 /** Returns the line that says so and how to choose, or none where the config names all of these rules. */

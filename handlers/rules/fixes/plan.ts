@@ -52,7 +52,12 @@ export async function planRuleFixes(
   const defaults = withUnchosenRules(context.defaults);
   if (!hasGuestRules(defaults) || (wanted.rule && !defaults.rules[wanted.rule]))
     refuseUnchosenRule(wanted.rule, defaults, what);
-  const report = await checkGuestRulesWithObstacles({ ...context, defaults }, named);
+  // No snapshot is fixed here, so those of all guests are not worth a request each.
+  const rulesToCheck = named ? defaults.rules : { ...defaults.rules, snapshots: false };
+  const report = await checkGuestRulesWithObstacles(
+    { ...context, defaults: { ...defaults, rules: rulesToCheck } },
+    named,
+  );
   const broken = await chooseGuests(wanted, report, context, what);
   const batch = broken.slice(0, MAX_GUESTS);
   const { parts, refused } = await planParts(batch, context, what);

@@ -84,6 +84,7 @@ export const defaults: Defaults = {
     rootLogin: true,
     sudo: true,
   },
+  maxSnapshotAge: 30 * 86_400,
   ssh: {
     lease: 8 * 3600,
     longest: 30 * 86_400,

@@ -27,6 +27,7 @@ export const proposeRules: HabitProposer = (site, settled) => {
     address: hasContainers && settled.address?.includes('{vmid}') === true,
     replication: ct.replicateTo.length > 0,
     backup: site.backups !== undefined,
+    snapshots: false,
   };
   const today = new Date().toISOString().slice(0, 10);
   const breaches = guests.flatMap(

@@ -49,6 +49,8 @@ export function writeHabits(draft: ConfigDraft, cluster: string, site: SiteSurve
   if (added.includes('rules') && chosen.includes('swap') && !hasSwap) ct['swap'] = usualSwapOf(site);
   for (const [key, value] of Object.entries(ct)) draft.set([...houseOf(cluster), 'ct', key], value);
   // Every rule gets its line, also for "none": one that is left out would count whenever somebody asks.
-  for (const rule of added.includes('rules') ? ALL_HOUSE_RULES : [])
+  // That is just right for forgotten snapshots, which the survey does not look at.
+  const named = ALL_HOUSE_RULES.filter((rule) => rule !== 'snapshots' || chosen.includes(rule));
+  for (const rule of added.includes('rules') ? named : [])
     draft.set([...houseOf(cluster), 'rules', rule], chosen.includes(rule));
 }

@@ -1,0 +1,76 @@
+import type { GuestDetail, Snapshot } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import type { Defaults } from '../../../src/core/defaults.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { AUTOSNAP_NAME } from '../../guest/snapshots.ts';
+import { snapshotKeptUntil, snapshotRetentionOf } from '../../snapshot/schedule/retention.ts';
+
+/** This file finds forgotten snapshots: those that are older than `house.maxSnapshotAge`, and that nothing will delete. */
+
+export interface OldSnapshot {
+  readonly name: string;
+  /** Seconds. */
+  readonly age: number;
+}
+
+export interface OldSnapshotsReport {
+  /** The key is the vmid. The oldest snapshot comes first. */
+  readonly byGuest: ReadonlyMap<number, readonly OldSnapshot[]>;
+  /** These lines say what could not be checked. */
+  readonly gaps: readonly string[];
+}
+
+/**
+ * It takes one request for each guest, since Proxmox has no list for the whole cluster. A configuration without `parent`
+ * does not spare it: after a rollback, deleting that snapshot leaves the newer ones on a branch of their own.
+ */
+export async function findOldSnapshots(
+  guests: readonly GuestDetail[],
+  { reader, defaults, clock }: Pick<ReadContext, 'reader' | 'defaults' | 'clock'>,
+): Promise<OldSnapshotsReport> {
+  const answers = await mapWithLimit(guests, async (guest) => ({
+    guest,
+    answer: await attempt(() => reader.snapshots(guest)),
+  }));
+  const now = toSeconds(clock.now());
+  const byGuest = new Map<number, readonly OldSnapshot[]>();
+  const unread: number[] = [];
+  const undated: number[] = [];
+  for (const { guest, answer } of answers) {
+    if ('failed' in answer) {
+      unread.push(guest.vmid);
+      continue;
+    }
+    const unmanaged = answer.value.all.filter((snapshot) => !isManaged(snapshot, guest, defaults));
+    if (unmanaged.some(({ at }) => at === 0)) undated.push(guest.vmid);
+    const old = unmanaged.filter(({ at }) => at > 0 && now - at > defaults.maxSnapshotAge);
+    byGuest.set(
+      guest.vmid,
+      old.map(({ name, at }) => ({ name, age: now - at })).sort((a, b) => b.age - a.age),
+    );
+  }
+  const gaps: string[] = [];
+  if (unread.length > 0) gaps.push(`The snapshots of ${nameGuests(unread)} could not be read.`);
+  if (undated.length > 0) gaps.push(`Snapshots of ${nameGuests(undated)} could not be checked: their age is unknown.`);
+  return { byGuest, gaps };
+}
+
+const MAX_NAMED = 5;
+
+const nameGuests = (vmids: readonly number[]): string =>
+  vmids.length > MAX_NAMED ? countOf(vmids.length, 'guest') : vmids.join(', ');
+
+/** Proxmox keeps these names for backups and replication. */
+const PROXMOX_OWN_NAME = /^(?:vzdump$|__replicate_)/;
+/** cv4pve-autosnap takes any label and format for the name, but always writes this description, as its forerunner did. */
+const AUTOSNAP_DESCRIPTION = /^(?:cv|eve)4pve-autosnap$/;
+
+/** A snapshot of the bot's own schedule is managed only while a rule still keeps its class for this guest. */
+function isManaged(snapshot: Snapshot, guest: GuestDetail, defaults: Defaults): boolean {
+  const { name, description } = snapshot;
+  if (PROXMOX_OWN_NAME.test(name) || AUTOSNAP_NAME.test(name) || AUTOSNAP_DESCRIPTION.test(description)) return true;
+  return snapshotKeptUntil(snapshot, snapshotRetentionOf(guest, defaults.snapshots)) !== undefined;
+}
