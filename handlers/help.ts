@@ -107,7 +107,7 @@ function howToAllow(entries: readonly MenuEntry[]): readonly string[] {
 }
 
 function wholeListCard(menu: readonly MenuEntry[], { root, asker }: ReadContext): Card {
-  const commands = menu.filter(({ shortFor }) => !shortFor);
+  const commands = menu.filter(({ shortFor, typedAs }) => !shortFor && typedAs === undefined);
   const facts = [...Map.groupBy(commands, nounOf)].map(([noun, entries]): Fact => {
     const verbs = entries.map(({ name }) => name.slice(noun.length + 1)).filter((verb) => verb !== '');
     return { label: noun, value: verbs.join(', ') || (entries[0]?.summary ?? '') };
@@ -143,7 +143,7 @@ function searchCard(
   if (!best)
     return { title: `No command for ${query}`, tone: 'plain', lines: [...elsewhere, ...notSetUp], private: true };
   const facts = entries.slice(0, MAX_MATCHES).map(describeEntry);
-  const others = entries.slice(MAX_MATCHES).map(({ name }) => name);
+  const others = entries.slice(MAX_MATCHES).map(({ name, typedAs }) => typedAs ?? name);
   if (others.length > 0) facts.push({ label: 'Also', value: others.join(', ') });
   return {
     title: elsewhere.length > 0 ? `Nearest to ${query}` : `${countOf(entries.length, 'command')} for ${query}`,
@@ -164,7 +164,10 @@ function failNoHelp(query: string, next: string): never {
   });
 }
 
-const describeEntry = ({ name, risk, summary }: MenuEntry): Fact => ({ label: name, value: summary + riskMark(risk) });
+const describeEntry = ({ name, typedAs, risk, summary }: MenuEntry): Fact => ({
+  label: typedAs ?? name,
+  value: summary + riskMark(risk),
+});
 
 function nounCard(word: string, entries: readonly MenuEntry[], example: MenuEntry, { root }: ReadContext): Card {
   return {

@@ -1,6 +1,7 @@
 import type { People } from './access/people.ts';
 import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot-parts.ts';
 import { ChatReceiver } from './chat/receiver.ts';
+import { PLATFORMS } from './core/platforms.ts';
 import { shortMenuSpelling } from './core/short-menu.ts';
 import type { StoredOffer } from './core/store.ts';
 import { toMs } from './core/time-units.ts';
@@ -39,7 +40,8 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
   const findPeople = (): People => side.people;
   const links = linkFinder(given);
   const chats = given.chats.map((chat) => {
-    const spell = chat.hasShortMenu ? (text: string): string => spellForShortMenu(text) : undefined;
+    const hasShortMenu = PLATFORMS[chat.platform].hasShortMenu(given.config);
+    const spell = hasShortMenu ? (text: string): string => spellForShortMenu(text) : undefined;
     return chatWithPrefix(chat, commandPrefixAt(chat, given.config), findPeople, links, spell);
   });
   const clusters = withBackupOwners({ ...given, seen: () => ({ ...seen, backupJobs }) });

@@ -103,7 +103,6 @@ export function createDiscord(options: DiscordOptions): Chat {
 
   return {
     platform: 'discord',
-    hasShortMenu: shortMenu,
     async start(receiver) {
       const gateway = await createGatewayClient(apiUrl, identifyThrottler);
       removed = undefined;

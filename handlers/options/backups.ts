@@ -7,6 +7,7 @@ const VOLUME_ID = /^[a-z][\w.-]*:backup\/[\w.:+/-]{1,200}$/i;
 export const backupOption = defineOption<string>({
   summary: 'Which backup: latest, a day, a time, or its volume id; default: latest',
   example: 'from:latest',
+  completes: 'backup',
   takes: 'words',
   read: (text): OptionReading<string> => {
     if (/^(latest|newest|last)$/i.test(text)) return { value: 'latest' };

@@ -20,6 +20,7 @@ import {
   suggestInEach,
   withoutTwins,
 } from './complete-across.ts';
+import { suggestBackups } from './complete-backups.ts';
 import { PathCompleter, type ReadableContainer } from './complete-paths.ts';
 import type { ChatParts } from './dependencies.ts';
 import type { HandlerContexts } from './handler-contexts.ts';
@@ -223,6 +224,9 @@ const choicesFromCluster: Readonly<
     if (typedGuest === undefined) return [];
     const { all } = await reader.snapshots(await reader.findGuest(typedGuest));
     return all.toReversed().map(({ name, usable }) => ({ label: usable ? name : `${name} (not usable)`, value: name }));
+  },
+  backup({ parts, person, query, reader }) {
+    return suggestBackups(query, reader, parts.planning.scene(person, query.place, reader.name).zone);
   },
   async unit({ parts, query, reader }) {
     const typedGuest = query.options['vmid'];

@@ -159,7 +159,12 @@ export class HandlerContexts {
       bot: botHome(config),
       menu: async () => {
         const meant = clusterNames().filter((name) => clusterName === undefined || name === clusterName);
-        return personalMenu(await this.runnableCommands(person, place, clusterName), meant, this.#parts);
+        return personalMenu(
+          await this.runnableCommands(person, place, clusterName),
+          meant,
+          place.platform,
+          this.#parts,
+        );
       },
       mayRun: (commandName) => {
         const other = registry.commands.get(commandName);

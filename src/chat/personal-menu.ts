@@ -2,6 +2,8 @@ import { menuEntry } from '../commands/registry.ts';
 import type { MenuEntry } from '../core/chat.ts';
 import type { Command } from '../core/command.ts';
 import type { SetupStep } from '../core/init-steps.ts';
+import { PLATFORMS, type Platform } from '../core/platforms.ts';
+import { namesOutsideShortMenu } from '../core/short-menu.ts';
 import type { ChatParts } from './dependencies.ts';
 
 /**
@@ -11,7 +13,8 @@ import type { ChatParts } from './dependencies.ts';
 export async function personalMenu(
   allowed: readonly Command[],
   clusters: readonly string[],
-  { registry, setups }: Pick<ChatParts, 'registry' | 'setups'>,
+  platform: Platform,
+  { config, registry, setups }: Pick<ChatParts, 'config' | 'registry' | 'setups'>,
 ): Promise<readonly MenuEntry[]> {
   const stepsLacking = async (command: Command): Promise<readonly SetupStep[]> => {
     const obstacles = await Promise.all(clusters.map((cluster) => setups.obstacle(cluster, command)));
@@ -28,5 +31,7 @@ export async function personalMenu(
     const best = long.find(({ lacks }) => lacks?.length === 0) ?? long[0];
     return best ? [{ ...menuEntry(shortForm), lacks: best.lacks }] : [];
   });
-  return [...entries, ...shortForms];
+  if (!PLATFORMS[platform].hasShortMenu(config)) return [...entries, ...shortForms];
+  const shortNames = namesOutsideShortMenu(registry.menu);
+  return [...entries.map((entry) => ({ ...entry, typedAs: shortNames.get(entry.name) })), ...shortForms];
 }

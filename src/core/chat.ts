@@ -77,8 +77,6 @@ export const GROUP_MEMORY_MS = toMs(WEEK);
 /** A chat platform. Slack, Discord and the demo's web page all have this shape. */
 export interface Chat {
   readonly platform: Platform;
-  /** People can type only the commands of the short menu there, so cards must name no others. */
-  readonly hasShortMenu?: boolean;
   start(receiver: ChatListener): Promise<void>;
   /** Gives the platform the list of commands, where it keeps one. It throws Failed, and works without `start`. */
   registerMenu?(menu: readonly MenuEntry[], signal: AbortSignal): Promise<void>;
@@ -146,6 +144,8 @@ export interface MenuEntry {
   readonly otherName?: string;
   /** A short form such as `start` stands for one of these commands. Its first bare word is the option `vmid`. */
   readonly shortFor?: readonly string[];
+  /** The chat has this command only as that short form. Only the menu of one person says so. */
+  readonly typedAs?: string;
   /** The steps of `init` that must still be taken before it works. Only the menu of one person says so. */
   readonly lacks?: readonly SetupStep[];
   readonly summary: string;

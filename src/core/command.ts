@@ -38,6 +38,8 @@ export type CompletionSource =
   | 'replication'
   /** The snapshots of the guest in the option `vmid`. */
   | 'snapshot'
+  /** The times of the backups of the guest in the option `vmid`. */
+  | 'backup'
   | 'request'
   /** Only open incidents are suggested. */
   | 'incident'

@@ -13,6 +13,8 @@ interface PlatformTraits {
   readonly name: string;
   /** What people type before a command. */
   commandPrefix(config: { readonly slack?: { readonly command: string } }): string;
+  /** Whether people can type only the commands of the short menu, so that cards must name no others. */
+  hasShortMenu(config: { readonly discord?: { readonly shortMenu: boolean } }): boolean;
   /** Matches the id of an account within a text. */
   readonly accountId: RegExp;
   /** Matches each of its ids that the config may list to be mentioned. */
@@ -42,6 +44,7 @@ const SERVICES = {
   slack: {
     name: 'Slack',
     commandPrefix: slashCommand,
+    hasShortMenu: () => false,
     accountId: /[UW][A-Z0-9]+/,
     mentionId: SLACK_MENTION,
     isDirectChannel: (channel) => /^[DUW]/.test(channel),
@@ -55,6 +58,7 @@ const SERVICES = {
   discord: {
     name: 'Discord',
     commandPrefix: () => '/',
+    hasShortMenu: ({ discord }) => discord?.shortMenu === true,
     accountId: /\d+/,
     mentionId: /^(role:)?\d{17,20}$/,
     // The commands are registered on a server, so they come from its channels alone.
@@ -79,6 +83,7 @@ export const PLATFORMS: Readonly<
   web: {
     name: 'Web',
     commandPrefix: slashCommand,
+    hasShortMenu: () => false,
     accountId: /[A-Za-z0-9_-]+(?:\.[A-Za-z0-9_-]+)*/,
     mentionId: SLACK_MENTION,
     isDirectChannel: () => false,

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { addPastBackups } from '../../adapters/simulator/fleet/past.ts';
 import { registered } from '../contract/discord-server-with-bot.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import { atDiscord, type OnDiscord } from '../support/fakes/discord-people.ts';
@@ -137,6 +138,10 @@ test('cards name the commands of the short menu on Discord, and those of always 
   expect(await world.alice.reads('shut it down first')).toContain('/pve ct shutdown 120');
   alice.uses('help', { command: 'ct resize' });
   expect(await alice.reads('/resize', 'cores')).not.toContain('/ct resize');
+  alice.uses('help', { command: 'all' });
+  expect(await alice.reads('Commands for alice')).toMatch(/^ct: create, list$/m);
+  alice.uses('help', { command: 'vm' });
+  expect(await alice.reads('/vm …', 'vm create:')).toMatch(/^start: /m);
 });
 
 test('a number field reaches the plan, and the thread is named after the request', async () => {
@@ -160,4 +165,16 @@ test('a client that still shows the commands of 0.3.0, all names with texts only
   await expect.poll(async () => (await world.request()).options).toMatchObject({ cores: '7' });
   alice.uses('snapshot keep', { vmid: 'nobody', keep: 'monthly' });
   await alice.reads('The config has no rules for snapshots');
+});
+
+test('the backups of a guest are suggested, and the one that is picked is planned', async () => {
+  addPastBackups(world.simulator.world, 2, 0);
+  const suggest = async (options: Record<string, string>) =>
+    (await discord.user('alice').types('restore', options)).map(({ value }) => String(value));
+  const [latest, newest = '', older = ''] = await suggest({ vmid: '103', from: '' });
+  expect([latest, older < newest]).toEqual(['latest', true]);
+  expect(await suggest({ vmid: '999', from: 'yesterday' })).toEqual(['yesterday']);
+  alice.uses('restore', { vmid: '103', from: older });
+  await alice.reads('restore a copy of CT 103', 'nutrition-backup-12jan');
+  expect((await world.request()).options).toMatchObject({ from: older });
 });

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { News } from '../../src/core/news.ts';
 import { OPS } from '../support/fakes/bot-world.ts';
 import {
@@ -337,4 +337,15 @@ describe('acknowledge, snooze, silence', () => {
       { storage: 'backups', reason: 'only on at night' },
     ]);
   });
+});
+
+test('every line of a thread bears the name of what began the alert', async () => {
+  await open();
+  await take(lost());
+  const queued = vi.spyOn(world.store, 'queueMessage');
+  await take(back());
+  const replies = queued.mock.calls.flatMap(([{ place, card }]) => (place.thread ? [card] : []));
+  expect(replies).toMatchObject([
+    { title: expect.stringContaining('ovh2 is back'), threadName: 'Node UNREACHABLE: ovh2' },
+  ]);
 });

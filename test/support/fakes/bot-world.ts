@@ -219,7 +219,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
       ...options.others,
     },
     people: onDiscord(github ? linked(PEOPLE_CONFIG) : PEOPLE_CONFIG, options.discord),
-    ...(options.discord ? bothPlatforms(slack, options.discord) : {}),
+    ...(options.discord ? bothPlatforms(slack, options.discord, options.shortMenu) : {}),
     // Without a GitHub of its own a world asks its simulator, never the real one.
     github: github ? { apiUrl: github.apiUrl, webUrl: github.webUrl } : { apiUrl: `${simulator.urls[0]}/api/v3` },
     store: options.store ?? { file: join(folder, 'bascule.sqlite') },
@@ -336,9 +336,9 @@ function onDiscord<T extends object>(people: Readonly<Record<string, T>>, discor
   );
 }
 
-const bothPlatforms = (slack: FakeSlack, discord: FakeDiscord) => ({
+const bothPlatforms = (slack: FakeSlack, discord: FakeDiscord, shortMenu = false) => ({
   slack: { botToken: slack.botToken, appToken: slack.appToken, apiUrl: slack.apiUrl },
-  discord: { botToken: discord.token, guild: discord.guildId, apiUrl: discord.apiUrl },
+  discord: { botToken: discord.token, guild: discord.guildId, apiUrl: discord.apiUrl, shortMenu },
 });
 
 /** Alice and Oscar by the config; everybody else can be linked by `person add`. */

@@ -1,0 +1,41 @@
+import { guestTypeOfBackup, isOwnBackup } from '../core/backup-owner.ts';
+import type { CompletionChoice, CompletionQuery } from '../core/chat.ts';
+import type { VisibleCluster } from '../core/cluster.ts';
+import { Failed } from '../core/failure.ts';
+import { formatIsoDateTime } from '../core/text/format.ts';
+import { toMs } from '../core/time-units.ts';
+
+/**
+ * Suggests the times of a guest's backups, the newest first. What was typed comes last, since a form on Slack takes only
+ * what is suggested, and `yesterday` or a volume id name a backup too.
+ */
+export async function suggestBackups(
+  { options, typed }: CompletionQuery,
+  reader: VisibleCluster,
+  zone: string,
+): Promise<readonly CompletionChoice[]> {
+  const times = (await backupTimes(options['vmid'], reader)).map((at) =>
+    formatIsoDateTime(toMs(at), zone).slice(0, 16),
+  );
+  const values = new Set(['latest', ...times, typed.trim()]);
+  values.delete('');
+  return [...values].map((value) => ({ label: value, value }));
+}
+
+/** A guest that was destroyed, or whose node is down, can still be restored. The plan then says which backups there are. */
+async function backupTimes(typedGuest: string | undefined, reader: VisibleCluster): Promise<readonly number[]> {
+  if (typedGuest === undefined) return [];
+  try {
+    const guest = await reader.findGuest(typedGuest);
+    const usable = (await reader.backups(guest)).filter(
+      (backup) => isOwnBackup(backup) && backup.verified !== 'failed' && guestTypeOfBackup(backup.volid) === guest.type,
+    );
+    return usable
+      .map(({ at }) => at)
+      .filter((at) => at > 0)
+      .sort((a, b) => b - a);
+  } catch (error) {
+    if (error instanceof Failed) return [];
+    throw error;
+  }
+}
