@@ -62,6 +62,14 @@ describe('the short menu', () => {
     expect(missing).toEqual([]);
   });
 
+  test('has the commands of the guides as they are printed', () => {
+    const cwd = resolve(import.meta.dirname, '../..');
+    const pages = globSync(['README.md', 'docs/*.md'], { cwd }).map((file) => readFileSync(resolve(cwd, file), 'utf8'));
+    const printed = [...pages.join().matchAll(/\/pve ([\w-]+ [\w-]+)/g)].map(([, words]) => `/${words}`);
+    expect(printed).toContain('/ct create');
+    expect(printed.filter((command) => spell(command) !== command)).toEqual([]);
+  });
+
   test.each([
     ['Next: /ct unlock 103, then /vm destroy vmid:200.', 'Next: /unlock 103, then /destroy vmid:200.'],
     ['(/ssh adopt) or /node reboot ovh1', '(/ssh import) or /node reboot ovh1'],
