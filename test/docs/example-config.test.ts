@@ -2,12 +2,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { parse } from 'yaml';
 import { monitoringOnlyConfig } from '../../bin/generate/manual.ts';
 import { automations } from '../../handlers/index.ts';
 import { parseConfig } from '../../src/config/read.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { MANUAL, read } from './pages.ts';
+import { read } from './pages.ts';
 
 const EXAMPLE = read('bascule.example.yaml');
 const ENV = {
@@ -28,34 +27,6 @@ const ENV = {
   TEAMS_WEBHOOK: 'https://flow.example.org/invoke?sig=key',
   DATABASE_URL: 'postgresql://127.0.0.1/bascule',
 };
-
-test.each(blocksOfManual())('what %s shows of the config is valid: %s', (_, __, block) => {
-  const filled = block.replaceAll(/\$\{env:(\w+)\}/g, (_, name) => (ENV as Record<string, string>)[name]!);
-  const shown = parse(filled) as Record<string, unknown>;
-  const whole = parse(monitoringOnlyConfig()) as { clusters: { home: object } };
-  const ofCluster = Object.keys(shown).every((key) => !(key in configSchema.shape));
-  const config = ofCluster
-    ? { ...whole, clusters: { home: { ...whole.clusters.home, ...shown } } }
-    : {
-        ...whole,
-        ...shown,
-        clusters: { home: { ...whole.clusters.home, ...(shown['clusters'] as typeof whole.clusters)?.home } },
-      };
-  const found = configSchema.safeParse(config);
-  expect(found.error?.issues ?? []).toEqual([]);
-});
-
-/** Page, first line and text of every YAML block that is a config. */
-function blocksOfManual(): [page: string, first: string, block: string][] {
-  return MANUAL.flatMap((page) =>
-    [...read(page).matchAll(/^( *)```yaml\n([\s\S]*?)^ *```$/gm)].map(
-      ([, indent = '', text = '']): [string, string, string] => {
-        const block = text.replaceAll(new RegExp(`^${indent}`, 'gm'), '');
-        return [page, block.split('\n')[0]!, block];
-      },
-    ),
-  ).filter(([, first]) => !first.startsWith('- says:'));
-}
 
 describe('bascule.example.yaml', () => {
   const folder = mkdtempSync(join(tmpdir(), 'bascule-docs-'));

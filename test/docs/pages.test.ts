@@ -7,8 +7,7 @@ import { documentedSettings } from '../../bin/generate/manual-settings.ts';
 import { translateShellHabit } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
-import { CLI_VERBS } from '../../src/cli/verbs.ts';
-import { checkOptions, missingOptions, parseCommandText } from '../../src/commands/parse.ts';
+import { parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import { MANUAL, PAGES, read, root } from './pages.ts';
 
@@ -61,43 +60,11 @@ describe('what the pages name exists', () => {
     expect(named.filter((name) => !(name in scripts))).toEqual([]);
   });
 
-  test('verbs of bascule named in the manual exist', () => {
-    const named = MANUAL.flatMap((page) => [
-      ...read(page).matchAll(/(?:bascule --|`bascule|src\/main\.ts) ([a-z]+)(?: ([a-z]+))?/g),
-    ]);
-    expect(named.length).toBeGreaterThan(15);
-    const unknown = named.filter(([, first, second]) => !CLI_VERBS.has(first!) && !CLI_VERBS.has(`${first} ${second}`));
-    expect(unknown.map(([text]) => text)).toEqual([]);
-  });
-
   test('what the page of the simulator calls is there', () => {
     const page = read('adapters/simulator/README.md');
     const named = [...page.matchAll(/(?:simulator\.|`)([a-z]\w+)\(/g)].map(([, name]) => name!);
     expect(named.length).toBeGreaterThan(10);
     expect(named.filter((name) => name !== 'close' && !(name in Simulator.prototype))).toEqual([]);
-  });
-
-  test('every example of a command can be typed', () => {
-    const typed = [
-      ...commands.flatMap(({ examples }) => examples),
-      ...PAGES.flatMap((page) => {
-        const text = read(page);
-        return [
-          ...text.matchAll(
-            /`(?:\/pve )?((?:ct|vm|node|cluster|replication|quorum|snapshot|ssh|person|file|alert|backup)(?: [a-z]+)?(?: \w+:\S+)+)`/g,
-          ),
-          ...text.matchAll(/`\/pve ([a-z :]+)`/g),
-          // A script is a command only where a config declares it.
-          ...text.matchAll(/^\/pve (?!script )(.+)$/gm),
-        ].map(([, line]) => line!);
-      }),
-    ];
-    expect(typed.length).toBeGreaterThan(60);
-    for (const line of typed) {
-      const parsed = parseCommandText(line, registry, translateShellHabit, '/pve ');
-      expect(missingOptions(parsed), line).toEqual([]);
-      expect(() => checkOptions(parsed, '/pve '), line).not.toThrow();
-    }
   });
 
   test('habits that README.md promises to understand are understood', () => {

@@ -79,8 +79,8 @@ export interface PolicyTestContext {
   readonly commands: readonly Pick<Command, 'name' | 'action' | 'risk'>[];
 }
 
-/** Runs the cases of one YAML file. Throws Failed when it is not one, or names what is not there. */
-export function testPolicies(text: string, file: string, parts: PolicyTestContext): readonly PolicyTestResult[] {
+/** Reads the cases of one YAML file. Throws Failed when it is not one. */
+export function readPolicyCases(text: string, file: string): readonly Case[] {
   const document = parseDocument(text, { logLevel: 'error' });
   const syntaxError = document.errors[0];
   if (syntaxError) return refuse(file, syntaxError.message.split('\n')[0] ?? 'this is not YAML');
@@ -92,7 +92,12 @@ export function testPolicies(text: string, file: string, parts: PolicyTestContex
     if (place) return refuse(file, `${place}: ${message}`);
     return refuse(file, message);
   }
-  return read.data.map((testCase) => {
+  return read.data;
+}
+
+/** Runs the cases of one YAML file. Throws Failed when it is not one, or names what is not there. */
+export function testPolicies(text: string, file: string, parts: PolicyTestContext): readonly PolicyTestResult[] {
+  return readPolicyCases(text, file).map((testCase) => {
     const wrong = describeMismatch(testCase, judgeCase(testCase, file, parts));
     return { says: testCase.says, wrong };
   });
