@@ -1,5 +1,5 @@
 import { existsSync, realpathSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { findProgram } from './find-program.ts';
 import { isInside, isSystemdRunning, servicePlaces } from './systemd/places.ts';
 import { findProgramFiles } from './systemd/program.ts';
@@ -54,10 +54,10 @@ export const howToStart = (env: NodeJS.ProcessEnv = process.env): string =>
 
 /**
  * Feeds one of the bot's files to a command in the shell where people type `bascule`. In the image, the file is in the
- * volume.
+ * volume, and under Compose in the folder `data` of the clone.
  */
 export function commandReadingBotFile(path: string, command: string, env: NodeJS.ProcessEnv = process.env): string {
-  if (isUnderCompose(env)) return `docker compose run --rm -T --entrypoint cat bascule ${path} </dev/null | ${command}`;
+  if (isUnderCompose(env)) return `${command} < ${relative('/', path)}`;
   if (isInImage(env)) return `docker run --rm -v bascule:/data --entrypoint cat bascule ${path} | ${command}`;
   // The shell that typed sudo may not open the service's folder.
   if (env['SUDO_USER'] !== undefined && isInside(path, servicePlaces().configFolder))

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { howToCall, howToPrintScript, howToStart } from '../../src/cli/how-to-call.ts';
+import { commandReadingBotFile, howToCall, howToPrintScript, howToStart } from '../../src/cli/how-to-call.ts';
 import { read, root } from '../docs/pages.ts';
 
 /** The two scripts that are `bascule` with Docker run in a copy of their places, with stand-ins for what they call. */
@@ -54,6 +54,7 @@ test('under compose.yaml the bot prints the commands of the Docker page', () => 
   const env = { container: 'docker', ...parse(read('compose.yaml')).services.bascule.environment };
   expect(howToCall('doctor', env)).toBe('bascule doctor');
   expect(howToPrintScript('node update --script', env)).toBe('bascule node update --script');
+  expect(commandReadingBotFile('/data/bascule-node.sh', 'ssh pve1 sh', env)).toBe('ssh pve1 sh < data/bascule-node.sh');
   expect(read('docs/docker.md')).toContain(`\n${howToStart(env)}\n`);
 });
 
