@@ -126,7 +126,8 @@ const firstWords = new Set(
 function isChatLine(line: string): boolean {
   if (line.startsWith('/pve ')) return true;
   const [first = '', second = ''] = line.split(' ');
-  if (first.startsWith('/')) return firstWords.has(first.slice(1));
+  // By itself, `/storage` is a path in Proxmox.
+  if (first.startsWith('/')) return second !== '' && firstWords.has(first.slice(1));
   if (!firstWords.has(first) || CLI_VERBS.has(`${first} ${second}`)) return false;
   // Ceph's own tool has the name of our noun.
   if (first === 'ceph') return registry.commands.has(`ceph ${second}`);
@@ -134,13 +135,13 @@ function isChatLine(line: string): boolean {
   return /^\w[\w:-]*$/.test(second);
 }
 
-/** A name alone only mentions its command. A line with values must be complete, unless `…` stands for the rest. */
+/** Prose may name a command with some of its options. A line to type is complete, unless `…` stands for the rest. */
 function readChatLine(line: string): void {
   const text = line.replace(/^\/(pve )?/, '').replace(/ +…$/, '');
   if (text.split(' ', 2).some((word, at) => isPlaceholder(word) && (at === 0 || text.startsWith('script ')))) return;
   const parsed = parseCommandText(text, registry, translateShellHabit, '/pve ');
-  const given = Object.entries(parsed.options);
-  const isWhole = given.length > 0 && !line.endsWith('…') && line.startsWith('/');
+  const isDiscordLine = line.startsWith('/') && Object.keys(parsed.options).length > 0;
+  const isWhole = (line.startsWith('/pve ') || isDiscordLine) && !line.endsWith('…');
   const isChecked = (name: string) => {
     const value = parsed.options[name];
     return value === undefined ? isWhole : value !== '' && !isPlaceholder(value);
@@ -173,7 +174,7 @@ describe('chat commands', () => {
     ['/pve ct craete wiki', 'There is no command'],
     ['/ct create wiki colour:red', 'colour'],
     ['ct create wiki cores:many', 'cores'],
-    ['/pve file restore 103', 'path: is missing'],
+    ['/pve ssh who', 'vmid is missing'],
   ])('%s fails', (line, why) => {
     expect(refused(codeLines(`Type \`${line}\`.`).filter(isChatLine), readChatLine)).toEqual([
       expect.stringMatching(`→.*${why}`),
