@@ -35,6 +35,20 @@ describe('README.md', () => {
   });
 });
 
+describe('the guides are short enough to be read to their end', () => {
+  const guides = MANUAL.filter((page) => dirname(page) === 'docs');
+  const countWords = (text: string): number => text.split(/\s+/).filter((word) => word !== '').length;
+
+  test('together they have at most 18,000 words', () => {
+    expect(guides).toContain('docs/five-jobs.md');
+    expect(countWords(guides.map(read).join('\n'))).toBeLessThanOrEqual(18_000);
+  });
+
+  test('getting started has at most 600 words', () => {
+    expect(countWords(read('docs/getting-started.md'))).toBeLessThanOrEqual(600);
+  });
+});
+
 describe('what the pages name exists', () => {
   test.each(PAGES)('links of %s lead somewhere', (page) => {
     const dead = [...read(page).matchAll(/\]\(([^)\s]+)\)/g)]
