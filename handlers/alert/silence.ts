@@ -175,14 +175,18 @@ async function coverAllClusters(wanted: SilenceOptions, context: PlanContext): P
           .map((storage) => ({ key: `${id}/${cluster}/${storage}`, cluster, scope: { storage, ...kind } }))
       : [{ key: `${id}/${cluster}`, cluster, scope }],
   );
-  const facts: Fact[] = [{ label: 'Clusters', value: names.join(', ') }];
+  const facts: Fact[] = [{ label: 'Clusters', value: names.join(', '), stands: 'in-summary' }];
   if (found?.server) {
     const hidesBackups = wanted.for !== undefined && wanted.kind === undefined;
     const value = hidesBackups ? 'its storages, and backups that fail because of it' : 'its storages';
-    facts.push({ label: 'Also silenced', value });
+    facts.push({ label: 'Also silenced', value, stands: 'among-dangers' });
   }
   if (denied.length > 0)
-    facts.push({ label: 'NOT silenced', value: `${denied.join(', ')}, where you may not do so now` });
+    facts.push({
+      label: 'NOT silenced',
+      value: `${denied.join(', ')}, where you may not do so now`,
+      stands: 'in-summary',
+    });
   const where = names.length === 1 ? `cluster ${names.join()}` : countOf(names.length, 'cluster');
   return { id, what: describeScope(scope), where, records, facts };
 }

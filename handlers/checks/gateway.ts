@@ -133,5 +133,11 @@ async function notCheckedFacts(
   if (skipped > 0) unknown.push(`${countOf(skipped, 'guest')} beyond those that were read`);
   for (const node of nodes) unknown.push(`others, since the addresses of ${node} cannot be read`);
   if (unknown.length === 0) return [];
-  return [{ label: 'Not checked', value: `whether it is the gateway of ${unknown.join(', or of ')}` }];
+  return [
+    {
+      label: 'Not checked',
+      value: `whether it is the gateway of ${unknown.join(', or of ')}`,
+      stands: 'among-dangers',
+    },
+  ];
 }

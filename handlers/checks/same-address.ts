@@ -171,5 +171,11 @@ function rebootLines({ guest }: StartingGuest, { changes, label }: CheckContext)
 
 function notComparedFacts(guests: number): readonly Fact[] {
   if (guests === 0) return [];
-  return [{ label: 'Addresses not compared', value: `${countOf(guests, 'guest')}, whose settings were not read` }];
+  return [
+    {
+      label: 'Addresses not compared',
+      value: `${countOf(guests, 'guest')}, whose settings were not read`,
+      stands: 'among-dangers',
+    },
+  ];
 }

@@ -30,7 +30,7 @@ async function risksOfNode(node: string, context: CheckContext): Promise<readonl
   const isJumpHost = defaults.ssh.jump?.node.toLowerCase() === node.toLowerCase();
   const risks: PlanRisk[] = [];
   if (isJumpHost) {
-    const says = `${node} is the JUMP HOST. Without it nobody with SSH access from outside reaches a container.`;
+    const says = `${node} is the JUMP HOST: without it, no SSH access from outside.`;
     risks.push({ code: 'jump-host', says });
   }
   return [...risks, ...risksForBot({ label: node, name: node, addresses, runsBot: hostsBot(bot, node) }, context)];
@@ -48,8 +48,8 @@ function risksOfInterruptedGuest(guest: Guest, moves: boolean, context: CheckCon
   };
   const risks: PlanRisk[] = [];
   if (context.defaults.proxy?.vmid === vmid) {
-    const when = moves ? 'While it moves,' : 'Without it';
-    const says = `${label} is the REVERSE PROXY. ${when} all web sites that it serves are down.`;
+    const when = moves ? 'while it moves' : 'without it';
+    const says = `${label} is the REVERSE PROXY: ${when}, its sites are down.`;
     risks.push({ code: 'reverse-proxy', says });
   }
   risks.push(...risksForBot(machine, context));

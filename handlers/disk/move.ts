@@ -88,7 +88,13 @@ async function plan(
     ...planBasics,
     title: `Move ${disk.key} of ${guestLabel(guest)} to ${storage}`,
     intent: { type: guest.type, key: disk.key, from: disk.volid, storage, running },
-    observations: [{ label: goesDown ? 'Down for' : 'Takes', value: describeCopyTime(bytesToCopy(guest, disk)) }],
+    observations: [
+      {
+        label: goesDown ? 'Down for' : 'Takes',
+        value: describeCopyTime(bytesToCopy(guest, disk)),
+        stands: 'in-summary',
+      },
+    ],
     risks,
     steps,
   };

@@ -83,7 +83,7 @@ export async function planRecovery(
     intent: { from, to, ...proven, copy: copy.taken ?? null, replication: jobs.map(({ id }) => id).sort(), lock },
     guards: [...guards, { code: `copy:${to}`, says: `${to} has all its disks` }],
     observations: [
-      { label: `Why ${from} is off`, value: proven.proof },
+      { label: `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
       { label: `Disks on ${to}`, value: describeCopyAge(copy, context) },
     ],
     risks: [...lostChangesRisks(copy, from, zone), ...newer],

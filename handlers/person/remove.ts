@@ -156,9 +156,10 @@ function uncheckedFacts(containers: readonly string[], sources: readonly RoleSou
   if (containers.length > 0) {
     const shown = containers.slice(0, MAX_CONTAINERS_SHOWN);
     if (containers.length > MAX_CONTAINERS_SHOWN) shown.push(`${containers.length - MAX_CONTAINERS_SHOWN} more`);
-    facts.push({ label: 'Not checked for keys added by hand', value: shown.join(', ') });
+    facts.push({ label: 'Not checked for keys added by hand', value: shown.join(', '), stands: 'among-dangers' });
   }
-  for (const { doubt } of sources) if (doubt !== undefined) facts.push({ label: 'Unknown', value: doubt });
+  for (const { doubt } of sources)
+    if (doubt !== undefined) facts.push({ label: 'Unknown', value: doubt, stands: 'among-dangers' });
   return facts;
 }
 

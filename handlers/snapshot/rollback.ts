@@ -114,7 +114,11 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Roll
     { label: 'Snapshot', value: describeSnapshotAge(chosen.snapshot, context) },
     { label: 'It has', value: summarizeSnapshots(list, context) },
     { label: 'State', value: state },
-    { label: 'Last successful backup', value: describeAttempt(backups, (all) => describeLastBackup(all, now)) },
+    {
+      label: 'Last successful backup',
+      value: describeAttempt(backups, (all) => describeLastBackup(all, now)),
+      stands: 'in-summary',
+    },
   ];
   if (busy) observations.push({ label: 'Replication', value: busy });
   if (ground.zfs !== false) observations.push(...hiddenNewerFacts(node, chosen.snapshot, found, newer));

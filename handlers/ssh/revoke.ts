@@ -137,7 +137,9 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
     },
     guards: [],
     observations: [
-      ...(unseen.length > 0 ? [{ label: 'Not checked for old keys', value: unseen.join(', ') }] : []),
+      ...(unseen.length > 0
+        ? [{ label: 'Not checked for old keys', value: unseen.join(', '), stands: 'among-dangers' as const }]
+        : []),
       ...unreadKeyFacts(unmanaged.unread),
     ],
     risks,

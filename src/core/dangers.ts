@@ -29,7 +29,7 @@ const CODES: Readonly<Record<Exclude<DangerRank, 'serious'>, readonly string[]>>
     'kept-off', 'quorum', 'ceph-error',
   ],
   caution: [
-    'caution', 'may-force-off', 'no-undo', 'prod-tag', 'protected', 'protection-no-help', 'starts-at-boot',
+    'caution', 'may-force-off', 'no-undo', 'prod-tag', 'protected', 'protection-no-help', 'starts-at-boot', 'jump-host',
     'ha-managed', 'ha-together', 'ha-failback', 'ha-starts', 'ha-shutdown-late', 'ha-node-size-unknown',
     'replicated', 'replica-stays', 'replication-restarts', 'replication-may-need-it', 'configuration-back',
     'not-made-here', 'snapshots-stay', 'little-room', 'room-unknown', 'size-unknown', 'memory-tight', 'caps-disk',

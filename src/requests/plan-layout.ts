@@ -64,10 +64,11 @@ function dangerLines({ says }: Danger): readonly CardText[] {
   return pieces.map((piece, index) => `${DANGER_MARK}${index > 0 ? '… ' : ''}${piece}`);
 }
 
-/** A routine command can take other actions with it, such as a `ct create` that also gives access. */
+/** A routine command can take riskier actions with it. A new guest counts as disruptive to policies, but disrupts nothing. */
 function toneOf({ plan, risk }: RequestRecord, dangers: readonly Danger[]): Tone {
   const actions = [...(plan.also ?? []), ...(plan.guests ?? []).flatMap((guest) => guest.actions)];
   const risks = [risk, ...actions.map((action) => action.risk)];
   if (risks.includes('destructive') || dangers.some((danger) => rankOf(danger) === 'grave')) return 'bad';
-  return risks.includes('disruptive') || dangers.length > 0 ? 'warning' : 'plain';
+  const isOnlyNew = plan.guests !== undefined && plan.guests.length > 0 && plan.guests.every(({ isNew }) => isNew);
+  return (risks.includes('disruptive') && !isOnlyNew) || dangers.length > 0 ? 'warning' : 'plain';
 }

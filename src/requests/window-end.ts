@@ -33,7 +33,7 @@ export function windowEndFacts(
   const stops = plan.target.vmid === undefined && isJudgedAgain(plan);
   const outcome = stops ? 'and would STOP then, partly done' : 'and is not stopped once it has begun';
   const value = `${rule}. It is likely to last longer, ${outcome}`;
-  return [{ label: 'Maintenance window ENDS', value, stands: 'in-summary' }];
+  return [{ label: 'Maintenance window ENDS', value, stands: 'among-dangers' }];
 }
 
 /** Guests that went down with their node are started again at any hour. */

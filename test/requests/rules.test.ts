@@ -164,7 +164,7 @@ describe('a run of 40 minutes', () => {
   ])('%s', (_, minutes, later, plan, value) => {
     const judgeAt = (time: number) => (time < minutes * 60_000 ? one : later);
     const facts = windowEndFacts({ ...PLAN, ...plan, expectedSeconds: plan.expectedSeconds === 29 ? 29 : 2400 }, { now: 0, zone: 'UTC' }, judgeAt);
-    expect(facts).toMatchObject(value ? [{ value: expect.stringMatching(value), stands: 'in-summary' }] : []);
+    expect(facts).toMatchObject(value ? [{ value: expect.stringMatching(value), stands: 'among-dangers' }] : []);
   });
 });
 

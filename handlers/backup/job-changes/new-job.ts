@@ -62,7 +62,7 @@ export async function planNewBackupJob(
       through: isNodeCall(step.call) ? step.call.node : null,
     },
     guards: [{ code: `no-backup-job:${job}`, says: `there is no backup job ${job}` }],
-    observations: [{ label: 'Guests', value: names.join(', ') }, runs.fact, ...facts],
+    observations: [{ label: 'Guests', value: names.join(', '), stands: 'in-summary' }, runs.fact, ...facts],
     risks: [...runs.risks, ...risks],
     steps: [step],
     reserves: [],

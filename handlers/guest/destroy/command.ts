@@ -231,7 +231,13 @@ const hasNone = ({ backups, unread }: GuestBackups): boolean =>
 function backupFacts(backups: Attempt<GuestBackups>, now: number): readonly Fact[] {
   // Where there is no backup, a risk says so already.
   if ('value' in backups && hasNone(backups.value)) return [];
-  return [{ label: 'Last successful backup', value: describeAttempt(backups, (all) => describeLastBackup(all, now)) }];
+  return [
+    {
+      label: 'Last successful backup',
+      value: describeAttempt(backups, (all) => describeLastBackup(all, now)),
+      stands: 'in-summary',
+    },
+  ];
 }
 
 /** Disks that have the guest's vmid in their name, but that its configuration does not name. */

@@ -52,7 +52,7 @@ export function resizeFacts(
     let value = `${old} → ${formatSize(key, sizes[key])}`;
     if (key === 'memory' && guest.status !== 'stopped' && guest.memoryUsed)
       value += `, ${formatBytes(guest.memoryUsed)} in use`;
-    rows.push({ label: capitalize(key), value });
+    rows.push({ label: capitalize(key), value, stands: 'in-summary' });
   }
   if (disk) rows.push(diskFact(disk));
   return rows;
@@ -61,7 +61,7 @@ export function resizeFacts(
 function diskFact({ disk, from, storage, to }: DiskResize): Fact {
   let label = `Disk ${disk.key}`;
   if (disk.mountpoint) label += ` (${disk.mountpoint})`;
-  return { label, value: `${sizeBefore(from)} → ${formatBytes(to)} on ${storage.id}` };
+  return { label, value: `${sizeBefore(from)} → ${formatBytes(to)} on ${storage.id}`, stands: 'in-summary' };
 }
 
 function sizeBefore(from: CurrentDiskSize): string {

@@ -129,7 +129,13 @@ export async function unreadBackupFacts(
   if (wanted?.includes(':backup/')) return [];
   const { unread } = await readGuestBackups(reader, guest);
   if (unread.length === 0) return [];
-  return [{ label: 'A NEWER backup may be on', value: `${nameStorages(unread)}, which could not be read` }];
+  return [
+    {
+      label: 'A NEWER backup may be on',
+      value: `${nameStorages(unread)}, which could not be read`,
+      stands: 'among-dangers',
+    },
+  ];
 }
 
 /** A day means its last backup; a time means the guest as it was then, so the last backup begun by that minute. */

@@ -110,7 +110,10 @@ async function planOverGuest(
     title: `Replace ${guestLabel(guest)} on ${guest.node} with its backup of ${backupTime}`,
     intent: { ...intent, ...oldCopiesIntent(copies) },
     guards: [...source.guards, ...guards, ...safety.guards],
-    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }, ...source.unread],
+    observations: [
+      { label: 'Backup', value: `${backupTime}, on ${backup.storage}`, stands: 'in-summary' },
+      ...source.unread,
+    ],
     risks: [...losses, ...source.risks],
     steps,
     reserves: [],
@@ -153,7 +156,10 @@ async function planForDestroyedGuest(
     title: `Restore ${guestLabel(guest)} on ${copy.node}, with its old number`,
     intent: { ...intentOf({ ...guest, node: copy.node }, source, wanted), back: true, ...oldCopiesIntent(copies) },
     guards: [...source.guards, { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` }],
-    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }, ...source.unread],
+    observations: [
+      { label: 'Backup', value: `${backupTime}, on ${backup.storage}`, stands: 'in-summary' },
+      ...source.unread,
+    ],
     risks,
     steps,
     reserves: [`vmid/${reader.name}/${vmid}`, `hostname/${reader.name}/${name.toLowerCase()}`],

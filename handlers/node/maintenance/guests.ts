@@ -84,7 +84,7 @@ export function factPerGuest<T extends { readonly guest: Guest }>(
 /** The replicas on a node grow old while it is away. */
 export function pausedReplicationFacts({ replicatedHere, named }: NodeGuests): readonly Fact[] {
   if (replicatedHere.length === 0) return [];
-  return [{ label: 'Not replicated meanwhile', value: named(replicatedHere) }];
+  return [{ label: 'Not replicated meanwhile', value: named(replicatedHere), stands: 'among-dangers' }];
 }
 
 /** Returns the guests that the node starts when it boots, also if they are off now. It leaves HA's guests to HA. */

@@ -55,11 +55,13 @@ export function rebootNooutFacts(
   if (!ceph || !nodes.some((node) => ceph.disksOn.includes(node))) return [];
   let value = 'noout is set for each reboot, and unset afterwards';
   if (ceph.noout) value = 'noout is set already, and is left so';
-  else if (!steps.some(({ shared }) => shared))
+  else if (!steps.some(({ shared }) => shared)) {
     value =
       `noout is NOT set by this run, since no node lets Bascule use ceph.noout. So ${DATA_IS_COPIED}. ` +
       `To prevent that, as root: ${nooutCommand(true)}`;
-  return [{ label: 'Ceph', value, stands: 'in-summary' }];
+    return [{ label: 'Ceph', value, stands: 'among-dangers' }];
+  }
+  return [{ label: 'Ceph', value }];
 }
 
 const DATA_IS_COPIED = 'the data of a node that is off for over 10 min is copied to other disks';
@@ -69,5 +71,5 @@ export function shutdownNooutFacts(ceph: CephSummary | undefined, node: string):
   if (!ceph || ceph.noout || !ceph.disksOn.includes(node)) return [];
   const state = ceph.noout === false ? 'is NOT set' : 'may not be set';
   const value = `noout ${state}, so ${DATA_IS_COPIED}. To prevent that, type {root}ceph noout for:2h first`;
-  return [{ label: 'Ceph', value, stands: 'in-summary' }];
+  return [{ label: 'Ceph', value, stands: 'among-dangers' }];
 }

@@ -69,6 +69,10 @@ export async function withNooutAndBootCheck(
   const facts = rebootNooutFacts(ceph, [node], noout.set);
   if (release) facts.push({ label: 'Boots kernel', value: release });
   if ('failed' in upNow)
-    facts.push({ label: 'NOT checked afterwards', value: `network and storages: ${upNow.failed}` });
+    facts.push({
+      label: 'NOT checked afterwards',
+      value: `network and storages: ${upNow.failed}`,
+      stands: 'among-dangers',
+    });
   return { steps: [...noout.set, ...steps, back, ...noout.unset], facts };
 }

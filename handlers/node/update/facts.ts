@@ -86,7 +86,7 @@ const ROUNDED_TO = 5 * MINUTE;
 function describeDuration(seconds: number, stages: readonly UpdateStage[]): string {
   const rounded = formatDuration(Math.ceil(seconds / ROUNDED_TO) * ROUNDED_TO);
   const isOpenEnded = stages.some(({ cycle }) => cycle?.moves.some(({ place }) => place.unknownSizes.length > 0));
-  return isOpenEnded ? `more than ${rounded}: the size of some disks is unknown` : `about ${rounded}, as a rough guess`;
+  return isOpenEnded ? `more than ${rounded}: the size of some disks is unknown` : `roughly ${rounded}`;
 }
 
 export const estimateUpdateSeconds = (stages: readonly UpdateStage[]): number =>

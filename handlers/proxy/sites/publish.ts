@@ -69,7 +69,7 @@ export async function planPublishing(options: PublishOptions, context: PlanConte
 
   const observations: Fact[] = [];
   const inUnicode = names.map((name) => domainToUnicode(name)).join(', ');
-  if (inUnicode !== names.join(', ')) observations.push({ label: 'Domain', value: inUnicode });
+  if (inUnicode !== names.join(', ')) observations.push({ label: 'Domain', value: inUnicode, stands: 'in-summary' });
   observations.push(
     { label: 'DNS', value: dnsNote },
     { label: 'Web site', value: `${address}:${port}` },
@@ -183,7 +183,7 @@ async function checkNodeProgram(
   if (needsNewProgram)
     fail('unavailable', { what, why: `The program on ${node} is too old for several names or a plain address`, next });
   const value = `the program on ${node} is old, so nginx may show this site for names that no site lists. To prevent that, first ${next}`;
-  return [{ label: 'Other names', value }];
+  return [{ label: 'Other names', value, stands: 'among-dangers' }];
 }
 
 function describeCertificate(template: SiteTemplate): string {

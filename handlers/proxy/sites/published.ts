@@ -23,5 +23,11 @@ export async function publishedSitesFacts(
   const sites = proxy.value.nginx.sites.filter(({ guest }) => guest === vmid);
   const [first] = sites;
   if (first === undefined) return [];
-  return [{ label: 'Web sites', value: `${sites.flatMap(allNamesOfSite).join(', ')}: ${FATES[change](first.domain)}` }];
+  return [
+    {
+      label: 'Web sites',
+      value: `${sites.flatMap(allNamesOfSite).join(', ')}: ${FATES[change](first.domain)}`,
+      stands: change === 'rename' ? undefined : 'among-dangers',
+    },
+  ];
 }

@@ -1,3 +1,4 @@
+import type { Fact } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { type Defaults, GUEST_RULES, type GuestRule } from '../../../src/core/defaults.ts';
@@ -70,10 +71,13 @@ export async function planRuleFixes(
     }))
     .filter(({ texts }) => texts.length > 0);
   const left = broken.length - batch.length;
-  const observations = refused.map(({ label, error }) => ({
-    label: `NOT changed: ${label}`,
-    value: error.failure.why,
-  }));
+  const observations = refused.map(
+    ({ label, error }): Fact => ({
+      label: `NOT changed: ${label}`,
+      value: error.failure.why,
+      stands: 'in-summary',
+    }),
+  );
   if (left > 0) observations.push({ label: 'Later', value: `${countOf(left, 'guest')} more: ask again after this` });
   observations.push(...unchosenRulesFacts(context.defaults));
   const [only, ...others] = changes.map(({ guest }) => guest);

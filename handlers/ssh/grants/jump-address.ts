@@ -38,5 +38,5 @@ export async function leftJumpAccessFacts(
   if (!first) return [];
   const people = [...new Set(grants.map(({ person }) => person))].join(', ');
   const value = `${people}: the jump host still leads to its address after that. To remove it: {root}ssh revoke person:${first.person} vmid:${vmid}`;
-  return [{ label: 'SSH access', value }];
+  return [{ label: 'SSH access', value, stands: 'among-dangers' }];
 }

@@ -30,7 +30,7 @@ export function uncheckedFields({
 }
 
 export const unreadKeyFacts = (unread: readonly string[]): readonly Fact[] =>
-  unread.length > 0 ? [{ label: 'Could not be read', value: unread.join(', ') }] : [];
+  unread.length > 0 ? [{ label: 'Could not be read', value: unread.join(', '), stands: 'among-dangers' }] : [];
 
 type Titles = Readonly<Record<'left' | 'unchecked' | 'deferred' | 'whole', string>>;
 

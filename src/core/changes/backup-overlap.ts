@@ -16,8 +16,8 @@ const MARGIN = 15 * MINUTE;
 type Context = Pick<PlanContext, 'everything' | 'clock' | 'zone'>;
 
 /**
- * Says which backup jobs a plan for nodes or for several guests would run into. This is a fact and no danger, since
- * otherwise the mere passing of time would void an approval or stop a run.
+ * Says which backup jobs a plan for nodes or for several guests would run into. This is a fact and no risk,
+ * since otherwise the mere passing of time would void an approval or stop a run.
  */
 export async function backupOverlapFacts(
   plan: Plan,
@@ -36,11 +36,11 @@ export async function backupOverlapFacts(
     return [...runningBackupFacts(guests, concerned), ...dueJobFacts(theirJobs, expectedSecondsOf(plan), context)];
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return [inSummary('Whether it runs into a backup job is unknown', error.failure.why)];
+    return [warning('Whether it runs into a backup job is unknown', error.failure.why)];
   }
 }
 
-const inSummary = (label: string, value: string): Fact => ({ label, value, stands: 'in-summary' });
+const warning = (label: string, value: string): Fact => ({ label, value, stands: 'among-dangers' });
 
 function maintainedNode(change: PlanChange): readonly string[] {
   const isMaintenance =
@@ -66,7 +66,7 @@ function runningBackupFacts(guests: readonly Guest[], concerned: readonly Guest[
   const nodesOf = (some: readonly Guest[]) => new Set(some.map(({ node }) => node));
   const busy = nodesOf(guests.filter(({ lock }) => lock === 'backup')).intersection(nodesOf(concerned));
   if (busy.size === 0) return [];
-  return [inSummary('May run into a BACKUP', `one is under way on ${[...busy].sort().join(', ')}`)];
+  return [warning('May run into a BACKUP', `one is under way on ${[...busy].sort().join(', ')}`)];
 }
 
 function dueJobFacts(jobs: readonly BackupJob[], seconds: number, { clock, zone }: Context): readonly Fact[] {
@@ -81,5 +81,5 @@ function dueJobFacts(jobs: readonly BackupJob[], seconds: number, { clock, zone 
   if (due.length === 0) return [];
   const named = due.map(({ id, at }) => `${id} starts at ${cardTimeNear(toMs(at), clock.now(), zone).text}`);
   const consequence = 'A backup locks its guest, and can miss one that moves or whose node is down';
-  return [inSummary('May run into a backup job', `${named.join(', ')}. ${consequence}`)];
+  return [warning('May run into a backup job', `${named.join(', ')}. ${consequence}`)];
 }

@@ -147,7 +147,7 @@ table(unplannedGuestsCheck, [
 // biome-ignore format: this is a table
 table(startsAtBootCheck, [
   ['names a stopped guest with Start at boot, and no running one',
-    reboot(), [risk('starts-at-boot', null, 'boots: 110 metabase.', '[110]')]],
+    reboot(), [risk('starts-at-boot', null, 'boots: 110 metabase (', '[110]')]],
   ['says nothing without that setting', reboot(), NOTHING, guest(110, { onboot: false })],
   ['says nothing of a guest of HA, which the boot leaves alone',
     reboot(), NOTHING, underHa(110, { requested: 'stopped' })],

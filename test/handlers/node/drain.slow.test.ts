@@ -15,10 +15,10 @@ describe('emptying a node and bringing everybody home', () => {
   afterAll(() => world.close());
   const where = (...vmids: number[]) => vmids.map((vmid) => world.guest(vmid)?.node);
 
-  test('the guests that are interrupted stand first, and the card counts those that are folded away', async () => {
+  test('the guests that are interrupted are a danger, and the details say where each goes', async () => {
     await world.oscar.says('node drain ovh1');
     const plan = await world.oscar.reads('Approval needed: empty node ovh1');
-    expect(plan).toMatch(/102 off-query: .*\n101 proxy: .*\n… and 2 more guests under Details/);
+    expect(plan).toMatch(/⚠️ DOWN.*102 off-query.*101 proxy.*117 wiki.*\nDetails\n.*102 off-query: .*\n101 proxy: /s);
     expect(plan).toMatch(/117 wiki: .*\n201 docker-prod: to ovh2, goes on running/);
     await world.oscar.clicks('Cancel request', 'empty node ovh1');
   });

@@ -64,8 +64,8 @@ test('the card says what becomes of noout, where a node with OSDs reboots', asyn
   const cephLines = async (node: string, noout: boolean) => {
     const world = cluster();
     world.ceph = { whole: true, agreeing: [], monitors: 0, disksOn: ['ovh1'], pools: [], noout };
-    const { lines = [] } = nodeUpdate.preview((await planOf('node update', { node }, world, { nodes })) as UpdatePlan);
-    return lines.filter((line) => String(line).startsWith('Ceph'));
+    const { facts = [] } = nodeUpdate.preview((await planOf('node update', { node }, world, { nodes })) as UpdatePlan);
+    return facts.filter(({ label }) => label === 'Ceph').map(({ value }) => value);
   };
   expect(await cephLines('ovh1', false)).toEqual([expect.stringMatching(/set for each reboot, and unset/)]);
   expect(await cephLines('ovh1', true)).toEqual([expect.stringMatching(/set already/)]);

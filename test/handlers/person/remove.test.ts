@@ -57,7 +57,7 @@ describe('person remove', () => {
     );
     expect(JSON.stringify(plan.intent['left'])).not.toContain('deploy');
     expect(plan.observations).toEqual([
-      { label: 'Not checked for keys added by hand', value: 'CT 110 metabase (stopped)' },
+      { label: 'Not checked for keys added by hand', value: 'CT 110 metabase (stopped)', stands: 'among-dangers' },
     ]);
   });
 
@@ -96,6 +96,10 @@ describe('person remove', () => {
       'NOT removed: their role admin, from a group on Slack. Next: remove them from that group',
       'NOT removed: their second factor. Next: {root}2fa reset person:alice',
     ]);
-    expect(plan.observations).toContainEqual({ label: 'Unknown', value: 'Discord does not answer' });
+    expect(plan.observations).toContainEqual({
+      label: 'Unknown',
+      value: 'Discord does not answer',
+      stands: 'among-dangers',
+    });
   });
 });

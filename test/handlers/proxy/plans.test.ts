@@ -120,7 +120,7 @@ describe('a domain', () => {
       expect(await readAs(text)).toBe('wiki.example.org');
     expect(await readAs('münchen.example.org')).toBe('xn--mnchen-3ya.example.org');
     const plan = await planOf('proxy add', { ...wanted, domain: 'xn--mnchen-3ya.example.org' }, fourNodes(), around());
-    expect(plan.observations).toContainEqual({ label: 'Domain', value: 'münchen.example.org' });
+    expect(plan.observations).toContainEqual({ label: 'Domain', value: 'münchen.example.org', stands: 'in-summary' });
   });
 
   test.each([

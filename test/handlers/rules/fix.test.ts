@@ -62,7 +62,9 @@ describe('rules fix', () => {
     four.guests[0] = { ...four.guests[0]!, lock: 'backup' };
     const plan = await planOf('rules fix', { rule: 'protection' }, four);
     expect(plan.steps.map(({ name }) => name)).toEqual(['settings-110', 'settings-117', 'settings-200']);
-    expect(plan.observations).toEqual([{ label: 'NOT changed: 103 robotoff', value: 'It is locked (backup)' }]);
+    expect(plan.observations).toEqual([
+      { label: 'NOT changed: 103 robotoff', value: 'It is locked (backup)', stands: 'in-summary' },
+    ]);
   });
 
   test('refuses without a name, where nothing is wrong, and where people have decided', async () => {

@@ -1,0 +1,91 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { renderEmbedMessage } from '../../adapters/discord/render.ts';
+import { renderCard } from '../../adapters/slack/render.ts';
+import { render } from '../../adapters/web/render.ts';
+import type { Card } from '../../src/core/card.ts';
+import type { ChangeCommand } from '../../src/core/command.ts';
+import { rankOf } from '../../src/core/dangers.ts';
+import type { Plan } from '../../src/core/plan.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { cardWithPrefix, withRoot } from '../../src/messages/command-prefix.ts';
+import { requestCard } from '../../src/requests/cards.ts';
+import { START } from '../runs/scripted.ts';
+import { visibleText } from '../support/platforms/slack-text.ts';
+import { commandNamed } from '../support/views/call-command.ts';
+import { approvals, sample } from './samples.ts';
+
+/** Every golden plan, as each chat shows it while it waits. test/stories/short-plans counts the words. */
+
+const golden = join(import.meta.dirname, '../golden');
+const plans = ['plans', 'plans-replace'].flatMap((folder) =>
+  readdirSync(join(golden, folder)).map((name) => {
+    const { plan } = JSON.parse(readFileSync(join(golden, folder, name), 'utf8')) as { plan: Plan };
+    return [`${folder}/${name}`, plan] as const;
+  }),
+);
+const planOf = (name: string) => plans.find(([, { command }]) => command === name)![1];
+
+function waitingCard(plan: Plan): Card {
+  const command = commandNamed(plan.command) as ChangeCommand;
+  const card = requestCard(sample({ command: plan.command, risk: command.risk, plan }), {
+    ...{ requester: 'alice', nameOf: (id) => id, approvers: (role) => role, zone: 'UTC', now: START, root: '/pve ' },
+    ...{ verdict: { needs: [approvals()], why: '' }, steps: [], command },
+  });
+  return cardWithPrefix(card, '/pve ');
+}
+
+const onSlack = (card: Card) => visibleText(renderCard(card) as never);
+
+/** The lines between the title and the first button, on Slack, on Discord and in the web chat. */
+const aboveButtons = (card: Card): readonly (readonly string[])[] => [
+  onSlack(card).split('\n[Approve]')[0]!.split('\n').slice(1),
+  renderEmbedMessage(card)
+    .embeds[0]!.description!.replace(/\\(.)|\u200B/g, '$1')
+    .split('\n'),
+  render(card).lines.map((line) => cardTextAsString(line as never)),
+];
+
+const filled = (says: Parameters<typeof cardTextAsString>[0]) =>
+  withRoot(cardTextAsString(says), '/pve ').replaceAll('{run}', 'r1');
+
+test.each(plans)('%s has each danger whole above its buttons, the worst first and before all else', (_, plan) => {
+  const {
+    dangers = [],
+    summary,
+    facts = [],
+    details = [],
+  } = (commandNamed(plan.command) as ChangeCommand).preview(plan);
+  const warnings = facts
+    .filter(({ stands }) => stands === 'among-dangers')
+    .map(({ code = 'caution', label, value }) => ({ code, says: `${label}: ${filled(value)}` }));
+  const ofRank = (rank: string) => [...dangers, ...plan.risks, ...warnings].filter((danger) => rankOf(danger) === rank);
+  const expected = ['grave', 'serious', 'caution'].flatMap(ofRank).map(({ says }) => filled(says));
+  const opening = [...(summary ? [filled(summary)] : []), ...[...new Set(expected)].map((says) => `⚠️ ${says}`)];
+  const card = waitingCard(plan);
+  for (const lines of aboveButtons(card)) {
+    expect(lines.slice(0, opening.length)).toEqual(opening);
+    expect(lines.slice(opening.length).join('\n')).toMatch(/^[^⚠]*alice asks\. Waiting for 1 approval/);
+  }
+  for (const text of [...facts.map(({ value }) => value), ...details]) expect(onSlack(card)).toContain(filled(text));
+});
+
+test.each([
+  ['ct start', 'plain'],
+  ['ct create', 'plain'],
+  ['ct reboot', 'warning'],
+  ['node shutdown', 'warning'],
+  ['node update', 'warning'],
+  ['file restore', 'warning'],
+  ['ct recover', 'bad'],
+  ['ct destroy', 'bad'],
+])('the plan of %s is %s', (name, tone) => {
+  expect(waitingCard(planOf(name)).tone).toBe(tone);
+});
+
+test('the emergency override stands beside Approve only when a guest of a failed node is brought back', () => {
+  const mainButtons = (name: string) => /^\[Approve\].*/m.exec(onSlack(waitingCard(planOf(name))))?.[0];
+  expect(mainButtons('ct recover')).toBe('[Approve] [Deny] [Cancel request] [Emergency override…]');
+  expect(mainButtons('ct reboot')).toBe('[Approve] [Deny] [Cancel request]');
+});
