@@ -7,8 +7,11 @@ import { cardText, cardTextAsString } from '../core/text/card-text.ts';
 /** Every plan has this one layout: what will happen, what can hurt, what else decides, and the rest under Details. */
 
 export const DANGER_MARK = '⚠️ ';
-/** Chats cut a line at 600 characters. This leaves room for the names and commands that are filled in later. */
-const DANGER_PIECE = /\S.{0,479}(?=\s|$)|\S{480}/gsu;
+/**
+ * Chats cut a line at 600 characters. This leaves room for the names and commands that are filled in later. A piece
+ * ends at a comma or a full stop where it can, so that the number and the name of a guest stay together.
+ */
+const DANGER_PIECE = /\S.{0,479}(?:$|(?<=[,;.])(?=\s))|\S.{0,479}(?=\s)|\S{480}/gsu;
 
 type Layout = Required<Pick<Card, 'tone' | 'lines' | 'details'>>;
 

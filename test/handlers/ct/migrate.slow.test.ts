@@ -110,6 +110,7 @@ describe('a plan to move', () => {
     );
     expect(plan.observations).toContainEqual({
       label: 'Shorter',
+      stands: 'in-summary',
       value: 'replicate it first, and it is down for seconds: {root}replication add vmid:103 target:ovh2',
     });
     const copied = { bytes: 10 * GIB, seconds: 1000 };

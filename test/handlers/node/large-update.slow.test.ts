@@ -43,9 +43,11 @@ async function planInBothChats(command: string, guestCount: number) {
 }
 
 test('the card of 16 nodes keeps order, packages and dangers, and its file has all', { timeout: 120_000 }, async () => {
-  for (const { card, file } of await planInBothChats('node update all reboot:yes', 300)) {
-    expect(card).toContain(`Order: ${NODES.join(', ')}.`);
-    for (const words of ['Takes', 'DOWN twice', 'Waiting for', 'Packages of each node']) expect(card).toContain(words);
+  const chats = await planInBothChats('node update all reboot:yes', 300);
+  // Slack has the details on the card itself, and Discord behind a button.
+  for (const words of [`Order: ${NODES.join(', ')}.`, 'Packages of each node']) expect(chats[0]!.card).toContain(words);
+  for (const { card, file } of chats) {
+    for (const words of ['REBOOT of 16 nodes', 'Takes', 'DOWN twice', 'Waiting for']) expect(card).toContain(words);
     for (const name of PACKAGES) expect(file).toContain(`${name} 2`);
     for (const vmid of vmidsOf(300)) expect(file).toContain(`${vmid} guest-${vmid}: ${nodeOf(vmid)} to `);
 

@@ -70,7 +70,7 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
   expect(plan).toContain('4. ovh4: 3 updates (1 security), no reboot.');
   expect(plan).toContain('Installed packages CANNOT be undone.');
   const [aboveButtons] = plan.split('[Approve]');
-  expect(aboveButtons).toContain('REBOOT of 3 nodes, one after the other.');
+  expect(aboveButtons).toContain('REBOOT of up to 3 nodes, one after the other.');
   expect(plan).toContain('moves 4 guests away and back.');
   expect(aboveButtons).toContain('Takes: about 1 h 10 min');
   expect(aboveButtons).toContain('⚠️ DOWN twice, at worst for about ');

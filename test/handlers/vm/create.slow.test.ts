@@ -50,7 +50,7 @@ const remains = () => [world.guest(202), ...volumesOf(202)].filter(Boolean);
 describe.each(['8.4', '9.2'] as const)('vm create on %s', (pve) => {
   test('makes a VM from an image, with address, keys, replica and backup, and ends with the line to log in', async () => {
     await open({ pve, ssh: true });
-    expect(await approve('vm create builder ovh1 image:Debian 13')).toContain('NO END');
+    expect(await approve('vm create builder ovh1 image:Debian 13')).toContain('⚠️ oscar-hub gets PERMANENT root access');
     const request = await ended();
     expect(request.state).toBe('done');
     await world.oscar.reads('VM 202 builder runs on ovh1', 'answers a ping from ovh1', 'ssh oscar-hub@10.1.0.202');
