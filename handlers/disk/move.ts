@@ -65,7 +65,7 @@ function preview(plan: Plan<DiskMoveIntent>): PlanPreview {
   if (!running) return previewCard(plan, ['It stays off, and cannot be started until the copy is done.'], { details });
   if (movesWhileRunning(type, key))
     return previewCard(plan, ['It goes on running, and its disk is slower during the copy.'], { details });
-  const says = 'It is shut down, is DOWN for the whole copy, and is then started again.';
+  const says = 'It is DOWN for the whole copy, and then started again.';
   return previewCard(plan, [], { dangers: [{ code: 'interrupts', says }], details });
 }
 

@@ -35,7 +35,7 @@ function procedureLines({ back, guest, safety, start }: InPlaceIntent): readonly
   const startLine = start ? 'It is started at the end.' : 'It is not started.';
   if (back) return [`This cluster has no ${guest} now. It gets its old number, name and address back.`, startLine];
   if (!safety) return ['It has no disks now, so there is nothing to back up first.', startLine];
-  return [`First all its disks are backed up to ${safety}.`, startLine];
+  return [`It is first backed up to ${safety}.`, startLine];
 }
 
 export function restoreInPlaceResult(plan: Plan<InPlaceIntent>, run: RunRecord): CardWithOffers {

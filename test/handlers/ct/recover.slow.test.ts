@@ -53,6 +53,7 @@ describe('the plan', () => {
     expect(plan.observations).toContainEqual({
       label: 'Why ovh2 is off',
       value: 'Alice saw: power is off in the panel',
+      stands: 'in-summary',
     });
     const { text, file } = goldenPlan('ct recover', plan);
     await expect(text).toMatchFileSnapshot(file);

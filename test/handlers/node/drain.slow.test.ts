@@ -84,7 +84,11 @@ describe('a plan to empty a node', () => {
 
   test('names the guests whose copies grow old meanwhile, and waits for whoever else empties a node', async () => {
     const { observations, locks } = await planOf('node drain', { node: 'ovh3', down: 'yes' }, fourNodes());
-    expect(observations).toContainEqual({ label: 'Not replicated meanwhile', value: '103 robotoff' });
+    expect(observations).toContainEqual({
+      label: 'Not replicated meanwhile',
+      value: '103 robotoff',
+      stands: 'among-dangers',
+    });
     expect(locks).toContain('nodes/off');
   });
 
