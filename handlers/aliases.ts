@@ -184,7 +184,7 @@ const MOVE_DISK = '{root}disk move moves a disk to another storage, {root}disk l
 
 const GUEST_HINTS: Readonly<Record<string, string | undefined>> = Object.assign(Object.create(null), {
   clone: '{root}vm create clones a VM template that the config names, {root}ct create makes a container',
-  set: 'name and sizes can be changed here: {root}ct rename, {root}vm rename, {root}ct resize, {root}vm resize',
+  set: 'these change a guest here: {root}set, {root}ct rename, {root}vm rename, {root}ct resize, {root}vm resize',
   enter: NO_SHELL,
   exec: `${NO_SHELL}; {root}service restart restarts a service`,
   push: NO_SHELL,

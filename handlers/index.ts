@@ -103,6 +103,7 @@ import { rulesWeekly } from './schedules/rules-weekly.ts';
 import { snapshots } from './schedules/snapshots.ts';
 import { serviceLog } from './service/log.ts';
 import { serviceRestart } from './service/restart.ts';
+import { guestSet } from './set.ts';
 import { snapshotCreate } from './snapshot/create.ts';
 import { snapshotDelete } from './snapshot/delete.ts';
 import { snapshotList } from './snapshot/list.ts';
@@ -238,6 +239,7 @@ export const commands: readonly Command[] = [
   runShow,
   serviceLog,
   serviceRestart,
+  guestSet,
   snapshotCreate,
   snapshotDelete,
   snapshotList,

@@ -1,4 +1,5 @@
 // Answers "may this person do this, here and now?" by asking Cedar.
+
 import type { AuthorizationAnswer } from '@cedar-policy/cedar-wasm/nodejs';
 import {
   NOTHING_APPROVED,
@@ -7,28 +8,19 @@ import {
   type PolicyJudge,
   type PolicyQuestion,
   type PolicyVerdict,
+  type Relabelling,
 } from '../src/core/policy.ts';
+import type { Answer, Ask } from './answer.ts';
 import { AnswerCache } from './answer-cache.ts';
 import { authorizer } from './authorize.ts';
 import { actionUid, contextFor, entitiesFor, principalUid, resourceUid } from './entities.ts';
 import { GuestEquivalence } from './guest-equivalence.ts';
 import { appliesToAction, attributesRead, mayReadTime, mentionsOf } from './inspect.ts';
+import { askLoosenedRules } from './loosened-rules.ts';
 import { findNeeds, withEverythingGiven } from './needs.ts';
 import { PreparsedPolicies } from './preparsed.ts';
 import type { LoadedPolicies, Policy } from './read.ts';
 import { actionAndGroups } from './schema.ts';
-
-/** Cedar's answer to one question. */
-interface Answer {
-  readonly allowed: boolean;
-  /** The ids of the policies that decided. */
-  readonly policies: readonly string[];
-  /** Errors in evaluating a policy. Any of them makes the answer a no. */
-  readonly errors: readonly string[];
-}
-
-/** Asks the same question under other circumstances. */
-type Ask = (circumstances: PolicyCircumstances) => Answer;
 
 /** One aspect of a decision. Its `ask` takes the circumstances that all aspects share. */
 interface AspectQuestion<A extends PolicyAspect> {
@@ -78,8 +70,12 @@ export class CedarJudge implements PolicyJudge {
   readonly #equivalence: GuestEquivalence;
   readonly #cache: AnswerCache;
   readonly #preparsed: PreparsedPolicies;
+  readonly #loaded: LoadedPolicies;
+  #judgeOfPermits: CedarJudge | undefined;
 
-  constructor({ policies, roles, actions }: LoadedPolicies) {
+  constructor(loaded: LoadedPolicies) {
+    const { policies, roles, actions } = loaded;
+    this.#loaded = loaded;
     this.#policies = new Map(policies.map((policy) => [policy.id, policy]));
     this.#roles = roles;
     this.pools = [...new Set(policies.flatMap(({ json }) => mentionsOf(json).texts('pool')))];
@@ -114,7 +110,8 @@ export class CedarJudge implements PolicyJudge {
   ): Decision<A> {
     const parts = this.#distinctAspects(aspects).map((aspect): AspectQuestion<A> => {
       const question = { person, ...aspect, context: { ...context, ...aspect.context } };
-      const ask = this.#prepare(question, aspect.permitted);
+      const { becomes, permitted } = aspect;
+      const ask = becomes ? this.#prepareLoosened(question, becomes) : this.#prepare(question, permitted);
       return { aspect, question, ask: (shared) => ask({ ...shared, ...aspect.context }) };
     });
     const bestCase = withEverythingGiven(context, this.#roles.keys());
@@ -163,8 +160,8 @@ export class CedarJudge implements PolicyJudge {
 
   /** Of aspects that must get the same answer, only the first is kept. */
   #distinctAspects<A extends PolicyAspect>(aspects: readonly A[]): readonly A[] {
-    return firstOfEach(aspects, ({ action, resource, context, permitted }) =>
-      JSON.stringify([action, this.#equivalence.relevantPart(resource), context, permitted]),
+    return firstOfEach(aspects, ({ action, resource, context, permitted, becomes }) =>
+      JSON.stringify([action, this.#equivalence.relevantPart(resource), context, permitted, becomes]),
     );
   }
 
@@ -178,10 +175,11 @@ export class CedarJudge implements PolicyJudge {
     return { verdict: this.#explainDenial(part.question, part.ask(shared)), refused: part.aspect };
   }
 
-  #explainDenial(question: PolicyQuestion, { policies, errors }: Answer): PolicyVerdict {
+  #explainDenial(question: PolicyQuestion, { policies, errors, action = question.action }: Answer): PolicyVerdict {
     const denied = { answer: 'denied', needs: [], policies } as const;
     if (errors.length > 0) return { ...denied, why: joinDistinct(errors) };
-    if (policies.length === 0) return { ...denied, why: describeMissingPermit(question), unpermitted: true };
+    if (policies.length === 0)
+      return { ...denied, why: describeMissingPermit({ ...question, action }), unpermitted: true };
     const reasons = policies.map((id) => this.#policies.get(id)?.says ?? `Forbidden by policy ${id}.`);
     return { ...denied, why: joinDistinct(reasons) };
   }
@@ -222,6 +220,17 @@ export class CedarJudge implements PolicyJudge {
       if (!first) throw new Error(`Cedar was not asked about ${question.action}`);
       return { ...first, allowed: true };
     };
+  }
+
+  #prepareLoosened(question: PolicyQuestion, becomes: Relabelling): Ask {
+    return askLoosenedRules(question, becomes, this.#loaded, {
+      allPolicies: (asked) => this.#prepare(asked),
+      onlyPermits: (asked) => {
+        const policies = this.#loaded.policies.filter(({ json }) => json.effect === 'permit');
+        this.#judgeOfPermits ??= new CedarJudge({ ...this.#loaded, policies });
+        return this.#judgeOfPermits.#prepare(asked);
+      },
+    });
   }
 
   /** The question is turned into Cedar's entities once, however often it is asked. */

@@ -15,6 +15,7 @@ import type {
   ReplicationState,
   RunningBackup,
 } from '../../src/core/cluster.ts';
+import type { TagRules } from '../../src/core/guests.ts';
 import type { HistoryPeriod, LoadSample } from '../../src/core/load-history.ts';
 import type { DnsSettings, NodeInterface, Subnet } from '../../src/core/networks.ts';
 import { unlessNotFound } from '../../src/core/operations/lookups.ts';
@@ -114,6 +115,20 @@ export class ProxmoxReader extends GuestReader implements ClusterReader {
 
   async maxWorkers(): Promise<number> {
     return (await this.get(apiReads.options(), schema.DatacenterOptionsAnswer)).max_workers;
+  }
+
+  async tagRules(): Promise<TagRules> {
+    const options = await this.get(apiReads.options(), schema.DatacenterOptionsAnswer);
+    const isFree = (options['user-tag-access']?.['user-allow'] ?? 'free') === 'free';
+    return {
+      isCaseSensitive: options['tag-style']?.['case-sensitive'] ?? false,
+      registered: options['registered-tags'] ?? [],
+      allowed: isFree ? undefined : (options['allowed-tags'] ?? []),
+    };
+  }
+
+  async pools(): Promise<readonly string[]> {
+    return (await this.get(apiReads.pools(), schema.PoolsAnswer)).map(({ poolid }) => poolid);
   }
 
   async bridges(node: string): Promise<readonly string[]> {

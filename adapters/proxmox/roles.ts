@@ -64,6 +64,7 @@ const ROLE_NAMES: Partial<Record<RequiredPrivileges['path'], string>> = {
   '/vms': 'BasculeOperate',
   '/storage': 'BasculeStorage',
   '/nodes': 'BasculeNodes',
+  '/pool': 'BasculePools',
 };
 
 export const addRoleLine = ({ name, privileges }: PveRole): string =>

@@ -200,6 +200,7 @@ export const PRIVILEGE_ALLOWS: Readonly<Record<string, string>> = {
   'Datastore.Allocate': 'change and remove storage definitions, and delete anything on a storage',
   'Datastore.AllocateSpace': 'fill storages with disks and backups',
   'Datastore.AllocateTemplate': 'put templates and ISO images on storages',
+  'Pool.Allocate': 'add and remove pools, and move guests between them, which changes who has rights on those',
   'SDN.Use': 'connect guests to any bridge',
   'Sys.AccessNetwork': 'make a node fetch any address, also inside your network',
   'Sys.PowerMgmt': 'reboot nodes and switch them off',

@@ -7,6 +7,7 @@ import { readUpid } from '../../src/core/pve/upid.ts';
 import { changeBackupJobMembers } from './backup-job-members.ts';
 import type { ProxmoxClient } from './client.ts';
 import { probeCluster } from './probe.ts';
+import { replaceGuestSetting } from './replace-settings.ts';
 import { followTask, type TaskPolling } from './tasks.ts';
 
 const WITHOUT_TASK = /\/schedule_now$|^\/nodes\/[^/]+\/status$/;
@@ -33,6 +34,7 @@ export class ProxmoxWriter implements ClusterWriter {
   async send(call: Effect): Promise<CallResult> {
     if (!isApiCall(call)) throw notAnApiCallError(this.name);
     if (call.members) return changeBackupJobMembers(this.#client, call, call.members);
+    if (call.replaces) return replaceGuestSetting(this.#client, call, call.replaces);
     const { data } = await this.#client.send(call);
     if (readUpid(data)) return { upid: data as string };
     if (data === 'OK' && call.path.endsWith('/vzdump')) failAsNotBackedUp(this.name, call);

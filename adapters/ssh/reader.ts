@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { z } from 'zod';
 import { awaitAnswer } from '../../src/core/bystanders.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -97,6 +98,19 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
       const access = requireAccess(node, 'what a replica holds');
       yield* access.pull(node, { verb: 'file.pack', mode: 'run', id: randomId('pack'), args }, DOWNLOAD_TIMEOUT);
     },
+    /** Only with `https` does the probe compare the whole text. A template without such a part gives the same text. */
+    async hasExactSite({ node, verb, args }) {
+      const access = requireAccess(node, 'the web sites');
+      const request = { verb, mode: 'probe', id: randomId('site'), args: { ...args, https: true } as Json } as const;
+      const { state } = SiteProbeAnswer.parse(await withinDeadline(node, () => access.ask(node, request, READ_LIMITS)));
+      if (state !== 'unknown') return state === 'partial';
+      const why = `the proxy is being changed just now, or ${node} does not tell`;
+      return fail('unavailable', {
+        what: `The file of ${args.domain} was not read`,
+        why,
+        next: 'try again in a minute',
+      });
+    },
     async dryRun(call) {
       const { node, verb } = call;
       const access = requireAccess(node, `what ${verb} would do`);
@@ -108,6 +122,8 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     },
   };
 }
+
+const SiteProbeAnswer = z.object({ state: z.enum(['partial', 'absent', 'unknown']) }).catch({ state: 'unknown' });
 
 const randomId = (prefix: string): string => `${prefix}-${randomBytes(6).toString('hex')}`;
 

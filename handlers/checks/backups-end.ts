@@ -1,5 +1,6 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
-import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
+import { disruptive, routine } from '../../src/core/changes/guest-actions.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
@@ -30,7 +31,7 @@ interface BackupGap {
 /** A backup job may be bound to a node, and its storage to some. Elsewhere nothing backs the guest up, and nothing warns. */
 export const backupsEndCheck = defineCheck({
   name: 'backups-end',
-  kinds: ['move', 'recover', 'ha', 'ha-rule'],
+  kinds: ['move', 'recover', 'ha', 'ha-rule', 'pool'],
   concerns: (change) => change.kind !== 'ha' || change.how !== 'remove',
   async inspect(changes, context) {
     const { everything } = context;
@@ -42,9 +43,16 @@ export const backupsEndCheck = defineCheck({
       Promise.all(moves.map((change) => relocationByMove(change, context))),
       haChanges.length > 0 ? relocationsByHa(haChanges, context) : [],
     ]);
+    const repooled = changes
+      .filter((change) => change.kind === 'pool')
+      .flatMap(({ vmid, pool }) => {
+        const guest = context.guest(vmid);
+        return guest ? { guest, pool } : [];
+      });
     if ('failed' in jobs) {
       const says = `What becomes of the backups is unknown: the backup jobs cannot be read (${jobs.failed}).`;
-      return { risks: [{ code: 'backup-jobs-unknown', says }] };
+      const actions = repooled.map(({ guest }) => ({ ...LEAVES_JOB, guest }));
+      return { risks: [{ code: 'backup-jobs-unknown', says }], actions };
     }
     const enabled = jobs.value.filter((job) => job.enabled);
     const relocations = [...moved.flat(), ...byHa].filter(({ guest }) =>
@@ -54,9 +62,33 @@ export const backupsEndCheck = defineCheck({
     const onlineNodes = nodes.filter(({ name, online }) => online && touched.has(name)).map(({ name }) => name);
     const storages = await askEachNode(onlineNodes, (node) => everything.storages(node));
     const gaps = relocations.flatMap((relocation) => backupGaps(relocation, enabled, storages));
-    return { risks: gapRisks(gaps, context) };
+    const ofPools = repooled.map(({ guest, pool }) => poolFindings(guest, pool, enabled));
+    return {
+      risks: [...gapRisks(gaps, context), ...ofPools.flatMap(({ risks = [] }) => risks)],
+      observations: ofPools.flatMap(({ observations = [] }) => observations),
+      actions: ofPools.flatMap(({ actions = [] }) => actions),
+    };
   },
 });
+
+const LEAVES_JOB = disruptive('backup.remove');
+
+/** A job for a pool takes whichever guests are in it when the job runs. */
+function poolFindings(guest: Guest, pool: string, jobs: readonly BackupJob[]): CheckFindings {
+  const before = jobs.filter((job) => backupJobIncludes(job, guest));
+  const after = jobs.filter((job) => backupJobIncludes(job, { ...guest, pool: pool || undefined }));
+  const idsOf = (some: readonly BackupJob[]) => some.map(({ id }) => id).join(' and ');
+  const left = idsOf(before.filter((job) => !after.includes(job)));
+  const joined = idsOf(after.filter((job) => !before.includes(job)));
+  const actions = joined === '' ? [] : [{ ...routine('backup.cover'), guest }];
+  if (left === '')
+    return { actions, observations: joined === '' ? [] : [{ label: 'Joins backup job', value: joined }] };
+  const rest = after.length === 0 ? 'It then has NO backup job.' : `Job ${idsOf(after)} takes it.`;
+  return {
+    risks: [{ code: 'backups-end', vmid: guest.vmid, says: `It DROPS OUT of backup job ${left}. ${rest}` }],
+    actions: [...actions, { ...LEAVES_JOB, guest }],
+  };
+}
 
 async function relocationByMove(
   change: ChangeOf<'move' | 'recover'>,

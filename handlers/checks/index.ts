@@ -47,6 +47,7 @@ import { sizesForHaCheck } from './sizes-for-ha.ts';
 import { snapshotsEndCheck } from './snapshots-end.ts';
 import { startsAtBootCheck } from './starts-at-boot.ts';
 import { storageAnswersCheck } from './storage-answers.ts';
+import { tagsAndPoolCheck } from './tags-and-pool.ts';
 import { unplannedGuestsCheck } from './unplanned-guests.ts';
 import { usedNumberCheck } from './used-number.ts';
 import { vmLayoutCheck } from './vm-layout.ts';
@@ -107,6 +108,7 @@ export const checks: readonly PlanCheck[] = [
   prunedBackupsCheck,
   failoverPrunesCheck,
   backupsEndCheck,
+  tagsAndPoolCheck,
   removedJobCheck,
   bindMountsCheck,
 

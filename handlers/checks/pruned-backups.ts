@@ -1,6 +1,7 @@
 import { isOwnBackup } from '../../src/core/backup-owner.ts';
 import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
+import { labelsAfter } from '../../src/core/changes/guest-actions.ts';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Backup, BackupJob, Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -30,7 +31,7 @@ import {
 } from './backups/pruning-text.ts';
 import { possibleDestinations } from './changes/destinations.ts';
 
-type GuestJobChange = ChangeOf<'join-backup-job' | 'create' | 'move' | 'recover'>;
+type GuestJobChange = ChangeOf<'join-backup-job' | 'pool' | 'create' | 'move' | 'recover'>;
 
 const HIDDEN_GUEST_LINE = 'A backup job DELETES backups of a guest that you may not see.';
 
@@ -40,7 +41,7 @@ const HIDDEN_GUEST_LINE = 'A backup job DELETES backups of a guest that you may 
  */
 export const prunedBackupsCheck = defineCheck({
   name: 'pruned-backups',
-  kinds: ['join-backup-job', 'set-retention', 'set-backup-schedule', 'create', 'move', 'recover'],
+  kinds: ['join-backup-job', 'pool', 'set-retention', 'set-backup-schedule', 'create', 'move', 'recover'],
   async inspect(changes, context) {
     const read = await attempt(() => context.everything.backupJobs());
     // The check backups-end reports that, and a command that changes a job has read the jobs already.
@@ -67,7 +68,7 @@ export const prunedBackupsCheck = defineCheck({
     if (damaged && changes.every(({ kind }) => kind !== 'recover')) refuseLastGood(damaged, context);
     const { risks, observations = [], actions = [] } = pruningFindings(known, unknown, ofChangedJob, context);
     // A move says nothing of what is kept unless it loses something.
-    const isMove = changes.some(({ kind }) => kind === 'move' || kind === 'recover');
+    const isMove = changes.some(({ kind }) => kind === 'move' || kind === 'recover' || kind === 'pool');
     const spokenOf = [...known.filter((pruning) => !isMove || backupsLostBy(pruning).length > 0), ...unknown];
     const storages = spokenOf.map(({ storage }) => storage);
     const rescheduled = bySchedule
@@ -141,7 +142,7 @@ async function jobsAfterGuestChanges(
   if (!guest || isDestroyed) return [];
   const joins = changes.filter((change) => change.kind === 'join-backup-job');
   const moved = changes.findLast((change) => change.kind === 'move' || change.kind === 'recover');
-  const pool = joins.find((join) => join.pool !== undefined)?.pool ?? guest.pool;
+  const pool = joins.find((join) => join.pool !== undefined)?.pool ?? (labelsAfter(guest, changes) ?? guest).pool;
   const enabled = jobs.filter((job) => job.enabled);
   const before = creation ? [] : enabled.filter((job) => backupJobIncludes(job, guest));
   const nodes = moved ? await possibleDestinations(guest, moved, context) : [guest.node];

@@ -24,7 +24,7 @@ export const sameAddressCheck = defineCheck({
   concerns(change) {
     // A reboot takes up what is pending.
     if (change.kind === 'stop') return change.how === 'reboot';
-    if (change.kind === 'configure') return change.values['onboot'] === '1';
+    if (change.kind === 'configure') return change.values['onboot'] === '1' || Boolean(change.values['net0']);
     return change.kind !== 'ha' || makesHaStart(change);
   },
   async inspect(changes, context) {

@@ -1,5 +1,6 @@
 import type { Guest, HaService } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
+import { isProductionTag, PRODUCTION_RISK } from '../../src/core/guests.ts';
 import { haServiceFor } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 
@@ -19,10 +20,8 @@ export async function readHaService(
 /** Finds the HA service of a guest among services that have been read already. */
 export const findHaService = haServiceFor;
 
-const PRODUCTION_TAGS = new Set(['prod', 'production']);
-
 export function productionTagRisks(guest: Pick<Guest, 'tags'>): readonly PlanRisk[] {
-  const tag = guest.tags.find((candidate) => PRODUCTION_TAGS.has(candidate.toLowerCase()));
+  const tag = guest.tags.find(isProductionTag);
   if (tag === undefined) return [];
-  return [{ code: 'prod-tag', says: `Tagged ${tag}: people depend on it.` }];
+  return [{ code: PRODUCTION_RISK, says: `Tagged ${tag}: people depend on it.` }];
 }

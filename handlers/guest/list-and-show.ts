@@ -40,6 +40,7 @@ import { type Attempt, answerOf, attempt, describeAttempt } from '../cluster/rea
 import { requireNode } from '../operations/preconditions.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { newestUsableBackup, volumesNotBackedUp } from './backups.ts';
+import { splitNotes } from './bot-notes.ts';
 import { readAgentAddressFacts, readNetworkFacts } from './network-facts.ts';
 
 /** This file answers `list` and `show` for containers and VMs, which differ in little. */
@@ -213,7 +214,7 @@ async function configurationFacts(
     ...guest.volumes.map(volumeFact),
     { label: 'Options', value: optionsText(guest) },
   ];
-  const note = firstLineOfNotes(guest.description);
+  const note = firstLineOfNotes(splitNotes(guest.description).ofPeople) ?? firstLineOfNotes(guest.description);
   if (note) facts.push({ label: 'Note', value: note });
   return facts;
 }

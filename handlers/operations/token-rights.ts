@@ -82,6 +82,22 @@ export async function checkRebootRights(
     await requirePrivilege(context, 'VM.Migrate', `/vms/${vmid}`, pool, refusal('VM.Migrate', '/vms'));
 }
 
+/** A token that was made before there was `set` lacks the right for pools, and the refusal has the line that adds it. */
+export async function requireRightToSet(
+  context: Pick<PlanContext, 'everything'>,
+  privilege: string,
+  path: string,
+  pool: string | undefined,
+  what: string,
+): Promise<void> {
+  const role = `Bascule-${privilege.replaceAll('.', '')}`;
+  await requirePrivilege(context, privilege, path, pool, (rights) => ({
+    what,
+    why: `The bot's token lacks ${privilege} on ${path}`,
+    next: `an admin runs on a node: ${grantCommand(role, privilege, path, rights, context.everything.tokenId)}`,
+  }));
+}
+
 async function requirePrivilege(
   { everything }: Pick<PlanContext, 'everything'>,
   privilege: string,

@@ -3,6 +3,7 @@ export * from './alerts.ts';
 export * from './backups.ts';
 export * from './define.ts';
 export * from './files.ts';
+export * from './guest-settings.ts';
 export * from './guests.ts';
 export * from './ha.ts';
 export * from './new-container.ts';

@@ -11,11 +11,12 @@ import {
   upstreamAddressOption,
 } from '../options/index.ts';
 import { type PublishIntent, planPublishing } from './sites/publish.ts';
+import { repointPreview, repointResult } from './sites/repoint-cards.ts';
 import { takeSiteWords } from './sites/typed-words.ts';
 
 export const proxyAdd = defineCommand({
   name: 'proxy add',
-  summary: 'Publish a web site of a guest or an address under its domains, with a certificate',
+  summary: 'Publish a web site of a guest or an address with a certificate, or point a published one elsewhere',
   examples: ['proxy add wiki.example.org 117 8080', 'proxy add example.org,www.example.org 117 80 template:password'],
   options: {
     domain: siteNamesOption,
@@ -31,8 +32,9 @@ export const proxyAdd = defineCommand({
   needsSsh: true,
   version: 1,
   plan: planPublishing,
-  preview: (plan) =>
-    previewCard(plan, [], {
+  preview: (plan) => {
+    if (plan.intent.before) return repointPreview(plan, plan.intent.before);
+    return previewCard(plan, [], {
       dangers: [
         {
           code: 'opens-access',
@@ -40,8 +42,10 @@ export const proxyAdd = defineCommand({
         },
       ],
       details: [`nginx in ${plan.intent.proxy} gets one new file. Its other sites go on without a break.`],
-    }),
+    });
+  },
   result: (plan, run) => {
+    if (plan.intent.before) return repointResult(plan, plan.intent.before, run);
     const { aliases, domain, https, ownCertificate, password } = plan.intent;
     const lines = [describeRenewal(plan.intent)];
     if (aliases) lines.push(`Also under ${aliases.join(', ')}.`);

@@ -34,18 +34,20 @@ export const rulesCheck = defineCommand({
     ]);
     let systems: readonly SystemReport[] = [];
     if (context.may('system.show')) systems = systemsWithAdvice(await context.alerts.systems(context.reader.name));
-    return cardOf(guestReport, nodes, await addressFixCommands(guestReport, context), systems, context);
+    return cardOf(guestReport, nodes, addressFixCommands(guestReport, context), systems, context);
   },
 });
 
 const HOW_TO_CHOOSE = 'To choose one, an admin sets it to true under house.rules in the config.';
+
+const MOST_ADDRESS_LINES = 3;
 
 const NOT_CHECKED: NodeRulesReport = { checked: [], gaps: [] };
 
 function cardOf(
   guestReport: GuestRulesReport,
   nodes: NodeRulesReport,
-  addresses: readonly string[],
+  addresses: readonly CardText[],
   systems: readonly SystemReport[],
   context: ReadContext,
 ): CardWithOffers {
@@ -62,17 +64,19 @@ function cardOf(
   if (fixable)
     lines.push(cardText`Next: ${commandText('rules fix', { vmid: fixable.guest.vmid })}, or a button for all guests`);
   lines.push(...describeSnapshotFix(guestReport, context));
-  if (addresses.length > 0) {
-    lines.push('A wrong address is changed by hand. Connections to the guest break.');
-    code.push(addresses.join('\n'));
-  }
+  lines.push(...addresses.slice(0, MOST_ADDRESS_LINES));
   if (logins) {
     lines.push(...logins.says);
     code.push(logins.code);
   }
   lines.push(...advice.lines);
 
-  const details = [...obstacleLines(broken), ...checked.flatMap(exceptionLines), ...advice.details];
+  const details = [
+    ...addresses.slice(MOST_ADDRESS_LINES),
+    ...obstacleLines(broken),
+    ...checked.flatMap(exceptionLines),
+    ...advice.details,
+  ];
   if (nodes.hasNoSsh) details.push('Logins to the nodes are not checked: the bot has no SSH access to them.');
 
   const isWrong = broken.length > 0 || brokenNodes.length > 0;

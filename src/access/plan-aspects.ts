@@ -7,7 +7,7 @@ import type { PolicyAspect, PolicyResource } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { accessMinutesOf } from './access-length.ts';
 import { effectsOfPlan } from './plan-effects.ts';
-import { changedGuestResource, requestResource, targetResource } from './policy-questions.ts';
+import { changedGuestResource, labelsAfterPlan, requestResource, targetResource } from './policy-questions.ts';
 
 /** These functions list all that the policies are asked about one plan. It may run once each of these aspects is allowed. */
 
@@ -123,7 +123,32 @@ function aspectsOfGuest(
   const inOtherPools: PlanAspect[] = [];
   if (guest.joins !== undefined) inOtherPools.push(inPool(underOwnAction, guest.joins));
   for (const pool of guest.mayBeIn ?? []) inOtherPools.push(...aspects.map((aspect) => inPool(aspect, pool)));
-  return [...aspects, ...inOtherPools];
+  const all = [...aspects, ...inOtherPools];
+  // Who may change only some guests may not make one into another kind either.
+  const withOwnPermit = all.map((aspect) =>
+    aspect === underOwnAction ? { ...aspect, permitted: isSchedule } : aspect,
+  );
+  const asItWillBe = guest.becomes ? withOwnPermit.map((aspect) => relabelled(aspect, guest)) : [];
+  return [...all, ...asItWillBe, ...aspectsOfLoosenedRules(guest, underOwnAction)];
+}
+
+/** Turns an aspect into one about the guest as it will be. A pool that the guest only may be in stays. */
+function relabelled(aspect: PlanAspect, guest: ChangedGuest): PlanAspect {
+  const { resource } = aspect;
+  const after = labelsAfterPlan(guest);
+  if (!after || resource.type !== 'Guest') return aspect;
+  const pool = after.pool === guest.pool ? resource.pool : after.pool;
+  return { ...aspect, resource: changedGuestResource({ ...resource, tags: after.tags, pool }) };
+}
+
+/** Otherwise somebody could remove `prod` by themselves, and then destroy the guest without those whom the rule asks for. */
+function aspectsOfLoosenedRules(guest: ChangedGuest, { action, context }: PlanAspect): readonly PlanAspect[] {
+  if (!labelsAfterPlan(guest)) return [];
+  const { confirmed: _, ...unconfirmed } = context;
+  return [guest.pool, ...(guest.mayBeIn ?? [])].map((pool) => {
+    const aspect = { guest, action, resource: changedGuestResource({ ...guest, pool }), context: unconfirmed };
+    return { ...aspect, becomes: { resource: relabelled(aspect, guest).resource, types: [guest.type] } };
+  });
 }
 
 /** Lists what an approval or an override is judged by. Somebody who may not approve a thing may not approve it as a part either. */
@@ -146,6 +171,15 @@ export function decisionAspects(
   for (const effect of new Set(effects)) aspects.push(about({ ...whole, action: effect }));
   // A rule about the risk that the command has by itself still holds when its effects raise that risk.
   if (own.risk !== whole.risk) aspects.push({ ...about({ ...whole, risk: own.risk }), permitted: true });
+
+  const { guests = [] } = plan;
+  const types = guests.filter(labelsAfterPlan).map(({ type }) => type);
+  if (types.length === 0) return aspects;
+  // The whole has the old and the new tags together, where a rule about `sharedTags` finds neither.
+  const before = { ...whole, guests: guests.map(({ vmid, tags, pool }) => ({ vmid, tags, pool })) };
+  const labelled = guests.map((guest) => ({ vmid: guest.vmid, ...(labelsAfterPlan(guest) ?? guest) }));
+  const after = { ...whole, guests: labelled.map(({ vmid, tags, pool }) => ({ vmid, tags, pool })) };
+  aspects.push(about(before), about(after), { ...about(before), becomes: { resource: after, types } });
   return aspects;
 }
 

@@ -2,7 +2,7 @@ import { DateTime } from 'luxon';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import type { GuestDetail } from '../core/cluster.ts';
-import type { JudgedGuest } from '../core/guests.ts';
+import type { GuestLabels, JudgedGuest } from '../core/guests.ts';
 import type { Person } from '../core/person.ts';
 import type { Plan } from '../core/plan.ts';
 import {
@@ -140,6 +140,12 @@ export function guestResource(cluster: string, guest: JudgedGuest | GuestDetail)
   return changedGuestResource({ cluster, vmid, name, node, tags, pool, protected: protection });
 }
 
+/** Returns undefined for a guest that keeps its tags and its pool. */
+export function labelsAfterPlan({ becomes, joins, tags }: ChangedGuest): GuestLabels | undefined {
+  if (joins !== undefined) return { tags, ...becomes, pool: joins };
+  return becomes;
+}
+
 export function requestResource(
   request: Pick<RequestRecord, 'cluster' | 'id' | 'requester' | 'command' | 'action' | 'risk'> &
     Partial<Pick<RequestRecord, 'plan'>>,
@@ -148,7 +154,10 @@ export function requestResource(
   const person = plan?.target.kind === 'person' ? plan.target.id : '';
   const changed = plan ? guestResourcesOfPlan(plan) : [];
   const guests = changed.map(({ vmid, pool, tags }) => ({ vmid, pool, tags }));
-  // A guest that joins a pool counts as one of that pool too.
-  for (const { vmid, joins, tags } of plan?.guests ?? []) if (joins) guests.push({ vmid, pool: joins, tags });
+  // A guest that gets other tags or another pool counts with both the old and the new ones.
+  for (const guest of plan?.guests ?? []) {
+    const after = labelsAfterPlan(guest);
+    if (after) guests.push({ vmid: guest.vmid, pool: after.pool, tags: after.tags });
+  }
   return { type: 'Request', cluster, id, requester, command, action, risk, person, guests };
 }

@@ -31,6 +31,8 @@ export function visibleClusterOf(
     version: () => reader.version(),
     membership: () => reader.membership(),
     maxWorkers: () => reader.maxWorkers(),
+    tagRules: () => reader.tagRules(),
+    pools: () => reader.pools(),
     vnetZones: () => reader.vnetZones(),
     vnetSubnets: (vnet) => reader.vnetSubnets(vnet),
     nextVmid: (skip, range) => reader.nextVmid(skip, range),

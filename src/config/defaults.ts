@@ -13,14 +13,24 @@ export const readScript = (path: string): TextFile => readTextFile(path, 'script
  * Reads the house rules of every cluster, with their scripts. Each script is read only once: what runs is what the file
  * held when the bot started, and its SHA-256 is what people approve.
  */
-export function readDefaults(config: Pick<Config, 'clusters'>): ReadonlyMap<string, Defaults> {
+export function readDefaults(
+  config: Pick<Config, 'clusters'> & Partial<Pick<Config, 'pagers'>>,
+): ReadonlyMap<string, Defaults> {
   return new Map(
-    Object.entries(config.clusters).map(([name, { house, shell }]) => {
+    Object.entries(config.clusters).map(([name, { house, shell, alerts, systems }]) => {
       const { proxy, ...rules } = house;
       const scripts = Object.entries(house.scripts).map(([script, path]) => [script, readScript(path)] as const);
       const proxyRule = proxy && { proxy: readProxyRules(proxy) };
       const jumpHost = shell?.jump && { botJumpHost: shell.jump.host };
-      return [name, { ...rules, ...proxyRule, ...jumpHost, scripts: Object.fromEntries(scripts) }];
+      const pagers = Object.values(config.pagers ?? {}).filter(
+        ({ clusters }) => clusters.length === 0 || clusters.includes(name),
+      );
+      const alertChoices = {
+        byTag: systems.byTag,
+        serviceTags: systems.services.flatMap(({ tags }) => tags),
+        routes: [...alerts, ...pagers].map(({ tags, pools }) => ({ tags, pools })),
+      };
+      return [name, { ...rules, ...proxyRule, ...jumpHost, alertChoices, scripts: Object.fromEntries(scripts) }];
     }),
   );
 }

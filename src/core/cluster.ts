@@ -15,7 +15,7 @@ import type { CephSummary } from './ceph.ts';
 import type { BackupSource, Effect } from './effects.ts';
 import type { GuestLookup } from './guest-lookup.ts';
 import type { GuestSettings, StorageUse, StoredVolume } from './guest-settings.ts';
-import type { Guest, GuestDetail, GuestSetup, GuestType, Snapshots, Volume } from './guests.ts';
+import type { Guest, GuestDetail, GuestSetup, GuestType, Snapshots, TagRules, Volume } from './guests.ts';
 import type { HaManager, HaPlacement, HaService, HaSetup } from './ha.ts';
 import type { Json } from './json.ts';
 import type { HistoryPeriod, LoadSample } from './load-history.ts';
@@ -93,6 +93,9 @@ export interface ClusterReader {
   canMigrateConntrack(node: string): Promise<boolean>;
   /** How many guests Proxmox itself works on at once, which is a setting of the datacenter. */
   maxWorkers(): Promise<number>;
+  tagRules(): Promise<TagRules>;
+  /** The names of the pools that the bot's token may see. */
+  pools(): Promise<readonly string[]>;
   /**
    * Every storage of one node as Proxmox last reported it, which touches none of them. One that has failed counts as
    * active for five more minutes. Those that are `needed` are asked themselves, and their lists are waited for from then

@@ -94,7 +94,7 @@ export type ParsedOptions<O extends CommandOptions> = {
 
 /** The least privileges that the token needs for a command, beyond those for reading. */
 export interface RequiredPrivileges {
-  readonly path: '/vms' | '/storage' | '/nodes' | `/sdn/zones/${string}`;
+  readonly path: '/vms' | '/storage' | '/nodes' | '/pool' | `/sdn/zones/${string}`;
   readonly privileges: readonly string[];
   /** The major version of Proxmox VE that has or wants them, if it is not both. */
   readonly only?: 8 | 9;

@@ -34,6 +34,7 @@ const CODES: Readonly<Record<Exclude<DangerRank, 'serious'>, readonly string[]>>
     'replicated', 'replica-stays', 'replication-restarts', 'replication-may-need-it', 'configuration-back',
     'not-made-here', 'snapshots-stay', 'little-room', 'room-unknown', 'size-unknown', 'memory-tight', 'caps-disk',
     'runs-often', 'was-excluded', 'local-backups', 'used-number', 'leased-address', 'typed-address',
+    'alert-limits', 'other-template', 'connections-break', 'sites-unread',
     'installs', 'starts-sshd', 'keys-may-not-work', 'keys-left-out', 'weak-keys', 'others-access', 'jump-later',
   ],
   note: ['queued', 'ended', 'only-removals'],

@@ -1,5 +1,6 @@
 import type { GatewayRule } from './address-rule.ts';
 import type { UnitRule } from './site-scripts.ts';
+import type { TagSettings } from './systems.ts';
 import type { VmRules } from './vm-rules.ts';
 
 /** The house rules of a cluster. Every value comes from the config, which also has the defaults. */
@@ -22,6 +23,16 @@ export interface Defaults {
   readonly proxy?: ProxyRules;
   /** The name or address of the machine through which the bot itself reaches the nodes over SSH. */
   readonly botJumpHost?: string;
+  readonly alertChoices?: AlertChoices;
+}
+
+/** How the config chooses guests for alerts by their tags and pools. */
+export interface AlertChoices {
+  readonly byTag: Readonly<Record<string, TagSettings>>;
+  /** The services of containers with one of these tags are monitored. */
+  readonly serviceTags: readonly string[];
+  /** The filters of channels and pagers. */
+  readonly routes: readonly { readonly tags: readonly string[]; readonly pools: readonly string[] }[];
 }
 
 export interface SiteTemplate {

@@ -1,3 +1,4 @@
+import type { GuestLocation } from './guest-lookup.ts';
 import type { Json } from './json.ts';
 import type { ChangingVerbName, VerbArgs } from './verbs/index.ts';
 import type { VerbCall } from './verbs/verb.ts';
@@ -17,6 +18,8 @@ export interface ApiCall {
    * right before the call.
    */
   readonly members?: BackupJobMembers;
+  /** The setting of a guest that the call overwrites. The writer does not send it once that has another value. */
+  readonly replaces?: GuestLocation & { readonly key: string; readonly value: string };
 }
 
 export interface BackupJobMembers {

@@ -27,6 +27,23 @@ export interface Guest {
   readonly uptime?: number;
 }
 
+/** Policies, backup jobs and the config choose guests by these two. */
+export type GuestLabels = Pick<Guest, 'tags' | 'pool'>;
+
+export const isProductionTag = (tag: string): boolean => /^prod(uction)?$/i.test(tag);
+
+/** The code of the danger that plans name for a guest with such a tag. */
+export const PRODUCTION_RISK = 'prod-tag';
+
+/** What the datacenter's options say about the tags that a token without Sys.Modify may add and remove. */
+export interface TagRules {
+  readonly isCaseSensitive: boolean;
+  /** It may change none of these. */
+  readonly registered: readonly string[];
+  /** If the list is there, it may change only these. */
+  readonly allowed?: readonly string[];
+}
+
 /** What policies need to know of a guest. A stored plan still has it when the guest is gone. */
 export type JudgedGuest = Pick<Guest, 'vmid' | 'name' | 'node' | 'tags' | 'pool'>;
 

@@ -217,6 +217,8 @@ export interface NodeReader extends NodeUpdateReader {
   measureArchive(node: string, args: PackArgs): Promise<PackedArchive>;
   /** Streams that archive. `args` are those of the verb `file.pack`, including `bytes`. */
   streamArchive(node: string, args: NodeSource['args']): AsyncIterable<Uint8Array>;
+  /** Whether the file of a site is exactly what this call would write. */
+  hasExactSite(call: NodeCall<'proxy.site'>): Promise<boolean>;
   /** Asks the node program what a change would do, without doing it. It throws whatever the change would throw. */
   dryRun(call: Pick<NodeCall, 'node' | 'verb' | 'args' | 'asIs'>): Promise<Json>;
 }

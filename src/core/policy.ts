@@ -1,5 +1,5 @@
 import type { PlannedSizes } from './changes/change.ts';
-import type { Guest } from './guests.ts';
+import type { Guest, GuestType } from './guests.ts';
 import { countOf } from './text/format.ts';
 
 /** What policies are asked: may this person take this action on this resource, in these circumstances? */
@@ -90,6 +90,15 @@ export interface PolicyAspect {
     Partial<Pick<PolicyCircumstances, 'riskCodes' | 'effects' | 'sizes' | 'confirmed'>>;
   /** The permit of another aspect covers it, so only forbids count. */
   readonly permitted?: boolean;
+  /** With it, the aspect is about those rules alone that this change loosens, whichever action they are for. */
+  readonly becomes?: Relabelling;
+}
+
+/** A resource as it will be once its guests have other tags or another pool. */
+export interface Relabelling {
+  readonly resource: PolicyResource;
+  /** No rule about `vm.destroy` is loosened for a container. */
+  readonly types: readonly GuestType[];
 }
 
 /** Something that is still missing before policies allow a request. Cards show exactly these. */

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { riskOfPlan } from '../core/changes/risk.ts';
 import type { Actor, ChatPlace } from '../core/chat.ts';
 import type { ChangeCommand } from '../core/command.ts';
+import { writesOldNotes } from '../core/operations/guest/config.ts';
 import type { Person } from '../core/person.ts';
 import { type NodeCall, type Plan, planFingerprint } from '../core/plan.ts';
 import type { PolicyVerdict } from '../core/policy.ts';
@@ -116,12 +117,14 @@ export function submissionAuditEntries(
 
 /**
  * The audit is kept and exported for ever, and scripts of `defaults:` may hold passwords: their hash is in the intent.
- * A step has them in its call, and again in the probe and the undo that repeat this call.
+ * A step has them in its call, and again in the probe and the undo that repeat this call. So may a guest's notes.
  */
 function withoutScripts<T>(value: T): T {
   if (Array.isArray(value)) return value.map(withoutScripts) as T;
   if (value === null || typeof value !== 'object') return value;
   const copy = Object.fromEntries(Object.entries(value).map(([key, item]) => [key, withoutScripts(item)]));
+  if (copy['key'] === 'description' && 'vmid' in copy) return { ...copy, value: '(left out)' } as T;
+  if (writesOldNotes(copy)) return { ...copy, params: { ...copy['params'], description: '(left out)' } } as T;
   const { args, asIs } = copy as Partial<NodeCall>;
   if (!asIs) return copy as T;
   const placeholders = Object.fromEntries(asIs.map((name) => [name, '(left out)']));

@@ -27,6 +27,8 @@ export function describeRefusedPart({
   if (refused.resource.type === 'Node' && (refused.action !== action || plan.target.kind !== 'node'))
     return { lines: [`For ${refused.resource.node} it counts as ${refused.action.replace('.', ' ')}.`] };
   if (!guest) return undefined;
+  if (refused.becomes)
+    return { lines: [`This change would loosen a rule for ${label(guest)}, so that rule holds for it too.`] };
   if (refused.action === action) {
     if (isPlanTarget(plan, guest)) return undefined;
     return { lines: [`It also changes ${label(guest)}.`] };

@@ -47,6 +47,7 @@ export function nodesWithoutSsh(cluster: string): NodeReader {
     async *streamArchive() {
       yield await refusing('reading a replica')();
     },
+    hasExactSite: refusing('the web sites'),
     dryRun: refusing('what the API of Proxmox cannot change'),
   };
 }

@@ -17,6 +17,7 @@ import {
 } from '../support/views/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../support/views/fake-nodes.ts';
 import { changed, type Normal, normal, withTank, withUnusedDisk } from '../support/views/normal-cases.ts';
+import { SET_PRIVILEGES } from './danger.ts';
 
 /** A command in a world where nothing speaks against it. */
 export interface Case {
@@ -31,6 +32,13 @@ export interface Case {
 const nothing = () => {};
 const mayAll = (world: FakeWorld) => {
   world.permissions = { '/': [...world.permissions['/']!, 'Sys.Modify', 'Sys.Console', 'Datastore.Audit'] };
+};
+const maySet = (world: FakeWorld) => {
+  world.permissions = { '/': [...world.permissions['/']!, ...SET_PRIVILEGES] };
+};
+const withCard = (world: FakeWorld) => {
+  const now = 'name=eth0,bridge=vmbr0,gw=10.1.0.1,hwaddr=BC:24:11:00:01:03,ip=10.1.0.103/24,type=veth';
+  world.settings = { 103: { net0: { now } } };
 };
 const ceph = (noout: boolean) => (world: FakeWorld) => {
   mayAll(world);
@@ -77,6 +85,7 @@ function withProxy(published: boolean): Around {
     defaults: { ...defaults, proxy: { vmid: 117, template, addresses: ['203.0.113.10'] } },
     nodes: fakeNodes(['ovh2'], {
       webSites: async () => ({ sites, names: [] }),
+      hasExactSite: async () => true,
       checkReach: async () => ({ addresses: ['203.0.113.10'], open: true }),
       dryRun: async () => ({ would: [] }),
     }),
@@ -114,6 +123,7 @@ const more: Readonly<Record<string, Normal>> = {
   'ha remove': [{ vmid: '103' }, underHa],
   'ha set': [{ vmid: '103', state: 'stopped' }, underHa],
   'proxy add': [{ domain: 'wiki.example.org', vmid: '103', port: '8080' }, nothing, withProxy(false)],
+  'proxy add, of a published site': [{ domain: 'wiki.example.org', vmid: '103', port: '81' }, nothing, withProxy(true)],
   'proxy remove': [{ domain: 'wiki.example.org' }, nothing, withProxy(true)],
   'rules enforce': [
     { vmid: '117', rule: 'swap' },
@@ -122,6 +132,9 @@ const more: Readonly<Record<string, Normal>> = {
   'rules except': [{ vmid: '117', rule: 'swap', reason: 'test' }, nothing],
   'rules fix': [{ vmid: '110' }, all(mayAll, changed(110, { onboot: false }))],
   'rules fix, of several guests': [{ rule: 'protection' }, nothing],
+  set: [{ vmid: '110', tags: 'ignore-space', notes: 'Graphs' }, maySet],
+  'set, of its pool': [{ vmid: '110', pool: 'web' }, maySet],
+  'set, of its address': [{ vmid: '103', address: '10.1.0.240' }, all(maySet, withCard)],
   'vm recover': lost(200, 'ovh3', 'vm-200-disk-0', {
     name: 'win',
     scsi0: 'local-zfs:vm-200-disk-0,size=32G',

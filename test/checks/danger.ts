@@ -46,3 +46,5 @@ export function isInterrupted({ change, guest }: Scene): boolean {
   if (!('vmid' in change)) return true;
   return guest !== undefined && !(change.kind === 'move' && guest.type === 'qemu');
 }
+
+export const SET_PRIVILEGES = ['VM.Config.Options', 'VM.Config.Network', 'VM.Allocate', 'Pool.Allocate', 'Pool.Audit'];

@@ -48,6 +48,8 @@ const TABLE: readonly Row[] = [
   [['ha remove'], ['ends-failover'], NO_LOCK],
   [['ha set', 'node shutdown'], ['interrupts'], NO_LOCK],
   [[...both('start', 'rename', 'protect', 'unprotect'), 'rules enforce', 'rules except', 'rules fix'], [], ALL],
+  [['set'], [], ALL],
+  [['set, of its address'], ['interrupts'], ALL],
   // A VM moves while it runs, and a file that is replaced is kept beside the new one.
   [['ha add', 'vm migrate', 'disk move, of a VM', 'file restore', 'file undo'], [], ALL],
   [[...both('stop', 'shutdown', 'reboot'), 'ct migrate', 'disk move'], ['interrupts'], ALL],
@@ -104,6 +106,8 @@ test.each([
   ['node drain', 'overwrites-target', 'deletes'],
   ['vm migrate', 'backups-end', 'ends-backups'],
   ['ha add', 'backups-end', 'ends-backups'],
+  ['set, of its pool', 'backups-end', 'ends-backups'],
+  ['set, of its pool', 'deletes-backups', 'deletes'],
   ['disk attach', 'not-backed-up', 'ends-backups'],
   ['disk move', 'ha-without-disk', 'ends-failover'],
   ['ha set', 'ha-no-disks', 'ends-failover'],

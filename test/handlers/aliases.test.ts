@@ -134,7 +134,7 @@ describe('habits', () => {
 
   test.each([
     ['pvesh create /nodes/ovh1/lxc/103/migrate', /reboot|shutdown|drain/],
-    ['pct set 103 --onboot 1', /hostname:/],
+    ['pct set 103 --tags web', /hostname:/],
     ['ha-manager set ct:103 --failback 0', /state:/],
     ['ha-manager crm-command node-maintenance disable ovh2', /shutdown|reboot|node:ovh2/],
     ['poweroff 103', /node|stop/],

@@ -4,7 +4,7 @@ import { createServer, get as httpGet, type Server } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { type AddressInfo, createServer as createTcp } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type NodeWorld, openNode } from '../bascule-node/world.ts';
 
 /** Web sites behind a real nginx, made by the real program of a node; only certbot is a stand-in (web/certbot). */
@@ -157,6 +157,26 @@ ${more}}
     const { sites, names } = await done('proxy.sites', { vmid: 103 });
     expect(sites).toMatchObject([{ domain: 'wiki.example.org', guest: 117, https: true, edited: false }]);
     expect(names).toContainEqual({ name: 'shop.example.org', file: '/etc/nginx/conf.d/other.conf' });
+  });
+
+  test('is pointed elsewhere and back under its marker with the same certificate, and the probe knows its template', async () => {
+    const other = createServer((_request, response) => response.end('the new wiki'));
+    onTestFinished(() => void other.close());
+    await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
+    const certificate = () =>
+      readFileSync(join(node.folder, 'etc/letsencrypt/live/bascule-wiki.example.org/fullchain.pem'), 'utf8');
+    const before = certificate();
+    const stateWith = async (text: string) =>
+      (await done('proxy.site', site({ https: true, template: text }), 'probe')).state;
+    expect([await stateWith(template()), await stateWith(template('deny all;'))]).toEqual(['partial', 'absent']);
+
+    const elsewhere = site({ https: true, guest: 118, port: listening(other) });
+    await done('proxy.site', elsewhere, 'dry-run');
+    await done('proxy.site', elsewhere);
+    await expect.poll(() => opens('wiki.example.org', true), { timeout: 10_000 }).toBe('200 the new wiki');
+    await done('proxy.site', site({ https: true }));
+    await expect.poll(() => opens('wiki.example.org', true), { timeout: 10_000 }).toBe('200 the wiki');
+    expect(certificate()).toBe(before);
   });
 
   test('is gone with its certificate once it is removed, and nothing else is', async () => {

@@ -5,6 +5,7 @@ import { type ApiRoute, type ApiRow, badParameters, hasPrivilege, type RouteCall
 import { guestResourceRow, maySeeGuest } from './guest-rows.ts';
 import { nodeRow } from './node-rows.ts';
 import { enumParam, optionalParam, vmidParam } from './param-rules.ts';
+import { allowedTags } from './tags.ts';
 import { taskRow } from './task.ts';
 
 /** The routes about the whole cluster: its status, resources, tasks and corosync. */
@@ -139,8 +140,8 @@ function clusterTaskRow(task: SimulatedTask): ApiRow {
 }
 
 function clusterOptions(call: RouteCall): ApiRow {
-  if (!hasPrivilege(call, '/', 'Sys.Audit')) return { 'allowed-tags': [] };
-  return { 'allowed-tags': [], description: '', mac_prefix: 'BC:24:11', ...call.world.state.options };
+  if (!hasPrivilege(call, '/', 'Sys.Audit')) return { 'allowed-tags': allowedTags(call) };
+  return { 'allowed-tags': allowedTags(call), description: '', mac_prefix: 'BC:24:11', ...call.world.state.options };
 }
 
 const listCorosyncNodes = (call: RouteCall) =>

@@ -26,6 +26,7 @@ import { guestConfigRow, guestListRow, guestStatusRow, maySeeGuest, pendingSetti
 import { requireConfigRights, storedConfigValue } from './lxc-create.ts';
 import { containerUpdateRules } from './lxc-rules.ts';
 import { flagParam, formatParam, nodeParam, optionalParam, ruleFor, vmidParam } from './param-rules.ts';
+import { requireTagRights, storedTags } from './tags.ts';
 
 /** Lists, status, configuration and removal of guests. */
 
@@ -68,6 +69,7 @@ function updateContainerConfig(call: RouteCall): null {
   if (unknown !== undefined) throw badParameters({ delete: `unknown option '${unknown}'` });
   requireConfigRights(call, [...keys, ...removals]);
   const guest = requireGuestOnNode(call, 'lxc');
+  requireTagRights(call, guest);
   for (const key of removals) {
     if (guest.config.protection === 1 && /^(mp|unused)\d+$/.test(key))
       throw serverError(`can't remove CT ${guest.vmid} drive '${key}' - protection mode enabled`);
@@ -85,6 +87,7 @@ function updateContainerConfig(call: RouteCall): null {
   for (const key of keys) {
     if (asksForNewDisk(key, call.params[key])) attachNewDisk(call, guest, key);
     else if (asksForUnusedDisk(guest, key, call.params[key])) attachUnusedDisk(call, guest, key);
+    else if (key === 'tags') setGuestSetting(guest, key, storedTags(call, call.params[key] as string));
     else setGuestSetting(guest, key, storedConfigValue(key, call.params[key] as string, guest.config[key]));
   }
   for (const key of removals) deleteSetting(call, guest, key);

@@ -51,10 +51,6 @@ function updatePool(call: RouteCall): null {
   requireQuorumToWrite(call, noQuorumMessage('update pools'));
   for (const vmid of vms) {
     const currentPool = [...call.state.pools.values()].find((each) => each.vms.includes(vmid));
-    if (isParamOn(call, 'delete')) {
-      if (!pool.vms.includes(vmid)) throw serverError(`update pools failed: VM ${vmid} is not a pool member`);
-      continue;
-    }
     if (
       !hasPrivilege(call, `/vms/${vmid}`, 'VM.Allocate') &&
       !hasPrivilege(call, `/vms/${vmid}`, 'Permissions.Modify')
@@ -63,11 +59,17 @@ function updatePool(call: RouteCall): null {
         `update pools failed: 403 Permission check failed (/vms/${vmid}, Permissions.Modify|VM.Allocate)`,
       );
     }
+    if (isParamOn(call, 'delete')) {
+      if (!pool.vms.includes(vmid)) throw serverError(`update pools failed: VM ${vmid} is not a pool member`);
+      continue;
+    }
     if (currentPool === pool) throw serverError(`update pools failed: VM ${vmid} is already a pool member`);
     if (currentPool && !isParamOn(call, 'allow-move'))
       throw serverError(
         `update pools failed: VM ${vmid} belongs already to pool '${currentPool.id}' and allow-move is not set`,
       );
+    if (currentPool && !hasPrivilege(call, `/pool/${currentPool.id}`, 'Pool.Allocate'))
+      throw serverError(`update pools failed: 403 Permission check failed (/pool/${currentPool.id}, Pool.Allocate)`);
   }
   for (const each of call.state.pools.values()) each.vms = each.vms.filter((vmid) => !vms.includes(vmid));
   if (!isParamOn(call, 'delete')) pool.vms.push(...vms);

@@ -28,6 +28,7 @@ import {
   vmidParam,
 } from './param-rules.ts';
 import { cloudInitRules, storedVmValue } from './qemu-settings.ts';
+import { requireTagRights, storedTags } from './tags.ts';
 
 /** Changing a VM's settings. Only those that the commands use are imitated. */
 
@@ -62,6 +63,7 @@ function checkUpdate(call: RouteCall): SimulatedGuest {
     throw serverError('detected modified configuration - file changed by other user? Try again.');
   }
   if (guest.lock !== undefined) throw serverError(`VM is locked (${guest.lock})`);
+  requireTagRights(call, guest);
   const memory = Number(/\d+/.exec(call.params.memory ?? '')?.[0] ?? Number.NaN);
   if (Number(guest.pending?.balloon || guest.config.balloon) > memory)
     throw serverError('balloon value too large (must be smaller than assigned memory)');
@@ -76,6 +78,7 @@ function applyUpdate(call: RouteCall, guest: SimulatedGuest): void {
   for (const key of settingNames(call).filter((name) => !(hotplugsMemory && name === 'memory'))) {
     if (asksForNewDisk(key, call.params[key])) attachNewDisk(call, guest, key);
     else if (asksForUnusedDisk(guest, key, call.params[key])) attachUnusedDisk(call, guest, key);
+    else if (key === 'tags') setGuestSetting(guest, key, storedTags(call, call.params[key] as string));
     else setGuestSetting(guest, key, storedVmValue(key, call.params[key] as string));
   }
   for (const key of splitList(call.params.delete ?? '')) {

@@ -26,6 +26,7 @@ export function basculeRights(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'ro
     { path: '/vms', role: 'BasculeOperate' },
     { path: '/storage', role: 'BasculeStorage' },
     { path: '/nodes', role: 'BasculeNodes' },
+    { path: '/pool', role: 'BasculePools' },
     { path: '/sdn/zones/localnetwork', role: 'BasculeNetwork' },
   ];
   return {
@@ -41,6 +42,7 @@ export function basculeRights(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'ro
         privs: storagePrivileges,
       },
       { id: 'BasculeNodes', privs: ['Sys.Audit', 'Sys.PowerMgmt'] },
+      { id: 'BasculePools', privs: ['Pool.Allocate', 'Pool.Audit'] },
       { id: 'BasculeNetwork', privs: ['SDN.Use', 'SDN.Audit'] },
       // There, and given to nobody: whoever wants rollbacks grants it.
       { id: 'BasculeRollback', privs: ['VM.Snapshot.Rollback'] },

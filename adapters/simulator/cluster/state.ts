@@ -239,7 +239,12 @@ export interface ClusterState {
   mappings: Map<string, MappingSpec>;
   backupJobs: Map<string, SimulatedBackupJob>;
   /** What is set in datacenter.cfg beside what every cluster has. */
-  options: { max_workers?: number };
+  options: {
+    max_workers?: number;
+    'registered-tags'?: string[];
+    'user-tag-access'?: { 'user-allow'?: 'none' | 'list' | 'existing' | 'free'; 'user-allow-list'?: string[] };
+    'tag-style'?: { 'case-sensitive'?: 0 | 1; ordering?: 'config' | 'alphabetical' };
+  };
 }
 
 /** A volume on one node's storage, or on a shared one (`node` missing). */

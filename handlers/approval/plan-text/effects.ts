@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { writesOldNotes } from '../../../src/core/operations/guest/config.ts';
 import { type Effect, isApiCall, isNodeCall, type Json } from '../../../src/core/plan.ts';
 import { hideLiteralSecrets } from '../../../src/core/text/script-secrets.ts';
 import { visibleBlock } from '../../../src/core/text/untrusted.ts';
@@ -10,7 +11,13 @@ const MAX_INLINE_LENGTH = 200;
 
 /** Describes what a step sends to the API, to a node or into the bot's own records, with one argument on each line. */
 export function describeEffect(effect: Effect): string {
-  if (isApiCall(effect)) return withArguments(`${effect.method} ${effect.path}`, effect.params);
+  if (isApiCall(effect)) {
+    const { method, path, params } = effect;
+    return withArguments(
+      `${method} ${path}`,
+      writesOldNotes(effect) ? { ...params, description: '(the notes, not shown)' } : params,
+    );
+  }
   if (isNodeCall(effect)) return withArguments(`${effect.verb} on ${effect.node} of ${effect.cluster}`, effect.args);
   const { shelf, key, value } = effect;
   if (value === null) return `remove ${key} from the bot's records (${shelf})`;

@@ -66,14 +66,14 @@ export function resolveNetworkRequest(wanted: NetworkOptions, ct: CtRules, what:
   const tag = wanted.vlan ?? (isOtherBridge ? undefined : ct.vlan);
   const vlan = tag === 'none' ? undefined : tag;
   const isElsewhere = isOtherBridge || (vlan ?? 1) !== (ct.vlan ?? 1);
-  const ipv4 = resolveFamily(4, wanted, ct, isElsewhere, what);
-  const ipv6 = resolveFamily(6, wanted, ct, isElsewhere, what);
+  const ipv4 = resolveAddressRequest(4, wanted, ct, isElsewhere, what);
+  const ipv6 = resolveAddressRequest(6, wanted, ct, isElsewhere, what);
   if (ipv4.rule.kind === 'none' && ipv6.rule.kind === 'none')
     fail('bad-input', { what, why: 'It would have no address at all', next: 'add address:dhcp or address6:auto' });
   return { bridge, vlan, isElsewhere, ipv4, ipv6 };
 }
 
-function resolveFamily(
+export function resolveAddressRequest(
   family: IpFamily,
   wanted: NetworkOptions,
   ct: CtRules,

@@ -29,6 +29,8 @@ export interface ContainerNetwork extends NetworkRequest {
   readonly ipv6: ChosenAddress;
 }
 
+type PlannedAddresses = Partial<Pick<NetworkIntent, 'address' | 'address6'>>;
+
 const CARD = 'eth0';
 /** The start waits this long for DHCP or a router. A container that has no address by then is started all the same. */
 const ADDRESS_WAIT = 30;
@@ -55,7 +57,7 @@ export async function chooseContainerNetwork(
   request: NetworkRequest,
   place: { readonly vmid: number; readonly node: string; readonly bridge: string },
   taken: TakenAddresses,
-  context: PlanContext<NetworkIntent>,
+  context: PlanContext<PlannedAddresses>,
   what: string,
 ): Promise<ContainerNetwork> {
   const choose = async (wanted: AddressRequest): Promise<ChosenAddress> => {
@@ -74,7 +76,7 @@ async function chooseFixedAddress(
   { family, rule, gateway, isTyped }: Omit<ChosenAddress, 'setting'>,
   vmid: number,
   taken: TakenAddresses,
-  context: PlanContext<NetworkIntent>,
+  context: PlanContext<PlannedAddresses>,
   what: string,
 ): Promise<GuestAddress> {
   const key = ADDRESS_KEYS[family].address;

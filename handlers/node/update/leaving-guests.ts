@@ -2,6 +2,7 @@ import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { hostsBot } from '../../guest/hosts-bot.ts';
 import { chooseDrainTargets } from '../drain/choose-targets.ts';
 import { type StayingGuest, stuckReasons } from '../drain/consequences.ts';
@@ -53,6 +54,6 @@ export function assertMayGoDownWithNode(
     fail('conflict', {
       what,
       why: `Bascule seems to run in ${guests.named([botGuest.guest])}, which does not start at boot: nobody would go on`,
-      next: `set Start at boot for it in Proxmox, ${withoutReboot}`,
+      next: cardText`run ${commandText('set', { vmid: botGuest.guest.vmid, onboot: 'yes' })}, ${withoutReboot}`,
     });
 }

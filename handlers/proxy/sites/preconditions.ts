@@ -14,6 +14,8 @@ interface WantedSite {
   readonly port: number;
   /** The guest that has the site, or else its address. */
   readonly label: string;
+  /** It needs no new certificate, so its names may lead anywhere, as to a CDN. */
+  readonly isPublished: boolean;
 }
 
 /**
@@ -21,7 +23,7 @@ interface WantedSite {
  * otherwise says where DNS leads.
  */
 export async function checkSiteReachable(
-  { names, address, port, label }: WantedSite,
+  { names, address, port, label, isPublished }: WantedSite,
   proxy: WebProxy,
   nodes: NodeReader,
   what: string,
@@ -37,6 +39,7 @@ export async function checkSiteReachable(
         why: `Port ${port} of ${label} does not answer the proxy${label === address ? '' : `, at ${address}`}`,
         next: 'start the web site there, let it listen on all addresses, or give the right port',
       });
+    if (isPublished) return 'not changed';
     notes.add(checkDns(name, addresses, proxy, what));
   }
   return [...notes].join('; ');
@@ -62,7 +65,7 @@ export function assertDomainIsFree(
     fail('conflict', {
       what,
       why: `${subject} is published already, for port ${published.port} of ${behind}`,
-      next: cardText`if it shall lead elsewhere, remove it first: ${commandText('proxy remove', { domain: published.domain })}`,
+      next: cardText`to give it other names, remove it first: ${commandText('proxy remove', { domain: published.domain })}`,
     });
   }
   // To nginx, .example.org is both example.org and *.example.org.

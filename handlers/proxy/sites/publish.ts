@@ -10,7 +10,15 @@ import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { assertNotReserved, requireGuestReachable } from '../../operations/preconditions.ts';
 import { readUpstreamAddress, type SiteNames } from '../../options/index.ts';
 import { assertDomainIsFree, checkSiteReachable, wildcardTakeoverRisks } from './preconditions.ts';
-import { needsCertificate, publishSiteSteps } from './steps.ts';
+import {
+  assertSiteChanges,
+  chooseTemplateOfSite,
+  findSiteToRepoint,
+  readOldTarget,
+  type SiteTarget,
+  siteAsPublished,
+} from './repoint.ts';
+import { needsCertificate, publishSiteSteps, repointSiteStep } from './steps.ts';
 import { asksForPassword, chooseSiteTemplate, namesOwnCertificate } from './template.ts';
 import { assertUpstreamAllowed, findGuestUpstream, type SiteUpstream, upstreamRisks } from './upstream.ts';
 import { allNamesOfSite, assertSiteGuestRuns, readWebProxy, type WebProxy } from './web-proxy.ts';
@@ -28,6 +36,8 @@ export type PublishIntent = {
   readonly https: boolean;
   readonly ownCertificate?: true;
   readonly password?: true;
+  /** Where the site has led so far, if it is published already. */
+  readonly before?: SiteTarget;
   /** The SHA-256 of the nginx template. */
   readonly template: string;
 };
@@ -42,16 +52,21 @@ interface PublishOptions {
 
 export async function planPublishing(options: PublishOptions, context: PlanContext): Promise<PlanBody<PublishIntent>> {
   const { reader, nodes } = context;
-  const { port, template: templateName = 'default' } = options;
-  const { domain, aliases } = options.domain;
-  const names = allNamesOfSite(options.domain);
-  const what = `${domain} was not published`;
+  const { port } = options;
+  const what = `${options.domain.domain} was not published`;
   const wanted = await findGuestOrAddress(options, context, what);
   const proxy = await readWebProxy(context, what);
-  const template = chooseSiteTemplate(proxy.rules, templateName, aliases, what);
+  const published = await findSiteToRepoint(allNamesOfSite(options.domain), proxy, context);
+  const { domain, aliases = [] } = published ?? options.domain;
+  const names = [domain, ...aliases];
+  const proxyDetail = await reader.guestDetail(proxy.guest);
+  const place = { cluster: reader.name, node: proxy.guest.node, vmid: proxy.guest.vmid, mac: proxyDetail.mac };
+  const kept = published && (await chooseTemplateOfSite(published, options.template, { proxy, place, what }, context));
+  const templateName = kept?.name ?? options.template ?? 'default';
+  const template = kept?.template ?? chooseSiteTemplate(proxy.rules, templateName, aliases, what);
   const reservationOf = (name: string) => `site/${reader.name}/${name}`;
   for (const name of names) {
-    assertDomainIsFree(name, proxy, await reader.guests(), { domain, what });
+    if (!published) assertDomainIsFree(name, proxy, await reader.guests(), { domain, what });
     const next = 'choose another domain, or wait until that request is closed';
     assertNotReserved(context, reservationOf(name), name, what, next);
   }
@@ -60,12 +75,17 @@ export async function planPublishing(options: PublishOptions, context: PlanConte
   const programFacts = await checkNodeProgram(aliases.length > 0 || !guest, proxy, context, what);
   const { address } = upstream;
   const label = guest ? `${guest.vmid} ${guest.name}` : address;
-  const dnsNote = await checkSiteReachable({ names, address, port, label }, proxy, nodes, what);
-  const proxyDetail = await reader.guestDetail(proxy.guest);
-  const place = { cluster: reader.name, node: proxy.guest.node, vmid: proxy.guest.vmid, mac: proxyDetail.mac };
-  const steps = publishSiteSteps(place, { domain, aliases, behind, address, port, template });
+  const site = { domain, aliases, behind, address, port, template };
+  let steps = publishSiteSteps(place, site);
+  if (published && kept) {
+    assertSiteChanges(published, site, kept, what);
+    steps = [repointSiteStep(place, siteAsPublished(published, kept.original ?? template), site, published.marker)];
+  }
+  const isPublished = published !== undefined;
+  const dnsNote = await checkSiteReachable({ names, address, port, label, isPublished }, proxy, nodes, what);
   for (const { call } of steps)
-    if (isNodeCall(call) && !needsCertificate(call)) await withRefusalTitle(what, () => nodes.dryRun(call));
+    if (isNodeCall(call) && (isPublished || !needsCertificate(call)))
+      await withRefusalTitle(what, () => nodes.dryRun(call));
 
   const observations: Fact[] = [];
   const inUnicode = names.map((name) => domainToUnicode(name)).join(', ');
@@ -91,12 +111,15 @@ export async function planPublishing(options: PublishOptions, context: PlanConte
   if (aliases.length > 0) intent = { ...intent, aliases: [...aliases] };
   if (namesOwnCertificate(template)) intent = { ...intent, ownCertificate: true };
   if (asksForPassword(template)) intent = { ...intent, password: true };
+  if (published) intent = { ...intent, before: await readOldTarget(published, context) };
   // Whoever may publish the proxy itself may publish an address.
   const target = guest ?? proxyDetail;
   const kind = guest ? { lxc: 'CT ', qemu: 'VM ' }[guest.type] : '';
   return {
     target: guestTarget(target, { identity: target.mac, protected: target.protection }),
-    title: `Publish ${names.join(', ')}: port ${port} of ${kind}${label}`,
+    title: published
+      ? `Point ${names.join(', ')} to port ${port} of ${kind}${label}`
+      : `Publish ${names.join(', ')}: port ${port} of ${kind}${label}`,
     intent,
     guards: [
       ...guards,
@@ -104,7 +127,7 @@ export async function planPublishing(options: PublishOptions, context: PlanConte
       ...names.map((name) => ({ code: `site-free:${name}`, says: `no other site has the name ${name}` })),
     ],
     observations,
-    risks: [...wildcardTakeoverRisks(names, proxy), ...upstreamRisks(domain, upstream, guest)],
+    risks: [...(kept?.risks ?? wildcardTakeoverRisks(names, proxy)), ...upstreamRisks(domain, upstream, guest)],
     steps,
     reserves: names.map(reservationOf),
     locks: [`guest/${reader.name}/${proxy.guest.vmid}`],

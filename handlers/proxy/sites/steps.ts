@@ -30,20 +30,43 @@ export const removeSiteCall = (proxy: ProxyLocation, domain: string, marker: str
 /** Such a call has no dry run, since the certificate is not there yet. */
 export const needsCertificate = (call: NodeCall): boolean => call.verb === 'proxy.site' && call.args.https;
 
+/** Programs before 1.7.0 know no aliases, not even an empty list. */
+const nameArgs = (proxy: ProxyLocation, { domain, aliases }: NewSite) => ({
+  ...containerArgs(proxy),
+  domain,
+  aliases: aliases.length > 0 ? aliases : undefined,
+});
+
+function writeSiteCall(proxy: ProxyLocation, site: NewSite, marker: string, https: boolean) {
+  const { behind, address, port, template } = site;
+  const settings = { ...nameArgs(proxy, site), marker, ...behind, address, port, template: template.text };
+  return nodeCall(proxy, 'proxy.site', { ...settings, https });
+}
+
+/** The node program overwrites a site's file only for the marker that it has, so the site keeps that of its first run. */
+export const rewriteSiteCall = (proxy: ProxyLocation, site: NewSite, marker: string) =>
+  writeSiteCall(proxy, site, marker, site.template.https);
+
+export function repointSiteStep(proxy: ProxyLocation, before: NewSite, after: NewSite, marker: string): PlannedStep {
+  const says = ({ domain, address, port }: NewSite) => `Pointing ${domain} to ${address}:${port}`;
+  return nodeProgramStep(rewriteSiteCall(proxy, after, marker), {
+    name: 'site',
+    says: says(after),
+    undo: [nodeProgramUndo(rewriteSiteCall(proxy, before, marker), `${says(before)} again`)],
+  });
+}
+
 /** The site is published over http first, since that is how the certificate is fetched, and then over https. */
 export function publishSiteSteps(proxy: ProxyLocation, site: NewSite): readonly PlannedStep[] {
-  const { domain, aliases, behind, address, port, template } = site;
-  // Programs before 1.7.0 know no aliases, not even an empty list.
-  const names = { ...containerArgs(proxy), domain, aliases: aliases.length > 0 ? aliases : undefined };
-  const settings = { ...names, marker: RUN_MARKER, ...behind, address, port, template: template.text };
-  const write = (https: boolean) => nodeCall(proxy, 'proxy.site', { ...settings, https });
+  const { domain, template } = site;
+  const write = (https: boolean) => writeSiteCall(proxy, site, RUN_MARKER, https);
   const http = nodeProgramStep(write(false), {
     name: 'site',
     says: `Adding ${domain} to nginx`,
     undo: [nodeProgramUndo(removeSiteCall(proxy, domain, RUN_MARKER), `Removing ${domain} from nginx`)],
   });
   if (!template.https) return [http];
-  const certificate = nodeProgramStep(nodeCall(proxy, 'proxy.certificate', names), {
+  const certificate = nodeProgramStep(nodeCall(proxy, 'proxy.certificate', nameArgs(proxy, site)), {
     name: 'certificate',
     says: `Getting a certificate for ${domain}`,
   });

@@ -4,10 +4,10 @@ import { quoteTyped } from '../../options/index.ts';
 
 /** Chooses among the templates of the config. */
 
-const templatesOf = ({ template, templates }: ProxyRules): ReadonlyMap<string, SiteTemplate> =>
+export const siteTemplatesOf = ({ template, templates }: ProxyRules): ReadonlyMap<string, SiteTemplate> =>
   new Map(Object.entries({ default: template, ...templates }));
 
-export const siteTemplateNames = (rules: ProxyRules): readonly string[] => [...templatesOf(rules).keys()];
+export const siteTemplateNames = (rules: ProxyRules): readonly string[] => [...siteTemplatesOf(rules).keys()];
 
 const withoutComments = (text: string): string => text.replace(/(^|\s)#.*/g, '');
 
@@ -19,7 +19,7 @@ export const asksForPassword = ({ text }: SiteTemplate): boolean =>
   /\bauth_basic\s+(?!\s|off\s*;)/.test(withoutComments(text));
 
 export const doAllTemplatesUseHttps = (rules: ProxyRules): boolean =>
-  [...templatesOf(rules).values()].every((template) => template.https || namesOwnCertificate(template));
+  [...siteTemplatesOf(rules).values()].every((template) => template.https || namesOwnCertificate(template));
 
 export function chooseSiteTemplate(
   rules: ProxyRules,
@@ -27,7 +27,7 @@ export function chooseSiteTemplate(
   aliases: readonly string[],
   what: string,
 ): SiteTemplate {
-  const all = templatesOf(rules);
+  const all = siteTemplatesOf(rules);
   const template = all.get(name);
   if (!template)
     return fail('not-found', {

@@ -37,7 +37,7 @@ export async function findGuestUpstream(
   return fail('conflict', {
     what,
     why: `${label} ${current.none}, so nginx cannot find it`,
-    next: `give it a fixed IPv4 address in Proxmox: ${label}, Network`,
+    next: `give it a fixed IPv4 address: {root}set vmid:${guest.vmid} address:…`,
   });
 }
 

@@ -1,5 +1,5 @@
 import type { ArchiveSource, FilePath } from '../archive-source.ts';
-import type { GuestType } from '../guests.ts';
+import type { GuestLabels, GuestType } from '../guests.ts';
 import type { HaRule } from '../ha.ts';
 import type { ChangeEffects } from './change-effects.ts';
 
@@ -94,6 +94,8 @@ type DataChange =
 type SettingsChange =
   /** The values are keyed as Proxmox names the settings. An empty text restores the default. */
   | { readonly kind: 'configure'; readonly values: Readonly<Record<string, string>> }
+  /** An empty text takes the guest out of its pool. */
+  | { readonly kind: 'pool'; readonly pool: string }
   /** `disk` is the key in the configuration: `rootfs`, `scsi0`. */
   | { readonly kind: 'resize-disk'; readonly disk: string; readonly bytes: number }
   /** `path` is the mount point in a container. */
@@ -201,6 +203,8 @@ export interface ChangedGuest {
   readonly pool?: string;
   /** The pool that the plan puts it into. */
   readonly joins?: string;
+  /** Its tags and its pool afterwards, if the plan sets one of them. */
+  readonly becomes?: GuestLabels;
   /**
    * If the guest shows no pool, these are the pools that policies name and the bot's token cannot read. The guest may be
    * in one of them, so their rules hold for it too.

@@ -5,7 +5,7 @@ import type { Plan } from '../plan.ts';
 import { guestIdentityOf } from '../pve/guest-config.ts';
 import { mapWithLimit } from '../slices.ts';
 import type { ChangedGuest, ChangeOf, GuestAction, GuestChange } from './change.ts';
-import { equivalentActionsOf } from './guest-actions.ts';
+import { equivalentActionsOf, labelsAfter } from './guest-actions.ts';
 import { highestRisk } from './risk.ts';
 
 /** A guest as the cluster lists it, and its configuration where that can be read. */
@@ -54,6 +54,7 @@ export function describeChangedGuest(
     tags: (detail ?? guest).tags.toSorted(),
     pool,
     joins: joinedPools.find(Boolean),
+    becomes: labelsAfter({ tags: (detail ?? guest).tags, pool }, changes),
     protected: detail?.protection ?? 'unknown',
     identity: detail && guestIdentityOf(detail),
     actions: mergeActions(actions),

@@ -1,4 +1,5 @@
-import type { Guest } from '../guests.ts';
+import type { Guest, GuestLabels } from '../guests.ts';
+import { parseTags } from '../pve/guest-config.ts';
 import type { GuestAction, GuestChange } from './change.ts';
 
 export const routine = (action: string): GuestAction => ({ action, risk: 'routine' });
@@ -14,4 +15,14 @@ export function equivalentActionsOf(
   return countsAs
     .filter(({ unlessAlready }) => unlessAlready !== status)
     .map(({ action, risk }) => ({ action: action.replace('{guest}', noun), risk }));
+}
+
+/** Returns the tags and the pool of a guest after these changes, or undefined if they set neither. */
+export function labelsAfter({ tags, pool }: GuestLabels, changes: readonly GuestChange[]): GuestLabels | undefined {
+  const newTags = changes
+    .flatMap((change) => (change.kind === 'configure' ? (change.values['tags'] ?? []) : []))
+    .at(-1);
+  const newPool = changes.findLast((change) => change.kind === 'pool')?.pool;
+  if (newTags === undefined && newPool === undefined) return undefined;
+  return { tags: newTags === undefined ? tags.toSorted() : parseTags(newTags), pool: (newPool ?? pool) || undefined };
 }

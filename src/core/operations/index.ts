@@ -14,11 +14,13 @@ import { GROW_DISK, GROW_NEW_DISK } from './disk/grow.ts';
 import { MOVE_DISK } from './disk/move.ts';
 import { REMOVE_DISK } from './disk/remove.ts';
 import { DOWNLOAD_IMAGE, DOWNLOAD_TEMPLATE, IMAGE_FITS } from './downloads.ts';
+import { CT_HAS_ADDRESS } from './guest/address.ts';
 import { CONFIGURE_GUEST } from './guest/config.ts';
 import { CREATE_CT, CT_ADDRESSED } from './guest/create-ct.ts';
 import { CREATE_VM, VM_ANSWERS } from './guest/create-vm.ts';
 import { DESTROY_GUEST } from './guest/destroy.ts';
 import { MIGRATE_GUEST } from './guest/migrate.ts';
+import { CHANGE_POOL } from './guest/pool.ts';
 import { POWER_GUEST, REBOOT_GUEST } from './guest/power.ts';
 import { GUEST_UNUSED, REPLACE_GUEST, RESTORE_GUEST } from './guest/restore.ts';
 import { RESUME_VM } from './guest/resume.ts';
@@ -57,6 +59,7 @@ export const DEFINITIONS: { readonly [K in keyof Probes]: Definition<K> } = {
   'cluster-settled': CLUSTER_SETTLED,
   'ct-addressed': CT_ADDRESSED,
   'ct-created': CREATE_CT,
+  'ct-has-address': CT_HAS_ADDRESS,
   'disk-added': ADD_DISK,
   'disk-attached': ATTACH_DISK,
   'disk-moved': MOVE_DISK,
@@ -65,6 +68,7 @@ export const DEFINITIONS: { readonly [K in keyof Probes]: Definition<K> } = {
   'guest-config': CONFIGURE_GUEST,
   'guest-gone': DESTROY_GUEST,
   'guest-moved': MIGRATE_GUEST,
+  'guest-pool': CHANGE_POOL,
   'guest-replaced': REPLACE_GUEST,
   'guest-restored': RESTORE_GUEST,
   'guest-running': POWER_GUEST,

@@ -35,6 +35,7 @@ export const apiReads = {
   clusterNodes: () => read('the vote list', ['cluster', 'config', 'nodes']),
   qdevice: () => read('the QDevice', ['cluster', 'config', 'qdevice']),
   options: () => read('the options of the datacenter', ['cluster', 'options']),
+  pools: () => read('the pools', ['pools']),
   resources: () => read('the guests and nodes', ['cluster', 'resources']),
   nextVmid: () => read('the next free vmid', ['cluster', 'nextid']),
   vmidFree: (vmid: number) => read(`whether vmid ${vmid} is free`, ['cluster', 'nextid'], { vmid }),

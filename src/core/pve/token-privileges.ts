@@ -15,6 +15,7 @@ const AUDIT_PRIVILEGES: Readonly<Record<string, string>> = {
   storage: 'Datastore.Audit',
   nodes: 'Sys.Audit',
   sdn: 'SDN.Audit',
+  pool: 'Pool.Audit',
 };
 
 /** This returns the privilege to read at a path. A role replaces those given higher up, so each role repeats it. */

@@ -23,6 +23,17 @@ const proxyChange = (call: VerbCall<{ vmid: number }>): PlanChange => ({
   skips: WEB_SKIPS,
 });
 
+/** For the guest that had the site, pointing it elsewhere is the same as removing it. */
+const siteTakenFrom = (cluster: string, guest: number): PlanChange => ({
+  cluster,
+  vmid: guest,
+  kind: 'web',
+  as: 'site',
+  does: [],
+  countsAs: [disruptive('proxy.remove')],
+  skips: { ...WEB_SKIPS, 'node-online': 'a site is often pointed elsewhere because its guest is down' },
+});
+
 export const PROXY_VERBS = {
   'proxy.sites': defineReadingVerb({
     since: '1.2',
@@ -91,11 +102,12 @@ export const PROXY_VERBS = {
       return { says: `nginx serves ${domain} ${protocol}` };
     },
     probe: repeatable,
-    undo: { by: ['proxy.remove'] },
+    undo: { by: ['proxy.remove', 'proxy.site'] },
     seconds: 2 * MINUTE,
     asIs: ['template'],
-    changes: (call) => [
+    changes: (call, before) => [
       proxyChange(call),
+      ...(before && before.guest !== call.args.guest ? [siteTakenFrom(call.cluster, before.guest ?? before.vmid)] : []),
       // A site without a guest is the proxy's own matter, so the policies about the proxy decide.
       {
         cluster: call.cluster,

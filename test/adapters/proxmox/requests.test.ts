@@ -16,11 +16,17 @@ import { growDiskStep, growNewDiskStep } from '../../../src/core/operations/disk
 import { moveDiskStep } from '../../../src/core/operations/disk/move.ts';
 import { removeDiskStep } from '../../../src/core/operations/disk/remove.ts';
 import { downloadTemplateStep, verifyImageStep } from '../../../src/core/operations/downloads.ts';
-import { protectionStep, renameStep, tagsAndNotesStep } from '../../../src/core/operations/guest/config.ts';
+import {
+  protectionStep,
+  renameStep,
+  replaceSettingStep,
+  tagsAndNotesStep,
+} from '../../../src/core/operations/guest/config.ts';
 import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
 import { cloneVmStep, createVmStep } from '../../../src/core/operations/guest/create-vm.ts';
 import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
 import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
+import { poolStep } from '../../../src/core/operations/guest/pool.ts';
 import { rebootStep, shutdownStep, startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
 import { replaceStep, restoreStep } from '../../../src/core/operations/guest/restore.ts';
 import { resumeStep } from '../../../src/core/operations/guest/resume.ts';
@@ -56,6 +62,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   zfsPools: [['ovh1']],
   qdevice: [[]],
   options: [[]],
+  pools: [[]],
   cephPools: [['ovh1']],
   cephMap: [['ovh1']],
   resources: [[]],
@@ -186,6 +193,12 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
   ),
   nodePowerStep: [nodePowerStep('ovh1', 'reboot', {}), nodePowerStep('ovh1', 'shutdown', {})],
   renameStep: [renameStep(ct, 'web'), renameStep(vm, 'web')],
+  replaceSettingStep: [ct, vm].flatMap((guest) => [
+    replaceSettingStep(guest, 'tags', { before: '', after: 'a;b' }),
+    replaceSettingStep(guest, 'description', { before: 'x', after: '' }),
+    replaceSettingStep(guest, 'onboot', { before: '0', after: '1' }),
+  ]),
+  poolStep: [poolStep(ct, '', 'web'), poolStep(vm, 'web', 'teams/data')],
   tagsAndNotesStep: [tagsAndNotesStep(ct, { tags: 'web', description: 'x' }, { tags: '', description: '' })],
   haStep: [
     haStep('add', 'x', addToHaCall(ct, { state: 'started' }, undefined), {

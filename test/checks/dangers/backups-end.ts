@@ -1,5 +1,5 @@
 import { backupJob } from '../../support/views/fake-cluster-reader.ts';
-import type { Danger } from '../danger.ts';
+import { changeGuest, type Danger } from '../danger.ts';
 
 /** The only job is bound to the node that the guest has now. */
 export const danger: Danger = {
@@ -7,6 +7,11 @@ export const danger: Danger = {
     const ruled = world.guests.find(({ vmid }) => vmid === plan.target.vmid);
     const node = (guest ?? ruled)?.node;
     if (node === undefined) return false;
+    if (change.kind === 'pool') {
+      changeGuest(world, change.vmid, { pool: 'old' });
+      world.backupJobs = [backupJob('pooled', [], { pool: 'old' })];
+      return;
+    }
     // Of the changes to HA only those count that let the guest run on further nodes.
     if (change.kind === 'ha' && change.how !== 'add') return false;
     if (change.kind === 'ha-rule' && world.services.some(({ sid }) => sid.endsWith(`:${plan.target.vmid}`))) {
@@ -16,5 +21,5 @@ export const danger: Danger = {
     }
     world.backupJobs = [backupJob('bound', [], { all: true, node })];
   },
-  said: /(?:has|have) NO backup job: job bound only takes guests on/,
+  said: /(?:has|have) NO backup job: job bound only takes guests on|DROPS OUT of backup job pooled/,
 };

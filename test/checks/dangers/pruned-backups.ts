@@ -20,6 +20,10 @@ export const danger: Danger = {
         world.backupJobs = world.backupJobs.map((job) => (job.id === change.job ? { ...job, keep } : job));
         addBackups(change.vmid, plan.guests?.find(({ vmid }) => vmid === change.vmid)?.type);
         return;
+      case 'pool':
+        world.backupJobs = [backupJob('pooled', [], { pool: change.pool, keep })];
+        addBackups(change.vmid);
+        return;
       case 'create':
         if (plan.steps.some(({ probe }) => probe.kind === 'guest-gone')) return false;
         world.backupJobs = [backupJob('all', [], { all: true, keep })];

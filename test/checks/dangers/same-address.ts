@@ -15,6 +15,11 @@ export const danger: Danger = {
     // The settings of a guest whose node is off come from another node, and not from this world.
     if (!guest || isRecovery(plan)) return false;
     const networks = [card('10.1.0.240/24')];
+    if (change.kind === 'configure' && 'net0' in change.values) {
+      changeGuest(world, guest.vmid, { onboot: true });
+      world.guests.push({ ...twin, networks });
+      return undefined;
+    }
     const isRestart = guest.status === 'running' && (change.kind === 'start' || change.kind === 'stop');
     const next = { ...parseGuestSetup({}), networks };
     changeGuest(world, guest.vmid, isRestart ? { next } : { networks });

@@ -27,6 +27,7 @@ export const snapshot = changeOf('snapshot', { vmid, how: 'create', snapshot: 'v
 export const backUp = changeOf('back-up', { vmid, storage: 'backups', does: ['keeps-data'] });
 export const replication = changeOf('replication', { vmid, how: 'run', job: '103-0' });
 export const configure = changeOf('configure', { vmid, values: {} });
+export const pool = changeOf('pool', { vmid, pool: 'web' });
 export const ha = changeOf('ha', { vmid, how: 'set' });
 export const other = changeOf('other', { vmid });
 

@@ -30,7 +30,7 @@ test('a VM gets two names and a password; its plans name them, and either name r
   await world.alice.reads('Published: https://wiki.example.org is 200 docker-staging', 'Also under www.example.org');
   expect(readFileSync(file(), 'utf8')).toMatch(/wiki.example.org www.example.org;.*auth_basic .*10.1.0.77:80;/s);
   expect(await answerTo('proxy list', 'Templates: default, password')).toContain('https, password');
-  await answerTo('proxy add www.example.org 117 80', 'It is published already, for port 80 of guest 200');
+  await answerTo('proxy add www.example.org,a.example.org 117 80', 'It is published already, for port 80 of guest 200');
   await answerTo('vm migrate 200 ovh2', 'wiki.example.org, www.example.org: down for as long as the guest is');
   await answerTo('vm rename 200 other', 'wiki.example.org, www.example.org: not changed by this');
   await answerTo('proxy remove wiki.example.org,www.example.org', 'one name of the site is enough');

@@ -58,7 +58,9 @@ describe('proxy add', () => {
   });
 
   test('refuses a name that another site has, whoever made it', async () => {
-    expect(await refused({ sites: [{ ...site, guest: 110 }] })).toMatchObject({
+    expect(
+      await refused({ sites: [{ ...site, guest: 110 }] }, { domain: 'wiki.example.org,a.example.org' }),
+    ).toMatchObject({
       why: 'It is published already, for port 8080 of guest 110',
     });
     const file = '/etc/nginx/sites-enabled/wiki';

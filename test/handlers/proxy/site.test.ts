@@ -25,7 +25,7 @@ test('a web site is published with a certificate, listed, and taken off again', 
 
   await world.alice.says('proxy list');
   expect(await world.alice.reads('1 web site: proxy 101 proxy')).toContain('https');
-  await world.alice.says('proxy add wiki.example.org 102 80');
+  await world.alice.says('proxy add wiki.example.org,www.example.org 102 80');
   await world.alice.reads('It is published already, for port 80 of guest 117');
 
   await world.alice.says('proxy remove wiki.example.org');

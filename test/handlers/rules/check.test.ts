@@ -87,9 +87,7 @@ test('every difference is named, the worst guest first, with a button for what a
     'Fix backup (1)',
   ]);
   // Never a button: names and proxies elsewhere lead to the old address.
-  expect(answer.code).toEqual([
-    'ssh root@ovh2 pct set 117 --net0 name=eth0,bridge=vmbr0,gw=10.1.0.1,ip=10.1.0.117/24,type=veth',
-  ]);
+  expect(answer.lines).toContain('To correct the address of 117: /pve set vmid:117 address:10.1.0.117/24');
 });
 
 test('no line for an address that another guest has, and no buttons for who may not change guests', async () => {
@@ -100,7 +98,7 @@ test('no line for an address that another guest has, and no buttons for who may 
   });
   const answer: CardWithOffers = await answerOf('rules check', {}, world, { menu: [] });
   expect(answer.table?.rows).toHaveLength(3);
-  expect(answer.code).toBeUndefined();
+  expect(JSON.stringify(answer)).not.toContain('To correct the address');
   expect(answer.offers).toEqual([]);
 });
 

@@ -23,7 +23,7 @@ import type {
 } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { GuestSetting, StoredVolume } from '../../../src/core/guest-settings.ts';
-import type { GuestSetup } from '../../../src/core/guests.ts';
+import type { GuestSetup, TagRules } from '../../../src/core/guests.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import type { BackupRetention } from '../../../src/core/pve/retention.ts';
 import { readStorageUse } from '../../../src/core/pve/volume-use.ts';
@@ -65,6 +65,8 @@ export interface FakeWorld {
   /** By `ct:103`: the node whose maintenance made HA move it. */
   takenFrom?: Record<string, string>;
   ceph?: CephSummary;
+  tagRules?: Partial<TagRules>;
+  pools?: string[];
   /** Models of processors, by node. */
   processors?: Record<string, string>;
   /** `node`: on a storage of that node alone. */
@@ -392,6 +394,8 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       };
     },
     maxWorkers: async () => 4,
+    tagRules: async () => ({ isCaseSensitive: false, registered: [], ...world.tagRules }),
+    pools: async () => world.pools ?? ['data', 'web'],
     canMigrateConntrack: async () => world.version.major >= 9,
     guests: async () => guests(),
     guestsOf: async (name) => guests().filter((guest) => guest.node === name),

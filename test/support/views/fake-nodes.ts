@@ -62,6 +62,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     opensBindMounts: missing('opensBindMounts'),
     measureArchive: missing('measureArchive'),
     streamArchive: () => new Blob([]).stream(),
+    hasExactSite: (call) => missing('hasExactSite')(call.node),
     dryRun: (call) => missing('dryRun')(call.node),
     ...answers,
     has: (node) => names.includes(node),

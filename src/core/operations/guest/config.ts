@@ -1,10 +1,11 @@
 import type { ByHand, ByHandFacts } from '../../by-hand.ts';
 import { configureChange } from '../../changes/common-changes.ts';
+import { disruptive } from '../../changes/guest-actions.ts';
 import type { GuestLocation } from '../../guest-lookup.ts';
-import type { ApiCall, GuestType, PlannedStep, Probe } from '../../plan.ts';
+import { type ApiCall, type GuestType, type PlannedStep, type Probe, RUN_MARKER } from '../../plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
-import { parseTags } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
+import { isSameSetting } from '../../pve/stored-setting.ts';
 import { GUEST_TOOL } from '../../pve/type-words.ts';
 import { nodeOfGuest, onItsNode, vmidWord, wordOr } from '../by-hand.ts';
 import { answerWithoutGuest, describeSpot } from '../evidence.ts';
@@ -78,6 +79,29 @@ export const renameByHand =
     return onItsNode(`rename ${vmid}`, facts, `${GUEST_TOOL[type]} set ${vmid} ${flag} ${wordOr('NAME', hostname)}`);
   };
 
+const SETTING_NAMES = { tags: 'tags', description: 'notes', onboot: 'start at boot', net0: 'address' } as const;
+
+/** Neither the step nor its undo overwrites what somebody else has written in the meantime. */
+export function replaceSettingStep(
+  guest: GuestRef,
+  key: keyof typeof SETTING_NAMES,
+  { before, after }: { readonly before: string; readonly after: string },
+): PlannedStep<ApiCall> {
+  const { node, type, vmid } = guest;
+  const replace = (old: string, value: string) => {
+    const { call, probe } = setConfigKey(guest, key, value, settingsParams({ [key]: value }));
+    return { call: { ...call, replaces: { node, type, vmid, key, value: old } }, probe };
+  };
+  const name = SETTING_NAMES[key];
+  return {
+    name: name.replaceAll(' ', '-'),
+    says: `Changing ${name} of ${guestLabel(guest)}`,
+    ...replace(before, after),
+    repeat: 'refused',
+    undo: [{ says: `Changing ${name} back`, ...replace(after, before), needsMarker: false }],
+  };
+}
+
 type TagsAndNotes = { readonly tags: string; readonly description: string };
 
 export function tagsAndNotesStep(guest: GuestRef, after: TagsAndNotes, before: TagsAndNotes): PlannedStep<ApiCall> {
@@ -116,11 +140,15 @@ const protectionByHand =
   };
 
 export const CONFIGURE_GUEST = {
-  steps: { protectionStep, renameStep, tagsAndNotesStep },
+  steps: { protectionStep, renameStep, replaceSettingStep, tagsAndNotesStep },
   undo: ['guest-config'],
   privileges: [guestPrivileges('VM.Config.Options')],
   byHand: protectionByHand,
-  changes: ({ vmid, key, value }) => [configureChange({ vmid, values: { [key]: value } })],
+  changes({ vmid, key, value }) {
+    const values = { [key]: value };
+    if (key !== 'net0') return [configureChange({ vmid, values })];
+    return [{ kind: 'configure', vmid, values, does: ['interrupts'], countsAs: [disruptive('guest.set')] }];
+  },
   guard: null,
   proof: 'state',
   /** The value itself is the only trace of a change: who made it is not recorded. */
@@ -129,7 +157,7 @@ export const CONFIGURE_GUEST = {
     if (!found) return answerWithoutGuest(cluster, wanted, 'absent');
     // Proxmox leaves out keys that are not set; every one we switch is off by default.
     const value = found.seen[wanted.key] ?? (wanted.value === '0' ? '0' : '');
-    const isSet = asProxmoxStores(wanted.key, value) === asProxmoxStores(wanted.key, wanted.value);
+    const isSet = isSameSetting(wanted.key, value, wanted.value);
     let shown = value || '(not set)';
     // Notes are long, and not for a log.
     if (wanted.key === 'description') shown = isSet ? 'the notes as wanted' : 'the notes of before';
@@ -137,9 +165,8 @@ export const CONFIGURE_GUEST = {
   },
 } satisfies Operation<'guest-config'>;
 
-/** Proxmox sorts tags and ends notes with a line feed (VE 9.2, source). */
-function asProxmoxStores(key: string, value: string): string {
-  if (key === 'tags') return parseTags(value).join(';');
-  if (key === 'description') return value.trimEnd();
-  return value;
+/** Whether a call writes the notes of an existing guest, where people keep passwords. Those of a new guest have our marker. */
+export function writesOldNotes({ method, path = '', params = {} }: Partial<ApiCall>): boolean {
+  const notes = params['description'];
+  return method === 'PUT' && path.endsWith('/config') && typeof notes === 'string' && !notes.includes(RUN_MARKER);
 }

@@ -80,8 +80,17 @@ export const NodeStatusAnswer = z.object({
 
 export const MigrationAbilitiesAnswer = z.object({ 'has-dbus-vmstate': orElse(flag, false) });
 
-/** Proxmox runs four workers unless the datacenter's options say otherwise (PVE 8.4 and 9.2). */
-export const DatacenterOptionsAnswer = z.object({ max_workers: z.coerce.number().int().positive().catch(4) });
+/** Proxmox answers with datacenter.cfg as it has parsed it, so lists are arrays and groups of settings are objects. */
+export const DatacenterOptionsAnswer = z.object({
+  // Proxmox runs four workers unless this says otherwise (PVE 8.4 and 9.2).
+  max_workers: z.coerce.number().int().positive().catch(4),
+  'allowed-tags': maybe(z.array(text)),
+  'registered-tags': maybe(z.array(text)),
+  'user-tag-access': maybe(z.object({ 'user-allow': maybe(text) })),
+  'tag-style': maybe(z.object({ 'case-sensitive': maybe(flag) })),
+});
+
+export const PoolsAnswer = z.array(z.object({ poolid: text }));
 
 export const NodeServicesAnswer = z.array(z.object({ name, state: maybe(text) }));
 

@@ -1,0 +1,26 @@
+/** The bot keeps some lines in the notes of a guest, and later plans and the node program rely on them. */
+
+const BOT_LINES: readonly RegExp[] = [
+  // Who asked for the guest, or of which guest or backup it is a copy.
+  /\bfor .+ by Bascule/,
+  // The marker of the run that made it.
+  /bascule:[\w{]/,
+  // Whose keys cloud-init has put into a VM.
+  /^SSH keys of .+ \(GitHub \S+\)\s*$/,
+  // The reason of an exception from a house rule.
+  /^[ \t*-]*except-\w+(?: until \S+)?:/i,
+];
+
+export const isLineOfBot = (line: string): boolean => BOT_LINES.some((pattern) => pattern.test(line));
+
+/** Splits notes into the lines of the bot and those that people wrote. */
+export function splitNotes(notes: string): { readonly ofBot: string; readonly ofPeople: string } {
+  const lines = notes.split('\n');
+  return {
+    ofBot: lines.filter(isLineOfBot).join('\n'),
+    ofPeople: lines
+      .filter((line) => !isLineOfBot(line))
+      .join('\n')
+      .trim(),
+  };
+}

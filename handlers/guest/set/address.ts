@@ -1,0 +1,148 @@
+import { addressRuleOf } from '../../../src/core/address-rule.ts';
+import type { NetworkCard } from '../../../src/core/cluster.ts';
+import type { CtRules } from '../../../src/core/defaults.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { canonicalIp, type IpFamily } from '../../../src/core/ip-addresses.ts';
+import { addressStep } from '../../../src/core/operations/guest/address.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import { isSameSetting } from '../../../src/core/pve/stored-setting.ts';
+import { areOnSameNetwork } from '../../checks/network/cards.ts';
+import { requireLinkOn } from '../../ct/create/link.ts';
+import {
+  type ChosenAddress,
+  chooseContainerNetwork,
+  fixedAddressesOf,
+  readAddressesFor,
+} from '../../ct/create/network.ts';
+import {
+  ADDRESS_KEYS,
+  type AddressRequest,
+  type NetworkOptions,
+  resolveAddressRequest,
+} from '../../ct/create/network-request.ts';
+import { findNetworkRisks } from '../../ct/create/network-risks.ts';
+import { requireRightToSet } from '../../operations/token-rights.ts';
+import { addressReservation } from '../free-address.ts';
+import type { TakenAddresses } from '../taken-addresses.ts';
+import { findWhatLeadsTo, type LeadsToGuest, oldAddressRisks } from './old-address.ts';
+import type { SetPart, SetScene } from './part.ts';
+
+/** Gives the first network card of a container other addresses. All else in its line stays, also its MAC address. */
+
+const CARD_KEYS = { 4: { ip: 'ip', gateway: 'gw' }, 6: { ip: 'ip6', gateway: 'gw6' } } as const;
+
+export async function planAddress(wanted: NetworkOptions, scene: SetScene): Promise<SetPart | undefined> {
+  const { guest, context, what } = scene;
+  const { before, card } = firstCardOf(scene);
+  await requireRightToSet(context, 'VM.Config.Network', `/vms/${guest.vmid}`, guest.pool, what);
+  const request = {
+    bridge: card.bridge ?? '',
+    vlan: card.tag,
+    isElsewhere: false,
+    ipv4: requestOfFamily(4, wanted, card, scene),
+    ipv6: requestOfFamily(6, wanted, card, scene),
+  };
+  await requireLinkOn(guest.node, request, context, what);
+  const [all, leads] = await Promise.all([readAddressesFor(request, context), findWhatLeadsTo(scene)]);
+  const taken = withoutOwnAddresses(all, guest.vmid, leads);
+  const network = await chooseContainerNetwork(request, { ...guest, bridge: request.bridge }, taken, context, what);
+  const changed = [network.ipv4, network.ipv6].filter(({ isTyped }) => isTyped);
+  const after = changed.reduce(withAddress, before);
+  if (isSameSetting('net0', before, after)) return undefined;
+  const { ip, ip6 } = parsePropertyString(after);
+  if (ip === undefined && ip6 === undefined)
+    fail('bad-input', { what, why: 'It would have no address at all', next: 'give one, or address:dhcp' });
+
+  const found = await findNetworkRisks(network, guest.node, taken, context);
+  const left = await oldAddressRisks(card, changed, leads, scene);
+  const { fixed } = network.ipv4;
+  const awaited = fixed && guest.status === 'running' ? { card: card.name, cidr: fixed.cidr } : undefined;
+  const describe = (line: string) =>
+    changed.map(({ family }) => describeFamily(line, family, before, after)).join(', ');
+  let intent: SetPart['intent'] = { addresses: { from: describe(before), to: describe(after) }, sites: left.sites };
+  for (const { family, setting = 'none' } of changed) intent = { ...intent, [ADDRESS_KEYS[family].address]: setting };
+  return {
+    intent,
+    step: addressStep(guest, { before, after }, awaited),
+    risks: [...left.risks, ...interruptionRisks(card, changed, scene), ...found.risks],
+    observations: [...found.observations, ...left.observations],
+    reserves: fixedAddressesOf(network).map((address) => addressReservation(context.reader.name, address.ip)),
+  };
+}
+
+function firstCardOf({ guest, settings, what }: SetScene): { readonly before: string; readonly card: NetworkCard } {
+  const refuse = (why: string, next: string) => fail('conflict', { what, why, next });
+  if (guest.type !== 'lxc')
+    refuse('Only the address of a container can be set', 'change it inside the VM, or in Proxmox under Cloud-Init');
+  const { now, next } = settings.get('net0') ?? {};
+  const [card] = now === undefined ? [] : parseGuestSetup({ net0: now }).networks;
+  if (now === undefined || card?.bridge === undefined)
+    return refuse('It has no network card net0 on a bridge', 'add one in Proxmox, under Network');
+  // A new line would replace the pending one without a word.
+  if (next !== undefined)
+    refuse('A change of its network card is pending', 'reboot it first, or revert that in Proxmox under Network');
+  if (settings.get('ostype')?.now === 'unmanaged' && parsePropertyString(now)['host-managed'] !== '1')
+    refuse('Proxmox does not write the network settings of an unmanaged container', 'change the address inside it');
+  return { before: now, card };
+}
+
+/** A prefix length or a gateway that is left out is that of the card, or else that of the config for the same network. */
+function requestOfFamily(family: IpFamily, wanted: NetworkOptions, card: NetworkCard, scene: SetScene): AddressRequest {
+  const { ct } = scene.context.defaults;
+  const keys = ADDRESS_KEYS[family];
+  if (wanted[keys.address] === undefined && wanted[keys.gateway] === undefined)
+    return { family, rule: addressRuleOf('none', family), gateway: undefined, isTyped: false };
+  const [own = 'none', gateway = 'none'] = family === 4 ? [card.ip, card.gateway] : [card.ip6, card.gateway6];
+  const isOnUsualNetwork = areOnSameNetwork(card, { name: '', bridge: ct.bridge, tag: ct.vlan });
+  const ownRule = own === 'manual' ? 'none' : own;
+  let rules: CtRules = { ...ct, [keys.address]: ownRule, [keys.gateway]: gateway };
+  if (!own.includes('/') && isOnUsualNetwork) rules = ct;
+  const typed = { ...wanted, [keys.address]: wanted[keys.address] ?? addressRuleOf(ownRule, family) };
+  return resolveAddressRequest(family, typed, rules, false, scene.what);
+}
+
+/** What the container has itself, and what leads to it, does not stand in its way. */
+function withoutOwnAddresses(taken: TakenAddresses, vmid: number, { sites = [], jumps }: LeadsToGuest): TakenAddresses {
+  const byIp = new Map([...taken.byIp].filter(([ip, holder]) => holder.vmid !== vmid || taken.shared.has(ip)));
+  if (!taken.routed) return { ...taken, byIp };
+  const ownSites = sites.filter(({ guest }) => guest === vmid);
+  const routed = {
+    ...taken.routed,
+    byProxy: taken.routed.byProxy.difference(new Set(ownSites.map(({ address }) => address))),
+    byJumpHost: taken.routed.byJumpHost.difference(new Set(jumps.map(({ address }) => address))),
+  };
+  return { ...taken, byIp, routed };
+}
+
+function withAddress(line: string, { family, setting, gateway }: ChosenAddress): string {
+  const keys = CARD_KEYS[family];
+  const properties = { ...parsePropertyString(line), [keys.ip]: setting, [keys.gateway]: gateway };
+  return Object.entries(properties)
+    .flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`))
+    .join(',');
+}
+
+/** The gateway is named only where it changes. */
+function describeFamily(line: string, family: IpFamily, before: string, after: string): string {
+  const keys = CARD_KEYS[family];
+  const { [keys.ip]: address = 'none', [keys.gateway]: gateway } = parsePropertyString(line);
+  const isSame = parsePropertyString(before)[keys.gateway] === parsePropertyString(after)[keys.gateway];
+  return isSame || gateway === undefined ? address : `${address} via ${gateway}`;
+}
+
+/** Proxmox changes a running container at once, but starts and stops no DHCP client in it (pve-container 6.1, source). */
+function interruptionRisks(card: NetworkCard, changed: readonly ChosenAddress[], scene: SetScene): readonly PlanRisk[] {
+  if (scene.guest.status === 'stopped') return [];
+  const oldOf = ({ family }: ChosenAddress) => (family === 4 ? card.ip : card.ip6);
+  const isHostManaged = parsePropertyString(scene.settings.get('net0')?.now ?? '')['host-managed'] === '1';
+  if (!isHostManaged && changed.some((chosen) => chosen.setting === 'dhcp' && oldOf(chosen) !== 'dhcp'))
+    return [{ code: 'needs-reboot', says: 'It has NO address until it is rebooted.' }];
+  if (!isHostManaged && changed.some((chosen) => chosen.setting !== 'dhcp' && oldOf(chosen) === 'dhcp'))
+    return [{ code: 'needs-reboot', says: 'It also keeps its address from DHCP until it is rebooted.' }];
+  const losesAddress = (chosen: ChosenAddress) => {
+    const old = canonicalIp(oldOf(chosen));
+    return old !== undefined && old !== chosen.fixed?.ip;
+  };
+  return changed.some(losesAddress) ? [{ code: 'connections-break', says: 'Its open connections break.' }] : [];
+}

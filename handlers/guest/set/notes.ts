@@ -1,0 +1,50 @@
+import { fail } from '../../../src/core/failure.ts';
+import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
+import { fillPlaceholders, type PlanRisk } from '../../../src/core/plan.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { type NotesEdit, quoteTyped } from '../../options/index.ts';
+import { isLineOfBot, splitNotes } from '../bot-notes.ts';
+import type { SetPart, SetScene } from './part.ts';
+
+/** Proxmox takes this many characters, for containers and for VMs. */
+const LONGEST_NOTES = 8192;
+
+/** The lines of the bot stay, and stand first: the node program looks for one of them at the very beginning. */
+export function planNotes({ text, appends }: NotesEdit, { guest, what }: SetScene): SetPart | undefined {
+  const forged = text.split('\n').find(isLineOfBot);
+  if (forged !== undefined)
+    fail('bad-input', {
+      what,
+      why: `${quoteTyped(forged)} reads like a line that Bascule itself keeps in the notes`,
+      next: 'use other words. For an exception from a house rule there is {root}rules except',
+    });
+  const before = guest.description;
+  const { ofBot, ofPeople } = splitNotes(before);
+  const isThere = appends ? text !== '' && `\n${ofPeople}\n`.includes(`\n${text}\n`) : text === ofPeople;
+  if (isThere) return undefined;
+  const after = [appends ? before : ofBot, text].filter((part) => part !== '').join('\n\n');
+  if (after.length > LONGEST_NOTES)
+    fail('bad-input', {
+      what,
+      why: `Its notes would be longer than ${LONGEST_NOTES} characters`,
+      next: 'shorten them',
+    });
+  // A text that looks like a placeholder of a plan would be filled in, also by the undo.
+  if ([before, after].some((notes) => fillPlaceholders(notes, { run: '', approvedAt: 0 }) !== notes))
+    fail('conflict', {
+      what,
+      why: 'The notes hold a word in braces that the bot would change',
+      next: 'write them without it, or change them in Proxmox',
+    });
+  const risks: PlanRisk[] = [];
+  // Notes often hold passwords, so no card shows the old ones.
+  if (!appends && ofPeople !== '') {
+    const lines = countOf(ofPeople.split('\n').filter((line) => line.trim() !== '').length, 'line');
+    risks.push({ code: 'notes-replaced', says: `DELETES its present notes (${lines}).` });
+  }
+  return {
+    intent: { notes: { text, appends } },
+    step: replaceSettingStep(guest, 'description', { before, after }),
+    risks,
+  };
+}

@@ -1,0 +1,38 @@
+import type { Fact } from '../../../src/core/card.ts';
+import type { GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import type { GuestSettings } from '../../../src/core/guest-settings.ts';
+import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
+
+/** Each option of `set` is planned by itself. One whose value the guest has already gives no part. */
+
+export type SetIntent = {
+  readonly node: string;
+  /** Only what changes is there. An empty text stands for none. */
+  readonly tags?: { readonly added: string[]; readonly removed: string[] };
+  readonly notes?: { readonly text: string; readonly appends: boolean };
+  readonly onboot?: boolean;
+  readonly pool?: { readonly from: string; readonly to: string };
+  /** These have the keys of `ct create`, by which the checks of addresses find what was approved. */
+  readonly address?: string;
+  readonly address6?: string;
+  readonly addresses?: { readonly from: string; readonly to: string };
+  /** The sites of the proxy that lead to the old address. */
+  readonly sites?: { readonly domain: string; readonly port: number }[];
+};
+
+export interface SetPart {
+  readonly intent: Omit<SetIntent, 'node'>;
+  readonly step: PlannedStep;
+  readonly risks?: readonly PlanRisk[];
+  readonly observations?: readonly Fact[];
+  readonly reserves?: readonly string[];
+}
+
+export interface SetScene {
+  readonly guest: GuestDetail;
+  readonly settings: GuestSettings;
+  readonly context: PlanContext<SetIntent>;
+  /** How a refusal begins. */
+  readonly what: string;
+}

@@ -1,0 +1,40 @@
+import { fail } from '../../../src/core/failure.ts';
+import { poolStep } from '../../../src/core/operations/guest/pool.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { hasPrivilegeOnPath } from '../../../src/core/pve/token-privileges.ts';
+import { requireRightToSet } from '../../operations/token-rights.ts';
+import type { SetPart, SetScene } from './part.ts';
+
+export async function planPool(typed: string, scene: SetScene): Promise<SetPart | undefined> {
+  const { guest, context, what } = scene;
+  const from = guest.pool ?? '';
+  const to = /^none$/i.test(typed) ? '' : await findPool(typed, scene);
+  // The guest may be in a pool that the token cannot see.
+  if (from === '' && to === '') await requireRightToSet(context, 'Pool.Audit', '/pool', undefined, what);
+  if (from === to) return undefined;
+  for (const pool of [from, to].filter((name) => name !== ''))
+    await requireRightToSet(context, 'Pool.Allocate', `/pool/${pool}`, undefined, what);
+  await requireRightToSet(context, 'VM.Allocate', `/vms/${guest.vmid}`, guest.pool, what);
+
+  const rights = await context.everything.permissions();
+  const stillSees = ['/vms', `/pool/${to}`].some((path) => hasPrivilegeOnPath(rights, path, 'VM.Audit'));
+  const risks: PlanRisk[] = [];
+  if (from !== '' && !stillSees)
+    risks.push({ code: 'leaves-token', says: 'The bot may no longer see it afterwards, nor post its alerts.' });
+  return { intent: { pool: { from, to } }, step: poolStep(guest, from, to), risks };
+}
+
+/** The refusal names only pools of guests that the asker may see. */
+async function findPool(typed: string, { context, what }: SetScene): Promise<string> {
+  const pools = await context.everything.pools();
+  const found = pools.includes(typed) ? typed : pools.find((pool) => pool.toLowerCase() === typed.toLowerCase());
+  if (found !== undefined) return found;
+  await requireRightToSet(context, 'Pool.Audit', `/pool/${typed}`, undefined, what);
+  const known = [...new Set((await context.reader.guests()).flatMap(({ pool }) => pool ?? []))].sort().slice(0, 10);
+  const create = 'create it in Proxmox, under Datacenter → Permissions → Pools';
+  return fail('not-found', {
+    what,
+    why: `There is no pool ${typed}`,
+    next: known.length > 0 ? `choose one such as ${known.join(', ')}, or ${create}` : create,
+  });
+}

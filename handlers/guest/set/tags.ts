@@ -1,0 +1,70 @@
+import { GUEST_RULES } from '../../../src/core/defaults.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { TagRules } from '../../../src/core/guests.ts';
+import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { tokenHasPrivilege } from '../../operations/token-rights.ts';
+import type { TagEdit } from '../../options/index.ts';
+import { exceptionTag } from '../../rules/exceptions/tag-and-notes.ts';
+import type { SetPart, SetScene } from './part.ts';
+
+const ruleOfTag = (tag: string) => GUEST_RULES.find((rule) => exceptionTag(rule) === tag.toLowerCase());
+
+const includesTag = (tags: readonly string[], tag: string): boolean =>
+  tags.some((other) => other.toLowerCase() === tag.toLowerCase());
+
+export async function planTags({ add, remove }: TagEdit, scene: SetScene): Promise<SetPart | undefined> {
+  const { guest, settings, context, what } = scene;
+  const before = settings.get('tags')?.now ?? '';
+  // A datacenter may show tags in the order in which they were written.
+  const old = before.split(/[;,\s]+/).filter((tag) => tag !== '');
+  const unwanted = remove === 'all' ? old.filter((tag) => !ruleOfTag(tag)) : remove;
+  const unknown = unwanted.find((tag) => !includesTag(old, tag));
+  if (unknown !== undefined)
+    fail('not-found', {
+      what,
+      why: `It has no tag ${unknown}`,
+      next: old.length > 0 ? `choose among its tags: ${old.join(', ')}` : 'nothing to do: it has no tags',
+    });
+  const rules = await context.everything.tagRules();
+  // Proxmox lowers the case of all tags of a guest whenever one of them changes (pve-guest-common 6.0, source).
+  const asStored = (tag: string) => (rules.isCaseSensitive ? tag : tag.toLowerCase());
+  const removed = old.filter((tag) => includesTag(unwanted, tag));
+  const added = [...new Set(add.filter((tag) => !includesTag(old, tag)).map(asStored))];
+  if (added.length + removed.length === 0) return undefined;
+  assertNoException(added, removed, scene);
+
+  const tags = [...new Set([...old.filter((tag) => !removed.includes(tag)).map(asStored), ...added])];
+  await assertTokenMayChange([...new Set(old).symmetricDifference(new Set(tags))], rules, scene);
+  return {
+    intent: { tags: { added, removed } },
+    step: replaceSettingStep(guest, 'tags', { before, after: tags.join(';') }),
+    observations: [{ label: 'Tags afterwards', value: tags.toSorted().join(', ') || 'none', stands: 'in-details' }],
+  };
+}
+
+/** Such a tag counts only with its reason in the notes, and has commands and policies of its own. */
+function assertNoException(added: readonly string[], removed: readonly string[], { guest, what }: SetScene): void {
+  for (const tag of [...added, ...removed]) {
+    const rule = ruleOfTag(tag);
+    if (rule === undefined) continue;
+    const options = { vmid: guest.vmid, rule };
+    const next = added.includes(tag)
+      ? cardText`give the reason: ${commandText('rules except', options)} reason:…`
+      : cardText`end the exception: ${commandText('rules enforce', options)}`;
+    fail('bad-input', { what, why: `The tag ${tag} marks an exception from a house rule`, next });
+  }
+}
+
+/** Proxmox asks for Sys.Modify on / here. That allows far more than tags, so the refusal does not suggest granting it. */
+async function assertTokenMayChange(tags: readonly string[], rules: TagRules, { context, what }: SetScene) {
+  const { registered, allowed } = rules;
+  const refused = tags.find((tag) => registered.includes(tag) || (allowed !== undefined && !allowed.includes(tag)));
+  if (refused === undefined || (await tokenHasPrivilege(context, 'Sys.Modify', '/'))) return;
+  const setting = registered.includes(refused) ? 'Registered Tags' : 'User Tag Access';
+  fail('no-privilege', {
+    what,
+    why: `Proxmox lets only its administrators add or remove the tag ${refused}`,
+    next: `an administrator changes it in Proxmox, or allows it under Datacenter → Options → ${setting}`,
+  });
+}
