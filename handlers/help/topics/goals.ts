@@ -13,7 +13,7 @@ export interface Goal {
 const goal = (wants: string, line: string, command = line): Goal => ({ wants, line, command });
 
 /**
- * The README's table is written from this list. `help` shows the first ones that the person can do, so what is broken
+ * A table of the command reference is written from this list. `help` shows the first ones that the person can do, so what is broken
  * comes first, then the five main jobs, and then the most wanted of the others.
  */
 export const GOALS: readonly Goal[] = [
