@@ -32,6 +32,16 @@ test.each(['8.4', '9.2'] as const)('on %s one plan changes tags, notes, start at
   expect(JSON.stringify([world.alice.sees(), await world.store.auditOf(id)])).not.toContain('hunter2');
 });
 
+test('when Proxmox refuses the last step, the earlier ones are undone', async () => {
+  world = await openWorld();
+  const before = { ...world.guest(117)!.config };
+  world.simulator.failNext({ method: 'PUT', path: '/pools' }, { status: 500, reason: 'update pools failed: no' });
+  await world.alice.says('set 117 tags:wiki notes:New address:10.1.0.217 pool:none');
+  await world.oscar.clicks('Approve', 'and pool of CT 117');
+  await world.alice.reads('FAILED, undone');
+  expect([world.guest(117)?.config, poolOf(117), world.writes().length]).toEqual([before, 'web', 7]);
+});
+
 test('removing a tag takes the approval that a site policy asks for destroying the guest', async () => {
   const rule = `// Only with an admin.
     @id("site.web") forbid (principal, action == Action::"ct.destroy", resource is Guest)

@@ -54,6 +54,9 @@ test.each([
   ['ssh grant @nina 103 github:nina', 60],
   ['file restore 103 /etc/nginx/nginx.conf from:manual-by-admin overwrite:yes', 60],
   ['vm create builder', 60],
+  ['set 101 tags:edge,-web pool:data', 60],
+  ['set 103 tags:ignore-space onboot:no notes:Ask the data team first', 60],
+  ['set 103 address:10.1.0.203', 60],
   ['node drain ovh2', 100],
   ['node update all', 100],
 ])('the plan of "%s" has at most %i words above its buttons', async (text, most) => {

@@ -32,6 +32,9 @@ const CHANGES = {
   sockets: change.configure({ values: { sockets: '2' } }),
   memory: change.configure({ values: { memory: '512' } }),
   onboot: change.configure({ values: { onboot: '1' } }),
+  tags: change.configure({ values: { tags: '' } }),
+  address: change.configure({ values: { net0: 'name=eth0,ip=dhcp' } }),
+  pool: change.pool(),
   'no-onboot': change.configure({ values: { onboot: '0' } }),
   'ha-add': change.ha({ how: 'add' }),
   'ha-add-stopped': change.ha({ how: 'add', state: 'stopped' }),
@@ -81,7 +84,7 @@ const EVERY = Object.keys(CHANGES).join(' ');
 
 // biome-ignore format: this is a table
 const LOOKS_AT: Readonly<Record<string, string>> = {
-  'backups-end': `${MOVES} recover ${HA_STAYS} rule-set rule-remove`,
+  'backups-end': `${MOVES} recover ${HA_STAYS} rule-set rule-remove pool`,
   'bind-mounts': `${MOVES} recover destroy rollback snapshot back-up join-job resize-disk
     job-add job-run job-enable job-disable job-remove`,
   'can-run-there': `move move-stopped recover create ${RESTORES}`,
@@ -117,7 +120,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   production: `${MOVES} recover resize-disk attach-disk exchange-disk move-disk ${HA_STAYS} ha-remove
     interrupts deletes ends-failover`,
   'protected-disk': 'remove-disk',
-  'pruned-backups': `${MOVES} recover ${NEW_GUESTS} join-job retention schedule`,
+  'pruned-backups': `${MOVES} recover ${NEW_GUESTS} join-job pool retention schedule`,
   'pve-version': EVERY,
   quorum: EVERY,
   'quorum-margin': 'create shutdown reboot move move-by-ha',
@@ -125,7 +128,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'removed-job': 'remove-job',
   'restored-disks': RESTORES,
   'root-only': RESTORES,
-  'same-address': `start reboot recover create ${RESTORES} rollback onboot ha-add ha-start`,
+  'same-address': `start reboot recover create ${RESTORES} rollback onboot address ha-add ha-start`,
   'second-copy': 'job-add job-run job-enable job-remove',
   'shared-number': NEW_GUESTS,
   'sizes-fit': SIZES,
@@ -133,6 +136,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'snapshots-end': ARRIVING_DISKS,
   'starts-at-boot': 'node-reboot',
   'storage-answers': `${MOVES} create ${RESTORES} add-disk add-vm-disk move-disk resize-disk`,
+  'tags-and-pool': 'tags pool',
   'unplanned-guests': 'node-reboot node-shutdown node-empty maintenance-off',
   'used-number': NEW_GUESTS,
   'vm-layout': SIZES,
