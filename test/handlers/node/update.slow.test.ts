@@ -72,7 +72,7 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
   const [aboveButtons] = plan.split('[Approve]');
   expect(aboveButtons).toContain('REBOOT of up to 3 nodes, one after the other.');
   expect(plan).toContain('moves 4 guests away and back.');
-  expect(aboveButtons).toContain('Takes: about 1 h 10 min');
+  expect(aboveButtons).toContain('Takes: roughly 1 h 10 min');
   expect(aboveButtons).toContain('⚠️ DOWN twice, at worst for about ');
   await reaches('end-ovh1', 'done');
   await reaches('end-ovh2', 'done');
