@@ -40,29 +40,11 @@ export function askLoosenedRules(
   askers: Askers,
 ): Ask {
   const change = differenceOf(question.resource, becomes.resource);
-  const context = { ...question.context, proven: false };
-  const extremes = [{ ...context, ...NOTHING_APPROVED }, withEverythingGiven(context, loaded.roles.keys())];
-  const demands: Ask[] = [];
-  for (const policy of loaded.policies) {
-    const isNamed = namesChange(policy, change);
-    if (!isNamed && !attributesRead(policy.json).some((name) => change.attributes.includes(name))) continue;
-    if (policy.json.effect === 'permit') {
-      const later = laterRequests(policy, question, becomes, loaded, askers.onlyPermits);
-      const gained = later.filter(({ before, after }) => extremes.some((c) => after(c).allowed && !before(c).allowed));
-      demands.push(...gained.map(demandPermit));
-      continue;
-    }
-    const forbids = (answer: Answer) => answer.errors.length > 0 || answer.policies.includes(policy.id);
-    // A rule that names the tag may ask for less without it, and still hold at both extremes.
-    const isLoosened = ({ before, after }: LaterRequest) =>
-      extremes.some((c) => forbids(before(c)) && (isNamed || !forbids(after(c))));
-    for (const { before } of laterRequests(policy, question, becomes, loaded, askers.allPolicies).filter(isLoosened)) {
-      demands.push((circumstances) => {
-        const answer = before(circumstances);
-        return forbids(answer) ? { ...answer, policies: [policy.id] } : PASSES;
-      });
-    }
-  }
+  const scene = { becomes, change, loaded, askers };
+  const demands = [
+    ...loaded.policies.flatMap((policy) => demandsOf(policy, question, scene)),
+    ...loaded.policies.filter((policy) => loosensDecision(policy, question, scene)).map(demandApprover),
+  ];
   return (circumstances) => {
     for (const demand of demands) {
       const answer = demand(circumstances);
@@ -70,6 +52,55 @@ export function askLoosenedRules(
     }
     return PASSES;
   };
+}
+
+interface Scene {
+  readonly becomes: Relabelling;
+  readonly change: Difference;
+  readonly loaded: LoadedPolicies;
+  readonly askers: Askers;
+}
+
+/** The list is empty unless the change loosens this rule for the person who is asked about. */
+function demandsOf(policy: Policy, question: PolicyQuestion, { becomes, change, loaded, askers }: Scene): Ask[] {
+  const isNamed = namesChange(policy, change);
+  if (!isNamed && !attributesRead(policy.json).some((name) => change.attributes.includes(name))) return [];
+  const context = { ...question.context, proven: false };
+  const extremes = [{ ...context, ...NOTHING_APPROVED }, withEverythingGiven(context, loaded.roles.keys())];
+  if (policy.json.effect === 'permit') {
+    const later = laterRequests(policy, question, becomes, loaded, askers.onlyPermits);
+    const gained = later.filter(({ before, after }) => extremes.some((c) => after(c).allowed && !before(c).allowed));
+    return gained.map(demandPermit);
+  }
+  const forbids = (answer: Answer) => answer.errors.length > 0 || answer.policies.includes(policy.id);
+  // A rule that names the tag may ask for less without it, and still hold at both extremes.
+  const isLoosened = ({ before, after }: LaterRequest) =>
+    extremes.some((c) => forbids(before(c)) && (isNamed || !forbids(after(c))));
+  const loosened = laterRequests(policy, question, becomes, loaded, askers.allPolicies).filter(isLoosened);
+  return loosened.map(({ before }) => (circumstances) => {
+    const answer = before(circumstances);
+    return forbids(answer) ? { ...answer, policies: [policy.id] } : PASSES;
+  });
+}
+
+/** Whether the change lets somebody approve or override a later request for this guest, who may not do so now. */
+function loosensDecision(policy: Policy, { person, resource, context }: PolicyQuestion, scene: Scene): boolean {
+  const { becomes, change, loaded } = scene;
+  if (resource.type !== 'Guest' || becomes.resource.type !== 'Guest' || !namesChange(policy, change)) return false;
+  const unnamed = { id: '', command: '', action: '', risk: '', person: '' };
+  const request = { type: 'Request', cluster: resource.cluster, requester: person.id, ...unnamed } as const;
+  const asked = { resource: { ...request, guests: [resource] }, context: { ...context, risk: 'control' } };
+  const ofRequest = { ...scene, becomes: { ...becomes, resource: { ...request, guests: [becomes.resource] } } };
+  const ids = ['somebody else', ...mentionsOf(policy.json).entities('Person')];
+  const deciders = ids.flatMap((id) => [...loaded.roles.keys()].map((role) => ({ id, roles: [role] })));
+  return ['approve', 'break-glass'].some((action) =>
+    deciders.some((decider) => demandsOf(policy, { ...asked, action, person: decider }, ofRequest).length > 0),
+  );
+}
+
+/** A rule on who decides is only asked when somebody does, so a confirmation alone would get around it. */
+function demandApprover({ id }: Policy): Ask {
+  return ({ approvers }) => (approvers >= 1 ? PASSES : { allowed: false, policies: [id], errors: [] });
 }
 
 function demandPermit({ action, before }: LaterRequest): Ask {

@@ -53,6 +53,14 @@ when { context.early || (resource is Guest && resource.tags.contains("dev")) };
 when { resource.sharedTags.contains("ledger") && resource.action == "ct.destroy" } unless { principal in Role::"dba" };
 // A dba does not approve for the pool hr.
 @id("site.hr") forbid (principal in Role::"dba", action == Action::"approve", resource) when { resource.pools == ["hr"] };
+// The emergency override is not for what is tagged vault.
+@id("site.vault") forbid (principal, action == Action::"break-glass", resource) when { resource.tags.contains("vault") };
+// Developers approve for what is tagged sandbox.
+@id("site.sandbox") permit (principal in Role::"dev", action == Action::"approve", resource)
+when { resource.sharedTags.contains("sandbox") };
+// Eve does not approve for what is tagged payroll.
+@id("site.payroll") forbid (principal == Person::"eve", action == Action::"approve", resource)
+when { resource.tags.contains("payroll") };
 `;
 
 const roles = { dev: {}, dba: { includes: ['operator'] } };
@@ -75,6 +83,7 @@ function answer(role: string, plan: JudgedPlan): string {
 
 const tags = (...names: string[]) => ({ tags: names });
 const ONE_DBA = '0 of 1 approval from dba';
+const ONE_APPROVAL = '0 of 1 approval from operator';
 
 describe('new tags or another pool', () => {
   // biome-ignore format: a table reads best with one row on each line
@@ -98,6 +107,12 @@ describe('new tags or another pool', () => {
     ['keep within such a pattern freely', 'operator', { pool: 'customers' }, { pool: 'custom' }, 'yes'],
     ['give nobody a permit that they lack', 'operator', {}, { pool: 'lab' }, 'No policy permits ct.destroy for role operator.'],
     ['are free for somebody who has that permit anyway', 'admin', {}, { pool: 'lab' }, 'yes'],
+    ['need an approver where they loosen a rule on who approves', 'operator', tags('ledger'), tags(), ONE_APPROVAL],
+    ['need none where they tighten it', 'operator', tags(), tags('ledger'), 'yes'],
+    ['need none where they leave it alone', 'operator', tags('ledger'), tags('ledger', 'web'), 'yes'],
+    ['need an approver where they let another role approve', 'operator', tags(), tags('sandbox'), ONE_APPROVAL],
+    ['need an approver where they let another person approve', 'operator', tags('payroll'), tags(), ONE_APPROVAL],
+    ['need an approver where they open a guest to the emergency override', 'admin', tags('vault'), tags(), ONE_APPROVAL],
     ['stay within a permit for some guests', 'dev', tags('dev'), tags('dev', 'web'), 'yes'],
     ['do not bring a guest under that permit', 'dev', tags(), tags('dev'), 'No policy permits guest.set for role dev.'],
     ['do not take a guest out of that permit', 'dev', tags('dev'), tags(), 'No policy permits guest.set for role dev.'],
