@@ -43,7 +43,9 @@ export function askLoosenedRules(
   const scene = { becomes, change, loaded, askers };
   const demands = [
     ...loaded.policies.flatMap((policy) => demandsOf(policy, question, scene)),
-    ...loaded.policies.filter((policy) => loosensDecision(policy, question, scene)).map(demandApprover),
+    ...loaded.policies
+      .filter((policy) => mayApplyLater(policy, change) || loosensDecision(policy, question, scene))
+      .map(demandApprover),
   ];
   return (circumstances) => {
     for (const demand of demands) {
@@ -83,6 +85,13 @@ function demandsOf(policy: Policy, question: PolicyQuestion, { becomes, change, 
   });
 }
 
+const TIME_AND_PLACE = ['weekday', 'minuteOfDay', 'platform', 'channel'];
+
+/** A rule for the night or for another channel may ask nothing here and now, and still be lifted by the change. */
+function mayApplyLater(policy: Policy, change: Difference): boolean {
+  return namesChange(policy, change) && attributesRead(policy.json).some((name) => TIME_AND_PLACE.includes(name));
+}
+
 /** Whether the change lets somebody approve or override a later request for this guest, who may not do so now. */
 function loosensDecision(policy: Policy, { person, resource, context }: PolicyQuestion, scene: Scene): boolean {
   const { becomes, change, loaded } = scene;
@@ -98,7 +107,7 @@ function loosensDecision(policy: Policy, { person, resource, context }: PolicyQu
   );
 }
 
-/** A rule on who decides is only asked when somebody does, so a confirmation alone would get around it. */
+/** This is for rules that cannot be asked about this request, which a confirmation alone would get around. */
 function demandApprover({ id }: Policy): Ask {
   return ({ approvers }) => (approvers >= 1 ? PASSES : { allowed: false, policies: [id], errors: [] });
 }

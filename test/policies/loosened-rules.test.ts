@@ -58,6 +58,12 @@ when { resource.sharedTags.contains("ledger") && resource.action == "ct.destroy"
 // Developers approve for what is tagged sandbox.
 @id("site.sandbox") permit (principal in Role::"dev", action == Action::"approve", resource)
 when { resource.sharedTags.contains("sandbox") };
+// What is tagged daytime is not stopped in the evening.
+@id("site.daytime") forbid (principal, action == Action::"ct.stop", resource is Guest)
+when { resource.tags.contains("daytime") && context.minuteOfDay >= 1200 };
+// What is tagged quiet is not stopped from one channel.
+@id("site.quiet") forbid (principal, action == Action::"ct.stop", resource is Guest)
+when { resource.tags.contains("quiet") && context.channel == "C2" };
 // Eve does not approve for what is tagged payroll.
 @id("site.payroll") forbid (principal == Person::"eve", action == Action::"approve", resource)
 when { resource.tags.contains("payroll") };
@@ -113,6 +119,9 @@ describe('new tags or another pool', () => {
     ['need an approver where they let another role approve', 'operator', tags(), tags('sandbox'), ONE_APPROVAL],
     ['need an approver where they let another person approve', 'operator', tags('payroll'), tags(), ONE_APPROVAL],
     ['need an approver where they open a guest to the emergency override', 'admin', tags('vault'), tags(), ONE_APPROVAL],
+    ['need an approver where they lift a rule for another time', 'operator', tags('daytime'), tags(), ONE_APPROVAL],
+    ['need an approver where they lift a rule for another channel', 'operator', tags('quiet'), tags(), ONE_APPROVAL],
+    ['need none where they leave such a rule alone', 'operator', tags('daytime'), tags('daytime', 'web'), 'yes'],
     ['stay within a permit for some guests', 'dev', tags('dev'), tags('dev', 'web'), 'yes'],
     ['do not bring a guest under that permit', 'dev', tags(), tags('dev'), 'No policy permits guest.set for role dev.'],
     ['do not take a guest out of that permit', 'dev', tags('dev'), tags(), 'No policy permits guest.set for role dev.'],
