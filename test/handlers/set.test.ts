@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { setResult } from '../../handlers/guest/set/cards.ts';
 import { riskOfPlan } from '../../src/core/changes/risk.ts';
 import type { ChangeCommand } from '../../src/core/command.ts';
 import { isApiCall, type Plan } from '../../src/core/plan.ts';
@@ -235,6 +236,11 @@ describe('an address', () => {
     expect((await refusal({ address }, worldWith({}, { settings: unmanaged }))).why).toContain('unmanaged');
   });
 
+  test('the result of a switch to DHCP says that a reboot is still needed', async () => {
+    const { lines } = setResult((await plan({ address: 'dhcp' })) as never, { steps: [] } as never);
+    expect(lines).toContain('It has NO address until it is rebooted.');
+  });
+
   test('names what still leads to the old one, and says so if the proxy cannot be read', async () => {
     const site = { domain: 'a.example.org', guest: 103, address: '10.1.0.103', port: 80, marker: '', https: true };
     const sites = [site, { ...site, domain: 'b.example.org', guest: 110 }].map((one) => ({ ...one, edited: false }));
@@ -246,6 +252,8 @@ describe('an address', () => {
       { code: 'sites-left', items: ['a.example.org'] },
       { code: 'nameserver-left' },
     ]);
+    const value = 'DNS, firewalls and other guests may still use 10.1.0.103';
+    expect(made.observations).toContainEqual({ label: 'Not checked', value, stands: 'among-dangers' });
     expect(codes(await plan({ address: '10.1.0.240' }, worldWith(), around))).toContain('sites-unread');
   });
 });

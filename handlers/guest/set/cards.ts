@@ -44,9 +44,13 @@ export function setPreview(plan: Plan<SetIntent>): PlanPreview {
   return previewCard(plan, [], { summary: lines[0], details });
 }
 
-export function setResult({ intent, target }: Plan<SetIntent>, run: RunRecord): CardWithOffers {
+export function setResult({ intent, risks, target }: Plan<SetIntent>, run: RunRecord): CardWithOffers {
   const { sites = [] } = intent;
-  const lines = changeLines(intent);
+  // A switch to or from DHCP is only half done, which a green title would hide.
+  const lines = [
+    ...changeLines(intent),
+    ...risks.filter(({ code }) => code === 'needs-reboot').map(({ says }) => says),
+  ];
   const domains = sites.map(({ domain }) => domain);
   if (domains.length > 0) lines.push(`The proxy still leads to the old address for ${listAtMost(domains, 10)}.`);
   const offers = sites.slice(0, MOST_SITE_BUTTONS).map(

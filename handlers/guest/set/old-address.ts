@@ -80,7 +80,7 @@ export async function oldAddressRisks(
   const value = `DNS, firewalls and other guests may still use ${old.join(' and ')}`;
   return {
     risks,
-    observations: [{ label: 'Not checked', value, stands: 'in-details' }],
+    observations: [{ label: 'Not checked', value, stands: 'among-dangers' }],
     sites: sites.map(({ domain, port }) => ({ domain, port })),
   };
 }
