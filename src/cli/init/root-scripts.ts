@@ -33,8 +33,9 @@ class ScriptsByOwnLogin implements RootScripts {
         if (isUnread && this.#pending(offer).length > 0) return '';
         await this.#run(prompter, offer);
         const failed = this.#pending(offer).map(([label]) => label);
-        if (failed.length > 0) return `It FAILED on ${failed.join(', ')}. Fix what stands above, then type yes again.`;
-        return offer.verify?.(this.#printed(offer));
+        if (failed.length === 0) return offer.verify?.(this.#printed(offer));
+        const orSkip = canBeSkipped && failed.length < hosts.size ? ', or skip to go on with the other nodes' : '';
+        return `It FAILED on ${failed.join(', ')}. Fix what stands above, then type yes again${orSkip}.`;
       },
     });
     return { answer: readAnswer(typed) ?? 'no', printed: this.#printed(offer) };

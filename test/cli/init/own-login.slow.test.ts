@@ -63,6 +63,7 @@ test('a failed login is tried again, one token is made, a stop asks anew, and a 
   await first.answers('Through which node do people log in', '');
   await first.answers('Run it as root on ovh1, ovh2, ovh3, ovh4?', 'yes');
   await first.sees('It FAILED on ovh3.');
+  await first.sees('or skip to go on with the other nodes.');
   await first.sees('Run it as root on');
   await first.sees(': ');
   first.press('\u0003');
