@@ -1,3 +1,4 @@
+import type { Fact } from '../../src/core/card.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { countOf, formatDateWithYear, listAtMost } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
@@ -28,13 +29,17 @@ export const usedNumberCheck = defineCheck({
       return [{ code: 'used-number', vmid, says, brief }];
     });
     // This is no risk, since a storage that answers only now and then would void approvals.
-    const notes = unread.length > 0 ? changes.map(({ vmid }) => describeUnread(vmid, unread)) : [];
-    return { risks, notes };
+    const observations = unread.length > 0 ? changes.map(({ vmid }) => describeUnread(vmid, unread)) : [];
+    return { risks, observations };
   },
 });
 
-const describeUnread = (vmid: number, places: readonly string[]): string =>
-  `Not readable: ${listAtMost(places, MOST_PLACES_NAMED)}. If an earlier guest left something there under the number ${vmid}, the new one inherits it, and its jobs may DELETE those backups or disks.`;
+const describeUnread = (vmid: number, places: readonly string[]): Fact => ({
+  label: 'Not readable',
+  value: `${listAtMost(places, MOST_PLACES_NAMED)}. If an earlier guest left something there under the number ${vmid}, the new one inherits it, and its jobs may DELETE those backups or disks.`,
+  stands: 'among-dangers',
+  isInResult: true,
+});
 
 function describePlace(trace: VmidTrace): string {
   switch (trace.kind) {

@@ -28,7 +28,7 @@ test('a backup storage that comes and goes is named, and voids an approval only 
   }
 
   switchBackups(false);
-  await create('third', 'Not readable: storage backups');
+  await create('third', '⚠️ Not readable: storage backups');
   const vmid = (await world.request('ct create')).plan.target.vmid!;
   const backup = { storage: 'backups', content: 'backup', format: 'tar.zst', size: 1, used: 1, ctime: 1e9 } as const;
   const volid = `backups:backup/vzdump-lxc-${vmid}-2001_09_09-01_46_40.tar.zst`;

@@ -15,8 +15,9 @@ function changeStorage(world: FakeWorld, id: string, change: Partial<Storage>, n
 async function doubtOf(arrange: (world: FakeWorld) => void): Promise<string | undefined> {
   const world = fourNodes();
   arrange(world);
-  const { notes } = await planOf('ct create', CREATE, world);
-  return notes?.find((note) => note.includes('number 100'));
+  const { observations } = await planOf('ct create', CREATE, world);
+  const dangers = observations.filter(({ stands }) => stands === 'among-dangers');
+  return dangers.map(({ label, value }) => `${label}: ${value}`).find((text) => text.includes('number 100'));
 }
 
 test.each<[string, (world: FakeWorld) => void]>([

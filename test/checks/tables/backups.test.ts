@@ -411,7 +411,7 @@ table(usedNumberCheck, [
   ['leaves the backups of another cluster to another check', create(), NOTHING, kept(150, 1), ofOtherCluster],
   ['speaks where there are other traces too',
     create(), inherits('1 backup', 'job a'), kept(150, 1), ofOtherCluster, jobs(backupJob('a', [150]))],
-  ['says what it could not read', create(), [note('Not readable: HA.', 'number 150')], unanswered('haServices')],
+  ['says what it could not read', create(), [fact('Not readable: HA.', 'number 150')], unanswered('haServices')],
   ['looks on the target of its replication too',
     [create(), replication({ vmid: 150, how: 'add', target: 'ovh2' })], inherits('1 disk on local-zfs of ovh2'),
     world({ contents: { 'ovh2/local-zfs': [leftDisk(0)] } })],
