@@ -17,7 +17,7 @@ describe.each(Object.keys(WIRES))('over %s', (name) => {
     const { driver } = wire;
     await driver.says('bob', 'ct create hostname:wirebot node:ovh1');
     const plan = await reads('alice', 'wirebot', 'Waiting for 1 approval');
-    expect(plan).toMatch(/10\.1\.0\.\d+\/24/);
+    expect(plan).toMatch(/8 GiB disk, 10\.1\.0\.\d+/);
     expect(plan).toContain('ovh1');
     await reads('bob', 'Waiting for 1 approval');
 
