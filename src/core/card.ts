@@ -1,3 +1,4 @@
+import type { Claim } from './claims.ts';
 import type { Picture } from './picture.ts';
 
 /**
@@ -49,7 +50,7 @@ export type CardText = string | readonly CardTextPart[];
 export type CardTextPart = string | CardTime | CardLink | CardName;
 
 /** Words that stand for something. They are drawn as plain words, and rules read their other fields. */
-export type CardName = CardGuests | CardNodes | CardCommand | CardQuote | CardAge | CardStepLabel;
+export type CardName = CardGuests | CardNodes | CardCommand | CardQuote | CardAge | CardClaim | CardStepLabel;
 
 interface CardWords {
   readonly says: string;
@@ -83,6 +84,11 @@ export interface CardQuote extends CardWords {
 /** How long something had lasted when the text was written. The text is whole without it. */
 export interface CardAge extends CardWords {
   readonly isAge: true;
+}
+
+/** Words that state a fact or a forecast on which people act. */
+export interface CardClaim extends CardWords {
+  readonly claims: readonly Claim[];
 }
 
 /** The label before a piece of advice, whose words are the rest of the line. */

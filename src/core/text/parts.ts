@@ -1,4 +1,5 @@
-import type { CardAge, CardGuests, CardNodes, CardQuote, CardText, CardTextPart } from '../card.ts';
+import type { CardAge, CardClaim, CardGuests, CardNodes, CardQuote, CardText, CardTextPart } from '../card.ts';
+import type { Claim } from '../claims.ts';
 import { cardText, cardTextParts } from './card-text.ts';
 import { formatDuration } from './format.ts';
 
@@ -28,6 +29,9 @@ export function nodePart(names: string | readonly string[], says?: string): Card
 }
 
 export const quoted = (says: string): CardQuote => ({ says, isQuoted: true });
+
+/** Marks the words that make these claims. Derive both from the same values, so that they cannot differ. */
+export const claimed = (says: string, ...claims: readonly Claim[]): CardClaim => ({ says, claims });
 
 export const isQuote = (part: CardTextPart): boolean => typeof part !== 'string' && 'isQuoted' in part;
 

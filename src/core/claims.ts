@@ -1,0 +1,57 @@
+/**
+ * What a card states about an outage, as data. People act on these statements, so the story of outages in the tests
+ * compares each with what the simulated cluster holds and later does. Times are epoch seconds.
+ */
+export type Claim = CopyClaim | RejoinClaim | HaClaim | LossClaim | DowntimeClaim | EventClaim;
+
+/** The state of a guest's old disks on the node that it lost, which may hold changes that no replica got. */
+interface CopyClaim {
+  readonly kind: 'copy';
+  readonly vmid: number;
+  readonly node: string;
+  /**
+   * - `kept`: the changes are there, and nothing deletes them unless a person asks for it.
+   * - `to-be-overwritten`: they are there until `at`, or without it at least until the node rejoins the cluster.
+   * - `overwritten`: they are gone.
+   */
+  readonly state: 'kept' | 'to-be-overwritten' | 'overwritten' | 'unknown';
+  readonly at?: number;
+}
+
+/** Whether a node can be started or reconnected without the loss of changes that only it has. */
+interface RejoinClaim {
+  readonly kind: 'rejoin';
+  readonly node: string;
+  readonly isSafe: boolean;
+}
+
+/** What HA will do with a guest if nobody intervenes. With `nodes`, the guest ends on one of them. */
+interface HaClaim {
+  readonly kind: 'ha';
+  readonly vmid: number;
+  readonly will: 'start-elsewhere' | 'not-start' | 'move-back' | 'stay';
+  readonly nodes?: readonly string[];
+}
+
+/** The running guest lacks, or would lack, at most this many seconds of its changes. */
+interface LossClaim {
+  readonly kind: 'loss';
+  readonly vmid: number;
+  readonly atMost: number;
+}
+
+interface DowntimeClaim {
+  readonly kind: 'downtime';
+  readonly vmid: number;
+  readonly seconds: number;
+  readonly is: 'about' | 'at-most' | 'at-least';
+}
+
+/** When something happened to a node. With `isLatest`, it may have happened earlier. */
+interface EventClaim {
+  readonly kind: 'event';
+  readonly node: string;
+  readonly event: 'lost' | 'fenced' | 'booted' | 'rejoined';
+  readonly at: number;
+  readonly isLatest?: true;
+}
