@@ -4,19 +4,26 @@ import type { Incident } from '../core/incident.ts';
 import type { GuestName, News } from '../core/news.ts';
 import { hasTrait, isKind, KINDS } from '../core/news-kinds.ts';
 import { cardTextParts } from '../core/text/card-text.ts';
-import { formatBytes, formatClockTime, formatDuration, formatZoneName } from '../core/text/format.ts';
+import { formatBytes } from '../core/text/format.ts';
 import { vmidAndName } from '../core/text/parts.ts';
-import { toMs } from '../core/time-units.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
-import { describeDataLoss, summarizeDataLosses } from '../monitoring/detectors/ha/data-loss.ts';
 import { HA_ERROR_ADVICE, ORDERLY_SHUTDOWN_CAUSE } from '../monitoring/detectors/ha/failover.ts';
 import {
   adviceToReachDisks,
   describeWhereDisksAre,
   missingDisksFact,
 } from '../monitoring/detectors/ha/missing-disks.ts';
-import { clockWithZone, titleOf } from './card-text.ts';
+import { titleOf } from './card-text.ts';
 import { ENDING_LABELS } from './ending.ts';
+import {
+  describeDowntime,
+  describeDowntimeAndLoss,
+  describeLoss,
+  downtimeAndLossCells,
+  nodeTimeLines,
+  replicaLines,
+  summarizeLosses,
+} from './failover-figures.ts';
 import {
   describeWorkLeft,
   guestsFailingBack,
@@ -121,7 +128,7 @@ export function failoverCard(incident: Incident, zone: string, safeguards: LostC
   if (!isOpen) details.push(...unmanagedDowntimeLines(incident));
   if (!wasShutDown) details.push(...unmanaged.map((names) => `Not managed by HA, not started elsewhere: ${names}`));
   if (unmanaged.length > 0) details.push(...sentCopyLines(incident));
-  details.push(...nodeTimeLines(moves, node, zone), ...replicaLines(moves, zone), ...memoryLines(moves));
+  details.push(...nodeTimeLines(moves, node, zone, wasShutDown), ...replicaLines(moves, zone), ...memoryLines(moves));
   if (isOpen) details.push(...failbackLines(moves, node, safeguards));
 
   return {
@@ -194,29 +201,15 @@ function resolvedTitle(incident: Incident, node: string, safeguards: LostChangeS
 }
 
 /** Says which guests moved, how long each was down and what it lost, and which had to wait for their node. */
-export function failoverCostLines(incident: Incident): readonly string[] {
+export function failoverCostLines(incident: Incident): readonly CardText[] {
   const moves = failoversAndRecoveries(incident);
   const moveLines = moves.length > MAX_GUEST_LINES ? lossLines(moves) : moves.map(describeCost);
   return [...moveLines, ...unmanagedDowntimeLines(incident)];
 }
 
-function describeCost(move: FailoverNews): string {
+function describeCost(move: FailoverNews): CardText {
   if (isFailedFailover(move)) return `${vmidAndName(move.guest)}: failover FAILED`;
-  return `${describeDowntime(move)}, ${describeDataLoss(move.dataLoss)}`;
-}
-
-function describeDowntime({ guest, to, startedAt, endedAt }: FailoverNews): string {
-  if (startedAt === undefined || endedAt === undefined)
-    return `${vmidAndName(guest)} starts on ${to ?? 'another node'}`;
-  return `${vmidAndName(guest)} was down ${formatDuration(endedAt - startedAt)}`;
-}
-
-function describeLoss(move: FailoverNews): string {
-  const { guest, dataLoss, to } = move;
-  const loss = describeDataLoss(dataLoss);
-  if (isRecoveredByHand(move)) return `${vmidAndName(guest)}, recovered by hand on ${to ?? 'another node'}: ${loss}.`;
-  if (dataLoss?.seconds && !dataLoss.disks) return `${vmidAndName(guest)} ${loss}.`;
-  return `${vmidAndName(guest)}: ${loss}.`;
+  return describeDowntimeAndLoss(move);
 }
 
 /** For a guest that cannot start where HA took it, this says where its data is and how to bring the two together. */
@@ -235,18 +228,14 @@ export function reachDisksOffers(incident: Incident): readonly CommandOffer[] {
   });
 }
 
-function lossLines(moves: readonly FailoverNews[]): readonly string[] {
+function lossLines(moves: readonly FailoverNews[]): readonly CardText[] {
   const moved = moves.filter((move) => !isFailedFailover(move) && missingDisksOf(move) === undefined);
   if (moves.length <= MAX_GUEST_LINES || moved.length === 0) return moved.map(describeLoss);
-  return [summarizeDataLosses(moved.map(({ dataLoss }) => dataLoss))];
+  return [summarizeLosses(moved)];
 }
 
 function movesTable(moves: readonly FailoverNews[]): Table {
-  const rows = moves.map((move) => {
-    const { guest, startedAt, endedAt, dataLoss } = move;
-    const downtime = endedAt === undefined || startedAt === undefined ? '…' : formatDuration(endedAt - startedAt);
-    return [vmidAndName(guest), runsOnCell(move), downtime, describeDataLoss(dataLoss)];
-  });
+  const rows = moves.map((move) => [vmidAndName(move.guest), runsOnCell(move), ...downtimeAndLossCells(move)]);
   return { columns: ['Guest', 'Runs on', 'Was down', 'Changes'], rows };
 }
 
@@ -254,29 +243,6 @@ function runsOnCell(move: FailoverNews): string {
   if (isFailedFailover(move)) return 'FAILED';
   const node = move.to ?? '';
   return isRecoveredByHand(move) ? `${node}, by hand` : node;
-}
-
-function nodeTimeLines(moves: readonly FailoverNews[], node: string, zone: string): readonly string[] {
-  const lostAt = Math.min(...moves.map(({ startedAt, at }) => startedAt ?? at ?? Number.POSITIVE_INFINITY));
-  const fencedAt = moves.map(({ facts }) => facts?.fencedAt).find((time) => typeof time === 'number');
-  if (!Number.isFinite(lostAt)) {
-    return fencedAt === undefined ? [] : [`${node}: fenced ${clockWithZone(fencedAt, zone)}`];
-  }
-  const state = wasShutDownOnPurpose(moves) ? 'off' : 'unreachable';
-  const times = [`${state} since ${formatClockTime(lostAt, zone)}`];
-  if (fencedAt !== undefined) times.push(`fenced ${formatClockTime(fencedAt, zone)}`);
-  return [`${node}: ${times.join(', ')} ${formatZoneName(toMs(lostAt), zone)}`];
-}
-
-/** Says from which replica each guest runs now. */
-function replicaLines(moves: readonly FailoverNews[], zone: string): readonly string[] {
-  const replicas = moves.flatMap(({ dataLoss, guest }) => {
-    if (dataLoss?.lastSync === undefined) return [];
-    return `${guest.vmid} as of ${clockWithZone(dataLoss.lastSync, zone)}${dataLoss.orNewer ? ' or newer' : ''}`;
-  });
-  if (replicas.length === 0) return [];
-  const more = replicas.length > MAX_GUEST_LINES ? ' …' : '';
-  return [`Started from replica: ${replicas.slice(0, MAX_GUEST_LINES).join(', ')}${more}`];
 }
 
 /** Returns the guests of the failed node that HA does not start elsewhere. */

@@ -1,4 +1,4 @@
-import type { Card } from '../core/card.ts';
+import type { Card, CardText } from '../core/card.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import type { Incident } from '../core/incident.ts';
 import { formatWeekdayAndTime } from '../core/text/format.ts';
@@ -79,7 +79,7 @@ export class QuietSummary {
     return { title: `Ended: ${alerts}, ${unprovenCount} not known to be resolved`, tone: 'plain', lines, footer };
   }
 
-  async #summaryLines(incident: Incident): Promise<readonly string[]> {
+  async #summaryLines(incident: Incident): Promise<readonly CardText[]> {
     const { title } = await this.#messages.card(incident);
     const opened = formatWeekdayAndTime(incident.openedAt, this.#messages.zone(incident.cluster));
     return [`${incident.id} ${opened}: ${title}`, ...failoverCostLines(incident)];

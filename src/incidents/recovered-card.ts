@@ -5,11 +5,10 @@ import type { GuestName } from '../core/news.ts';
 import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { vmidAndName } from '../core/text/parts.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
-import { describeDataLoss } from '../monitoring/detectors/ha/data-loss.ts';
 import { startGuestOffer } from '../monitoring/detectors/start-offer.ts';
-import { clockWithZone } from './card-text.ts';
 import { ENDING_LABELS } from './ending.ts';
 import { recoveredGuestsOf, unmanagedGuestNames, unmanagedGuests } from './failover-card.ts';
+import { describeRecovery } from './failover-figures.ts';
 import { nodeOfAlertKey } from './kinds.ts';
 import { describeWorkLeft, type LostChangeSafeguards, lostChangesLines, wasNodeRemoved } from './lost-changes.ts';
 import { lastOutageOfNode } from './outage.ts';
@@ -57,15 +56,6 @@ function resolvedTitle(incident: Incident, node: string, safeguards: LostChangeS
 }
 
 const labelOf = ({ vmid, name }: GuestName): string => vmidAndName({ vmid, name: name || undefined });
-
-/** An example is `104 mongodb was started on ovh1 from its copy of 13:37:45 CET: lost up to 3 min 46 s of changes.` */
-function describeRecovery(guest: ReturnType<typeof recoveredGuestsOf>[number], zone: string): string {
-  const { dataLoss, to } = guest;
-  let text = `${labelOf(guest)} was started on ${to}`;
-  if (dataLoss?.lastSync !== undefined) text += ` from its copy of ${clockWithZone(dataLoss.lastSync, zone)}`;
-  if (dataLoss) text += `: ${describeDataLoss(dataLoss)}`;
-  return `${text}.`;
-}
 
 /** The buttons start guests elsewhere once their node has been unreachable for long, and in place when it is back. */
 export function recoverGuestOffers(
