@@ -213,6 +213,8 @@ export interface NodeReader extends NodeUpdateReader {
   opensBindMounts(node: string): Promise<boolean>;
   /** Whether the node's program reaches files that are not on ZFS, and reads vzdump files, as it does since 1.9.0. */
   opensAnyStorage(node: string): Promise<boolean>;
+  /** Whether the node's program can exempt a guest from HA's load balancer, as it can since 1.12.0. */
+  switchesRebalancing(node: string): Promise<boolean>;
   /** The length and SHA-256 that a file or folder of a snapshot has as an archive. */
   measureArchive(node: string, args: PackArgs): Promise<PackedArchive>;
   /** Streams that archive. `args` are those of the verb `file.pack`, including `bytes`. */

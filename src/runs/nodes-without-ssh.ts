@@ -41,6 +41,7 @@ export function nodesWithoutSsh(cluster: string): NodeReader {
     updateStatus: refusing('updates'),
     checkMajorUpgrade: refusing('updates'),
     openVersion: refusing('restoring files'),
+    switchesRebalancing: refusing('changing HA'),
     opensAnyStorage: refusing('restoring files'),
     opensBindMounts: refusing('restoring files'),
     measureArchive: refusing('reading a replica'),

@@ -26,7 +26,7 @@ const splitList = (value: unknown): string[] =>
 /** Sorts lists and fills in defaults, so that equal settings compare equal. */
 function haNormalized(key: string, value: unknown): string {
   if (key === 'state' && (value === undefined || value === 'enabled')) return 'started';
-  if (key === 'failback') return String(value ?? 1);
+  if (key === 'failback' || key === 'auto-rebalance') return String(value ?? 1);
   if (['strict', 'restricted', 'nofailback'].includes(key)) return String(value || 0);
   if (key !== 'nodes' && key !== 'resources') return String(value ?? '');
   return splitList(value)
@@ -43,10 +43,14 @@ const haDiffers = (current: object, wanted: Settings): string[] =>
 const haEntries = ({ agent: { node, world } }: AgentCall, file: HaFile) =>
   world.viewFrom(node).ha[file] as Map<string, object> as Map<string, Settings>;
 
+const prefersNodes = ({ type, affinity = 'positive' }: Settings): boolean =>
+  type === 'node-affinity' && affinity === 'positive';
+
 function haProbe({ file, id, wanted }: WantedEntry, call: AgentCall, marker?: string) {
   const current = haEntries(call, file).get(id);
   if (!current) return alreadyOrAbsent(!wanted, `HA has no ${id}`);
   if (!wanted) return { state: 'absent', evidence: `HA has ${id}` };
+  if (file === 'rules' && !prefersNodes(current)) return { state: 'absent', evidence: `${id} is another kind of rule` };
   const differingKeys = haDiffers(current, wanted);
   if (differingKeys.length > 0)
     return { state: 'absent', evidence: `${id} has other settings: ${differingKeys.join(', ')}` };
@@ -77,8 +81,9 @@ const mustAllowMembers = ({ config }: AgentCall, members: readonly string[]): vo
 
 const asBit = (value: boolean | undefined): number | undefined => (value === undefined ? undefined : Number(value));
 
-function haResource({ vmid, type, state, failback, group }: VerbArgs<'ha.set'>): WantedEntry {
-  const given = Object.entries({ state, failback: asBit(failback), group }).filter(([, value]) => value !== undefined);
+function haResource({ vmid, type, state, failback, rebalance, group }: VerbArgs<'ha.set'>): WantedEntry {
+  const settings = { state, failback: asBit(failback), 'auto-rebalance': asBit(rebalance), group };
+  const given = Object.entries(settings).filter(([, value]) => value !== undefined);
   return { file: 'resources', id: `${type}:${vmid}`, wanted: Object.fromEntries(given) };
 }
 
@@ -98,7 +103,9 @@ function setRule(args: VerbArgs<'ha.rule'>, call: AgentCall) {
   const { guests, nodes } = args;
   const { ha } = call.agent.world.state;
   const entry = haRule(args);
-  const before = splitList(haEntries(call, 'rules').get(entry.id)?.['resources']);
+  const current = haEntries(call, 'rules').get(entry.id);
+  if (current && !prefersNodes(current)) refuse('conflict', 'it is not a rule of preferred nodes');
+  const before = splitList(current?.['resources']);
   mustAllowMembers(call, [...new Set(before).symmetricDifference(new Set(guests))]);
   const rule = { rule: entry.id, type: 'node-affinity', order: ha.rules.size + 1 } as const;
   if (entry.wanted && hasAffinityConflict(ha, { ...rule, resources: guests.join(), nodes }))

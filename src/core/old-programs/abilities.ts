@@ -13,6 +13,7 @@ export function programAbilities(versions: Pick<ProgramVersions, 'isAtLeast'>) {
       opensBindMounts: since('1.5'),
       takesAnySite: since('1.7'),
       opensAnyStorage: since('1.9'),
+      switchesRebalancing: since('1.12'),
     } satisfies Partial<NodeReader>,
     hashesEveryVersion: since('1.5'),
     checksUpgradeSafely: since('1.8'),

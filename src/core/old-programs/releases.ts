@@ -28,6 +28,7 @@ const RELEASED_PROGRAMS = new Map([
   ['1e3898c50ba540ceb91aa4a345a96ae3b270c2d78dede5ece1483104ac43941f', '1.9.0'],
   ['bdccfafd16a73ea59d8690cd6926947358271e86c4ad615e7deef06a0fd845e4', '1.10.0'],
   ['20d91cbc45fd3f68e75171e749c3bdcf8861d384b151393bd1312d0bf2d5db3b', '1.11.0'],
+  ['42417e033eae4433994d575dfd5a5cf46020a3902a9419a4d6035684b124b3ca', '1.11.1'],
 ]);
 
 export function releasedAgent(sha256: string): ReleasedAgent | undefined {

@@ -114,7 +114,7 @@ export const CLUSTER_VERBS = {
     since: '1.2',
     subject: 'change what HA does with the guest',
     rights: ['vmids'],
-    args: { ...haGuest, ...haSettings, state: arg.optionalText },
+    args: { ...haGuest, ...haSettings, state: arg.optionalText, rebalance: arg.optionalFlag },
     ...haChanged,
     probe: repeatable,
     undo: { by: ['ha.set'] },

@@ -48,6 +48,26 @@ test('a rule is set as a whole, however its lists are ordered, and goes with its
   expect(await both('ha.rule', { rule: 'home-103', guests: [] }, 'probe')).toMatchObject({ state: 'already' });
 });
 
+test.for([
+  ['positive', 'already', { changed: false }],
+  ['negative', 'absent', { kind: 'conflict' }],
+] as const)('a %s rule with the wanted nodes is reported as %s', async ([affinity, state, answer]) => {
+  const rule = { rule: 'web', guests: ['ct:103'], nodes: 'ovh1', strict: true };
+  await both('ha.rule', rule);
+  real.write('ha/rules.cfg', `${real.read('ha/rules.cfg').trim()}\n\taffinity ${affinity}\n`);
+  Object.assign(simulator.world.state.ha.rules.get('web')!, { affinity });
+  expect(await modes('ha.rule', rule, 'probe', 'run')).toMatchObject([{ state }, answer]);
+});
+
+test('the load balancer may move a guest until that is switched off', async () => {
+  await both('ha.add', { ...ct, state: 'started', marker });
+  expect(await both('ha.set', { ...ct, rebalance: true })).toMatchObject({ changed: false });
+  const off = await modes('ha.set', { ...ct, rebalance: false }, 'probe', 'run', 'probe', 'run');
+  expect(off.map(({ state, changed }) => state ?? changed)).toEqual(['absent', true, 'already', false]);
+  expect(real.read('ha/resources.cfg')).toContain('\tauto-rebalance 0\n');
+  expect(await both('ha.set', { ...ct, rebalance: true })).toMatchObject({ changed: true });
+});
+
 test('a group is made, changed, taken by a guest, and removed', async () => {
   const group = { group: 'home', nodes: 'ovh1:2,ovh3:1', strict: true, failback: false };
   expect((await modes('ha.group', group, 'run', 'probe', 'run')).map((each) => each.state ?? each.changed)).toEqual([
@@ -81,7 +101,7 @@ test('guests that the node does not allow keep their rule and group', async () =
 });
 
 test('what is not a guest, state, name or node is refused', async () => {
-  for (const wrong of [{ type: 'lxc' }, { state: 'on' }, { group: '-x' }, { failback: 1 }])
+  for (const wrong of [{ type: 'lxc' }, { state: 'on' }, { group: '-x' }, { failback: 1 }, { rebalance: '0' }])
     expect(await alone('ha.set', { ...ct, ...wrong })).toMatchObject({ kind: 'bad-input' });
   expect(await alone('ha.set', ct)).toMatchObject({ kind: 'bad-input' });
   for (const nodes of ['', 'ovh1,', 'ovh1 --force', '-x', 'ovh1:1000'])

@@ -155,6 +155,10 @@ const KILLED_CREATE: Given = {
   'tasks/active': 'UPID:ovh1:0FFFFFFF:00000001:00000001:qmcreate:150:bascule@pve!operate: 0\n',
 };
 const DISCARD: Call = ['vm.discard', { vmid: 150, marker, storage: 'tank' }];
+const SET_RULE: Call = ['ha.rule', { rule: 'web', guests: ['ct:103'], nodes: 'ovh1', strict: true }];
+const haRule = (type: string, affinity: string): Given => ({
+  'ha/rules.cfg': `${type}: web\n\taffinity ${affinity}\n\tnodes ovh3\n\tresources ct:103\n`,
+});
 const MAINTENANCE: Call = ['node.maintenance', { on: true }];
 const SCHEDULE: Call = ['backup.schedule', { job: 'nightly', was: '02:00', schedule: '03:00' }];
 const ADD: Call = [
@@ -174,6 +178,14 @@ refuses(
     { ...KILLED_CREATE, 'tools/pvesh': 'echo {}' }, DISCARD, 'unavailable: printed no list of disks'],
   ['a guest that HA refuses is not reported as added',
     { 'no-quorum': '' }, ['ha.add', { vmid, type: 'ct', state: 'started', marker }], 'refused: no quorum'],
+  ['a rule that lists the nodes to avoid does not get the nodes to prefer',
+    haRule('node-affinity', 'negative'), SET_RULE, 'conflict: not a rule of preferred nodes'],
+  ['a rule that lists the nodes to avoid is not removed',
+    haRule('node-affinity', 'negative'), ['ha.rule', { rule: 'web', guests: [] }], 'conflict: not a rule of preferred nodes'],
+  ['a rule of an unknown affinity is not changed',
+    haRule('node-affinity', 'weighted'), SET_RULE, 'conflict: not a rule of preferred nodes'],
+  ['a rule that keeps guests together is not removed',
+    haRule('resource-affinity', 'positive'), ['ha.rule', { rule: 'web', guests: [] }], 'conflict: not a rule of preferred nodes'],
   ['a damaged status of HA is not taken for no maintenance',
     { manager_status: '{' }, MAINTENANCE, 'unavailable: the status of HA cannot be read'],
   ['a queue of HA that cannot be read is not taken for an empty one',

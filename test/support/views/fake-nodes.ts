@@ -58,6 +58,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     nextBoot: async () => ({ kernel: null, missingModules: [], warnings: [] }),
     checkMajorUpgrade: missing('checkMajorUpgrade'),
     openVersion: missing('openVersion'),
+    switchesRebalancing: missing('switchesRebalancing'),
     opensAnyStorage: missing('opensAnyStorage'),
     opensBindMounts: missing('opensBindMounts'),
     measureArchive: missing('measureArchive'),
@@ -122,7 +123,7 @@ export function quorumFacts(more: Partial<QuorumFacts> = {}): QuorumFacts {
 
 /** What a node says of itself where root has allowed no VM. */
 export const helloWithoutVms: NodeReader['hello'] = async () => ({
-  version: '1.11.1',
+  version: '1.12.0',
   sha256: '',
   known: [],
   verbs: [],

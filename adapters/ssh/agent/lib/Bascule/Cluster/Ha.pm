@@ -63,7 +63,7 @@ sub ha_entries {
             my ($type, $name) = ($1, $2);
             $now = $entry{ $file eq 'resources' ? "$type:$name" : $name } = { type => $type };
         }
-        elsif ($now && $line =~ /\A\s+([a-z_]+)\s+(.*?)\s*\z/x) { $now->{$1} = $2 }
+        elsif ($now && $line =~ /\A\s+([a-z_-]+)\s+(.*?)\s*\z/x) { $now->{$1} = $2 }
     }
     return \%entry;
 }
@@ -72,7 +72,7 @@ sub ha_entries {
 sub ha_normalized {
     my ($key, $value) = @_;
     return 'started' if $key eq 'state' && (($value // '') eq '' || $value eq 'enabled');
-    return $value // 1 if $key eq 'failback';
+    return $value // 1 if $key eq 'failback' || $key eq 'auto-rebalance';
     return $value || 0 if $key eq 'strict' || $key eq 'restricted' || $key eq 'nofailback';
     return join ',', sort map { s/[:]0\z//xr } split /[,;\s]+/x, $value // '' if $key eq 'nodes' || $key eq 'resources';
     return $value // '';
@@ -88,6 +88,7 @@ sub ha_differs {
 sub ha_resource {
     my ($args) = @_;
     my %wanted = map { $_ => $args->{$_} } grep { defined $args->{$_} } qw(state failback group);
+    $wanted{'auto-rebalance'} = $args->{rebalance} if defined $args->{rebalance};
     return ('resources', "$args->{type}:$args->{vmid}", \%wanted);
 }
 
@@ -103,11 +104,18 @@ sub ha_group {
     return ('groups', $args->{group}, { nodes => $args->{nodes}, restricted => $args->{strict} // 0, nofailback => ($args->{failback} // 1) ? 0 : 1 });
 }
 
+# A negative rule lists the nodes to avoid, so the same settings would mean the opposite there (Proxmox VE 9.2).
+sub prefers_nodes {
+    my ($rule) = @_;
+    return $rule->{type} eq 'node-affinity' && ($rule->{affinity} // 'positive') eq 'positive';
+}
+
 sub ha_probe {
     my ($marker, $file, $id, $wanted) = @_;
     my $now = ha_entries($file)->{$id};
     return { state => $wanted ? 'absent' : 'already', evidence => "HA has no $id" } if !$now;
     return { state => 'absent', evidence => "HA has $id" } if !$wanted;
+    return { state => 'absent', evidence => "$id is another kind of rule" } if $file eq 'rules' && !prefers_nodes($now);
     my @differs = ha_differs($now, $wanted);
     return { state => 'absent', evidence => "$id has other settings: " . join ', ', @differs } if @differs;
     my $ours = defined $marker && ($now->{comment} // '') =~ /(?:\A|\s)\Q$marker\E(?:\s|\z)/x;
@@ -148,7 +156,7 @@ sub ha_add {
 sub ha_set {
     my ($args) = @_;
     my ($file, $id, $wanted) = ha_resource($args);
-    bad_input('neither state, failback nor group is given') if !%{$wanted};
+    bad_input('neither state, failback, rebalance nor group is given') if !%{$wanted};
     my $now = ha_entries($file)->{$id};
     fault('not-found', "HA was not changed: $id", 'it is not under HA', 'on the node: ha-manager config') if !$now;
     return { id => $id, changed => false() } if !ha_differs($now, $wanted);
@@ -167,6 +175,7 @@ sub ha_set_rule {
     my (undef, $id, $wanted) = ha_rule($args);
     bad_input('nodes and strict are needed for a rule with guests') if $wanted && !(defined $args->{nodes} && defined $args->{strict});
     my $now = ha_entries('rules')->{$id};
+    fault('conflict', "HA was not changed: $id", 'it is not a rule of preferred nodes', 'change it in Proxmox, under Datacenter and HA') if $now && !prefers_nodes($now);
     my %before = map { $_ => 1 } split /[,;\s]+/x, $now ? $now->{resources} // '' : '';
     my %after = map { $_ => 1 } @{ $args->{guests} };
     my @differs = $now && $wanted ? ha_differs($now, $wanted) : ('nodes');
@@ -197,7 +206,7 @@ $VERB{'ha.add'} = {
     changes => 'ha', run => \&ha_add, probe => sub { return ha_probe($_[0]{marker}, ha_resource($_[0])) },
 };
 $VERB{'ha.set'} = {
-    args => { %HA_GUEST, %HA_SETTINGS, state => [\&a_ha_state, 0] },
+    args => { %HA_GUEST, %HA_SETTINGS, state => [\&a_ha_state, 0], rebalance => [\&a_flag, 0] },
     changes => 'ha', run => \&ha_set, probe => sub { return ha_probe(undef, ha_resource($_[0])) },
 };
 $VERB{'ha.remove'} = {
