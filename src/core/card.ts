@@ -235,6 +235,8 @@ export interface CommandOffer {
   readonly command: string;
   /** If a value is empty, a form asks for it before the click counts. */
   readonly options: Readonly<Record<string, string>>;
+  /** The single commands that together do the same. The card says how to do by hand those that the set-up cannot. */
+  readonly parts?: readonly CommandOffer[];
 }
 
 /** The form that a button opens before its click counts. What was typed arrives as `answers` of the click. */

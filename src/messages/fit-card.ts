@@ -29,7 +29,8 @@ type Commands = ReadonlyMap<string, Command>;
 /** The commands that a card offers as buttons, or names in its lines and hints. */
 export function commandsOnCard({ offers = [], lines = [], hints = [] }: CardWithOffers, commands: Commands): Command[] {
   const named = [...lines, ...hints].flatMap(cardTextParts).filter(isCommandPart);
-  return [...offers, ...named].flatMap(({ command }) => commands.get(command) ?? []);
+  const parts = offers.flatMap((offer) => offer.parts ?? []);
+  return [...offers, ...parts, ...named].flatMap(({ command }) => commands.get(command) ?? []);
 }
 
 /** Takes away the buttons and steps that would be refused, and says how to do each by hand, and once how to allow them. */
@@ -43,8 +44,11 @@ export function fitCardToSetup<C extends CardWithOffers>(
     const block = command && findBlock({ command, options });
     return block && { ...block, command, options };
   };
-  const blocked = card.offers?.flatMap((offer) => blockOf(offer) ?? []) ?? [];
-  const offers = card.offers?.filter((offer) => !blockOf(offer));
+  const blocked = (card.offers ?? []).flatMap(partsOf).flatMap((part) => blockOf(part) ?? []);
+  const offers = card.offers?.flatMap((offer) => {
+    const possible = partsOf(offer).filter((part) => !blockOf(part));
+    return possible.length > 0 && !blockOf(offer) ? [offer] : possible;
+  });
 
   /** The result is undefined if the line makes no sense any more. */
   const fitCommand = (part: CardCommand): CardCommand | string | undefined => {
@@ -75,6 +79,8 @@ export function fitCardToSetup<C extends CardWithOffers>(
   const code = [...new Set([...(card.code ?? []), ...ways.flatMap(blockToType)])];
   return { ...card, lines, offers, hints, code: code.length > 0 ? code : undefined };
 }
+
+const partsOf = (offer: CommandOffer): readonly CommandOffer[] => (offer.parts?.length ? offer.parts : [offer]);
 
 function describeByHand(way: ByHand): string {
   if ('inProxmox' in way) return `${way.does} in Proxmox, ${way.inProxmox}`;
