@@ -2,6 +2,7 @@ import { allowancesOfNode, type WantedAllowances } from '../../src/core/node-all
 import { nowInSeconds } from './cluster/clock.ts';
 import type { RequestFault, RequestMatch, SshFault, SshMatch, TaskFault, TaskMatch } from './cluster/faults.ts';
 import type { SimulatedGuest } from './cluster/state.ts';
+import { haSidOf } from './cluster/world.ts';
 import { notificationBody, type PveNotification, postNotification } from './notifications/index.ts';
 import { RunningCluster } from './running-cluster.ts';
 
@@ -87,6 +88,28 @@ export class Simulator extends RunningCluster {
 
   heal(): void {
     this.world.heal();
+  }
+
+  /** Acts like `ha-manager crm-command disarm-ha` of 9.2, and lets HA take the order up. */
+  disarmHa(mode: 'freeze' | 'ignore'): void {
+    this.world.state.ha.manager.disarm ??= { mode, state: 'disarming' };
+    this.haRound();
+  }
+
+  armHa(): void {
+    const { ha, guests } = this.world.state;
+    // Guests may have been moved by hand while HA ignored them.
+    for (const guest of guests.values()) {
+      const service = ha.manager.services[haSidOf(guest)];
+      if (service && ha.manager.disarm?.mode === 'ignore') service.node = guest.node;
+    }
+    delete ha.manager.disarm;
+    this.haRound();
+  }
+
+  /** Switches HA's load balancer on or off in the datacenter's options (9.2). */
+  switchBalancer(on: boolean): void {
+    this.world.state.options.crs = { ha: 'dynamic', 'ha-auto-rebalance': on ? 1 : 0 };
   }
 
   /** Unplugs (or plugs in) one of a node's two corosync links, 0 or 1. With one left its votes still count. */

@@ -1,5 +1,5 @@
 import { STATS_STALE_AFTER_MS } from '../cluster/guest-reports.ts';
-import type { SimulatedPool, SimulatedStorage } from '../cluster/state.ts';
+import type { NodeState, SimulatedPool, SimulatedStorage } from '../cluster/state.ts';
 import type { SimulatedTask } from '../cluster/types.ts';
 import { type ApiRoute, type ApiRow, badParameters, hasPrivilege, type RouteCall, requireSysAudit } from './call.ts';
 import { guestResourceRow, maySeeGuest } from './guest-rows.ts';
@@ -18,12 +18,15 @@ export const PVE_VERSION_ROWS = {
 function clusterStatus(call: RouteCall): unknown[] {
   const { world, entry } = call;
   const isStandalone = world.cluster === undefined;
+  // A node knows the addresses of only those members that it has met since its boot.
+  const knowsAddress = ({ name, lost }: NodeState) =>
+    world.reaches(entry, name) || !lost || lost.at >= world.node(entry).bootedAt;
   const nodes = [...world.nodes.values()].map((node) => ({
     type: 'node',
     id: `node/${node.name}`,
     name: node.name,
     nodeid: isStandalone ? 0 : node.nodeid,
-    ip: node.ip,
+    ip: knowsAddress(node) ? node.ip : undefined,
     level: '',
     local: Number(node.name === entry),
     online: Number(world.reaches(entry, node.name)),
@@ -35,9 +38,10 @@ function clusterStatus(call: RouteCall): unknown[] {
     name: world.cluster,
     version: nodes.length,
     nodes: nodes.length,
-    quorate: Number(world.quorate(entry)),
+    quorate: Number(world.listsQuorum(entry)),
   };
-  return [clusterRow, ...nodes];
+  // Proxmox lists the nodes in the order of a hash, so no client may take them for sorted.
+  return [clusterRow, ...nodes.slice(1), ...nodes.slice(0, 1)];
 }
 
 function storageRow(call: RouteCall, node: string, storage: SimulatedStorage): Record<string, unknown> {

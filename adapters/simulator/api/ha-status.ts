@@ -19,13 +19,18 @@ function masterRows(call: RouteCall): unknown[] {
   const { manager } = call.state.ha;
   if (manager.master === undefined || manager.timestamp === undefined) return [];
   const state = isStale(call, manager.timestamp) ? 'old timestamp - dead?' : 'active';
+  const { disarm } = manager;
+  const scheduler = call.state.options.crs?.ha ?? 'basic';
+  const parts = [`${manager.master} (${state}, ${ctimeText(manager.timestamp)})`];
+  if (disarm) parts.push(`${disarm.state}, resource mode: ${disarm.mode}`);
+  if (scheduler !== 'basic') parts.push(`${scheduler} load CRS`);
   return [
     {
       type: 'master',
       id: 'master',
       node: manager.master,
       timestamp: manager.timestamp,
-      status: `${manager.master} (${state}, ${ctimeText(manager.timestamp)})`,
+      status: parts.join(' - '),
     },
   ];
 }
@@ -33,25 +38,26 @@ function masterRows(call: RouteCall): unknown[] {
 function fencingRows(call: RouteCall): unknown[] {
   const { manager } = call.state.ha;
   if (call.world.pve === '8.4' || manager.master === undefined) return [];
-  return [
-    {
-      type: 'fencing',
-      id: 'fencing',
-      node: manager.master,
-      'armed-state': 'armed',
-      status: 'armed (CRM watchdog active)',
-    },
-  ];
+  const row = { type: 'fencing', id: 'fencing', node: manager.master };
+  if (manager.disarm) {
+    const { state, mode } = manager.disarm;
+    const status = `${state}, resource mode: ${mode} (CRM watchdog ${state === 'disarmed' ? 'released' : 'active'})`;
+    return [{ ...row, 'armed-state': state, resource_mode: mode, status }];
+  }
+  if (isStale(call, manager.timestamp ?? 0))
+    return [{ ...row, 'armed-state': 'standby', status: 'standby (CRM watchdog standby)' }];
+  return [{ ...row, 'armed-state': 'armed', status: 'armed (CRM watchdog active)' }];
 }
 
 function describeLrm(call: RouteCall, lrm: { state: string; mode: string; timestamp: number }): string {
-  if (isStale(call, lrm.timestamp)) return lrm.mode === 'maintenance' ? 'maintenance mode' : 'old timestamp - dead?';
-  const isActive = lrm.state === 'active';
-  let state = isActive ? 'active' : 'idle';
+  const isFresh = !isStale(call, lrm.timestamp);
+  let state = lrm.state === 'active' ? 'active' : 'idle';
   if (lrm.mode !== 'active') state = `${lrm.mode} mode`;
+  if (!isFresh && lrm.mode !== 'maintenance' && lrm.mode !== 'disarm') state = 'old timestamp - dead?';
   if (call.world.pve === '8.4') return state;
-  const watchdog = isActive ? 'active' : 'standby';
-  return `${state}, watchdog ${watchdog}`;
+  if (lrm.mode === 'disarm') return `${state}, watchdog released`;
+  const holdsLock = isFresh && lrm.state !== 'wait_for_agent_lock';
+  return `${state}, watchdog ${holdsLock ? 'active' : 'standby'}`;
 }
 
 function lrmRows(call: RouteCall): unknown[] {
@@ -82,7 +88,8 @@ function serviceRow(call: RouteCall, resource: HaResource): unknown {
   const service = call.state.ha.manager.services[resource.sid];
   const guest = call.state.guests.get(Number(resource.sid.split(':')[1]));
   const request = requestedState(resource);
-  const state = displayState(service?.state, service?.running === 1, request);
+  const isIgnored = call.state.ha.manager.disarm?.mode === 'ignore';
+  const state = isIgnored ? 'ignore' : displayState(service?.state, service?.running === 1, request);
   const node = service?.node ?? guest?.node ?? '';
   const row: ApiRow = {
     type: 'service',
@@ -133,6 +140,7 @@ function managerStatus(call: RouteCall): unknown {
     manager_status: {
       master_node: manager.master,
       timestamp: manager.timestamp,
+      disarm: manager.disarm,
       node_status: manager.nodeStatus,
       node_request: hasRequests ? manager.requests : undefined,
       service_status: Object.fromEntries(services),

@@ -57,7 +57,7 @@ function applySettings(resource: HaResource, params: Record<string, string>): vo
   if (params.state !== undefined) resource.state = params.state === 'enabled' ? 'started' : params.state;
   if (params.comment !== undefined) resource.comment = params.comment;
   if (params.group !== undefined) resource.group = params.group;
-  for (const key of ['max_restart', 'max_relocate', 'failback'] as const)
+  for (const key of ['max_restart', 'max_relocate', 'failback', 'auto-rebalance'] as const)
     if (params[key] !== undefined) resource[key] = Number(params[key]);
 }
 
@@ -138,6 +138,7 @@ function requestMove(call: RouteCall): unknown {
 const resourceSettings: ParamRules = {
   sid: sidRule,
   comment: haCommentRule,
+  'auto-rebalance': { ...flagParam, only: '9.2' },
   failback: { ...flagParam, only: '9.2' },
   group: optionalParam(formatParam('pve-configid')),
   max_relocate: optionalParam(integerParam(0)),

@@ -59,8 +59,7 @@ function startMigration(call: RouteCall, kind: SimulatedGuest['kind']): string {
   checkRunning(call, guest, target);
   const service = call.state.ha.manager.services[haSidOf(guest)];
 
-  const haResource = call.state.ha.resources.get(haSidOf(guest));
-  if (haResource && haResource.state !== 'ignored')
+  if (call.world.isHaManaged(guest, call.state))
     return call.tasks.start(taskSpec(call, 'hamigrate', guest.vmid), async (run) => {
       run.log(`Requesting HA migration for ${guestKindLabel(kind)} ${guest.vmid} to node ${target}`);
       await run.pass(0.1);

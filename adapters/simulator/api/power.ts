@@ -150,11 +150,6 @@ function requestHaState(call: RouteCall, guest: SimulatedGuest, state: 'started'
   });
 }
 
-const isHaManaged = (call: RouteCall, guest: SimulatedGuest): boolean => {
-  const resource = call.state.ha.resources.get(haSidOf(guest));
-  return resource !== undefined && resource.state !== 'ignored';
-};
-
 function powerWork(call: RouteCall, guest: SimulatedGuest, verb: Verb): (run: TaskRun) => Promise<void> {
   const context: PowerContext = { ...call, by: call.caller.full };
   if (verb === 'start') return (run) => startGuest(context, guest, run);
@@ -209,7 +204,7 @@ function startPowerTask(call: RouteCall, kind: SimulatedGuest['kind'], verb: Ver
   checkRunning(call, kind, verb, guest);
   requireQuorumToWrite(call);
   if (!guest) return startTaskWithoutGuest(call, kind, verb);
-  if (isHaManaged(call, guest)) {
+  if (call.world.isHaManaged(guest, call.state)) {
     if (verb === 'start') return requestHaState(call, guest, 'started');
     if (verb === 'stop' || verb === 'shutdown') return requestHaState(call, guest, 'stopped');
   }

@@ -179,10 +179,19 @@ function buildHa(spec: WorldSpec, pve: SimulatedPveVersion): ClusterState['ha'] 
   const rules: ClusterState['ha']['rules'] = new Map();
   const groups: ClusterState['ha']['groups'] = new Map();
   for (const [index, rule] of (spec.haRules ?? []).entries()) {
-    const { name, nodes, resources } = rule;
+    const { name, nodes, resources, affinity } = rule;
     const strict = rule.strict ? 1 : 0;
     if (pve === '8.4') groups.set(name, { group: name, nodes, restricted: strict });
-    else rules.set(name, { rule: name, type: 'node-affinity', nodes, resources, strict, order: index + 1 });
+    else
+      rules.set(name, {
+        rule: name,
+        type: 'node-affinity',
+        nodes,
+        resources,
+        strict,
+        order: index + 1,
+        ...(affinity && { affinity }),
+      });
   }
   return {
     resources: new Map(

@@ -1,5 +1,4 @@
-import type { ClusterState, HaResource, SimulatedHaRule } from './state.ts';
-import type { World } from './world.ts';
+import type { ClusterState, SimulatedHaRule } from './state.ts';
 
 /** Removes a guest from every rule, and deletes the rules that this leaves empty (PVE 9.2). */
 export function removeFromHaRules({ rules }: Pick<ClusterState['ha'], 'rules'>, sid: string): void {
@@ -24,21 +23,4 @@ export function hasAffinityConflict({ rules }: ClusterState['ha'], rule: Simulat
         (hasPriorities(other) || hasPriorities(rule)) &&
         other.resources.split(',').some((sid) => members.includes(sid)),
     );
-}
-
-/** Lists the nodes on which a resource may run, with priorities, from its rule (Proxmox 9) or group (Proxmox 8). */
-export function allowedNodes(world: World, resource: HaResource): { nodes: Map<string, number>; strict: boolean } {
-  const { rules, groups } = world.state.ha;
-  const rule = [...rules.values()].find(
-    (entry) => entry.type === 'node-affinity' && !entry.disable && entry.resources.split(',').includes(resource.sid),
-  );
-  const group = resource.group === undefined ? undefined : groups.get(resource.group);
-  const text = rule?.nodes ?? group?.nodes ?? '';
-  const nodes = new Map<string, number>();
-  for (const entry of text.split(',').filter(Boolean)) {
-    const [name = '', priority = '0'] = entry.split(':');
-    nodes.set(name, Number(priority));
-  }
-  const strict = rule ? rule.strict : group?.restricted;
-  return { nodes, strict: Boolean(strict) };
 }

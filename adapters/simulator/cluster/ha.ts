@@ -1,10 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { MINUTE, toMs } from '../../../src/core/time-units.ts';
+import { HOUR, MINUTE, toMs } from '../../../src/core/time-units.ts';
 import { startGuest, stopGuest } from '../api/power.ts';
 import { fencingNotification } from '../notifications/fencing.ts';
 import { nowInSeconds } from './clock.ts';
 import type { EffectLog } from './faults.ts';
-import { allowedNodes } from './ha-rules.ts';
+import { SimulatedHaBalancer } from './ha-balancer.ts';
+import { betterHaNode, preferredHaNodes } from './ha-placement.ts';
+import { SimulatedWatchdogs } from './ha-watchdogs.ts';
 import { applyMaintenanceOrders } from './maintenance.ts';
 import { migrateGuest } from './migration.ts';
 import { startOnbootGuests } from './shutdown.ts';
@@ -19,8 +21,7 @@ import { haltGuest, haSidOf, simulatedTaskType, type World } from './world.ts';
 
 const FENCE_DELAY_MS = toMs(MINUTE);
 const LOCK_LIFETIME_MS = toMs(2 * MINUTE);
-const WATCHDOG_MS = toMs(MINUTE);
-const BOOT_MS = toMs(MINUTE);
+const FORGET_GONE_NODE_MS = toMs(HOUR);
 export const CRM_ROUND_MS = 10_000;
 
 /** Recovery removes these locks. Others stay, and block the start. */
@@ -36,6 +37,9 @@ const STALE_LOCKS = [
   'suspended',
 ];
 
+/** HA finishes these before it lets itself be disarmed. */
+const TRANSIENT_STATES = ['fence', 'recovery', 'migrate', 'relocate'];
+
 const uid = () => randomBytes(16).toString('base64').slice(0, 22);
 
 export class SimulatedHaManager {
@@ -45,27 +49,24 @@ export class SimulatedHaManager {
   readonly #speed: number;
   readonly #busy = new Set<string>();
   readonly #failures = new Map<string, number>();
-  readonly #cutOffSince = new Map<string, number>();
   readonly #toBoot = new Set<string>();
-  readonly #bootAt = new Map<string, number>();
-  readonly #fenced = new Set<string>();
+  readonly #watchdogs: SimulatedWatchdogs;
+  readonly #balancer: SimulatedHaBalancer;
 
   constructor(world: World, tasks: SimulatedTasks, effects: EffectLog, speed: number) {
     this.#world = world;
     this.#tasks = tasks;
     this.#effects = effects;
     this.#speed = speed;
-    world.onPowerUp.push((node) => {
-      this.#toBoot.add(node.name);
-      this.#cutOffSince.delete(node.name);
-      this.#bootAt.delete(node.name);
-    });
+    this.#watchdogs = new SimulatedWatchdogs(world, speed);
+    this.#balancer = new SimulatedHaBalancer(world);
+    world.onPowerUp.push((node) => this.#toBoot.add(node.name));
   }
 
   /** One round of the CRM and of every LRM. */
   round(): void {
     this.#bootGuests();
-    this.#runWatchdogs();
+    this.#watchdogs.round();
     const quorate = this.#quorateNodes();
     if (quorate.length === 0) return;
     this.#manage(quorate);
@@ -77,33 +78,9 @@ export class SimulatedHaManager {
       .sort((a, b) => a.nodeid - b.nodeid);
   }
 
-  /** A cut-off node whose LRM is active resets itself, and boots again if the power stays. */
-  #runWatchdogs(): void {
-    const now = this.#world.clock.now();
-    for (const node of this.#world.nodes.values()) {
-      const bootAt = this.#bootAt.get(node.name);
-      if (bootAt !== undefined && now >= bootAt && !node.powered) this.#world.plug(node.name);
-      if (!node.powered || this.#world.quorate(node.name) || !this.#hasServices(node.name)) {
-        this.#cutOffSince.delete(node.name);
-        continue;
-      }
-      const since = this.#cutOffSince.get(node.name) ?? now;
-      this.#cutOffSince.set(node.name, since);
-      if (now - since < WATCHDOG_MS / this.#speed) continue;
-      this.#world.unplug(node.name);
-      this.#bootAt.set(node.name, now + BOOT_MS / this.#speed);
-    }
-  }
-
-  #hasServices(node: string): boolean {
-    const services = this.#world.viewFrom(node).ha.manager.services;
-    return Object.values(services).some((service) => service.node === node && service.state !== 'stopped');
-  }
-
-  /** Guests with onboot that HA does not manage start with their node, once it is quorate. */
   #bootGuests(): void {
     for (const name of this.#toBoot) {
-      if (!this.#world.quorate(name)) continue;
+      if (!this.#world.nodes.get(name)?.powered) continue;
       this.#toBoot.delete(name);
       startOnbootGuests({ world: this.#world, tasks: this.#tasks, effects: this.#effects }, name);
     }
@@ -118,14 +95,44 @@ export class SimulatedHaManager {
     manager.timestamp = now;
     applyMaintenanceOrders(this.#world);
     this.#updateNodeStatus(quorate);
+    this.#forgetRemovedNodes();
     for (const sid of Object.keys(manager.services)) if (!resources.has(sid)) delete manager.services[sid];
-    for (const resource of resources.values()) this.#manageResource(resource);
+    if (!manager.disarm) this.#balancer.round();
+    for (const resource of resources.values()) {
+      const isUnderWay = TRANSIENT_STATES.includes(manager.services[resource.sid]?.state ?? '');
+      if (!manager.disarm || isUnderWay) this.#manageResource(resource);
+    }
+    this.#finishDisarming();
     for (const node of quorate) {
       const active = Object.values(manager.services).some((service) => service.node === node.name);
-      const mode = node.lrmMode ?? 'active';
-      let lrm = active ? 'active' : 'wait_for_agent_lock';
+      const isDisarmed = manager.disarm?.state === 'disarmed';
+      const mode = node.lrmMode ?? (isDisarmed ? 'disarm' : 'active');
+      let lrm = active && !isDisarmed ? 'active' : 'wait_for_agent_lock';
       if (mode === 'maintenance') lrm = mode;
       manager.lrm[node.name] = { state: lrm, mode, timestamp: now };
+    }
+  }
+
+  #finishDisarming(): void {
+    const { disarm, services } = this.#world.state.ha.manager;
+    if (!disarm || Object.values(services).some(({ state }) => TRANSIENT_STATES.includes(state))) return;
+    disarm.state = 'disarmed';
+    for (const service of Object.values(services)) {
+      delete service.wanted;
+      delete service.running;
+      if (disarm.mode === 'freeze' && service.state !== 'error') service.state = 'freeze';
+    }
+  }
+
+  /** HA lists a node that was removed from the cluster as `gone`, until it has been off for an hour. */
+  #forgetRemovedNodes(): void {
+    const { nodes, state, clock } = this.#world;
+    const { nodeStatus, unknownSince, lrm } = state.ha.manager;
+    for (const name of Object.keys(nodeStatus).filter((known) => !nodes.has(known))) {
+      nodeStatus[name] = 'gone';
+      unknownSince[name] ??= clock.now();
+      if (clock.now() - unknownSince[name] < FORGET_GONE_NODE_MS / this.#speed) continue;
+      for (const byNode of [nodeStatus, unknownSince, lrm]) delete byNode[name];
     }
   }
 
@@ -144,11 +151,14 @@ export class SimulatedHaManager {
     const now = this.#world.clock.now();
     for (const name of this.#world.nodes.keys()) {
       const hasServices = Object.values(manager.services).some(
-        ({ node, state }) => node === name && state !== 'freeze',
+        ({ node, state }) => node === name && state !== 'freeze' && state !== 'recovery',
       );
       if (quorate.some((node) => node.name === name)) {
         // Once fencing has begun it goes on, even if the node is back (PVE::HA::NodeStatus).
-        if (hasServices && manager.nodeStatus[name] === 'fence') continue;
+        if (hasServices && manager.nodeStatus[name] === 'fence') {
+          this.#fence(name);
+          continue;
+        }
         manager.nodeStatus[name] = this.#world.node(name).lrmMode === 'maintenance' ? 'maintenance' : 'online';
         delete manager.unknownSince[name];
         continue;
@@ -166,10 +176,19 @@ export class SimulatedHaManager {
   /** Each fenced node causes two notifications: when fencing begins, and when the manager has got its lock. */
   #fence(node: string): void {
     const { manager } = this.#world.state.ha;
-    if (manager.nodeStatus[node] === 'fence') return;
-    this.#notifyFencing(node, false);
-    manager.nodeStatus[node] = 'fence';
-    this.#fenced.delete(node);
+    if (manager.nodeStatus[node] !== 'fence') {
+      if (manager.disarm) return;
+      this.#notifyFencing(node, false);
+      manager.nodeStatus[node] = 'fence';
+    }
+    const services = Object.values(manager.services).filter((service) => service.node === node);
+    for (const service of services) service.state = 'fence';
+    // The lock also runs out while there is no master. A node that shut down in order has given the lock back.
+    const lostAt = Math.min(manager.unknownSince[node] ?? 0, this.#world.node(node).lost?.at ?? Infinity);
+    if (this.#world.clock.now() - lostAt < LOCK_LIFETIME_MS / this.#speed && !this.#world.node(node).lrmMode) return;
+    this.#notifyFencing(node, true);
+    manager.nodeStatus[node] = 'unknown';
+    for (const service of services) service.state = 'recovery';
   }
 
   #notifyFencing(node: string, done: boolean): void {
@@ -191,15 +210,19 @@ export class SimulatedHaManager {
     }
     // HA follows a config that was moved by hand only while the service is stopped.
     if (service.state === 'stopped') service.node = guest.node;
-    const nodeStatus = state.ha.manager.nodeStatus[service.node];
-    const mode = this.#world.node(service.node).lrmMode;
+    if (service.state === 'recovery') this.#recover(resource, service, guest);
+    else if (service.state !== 'fence') this.#manageService(resource, service, guest);
+  }
+
+  #manageService(resource: HaResource, service: SimulatedHaService, guest: SimulatedGuest): void {
+    const nodeStatus = this.#world.state.ha.manager.nodeStatus[service.node];
+    const mode = this.#world.nodes.get(service.node)?.lrmMode;
     // A node that reboots keeps its guests. One that shuts down stops them, and HA recovers them elsewhere.
     if (mode === 'restart') service.state = 'freeze';
     else if (service.state === 'freeze') service.state = 'started';
     if (mode === 'maintenance') this.#evacuate(resource, service, guest);
-    if (mode === 'maintenance' || mode === 'restart' || (mode === 'shutdown' && nodeStatus !== 'fence')) return;
-    if (nodeStatus === 'fence') this.#recover(resource, service, guest);
-    else if (nodeStatus === 'online' && !this.#busy.has(resource.sid)) this.#reconcile(resource, service, guest);
+    else if (!mode && nodeStatus === 'online' && !this.#busy.has(resource.sid))
+      this.#reconcile(resource, service, guest);
   }
 
   #evacuate(resource: HaResource, service: SimulatedHaService, guest: SimulatedGuest): void {
@@ -209,7 +232,7 @@ export class SimulatedHaManager {
     // HA does nothing with a service in `error` until it is disabled.
     if (service.state === 'error') return;
     let target = wanted;
-    if (this.#shouldRun(resource)) target ??= this.#chooseNode(resource, node);
+    if (this.#shouldRun(resource)) target ??= preferredHaNodes(this.#world, resource)[0];
     if (target === undefined || this.#busy.has(resource.sid)) return;
     delete service.wanted;
     if (this.#shouldRun(resource)) service.maintenance_node = node;
@@ -232,7 +255,7 @@ export class SimulatedHaManager {
       return;
     }
     if (this.#shouldRun(resource)) {
-      const home = resource.failback === 0 ? undefined : this.#failbackNode(resource, service);
+      const home = betterHaNode(this.#world, resource, service);
       if (home !== undefined && guest.running) {
         delete service.maintenance_node;
         this.#move(guest, service, home, 'by-itself');
@@ -250,23 +273,6 @@ export class SimulatedHaManager {
       service.state = 'request_stop';
       this.#startOrStop(guest, 'stop', 'task started by HA resource agent', service, resource);
     }
-  }
-
-  /** Finds an online node that the resource prefers to its current one. */
-  #failbackNode(
-    resource: HaResource,
-    { node, maintenance_node: nodeBeforeMaintenance }: SimulatedHaService,
-  ): string | undefined {
-    const { nodes } = allowedNodes(this.#world, resource);
-    const currentPriority = nodes.get(node) ?? -1;
-    const { nodeStatus } = this.#world.state.ha.manager;
-    if (nodeBeforeMaintenance !== undefined && nodeStatus[nodeBeforeMaintenance] === 'online')
-      return nodeBeforeMaintenance;
-    const better = [...nodes].filter(
-      ([name, priority]) =>
-        priority > currentPriority && nodeStatus[name] === 'online' && !this.#world.node(name).lrmMode,
-    );
-    return better.sort(([, a], [, b]) => b - a)[0]?.[0];
   }
 
   /**
@@ -353,18 +359,8 @@ export class SimulatedHaManager {
 
   /** Only the configuration moves: HA does not check that the new node has the disks. */
   #recover(resource: HaResource, service: SimulatedHaService, guest: SimulatedGuest): void {
-    const { manager } = this.#world.state.ha;
-    service.state = 'fence';
     this.#busy.delete(resource.sid);
-    const awayMs = this.#world.clock.now() - (manager.unknownSince[service.node] ?? 0);
-    // A node that shut down in order has given its lock back.
-    if (awayMs < LOCK_LIFETIME_MS / this.#speed && !this.#world.node(service.node).lrmMode) return;
-    if (!this.#fenced.has(service.node)) {
-      this.#fenced.add(service.node);
-      this.#notifyFencing(service.node, true);
-    }
-    service.state = 'recovery';
-    const target = this.#chooseNode(resource, service.node);
+    const [target] = preferredHaNodes(this.#world, resource);
     if (!target) return;
     guest.node = target;
     haltGuest(guest);
@@ -378,21 +374,5 @@ export class SimulatedHaManager {
     });
     Object.assign(service, { node: target, state: this.#shouldRun(resource) ? 'started' : 'request_stop', uid: uid() });
     delete service.running;
-  }
-
-  /** The highest priority wins, then the node with the fewest services, then the first by name. */
-  #chooseNode(resource: HaResource, excludedNode: string): string | undefined {
-    const { state } = this.#world;
-    const priorities = allowedNodes(this.#world, resource);
-    const load = (name: string) =>
-      Object.values(state.ha.manager.services).filter((service) => service.node === name).length;
-    return this.#quorateNodes()
-      .map((node) => node.name)
-      .filter((name) => name !== excludedNode && !this.#world.node(name).lrmMode)
-      .filter((name) => !priorities.strict || priorities.nodes.has(name))
-      .sort(
-        (a, b) =>
-          (priorities.nodes.get(b) ?? -1) - (priorities.nodes.get(a) ?? -1) || load(a) - load(b) || (a < b ? -1 : 1),
-      )[0];
   }
 }

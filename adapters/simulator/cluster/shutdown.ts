@@ -40,22 +40,38 @@ async function waitUntilMoved(world: World, name: string, guests: readonly Simul
     await new Promise<void>((resolve) => world.clock.after(10_000, resolve));
 }
 
-/** Starts the `onboot` guests of a node that is up and has quorum. Those that HA manages are left to HA. */
+/** Starts the `onboot` guests of a node that has booted, as soon as it has quorum. Those that HA manages are left to HA. */
 export function startOnbootGuests(parts: Parts, name: string): void {
   const { world, tasks } = parts;
-  const wanted = [...world.state.guests.values()].filter(
-    (guest) =>
-      guest.node === name &&
-      Number(guest.config['onboot'] ?? 0) === 1 &&
-      !guest.running &&
-      !guest.template &&
-      !world.state.ha.resources.has(haSidOf(guest)),
-  );
+  const wanted = () =>
+    [...world.state.guests.values()].filter(
+      (guest) =>
+        guest.node === name &&
+        Number(guest.config['onboot'] ?? 0) === 1 &&
+        !guest.running &&
+        !guest.template &&
+        !world.state.ha.resources.has(haSidOf(guest)),
+    );
   tasks.start({ node: name, type: 'startall', id: '' }, async (run) => {
-    for (const guest of wanted) {
+    if (!world.quorate(name)) {
+      run.log('waiting for quorum ...');
+      if (!(await waitForQuorum(world, name))) return;
+      run.log('got quorum');
+    }
+    for (const guest of wanted()) {
       run.log(`Starting ${kindLabel(guest)} ${guest.vmid}`);
       await runGuestTask(parts, guest, 'start', (startRun) => startGuest(rootContext(parts), guest, startRun));
     }
+  });
+}
+
+/** Resolves false if the node loses its power first. */
+function waitForQuorum(world: World, name: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    world.onReachability.push(() => {
+      if (!world.nodes.get(name)?.powered) resolve(false);
+      else if (world.quorate(name)) resolve(true);
+    });
   });
 }
 

@@ -86,6 +86,7 @@ export interface HaResource {
   comment?: string;
   group?: string;
   failback?: number;
+  'auto-rebalance'?: number;
 }
 
 export interface SimulatedHaRule {
@@ -131,6 +132,7 @@ export interface HaManagerState {
   master?: string;
   /** Epoch seconds. */
   timestamp?: number;
+  disarm?: { mode: 'freeze' | 'ignore'; state: 'disarming' | 'disarmed' };
   nodeStatus: Record<string, string>;
   /** When each node was last seen by the manager, epoch milliseconds. */
   unknownSince: Record<string, number>;
@@ -241,6 +243,7 @@ export interface ClusterState {
   /** What is set in datacenter.cfg beside what every cluster has. */
   options: {
     max_workers?: number;
+    crs?: { ha?: string; 'ha-auto-rebalance'?: 0 | 1; 'ha-auto-rebalance-hold-duration'?: number };
     'registered-tags'?: string[];
     'user-tag-access'?: { 'user-allow'?: 'none' | 'list' | 'existing' | 'free'; 'user-allow-list'?: string[] };
     'tag-style'?: { 'case-sensitive'?: 0 | 1; ordering?: 'config' | 'alphabetical' };

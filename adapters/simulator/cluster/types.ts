@@ -150,6 +150,8 @@ export interface HaRuleSpec {
   /** `ct:103,ct:110` */
   resources: string;
   strict?: boolean;
+  /** With `negative`, the nodes are those to avoid. Only 9.2 has this. */
+  affinity?: 'positive' | 'negative';
 }
 
 export interface UserSpec {

@@ -42,6 +42,8 @@ export class World {
   /** These are called when a guest was rolled back to a snapshot. */
   readonly onRollback: ((guest: SimulatedGuest, snapshot: string) => void)[] = [];
   #expectedVotes: number | undefined;
+  /** These nodes got their quorum from `pvecm expected`, and no node has come or gone since. */
+  #withStaleQuorum: string[] = [];
   /** The unplugged corosync links, such as `ovh2/1`. */
   readonly cutLinks = new Set<string>();
   /** These are called when a volume was sent to another node; `at` is in epoch seconds. */ readonly onReplicated: ((
@@ -83,8 +85,15 @@ export class World {
 
   /** Acts like `pvecm expected`, which holds until more votes than that are present again. */
   expect(votes: number): void {
+    const hadNone = [...this.nodes.keys()].filter((name) => !this.listsQuorum(name));
     this.#expectedVotes = votes;
     this.recount();
+    this.#withStaleQuorum = hadNone;
+  }
+
+  /** This is what `/cluster/status` says, which is cached until the membership changes (recorded on 9.2). */
+  listsQuorum(name: string): boolean {
+    return this.quorate(name) && !this.#withStaleQuorum.includes(name);
   }
 
   /** A stand-alone host is always quorate. */
@@ -122,7 +131,8 @@ export class World {
     node.powered = true;
     node.lrmMode = undefined;
     node.isGoingDown = false;
-    node.lost = undefined;
+    // The others learn nothing of a boot while the network is split.
+    if ([...this.nodes.values()].every(({ side }) => side === node.side)) node.lost = undefined;
     node.bootedAt = this.clock.now();
     node.hasNoReports = false;
     this.recount();
@@ -144,6 +154,12 @@ export class World {
       if (node.powered) node.lost = undefined;
     }
     this.recount();
+  }
+
+  /** Whether requests for this guest go through HA. */
+  isHaManaged(guest: SimulatedGuest, { ha }: ClusterState = this.state): boolean {
+    const resource = ha.resources.get(haSidOf(guest));
+    return resource !== undefined && resource.state !== 'ignored' && ha.manager.disarm?.mode !== 'ignore';
   }
 
   /** Moves only the guest's configuration. If it runs on the old node, it keeps running there unseen. */
@@ -207,6 +223,7 @@ export class World {
 
   /** A node that lost quorum keeps what it knew; one that has it again forgets that copy. */
   recount(): void {
+    this.#withStaleQuorum = [];
     const mostVotes = Math.max(...[...this.nodes.keys()].map((name) => this.votes(name).present));
     if (this.#expectedVotes !== undefined && mostVotes > this.#expectedVotes) this.#expectedVotes = mostVotes;
     for (const node of this.nodes.values()) {

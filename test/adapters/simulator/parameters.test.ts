@@ -45,6 +45,8 @@ const partly: Record<string, string> = {
 };
 /** Cards and disks of VMs are kept as the text that was given: what Proxmox refuses inside them is not imitated. */
 const keptAsText = /^\w+ \/nodes\/\{node\}\/qemu\S* (net|scsi|virtio|sata|ide)\[n\]\./;
+/** The web interface of 9.2.11 sends these, but the description was made with an older pve-ha-manager (5.2.0). */
+const newerThanDescribed = new Set(['auto-rebalance']);
 /** Formats that had another name in 8.4. */
 const renamed: Record<string, string> = { 'pve-ha-group-node-list': 'pve-ha-node-list' };
 /** Parameters of containers that no token may set at all, and which are refused as unknown. */
@@ -82,7 +84,7 @@ function routeProblems(route: ApiRoute, method: Method, pve: SimulatedPveVersion
   const where = `${route.method} ${route.path}`;
   const rules = Object.entries(route.rules).filter(([, rule]) => !rule.only || rule.only === pve);
   const unknown = rules
-    .filter(([name]) => !facts[name])
+    .filter(([name]) => !facts[name] && !newerThanDescribed.has(name))
     .map(([name]) => `${where} ${name}: Proxmox has no such parameter`);
   const known = rules.flatMap(([name, rule]) =>
     facts[name] ? ruleProblems(`${where} ${name}`, rule, facts[name], pve) : [],
