@@ -15,7 +15,9 @@ import type {
   ReplicationState,
   RunningBackup,
 } from '../../src/core/cluster.ts';
+import { Failed } from '../../src/core/failure.ts';
 import type { TagRules } from '../../src/core/guests.ts';
+import { haPlacementsFrom, haSetupFrom } from '../../src/core/ha-config.ts';
 import type { HistoryPeriod, LoadSample } from '../../src/core/load-history.ts';
 import type { DnsSettings, NodeInterface, Subnet } from '../../src/core/networks.ts';
 import { unlessNotFound } from '../../src/core/operations/lookups.ts';
@@ -29,7 +31,7 @@ import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
 import { type GuestAddress, GuestReader } from './guest-reader.ts';
 import { moveObjectionsFrom } from './guests.ts';
-import { haHomesFrom, haManagerFrom, haSetupFrom } from './ha.ts';
+import { haManagerFrom } from './ha.ts';
 import { historySamplesFrom } from './history.ts';
 import { readMembership } from './membership.ts';
 import { privilegesByPathFrom } from './missing-privileges.ts';
@@ -199,13 +201,24 @@ export class ProxmoxReader extends GuestReader implements ClusterReader {
   }
 
   async haPlacements(): Promise<readonly HaPlacement[]> {
-    const { resources, rules, groups } = await this.#readHaConfig();
-    return haHomesFrom(resources, rules, groups);
+    const [config, options, status] = await Promise.all([
+      this.#readHaConfig(),
+      this.get(apiReads.options(), schema.DatacenterOptionsAnswer).catch((error: unknown) => {
+        // The placements then say that the load balancer is unknown.
+        if (error instanceof Failed) return undefined;
+        throw error;
+      }),
+      this.get(apiReads.haStatus(), schema.HaStatusAnswer),
+    ]);
+    // Only the status fills in defaults, and so shows whether this version has the setting.
+    const defaults = new Map(status.map((row) => [row.sid, row['auto-rebalance']]));
+    const resources = config.resources.map((row) => ({ 'auto-rebalance': defaults.get(row.sid), ...row }));
+    return haPlacementsFrom({ ...config, resources }, options?.crs);
   }
 
   async haSetup(): Promise<HaSetup> {
-    const { resources, rules, groups, major } = await this.#readHaConfig();
-    return haSetupFrom(resources, rules, groups, major);
+    const config = await this.#readHaConfig();
+    return haSetupFrom(config, config.major);
   }
 
   async haMaintenanceOrigins(): Promise<ReadonlyMap<string, string>> {
@@ -229,7 +242,8 @@ export class ProxmoxReader extends GuestReader implements ClusterReader {
     // An upgrade from 8 has both for a while.
     const hasGroups = major < 9 || resources.some(({ group }) => group !== undefined);
     const groups = hasGroups ? await this.get(apiReads.haGroups(), schema.HaGroupsAnswer) : [];
-    return { major, resources, rules, groups };
+    const nodes = rules.length > 0 ? (await this.nodes()).map(({ name }) => name) : [];
+    return { major, resources, rules, groups, nodes };
   }
 
   ceph(): Promise<CephSummary | undefined> {

@@ -2,6 +2,7 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
 import { disruptive, routine } from '../../src/core/changes/guest-actions.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster.ts';
+import type { NodePreference } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
@@ -9,7 +10,7 @@ import { backupJobStorage } from '../backup/inventory/storages.ts';
 import { jobsEndedByMove, type StoragesByNode } from '../backup/losses/ended-jobs.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { askEachNode } from '../cluster/reading/per-node.ts';
-import { ANY_NODE, type NodePreference } from '../failover/ha-forecast.ts';
+import { ANY_NODE } from '../failover/ha-forecast.ts';
 import { possibleDestinations } from './changes/destinations.ts';
 import { type HaChange, preferencesAfter } from './changes/ha-preferences.ts';
 

@@ -2,7 +2,7 @@ import type { CardText } from '../../src/core/card.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import { haSid } from '../../src/core/ha.ts';
+import { haSid, type NodePreference } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -12,7 +12,6 @@ import {
   failoverCandidates,
   forecastFailover,
   isSamePreference,
-  type NodePreference,
   readGuestWithFailoverFacts,
   STARTS_WITH_OLD_DATA,
 } from '../failover/ha-forecast.ts';

@@ -1,8 +1,10 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
+import type { NodePreference } from '../../src/core/ha.ts';
+import { haPriorityOf } from '../../src/core/ha-moves.ts';
 import { type KeepOffOrder, keepOffLine } from '../../src/core/keep-off.ts';
-import { ANY_NODE, haPriorityOf, type NodePreference } from '../failover/ha-forecast.ts';
+import { ANY_NODE } from '../failover/ha-forecast.ts';
 import { otherNodeOfJob } from '../replication/safeguards/newer-data.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
 

@@ -1,5 +1,7 @@
-import type { ClusterReader, GuestDetail, HaPlacement, Node, ReplicationJob, Volume } from '../../src/core/cluster.ts';
+import type { ClusterReader, GuestDetail, Node, ReplicationJob, Volume } from '../../src/core/cluster.ts';
 import { setupAtNextStart } from '../../src/core/guests.ts';
+import type { NodePreference } from '../../src/core/ha.ts';
+import { haPriorityOf, haStartsGuestsOn } from '../../src/core/ha-moves.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { allInSlices } from '../../src/core/slices.ts';
@@ -132,8 +134,6 @@ function hasCopy(
   return replicate && job !== undefined && (synced.has(job.id) || unreachable.has(guest.node));
 }
 
-export type NodePreference = Pick<HaPlacement, 'nodes' | 'strict'>;
-
 export const ANY_NODE: NodePreference = { nodes: [], strict: false };
 
 /** Only the order of the priorities counts, and not their numbers. */
@@ -172,14 +172,6 @@ export function forecastFailover(guest: GuestDetail, home: NodePreference, facts
     risks: preferred.find(({ lacks, risks }) => !lacks && risks.length > 0)?.risks ?? [],
   };
 }
-
-/** Whether HA starts guests there now. */
-export const haStartsGuestsOn = ({ online, hastate }: Node): boolean =>
-  online && (hastate === undefined || hastate === 'online');
-
-/** Nodes that its rule does not name come last. */
-export const haPriorityOf = ({ nodes }: Pick<HaPlacement, 'nodes'>, node: string): number =>
-  nodes.find(({ name }) => name === node)?.priority ?? -1;
 
 /** Gives a text such as `ovh2, then ovh3, nowhere else`. */
 export function describePreference({ nodes, strict }: NodePreference): string {

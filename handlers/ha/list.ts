@@ -3,7 +3,7 @@ import type { CardText, Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaManager, HaPlacement, HaService } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { setupAtNextStart } from '../../src/core/guests.ts';
-import { haSid } from '../../src/core/ha.ts';
+import { haSid, isHaDisarmed } from '../../src/core/ha.ts';
 import { allInSlices, inSlices } from '../../src/core/slices.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
@@ -71,10 +71,11 @@ export const haList = defineCommand({
 });
 
 /** These problems keep HA from helping any guest. */
-function clusterProblems({ master, nodes, disarmed }: HaManager, quorate: boolean): readonly string[] {
+function clusterProblems({ master, nodes, arming }: HaManager, quorate: boolean): readonly string[] {
   const lines: string[] = [];
   if (!quorate) lines.push('The cluster has NO quorum: HA starts nothing until it has.');
-  if (disarmed) lines.push('HA is switched OFF for the whole cluster: nothing is restarted when a node fails.');
+  if (isHaDisarmed({ arming }))
+    lines.push('HA is switched OFF for the whole cluster: nothing is restarted when a node fails.');
   if (master?.state.startsWith('old timestamp'))
     lines.push(`Its master ${master.node} does not answer. Another node takes over within 2 min.`);
   const unreachable = nodes.filter(({ state }) => state.startsWith('old timestamp')).map(({ node }) => node);

@@ -2,7 +2,7 @@ import type { Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaPlacement, HaService, HaSetup } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { haSid } from '../../src/core/ha.ts';
+import { haSid, type NodePreference } from '../../src/core/ha.ts';
 import {
   CHANGE_HA,
   type HaExecutingNode,
@@ -14,12 +14,7 @@ import type { Plan, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import {
-  describePreference,
-  forecastFailover,
-  type NodePreference,
-  readGuestWithFailoverFacts,
-} from '../failover/ha-forecast.ts';
+import { describePreference, forecastFailover, readGuestWithFailoverFacts } from '../failover/ha-forecast.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, haRuleOptions, haStateOption, optional } from '../options/index.ts';
 import {

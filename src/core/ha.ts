@@ -3,18 +3,28 @@ import type { Guest } from './guests.ts';
 import { GUEST_NOUN } from './pve/type-words.ts';
 import { naturalOrder } from './text/order.ts';
 
-/**
- * Where HA lets one guest run, and next to which others. It comes from a node rule in Proxmox VE 9, or a group in 8.
- */
-export interface HaPlacement {
-  /** The service id: `ct:103`, `vm:200`. */
-  readonly sid: string;
-  /** The name of that rule or group. Without one, HA takes any node. */
-  readonly rule?: string;
+/** The nodes on which HA may run a guest. They come from a node rule in Proxmox VE 9, or a group in 8. */
+export interface NodePreference {
   /** HA prefers the nodes with the higher priority. */
   readonly nodes: readonly { readonly name: string; readonly priority: number }[];
   /** The guest runs on no other node, even when all of these are down. */
   readonly strict: boolean;
+  /** The rule is written as these nodes to avoid, and `nodes` holds all the others. */
+  readonly avoids?: readonly string[];
+  /** This says what was not understood. The other fields may then mean something else, so nothing is promised. */
+  readonly unknown?: string;
+}
+
+/** Where HA lets one guest run, and next to which others. */
+export interface HaPlacement extends NodePreference {
+  /** The service id: `ct:103`, `vm:200`. */
+  readonly sid: string;
+  /** The name of its own rule or group. Without one, it has the nodes of the guests in `together`, or any node. */
+  readonly rule?: string;
+  /** When the cluster moves guests to even out its load. It is undefined if it never does. */
+  readonly balancing?: { readonly whileRunning?: boolean; readonly onStart?: boolean; readonly unknown?: string };
+  /** False exempts the guest from the load balancer. Early versions of 9.2 lack this setting. */
+  readonly autoRebalance?: boolean;
   /** HA moves the guest back to the best node that is online. */
   readonly failback: boolean;
   /** The guests that HA keeps on the same node as this one, and those that it keeps away (only in Proxmox VE 9). */
@@ -32,10 +42,8 @@ export interface HaSetup {
 }
 
 /** A node rule (Proxmox VE 9) or a group (8) as it is configured, with all its guests. */
-export interface HaRule {
+export interface HaRule extends NodePreference {
   readonly name: string;
-  readonly nodes: HaPlacement['nodes'];
-  readonly strict: boolean;
   /** It applies to a group. With rules, every guest has its own setting. */
   readonly failback: boolean;
   /** These are service ids: `ct:103`, `vm:200`. */
@@ -49,9 +57,19 @@ export interface HaManager {
   readonly master?: HaDaemon;
   /** What HA does on each node: `active`, `idle`, `maintenance mode` … */
   readonly nodes: readonly HaDaemon[];
-  /** HA is switched off for the whole cluster (possible from 9.2 on), so no node is fenced and nothing is restarted. */
-  readonly disarmed: boolean;
+  readonly arming: HaArming;
 }
+
+/**
+ * From 9.2 on, HA can be disarmed for the whole cluster, and then fences no node and restarts nothing. With `freeze` it
+ * carries out no order for its guests. With `ignore` they are started, stopped and moved as if it did not manage them.
+ */
+export type HaArming = 'armed' | 'freeze' | 'ignore' | 'unknown';
+
+export const isHaDisarmed = ({ arming }: { readonly arming: HaArming }): boolean =>
+  arming === 'freeze' || arming === 'ignore';
+
+export const ARM_HA = 'ha-manager crm-command arm-ha';
 
 export interface HaDaemon {
   readonly node: string;

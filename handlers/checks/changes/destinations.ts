@@ -2,7 +2,7 @@ import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import { haSid } from '../../../src/core/ha.ts';
-import { haPriorityOf, haStartsGuestsOn } from '../../failover/ha-forecast.ts';
+import { haPriorityOf, haStartsGuestsOn } from '../../../src/core/ha-moves.ts';
 
 /** Returns the nodes on which a guest may be after this change. Where HA chooses, that is any of the best that are up. */
 export async function possibleDestinations(

@@ -1,6 +1,7 @@
 import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { HaSetup } from '../../../src/core/cluster.ts';
-import { ANY_NODE, type NodePreference } from '../../failover/ha-forecast.ts';
+import type { NodePreference } from '../../../src/core/ha.ts';
+import { ANY_NODE } from '../../failover/ha-forecast.ts';
 
 export type HaChange = ChangeOf<'ha' | 'ha-rule'>;
 

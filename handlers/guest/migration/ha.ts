@@ -1,7 +1,7 @@
 import type { GuestDetail, HaPlacement, Node } from '../../../src/core/cluster.ts';
 import { haSid } from '../../../src/core/ha.ts';
+import { haPriorityOf, haStartsGuestsOn } from '../../../src/core/ha-moves.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
-import { haPriorityOf, haStartsGuestsOn } from '../../failover/ha-forecast.ts';
 import { findHaService } from '../ha-and-tags.ts';
 import type { PlacementObstacle } from '../placement/verdict.ts';
 import type { MigrationFacts } from './facts.ts';

@@ -1,7 +1,8 @@
 import type { CausedChange } from '../../../src/core/changes/change.ts';
 import type { GuestDetail, HaPlacement, HaRule, HaSetup } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { haSid } from '../../../src/core/ha.ts';
+import { haSid, type NodePreference } from '../../../src/core/ha.ts';
+import { haPriorityOf } from '../../../src/core/ha-moves.ts';
 import {
   type HaExecutingNode,
   type HaSettings,
@@ -13,14 +14,7 @@ import {
 } from '../../../src/core/operations/ha.ts';
 import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
-import {
-  ANY_NODE,
-  type FailoverFacts,
-  failoverCandidates,
-  haPriorityOf,
-  isSamePreference,
-  type NodePreference,
-} from '../../failover/ha-forecast.ts';
+import { ANY_NODE, type FailoverFacts, failoverCandidates, isSamePreference } from '../../failover/ha-forecast.ts';
 import { requireNode } from '../../operations/preconditions.ts';
 import { commandToReplicateNow } from '../../replication/status/job-states.ts';
 

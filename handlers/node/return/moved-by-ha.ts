@@ -1,7 +1,7 @@
 import type { Guest, HaPlacement } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { haIsMoving, haIsStarting, haSid } from '../../../src/core/ha.ts';
-import { haPriorityOf, haStartsGuestsOn } from '../../failover/ha-forecast.ts';
+import { haPriorityOf, haStartsGuestsOn } from '../../../src/core/ha-moves.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
 
 /**

@@ -1,10 +1,10 @@
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { haSid } from '../../../src/core/ha.ts';
+import { haPriorityOf } from '../../../src/core/ha-moves.ts';
 import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
-import { haPriorityOf } from '../../failover/ha-forecast.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { planDrainMoveStep } from '../drain/steps.ts';
 import { planHaMaintenanceStep } from '../maintenance/ha-mode.ts';

@@ -1,6 +1,6 @@
 import type { BackupStorage, GuestDetail, HaPlacement, Membership, Storage } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
-import { haSid } from '../../../src/core/ha.ts';
+import { haSid, isHaDisarmed } from '../../../src/core/ha.ts';
 import type { KeepOffOrder } from '../../../src/core/keep-off.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication-health.ts';
@@ -132,7 +132,7 @@ export async function readRecoveryState(
       };
     }),
     off: configured.length - toRecover.length,
-    disarmed: manager.disarmed,
+    disarmed: isHaDisarmed(manager),
     places: answerOf(places) ?? [],
     placesUnread: 'failed' in places ? places.failed : undefined,
   };

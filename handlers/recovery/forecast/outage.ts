@@ -1,4 +1,5 @@
 import type { Node } from '../../../src/core/cluster.ts';
+import { haStartsGuestsOn } from '../../../src/core/ha-moves.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
 import { copiedDisks, wereCopiesSearched } from '../../../src/core/zfs-copies.ts';
 import { linesToRestore, linesToStart } from '../../failover/by-hand.ts';
@@ -7,7 +8,6 @@ import {
   type FailoverFacts,
   failoverCandidates,
   forecastFailover,
-  haStartsGuestsOn,
 } from '../../failover/ha-forecast.ts';
 import { arrivingRestarted } from '../../guest/placement/arrival.ts';
 import { checkCanRunOn } from '../../guest/placement/can-run.ts';

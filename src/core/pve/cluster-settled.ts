@@ -1,6 +1,6 @@
 import { describeCephError } from '../ceph.ts';
 import type { ClusterReader } from '../cluster.ts';
-import { haIsMoving } from '../ha.ts';
+import { haIsMoving, isHaDisarmed } from '../ha.ts';
 
 /** The states of HA's services in which a node is being fenced, or its guests wait for it. */
 const UNSETTLED_SERVICE = /^(fence|recovery|freeze)$/;
@@ -29,9 +29,9 @@ export async function reasonsClusterIsUnsettled(
 async function reasonsOfHa(nodes: readonly string[], reader: ClusterReader): Promise<readonly string[]> {
   const services = (await reader.haServices()).filter(({ requested }) => requested !== 'ignored');
   if (services.length === 0) return [];
-  const { master, nodes: daemons, disarmed } = await reader.haManager();
+  const { master, nodes: daemons, arming } = await reader.haManager();
   // Without a watchdog no node is reset.
-  if (disarmed) return [];
+  if (isHaDisarmed({ arming })) return [];
   const reasons: string[] = [];
   if (master?.state !== 'active') reasons.push('HA has no working master, so its watchdog could reset the node');
   for (const { node, state } of daemons) {

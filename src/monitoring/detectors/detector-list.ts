@@ -18,8 +18,8 @@ import { backupRunsDetector } from './backups/index.ts';
 import { backupTasksToAsk } from './backups/tasks.ts';
 import { createdContainersDetector } from './created-containers.ts';
 import { failoverConfigsToAsk } from './ha/disk-checks.ts';
-import { haGroupsToAsk } from './ha/failback.ts';
 import { haDetector } from './ha/index.ts';
+import { haConfigToAsk } from './ha/view.ts';
 import { noAnswerDetector } from './no-answer.ts';
 import { notificationsDetector } from './notifications.ts';
 import { quorumDetector } from './quorum.ts';
@@ -88,7 +88,7 @@ export function followUpEndpoints(memories: Memories, at: number): string[] {
   const ha = memoryOf(memories, haDetector);
   return [
     ...failoverConfigsToAsk(ha, at),
-    ...haGroupsToAsk(ha, at),
+    ...haConfigToAsk(ha, at),
     ...backupTasksToAsk(memoryOf(memories, backupRunsDetector), at),
     ...replicationLogsToAsk(memoryOf(memories, replicationDetector)),
     ...secondCopiesToAsk(memoryOf(memories, runningTwiceDetector), at),

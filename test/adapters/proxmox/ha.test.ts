@@ -1,9 +1,17 @@
 import { expect, test } from 'vitest';
-import { haHomesFrom } from '../../../adapters/proxmox/ha.ts';
+import { haPlacementsFrom } from '../../../src/core/ha-config.ts';
 import { HaGroupsAnswer, HaResourcesAnswer, HaRulesAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 
 const homes = (resources: unknown, rules: unknown = [], groups: unknown = []) =>
-  haHomesFrom(HaResourcesAnswer.parse(resources), HaRulesAnswer.parse(rules), HaGroupsAnswer.parse(groups));
+  haPlacementsFrom(
+    {
+      resources: HaResourcesAnswer.parse(resources),
+      rules: HaRulesAnswer.parse(rules),
+      groups: HaGroupsAnswer.parse(groups),
+      nodes: [],
+    },
+    {},
+  );
 
 test('a rule that is switched off counts for nothing', () => {
   const rule = { rule: 'home', type: 'node-affinity', resources: 'ct:102', nodes: 'ovh1', strict: 1, disable: 1 };

@@ -85,7 +85,7 @@ describe('ha list', () => {
     const world = withHa((it) => {
       it.membership = { quorate: false };
       const old = 'old timestamp - dead?';
-      it.manager = { master: { node: 'ovh1', state: old }, nodes: [{ node: 'ovh4', state: old }], disarmed: true };
+      it.manager = { master: { node: 'ovh1', state: old }, nodes: [{ node: 'ovh4', state: old }], arming: 'freeze' };
     });
     const card = await list(world);
     expect(card.tone).toBe('warning');

@@ -651,12 +651,12 @@ function setupOf({ homes = [], version }: FakeWorld): HaSetup {
 }
 
 function managerOf({ nodes, services }: FakeWorld): HaManager {
-  if (services.length === 0) return { nodes: [], disarmed: false };
+  if (services.length === 0) return { nodes: [], arming: 'armed' };
   const state = (name: string) => (services.some(({ node }) => node === name) ? 'active' : 'idle');
   return {
     master: { node: nodes[0]!.name, state: 'active' },
     nodes: nodes.map(({ name, online }) => ({ node: name, state: online ? state(name) : 'old timestamp - dead?' })),
-    disarmed: false,
+    arming: 'armed',
   };
 }
 

@@ -3,7 +3,8 @@ import { BackupJobRow } from './backup-jobs.ts';
 import { CephPoolRow } from './ceph.ts';
 import { ClusterStatusRow, CorosyncNodeRow } from './cluster.ts';
 import { flag, maybe, name, num, orElse, text, vmid } from './fields.ts';
-import { HaGroupRow, HaManagerStatus, HaServiceStatusEntry, HaStatusRow } from './ha.ts';
+import { HaManagerStatus, HaServiceStatusEntry, HaStatusRow } from './ha.ts';
+import { HaSchedulerField } from './ha-config.ts';
 import { GuestCardRow, NetworkInterfaceRow } from './node.ts';
 import { ReplicationJobRow, ReplicationStateRow } from './replication.ts';
 import { GuestResource, NodeResource, StorageResource } from './resources.ts';
@@ -18,6 +19,7 @@ import { TaskLogRow, TaskRow } from './tasks.ts';
 
 export { CephStatusAnswer } from './ceph.ts';
 export { GuestConfigAnswer } from './guest-config.ts';
+export { HaGroupsAnswer, HaResourcesAnswer, HaRulesAnswer } from './ha-config.ts';
 export { TaskStatus } from './tasks.ts';
 
 // Monitoring reads the following answers too, so their rows are defined in src/core/pve/answers.
@@ -31,7 +33,6 @@ export const ClusterNodesAnswer = z.array(CorosyncNodeRow);
 export const ClusterStatusAnswer = z.array(ClusterStatusRow);
 export const StorageContentAnswer = z.array(StorageContentRow);
 export const GuestCardsAnswer = z.array(GuestCardRow);
-export const HaGroupsAnswer = z.array(HaGroupRow);
 export const HaStatusAnswer = z.array(HaStatusRow);
 export const RrdAnswer = z.array(RrdRow);
 export const InterfacesAnswer = z.array(NetworkInterfaceRow);
@@ -84,6 +85,7 @@ export const MigrationAbilitiesAnswer = z.object({ 'has-dbus-vmstate': orElse(fl
 export const DatacenterOptionsAnswer = z.object({
   // Proxmox runs four workers unless this says otherwise (PVE 8.4 and 9.2).
   max_workers: z.coerce.number().int().positive().catch(4),
+  crs: HaSchedulerField,
   'allowed-tags': maybe(z.array(text)),
   'registered-tags': maybe(z.array(text)),
   'user-tag-access': maybe(z.object({ 'user-allow': maybe(text) })),
@@ -148,21 +150,6 @@ export const MovePreconditionAnswer = z.object({
   not_allowed_nodes: objectionsByNode,
   'not-allowed-nodes': objectionsByNode,
 });
-
-export const HaResourcesAnswer = z.array(z.object({ sid: name, group: maybe(text), failback: orElse(flag, true) }));
-
-/** `nodes` reads `ovh1:2,ovh2`, and `resources` reads `ct:103,vm:200`. */
-export const HaRulesAnswer = z.array(
-  z.object({
-    rule: name,
-    type: maybe(text),
-    resources: maybe(text),
-    nodes: maybe(text),
-    strict: orElse(flag, false),
-    affinity: maybe(text),
-    disable: orElse(flag, false),
-  }),
-);
 
 export const NodeGuestsAnswer = z.array(z.object({ vmid: maybe(num), status: maybe(text) }));
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { flag, maybe, name, num, orElse, text } from './fields.ts';
+import { flag, maybe, name, num, text } from './fields.ts';
 
 /** In `/cluster/ha/status/current`, `type` is quorum, master, fencing, lrm or service, and decides which fields are set. */
 export const HaStatusRow = z.object({
@@ -16,6 +16,7 @@ export const HaStatusRow = z.object({
   crm_state: maybe(name),
   request_state: maybe(name),
   failback: maybe(flag),
+  'auto-rebalance': maybe(flag),
   group: maybe(name),
 });
 export type HaStatusRow = z.output<typeof HaStatusRow>;
@@ -50,12 +51,3 @@ export const HaServiceStatusEntry = z.object({
   maintenance_node: maybe(name),
   failed_nodes: maybe(z.array(name)),
 });
-
-/** `/cluster/ha/groups` exists in Proxmox VE 8. `nodes` reads `ovh1:2,ovh2`. */
-export const HaGroupRow = z.object({
-  group: name,
-  nodes: maybe(text),
-  restricted: orElse(flag, false),
-  nofailback: orElse(flag, false),
-});
-export type HaGroupRow = z.output<typeof HaGroupRow>;

@@ -37,6 +37,7 @@ export interface LrmRow {
 
 export interface HaServiceRow {
   readonly failback?: boolean;
+  readonly autoRebalance?: boolean;
   /** Only Proxmox VE 8 has groups. */
   readonly group?: string;
   readonly sid: string;
@@ -118,7 +119,16 @@ function readLrm({ node, status = '', timestamp }: HaStatusRow): LrmRow | undefi
 function readService(row: HaStatusRow): HaServiceRow | undefined {
   const { sid = '', node, state, failback, group } = row;
   if (!/^(ct|vm):\d+$/.test(sid) || node === undefined || state === undefined) return undefined;
-  return { sid, node, state, failback, group, crm: row.crm_state, request: row.request_state };
+  return {
+    sid,
+    node,
+    state,
+    failback,
+    autoRebalance: row['auto-rebalance'],
+    group,
+    crm: row.crm_state,
+    request: row.request_state,
+  };
 }
 
 /** Reads `restart` from `ovh2 (restart mode, watchdog standby, …)`. The status of a dead LRM hides its mode (PVE 9.2). */

@@ -21,12 +21,12 @@ import {
   readHaManager,
 } from './answers.ts';
 import { seeFailoverConfig } from './disk-checks.ts';
-import { HA_GROUPS_ENDPOINT, seeHaGroups } from './failback.ts';
 import { seeHaArmedState, seeHaMaster } from './master.ts';
 import { guestOfSid, type HaContext, type HaMemory, type NodeMemory } from './memory.ts';
 import { seeConfiguredReplicas, seeReplicaStates } from './replicas.ts';
 import { seeHaServices } from './services.ts';
 import { seeClusterTasks } from './tasks.ts';
+import { isHaConfigEndpoint, seeHaConfig } from './view.ts';
 
 /**
  * Detects which nodes are alive, and which guest HA moved where and why. docs/internals/proxmox-behaviour.md describes
@@ -39,7 +39,6 @@ const CLUSTER_PATHS = [
   HA_MANAGER_PATH,
   '/cluster/tasks',
   '/cluster/replication',
-  HA_GROUPS_ENDPOINT,
 ];
 
 /** More seconds than these between two answers with quorum are a pause, after which a node's silence proves nothing yet. */
@@ -53,6 +52,7 @@ export const haDetector: Detector<HaMemory> = {
   seesWithoutQuorum: true,
   readsEndpoint: (endpoint) =>
     CLUSTER_PATHS.includes(pathWithoutQuery(endpoint)) ||
+    isHaConfigEndpoint(endpoint) ||
     GUEST_CONFIG_PATH.test(endpoint) ||
     NODE_REPLICATION_PATH.test(pathWithoutQuery(endpoint)),
   readAnswer(memory, observation, world) {
@@ -63,7 +63,7 @@ export const haDetector: Detector<HaMemory> = {
     seeNodeOwnAnswer(memory, via, status, quorate, at);
     const isFrozen = quorate === false || (quorate === undefined && memory.nodes[via]?.cutSince !== undefined);
     const isAnswered = status === 200 || (status >= 400 && GUEST_CONFIG_PATH.test(endpoint));
-    if (endpoint === HA_GROUPS_ENDPOINT) memory.groupsAskedAt = at;
+    if (endpoint.startsWith('/cluster/')) seeHaConfig(memory, observation, isAnswered && !isFrozen);
     if (isAnswered && !isFrozen) seeTrustedAnswer(context, observation, quorate);
     // What one node says of its guests and jobs changes nothing about which nodes are there.
     if (!endpoint.startsWith('/nodes/')) cachedTables.delete(memory);
@@ -79,7 +79,6 @@ function seeTrustedAnswer(context: HaContext, { endpoint, data }: Observation, q
   else if (GUEST_CONFIG_PATH.test(path)) seeFailoverConfig(context, path, data);
   else if (path === '/cluster/tasks') seeClusterTasks(context, data);
   else if (path === '/cluster/replication') seeConfiguredReplicas(context, data);
-  else if (path === HA_GROUPS_ENDPOINT) seeHaGroups(memory, data);
   else if (quorate === true && !isOutdated(memory, path, data)) seeQuorateStatus(context, path, data);
   if (memory.aftermath) followFailoverAftermath(context);
 }
@@ -123,6 +122,7 @@ function seeManagerStatus({ memory, world, at }: HaContext, data: unknown): void
     const service = memory.services[sid];
     if (service) service.target = target;
   }
+  memory.maintenanceOrigins = manager.evacuated.length > 0 ? Object.fromEntries(manager.evacuated) : undefined;
   memory.failed = Object.fromEntries(manager.failed.map(([sid, nodes]) => [sid, [...nodes]]));
   if (manager.disarmMode && memory.disarm) memory.disarm.mode ??= manager.disarmMode;
 }
@@ -131,6 +131,7 @@ function seeCurrentStatus(context: HaContext, current: HaCurrentAnswer): void {
   const { memory, at } = context;
   for (const lrm of current.lrms) seeLrm(memory, lrm, at);
   const clusterContext = withClusterTime(context);
+  memory.armedState = current.armed;
   const isMasterFresh = seeHaMaster(clusterContext, current);
   if (!isMasterFresh) return;
   seeHaArmedState(clusterContext, current);

@@ -1,5 +1,6 @@
 import type { CardText } from '../../../core/card.ts';
 import type { DataLoss, DetectedNews, DetectorWorld, GuestName, News } from '../../../core/news.ts';
+import type { HaGroupRow, HaResourceRow, HaRuleRow, HaSchedulerOptions } from '../../../core/pve/answers/ha-config.ts';
 import type { FailoverDisk } from './data-loss.ts';
 
 /**
@@ -146,6 +147,7 @@ export interface HaServiceMemory {
   request?: string;
   /** It goes home when its node is back, if a rule prefers that node. */
   failback?: boolean;
+  autoRebalance?: boolean;
   group?: string;
   /** This is the node that it was on before. It is set until the service runs on the new one. */
   cameFrom?: string;
@@ -222,9 +224,11 @@ export interface HaMemory {
   jobs: Record<string, { guest: number; target: string; disabled?: true }>;
   /** Its keys are nodes. */
   aftermath?: Record<string, FailoverAftermath>;
-  /** These are the HA groups of Proxmox VE 8, as they were last read. */
-  groups?: Record<string, { nofailback: boolean; priorities: Record<string, number> }>;
-  groupsAskedAt?: number;
+  config?: HaConfigMemory;
+  /** This holds, by sid, the node that HA noted when a guest left it for its maintenance. */
+  maintenanceOrigins?: Record<string, string>;
+  /** This is the `armed-state` in the last status of HA. */
+  armedState?: string;
   master?: {
     node: string;
     /** This is the timestamp that it last wrote, by its own clock. */
@@ -250,6 +254,17 @@ export interface HaMemory {
   quorateAt?: number;
   /** This is the first such answer after a pause. */
   resumedAt?: number;
+}
+
+/** `answer` is missing while the endpoint cannot be read. */
+type ConfigAnswer<T> = { askedAt: number; readAt?: number; answer?: T };
+
+/** This is the configuration of HA as it was last read, by endpoint. */
+interface HaConfigMemory {
+  '/cluster/ha/rules'?: ConfigAnswer<HaRuleRow[]>;
+  '/cluster/ha/groups'?: ConfigAnswer<HaGroupRow[]>;
+  '/cluster/ha/resources'?: ConfigAnswer<HaResourceRow[]>;
+  '/cluster/options'?: ConfigAnswer<HaSchedulerOptions>;
 }
 
 /** This is what the HA detector works with while it takes in one answer. */

@@ -81,6 +81,7 @@ function isSettled(row: HaServiceRow, service: HaServiceMemory | undefined): boo
     row.node === service.node &&
     row.request === service.request &&
     row.failback === service.failback &&
+    row.autoRebalance === service.autoRebalance &&
     row.group === service.group
   );
 }
@@ -220,6 +221,7 @@ function followState(context: HaContext, row: HaServiceRow, service: HaServiceMe
   service.crm = crm || undefined;
   if (row.request) service.request = row.request;
   if (row.failback !== undefined) service.failback = row.failback;
+  service.autoRebalance = row.autoRebalance;
   service.group = row.group || undefined;
 }
 

@@ -79,7 +79,7 @@ const TOPICS: readonly (readonly [RegExp, Topic])[] = [
 const WITH_OWN_ALERT = /^cluster\/(status|ha\/status\/current)$/;
 /** These only add details to something that is known already, such as the log of a failed task. */
 const DETAILS =
-  /^(tasks\/|replication\/|(lxc|qemu)\b|network$|status$|cluster\/ha\/(groups|rules|resources)|ssh\/(holders|asleep)$)/;
+  /^(tasks\/|replication\/|(lxc|qemu)\b|network$|status$|cluster\/options$|cluster\/ha\/(groups|rules|resources)|ssh\/(holders|asleep)$)/;
 
 /** Proxmox shows the last report of a node for five minutes, so that time has passed before this limit begins. */
 export const nodeReportQuestion = (node: string): MonitoringQuestion => ({
