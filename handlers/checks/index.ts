@@ -13,6 +13,7 @@ import { failoverPrunesCheck } from './failover-prunes.ts';
 import { fileAccessCheck } from './file-access.ts';
 import { fileCopiesCheck } from './file-copies.ts';
 import { fileSharersCheck } from './file-sharers.ts';
+import { firstCopyCheck } from './first-copy.ts';
 import { gatewayCheck } from './gateway.ts';
 import { haCanStartCheck } from './ha-can-start.ts';
 import { haStateCheck } from './ha-state.ts';
@@ -98,6 +99,7 @@ export const checks: readonly PlanCheck[] = [
   secondCopyCheck,
   newerDataCheck,
   oldDisksCheck,
+  firstCopyCheck,
   disksOfOthersCheck,
   diskSnapshotsCheck,
   snapshotsEndCheck,

@@ -1,8 +1,8 @@
 import type { GuestDetail, ReplicationJob, Storage, Volume } from '../../../src/core/cluster.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
-import { formatBytes } from '../../../src/core/text/format.ts';
 import { commandToReplicateNow } from '../../replication/status/job-states.ts';
+import { bytesOfCopies, judgeDiskCopies, keysOfUnknownSize, sizeOfCopy } from '../placement/disk-copies.ts';
 import { checkVolume } from '../placement/storages.ts';
 import {
   mergeVerdicts,
@@ -10,7 +10,6 @@ import {
   obstacleVerdict,
   type PlacementObstacle,
   type PlacementVerdict,
-  riskVerdict,
 } from '../placement/verdict.ts';
 import { judgeDiskReplication } from '../replicated-disks.ts';
 import type { MigrationFacts, MigrationTarget } from './facts.ts';
@@ -50,11 +49,15 @@ export function planDiskMove(guest: GuestDetail, node: string, facts: MigrationF
     replica !== undefined && judgeDiskReplication(disk, storageOf(disk)) === 'copied';
   const unreplicated = disks.filter((disk) => !isReplicated(disk));
   const toCopy = synced ? unreplicated : disks;
-  const copied = toCopy.map((disk) => ({ ...disk, holds: bytesIn(disk, guest, facts) }));
+  // The guest will run there and fill its disks, so their whole size must be free.
+  const sized = (disk: Volume) => {
+    const needs = toCopy.includes(disk) ? sizeOfCopy(disk, guest, facts.listedSizes) : 0;
+    return { ...disk, needs, needsAtLeast: needs ?? 0 };
+  };
+  const copied = toCopy.map(sized);
   const bytesByStorage = new Map(
-    [...Map.groupBy(copied, ({ storage }) => storage ?? '')].map(([id, group]) => [id, totalBytes(group)]),
+    [...Map.groupBy(copied, ({ storage }) => storage ?? '')].map(([id, group]) => [id, bytesOfCopies(group)]),
   );
-  const unknownSizes = copied.filter(({ holds }) => holds === undefined).map(({ key }) => key);
   const inSnapshots = facts.inSnapshots.filter((disk) => isLocal(disk) && !isCdOrCloudInit(disk.volid));
   const against = [...replicationObstacles(guest, node, facts)];
   if (replica && !synced) against.push(...newerDataObstacles(guest, replica, facts));
@@ -65,13 +68,12 @@ export function planDiskMove(guest: GuestDetail, node: string, facts: MigrationF
       ...local.map(checkMedium),
       ...[...disks, ...inSnapshots].map((disk) => checkCopyable(disk, guest, sourceStorages)),
       { against, risks: [] },
-      ...checkFreeSpace(bytesByStorage, targetStorages, node),
-      checkUnknownSizes(unknownSizes, node),
+      judgeDiskCopies([...disks, ...inSnapshots].map(sized), { node, storages: targetStorages }),
     ]),
-    copies: totalBytes(copied),
-    bytesByStorage: bytesByStorage,
+    copies: bytesOfCopies(copied),
+    bytesByStorage,
     isOpenEnded: copied.some(({ bytes, unlimited, volid }) => unlimited || !(bytes ?? facts.listedSizes.get(volid))),
-    unknownSizes: unknownSizes,
+    unknownSizes: keysOfUnknownSize(copied),
   };
   return replica && synced ? { ...move, replica } : move;
 }
@@ -83,19 +85,6 @@ function volumesOf({ volumes, next }: GuestDetail): readonly Volume[] {
   return [...volumes, ...(next?.volumes.filter(isNew) ?? [])];
 }
 
-/** A disk without a size counts as what its storage lists, or as what a running container uses of its root disk. */
-function bytesIn(
-  { bytes, key, volid }: Volume,
-  guest: GuestDetail,
-  { listedSizes }: MigrationFacts,
-): number | undefined {
-  const used = key === 'rootfs' && guest.status === 'running' ? guest.disk : undefined;
-  return bytes ?? (Math.max(listedSizes.get(volid) ?? 0, used ?? 0) || undefined);
-}
-
-const totalBytes = (disks: readonly { readonly holds: number | undefined }[]): number =>
-  disks.reduce((total, { holds = 0 }) => total + holds, 0);
-
 /** Proxmox does not check whether the other node has the same image. */
 function checkMedium({ key, volid }: Volume): PlacementVerdict {
   if (!volid.includes(':iso/')) return NO_OBJECTION;
@@ -104,7 +93,7 @@ function checkMedium({ key, volid }: Volume): PlacementVerdict {
 
 /** Proxmox finds all of this out only after it has shut a container down. */
 function checkCopyable(
-  { key, storage, volid, base, owner }: Volume,
+  { key, storage, volid, owner }: Volume,
   guest: GuestDetail,
   sourceStorages: readonly Storage[],
 ): PlacementVerdict {
@@ -116,10 +105,6 @@ function checkCopyable(
       why,
       'move the disk to another storage first, in Proxmox',
     );
-  }
-  if (base !== undefined) {
-    const why = `${volid} is a linked clone, which needs the template on its node`;
-    return obstacleVerdict('linked-clone', why, 'make a full clone of it in Proxmox');
   }
   if (owner === undefined || owner === guest.vmid) return NO_OBJECTION;
   const why = `Its ${key} is ${volid}, which belongs to the number ${owner}: Proxmox moves only a guest's own disks`;
@@ -198,23 +183,4 @@ function snapshotObstacles(
       next,
     },
   ];
-}
-
-function checkFreeSpace(
-  bytesByStorage: MigrationTarget['bytesByStorage'],
-  targetStorages: readonly Storage[],
-  node: string,
-): readonly PlacementVerdict[] {
-  return [...bytesByStorage].map(([storage, needs]) => {
-    const free = targetStorages.find(({ id }) => id === storage)?.free;
-    if (free === undefined || needs <= free) return NO_OBJECTION;
-    const why = `Its disks need ${formatBytes(needs)}, and ${storage} of ${node} has ${formatBytes(free)} free`;
-    return obstacleVerdict(`room:${storage}`, why, `free space on ${node}`);
-  });
-}
-
-function checkUnknownSizes(keys: readonly string[], node: string): PlacementVerdict {
-  if (keys.length === 0) return NO_OBJECTION;
-  const says = `The size of ${keys.join(' and ')} is UNKNOWN: the copy may take hours, or fill the storage of ${node}.`;
-  return riskVerdict('size-unknown', says);
 }

@@ -1,12 +1,12 @@
 import { cachePerObject } from '../../../src/core/cache-per-object.ts';
-import type { ClusterReader, Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { setupAtNextStart } from '../../../src/core/guests.ts';
 import { haSid } from '../../../src/core/ha.ts';
-import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
+import { readListedSizes } from '../placement/disk-copies.ts';
 import { readNodeEquipment } from '../placement/equipment.ts';
 import { addStoredFiles } from '../placement/files.ts';
 import { addNodeInterfaces } from '../placement/vlans.ts';
@@ -69,18 +69,6 @@ async function readProcessorModels(
     if (model !== undefined) byNode.set(node, model);
   }
   return byNode;
-}
-
-/** A storage lists a volume without a limit with the size 0. */
-async function readListedSizes(
-  { node, volumes }: GuestDetail,
-  reader: ClusterReader,
-): Promise<ReadonlyMap<string, number>> {
-  const unsized = volumes.filter(({ bytes, volid }) => bytes === undefined && !isCdOrCloudInit(volid));
-  const storages = new Set(unsized.flatMap(({ storage }) => storage ?? []));
-  const lists = await Promise.all([...storages].map((id) => attempt(() => reader.contents(node, id))));
-  const listed = lists.flatMap((list) => answerOf(list) ?? []);
-  return new Map(listed.filter(({ size }) => size > 0).map(({ volid, size }) => [volid, size]));
 }
 
 /** Returns the facts as they will be once the maintenance of that node has ended. */

@@ -8,6 +8,7 @@ import { commandText } from '../../../src/core/text/card-text.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
+import { readVolumesWithSnapshots } from '../safeguards/first-copy.ts';
 import {
   freeReplicationJobId,
   NO_SECOND_NODE,
@@ -51,17 +52,13 @@ export async function planNewReplicationJob(
   const nodes = await reader.nodes();
   if (nodes.length === 1) fail('conflict', { what, ...NO_SECOND_NODE });
   const destination = requireReplicationTarget(nodes, wanted.target, guest.node, what, 'target');
-  const [detail, snapshotVolumes, sourceStorages, targetStorages, jobs] = await Promise.all([
+  const [detail, volumes, sourceStorages, targetStorages, jobs] = await Promise.all([
     reader.guestDetail(guest),
-    reader.snapshotVolumes(guest),
+    readVolumesWithSnapshots(guest, reader),
     reader.storages(guest.node),
     reader.storages(destination.name),
     everything.replicationJobs(),
   ]);
-  const volumes = [
-    ...detail.volumes,
-    ...snapshotVolumes.filter(({ volid }) => !detail.volumes.some((disk) => disk.volid === volid)),
-  ];
   const storages = storagesToReplicate({ ...detail, volumes }, sourceStorages, what);
   const sides = [
     { node: guest.node, storages: sourceStorages },

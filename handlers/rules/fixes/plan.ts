@@ -15,6 +15,7 @@ import { assertDisksOnItsNode } from '../../guest/missing-disks.ts';
 import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
 import { defaultReplicationTarget } from '../../replication/jobs/obstacle.ts';
 import { planNewReplicationJob } from '../../replication/jobs/plan-new-job.ts';
+import { checkFirstCopy, readDisksToReplicate } from '../../replication/safeguards/first-copy.ts';
 import { assertNoOldDisks } from '../../replication/safeguards/newer-data.ts';
 import { checkGuestRulesWithObstacles, type GuestRulesReport, hasGuestRules } from '../breaches/all-guests.ts';
 import { type Breach, type CheckedGuest, canFixBreach, DEFAULT_SWAP_MIB } from '../breaches/of-guest.ts';
@@ -259,6 +260,7 @@ async function replicationPart({ guest }: CheckedGuest, context: PlanContext): P
   // The checks would refuse the whole plan over these.
   await assertDisksOnItsNode(guest, context, what);
   await assertNoOldDisks({ vmid: guest.vmid, node: intent.target }, intent.storages, context.everything, what);
+  await checkFirstCopy(await readDisksToReplicate(guest, context.everything), intent.target, context.everything, what);
   const text = `replicated to ${intent.target} ${describeSchedule(intent.schedule)}`;
   return {
     ...body,

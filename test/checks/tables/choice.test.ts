@@ -116,6 +116,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'node-spare': 'node-empty',
   'old-access': `${RESTORES} rollback recover`,
   'old-disks': 'job-add',
+  'first-copy': 'job-add',
   'pending-settings': 'start shutdown reboot with-node move move-by-ha ha-add ha-add-stopped ha-start ha-disable',
   production: `${MOVES} recover resize-disk attach-disk exchange-disk move-disk ${HA_STAYS} ha-remove
     interrupts deletes ends-failover`,
