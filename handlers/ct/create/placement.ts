@@ -161,7 +161,9 @@ export async function chooseReplica(
 ): Promise<{ readonly name: string; readonly guards: readonly PlanGuard[] } | undefined> {
   const { node, nodes, storages } = source;
   const configured = defaults.ct.replicateTo;
-  if (request === false || (request === undefined && configured.length === 0)) return undefined;
+  // Every node reaches a disk on shared storage, so the default of the config does not apply to it.
+  const isDefault = configured.length > 0 && !storage.shared;
+  if (request === false || (request === undefined && !isDefault)) return undefined;
   const other = configured.find((name) => name.toLowerCase() !== node.name.toLowerCase());
   const wanted = typeof request === 'string' ? request : (other ?? refuseWithoutTarget(configured, node.name, what));
   const target = requireReplicationTarget(nodes, wanted, node.name, what, 'replicate');

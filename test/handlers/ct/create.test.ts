@@ -135,6 +135,13 @@ describe('ct create', () => {
     expect((await create({ node: 'ovh3' })).intent['replicateTo']).toBe('ovh4');
   });
 
+  test('on shared storage it needs no replica, whatever the house targets are', async () => {
+    const world = fourNodes();
+    const ceph = { id: 'ceph', type: 'rbd', content: ['rootdir'], shared: true, active: true, free: 2 ** 40 };
+    for (const node of Object.keys(world.storages)) world.storages[node] = [...world.storages[node]!, ceph];
+    expect((await create({ storage: 'ceph' }, world)).steps.map((step) => step.name)).toEqual(['create', 'start']);
+  });
+
   test('without house targets it is not replicated unless somebody asks', async () => {
     const around = { defaults: { ...defaults, ct: { ...defaults.ct, replicateTo: [] } } };
     expect((await create({}, fourNodes(), around)).intent['replicateTo']).toBeNull();
