@@ -266,11 +266,13 @@ function allowancesTask({ allowances }: Site): string {
 /**
  * Proxmox VE comes without sudo. The lists of a new node may be empty or old, and without a subscription their update
  * ends with an error although Debian's have arrived. apt-get must not read the rest of this script as its input.
+ * Its errors are shown only if sudo is still missing at the end.
  */
 const INSTALL_SUDO = `install_sudo() { DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-remove sudo </dev/null; }
 if ! command -v visudo >/dev/null; then
   echo 'installing sudo'
-  install_sudo || { apt-get update -qq </dev/null || true; install_sudo; } ||
+  install_sudo 2>/dev/null ||
+    { lists=$(apt-get update -qq 2>&1 </dev/null) || true; install_sudo || { echo "$lists" >&2; false; }; } ||
     { echo 'Nothing was changed, as sudo could not be installed: apt-get install sudo, then run this again' >&2; exit 1; }
 fi`;
 

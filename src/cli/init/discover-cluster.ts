@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
+import { naturalOrder } from '../../core/text/order.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import { fetchServerCertificate, isLoopbackUrl } from './proxmox-server.ts';
 
@@ -38,6 +39,11 @@ interface NodeAddresses {
   readonly problem?: string;
 }
 
+/** Proxmox lists its nodes in no fixed order. */
+export const nodeRowsByName = <Row extends { readonly type: string; readonly name?: string }>(
+  rows: readonly Row[],
+): Row[] => rows.filter(({ type }) => type === 'node').sort((a, b) => naturalOrder(a.name ?? '', b.name ?? ''));
+
 /** `trust` is how the first node was known: with fingerprints, a person has compared one. */
 export async function discoverCluster(
   connection: ClusterConnection,
@@ -45,7 +51,7 @@ export async function discoverCluster(
   trust: TlsTrust,
 ): Promise<DiscoveredCluster> {
   const statusRows = readableRows(ClusterStatusRow, (await connection.observe('/cluster/status')).data);
-  const nodes = statusRows.filter(({ type }) => type === 'node');
+  const nodes = nodeRowsByName(statusRows);
   const localNode = nodes.find(({ local }) => local);
   const time = localNode && (await connection.observe(`/nodes/${localNode.name ?? 'localhost'}/time`));
   const authority = localNode?.name ? clusterAuthority(await readCertificates(connection, localNode.name)) : undefined;
@@ -75,7 +81,7 @@ export interface ClusterIdentity {
 /** Returns undefined if the cluster does not answer. */
 export async function readClusterIdentity(connection: ClusterConnection): Promise<ClusterIdentity | undefined> {
   const rows = readableRows(ClusterStatusRow, (await connection.observe('/cluster/status')).data);
-  const nodes = rows.filter(({ type }) => type === 'node');
+  const nodes = nodeRowsByName(rows);
   const localNode = nodes.find(({ local }) => local)?.name;
   if (localNode === undefined) return undefined;
   return {

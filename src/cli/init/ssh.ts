@@ -16,6 +16,7 @@ import { allowVmsLine } from '../../core/vm-allowance.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import { howToCall } from '../how-to-call.ts';
 import { chooseConfiguredCluster } from './changes.ts';
+import { nodeRowsByName } from './discover-cluster.ts';
 import { askForJumpHost, askForPeopleJumpNode, type JumpHost } from './jump-hosts.ts';
 import { type Nodes, setUpNodes } from './set-up-nodes.ts';
 import type { ConfigDraft, InitRun, InitStep } from './types.ts';
@@ -119,8 +120,8 @@ async function readNodeAddresses(file: string, name: string): Promise<ReadonlyMa
   try {
     const { data, error } = await connection.observe('/cluster/status');
     const addresses = new Map<string, string>();
-    for (const row of readableRows(ClusterStatusRow, data)) {
-      if (row.type === 'node' && row.name) addresses.set(row.name, row.ip ?? row.name);
+    for (const row of nodeRowsByName(readableRows(ClusterStatusRow, data))) {
+      if (row.name) addresses.set(row.name, row.ip ?? row.name);
     }
     if (addresses.size > 0) return addresses;
     return fail('unavailable', {

@@ -49,6 +49,7 @@ export async function runScriptOnNode(
   { say, printsSecret }: ShownOutput,
 ): Promise<string | undefined> {
   say(`${node}: logging in as ${login.user}@${login.host}`);
+  if (printsSecret) say(`${node}: the script can take a minute. Its output is not shown, because it holds a secret.`);
   const printed: string[] = [];
   const code = await runScriptAsRoot(login, script, (line, isError) => {
     if (!isError) printed.push(line);

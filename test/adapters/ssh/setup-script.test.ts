@@ -81,8 +81,9 @@ test('sudo is installed on a new node, whose lists are empty and whose enterpris
   // Like the real one, it reads its input, which must not be the rest of the script.
   const aptGet = `cat >/dev/null
     case $1 in
-      update) touch "$ROOT/lists"; exit 100 ;;
-      install) [ -e "$ROOT/lists" ] && cp "$ROOT/packaged-visudo" "$ROOT/bin/visudo" ;;
+      update) touch "$ROOT/lists"; echo "E: 401 Unauthorized" >&2; exit 100 ;;
+      install) [ -e "$ROOT/lists" ] || { echo "E: Unable to locate package" >&2; exit 100; }
+        cp "$ROOT/packaged-visudo" "$ROOT/bin/visudo" ;;
     esac`;
   writeFileSync(file('bin/apt-get'), `#!/bin/sh\n${aptGet}\n`, { mode: 0o755 });
   expect(run().says).toMatch(/^installing sudo\n.*wrote \/etc\/sudoers.d\/bascule\n/s);
