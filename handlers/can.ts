@@ -2,6 +2,7 @@ import { defineCommand } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
 import { describePolicyNeed } from '../src/core/policy.ts';
 import { defineOption, guestOption, optional, personOption } from './options/index.ts';
+import { whyPersonIsUnknown } from './options/unknown-person.ts';
 
 const TONES = { allowed: 'good', needs: 'warning', denied: 'bad' } as const;
 
@@ -28,7 +29,7 @@ export const can = defineCommand({
     if (!who)
       return fail('not-found', {
         what: 'Nothing was checked',
-        why: `Nobody here is called ${wanted ?? 'that'}`,
+        why: whyPersonIsUnknown(wanted ?? 'that'),
         next: `see who is: ${root}person list`,
       });
     if (who.id !== asker.id && !may('can.others'))

@@ -5,6 +5,7 @@ import { recordStep } from '../../src/core/operations/record.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { personOption } from '../options/index.ts';
 import { fullDateText } from '../options/time-limits.ts';
+import { whyPersonIsUnknown } from '../options/unknown-person.ts';
 
 export const factorReset = defineCommand({
   name: 'factor reset',
@@ -43,7 +44,7 @@ async function plan(wanted: string, { factor, findPerson, root, zone }: PlanCont
   if (!owner)
     return fail('not-found', {
       what: NOT_REMOVED,
-      why: `Nobody here is called ${wanted}`,
+      why: whyPersonIsUnknown(wanted),
       next: `see who is: ${root}person list`,
     });
   const enrolled = await factor(owner.id);

@@ -18,6 +18,7 @@ import {
   yesNoOption,
 } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
+import { whyPersonIsUnknown } from '../options/unknown-person.ts';
 import { auditedUpids, auditFacts, describeAuditKind } from './records/facts.ts';
 import { summarizeAudit } from './records/summary.ts';
 
@@ -203,7 +204,7 @@ async function findPersonId(text: string, { findPerson, root }: ReadContext): Pr
     found?.id ??
     fail('not-found', {
       what: NOT_SEARCHED,
-      why: `Nobody here is called ${text}`,
+      why: whyPersonIsUnknown(text),
       next: `see ${root}person list; people who are not listed are slack:U… or discord:…`,
     })
   );

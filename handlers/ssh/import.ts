@@ -14,6 +14,7 @@ import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { defineOption, guestOption, optional, personOption } from '../options/index.ts';
+import { whyPersonIsUnknown } from '../options/unknown-person.ts';
 import { readGuestAccounts } from './accounts/guest-accounts.ts';
 import {
   type AccountMatch,
@@ -153,7 +154,7 @@ async function fetchPeopleWithKeys(
   if (named !== undefined && !found?.github)
     fail('not-found', {
       what,
-      why: found ? `${found.name} is not linked to a GitHub login` : `Nobody here is called ${named}`,
+      why: found ? `${found.name} is not linked to a GitHub login` : whyPersonIsUnknown(named),
       next: cardText`link them first: ${commandText('person add')}`,
     });
   const candidates = found ? [found] : await people();

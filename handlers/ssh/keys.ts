@@ -3,6 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
 import { defineOption, optional } from '../options/index.ts';
+import { whyPersonIsUnknown } from '../options/unknown-person.ts';
 
 const person = optional(
   defineOption<string>({
@@ -29,7 +30,7 @@ export const sshKeys = defineCommand({
     if (!who)
       fail('not-found', {
         what,
-        why: `Nobody here is called ${options.person ?? asker.name}`,
+        why: whyPersonIsUnknown(options.person ?? asker.name),
         next: `mention them, or use their name in the config; ${root}whoami shows yours`,
       });
     if (!who.github)

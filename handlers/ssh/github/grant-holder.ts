@@ -3,6 +3,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../../src/core/github.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/kept-records.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { whyPersonIsUnknown } from '../../options/unknown-person.ts';
 import { findKeyChanges, type GrantKeyChange, isGrantActive, lookUpGrantedKeys } from './key-changes.ts';
 
 export interface GrantHolder {
@@ -27,7 +28,7 @@ export async function requireGrantHolder(text: string, context: PlanContext, wha
   if (!person && grants.length === 0) {
     fail('not-found', {
       what,
-      why: `Nobody here is called ${text}`,
+      why: whyPersonIsUnknown(text),
       next: `mention them, or use their name in the config; ${root}whoami shows yours`,
     });
   }

@@ -4,6 +4,7 @@ import type { FetchedGithubKeys, Github, GithubKey } from '../../../src/core/git
 import { GITHUB_LINK_RECORDS, type GithubLink, githubLinkSchema, readRecords } from '../../../src/core/kept-records.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { whyPersonIsUnknown } from '../../options/unknown-person.ts';
 import { keyTypeWithBits } from './key-changes.ts';
 
 /** These functions find a person, their GitHub login and its keys. */
@@ -28,7 +29,7 @@ export async function requirePerson(
   if (person) return person;
   return fail('not-found', {
     what,
-    why: `Nobody here is called ${text}`,
+    why: whyPersonIsUnknown(text),
     next: `mention them, or use their name in the config; ${root}whoami shows yours`,
   });
 }
