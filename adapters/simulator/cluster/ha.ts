@@ -52,6 +52,8 @@ export class SimulatedHaManager {
   readonly #toBoot = new Set<string>();
   readonly #watchdogs: SimulatedWatchdogs;
   readonly #balancer: SimulatedHaBalancer;
+  /** The agent lock of this node ran out together with its lock as master. */
+  #replacedMaster: string | undefined;
 
   constructor(world: World, tasks: SimulatedTasks, effects: EffectLog, speed: number) {
     this.#world = world;
@@ -142,6 +144,7 @@ export class SimulatedHaManager {
     if (manager.master !== undefined && quorate.some((node) => node.name === manager.master)) return true;
     const idleMs = toMs(now - (manager.timestamp ?? 0));
     if (manager.master !== undefined && idleMs < LOCK_LIFETIME_MS / this.#speed) return false;
+    this.#replacedMaster = manager.master;
     manager.master = quorate[0]?.name;
     return true;
   }
@@ -161,6 +164,7 @@ export class SimulatedHaManager {
         }
         manager.nodeStatus[name] = this.#world.node(name).lrmMode === 'maintenance' ? 'maintenance' : 'online';
         delete manager.unknownSince[name];
+        if (name === this.#replacedMaster) this.#replacedMaster = undefined;
         continue;
       }
       // A node that was switched off in maintenance keeps that status, and is not fenced.
@@ -183,9 +187,10 @@ export class SimulatedHaManager {
     }
     const services = Object.values(manager.services).filter((service) => service.node === node);
     for (const service of services) service.state = 'fence';
-    // The lock also runs out while there is no master. A node that shut down in order has given the lock back.
-    const lostAt = Math.min(manager.unknownSince[node] ?? 0, this.#world.node(node).lost?.at ?? Infinity);
-    if (this.#world.clock.now() - lostAt < LOCK_LIFETIME_MS / this.#speed && !this.#world.node(node).lrmMode) return;
+    // A node that shut down in order has given its lock back.
+    const isLockFree = node === this.#replacedMaster || this.#world.node(node).lrmMode !== undefined;
+    const awayMs = this.#world.clock.now() - (manager.unknownSince[node] ?? 0);
+    if (!isLockFree && awayMs < LOCK_LIFETIME_MS / this.#speed) return;
     this.#notifyFencing(node, true);
     manager.nodeStatus[node] = 'unknown';
     for (const service of services) service.state = 'recovery';
@@ -219,7 +224,7 @@ export class SimulatedHaManager {
     const mode = this.#world.nodes.get(service.node)?.lrmMode;
     // A node that reboots keeps its guests. One that shuts down stops them, and HA recovers them elsewhere.
     if (mode === 'restart') service.state = 'freeze';
-    else if (service.state === 'freeze') service.state = 'started';
+    else if (service.state === 'freeze' && nodeStatus !== 'unknown') service.state = 'started';
     if (mode === 'maintenance') this.#evacuate(resource, service, guest);
     else if (!mode && nodeStatus === 'online' && !this.#busy.has(resource.sid))
       this.#reconcile(resource, service, guest);
