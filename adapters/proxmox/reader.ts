@@ -16,6 +16,7 @@ import type {
   RunningBackup,
 } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { runGivingWay } from '../../src/core/give-way.ts';
 import type { TagRules } from '../../src/core/guests.ts';
 import { haPlacementsFrom, haSetupFrom } from '../../src/core/ha-config.ts';
 import type { HistoryPeriod, LoadSample } from '../../src/core/load-history.ts';
@@ -26,6 +27,7 @@ import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { replicationJobFrom, replicationStateFrom } from '../../src/core/pve/replication-jobs.ts';
 import type { NodeTasks, TaskFilter, TaskWithLog } from '../../src/core/tasks.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
+import { maskLogLines } from '../../src/core/text/outside-text.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
@@ -180,6 +182,11 @@ export class ProxmoxReader extends GuestReader implements ClusterReader {
     const rows = await this.get(read, schema.ReplicationJobsAnswer);
     if (rows.length === 0) await this.assertMayList(read, ['VM.Audit'], ['/vms', '/pool']);
     return rows.map(replicationJobFrom).sort((a, b) => naturalOrder(a.id, b.id));
+  }
+
+  async replicationLog(node: string, id: string): Promise<readonly string[]> {
+    const rows = await this.get(apiReads.replicationLog(node, id), schema.TaskLogAnswer);
+    return runGivingWay(maskLogLines(rows.map(({ t = '' }) => t)));
   }
 
   async replicationState(node: string): Promise<readonly ReplicationState[]> {

@@ -2,7 +2,6 @@ import type { Fact, Tone } from '../../src/core/card.ts';
 import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '../../src/core/cluster.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { isSingleNode } from '../../src/core/membership.ts';
-import { describeReplicationError } from '../../src/core/pve/replication-cause.ts';
 import { capitalize, countOf, formatTimeOfDay, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { clusterOption } from '../options/index.ts';
@@ -152,7 +151,7 @@ function failureLines(states: readonly ReplicationState[]): readonly string[] {
     .filter((state) => state.failCount > 0)
     .map(
       (state) =>
-        `Replication FAILED ${countOf(state.failCount, 'time')}: ${state.id} to ${state.target}. ${capitalize(describeReplicationError(state))}`,
+        `Replication FAILED ${countOf(state.failCount, 'time')}: ${state.id} to ${state.target}. ${capitalize(state.error ?? 'no reason given')}`,
     );
 }
 

@@ -3,7 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import { inProxmox } from '../../src/core/operations/by-hand.ts';
 import { REPLICATION_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { addReplicationStep, deleteReplicaStep } from '../../src/core/operations/replication.ts';
-import { describeReplicationError } from '../../src/core/pve/replication-cause.ts';
+import { readReplicationError } from '../../src/core/pve/replication-cause.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { replicationJobOption } from '../options/index.ts';
 import {
@@ -37,7 +37,10 @@ export const replicationRenew = defineCommand({
       fail('unavailable', { what, why: `Its copy is on ${target}, which is unreachable`, next: wait, nodes: [target] });
     const state = await readStateOfJob(found.job, found.guest, context);
     const observations = [{ label: 'Last copy', value: describeLastSync(state, context) }];
-    if (state?.error) observations.push({ label: 'It fails', value: describeReplicationError(state) });
+    if (state?.error) {
+      const { quote } = await readReplicationError(context.reader, found.guest.node, state);
+      observations.push({ label: 'It fails', value: quote });
+    }
     const deletion = replicationJobPlan('Renew', found, context, {
       step: deleteReplicaStep(found.job, wait),
       risks: await replicaDeletionRisks(found, context),

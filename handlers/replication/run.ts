@@ -1,7 +1,7 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { RUN_REPLICATION, runReplicationStep } from '../../src/core/operations/replication.ts';
-import { describeReplicationError } from '../../src/core/pve/replication-cause.ts';
+import { readReplicationError } from '../../src/core/pve/replication-cause.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
@@ -77,11 +77,10 @@ export const replicationRun = defineCommand({
     const seconds = Math.min(LONGEST_WAIT, SCHEDULER_SECONDS + copySeconds);
     const observations = [{ label: 'Last copy', value: describeLastSync(state, context) }];
     if (state?.duration) observations.push({ label: 'Took', value: formatAge(state.duration) });
-    if (state?.failCount)
-      observations.push({
-        label: 'Failed',
-        value: `${countOf(state.failCount, 'time')}: ${describeReplicationError(state)}`,
-      });
+    if (state?.failCount) {
+      const { quote } = await readReplicationError(context.reader, guest.node, state);
+      observations.push({ label: 'Failed', value: `${countOf(state.failCount, 'time')}: ${quote}` });
+    }
     return replicationJobPlan('Run', found, context, {
       step: runReplicationStep(found.job.id, guest.node, found.job.target, seconds),
       risks: [],

@@ -2,9 +2,9 @@ import type { CommandOffer, Tone } from '../../src/core/card.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { handleOfTask } from '../../src/core/pve/task-handle.ts';
+import { mapWithLimit } from '../../src/core/slices.ts';
 import { type ProxmoxTask, type TaskFilter, vmidOfTask, vmidsOfTask } from '../../src/core/tasks.ts';
 import { countOf, formatDayNear, formatIsoDateTime } from '../../src/core/text/format.ts';
-import { truncate } from '../../src/core/text/untrusted.ts';
 import { DAY, toMs, toSeconds } from '../../src/core/time-units.ts';
 import {
   defineOption,
@@ -16,6 +16,7 @@ import {
   yesNoOption,
 } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
+import { readTaskError } from './reading/causes.ts';
 import { findTaskStarters, findTaskSubjects, findTasks, nodesWithTasks } from './reading/find-tasks.ts';
 import { describeTaskType, outcomeOfTask, taskWentWrong } from './reading/words.ts';
 
@@ -69,10 +70,10 @@ export const taskList = defineCommand({
       findTaskStarters(shown, context),
       findTaskSubjects(shown, context),
     ]);
-    const rows = shown.map((task) => [
+    const rows = await mapWithLimit(shown, async (task) => [
       when(task.start),
       nameTask(task, subjectOf(task)),
-      describeResult(task),
+      await describeResult(task, context),
       starterOf(task).name,
       task.node,
       handleOfTask(task),
@@ -141,9 +142,9 @@ function countTasks(all: number, failed: number, filter: TaskFilter, gaps: reado
 const nameTask = (task: ProxmoxTask, subject: string): string =>
   [describeTaskType(task.type), subject].filter(Boolean).join(': ');
 
-function describeResult(task: ProxmoxTask): string {
+async function describeResult(task: ProxmoxTask, context: ReadContext): Promise<string> {
   const outcome = outcomeOfTask(task);
-  return outcome === 'FAILED' ? `FAILED: ${truncate(task.exit ?? '', 60)}` : outcome;
+  return outcome === 'FAILED' ? `FAILED: ${await readTaskError(task, context)}` : outcome;
 }
 
 function showOffers(tasks: readonly ProxmoxTask[], when: (at: number) => string): readonly CommandOffer[] {

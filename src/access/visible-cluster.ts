@@ -213,6 +213,10 @@ function haAndReplicationReads(reader: ClusterReader, scope: Scope) {
       const visible = await scope.vmids();
       return (await reader.replicationJobs()).filter((job) => visible.has(job.guest));
     },
+    async replicationLog(node, id) {
+      const visible = await scope.vmids();
+      return visible.has(Number.parseInt(id, 10)) ? reader.replicationLog(node, id) : [];
+    },
     async replicationState(node) {
       const visible = await scope.vmids();
       return (await reader.replicationState(node)).filter((job) => visible.has(job.guest));

@@ -138,6 +138,8 @@ export interface ClusterReader {
   replicationJobs(): Promise<readonly ReplicationJob[]>;
   /** The state of the jobs whose guests are on that node now. */
   replicationState(node: string): Promise<readonly ReplicationState[]>;
+  /** The masked log of the last try of a job on that node. */
+  replicationLog(node: string, id: string): Promise<readonly string[]>;
   haServices(): Promise<readonly HaService[]>;
   /** There is one entry for each guest that HA manages. */
   haPlacements(): Promise<readonly HaPlacement[]>;

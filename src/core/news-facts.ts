@@ -61,6 +61,8 @@ type HaFacts = OutageFacts & {
 
 type BackupFacts = FailureFacts & {
   datastore?: string;
+  /** What people call a job whose id Proxmox has generated. */
+  jobName?: string;
   /** The storages on which backups are too old. */
   oldOn?: readonly string[];
   /** What a backup server did, as `Sync`, and to what. */

@@ -96,7 +96,7 @@ function subjectNames(news: News): readonly string[] {
   const isAboutStorage = isRootCause(news) || isKind(kind, 'zfs-degraded', 'zfs-ok');
   const storage = facts?.storage ?? facts?.pool;
   if (isAboutStorage && typeof storage === 'string') return [node ? `${storage} on ${node}` : storage];
-  return [datastoreTask(news)?.target ?? jobId ?? incident.replace(/^[a-z-]+\//, '')];
+  return [datastoreTask(news)?.target ?? facts?.jobName ?? jobId ?? incident.replace(/^[a-z-]+\//, '')];
 }
 
 /** Names the guests, storage, link or job that the news is about. */
@@ -157,5 +157,7 @@ function nextSteps(open: readonly News[]): { lines: CardText[]; code: string[] |
 function shortReason(news: News): string {
   const guestError = guestsWithProblem(news).find((guest) => guest.error)?.error;
   if (guestError) return guestError;
+  // The error of a replication is mostly a whole command line.
+  if (news.kind === 'replication-failed' && news.facts?.reason) return news.facts.reason;
   return news.facts?.error ?? news.facts?.reason ?? titleOf(news);
 }

@@ -4,6 +4,7 @@ import { Failed } from '../core/failure.ts';
 import type { GuestLookup } from '../core/guest-lookup.ts';
 import { operationOf } from '../core/operations/index.ts';
 import type { Effect, Probe } from '../core/plan.ts';
+import { shortenQuotedCommand } from '../core/pve/error-lines.ts';
 import { noteWithWarnings } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
 import { throwIfInterrupted, unlessInterrupted } from './interrupted.ts';
@@ -179,7 +180,7 @@ export class JournaledStep {
 /** The first line is the exit status. The others are what the task's log says of the cause. */
 export function describeTaskFailure({ cause = [], exit, killed }: TaskResult): string {
   if (killed) return `the task was killed: ${exit}`;
-  return [exit, ...cause].join('\n');
+  return [shortenQuotedCommand(exit), ...cause].join('\n');
 }
 
 /** The failure of a task is a warning too, since its step may end as done all the same. */

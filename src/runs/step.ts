@@ -217,10 +217,21 @@ class StepPerformer implements NormalCourse {
       const seen = await step.probe(settle.probe);
       if (seen.warning !== undefined) step.warnings = [...step.warnings, seen.warning];
       if (seen.state === 'done' || seen.state === 'already') return step.end('done', note, { ours });
-      if (seen.gaveUp !== undefined) return this.afterTaskFailed(seen.gaveUp);
+      if (seen.gaveUp !== undefined) return this.#afterGivingUp(seen.gaveUp, settle.probe);
       if (clock.now() >= giveUpAt) return this.#endUnsettled(seen, settle.seconds, ours);
       await step.wait(SETTLE_PAUSE_MS);
     }
+  }
+
+  /** Where the step waited for more than its call, the probe of the call would only say again that the call worked. */
+  #afterGivingUp(note: string, awaited: Probe): Promise<StoredStep> {
+    if (awaited.kind === this.#step.work.probe.kind) return this.afterTaskFailed(note);
+    return this.#step.end('failed', this.#withAdvice(note));
+  }
+
+  #withAdvice(note: string): string {
+    const { otherwise } = this.#step.work;
+    return otherwise === undefined ? note : `${note}\nNext: ${otherwise}`;
   }
 
   /** The step has failed only if its effect was seen to be absent. Otherwise it may work yet, and nothing may be undone. */
@@ -229,9 +240,7 @@ class StepPerformer implements NormalCourse {
     const note = `accepted, but after ${seconds} s: ${evidence}`;
     if (underWay) return step.end('in-doubt', `${note}. It may still take effect`, { ours });
     if (state !== 'absent') return step.end('in-doubt', `${note}. It may have worked`, { ours });
-    const { otherwise } = step.work;
-    if (otherwise === undefined) return step.end('failed', note, { ours });
-    return step.end('failed', `${note}\nNext: ${otherwise}`, { ours });
+    return step.end('failed', this.#withAdvice(note), { ours });
   }
 }
 

@@ -4,6 +4,7 @@ import { Failed } from '../core/failure.ts';
 import { reachableAddresses } from '../core/networks.ts';
 import type { JumpKey } from '../core/nodes.ts';
 import { formatStamp } from '../core/plan.ts';
+import { readReplicationError } from '../core/pve/replication-cause.ts';
 import { HOUR, MINUTE } from '../core/time-units.ts';
 import type { SelftestParts } from './parts.ts';
 import {
@@ -161,7 +162,10 @@ const replicate: Step = {
   async checkResult({ made, progress: { site } }) {
     const container = await made.container();
     const state = (await made.reader.replicationState(container.node)).find(({ guest }) => guest === container.vmid);
-    if (state?.error) return `the first copy failed: ${state.error}`;
+    if (state?.error) {
+      const { quote } = await readReplicationError(made.reader, container.node, state);
+      return `the first copy failed: ${quote}`;
+    }
     if (!state?.lastSync || state.running) return `the first copy to ${site.target ?? ''} has not ended`;
     const [disks, copies] = await Promise.all([
       made.reader.disksOf(container),

@@ -1,12 +1,15 @@
+import { asOptional } from '../../../src/core/bystanders.ts';
 import type { CardText } from '../../../src/core/card.ts';
 import type { Node, ReplicationJob, ReplicationState } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
-import { describeReplicationError } from '../../../src/core/pve/replication-cause.ts';
+import { readReplicationError } from '../../../src/core/pve/replication-cause.ts';
 import { replicationHealth } from '../../../src/core/pve/replication-health.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
 import { commandText } from '../../../src/core/text/card-text.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 
 export interface ReplicationJobStates {
+  /** The `error` of a failing job is the quote from its log. */
   readonly byJob: ReadonlyMap<string, ReplicationState>;
   /** Nodes that are up and did not answer. */
   readonly unreachable: readonly string[];
@@ -19,7 +22,12 @@ export async function readReplicationJobStates(
 ): Promise<ReplicationJobStates> {
   const online = nodes.filter((node) => node.online).map(({ name }) => name);
   const answers = await askEachNode(online, (node) => reader.replicationState(node));
-  const states = [...answers.values()].flat();
+  const jobs = [...answers].flatMap(([node, ofNode]) => ofNode.map((state) => ({ node, state })));
+  const states = await mapWithLimit(jobs, async ({ node, state }) => {
+    if (state.failCount === 0) return state;
+    const { quote } = await asOptional(() => readReplicationError(reader, node, state));
+    return { ...state, error: quote };
+  });
   return {
     byJob: new Map(states.map((state) => [state.id, state])),
     unreachable: online.filter((node) => !answers.has(node)),
@@ -48,7 +56,7 @@ export function describeJobState(
       return { text: 'running now', well: true };
     case 'failing': {
       const offline = nextSync === 0 ? ', target offline' : '';
-      return { text: `${failed}${offline}`, why: describeReplicationError({ target: job.target, error }), well: false };
+      return { text: `${failed}${offline}`, why: error, well: false };
     }
     case 'never-synced':
       return { text: 'never run, or the guest has just moved', well: false };

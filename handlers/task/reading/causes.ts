@@ -1,15 +1,17 @@
+import type { ReadContext } from '../../../src/core/command.ts';
+import { firstErrorLines, joinErrorLines, onlySaysItFailed } from '../../../src/core/pve/error-lines.ts';
 import { TaskFindings } from '../../../src/core/pve/task-findings.ts';
 import { type GuestBackup, readVzdumpLog } from '../../../src/core/pve/vzdump-log.ts';
-import type { TaskWithLog } from '../../../src/core/tasks.ts';
+import type { ProxmoxTask, TaskWithLog } from '../../../src/core/tasks.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { truncate } from '../../../src/core/text/untrusted.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { outcomeOfTask } from './words.ts';
 
 const MAX_LINE_LENGTH = 400;
 const MAX_CAUSES = 6;
 const TAIL_LINES = 25;
 const MAX_TAIL_LENGTH = 1_600;
-const ONLY_SAYS_IT_FAILED = /(?:failed|exit code \d+|exited with code \d+|aborted|problems|errors)$/;
 
 /** Says why a task failed or what it warned of, the cause first. */
 export function explainTask(task: TaskWithLog): readonly string[] {
@@ -21,7 +23,7 @@ export function explainTask(task: TaskWithLog): readonly string[] {
   const said = explainFailedBackups(backups);
   if (outcome === 'result UNKNOWN')
     said.unshift('It ended without a result: it was killed, or its node went down. What it did is unknown.');
-  if (outcome === 'FAILED' && said.length === 0) said.push(...explainFailure(exit, findings));
+  if (outcome === 'FAILED' && said.length === 0) said.push(...findings.cause(exit), ...firstErrorLines(exit));
   else if (outcome === 'FAILED') said.push(`Proxmox says: ${exit}`);
   said.push(...countBackupsMade(backups, task), ...findings.warnings.map((warning) => `Warning: ${warning}`));
   const shown = said.slice(0, MAX_CAUSES).map((line) => truncate(line, MAX_LINE_LENGTH));
@@ -29,10 +31,12 @@ export function explainTask(task: TaskWithLog): readonly string[] {
   return shown;
 }
 
-/** Where nothing in the log reads like an error, its last lines are mostly progress, and the exit status is the cause. */
-function explainFailure(exit: string, findings: TaskFindings): readonly string[] {
-  if (findings.hasErrorLine || ONLY_SAYS_IT_FAILED.test(exit)) return [...findings.cause(exit), exit];
-  return [exit];
+/** Quotes in one line why a listed task failed. Its log is read only where its status does not say that. */
+export async function readTaskError({ upid, exit = '' }: ProxmoxTask, context: ReadContext): Promise<string> {
+  const needsLog = onlySaysItFailed(exit) && context.mayRun('task show');
+  const task = needsLog ? answerOf(await attempt(() => context.reader.task(upid))) : undefined;
+  const ofGuests = task?.type === 'vzdump' ? explainFailedBackups(readVzdumpLog(task.lines).guests) : [];
+  return joinErrorLines(ofGuests.length > 0 ? ofGuests : firstErrorLines(exit, task?.lines));
 }
 
 /** The exit status of a backup says only `job errors`. Guests that failed for the same cause share a line. */

@@ -3,16 +3,20 @@ import type { FactsOf, PlanChange } from '../changes/change.ts';
 import { LOST_CHANGES } from '../changes/common-changes.ts';
 import { disruptive, routine } from '../changes/guest-actions.ts';
 import type { ReplicationJob } from '../cluster.ts';
+import { unlessFailed } from '../failure.ts';
 import { type ApiCall, type PlannedStep, type Probe, RUN_MARKER } from '../plan.ts';
+import type { TimedTrace } from '../probe.ts';
 import { ReplicationJobRow, ReplicationStateRow } from '../pve/answers/replication.ts';
 import { apiPath } from '../pve/api-path.ts';
 import { apiReads } from '../pve/api-reads.ts';
-import { replicationJobFrom } from '../pve/replication-jobs.ts';
+import { findReplicationCause, readReplicationError, replicationAdvice } from '../pve/replication-cause.ts';
+import { replicationJobFrom, replicationStateFrom } from '../pve/replication-jobs.ts';
+import { cardTextAsString } from '../text/card-text.ts';
 import { quoteForShell } from '../text/shell-word.ts';
 import { MINUTE, toSeconds } from '../time-units.ts';
 import { ANY_NODE, nodeOfGuest, vmidWord, wordOr } from './by-hand.ts';
 import { hasMarkOfRun } from './evidence.ts';
-import { probeAnswer, stepStartOnNodeMs, unlessNotFound } from './lookups.ts';
+import { locateGuest, probeAnswer, stepStartOnNodeMs, unlessNotFound } from './lookups.ts';
 import type { Condition, Operation, ProbedCluster } from './operation.ts';
 import { REPLICATION_PRIVILEGES } from './privileges.ts';
 
@@ -215,12 +219,26 @@ export const REMOVE_REPLICATION = {
 export const REPLICA_DELETED = {
   onlyWaits: true,
   /** The scheduler deletes the copy first and the job after it; a target that is off keeps both (PVE 9.2, source). */
-  async probe(cluster, wanted) {
+  async probe(cluster, wanted, trace) {
     const job = await findJob(cluster, wanted.id);
     if (!job) return probeAnswer('done', `replication job ${wanted.id} and its copy are gone`);
-    return probeAnswer('absent', `${job.target} has not deleted its copy (job ${wanted.id})`);
+    const absent = probeAnswer('absent', `${job.target} has not deleted its copy (job ${wanted.id})`);
+    const error = await unlessFailed(() => whyRemovalFailed(cluster, job, trace));
+    return error === undefined ? absent : { ...absent, gaveUp: `${absent.evidence}: ${error}` };
   },
 } satisfies Condition<'replication-removed'>;
+
+/** Only its log tells a removal that failed from an ordinary run that failed just before. */
+async function whyRemovalFailed(cluster: ProbedCluster, { id, guest }: ReplicationJob, trace: TimedTrace) {
+  const { node } = (await locateGuest(cluster, guest)) ?? {};
+  if (node === undefined) return undefined;
+  const state = replicationStateFrom(await cluster.read(apiReads.replicationStatus(node, id), ReplicationStateRow));
+  if (state.running || state.failCount === 0) return undefined;
+  if (state.lastTry < toSeconds(await stepStartOnNodeMs(cluster, node, trace))) return undefined;
+  const log = await cluster.freshReader().replicationLog(node, id);
+  const hasFailed = ['start job removal', 'job with error'].every((words) => log.some((line) => line.includes(words)));
+  return hasFailed ? findReplicationCause(log, state)?.quote : undefined;
+}
 
 export const KEEP_REPLICATION = {
   steps: {},
@@ -306,8 +324,12 @@ export const RUN_REPLICATION = {
     if (lastSync >= since && lastSync > 0) return probeAnswer('done', `replication job ${id} has copied since`);
     if (state.pid !== undefined)
       return { ...probeAnswer('unknown', `replication job ${id} is copying`), underWay: true };
-    if (lastTry >= since && failCount > 0)
-      return probeAnswer('absent', `replication job ${id} was tried and failed: ${state.error ?? 'no reason given'}`);
+    if (lastTry >= since && failCount > 0) {
+      const { quote, cause } = await readReplicationError(cluster.freshReader(), node, replicationStateFrom(state));
+      const evidence = `replication job ${id} was tried and failed: ${quote}`;
+      const next = cardTextAsString(replicationAdvice(cause, state.target, node).says);
+      return { ...probeAnswer('absent', evidence), gaveUp: `${evidence}\nNext: ${next}` };
+    }
     // When a run is requested, Proxmox forgets the time of the last try until the next round of the scheduler.
     if (lastTry === 0)
       return {

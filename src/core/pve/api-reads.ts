@@ -138,6 +138,8 @@ export const apiReads = {
       tar: 1,
     }),
   replicationState: (node: string) => read(`the replication state of ${node}`, ['nodes', node, 'replication']),
+  replicationLog: (node: string, id: string) =>
+    read(`the log of replication job ${id}`, ['nodes', node, 'replication', id, 'log'], { limit: 0 }),
   replicationStatus: (node: string, id: string) =>
     read(`the state of replication job ${id}`, ['nodes', node, 'replication', id, 'status']),
   /** This is what the guest has now, without what is pending. */

@@ -1,5 +1,6 @@
 import type { BackupJob } from '../cluster.ts';
 import type { BackupJobMembers } from '../plan.ts';
+import { truncate } from '../text/untrusted.ts';
 
 export { longestGapBetweenRuns } from './calendar-event.ts';
 
@@ -32,4 +33,14 @@ export function backupJobMemberParams(
   const list = newList.sort((a, b) => a - b).join(',');
   if (!job.all) return { vmid: list };
   return list === '' ? { delete: 'exclude' } : { exclude: list };
+}
+
+/** The API makes a UUID, the web interface `backup-` and the beginning of one, and vzdump.cron a digest and a number. */
+const GENERATED_JOB_ID = /^(?:backup-)?[0-9a-f]{8}-[0-9a-f]{4}\b|^[0-9a-f]{40}:\d+$/;
+const MAX_JOB_NAME_LENGTH = 40;
+
+/** Names a job whose id says nothing to people, by its comment or else by its storage. Other jobs need no name. */
+export function nameBackupJob(job: { id: string; comment?: string; storage?: string }): string | undefined {
+  if (!GENERATED_JOB_ID.test(job.id)) return undefined;
+  return truncate(job.comment?.trim() || `job to ${job.storage ?? 'local'}`, MAX_JOB_NAME_LENGTH);
 }

@@ -1,4 +1,10 @@
-/** Says why a replication job fails, for alerts and commands alike. */
+import type { Advice } from '../card.ts';
+import type { ClusterReader, ReplicationState } from '../cluster.ts';
+import { unlessFailed } from '../failure.ts';
+import { cardText, commandText } from '../text/card-text.ts';
+import { firstErrorLines, joinErrorLines } from './error-lines.ts';
+
+/** Says why a replication job fails and what helps, for alerts and commands alike. */
 
 interface FailedRun {
   readonly source?: string | undefined;
@@ -6,91 +12,112 @@ interface FailedRun {
   readonly error?: string | undefined;
 }
 
-export interface ReplicationCause {
+interface KnownCause {
+  /** This names the cause in `rootCause` of `replay --json`, and groups jobs. Cards show the quote instead. */
   readonly says: string;
-  /** Only the causes that something is decided by have a code. */
-  readonly code?: 'full' | 'no-base' | 'no-connection' | 'ssh-failed' | 'exists' | 'missing' | 'no-quorum';
+  /** Only the causes that choose advice or grouping have a code. */
+  readonly code?:
+    | 'full'
+    | 'no-base'
+    | 'no-origin'
+    | 'no-connection'
+    | 'ssh-failed'
+    | 'exists'
+    | 'missing'
+    | 'slow'
+    | 'no-quorum';
   /** The node that is full, or the volume that exists already. */
   readonly subject?: string;
 }
 
-const full = (subject: string): ReplicationCause => ({ code: 'full', subject, says: `out of space on ${subject}` });
-const exists = ({ target }: FailedRun, subject: string) =>
-  ({ code: 'exists', subject, says: `volume ${subject} already exists on ${target}` }) as const;
+export interface ReplicationCause extends KnownCause {
+  /** These are the first errors, in Proxmox's words. */
+  readonly quote: string;
+}
 
-/** It gets the first two groups that its pattern captured. */
-type DescribeCause = (run: FailedRun, first: string, second: string) => ReplicationCause | string;
+const full = (subject: string): KnownCause => ({ code: 'full', subject, says: `out of space on ${subject}` });
 
-/** The first pattern that matches any line counts. */
-const CAUSES: readonly (readonly [RegExp, DescribeCause])[] = [
-  [/cannot receive.*(out of space|no space left)|cannot receive.*quota/i, ({ target }) => full(target)],
-  [/cannot create snapshot.*(out of space|no space)/i, ({ source }) => full(source ?? 'the source')],
-  [/out of space|no space left on device|quota exceeded/i, ({ target }) => full(target)],
+/** The first pattern that matches the quote counts. Its function gets the group that it captured. */
+const CAUSES: readonly (readonly [RegExp, (run: FailedRun, captured: string) => KnownCause])[] = [
+  [/cannot create snapshot.*(?:out of space|no space)/i, ({ source }) => full(source ?? 'the source')],
+  [/out of space|no space left|quota exceeded|cannot receive.*quota/i, ({ target }) => full(target)],
   [
-    /no common base snapshot|does not match incremental source/i,
+    /no common base snapshot|match incremental source/i,
     ({ target }) => ({ code: 'no-base', says: `no common snapshot with ${target}: the job must be created again` }),
   ],
-  [/host key verification failed/i, ({ target }) => `ssh host key of ${target} not accepted`],
-  [/permission denied \(publickey/i, ({ target }) => `ssh to ${target} refused the key`],
+  [/local origin for clone/i, ({ target }) => ({ code: 'no-origin', says: `origin of a clone is not on ${target}` })],
   [
-    /no route to host|connection (refused|timed out)|network is unreachable/i,
+    /no route to host|port \d+: connection (?:refused|timed out)|network is unreachable/i,
     ({ target }) => ({ code: 'no-connection', says: `no connection to ${target}` }),
   ],
-  [/volume '([^']+)' already exists/i, exists],
-  [/dataset is busy|target is busy/i, ({ target }) => `dataset busy on ${target}`],
-  [/destination '?([^' ]+)'? exists/i, exists],
-  [/destination .* has been modified/i, ({ target }) => `dataset on ${target} was changed there`],
-  [/encrypted dataset .* may not be sent/i, () => 'its dataset is encrypted: Proxmox cannot replicate that'],
   [
-    /storage '([^']+)' is not available on node '([^']+)'/i,
-    (_, storage, node) => `storage ${storage} is not available on ${node}`,
+    /(?:volume|destination) '?([^' ]+)'? (?:already )?exists/i,
+    ({ target }, subject) => ({ code: 'exists', subject, says: `volume ${subject} already exists on ${target}` }),
   ],
+  // Behind another error, this only says that the failed copy has left nothing.
   [
-    /dataset does not exist|no such (volume|storage)|storage '[^']*' does not exist/i,
+    /^[^·]*(?:dataset does not exist|no such (?:volume|storage)|storage '[^']*' does not exist)/i,
     ({ target }) => ({ code: 'missing', says: `volume or storage missing (source or ${target})` }),
   ],
-  [/i\/o error|input\/output error|pool.*suspended/i, () => 'I/O error in the pool'],
-  [
-    /^command 'zfs [^|]*failed: got timeout/i,
-    ({ source }) => `ZFS on ${source ?? 'the source'} did not answer in time`,
-  ],
-  [/unable to acquire|got timeout|lock request/i, () => 'a lock was not free in time'],
   [/no quorum|cluster not ready/i, () => ({ code: 'no-quorum', says: 'no quorum' })],
-  // The sending side also says this when the other end gave up, so any other reason comes first.
-  [/connection (closed|reset)|broken pipe/i, ({ target }) => `connection to ${target} broke`],
+  // The exit code 255 comes from ssh itself, and also from a program that died on the other node.
+  [
+    /^command '[^·]*\bssh [^·]*failed: exit code 255$/,
+    ({ target }) => ({ code: 'ssh-failed', says: `command over SSH to ${target} failed` }),
+  ],
 ];
 
-/**
- * Says in a few words why a job fails. It is undefined when neither its log nor its error does: most errors only repeat a
- * long command, or name the snapshot of that one try.
- */
+/** The log may have the same words from the target, so only the error of the job itself is about the source. */
+const SLOW_ON_SOURCE = /^command 'zfs [^|]*failed: got timeout/;
+
+/** It is undefined when there is neither an error nor a log that says anything. */
 export function findReplicationCause(log: readonly string[], run: FailedRun): ReplicationCause | undefined {
-  const { error = '', target } = run;
-  const lines = [...messagesOfLastTry(log), error];
+  const { error = '', source = 'the source' } = run;
+  const startOfLastTry = log.findLastIndex((line) => line.endsWith(': start replication job'));
+  const quote = joinErrorLines(firstErrorLines(error, log.slice(startOfLastTry + 1)));
+  if (quote === '') return undefined;
   for (const [pattern, describe] of CAUSES) {
-    const match = lines.map((line) => pattern.exec(line)).find((result) => result !== null);
-    if (!match) continue;
-    const [, first = '', second = ''] = match;
-    const cause = describe(run, first, second);
-    return typeof cause === 'string' ? { says: cause } : cause;
+    const match = pattern.exec(quote);
+    if (match) return { ...describe(run, match[1] ?? ''), quote };
   }
-  // The exit code 255 comes from ssh itself, and also from a program that died on the other node.
-  if (/ssh .*failed: exit code 255\s*$/.test(error))
-    return { code: 'ssh-failed', says: `command over SSH to ${target} failed` };
-  const says = /^(?!command |.*__replicate_)\S.{0,149}/.exec(error)?.[0];
-  return says === undefined ? undefined : { says };
+  if (SLOW_ON_SOURCE.test(error)) return { code: 'slow', says: `ZFS on ${source} did not answer in time`, quote };
+  return { says: quote, quote };
 }
 
-function messagesOfLastTry(log: readonly string[]): string[] {
-  const startIndex = log.findLastIndex((line) => /: start replication job/.test(line));
-  return log
-    .slice(Math.max(0, startIndex))
-    .map((line) => line.replace(/^\S+ \S+ \d+-\d+: /, ''))
-    .filter((line) => !/^(end replication job|command '|\(remote)/.test(line));
+/** Quotes why a job has failed on `node`. Its state mostly names only the command, and the cause is in its log (PVE 9.2). */
+export async function readReplicationError(
+  reader: Pick<ClusterReader, 'replicationLog'>,
+  node: string,
+  state: Pick<ReplicationState, 'id' | 'target' | 'error' | 'running'>,
+): Promise<{ readonly quote: string; readonly cause?: ReplicationCause }> {
+  // A new try has emptied the log of the one that failed.
+  const log = state.running ? [] : await unlessFailed(() => reader.replicationLog(node, state.id));
+  const cause = findReplicationCause(log ?? [], { ...state, source: node });
+  const quote = cause?.quote ?? 'no reason given';
+  return { cause, quote: log ? quote : `${quote} (its log could not be read)` };
 }
 
-/** Words the error of a job for a line of a card. Proxmox's own text is mostly the whole command that failed. */
-export function describeReplicationError(run: FailedRun): string {
-  if (!run.error) return 'no reason given';
-  return findReplicationCause([], run)?.says ?? 'its log in Proxmox says why';
+/** Names one thing to do by hand. Where the cause suggests none, the log of the job may. */
+export function replicationAdvice(cause: ReplicationCause | undefined, target = 'its target', source?: string): Advice {
+  const { code, subject = '' } = cause ?? {};
+  const needs = [target];
+  if (code === 'full')
+    return { id: 'free-space', says: `free space on ${subject}, then run it again.`, needs: [subject, target] };
+  if (code === 'no-connection') return { id: 'check-power', says: `check power and network of ${target}.`, needs };
+  if (code === 'exists') {
+    const says = `if nothing uses ${subject} on ${target}, rename or delete it there, then run it again.`;
+    return { id: 'remove-volume', says, needs };
+  }
+  if (code === 'no-base') {
+    const says = cardText`${commandText('replication renew')} deletes the old copy there, and copies everything.`;
+    return { id: 'renew-replication', says, needs };
+  }
+  if (code === 'no-origin') {
+    const says = `replicate the template of this linked clone to ${target} first, then run it again.`;
+    return { id: 'replicate-template', says, needs };
+  }
+  const onSource = source ? [source] : [];
+  if (cause?.code === 'slow')
+    return { id: 'check-pool', says: `look for a scrub or a failing disk, since ${cause.says}.`, needs: onSource };
+  return { id: 'read-log', says: 'read its log in Proxmox, under Replication.', needs: onSource };
 }

@@ -3,7 +3,6 @@ import {
   type BackupFailureCause,
   failedStepAfterArchive,
   findCauseInLinesAbove,
-  hookOutputInLine,
   type StepAfterArchive,
 } from './vzdump-failure-cause.ts';
 
@@ -50,8 +49,8 @@ export interface VzdumpLog {
   readonly exit?: string;
   /** These `ERROR:` lines belong to no guest. */
   readonly errors: readonly string[];
-  /** This is the last line that comes neither from a guest nor from vzdump itself, and so from a hook script of the job. */
-  readonly printed?: string;
+  /** These lines came after the last guest and before the first error of the job, for example from its hook script. */
+  readonly printed?: readonly string[];
 }
 
 /** This is the command line of vzdump, as the first line of its log has it. */
@@ -70,7 +69,7 @@ interface StartedBackup extends GuestBackup {
   diskBytes?: number;
 }
 
-/** tar may name hundreds of changed files after the one that it could not read. */
+/** tar may name hundreds of changed files after the one that it could not read, so the first and the last lines stay. */
 const MAX_LINES_ABOVE = 200;
 
 interface ParserState {
@@ -88,8 +87,9 @@ interface ParserState {
   lastTime?: number;
   exit?: string;
   errors: string[];
-  /** This is the last line that a hook script of the job has printed since the last guest began. */
-  printed?: string;
+  printed: string[];
+  /** The last line was an error that ended a guest. This takes a further line of it. */
+  continueError?: ((line: string) => void) | undefined;
 }
 
 /** These lines are not worth storing: progress, volumes, the client's command line. */
@@ -109,6 +109,7 @@ export function readVzdumpLog(lines: readonly string[]): VzdumpLog {
     warnings: [],
     protected: false,
     errors: [],
+    printed: [],
   };
   for (const line of lines) {
     const [, stamp = '', text = line] = /^\d+: (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d) (.*)$/.exec(line) ?? [];
@@ -166,8 +167,18 @@ const LINE_HANDLERS: readonly (readonly [RegExp, LineHandler])[] = [
   [/^TASK (OK|WARNINGS: \d+)$/, onExit],
 ];
 
+/** vzdump puts the level before each line of an error. Its log ends that error with `INFO: Failed at` (PVE 9.2, source). */
+const FURTHER_ERROR_LINE = /^(?:ERROR:(?! Backup (?:of VM|job) )|(?!(?:INFO|WARN|ERROR):|TASK |vzdump\b)(?=.))(.*)$/;
+const MAX_LINES_OF_ERROR = 12;
+
 function parseLine(state: ParserState, line: string, at: number | undefined): void {
   noteTime(state, at);
+  const [, furtherLine] = FURTHER_ERROR_LINE.exec(line) ?? [];
+  if (state.continueError && furtherLine !== undefined) {
+    state.continueError(furtherLine);
+    return;
+  }
+  delete state.continueError;
   for (const [pattern, handle] of LINE_HANDLERS) {
     const match = pattern.exec(line);
     if (!match) continue;
@@ -176,13 +187,13 @@ function parseLine(state: ParserState, line: string, at: number | undefined): vo
     return;
   }
   if (!/\S/.test(line)) return;
-  if (state.current) keepAsPossibleCause(state, line);
-  else if (state.errors.length === 0) state.printed = hookOutputInLine(line) ?? state.printed;
+  if (state.current) keepAsPossibleCause(state.linesAbove, line);
+  else if (state.errors.length === 0 && line.startsWith('INFO: ')) keepAsPossibleCause(state.printed, line);
 }
 
-function keepAsPossibleCause({ linesAbove }: ParserState, line: string): void {
-  linesAbove.push(line);
-  if (linesAbove.length > MAX_LINES_ABOVE) linesAbove.shift();
+function keepAsPossibleCause(lines: string[], line: string): void {
+  lines.push(line);
+  if (lines.length > MAX_LINES_ABOVE) lines.splice(MAX_LINES_ABOVE / 2, 1);
 }
 
 function noteTime(state: ParserState, at: number | undefined): void {
@@ -215,7 +226,7 @@ function onExit(state: ParserState, [, exit]: Captures): void {
 function onGuestStarted(state: ParserState, [, vmid, type]: Captures, at: number | undefined): void {
   closeGuest(state);
   state.linesAbove = [];
-  delete state.printed;
+  state.printed = [];
   state.current = {
     vmid: Number(vmid),
     type: type as 'lxc' | 'qemu',
@@ -251,19 +262,27 @@ function onGuestFinished(state: ParserState, [, vmid, hours, minutes, seconds]: 
 
 function onGuestFailed(state: ParserState, [, vmid, text]: Captures, at: number | undefined): void {
   const guest = switchToGuest(state, Number(vmid));
-  const error = text.trim() || 'no reason given';
-  const cause = findCauseInLinesAbove(state.linesAbove, error);
-  const step = failedStepAfterArchive(error);
-  if (step) {
-    guest.bytes ??= guest.diskBytes ?? null;
-    updateGuest(state, { result: 'ok', after: { step, error: cause?.says ?? error } });
-  } else {
-    updateGuest(state, { result: 'failed', bytes: null, archive: null, error: cause?.says ?? error });
-  }
-  if (cause) updateGuest(state, { fullError: error, cause });
+  const { linesAbove } = state;
+  const errorLines = [text.trim() || 'no reason given'];
+  setGuestError(guest, errorLines.join('\n'), linesAbove);
+  state.continueError = (line) => {
+    errorLines.push(line);
+    if (errorLines.length <= MAX_LINES_OF_ERROR) setGuestError(guest, errorLines.join('\n'), linesAbove);
+  };
   if (at !== undefined && guest.startedAt !== undefined) guest.seconds = Math.max(0, at - guest.startedAt);
   closeGuest(state);
   state.linesAbove = [];
+}
+
+function setGuestError(guest: StartedBackup, error: string, linesAbove: readonly string[]): void {
+  const cause = findCauseInLinesAbove(linesAbove, error);
+  const step = failedStepAfterArchive(error);
+  const ending: Partial<GuestBackup> = step
+    ? { result: 'ok', bytes: guest.bytes ?? guest.diskBytes ?? null, after: { step, error: cause.says } }
+    : { result: 'failed', bytes: null, archive: null, error: cause.says };
+  Object.assign(guest, ending);
+  if (cause.says !== error) guest.fullError = error;
+  if (cause.says !== error || cause.file) guest.cause = cause;
 }
 
 function onFailedAt(state: ParserState, [, time]: Captures): void {
@@ -287,7 +306,7 @@ function onError(state: ParserState, [line, text]: Captures): void {
   const reason = error.replace(/^(unable to (freeze|thaw) guest fs|VM \d+ \w+ command '[^']*' failed) - /, '');
   if (/thaw guest fs|guest-fsfreeze-thaw/.test(error)) current.notThawed = reason;
   else if (/freeze guest fs|guest-fsfreeze-/.test(error)) current.notFrozen = reason;
-  else keepAsPossibleCause(state, line);
+  else keepAsPossibleCause(state.linesAbove, line);
 }
 
 /** A guest that no longer exists has no line `Starting Backup`, so its result may be its first line (PVE 9.2). */

@@ -120,6 +120,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   backupConfig: [['ovh1', 'pbs:backup/ct/103/2026-11-12T01:00:01Z']],
   backupFile: [['ovh1', 'pbs', 'pbs:backup/ct/103/2026-11-12T01:00:01Z', 'L3Jvb3QucHhhci5kaWR4L2V0Yw==']],
   backupFolder: [['ovh1', 'pbs', 'pbs:backup/ct/103/2026-11-12T01:00:01Z', 'L3Jvb3QucHhhci5kaWR4L2V0Yw==']],
+  replicationLog: [['ovh1', '103-0']],
   replicationState: [['ovh1']],
   guestConfig: [
     ['ovh1', 'lxc', 103],

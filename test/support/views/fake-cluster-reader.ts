@@ -489,6 +489,10 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     }),
     vmidFree: async (vmid) => !world.guests.some((guest) => guest.vmid === vmid),
     replicationJobs: async () => world.jobs.filter((each) => sees(each.guest)),
+    async replicationLog(name, id) {
+      nodeUp(name);
+      return world.replicationLogs?.[id] ?? [];
+    },
     async replicationState(name) {
       nodeUp(name);
       return world.states.filter((state) => state.source === name && sees(state.guest));

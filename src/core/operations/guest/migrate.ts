@@ -11,10 +11,10 @@ import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { guestStatusFrom } from '../../pve/guest-status.ts';
 import { asMigrationResult } from '../../pve/migration-result.ts';
 import { GUEST_TOOL } from '../../pve/type-words.ts';
-import { readUpid, taskBeganBefore, taskSucceeded, taskWasKilled } from '../../pve/upid.ts';
-import { toMs } from '../../time-units.ts';
+import { readUpid, taskSucceeded, taskWasKilled } from '../../pve/upid.ts';
 import { onItsNode, vmidWord, wordOr } from '../by-hand.ts';
 import { stillRunning, withTaskEnd } from '../evidence.ts';
+import { findFailedTasks } from '../failed-tasks.ts';
 import {
   fetchGuestStatus,
   findOurTask,
@@ -26,7 +26,7 @@ import {
 } from '../lookups.ts';
 import type { Operation, ProbedCluster } from '../operation.ts';
 import { guestPrivileges } from '../privileges.ts';
-import { whyNotOff } from './power.ts';
+import { afterHaGaveUp, whyNotOff } from './power.ts';
 
 declare module '../../probe.ts' {
   interface Probes {
@@ -120,8 +120,9 @@ async function probeGuestMoved(cluster: ProbedCluster, wanted: MoveProbe, trace:
   const judged = judgeMove(wanted, found, task);
   if (task && taskSucceeded(task.exit) && hasArrivedStopped(wanted, found))
     return explainStoppedArrival(cluster, judged, found, task);
-  if (judged.state !== 'absent' || judged.underWay || !found.seen.ha?.managed) return judged;
-  const gaveUp = await unlessUnreachable(whyHaGaveUp(cluster, wanted, taskType, trace));
+  const hasStalled = (judged.state === 'absent' || judged.state === 'partial') && !judged.underWay;
+  if (!hasStalled || !found.seen.ha?.managed) return judged;
+  const gaveUp = await whyHaGaveUp(cluster, wanted, found, trace);
   if (gaveUp === undefined) return judged;
   return { ...judged, gaveUp };
 }
@@ -156,17 +157,22 @@ async function explainStoppedArrival(
 
 /**
  * HA moves a guest with a task of its own, after ours that filed the request. When that fails it leaves the guest where
- * it is, and does not try again (PVE 9.2, source).
+ * it is, and does not try again. When the start on the target fails, it tries other nodes (PVE 9.2, source).
  */
 async function whyHaGaveUp(
   cluster: ProbedCluster,
-  { node, vmid }: MoveProbe,
-  type: string,
+  wanted: MoveProbe,
+  { spot, seen }: FoundGuest,
   trace: TimedTrace,
 ): Promise<string | undefined> {
-  const request = readUpid(trace.upid);
-  if (request?.type !== 'hamigrate') return undefined;
-  return whyLastMoveFailed(cluster, { node, vmid }, type, toMs(request.start), { after: trace.upid });
+  if (readUpid(trace.upid)?.type !== 'hamigrate') return undefined;
+  const move = await findFailedTasks(cluster, wanted, ['migrate'], trace);
+  const start = move ? undefined : await findFailedTasks(cluster, { ...wanted, node: wanted.target }, ['start'], trace);
+  const lines = move ? [move.why] : [];
+  const guest = guestTypeAndVmid(spot.type, spot.vmid);
+  if (start) lines.push(`${guest} did not start on ${wanted.target}, and is now on ${spot.node}`, start.why);
+  if (seen.ha?.state === 'error') lines.push(`HA gave up on ${guest}.`, afterHaGaveUp(spot));
+  return lines.length > 0 ? lines.join('\n') : undefined;
 }
 
 function judgeMove({ target, running }: MoveProbe, { spot, seen }: FoundGuest, task: OurTask | undefined): ProbeAnswer {
@@ -195,28 +201,4 @@ function judgeMove({ target, running }: MoveProbe, { spot, seen }: FoundGuest, t
   if (isOnTarget || isDown || isLocked) return probeAnswer('partial', evidence, task?.upid);
   if (hasFailed) return probeAnswer('absent', withTaskEnd(evidence, task), task.upid);
   return probeAnswer('absent', evidence, task?.upid);
-}
-
-/**
- * This says why the last move of a guest failed, whoever began it. The result is undefined when the move worked, goes
- * on, or there was none. With `orBefore`, the move before counts while HA tries again. Moves that began before the
- * task `after` do not count.
- */
-export async function whyLastMoveFailed(
-  cluster: ProbedCluster,
-  { node, vmid }: Pick<GuestLocation, 'node' | 'vmid'>,
-  type: string,
-  sinceMs: number,
-  { orBefore = false, after }: { readonly orBefore?: boolean; readonly after?: string | undefined } = {},
-): Promise<string | undefined> {
-  const listed = await cluster.guestTasks(node, vmid, [type], sinceMs);
-  const upids = listed.filter((upid) => after === undefined || !taskBeganBefore(upid, after));
-  for (const upid of upids.slice(0, orBefore ? 2 : 1)) {
-    const { exit, running } = await cluster.taskState(upid, node);
-    if (running) continue;
-    if (taskSucceeded(exit)) return undefined;
-    const { cause = [] } = await cluster.taskEnd(upid, exit);
-    return [exit, ...cause].join('\n');
-  }
-  return undefined;
 }

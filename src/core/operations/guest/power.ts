@@ -2,16 +2,18 @@ import type { ByHand, ByHandFacts } from '../../by-hand.ts';
 import { startChange, stopChange } from '../../changes/common-changes.ts';
 import type { CurrentGuest, GuestLocation } from '../../guest-lookup.ts';
 import type { ApiCall, GuestType, PlannedStep, Probe } from '../../plan.ts';
+import type { ProbeAnswer, TimedTrace } from '../../probe.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { guestStatusFrom } from '../../pve/guest-status.ts';
 import { GUEST_TOOL } from '../../pve/type-words.ts';
-import { taskSucceeded, taskWasKilled } from '../../pve/upid.ts';
+import { readUpid, taskSucceeded, taskWasKilled } from '../../pve/upid.ts';
 import { MINUTE } from '../../time-units.ts';
 import { onItsNode, vmidWord } from '../by-hand.ts';
 import { answerWithoutGuest, describeSpot, describeTaskEnd, stillRunning, withTaskEnd } from '../evidence.ts';
+import { findFailedTasks } from '../failed-tasks.ts';
 import { fetchGuestStatus, findOurTask, probeAnswer, readWhereGuestIs, unlessUnreachable } from '../lookups.ts';
-import { failAsUnlisted, type Operation } from '../operation.ts';
+import { failAsUnlisted, type Operation, type ProbedCluster } from '../operation.ts';
 import { guestPrivileges } from '../privileges.ts';
 
 /** Which repeats are safe was measured on PVE 8.4: see “When an answer is lost” in docs/internals/proxmox-behaviour.md. */
@@ -129,14 +131,35 @@ export const POWER_GUEST = {
     if (state === 'unknown') return probeAnswer('unknown', evidence, task?.upid);
     const isOn = state !== 'stopped';
     if (isOn !== wanted.want) {
-      // HA keeps the order and goes on trying until it gives up on the guest (pve-ha-manager 5.2, source).
-      const isHaTrying = status.ha?.managed && status.ha.state !== 'error' && (!task || hasSucceeded);
       const absent = probeAnswer('absent', evidence, task?.upid);
-      return isHaTrying ? { ...absent, underWay: true } : absent;
+      if (task && !hasSucceeded) return absent;
+      const haState = status.ha?.managed ? (status.ha.state ?? 'unknown') : undefined;
+      return followOrder(cluster, { ...spot, want: wanted.want, haState }, absent, trace);
     }
     return probeAnswer(hasSucceeded ? 'done' : 'already', evidence, task?.upid);
   },
 } satisfies Operation<'guest-running'>;
+
+/** HA carries out an order in a later task, and so does Proxmox with the start of a VM that reboots (PVE 9.2, source). */
+async function followOrder(
+  cluster: ProbedCluster,
+  { want, haState, ...spot }: GuestLocation & { readonly want: boolean; readonly haState: string | undefined },
+  absent: ProbeAnswer,
+  trace: TimedTrace,
+): Promise<ProbeAnswer> {
+  const isReboot = readUpid(trace.upid)?.type.endsWith('reboot') === true;
+  if (haState === undefined && !isReboot) return absent;
+  const failed = await findFailedTasks(cluster, spot, want ? ['start'] : ['shutdown', 'stop'], trace);
+  const evidence = failed ? `${absent.evidence}\n${failed.why}` : absent.evidence;
+  // HA keeps the order and goes on trying until it gives up on the guest (pve-ha-manager 5.2, source).
+  if (haState !== undefined && haState !== 'error') return { ...absent, evidence, underWay: true };
+  if (isReboot) return failed ? { ...absent, gaveUp: evidence } : absent;
+  return { ...absent, gaveUp: `${evidence}\n${afterHaGaveUp(spot)}` };
+}
+
+/** HA leaves `error` only when the guest was disabled once. */
+export const afterHaGaveUp = ({ vmid }: Pick<GuestLocation, 'vmid'>): string =>
+  `Next: fix the cause. HA takes no orders for ${vmid} until it was disabled once, which stops it: {root}ha set vmid:${vmid} state:disabled`;
 
 export function rebootStep(guest: GuestRef, seconds: number): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;

@@ -8,8 +8,8 @@ import {
   type RemainingGuest,
   remainingGuests,
 } from '../../pve/remaining-guests.ts';
-import { whyLastMoveFailed } from '../guest/migrate.ts';
-import { guestTaskType, probeAnswer, stepStartOnNodeMs, unlessUnreachable } from '../lookups.ts';
+import { findFailedTasks } from '../failed-tasks.ts';
+import { probeAnswer, unlessUnreachable } from '../lookups.ts';
 import type { Condition, ProbedCluster } from '../operation.ts';
 
 declare module '../../probe.ts' {
@@ -52,9 +52,9 @@ async function probeNodeEmpty(
   );
   // The maintenance moves only HA's guests. Waiting for any other would take hours, so the last check names it.
   const awaited = spare ? remaining : remaining.filter(({ guest }) => isMovedByHa(guest, services));
-  if (awaited.length > 0) return probeAnswer('absent', await explainRemaining(cluster, node, awaited, trace));
+  if (awaited.length > 0) return explainRemaining(cluster, node, awaited, trace);
   const expected = guests.filter(({ vmid }) => arrive.includes(vmid));
-  const missing = await reportGuestsNotArrived(expected, services, reader);
+  const missing = await reportGuestsNotArrived(cluster, expected, services, trace);
   if (missing) return missing;
   if (spare) return checkMayGoOff(wanted, reader);
   return checkMaintenance(node, reader);
@@ -67,10 +67,12 @@ function isMovedByHa(guest: Guest, services: readonly HaService[]): boolean {
 
 /** HA starts a container only in a round after it has moved it, and that start may fail (pve-ha-manager 5.2, source). */
 export async function reportGuestsNotArrived(
+  cluster: ProbedCluster,
   guests: readonly Guest[],
   services: readonly HaService[],
-  reader: ClusterReader,
+  trace: TimedTrace,
 ): Promise<ProbeAnswer | undefined> {
+  const reader = cluster.freshReader();
   const isDown = async (guest: Guest) => {
     if (isGuestMigrating(guest, services)) return true;
     // Somebody may have told HA meanwhile to keep it off.
@@ -86,8 +88,14 @@ export async function reportGuestsNotArrived(
   };
   const evidence = down.map(describe).join('; ');
   const absent = probeAnswer('absent', evidence);
-  if (!down.some((guest) => haGaveUp(haServiceFor(guest, services)))) return absent;
-  return { ...absent, gaveUp: `${evidence}: HA gave up (state "error")` };
+  const givenUp = down.filter((guest) => haGaveUp(haServiceFor(guest, services)));
+  if (givenUp.length === 0) return absent;
+  const errors = givenUp.slice(0, MAX_EXPLAINED).map(async (guest) => {
+    const failed = await findFailedTasks(cluster, guest, ['start'], trace);
+    return failed ? [`${joinVmidsAndNames([guest])} did not start: ${failed.why}`] : [];
+  });
+  const lines = [`${evidence}: HA gave up (state "error")`, ...(await Promise.all(errors)).flat()];
+  return { ...absent, gaveUp: lines.join('\n') };
 }
 
 /** The order alone proves nothing: a manager that is disarmed ignores it (PVE 9.2). */
@@ -121,8 +129,11 @@ async function checkMayGoOff(
   return probeAnswer('absent', `${node} is empty, but must NOT go off: ${needs.map(({ why }) => why).join('; ')}`);
 }
 
-/** At most this many guests are named with the reason why their move failed. */
+/** At most this many guests are named with the reason why their move or start failed. */
 const MAX_EXPLAINED = 3;
+/** One move may fail by chance. After so many in a row, waiting helps only against a lock. */
+const HOPELESS_AFTER = 3;
+const LOCKED = /is locked|can't lock/;
 
 /** HA tries again and again, and only the tasks of its moves tell what keeps a guest (PVE 9.2, source). */
 async function explainRemaining(
@@ -130,21 +141,24 @@ async function explainRemaining(
   node: string,
   remaining: readonly RemainingGuest[],
   trace: TimedTrace,
-): Promise<string> {
+): Promise<ProbeAnswer> {
   const guests = remaining.map(({ guest }) => guest);
-  const sinceMs = await stepStartOnNodeMs(cluster, node, trace);
-  const failures = guests.slice(0, MAX_EXPLAINED).map(async (guest) => {
-    const type = guestTaskType(guest.type, 'migrate');
-    const why = await unlessUnreachable(whyLastMoveFailed(cluster, guest, type, sinceMs, { orBefore: true }));
-    if (why === undefined) return [];
-    return [`${joinVmidsAndNames([guest])} could not be moved: ${why}`];
-  });
+  const failures: string[] = [];
+  let isHopeless = true;
+  for (const [index, guest] of guests.entries()) {
+    if (index >= MAX_EXPLAINED && !isHopeless) break;
+    const failed = await findFailedTasks(cluster, guest, ['migrate'], trace, HOPELESS_AFTER);
+    if (failed) failures.push(`${joinVmidsAndNames([guest])} could not be moved: ${failed.why}`);
+    if (!failed || failed.count < HOPELESS_AFTER || LOCKED.test(failed.why)) isHopeless = false;
+  }
   const notRunning = remaining.filter(({ because }) => because !== 'runs');
-  return [
+  const evidence = [
     `${joinVmidsAndNames(guests)} still on ${node}`,
     ...describeRemainingGuests(node, notRunning, joinVmidsAndNames),
-    ...(await Promise.all(failures)).flat(),
+    ...failures.slice(0, MAX_EXPLAINED),
   ].join('\n');
+  const absent = probeAnswer('absent', evidence);
+  return isHopeless ? { ...absent, gaveUp: evidence } : absent;
 }
 
 export const joinVmidsAndNames = (guests: readonly Guest[]): string =>

@@ -162,7 +162,7 @@ async function checkGuestsReturned(
   if (arrive.length === 0) return ready;
   const [guests, services] = await Promise.all([reader.guests(), reader.haServices()]);
   const expected = guests.filter(({ vmid }) => arrive.includes(vmid));
-  const missing = await reportGuestsNotArrived(expected, services, reader);
+  const missing = await reportGuestsNotArrived(cluster, expected, services, trace);
   if (missing) return missing;
   const away = expected.filter((guest) => guest.node !== node);
   if (away.length > 0 && waitedMs < HA_BEGINS_MS)

@@ -9,6 +9,7 @@ import {
 } from '../../../core/news.ts';
 import type { VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { cardText } from '../../../core/text/card-text.ts';
+import { quoted } from '../../../core/text/parts.ts';
 import { guestList } from '../guest-names.ts';
 import {
   type AwaitedBackups,
@@ -49,7 +50,7 @@ export function assignBackupNewsToAlerts(
   const endedAlerts = takeEndedBackupAlerts(memory);
   const backedUpAgain = (news.guests ?? []).filter(({ vmid, result }) => result === 'ok' && awaitedVmids.has(vmid));
   const ends = [...endedAlerts].map(([incident, givenUpVmids]) => {
-    if (givenUpVmids.length > 0) return givenUpBackupNews(incident, givenUpVmids, run.end, world);
+    if (givenUpVmids.length > 0) return givenUpBackupNews(incident, givenUpVmids, run.end, world, memory.jobs);
     return resolvedNews(incident, run, backedUpAgain);
   });
 
@@ -139,9 +140,13 @@ export function givenUpBackupNews(
   vmids: readonly number[],
   at: number,
   world: DetectorWorld,
+  jobs: AwaitedBackups['jobs'],
 ): DetectedNews {
+  const key = incident.replace('backup/', '');
+  const jobName = jobs.find(({ id }) => id === key)?.name;
+  const job = jobName === undefined ? key : quoted(jobName);
   const guests = vmids.map((vmid) => world.guests[vmid] ?? { vmid });
-  const subject = guests.length > 0 ? cardText`of ${guestList(guests, 3)}` : incident.replace('backup/', '');
+  const subject = guests.length > 0 ? cardText`of ${guestList(guests, 3)}` : job;
   const areAllRemoved = vmids.length > 0 && vmids.every((vmid) => !(vmid in world.guests));
   let reason = 'It was not made good, and no job tries it again.';
   if (areAllRemoved) reason = 'The cluster no longer has what was to be backed up.';

@@ -33,7 +33,7 @@ const NO_SPACE = /no space|out of space|quota exceeded/i;
 const UNREACHABLE =
   /Host is down|Stale file handle|No route to host|Connection (refused|timed out)|upgrade request timed out/i;
 /** These things are made where the guest has its disks, not on the backup storage. */
-const BESIDE_GUEST_DISKS = /snapshot|lvcreate|thin pool|fleecing/i;
+const BESIDE_GUEST_DISKS = /(?<![\w/.-])snapshot(?![\w/.-])|lvcreate|thin pool|fleecing/i;
 
 /** It is undefined where the error does not say what is to blame. */
 export function diagnoseBackupError(
@@ -94,7 +94,7 @@ function diagnoseGuest(
 ): BackupDiagnosis | undefined {
   if (vmid === undefined) return undefined;
   const fault: BackupDiagnosis = { blames: 'guest', cause: `backup/guest/${vmid}` };
-  const [, lockedType] = /^(CT|VM) is locked\b/.exec(error) ?? [];
+  const [, lockedType] = /\b(CT|VM) is locked\b/.exec(error) ?? [];
   if (lockedType) {
     const [noun, tool] = lockedType === 'CT' ? ['ct', 'pct'] : ['vm', 'qm'];
     const inChat = aside`type ${commandText(`${noun} unlock`, { vmid }, 'bare')}, or `;

@@ -85,7 +85,7 @@ function seeJobList(memory: BackupRunsMemory, { status, data, at }: Observation,
   memory.jobs = readMonitoredBackupJobs(data);
   const isWholeList = memory.jobs.length === data.length;
   if (isWholeList) giveUpOnRemovedJobs(upgradeAwaitedBackups(memory), previousJobs);
-  return endGivenUpAlerts(upgradeAwaitedBackups(memory), at, world);
+  return endGivenUpAlerts(upgradeAwaitedBackups(memory), at, world, previousJobs);
 }
 
 function endAlertsOfRemovedGuests(memory: BackupRunsMemory, at: number, world: DetectorWorld): DetectedNews[] {
@@ -113,8 +113,13 @@ function endAlertsOfDestroyedGuests(memory: BackupRunsMemory, at: number, world:
   return endGivenUpAlerts(waiting, at, { ...world, guests });
 }
 
-const endGivenUpAlerts = (waiting: AwaitedBackups, at: number, world: DetectorWorld): DetectedNews[] =>
-  [...takeEndedBackupAlerts(waiting)].map(([incident, vmids]) => givenUpBackupNews(incident, vmids, at, world));
+const endGivenUpAlerts = (
+  waiting: AwaitedBackups,
+  at: number,
+  world: DetectorWorld,
+  jobs = waiting.jobs,
+): DetectedNews[] =>
+  [...takeEndedBackupAlerts(waiting)].map(([incident, vmids]) => givenUpBackupNews(incident, vmids, at, world, jobs));
 
 /** A task is reported when it has ended and its log was read or waited for in vain, or when it died with its node. */
 function reportEndedTasks(memory: BackupRunsMemory, at: number, world: DetectorWorld): DetectedNews[] {
@@ -186,9 +191,11 @@ function reportNotification(memory: BackupRunsMemory, { data, at }: Observation,
 
 function reportRun(memory: BackupRunsMemory, news: RunNews, source: BackupNewsSource, world: DetectorWorld) {
   memory.frozen ??= {};
+  const jobName = memory.jobs.find(({ id }) => id === news.jobId)?.name;
+  const named = jobName === undefined ? news : { ...news, facts: { ...news.facts, jobName } };
   return [
     ...endAlertsOfDestroyedGuests(memory, source.end, world),
-    ...assignBackupNewsToAlerts(upgradeAwaitedBackups(memory), news, source, world),
+    ...assignBackupNewsToAlerts(upgradeAwaitedBackups(memory), named, source, world),
     ...checkFrozenGuests(memory.frozen, source.log.guests, { node: news.node, at: news.endedAt }, world),
   ];
 }

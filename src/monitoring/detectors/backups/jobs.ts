@@ -1,5 +1,6 @@
 import { writesNamelessNotes } from '../../../core/backup-owner.ts';
 import { BackupJobRow, isVzdumpJob } from '../../../core/pve/answers/backup-jobs.ts';
+import { nameBackupJob } from '../../../core/pve/backup-jobs.ts';
 import { taskWasKilled } from '../../../core/pve/upid.ts';
 import type { VzdumpCommand } from '../../../core/pve/vzdump-log.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
@@ -8,6 +9,8 @@ import { readableRows } from '../read-answers.ts';
 /** This is what monitoring stores of a row of `/cluster/backup`. */
 export interface MonitoredBackupJob {
   readonly id: string;
+  /** Only a job whose id was generated has it. */
+  readonly name?: string | undefined;
   readonly enabled: boolean;
   readonly storage: string;
   readonly all: boolean;
@@ -27,6 +30,7 @@ export function readMonitoredBackupJobs(data: unknown): MonitoredBackupJob[] {
     .filter(isVzdumpJob)
     .map((row) => ({
       id: row.id,
+      name: nameBackupJob(row),
       enabled: row.enabled,
       storage: row.storage ?? 'local',
       all: row.all,

@@ -5,14 +5,15 @@ import { type FactsToReport, hasTrait } from '../../../core/news-kinds.ts';
 import { taskSucceeded, taskWasKilled } from '../../../core/pve/upid.ts';
 import {
   type BackupFailureCause,
-  describeHookFailure,
   failedStepAfterArchive,
+  findCauseInLinesAbove,
   type StepAfterArchive,
 } from '../../../core/pve/vzdump-failure-cause.ts';
 import type { GuestBackup, VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { capitalize, countOf, formatDuration } from '../../../core/text/format.ts';
 import { guestPart, guestsPart, quoted, vmidAndName } from '../../../core/text/parts.ts';
+import { truncate } from '../../../core/text/untrusted.ts';
 import { guestList } from '../guest-names.ts';
 import { type BackupDiagnosis, type BackupErrorContext, diagnoseBackupError, VZDUMP_LOCK_ERROR } from './diagnosis.ts';
 
@@ -21,7 +22,7 @@ import { type BackupDiagnosis, type BackupErrorContext, diagnoseBackupError, VZD
 export interface BackupRunResult {
   readonly kind: NewsKind;
   readonly severity: Severity;
-  /** This says why the whole run failed, in as few words as possible. */
+  /** This says why the whole run failed. */
   readonly reason?: string;
   /** The reason in fields. */
   readonly cause?: BackupFailureCause | undefined;
@@ -84,11 +85,11 @@ function unfinishedStep(log: LogSummary, exit: string): StepAfterArchive | undef
   return undefined;
 }
 
-function causeOf(error: string | undefined, { printed }: LogSummary): BackupFailureCause | undefined {
+function causeOf(error: string | undefined, { printed = [] }: LogSummary): BackupFailureCause | undefined {
   if (!error) return undefined;
   // `could not activate storage 'backups': storage 'backups' is not online` says it twice.
   const withoutRepetition = error.replace(/^could not activate storage '([^']*)': (?=storage '\1')/, '').trim();
-  return describeHookFailure(error, printed) ?? { says: withoutRepetition };
+  return findCauseInLinesAbove(printed, withoutRepetition);
 }
 
 export interface BackupRunInfo {
@@ -117,6 +118,8 @@ type Remark = { readonly words: string; readonly guests: string[] };
 const MAX_REMARKS = 20;
 const MAX_REMARK_LINES = 3;
 const MAX_ERROR_LINES = 8;
+/** The errors of all guests share so many characters, so that the advice below them still fits on the card. */
+const ROOM_FOR_ERRORS = 2_000;
 const MAX_CAUSES = 8;
 const OFFLINE_STORAGE = /storage '([^']+)'(?: is not online|: )/;
 
@@ -198,8 +201,9 @@ function detailLines(
   const neverTried = withResult(guests, 'todo');
   const lines: CardText[] = [];
   if (verdict.reason && failed.length === 0) lines.push([quoted(capitalize(verdict.reason))]);
+  const roomForEach = Math.floor(ROOM_FOR_ERRORS / Math.min(failed.length, MAX_ERROR_LINES));
   for (const guest of failed.slice(0, MAX_ERROR_LINES)) {
-    const error = quoted(guest.error ?? 'no reason given');
+    const error = quoted(truncate(guest.error ?? 'no reason given', roomForEach));
     lines.push(failed.length === 1 ? [error] : cardText`${guestPart(guest)}: ${error}`);
   }
   if (failed.length > MAX_ERROR_LINES) lines.push([guestsPart(failed, `and ${failed.length - MAX_ERROR_LINES} more`)]);

@@ -1,8 +1,6 @@
-import type { Advice } from '../../../core/card.ts';
 import { ReplicationJobRow, ReplicationStateRow } from '../../../core/pve/answers/replication.ts';
 import { findReplicationCause, type ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication-health.ts';
-import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { oncePerAnswer, readableRows } from '../read-answers.ts';
 
 /** Reads the rows of replication jobs, and says what state a job is in and why it fails. */
@@ -63,21 +61,3 @@ export function diagnoseReplicationJob(
 /** Says whether the target may simply be unreachable. */
 export const isTargetUnreachable = (cause?: ReplicationCause): boolean =>
   cause?.code === 'no-connection' || cause?.code === 'ssh-failed';
-
-/** Names one thing to do by hand. Where the cause suggests none, the log of the job may. */
-export function replicationAdvice(cause: ReplicationCause | undefined, target = 'its target', source?: string): Advice {
-  const { code, subject = '' } = cause ?? {};
-  const needs = [target];
-  if (code === 'full')
-    return { id: 'free-space', says: `free space on ${subject}, then run it again.`, needs: [subject, target] };
-  if (code === 'no-connection') return { id: 'check-power', says: `check power and network of ${target}.`, needs };
-  if (code === 'exists') {
-    const says = `if nothing uses ${subject} on ${target}, rename or delete it there, then run it again.`;
-    return { id: 'remove-volume', says, needs };
-  }
-  if (code === 'no-base') {
-    const says = cardText`${commandText('replication renew')} deletes the old copy there, and copies everything.`;
-    return { id: 'renew-replication', says, needs };
-  }
-  return { id: 'read-log', says: 'read its log in Proxmox, under Replication.', needs: source ? [source] : [] };
-}

@@ -3,11 +3,11 @@ import { type Wording, worded } from '../../../core/advice.ts';
 import type { CardText } from '../../../core/card.ts';
 import type { DetectedNews, DetectorWorld, Observation } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
-import { findReplicationCause, type ReplicationCause } from '../../../core/pve/replication-cause.ts';
-import { capitalize, formatDuration } from '../../../core/text/format.ts';
+import { findReplicationCause, type ReplicationCause, replicationAdvice } from '../../../core/pve/replication-cause.ts';
+import { formatDuration } from '../../../core/text/format.ts';
 import { quoted, vmidAndName } from '../../../core/text/parts.ts';
 import { readNotification, valueAfterLabel } from '../notification-text.ts';
-import { isTargetUnreachable, replicationAdvice } from './job.ts';
+import { isTargetUnreachable } from './job.ts';
 import {
   describeFailCount,
   guestOfReplicationJob,
@@ -74,7 +74,7 @@ function readFailureMail({ data, at, zone }: Observation, { syncs }: DetectorWor
     from,
     to,
     lastSync,
-    rootCause: to ? findReplicationCause([], { source: from, target: to, error }) : undefined,
+    rootCause: findReplicationCause([], { source: from, target: to ?? 'its target', error }),
   };
 }
 
@@ -117,7 +117,7 @@ export function reportReplicationMail(
       severity: 'error',
       incident: replicationIncident(mail.jobId),
       phase: isSerious ? 'opens' : 'note',
-      ...replicationCauseField(mail.rootCause, mail.from),
+      ...replicationCauseField(mail.rootCause, mail.from, mail.to),
       ...details,
       ...failureWording(mail, subject, isSerious),
     },
@@ -135,12 +135,19 @@ function wasJustReversed(mail: FailureMail, job: ReplicationJobMemory | undefine
 
 function mailFacts({ failCount, lastSync, at, rootCause }: FailureMail): FactsToReport<'replication-failed'> {
   const exposureSeconds = lastSync === undefined ? undefined : at - lastSync;
-  return { failCount, lastSync, exposureSeconds, rootCause: rootCause?.says, source: 'notification' };
+  return {
+    failCount,
+    lastSync,
+    exposureSeconds,
+    rootCause: rootCause?.says,
+    reason: rootCause?.quote,
+    source: 'notification',
+  };
 }
 
 function failureWording(mail: FailureMail, subject: string, isSerious: boolean): Wording {
   const title = `Replication ${describeFailCount(mail.failCount)}: ${subject}`;
-  const lines: CardText[] = mail.rootCause ? [[quoted(capitalize(mail.rootCause.says))]] : [];
+  const lines: CardText[] = mail.rootCause ? [[quoted(mail.rootCause.quote)]] : [];
   if (mail.neverSynced) lines.push('It has never run successfully.');
   if (mail.lastSync !== undefined) lines.push(`Last successful run: ${formatDuration(mail.at - mail.lastSync)} ago.`);
   if (isSerious) return worded(title, lines, replicationAdvice(mail.rootCause, mail.to, mail.from));

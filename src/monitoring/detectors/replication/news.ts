@@ -10,11 +10,11 @@ import {
   PROVEN_WELL,
 } from '../../../core/news.ts';
 import { longestGapBetweenRuns } from '../../../core/pve/backup-jobs.ts';
-import type { ReplicationCause } from '../../../core/pve/replication-cause.ts';
-import { capitalize, formatDuration } from '../../../core/text/format.ts';
+import { type ReplicationCause, replicationAdvice } from '../../../core/pve/replication-cause.ts';
+import { formatDuration } from '../../../core/text/format.ts';
 import { quoted, vmidAndName } from '../../../core/text/parts.ts';
 import { HOUR, MINUTE } from '../../../core/time-units.ts';
-import { diagnoseReplicationJob, isTargetUnreachable, type PolledReplicationJob, replicationAdvice } from './job.ts';
+import { diagnoseReplicationJob, isTargetUnreachable, type PolledReplicationJob } from './job.ts';
 
 /** Compares the row of a replication job with what was reported of it before, and writes the news. */
 
@@ -47,6 +47,8 @@ export interface ReplicationJobMemory {
   folded?: true;
   /** Its failure is not serious yet, and was noted for the daily report. */
   noted?: true;
+  /** This is the reason that was noted. */
+  notedCause?: string;
   removing?: true;
   /** This counts the lists of all jobs in a row that lacked it. */
   missed: number;
@@ -103,6 +105,7 @@ export function checkReplicationJob(
   if (state === 'running') return [];
   delete job.folded;
   delete job.noted;
+  delete job.notedCause;
   if (state === 'overdue') return reportIfLate(job, at, world, roundSeconds);
   if (state === 'never-synced') return reportIfNeverRun(job, at, world);
   const alert = job.open;
@@ -119,7 +122,7 @@ export function reportFailingReplication(job: ReplicationJobMemory, at: number, 
   const lastSync = row.last_sync || world.syncs[row.id]?.lastSync || 0;
   const state = diagnoseReplicationJob({ ...row, last_sync: lastSync }, now, logOfLastTry(job));
   if (wasJustReversed(row, state.rootCause, world)) return reportAsFollowUp(job, at, world);
-  if (alert?.kind === 'replication-failed' && !hasNewCause(job, alert, state.rootCause?.says)) return [];
+  if (alert?.kind === 'replication-failed' && !hasNewCause(job, alert.cause, state.rootCause?.says)) return [];
 
   const copyAge = lastSync > 0 ? Math.max(0, now - lastSync) : undefined;
   const { replicationMisses, replicationSeconds } = world.limits;
@@ -129,13 +132,14 @@ export function reportFailingReplication(job: ReplicationJobMemory, at: number, 
     phase = alert ? 'goes-on' : 'opens';
     job.open = { kind: 'replication-failed', at: alert?.at ?? at, cause: state.rootCause?.says };
   } else {
-    if (job.noted) return [];
+    if (job.noted && !hasNewCause(job, job.notedCause, state.rootCause?.says)) return [];
     job.noted = true;
+    job.notedCause = state.rootCause?.says;
   }
 
   const common = replicationNewsFields(row, at, world);
   const title = `Replication ${describeFailCount(row.fail_count)}: ${vmidAndName(common.guest)} to ${row.target}`;
-  const lines: CardText[] = state.rootCause ? [[quoted(capitalize(state.rootCause.says))]] : [];
+  const lines: CardText[] = state.rootCause ? [[quoted(state.rootCause.quote)]] : [];
   lines.push(describeCopy(row, state.rootCause, copyAge, world));
   if (phase === 'note') lines.push('It tries again by itself.');
   const advice = phase === 'note' ? undefined : replicationAdvice(state.rootCause, row.target, row.source);
@@ -144,7 +148,7 @@ export function reportFailingReplication(job: ReplicationJobMemory, at: number, 
       kind: 'replication-failed',
       severity: 'error',
       phase,
-      ...replicationCauseField(state.rootCause, row.source),
+      ...replicationCauseField(state.rootCause, row.source, row.target),
       ...common,
       ...worded(title, lines, advice),
       facts: {
@@ -153,6 +157,7 @@ export function reportFailingReplication(job: ReplicationJobMemory, at: number, 
         exposureSeconds: copyAge,
         nextTry: state.nextTry,
         rootCause: state.rootCause?.says,
+        reason: state.rootCause?.quote,
         error: row.error?.slice(0, 500) || undefined,
       },
     },
@@ -161,13 +166,16 @@ export function reportFailingReplication(job: ReplicationJobMemory, at: number, 
 
 function hasNewCause(
   { row, logTry }: ReplicationJobMemory,
-  alert: ReplicationAlert,
+  reported: string | undefined,
   cause: string | undefined,
 ): boolean {
   // Until the log of this try is read, its error alone knows less than the log of the last one.
-  const waitsForLog = alert.cause !== undefined && logTry !== undefined && logTry !== row.last_try;
-  return !waitsForLog && cause !== undefined && cause !== alert.cause;
+  const waitsForLog = reported !== undefined && logTry !== undefined && logTry !== row.last_try;
+  return !waitsForLog && cause !== undefined && withoutIds(cause) !== withoutIds(reported ?? '');
 }
+
+/** An error names the volume of one guest and the snapshot of one try. The digit in the name of a node stays. */
+const withoutIds = (error: string): string => error.replace(/(?<![a-z\d])\d+/gi, '');
 
 function describeCopy(
   row: PolledReplicationJob,
@@ -187,8 +195,13 @@ function describeCopy(
 }
 
 /** Jobs that fail for the same reason share a card. A reason that names no node belongs to the node that runs them. */
-export function replicationCauseField(reason: ReplicationCause | undefined, source = ''): Pick<News, 'cause'> {
+export function replicationCauseField(
+  reason: ReplicationCause | undefined,
+  source = '',
+  target = '',
+): Pick<News, 'cause'> {
   if (reason === undefined) return {};
+  if (reason.code === undefined) return { cause: `replication/${source}/${target}/${withoutIds(reason.says)}` };
   const isIndependentOfSource = reason.code === 'full' || reason.code === 'no-quorum' || isTargetUnreachable(reason);
   if (isIndependentOfSource) return { cause: `replication/${reason.says}` };
   return { cause: `replication/${source}/${reason.says}` };
@@ -268,7 +281,7 @@ function reportIfLate(
   return [
     {
       kind: 'replication-overdue',
-      ...replicationCauseField({ says: 'late' }, row.source),
+      cause: `replication/${row.source ?? ''}/late`,
       severity: 'warning',
       phase: 'opens',
       ...common,
