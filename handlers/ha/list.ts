@@ -19,6 +19,7 @@ import {
   STARTS_WITH_OLD_DATA,
 } from '../failover/ha-forecast.ts';
 import { addStoredFiles } from '../guest/placement/files.ts';
+import { readFailedStartLines } from '../task/reading/failed-starts.ts';
 
 export const haList = defineCommand({
   name: 'ha list',
@@ -51,7 +52,7 @@ export const haList = defineCommand({
     const total = countOf(rows.length, 'guest');
     let summary = `HA protects ${total}`;
     if (unprotected.length > 0) summary = `HA: ${unprotected.length} of ${total} NOT protected`;
-    const lines: CardText[] = [...problems];
+    const lines: CardText[] = [...problems, ...(await readFailedStartLines(services, context))];
     const [worst] = unprotected;
     if (worst?.next) lines.push(nextStep({ id: 'protect', says: worst.next, needs: [] }));
     return {

@@ -17,6 +17,8 @@ export interface DataLoss {
   readonly lastAlive?: number;
   /** The least and the most seconds that were lost. `[0, 0]` means none, and null means unknown. */
   readonly seconds: readonly [number, number] | null;
+  /** The guest does not run from that copy yet, and would lose this if somebody started it there. */
+  readonly isForecast?: true;
   /** The loss of each disk, if they differ. */
   readonly disks?: readonly {
     readonly disk: string;
@@ -52,6 +54,8 @@ type NodeFacts = OutageFacts & {
 type HaFacts = OutageFacts & {
   by?: string;
   byHand?: boolean;
+  /** The first errors of the guest's last start. */
+  error?: string;
   failback?: boolean;
   memory?: { node: string; used: number; total: number };
   /** These two have schemas of their own, beside their detectors. */

@@ -60,6 +60,7 @@ function reportLine({ kind, ...news }: News): string {
   const [title = '', firstWarning] = [news.title, ...news.lines].map(cardTextAsString);
   // That there are warnings says little without the first of them.
   if (kind === 'backup-succeeded-with-warnings' && firstWarning) return `${title}: ${shortenWarning(firstWarning)}`;
+  if (kind === 'replication-failed' && news.facts?.reason) return `${title}: ${shortenWarning(news.facts.reason)}`;
   return title;
 }
 

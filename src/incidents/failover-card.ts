@@ -3,16 +3,17 @@ import type { Card, CardText, CommandOffer, Table } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { GuestName, News } from '../core/news.ts';
 import { hasTrait, isKind, KINDS } from '../core/news-kinds.ts';
-import { cardTextParts } from '../core/text/card-text.ts';
+import { cardText, cardTextParts } from '../core/text/card-text.ts';
 import { formatBytes } from '../core/text/format.ts';
 import { vmidAndName } from '../core/text/parts.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
-import { HA_ERROR_ADVICE, ORDERLY_SHUTDOWN_CAUSE } from '../monitoring/detectors/ha/failover.ts';
+import { ORDERLY_SHUTDOWN_CAUSE } from '../monitoring/detectors/ha/failover.ts';
 import {
   adviceToReachDisks,
   describeWhereDisksAre,
   missingDisksFact,
 } from '../monitoring/detectors/ha/missing-disks.ts';
+import { adviceAfterHaError, startErrorLines } from '../monitoring/detectors/ha/start-error.ts';
 import { titleOf } from './card-text.ts';
 import { ENDING_LABELS } from './ending.ts';
 import {
@@ -113,6 +114,7 @@ export function failoverCard(incident: Incident, zone: string, safeguards: LostC
 
   const lines: CardText[] = [
     ...lossLines(moves),
+    ...startErrorsOf(moves),
     ...moves.filter(isFailedFailover).flatMap((move) => failedStartLines(move, isOpen)),
     ...otherNewsLines(incident),
   ];
@@ -139,11 +141,19 @@ export function failoverCard(incident: Incident, zone: string, safeguards: LostC
   };
 }
 
+/** Many guests may fail for one storage. Each kind of error is then quoted once, and the thread has all. */
+function startErrorsOf(moves: readonly FailoverNews[]): readonly CardText[] {
+  const failed = moves.filter(({ facts }) => facts?.error);
+  const kinds = Map.groupBy(failed, ({ facts }) => facts?.error?.replace(/\d+/g, ''));
+  const shown = failed.length > MAX_GUEST_LINES ? [...kinds.values()].flatMap((alike) => alike.slice(0, 1)) : failed;
+  return shown.slice(0, MAX_GUEST_LINES).flatMap(({ guest, facts }) => startErrorLines(guest, facts?.error));
+}
+
 function failedStartLines(move: FailoverNews, isOpen: boolean): readonly CardText[] {
   const { guest, node, to } = move;
   const missingDisks = missingDisksOf(move);
   const failure = `${vmidAndName(guest)} did not start on ${node ?? to ?? 'another node'}`;
-  if (isOpen) return missingDisks ? [] : [`${failure}: ${HA_ERROR_ADVICE}.`];
+  if (isOpen) return missingDisks ? [] : [cardText`${failure}: ${adviceAfterHaError(move.facts?.error).says}`];
   const lines: CardText[] = [`${failure}, and was not seen running since.`];
   if (missingDisks) lines.push(describeWhereDisksAre(guest, missingDisks));
   return lines;

@@ -45,7 +45,7 @@ export function nodeTimeLines(
 /** Says from which replica each guest runs now. */
 export function replicaLines(moves: readonly FailoverNews[], zone: string): readonly CardText[] {
   const replicas = moves.flatMap(({ dataLoss, guest }) => {
-    if (dataLoss?.lastSync === undefined) return [];
+    if (dataLoss?.lastSync === undefined || dataLoss.isForecast) return [];
     return `${guest.vmid} as of ${clockWithZone(dataLoss.lastSync, zone)}${dataLoss.orNewer ? ' or newer' : ''}`;
   });
   if (replicas.length === 0) return [];

@@ -90,6 +90,7 @@ function timelineRow(move: FailoverNews, nodeAliveAt: number): FailoverRow {
 function shortLossText(loss: DataLoss | undefined): string {
   if (!loss?.seconds) return 'lost changes UNKNOWN';
   const [, atMost] = loss.seconds;
+  if (loss.isForecast) return `would lose up to ${formatDuration(atMost)}`;
   return atMost === 0 ? 'no changes lost' : `lost up to ${formatDuration(atMost)}`;
 }
 

@@ -59,17 +59,18 @@ describe('lists', () => {
     expect(card.tone).toBe('warning');
     expect(card.lines).toEqual([
       'HA ct:103 on ovh1: error',
-      'Replication FAILED 3 times: 103-0 to ovh3. No connection to ovh3',
+      'Replication FAILED 3 times: 103-0 to ovh3. No route to host',
     ]);
   });
 
   test('a failed replication is not shown with the whole command line of its ssh', async () => {
     const world = fourNodes();
-    const error = "command '/usr/bin/ssh -e none -o BatchMode=yes root@10.0.0.3 -- pvesr' failed: exit code 255";
+    const error =
+      "command '/usr/bin/ssh -e none -o BatchMode=yes root@10.0.0.3 -- pvesr prepare-local-job 103-0' failed: exit code 255";
     world.states = [{ ...world.states[0]!, failCount: 3, error }];
     for (const command of ['cluster status', 'replication list']) {
       const card = JSON.stringify(await answerOf(command, {}, world));
-      expect(card).toMatch(/command over SSH to ovh3 failed/i);
+      expect(card).toMatch(/command 'ssh …' failed: exit code 255/i);
       expect(card).not.toContain('BatchMode');
     }
   });

@@ -90,7 +90,11 @@ test.each([
 test('a start or a restore that fails for its id map says so', () => {
   const findings = new TaskFindings();
   for (const line of ID_MAP) findings.readLine(line);
-  expect(findings.cause('unable to restore CT 101')).toEqual([WRONG_MAP]);
+  expect(findings.cause('unable to restore CT 101')).toEqual([
+    expect.stringMatching(/^newuidmap failed to write mapping/),
+    'Invalid argument - Failed to switch to gid 0',
+    WRONG_MAP,
+  ]);
 });
 
 test('the daily report has each warning of a backup in its own words', () => {

@@ -99,33 +99,32 @@ describe('a backup whose archive was written', () => {
 });
 
 test.each([
-  [
-    'INFO: tar: ./srv/My Files/a.txt: Cannot open: Permission denied',
-    'Permission denied: /srv/My Files/a.txt in the container',
-  ],
-  ["INFO: cannot open '/mnt/nas/dump/x.dat': Read-only file system", 'Read-only file system: /mnt/nas/dump/x.dat'],
-  ['INFO: zstd: error 70 : Write error : No space left on device', 'No space left on device'],
-])('of “%s” the file is named, where it matters', (above, cause) => {
+  ['INFO: tar: ./srv/My Files/a.txt: Cannot open: Permission denied', '/srv/My Files/a.txt'],
+  ["INFO: cannot open '/mnt/nas/dump/x.dat': Read-only file system", '/mnt/nas/dump/x.dat'],
+  ['INFO: zstd: error 70 : Write error : No space left on device', undefined],
+])('“%s” is quoted, and its file is known where it matters', (above, path) => {
   const noise = Array.from({ length: 30 }, (_, n) => `INFO: tar: ./log/${n}: file changed as we read it`);
   const error = "ERROR: Backup of VM 110 failed - command 'set -o pipefail && tar cpf - | zstd' failed: exit code 2";
-  expect(readVzdumpLog(bad(110, above, ...noise, error)).guests[0]!.error).toBe(cause);
+  const [guest] = readVzdumpLog(bad(110, above, ...noise, error)).guests;
+  expect(guest?.error).toBe(above.replace('INFO: ', ''));
+  expect(guest?.cause?.file?.path).toBe(path);
 });
 
 test.each([
   [
-    'No space left on device: /var/tmp/vzdumptmp12_110/srv/big',
+    'rsync: write failed on "/var/tmp/vzdumptmp12_110/srv/big": No space left on device (28)',
     'Next: free space on ovh2, where /var/tmp/vzdumptmp12_110/srv/big is, then retry.',
     'INFO: rsync: write failed on "/var/tmp/vzdumptmp12_110/srv/big": No space left on device (28)',
     "ERROR: Backup of VM 110 failed - command 'rsync --stats /proc/1/root// /var/tmp/vzdumptmp12_110' failed: exit code 11",
   ],
   [
-    'Host is down',
+    'zstd: error 70 : Write error : cannot write block : Host is down',
     'Next: check the server of the backup storage, then retry.',
     'INFO: zstd: error 70 : Write error : cannot write block : Host is down',
     "ERROR: Backup of VM 110 failed - command 'tar cpf - | zstd' failed: exit code 70",
   ],
   [
-    'Permission denied: /etc/pve/nodes/ovh2/lxc/110.conf.tmp.12',
+    "unable to open file '/etc/pve/nodes/ovh2/lxc/110.conf.tmp.12' - Permission denied",
     '',
     "ERROR: Backup of VM 110 failed - unable to open file '/etc/pve/nodes/ovh2/lxc/110.conf.tmp.12' - Permission denied",
   ],

@@ -89,7 +89,13 @@ test('mixed: disk by disk', () => {
 test('a guest that HA took to a node without its disks: the card says where they are, and what must not be removed', () => {
   const { told } = failover({ rootfs: 'local-zfs:subvol-103-disk-0' }, { target: 'ovh1' });
   const starting = told.findLast(({ endedAt }) => endedAt === undefined)!;
-  expect(starting.facts?.missingDisks).toEqual({ on: 'ovh3', from: 'ovh2', copies: [{ job: '103-0', node: 'ovh1' }] });
+  expect(starting.facts?.missingDisks).toEqual({
+    on: 'ovh3',
+    from: 'ovh2',
+    copies: [{ job: '103-0', node: 'ovh1' }],
+    lossFromCopy: starting.dataLoss,
+  });
+  expect(starting.dataLoss).toMatchObject({ seconds: [247, 257], isForecast: true });
   const lines = incidentCard(of(starting), scene).lines!.map(cardTextAsString).join('\n');
   expect(lines).toContain(
     '103 robotoff has NO disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.',

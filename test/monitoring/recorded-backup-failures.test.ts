@@ -31,7 +31,7 @@ describe('of a recorded backup the channel says', () => {
 
   test('which file was denied, and how to keep it elsewhere', () => {
     expect(saidOf('07')).toEqual([
-      'error opens backup-failed: Backup FAILED: 153 sql on pve1\nPermission denied: /mnt/pve/nas/dump/vzdump-lxc-153-2026_12_10-02_00_03.tmp\nNext: on pve1, add the line tmpdir: /var/tmp to /etc/vzdump.conf, then retry.',
+      'error opens backup-failed: Backup FAILED: 153 sql on pve1\ntar: /mnt/pve/nas/dump/vzdump-lxc-153-2026_12_10-02_00_03.tmp: Cannot open: Permission denied\nNext: on pve1, add the line tmpdir: /var/tmp to /etc/vzdump.conf, then retry.',
     ]);
   });
 
@@ -54,7 +54,7 @@ describe('of a recorded backup the channel says', () => {
 
   test('that old backups were not deleted, and why, of guests that are backed up', () => {
     expect(saidOf('28')).toEqual([
-      'warning opens backup-succeeded-with-warnings: Backup OK, old ones NOT deleted: 2 of 2 guests on pve1\nPermission check failed - missing Datastore.Modify|Datastore.Prune on /datastore/main\nNext: give the user or token of this storage the right to prune.',
+      "warning opens backup-succeeded-with-warnings: Backup OK, old ones NOT deleted: 2 of 2 guests on pve1\nPrune 'vm/101': proxmox-backup-client failed: Error: permission check failed - missing Datastore.Modify|Datastore.Prune on /datastore/main\nNext: give the user or token of this storage the right to prune.",
     ]);
   });
 

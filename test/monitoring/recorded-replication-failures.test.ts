@@ -5,7 +5,8 @@ import { saidOf } from './recorded-cases.ts';
 describe('of a recorded replication that fails the channel says', () => {
   test('which old volume is in its way, and not that the other node cannot be reached', () => {
     const said = saidOf('05');
-    expect(said.join('\n')).toContain('Volume rpool/data/vm-140-disk-0 already exists on pve2');
+    expect(said.join('\n')).toContain("volume 'rpool/data/vm-140-disk-0' already exists");
+    expect(said.join('\n')).toContain('rpool/data/vm-140-disk-0 on pve2');
     expect(said.join('\n')).not.toMatch(/reach|ssh|connection|I\/O/i);
   });
 
@@ -21,19 +22,19 @@ test.each([
     'volume rpool/data/vm-9-disk-0 already exists on Node-B',
     "cannot receive new filesystem stream: destination 'rpool/data/vm-9-disk-0' exists",
   ],
-  [
-    'dataset on Node-B was changed there',
-    'cannot receive incremental stream: destination rpool/data/vm-9-disk-0 has been modified',
-  ],
+  [undefined, 'cannot receive incremental stream: destination rpool/data/vm-9-disk-0 has been modified'],
   [
     'no common snapshot with Node-B: the job must be created again',
     'cannot receive incremental stream: most recent snapshot of rpool/x does not match incremental source',
   ],
-  ['I/O error in the pool', 'cannot receive: pool I/O is currently suspended, I/O error'],
-  ['connection to Node-B broke', 'client_loop: send disconnect: Connection reset'],
-])('of a replication that ends in a broken pipe the cause is “%s”', (cause, said) => {
+  [undefined, 'cannot receive: pool I/O is currently suspended, I/O error'],
+  [undefined, 'client_loop: send disconnect: Connection reset'],
+])('of a replication that ends in a broken pipe the known cause is %s, and the quote “%s”', (cause, said) => {
   const log = ['start replication job', "warning: cannot send 'rpool/x@a': Broken pipe", said];
   const lines = log.map((line) => `2026-12-10 14:05:00 9-0: ${line}`);
   const error = "command 'set -o pipefail && pvesm export x | ssh root@b -- pvesm import x' failed: exit code 255";
-  expect(findReplicationCause(lines, { source: 'Node-A', target: 'Node-B', error })?.says).toBe(cause);
+  expect(findReplicationCause(lines, { source: 'Node-A', target: 'Node-B', error })).toMatchObject({
+    says: cause ?? said,
+    quote: said,
+  });
 });

@@ -1,12 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { findReplicationCause } from '../../src/core/pve/replication-cause.ts';
-import { capitalize } from '../../src/core/text/format.ts';
+import { findReplicationCause, replicationAdvice } from '../../src/core/pve/replication-cause.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
-import {
-  diagnoseReplicationJob,
-  readPolledReplicationJobs,
-  replicationAdvice,
-} from '../../src/monitoring/detectors/replication/job.ts';
+import { diagnoseReplicationJob, readPolledReplicationJobs } from '../../src/monitoring/detectors/replication/job.ts';
 import { answers, gistOf, Living, recordings } from './detector-driver.ts';
 import { powerLoss, three } from './node-timelines.ts';
 import { T0 } from './timeline.ts';
@@ -307,9 +302,9 @@ describe('a replication job', () => {
   });
 
   test.each([
-    ["storage 'local-zfs' is not available on node 'ovh3'", 'storage local-zfs is not available on ovh3'],
+    ["storage 'local-zfs' is not available on node 'ovh3'", "storage 'local-zfs' is not available on node 'ovh3'"],
     ["unable to replicate mountpoint type 'bind'", "unable to replicate mountpoint type 'bind'"],
-    [unreachable, 'command over SSH to ovh3 failed'],
+    [unreachable, unreachable],
   ])('whose first run fails with "%s" follows no failover, and says why', (error, cause) => {
     const watch = new Living();
     watch.sees(LIST, [row({ last_sync: 0, last_try: 0, next_sync: 300 })], NOW);
@@ -320,7 +315,7 @@ describe('a replication job', () => {
         phase: 'note',
         text: [
           'Replication FAILED once: 103 to ovh3',
-          capitalize(cause),
+          cause,
           'It has never run successfully.',
           'It tries again by itself.',
         ].join('\n'),
@@ -338,8 +333,8 @@ test.each([
   ],
   ['ssh: connect to host 10.0.0.3 port 22: No route to host', 'no connection to ovh3'],
   ["volume 'rpool/data/vm-103-disk-0' already exists", 'volume rpool/data/vm-103-disk-0 already exists on ovh3'],
-  ['Host key verification failed.', 'ssh host key of ovh3 not accepted'],
-  ['something nobody ever saw', undefined],
+  ['Host key verification failed.', 'Host key verification failed.'],
+  ['something nobody ever saw', 'something nobody ever saw'],
 ])('of "%s" the cause is %s', (line, cause) => {
   expect(findReplicationCause([`2026-11-13 09:45:05 103-0: ${line}`], { source: 'ovh2', target: 'ovh3' })?.says).toBe(
     cause,

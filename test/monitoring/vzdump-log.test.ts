@@ -13,7 +13,14 @@ describe('the log of a backup', () => {
         "ERROR: Backup of VM 110 failed - command 'set -o pipefail && tar | zstd' failed: exit code 70",
       ),
     );
-    expect(read.guests).toMatchObject([{ vmid: 110, result: 'failed', error: 'No space left on device', seconds: 10 }]);
+    expect(read.guests).toMatchObject([
+      {
+        vmid: 110,
+        result: 'failed',
+        error: 'zstd: error 70 : Write error : cannot write block : No space left on device',
+        seconds: 10,
+      },
+    ]);
     expect(read.guests[0]!.fullError).toContain('exit code 70');
   });
 

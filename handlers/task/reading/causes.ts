@@ -34,7 +34,7 @@ export function explainTask(task: TaskWithLog): readonly string[] {
 /** Quotes in one line why a listed task failed. Its log is read only where its status does not say that. */
 export async function readTaskError({ upid, exit = '' }: ProxmoxTask, context: ReadContext): Promise<string> {
   const needsLog = onlySaysItFailed(exit) && context.mayRun('task show');
-  const task = needsLog ? answerOf(await attempt(() => context.reader.task(upid))) : undefined;
+  const task = needsLog ? answerOf(await attempt(() => context.reader.taskWithLog(upid))) : undefined;
   const ofGuests = task?.type === 'vzdump' ? explainFailedBackups(readVzdumpLog(task.lines).guests) : [];
   return joinErrorLines(ofGuests.length > 0 ? ofGuests : firstErrorLines(exit, task?.lines));
 }

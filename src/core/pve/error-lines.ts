@@ -14,11 +14,11 @@ const LXC_PREFIX = /^lxc\S* (?:\S+ ){1,2}ERROR +\S+ - \S+ - /;
 
 const anyOf = (...patterns: readonly RegExp[]) => new RegExp(patterns.map(({ source }) => source).join('|'), 'i');
 
-/** These lines are never the cause, whatever words they hold: names, warnings, stack traces, and faults that were survived. */
+/** These lines are never the cause, whatever words they hold: names, stack traces, and faults that were survived. */
 const NO_CAUSE = anyOf(
   /^(?:TASK (?:OK|ERROR|WARNINGS)|# |WARN: |Failed at |starting new backup job|(?:CT|VM) Name:|end replication job|no content$)/,
   /^(?:mode failure - |delete stale replication snapshot|(?:in|ex)clud\w+ |skipping |run: |notified via|could not notify)/,
-  /^at \S+ line \d+|\bcalled at \S+ line \d+|\bwarning:|\(pending change\?\)$|trying to continue|^[\W_]*$/,
+  /^at \S+ line \d+|\bcalled at \S+ line \d+|\(pending change\?\)$|trying to continue|^[\W_]*$/,
   /(?:file changed as we read it|file removed before we read it|socket ignored)$|^file has vanished|^Backup job finished/,
 );
 
@@ -26,7 +26,7 @@ const NO_CAUSE = anyOf(
 const PROGRESS = anyOf(
   /^(?:task started by HA|generating cloud-init|swtpm_setup: (?:Not overwriting|Starting)|trying |OK$|\d+%|\d\d:\d\d:\d\d )/,
   /^(?:(?:guest|volumes) =>|(?:freeze|thaw) guest|using \w+ transmission|(?:full|incremental) s(?:ync|end)|send from)/,
-  /^(?:total (?:estimated|bytes)|TIME +SENT|delete previous|successfully|status = |backup (?:mode|started)|ionice|bandwidth)/,
+  /^(?:total (?:estimated|bytes)|TIME +SENT|delete previous|successfully|status = |backup (?:mode|started|finished)|finished backup|ionice|bandwidth)/,
   /^(?:creat(?:e|ing)|cleanup|stopping|suspend(?:ing)?|resum(?:e|ing)|(?:re)?start(?:ing|ed)?|issuing|aborting) /,
   /^(?:pruned?|remov(?:e|ing)|adding|marking|archive file|(?:first|final) sync|guest is online|got global|pending config\w+) /,
   /^(?:root\.\w*pxar|Logical volume "[^"]*" (?:created|successfully))/,
@@ -34,7 +34,7 @@ const PROGRESS = anyOf(
 
 /** A program prints such words when it gives up. Each word stands by itself, and not in the name of a guest or a file. */
 const FAILURE_WORDS =
-  /(?<![\w/.-])(?:error|fatal|failed|failure|cannot|can't|couldn't|unable to|no (?:space|such|route)|out of (?:space|memory)|denied|refused|exceeded|timed out|invalid|unknown|unsupported|unreachable|insufficient|missing|wrong|busy|already exists|(?:is|are|does|did|may|could) not|not (?:permitted|supported|allowed|found|enough))(?![\w/-])/i;
+  /(?<![\w/.-])(?:error|fatal|failed|failure|cannot|can't|couldn't|unable to|no (?:space|such|route)|out of (?:space|memory)|denied|refused|exceeded|timed out|connection (?:reset|closed)|invalid|unknown|unsupported|unreachable|insufficient|missing|wrong|busy|already exists|(?:is|are|does|did|may|could) not|not (?:permitted|supported|allowed|found|enough))(?![\w/-])/i;
 
 /** These lines only say that something failed, or follow from another error. */
 const ECHO = anyOf(
@@ -44,9 +44,13 @@ const ECHO = anyOf(
   /Failed to (?:run lxc\.hook|(?:initialize|spawn|setup) container)|error occurred in another process|due to QEMU startup error/,
 );
 
+/** Other echoes still say at which step the work ended, such as a hook script or an upload. */
+const BARE_STATUS = /^(?:command '|job errors|migration |start(?:up)? )|- check log$/;
+/** ZFS calls even a failed read a warning, so such a line stands in where there is no error. */
+const WARNING = /\bwarning:/i;
 /** Whatever fails after this line fails in the clean-up of a migration. */
 const CLEANUP_BEGINS = /^aborting phase \d/;
-const NAMES_ITS_PROGRAM = /^[a-z_][\w.-]*: /;
+const NAMES_ITS_PROGRAM = /^(?!.*\b[Ww]arning:)[a-z_][\w.-]*: /;
 
 const MAX_ERRORS = 3;
 const MAX_LINES_OF_ERROR = 3;
@@ -68,12 +72,13 @@ export function firstErrorLines(status: string, log: readonly string[] = []): st
     .split('\n')
     .map((line) => line.trim())
     .filter((line, index) => line !== '' && (index === 0 || !NO_CAUSE.test(line)));
-  const isTelling = ending.some((line) => !ECHO.test(line));
+  const isTelling = ending.some((line) => !onlySaysItFailed(line));
   const messages = readMessages(log).filter(({ lines }) => !lines.every((line) => status.includes(line)));
   const errors = pickErrors(messages, isTelling ? MAX_ERRORS - 1 : MAX_ERRORS);
   const shown = errors.length > 0 || isTelling ? errors : pickLastWords(messages);
   const lines = shown.flatMap((message) => message.lines);
-  if (isTelling || errors.length === 0) lines.push(...firstAndLast(ending, MAX_LINES_OF_ERROR + 1));
+  if (isTelling || errors.length === 0 || !BARE_STATUS.test(status))
+    lines.push(...firstAndLast(ending, MAX_LINES_OF_ERROR + 1));
   return lines.map((line) => cutMiddle(shortenQuotedCommand(maskSecrets(line))));
 }
 
@@ -82,7 +87,7 @@ export const joinErrorLines = (lines: readonly string[]): string =>
   lines.map((line, index) => (index === lines.length - 1 || line.endsWith(':') ? line : `${line} ·`)).join(' ');
 
 /** Says whether a status such as `job errors` leaves the cause to the log. */
-export const onlySaysItFailed = (status: string): boolean => ECHO.test(status);
+export const onlySaysItFailed = (status: string): boolean => ECHO.test(status) || status.endsWith(' failed');
 
 function readMessages(log: readonly string[]): Message[] {
   const messages: Message[] = [];
@@ -107,6 +112,7 @@ function readMessages(log: readonly string[]): Message[] {
 function classifyLine(text: string, isMarkedAsError: boolean): Message['kind'] | undefined {
   if (NO_CAUSE.test(text)) return undefined;
   if (ECHO.test(text)) return 'echo';
+  if (WARNING.test(text)) return 'other';
   if (isMarkedAsError || FAILURE_WORDS.test(text)) return 'error';
   return PROGRESS.test(text) ? undefined : 'other';
 }
@@ -117,15 +123,15 @@ function continues({ kind, lines }: Message, line: string): boolean {
   return /^(?:\s|caused by|must )/i.test(line) || /(?:[:,]| not| modified)$/.test(lines.at(-1) ?? '');
 }
 
-/** A program may survive its first errors, so the last thing that one has said is shown too. */
+/** A cause need not read like an error, so what a program said just before the errors or last of all is shown too. */
 function pickErrors(messages: readonly Message[], count: number): Message[] {
   const first = messages.findIndex(({ kind }) => kind === 'error');
   if (first < 0) return [];
   const errors = withoutRepeats(messages.filter(({ kind }) => kind === 'error'));
   const last = messages.slice(first).findLast(({ kind }) => kind !== 'echo');
-  const hasLastWord = last?.kind === 'other' && NAMES_ITS_PROGRAM.test(last.lines.join());
-  const picked = firstAndLast(errors, count);
-  return hasLastWord ? [...picked, last] : picked;
+  const ifFromProgram = (message?: Message) =>
+    message?.kind === 'other' && NAMES_ITS_PROGRAM.test(message.lines.join()) ? [message] : [];
+  return [...ifFromProgram(messages[first - 1]), ...firstAndLast(errors, count), ...ifFromProgram(last)];
 }
 
 /** Where nothing reads like an error, the cause is most likely what was said last, or else the first echo of it. */

@@ -6,6 +6,15 @@ import { readUpid, type Upid } from '../../core/pve/upid.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
 import { HOUR, MINUTE } from '../../core/time-units.ts';
+import {
+  type FailedTask,
+  failedTaskLogToAsk,
+  guestTaskOfLog,
+  hasTaskFailed,
+  rememberFailedTask,
+  seeFailedTaskLog,
+} from '../detectors/failed-task.ts';
+import { startErrorLines } from '../detectors/ha/start-error.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import { GUEST_CONFIG_PATH, type GuestRow, guestRows } from '../detectors/resources.ts';
 import { startGuestOffer } from '../detectors/start-offer.ts';
@@ -30,6 +39,8 @@ interface DownGuest {
   onboot?: boolean;
   /** This is when its own tasks were last read. */
   askedAt?: number;
+  /** This start has failed since it last ran, as when its node booted. */
+  failedStart?: FailedTask;
   /** This counts the polls in a row that lacked it. */
   missed?: number;
 }
@@ -71,9 +82,15 @@ export const stoppedGuestsDetector = defineCondition<StoppedGuestsMemory, Told>(
   initialMemory: { ran: {}, down: {}, stops: {}, backups: {}, backedUp: {} },
   readsEndpoint(endpoint) {
     const path = pathWithoutQuery(endpoint);
+    if (guestTaskOfLog(endpoint)) return true;
     return path === '/cluster/resources' || TASK_LIST_PATH.test(path) || GUEST_CONFIG_PATH.test(path);
   },
   readAnswer(memory, observation, context) {
+    const logged = guestTaskOfLog(observation.endpoint);
+    if (logged) {
+      seeFailedTaskLog(memory.down[logged.vmid]?.failedStart, observation);
+      return undefined;
+    }
     const path = pathWithoutQuery(observation.endpoint);
     const [, , vmidOfConfig] = GUEST_CONFIG_PATH.exec(path) ?? [];
     if (vmidOfConfig) seeConfig(memory.down[Number(vmidOfConfig)], observation);
@@ -103,6 +120,7 @@ function seeTaskList(memory: StoppedGuestsMemory, { endpoint, data, at }: Observ
       for (const vmid of vmidsStoppedBy(task, memory))
         memory.stops[vmid] = Math.max(memory.stops[vmid] ?? 0, task.start);
     }
+    if (/^(vz|qm)start$/.test(task.type) && hasTaskFailed(row)) seeFailedStart(memory, task, row);
     if (task.type !== 'vzdump') continue;
     if (hasTaskEnded(row)) {
       delete memory.backups[row.upid];
@@ -111,6 +129,13 @@ function seeTaskList(memory: StoppedGuestsMemory, { endpoint, data, at }: Observ
       memory.backups[row.upid] = task.start;
     }
   }
+}
+
+function seeFailedStart(memory: StoppedGuestsMemory, task: Upid, row: { upid: string; status?: string }): void {
+  const down = memory.down[Number(task.id)];
+  const newerThan = readUpid(down?.failedStart?.upid)?.start ?? memory.ran[Number(task.id)] ?? 0;
+  if (down && task.start > newerThan)
+    down.failedStart = rememberFailedTask(down.failedStart, { ...row, node: task.node });
 }
 
 /** `stopall` names no guest: it stops all of its node. */
@@ -191,7 +216,10 @@ function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, { at, world
   memory.down[vmid] = down;
   if (down.onboot !== true || at - down.since < REPORT_AFTER || down.looks < POLLS_TO_CONFIRM) return [];
   const guest = { vmid, type, name };
-  const means = ['It has “Start at boot”, and no task in Proxmox stopped it.'];
+  const means = [
+    ...startErrorLines(guest, down.failedStart?.error),
+    'It has “Start at boot”, and no task in Proxmox stopped it.',
+  ];
   if (row.lock) means.push(`It is also locked (${row.lock}), and no task is known to be making progress on it.`);
   const command = startGuestOffer(guest);
   const advice = { id: 'start-guest', says: 'check its log in Proxmox, then start it.', needs: [node], command };
@@ -221,7 +249,8 @@ function isInBackupWindow(memory: StoppedGuestsMemory, node: string, at: number)
 /** For each guest that seems down, its config says whether it should run, and its tasks whether somebody stopped it. */
 export function stoppedGuestsToAsk(memory: StoppedGuestsMemory, at: number): string[] {
   const endpoints: string[] = [];
-  for (const [vmid, { node, type, onboot, looks, askedAt }] of Object.entries(memory.down)) {
+  for (const [vmid, { node, type, onboot, looks, askedAt, failedStart }] of Object.entries(memory.down)) {
+    if (onboot) endpoints.push(...failedTaskLogToAsk(failedStart));
     if (onboot === false || looks > MAX_POLLS_WITH_QUESTIONS) continue;
     if (onboot === undefined) endpoints.push(`/nodes/${node}/${type}/${vmid}/config`);
     if (looks <= POLLS_TO_CONFIRM && at - (askedAt ?? 0) >= ASK_FOR_TASKS_EVERY) {

@@ -18,6 +18,7 @@ import { backupRunsDetector } from './backups/index.ts';
 import { backupTasksToAsk } from './backups/tasks.ts';
 import { createdContainersDetector } from './created-containers.ts';
 import { failoverConfigsToAsk } from './ha/disk-checks.ts';
+import { failedHaTaskLogsToAsk } from './ha/failed-tasks.ts';
 import { haDetector } from './ha/index.ts';
 import { haConfigToAsk } from './ha/view.ts';
 import { noAnswerDetector } from './no-answer.ts';
@@ -89,6 +90,7 @@ export function followUpEndpoints(memories: Memories, at: number): string[] {
   return [
     ...failoverConfigsToAsk(ha, at),
     ...haConfigToAsk(ha, at),
+    ...failedHaTaskLogsToAsk(ha),
     ...backupTasksToAsk(memoryOf(memories, backupRunsDetector), at),
     ...replicationLogsToAsk(memoryOf(memories, replicationDetector)),
     ...secondCopiesToAsk(memoryOf(memories, runningTwiceDetector), at),

@@ -41,10 +41,7 @@ test.each<[string, readonly string[], string, readonly string[]]>([
       'TASK ERROR: job errors',
     ],
     'job errors',
-    [
-      'zstd: error 70 : Write error : No space left on device',
-      "Backup of VM 102 failed - command 'tar' failed: exit code 70",
-    ],
+    ['zstd: error 70 : Write error : No space left on device'],
   ],
   [
     'a start, where nothing reads like an error',

@@ -1,5 +1,5 @@
 import type { BackupJob } from '../../../src/core/cluster.ts';
-import { guest, off, world } from '../../checks/tables/given.ts';
+import { guest, off, unanswered, world } from '../../checks/tables/given.ts';
 import { backupJob, NOW } from '../../support/views/fake-cluster-reader.ts';
 import {
   api,
@@ -183,7 +183,9 @@ table([
   ['does not guess the time of a node that is silent', ran, UNANSWERED, state({}), apiFails('/nodes/ovh1/time')],
   ['is under way while it copies', ran, is('unknown', 'copying', underWay), state({ pid: 7 })],
   ['says why a try since then failed',
-    ran, is('absent', 'failed: no space'), state({ last_try: SINCE, fail_count: 1, error: 'no space' })],
+    ran, is('absent', 'failed: no space', { gaveUp: true }), state({ last_try: SINCE, fail_count: 1, error: 'no space' })],
+  ['gives up without the log too, and says so',
+    ran, is('absent', 'could not be read', { gaveUp: true }), state({ last_try: SINCE, fail_count: 1 }), unanswered('replicationLog')],
   ['does not blame an older failure', ran, is('absent', 'has not run'), state({ fail_count: 1 })],
   ['does not call a try without a failure failed', ran, is('absent', 'has not run'), state({ last_try: SINCE })],
   ['is under way until the scheduler tries', ran, is('unknown', 'scheduler', underWay), state({ last_try: 0 })],
@@ -253,3 +255,16 @@ table([
     rolledBack, byTask('done'), task('qmrollback', OK, { secondsAgo: 65 })],
   ['counts none that is older', rolledBack, is('absent'), task('qmrollback', OK, { secondsAgo: 66 })],
 ]);
+
+const removed = { kind: 'replication-removed', id } as const;
+const logged = (line: string) =>
+  world({ replicationLogs: { [id]: [line, 'end replication job with error: it is busy'] } });
+const failedAt = (time: number) => state({ last_try: time, fail_count: 1, error: 'it is busy' });
+
+// biome-ignore format: this is a table
+table([
+  ['gives up where the removal has failed',
+    removed, is('absent', 'it is busy', { gaveUp: true }), failedAt(SINCE), logged('start job removal')],
+  ['does not for a removal before the step', removed, is('absent'), failedAt(SINCE - 1), logged('start job removal')],
+  ['does not for an ordinary run', removed, is('absent'), failedAt(SINCE), logged('full sync')],
+], removing);

@@ -30,6 +30,7 @@ const gaveUp = { gaveUp: true } as const;
 const hiddenFromToken = reads({ vmidFree: async () => false });
 const stopped = guest(103, { status: 'stopped' });
 const inHa = (state: string, parts: object = {}) => status(103, { ha: { managed: 1, state }, ...parts });
+const failedLater = (type: string, parts = {}) => task(type, FAILED, { secondsAgo: 10, who: 'root@pam', ...parts });
 const on = { kind: 'guest-running', ...CT, want: true } as const;
 const isOff = { ...on, want: false };
 const TASKS = [
@@ -57,7 +58,13 @@ table([
   ['is not for a guest that HA does not manage', on, is('absent', /is stopped$/), stopped, status(103, { ha: { managed: 0 } })],
   ['does not speak of a task that ended well', on, byTask('done', /is running$/), task('vzstart', OK)],
   ['says where HA names no state', on, is('already', 'HA state unknown'), status(103, { ha: { managed: 1 } })],
-  ['is not once HA has given up', on, is('absent'), stopped, inHa('error')],
+  ['is not once HA has given up', on, is('absent', 'state:disabled', gaveUp), stopped, inHa('error')],
+  ['then quotes the start by HA', on, is('absent', FAILED, gaveUp), stopped, inHa('error'), failedLater('vzstart')],
+  ['quotes a shutdown by HA too', isOff, is('absent', FAILED, gaveUp), inHa('error'), failedLater('vzshutdown')],
+  ['quotes a start while HA tries again', on, is('absent', FAILED, underWay), stopped, inHa('started'), failedLater('vzstart')],
+  ['gives up where the start after a reboot has failed', { ...on, ...VM }, byTask('absent', FAILED, gaveUp),
+    task('qmreboot', OK), named, guest(200, { status: 'stopped' }), failedLater('qmstart')],
+  ['waits for a reboot of a guest that HA gave up before', on, byTask('absent'), task('vzreboot', OK), named, stopped, inHa('error')],
   ['follows a guest off its failed node', on, is('already', 'on ovh2'), off('ovh1'), guest(103, { node: 'ovh2' })],
   ['does not answer while it is still there', isOff, UNANSWERED, off('ovh1')],
   ['knows that no guest does not run', on, is('absent'), gone(103)],
@@ -151,13 +158,17 @@ table([
   ['is not for a guest that HA does not manage', moved, is('partial', /ovh1$/), stopped, status(103, { ha: { managed: 0 } })],
   ['does not blame HA for such a guest', moved, byTask('absent', /ovh1$/), request, named, byHa(FAILED)],
   ['is partial where a move by HA has left the lock',
-    moved, byTask('partial', 'locked'), request, named, inHa('started', { lock: 'migrate' }), byHa(FAILED)],
+    moved, byTask('partial', 'locked', gaveUp), request, named, inHa('started', { lock: 'migrate' }), byHa(FAILED)],
   ['is absent for a guest that was to stay off and has not moved', { ...moved, running: false }, is('absent'), stopped],
   ['is partial where it is off on the target without a task', moved, is('partial'), arrived, stopped],
   ['does not take a VM with that number for the container', moved, is('unknown'), arrived, guest(103, { type: 'qemu' })],
   ['is absent before HA begins', moved, byTask('absent'), request, named, inHa('started')],
   ['gives up where the move by HA has failed',
     moved, byTask('absent', `${FAILED}\nno room`, gaveUp), request, named, inHa('started'), byHa(FAILED)],
+  ['gives up where HA cannot start it on the target',
+    moved, byTask('partial', FAILED, gaveUp), request, named, arrived, stopped, inHa('error'), failedLater('vzstart', { node: 'ovh2' })],
+  ['gives up where HA has then taken it back',
+    moved, byTask('absent', 'did not start on ovh2', gaveUp), request, named, byHa(OK), inHa('started'), failedLater('vzstart', { node: 'ovh2' })],
   ['does not for a move from before the request',
     moved, byTask('absent'), request, named, inHa('started'), byHa(FAILED, 31)],
   ['does not once the guest has arrived',

@@ -64,7 +64,7 @@ describe.each(['8.4', '9.2'] as const)('the tasks of Proxmox VE %s', (pve) => {
     const list = await answer('alice', 'task list failed:yes type:backups since:1h', '1 task FAILED', 'root@pam');
     await world.alice.clicks(/Why\? Backup ovh1, \w+ [\d:]+/.exec(list)![0], '1 task FAILED');
     const card = await world.alice.reads('Backup FAILED: several guests on ovh1', 'DB_PASSWORD=***');
-    expect(card).toMatch(/104 mongodb: CT is locked[\s\S]*110 metabase: No space left[\s\S]*job errors/);
+    expect(card).toMatch(/104 mongodb: CT is locked[\s\S]*110 metabase: zstd: .*No space left[\s\S]*job errors/);
     expect(card).not.toContain('hunter2');
   });
 
@@ -72,6 +72,7 @@ describe.each(['8.4', '9.2'] as const)('the tasks of Proxmox VE %s', (pve) => {
     const list = await answer('alice', 'task list mongodb failed:yes', 'Start: 104 mongodb');
     const id = handleOfTask({ upid: ofHiddenGuest, start: readUpid(ofHiddenGuest)!.start });
     expect(list).toContain(id);
+    expect(list).toContain('Permission denied');
     await answer('alice', `task show ${id}`, 'Start FAILED', 'Permission denied', 'were not read', 'line 24999');
   });
 
@@ -81,7 +82,7 @@ describe.each(['8.4', '9.2'] as const)('the tasks of Proxmox VE %s', (pve) => {
   });
 
   test('somebody who sees one guest learns nothing of the others', async () => {
-    const card = await answer('oscar', `task show ${backup}`, '110 metabase: No space left');
+    const card = await answer('oscar', `task show ${backup}`, '110 metabase: zstd: ', 'No space left');
     expect(card).not.toMatch(/mongodb|VM 104|locked/);
     await answer('oscar', `task show id:${ofHiddenGuest}`, 'The task was not shown', 'You see no task');
     await answer('oscar', 'task list 104', 'No task found');

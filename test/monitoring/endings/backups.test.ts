@@ -49,7 +49,7 @@ test.each([
   [[999], /backup of .*999.*no longer has/s],
 ])('the backups of %j are given up, of which only guest 103 is left', (vmids, text) => {
   const world = { guests: { 103: { vmid: 103, name: 'web' } } } as unknown as DetectorWorld;
-  const news = givenUpBackupNews('backup/nightly', vmids, NOW, world);
+  const news = givenUpBackupNews('backup/nightly', vmids, NOW, world, []);
   expect([courseOf(news), news.kind, news.incident]).toEqual(['no longer seen', 'backup-recent', 'backup/nightly']);
   expect(news.text).toMatch(text);
 });

@@ -55,6 +55,7 @@ export interface FakeWorld {
   addresses?: Record<string, string[]>;
   jobs: ReplicationJob[];
   states: ReplicationState[];
+  replicationLogs?: Record<string, string[]>;
   services: HaService[];
   /** Where HA may run its guests; those that are not here may run anywhere. */
   homes?: HaPlacement[];

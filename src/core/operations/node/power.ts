@@ -1,6 +1,6 @@
 import type { ByHand } from '../../by-hand.ts';
 import { stopChange } from '../../changes/common-changes.ts';
-import type { ClusterReader, Node, ProbeAnswer } from '../../cluster.ts';
+import type { Node, ProbeAnswer } from '../../cluster.ts';
 import type { ApiCall } from '../../effects.ts';
 import type { PlannedStep } from '../../plan.ts';
 import type { ProbeOfKind, TimedTrace } from '../../probe.ts';
@@ -122,7 +122,7 @@ async function probeNodePower(
     const evidence = `${node} was NOT ${wanted}: it has been up all the time, and is not going down`;
     return { ...probeAnswer('absent', evidence), neverBegan: true };
   }
-  const judged = await judgePower(found, cluster.freshReader(), probe, trace);
+  const judged = await judgePower(found, cluster, probe, trace);
   const also = goes && (await unlessUnreachable(countUnplannedShutdowns(cluster, node, goes, trace)));
   if (!also) return judged;
   return { ...judged, result: Object.assign({ also }, judged.result) };
@@ -133,16 +133,17 @@ const AUTOSTART_WAIT = 3 * MINUTE;
 
 async function judgePower(
   { hastate = 'online', name, uptime }: Node,
-  reader: ClusterReader,
+  cluster: ProbedCluster,
   { arrive = [], starts, want }: ProbeOfKind<'node-power'>,
-  { intentAt, now }: TimedTrace,
+  trace: TimedTrace,
 ): Promise<ProbeAnswer> {
   if (want === 'off') return probeAnswer('absent', `${name} is still up`);
   if (want === 'ready' && hastate !== 'online') return probeAnswer('absent', `${name}: state of HA "${hastate}"`);
-  if (want === 'ready') return checkGuestsReturned(name, arrive, now - intentAt, reader);
-  if (uptime === undefined || !hasBootedSinceStep(uptime, { intentAt, now }))
+  if (want === 'ready') return checkGuestsReturned(name, arrive, trace, cluster);
+  if (uptime === undefined || !hasBootedSinceStep(uptime, trace))
     return probeAnswer('absent', `${name} has not rebooted`);
-  const missing = (await reader.guests()).filter(({ vmid, status }) => starts.includes(vmid) && status !== 'running');
+  const guests = await cluster.freshReader().guests();
+  const missing = guests.filter(({ vmid, status }) => starts.includes(vmid) && status !== 'running');
   if (missing.length > 0 && uptime < AUTOSTART_WAIT)
     return probeAnswer('absent', `${name} is back, and starts ${joinVmidsAndNames(missing)}`);
   const back = probeAnswer('done', `${name} is back`);
@@ -155,9 +156,10 @@ const HA_BEGINS_MS = toMs(MINUTE);
 async function checkGuestsReturned(
   node: string,
   arrive: readonly number[],
-  waitedMs: number,
-  reader: ClusterReader,
+  trace: TimedTrace,
+  cluster: ProbedCluster,
 ): Promise<ProbeAnswer> {
+  const reader = cluster.freshReader();
   const ready = probeAnswer('done', `${node} takes guests`);
   if (arrive.length === 0) return ready;
   const [guests, services] = await Promise.all([reader.guests(), reader.haServices()]);
@@ -165,7 +167,7 @@ async function checkGuestsReturned(
   const missing = await reportGuestsNotArrived(cluster, expected, services, trace);
   if (missing) return missing;
   const away = expected.filter((guest) => guest.node !== node);
-  if (away.length > 0 && waitedMs < HA_BEGINS_MS)
+  if (away.length > 0 && trace.now - trace.intentAt < HA_BEGINS_MS)
     return probeAnswer('absent', `HA has not begun to move ${joinVmidsAndNames(away)}`);
   return { ...ready, result: { stayed: away.map(({ vmid }) => vmid) } };
 }

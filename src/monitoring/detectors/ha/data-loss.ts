@@ -72,6 +72,7 @@ export function refineLossByDisk(
 /** Writes `lost up to 3 min 46 s of changes`. Of a range, it names the worse end. */
 export function describeDataLoss(loss: DataLoss | undefined): string {
   if (!loss) return 'lost changes UNKNOWN';
+  if (loss.isForecast && loss.seconds) return `would lose up to ${formatDuration(loss.seconds[1])} of changes`;
   if (loss.disks) return loss.disks.map(describeDiskLoss).join('; ');
   if (isOnSharedStorage(loss)) return `lost only what was not yet written to ${loss.basis}`;
   return describeAmount(loss);

@@ -22,14 +22,14 @@ const ASK_CONFIG_EVERY = 20;
 const ASK_CONFIG_FOR = 10 * MINUTE;
 
 /** That its disks are missing may show before HA gives up or after it, and changes when a node returns. */
-export function recheckDisks(context: HaContext, sid: string, service: HaServiceMemory): void {
+export function recheckDisks(context: HaContext, sid: string, service: HaServiceMemory, hasNewError = false): void {
   const { move, errorLeftAt, saidDisks } = service;
   const isMoving = move !== undefined && move.endedAt === undefined;
   const isInError = service.error !== undefined;
   if (!isMoving && !isInError) return;
   // Somebody who has moved its config is about to start it.
   if (errorLeftAt !== undefined || (move?.failed && !isInError && move.to !== service.noDisksOn)) return;
-  if (JSON.stringify(findMissingDisks(context.memory, vmidInSid(sid), service)) === saidDisks) return;
+  if (!hasNewError && JSON.stringify(findMissingDisks(context.memory, vmidInSid(sid), service)) === saidDisks) return;
   if (isMoving && move.kind === 'failover') reportFailover(context, sid, move);
   else if (isInError) reportHaError(context, sid, service, 'goes-on');
   else if (move?.kind === 'relocated') reportHaMove(context, sid, move);
@@ -39,7 +39,7 @@ export function recheckAllDisks(context: HaContext): void {
   for (const [sid, service] of Object.entries(context.memory.services)) recheckDisks(context, sid, service);
 }
 
-/** A start or a replication on that node has not found a volume of the guest. */
+/** A replication on that node has not found a volume of the guest. */
 export function seeMissingVolume(context: HaContext, sid: string, node: string): void {
   const service = context.memory.services[sid];
   if (service?.node !== node || isConfirmedRunning(service)) return;

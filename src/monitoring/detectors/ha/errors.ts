@@ -6,9 +6,10 @@ import { formatDuration } from '../../../core/text/format.ts';
 import { agePart, vmidAndName } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import type { HaServiceRow } from './answers.ts';
-import { CLEAR_HA_ERROR, HA_ERROR_MANUAL_STEPS, reportFailover, takeMissingDisksToReport } from './failover.ts';
+import { HA_ERROR_MANUAL_STEPS, reportFailover, takeMissingDisksToReport } from './failover.ts';
 import { guestOfSid, type HaContext, type HaServiceMemory, isConfirmedRunning } from './memory.ts';
 import { adviceToReachDisks, describeWhereDisksAre } from './missing-disks.ts';
+import { adviceAfterHaError, startErrorLines } from './start-error.ts';
 
 /** Reports the services that HA has given up (state `error`), or finds no node for (state `recovery`). */
 
@@ -51,7 +52,8 @@ export function reportHaError(
   const missing = takeMissingDisksToReport(context, sid);
   const status = world.guests[guest.vmid]?.status;
   let meaning: CardText = 'HA does not start it again by itself.';
-  let advice = CLEAR_HA_ERROR;
+  const error = service.failedStart?.error;
+  let advice = adviceAfterHaError(error);
   if (missing) {
     meaning = describeWhereDisksAre(guest, missing);
     advice = adviceToReachDisks(guest, missing);
@@ -68,8 +70,8 @@ export function reportHaError(
     node: service.node,
     at: since,
     startedAt: since,
-    ...worded(title, [meaning], advice),
-    facts: { needsManual: HA_ERROR_MANUAL_STEPS, missingDisks: missing },
+    ...worded(title, [...startErrorLines(guest, error), meaning], advice),
+    facts: { needsManual: HA_ERROR_MANUAL_STEPS, missingDisks: missing, error },
   });
 }
 

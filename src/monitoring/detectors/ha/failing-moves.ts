@@ -3,7 +3,7 @@ import type { CardText } from '../../../core/card.ts';
 import { endFields, endsAs } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
-import { guestPart, vmidAndName } from '../../../core/text/parts.ts';
+import { guestPart, quoted, vmidAndName } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import type { HaServiceRow } from './answers.ts';
 import { guestOfSid, type HaContext, type HaServiceMemory } from './memory.ts';
@@ -38,7 +38,7 @@ export function countFailedMoves(
 function reportFailingMove(
   context: HaContext,
   sid: string,
-  { node, target }: HaServiceMemory,
+  { node, target, failedMove }: HaServiceMemory,
   { since, count }: { since: number; count: number },
 ): void {
   const guest = guestOfSid(sid, context.world);
@@ -47,6 +47,7 @@ function reportFailingMove(
   const direction = knownTarget ? `to ${knownTarget}` : `away from ${node}`;
   const title = `HA FAILS to move ${vmidAndName(guest)} ${direction}, ${count} times`;
   const lines: CardText[] = [`It stays on ${node}. HA tries again and again, and does not stop by itself.`];
+  if (failedMove) lines.unshift([quoted(failedMove.error)]);
   if (companion)
     lines.push(cardText`It probably should go to ${companion.to}, as ${companion.name} did at the same time.`);
   const says = `read the log of its failed migration on ${node}, and fix what that names.`;

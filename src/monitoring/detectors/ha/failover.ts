@@ -1,5 +1,5 @@
 import { type Wording, worded } from '../../../core/advice.ts';
-import type { Advice, CardText } from '../../../core/card.ts';
+import type { CardText } from '../../../core/card.ts';
 import type { DataLoss, GuestName } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
@@ -17,6 +17,7 @@ import {
   vmidInSid,
 } from './memory.ts';
 import { describeWhereDisksAre, findMissingDisks, type MissingDisks } from './missing-disks.ts';
+import { adviceAfterHaError, startErrorLines } from './start-error.ts';
 
 /** Follows the failover of one guest, and reports where it went and what it lost. */
 
@@ -157,6 +158,7 @@ export function reportFailover(context: HaContext, sid: string, move: HaMove): v
   const { from, to, startedAt, endedAt, dataLoss } = move;
   const missing = takeMissingDisksToReport(context, sid);
   const hasFailed = failoverState(move) === 'failed';
+  const error = endedAt === undefined ? context.memory.services[sid]?.failedStart?.error : undefined;
   const [firstTarget] = move.tried;
   context.report({
     kind: hasFailed ? 'ha-failover-failed' : 'ha-failover',
@@ -170,9 +172,9 @@ export function reportFailover(context: HaContext, sid: string, move: HaMove): v
     startedAt,
     node: hasFailed ? to : undefined,
     endedAt,
-    dataLoss,
-    ...failoverWording(guest, move, missing),
-    facts: failoverFacts(context, sid, move, missing),
+    dataLoss: missing?.lossFromCopy ?? dataLoss,
+    ...failoverWording(guest, move, missing, error),
+    facts: { ...failoverFacts(context, sid, move, missing), error },
   });
 }
 
@@ -203,30 +205,33 @@ export function takeMissingDisksToReport({ memory }: HaContext, sid: string): Mi
   const missing = findMissingDisks(memory, vmidInSid(sid), service);
   if (missing) service.saidDisks = JSON.stringify(missing);
   else delete service.saidDisks;
-  return missing;
+  const { move } = service;
+  const best = missing?.copies[0];
+  if (!missing || !best || move?.kind !== 'failover') return missing;
+  const aliveAt = move.ordered ? (move.dataLoss?.lastAlive ?? move.startedAt) : move.startedAt;
+  const ofReplica = estimateDataLoss(memory, vmidInSid(sid), move.from, best.node, aliveAt);
+  const lacksDisk = move.disks?.some(({ shared, leftOut, storage }) => storage && leftOut && !shared);
+  if (!ofReplica.seconds || lacksDisk) return missing;
+  return { ...missing, lossFromCopy: { ...ofReplica, isForecast: true } };
 }
 
-/** The value of the fact `needsManual`. People are shown HA_ERROR_ADVICE. */
+/** The value of the fact `needsManual`. People are shown `adviceAfterHaError`. */
 export const HA_ERROR_MANUAL_STEPS = 'set state disabled, fix, set state started';
 
-/** HA leaves `error` only when the guest was disabled once. */
-export const HA_ERROR_ADVICE = 'under Datacenter → HA set it to disabled, fix the cause, then set it to started';
-export const CLEAR_HA_ERROR: Advice = { id: 'clear-ha-error', says: `${HA_ERROR_ADVICE}.`, needs: [] };
-
-function failoverWording(guest: GuestName, move: HaMove, missing: MissingDisks | undefined): Wording {
+function failoverWording(guest: GuestName, move: HaMove, missing: MissingDisks | undefined, error?: string): Wording {
   const { from, to, startedAt, endedAt, dataLoss } = move;
-  const diskLines: CardText[] = [];
-  if (missing) diskLines.push(describeWhereDisksAre(guest, missing));
-  if (missing?.fromIsUp) diskLines.push(`${from} is up again.`);
+  const obstacles: CardText[] = startErrorLines(guest, error);
+  if (missing) obstacles.push(describeWhereDisksAre(guest, missing));
+  if (missing?.fromIsUp) obstacles.push(`${from} is up again.`);
 
   if (failoverState(move) === 'failed') {
     const says = 'give it to a node that has its disks, as the card of this alert says.';
-    const advice = missing ? { id: 'reach-disks', says, needs: [] } : CLEAR_HA_ERROR;
-    return worded(`Failover FAILED: ${vmidAndName(guest)} from ${from}, in error on ${to}`, diskLines, advice);
+    const advice = missing ? { id: 'reach-disks', says, needs: [] } : adviceAfterHaError(error);
+    return worded(`Failover FAILED: ${vmidAndName(guest)} from ${from}, in error on ${to}`, obstacles, advice);
   }
   const route = to === from ? `back on ${from}` : `from ${from} to ${to}`;
   const progress = endedAt === undefined ? 'starting' : `was down ${formatDuration(endedAt - startedAt)}`;
   const title = `Failover: ${vmidAndName(guest)} ${route}, ${progress}`;
-  if (dataLoss && !missing) return worded(title, [capitalize(`${describeDataLoss(dataLoss)}.`)]);
-  return worded(title, diskLines);
+  if (dataLoss && !missing) return worded(title, [...obstacles, capitalize(`${describeDataLoss(dataLoss)}.`)]);
+  return worded(title, obstacles);
 }

@@ -1,4 +1,5 @@
 import type { DetectedNews, Detector, DetectorWorld, Observation } from '../../../core/news.ts';
+import { guestTaskOfLog } from '../failed-task.ts';
 import {
   noteOthersQuorate,
   seeLrm,
@@ -21,6 +22,7 @@ import {
   readHaManager,
 } from './answers.ts';
 import { seeFailoverConfig } from './disk-checks.ts';
+import { seeFailedHaTaskLog } from './failed-tasks.ts';
 import { seeHaArmedState, seeHaMaster } from './master.ts';
 import { guestOfSid, type HaContext, type HaMemory, type NodeMemory } from './memory.ts';
 import { seeConfiguredReplicas, seeReplicaStates } from './replicas.ts';
@@ -54,11 +56,16 @@ export const haDetector: Detector<HaMemory> = {
     CLUSTER_PATHS.includes(pathWithoutQuery(endpoint)) ||
     isHaConfigEndpoint(endpoint) ||
     GUEST_CONFIG_PATH.test(endpoint) ||
+    guestTaskOfLog(endpoint) !== undefined ||
     NODE_REPLICATION_PATH.test(pathWithoutQuery(endpoint)),
   readAnswer(memory, observation, world) {
     const { endpoint, at, via, status } = observation;
     const allNews: DetectedNews[] = [];
     const context: HaContext = { memory, world, at, clusterNow: at, report: (news) => void allNews.push(news) };
+    if (guestTaskOfLog(endpoint)) {
+      seeFailedHaTaskLog(context, observation);
+      return allNews;
+    }
     const quorate = isQuorateByAnswer(observation);
     seeNodeOwnAnswer(memory, via, status, quorate, at);
     const isFrozen = quorate === false || (quorate === undefined && memory.nodes[via]?.cutSince !== undefined);

@@ -1,6 +1,7 @@
 import type { CardText } from '../../../core/card.ts';
 import type { DataLoss, DetectedNews, DetectorWorld, GuestName, News } from '../../../core/news.ts';
 import type { HaGroupRow, HaResourceRow, HaRuleRow, HaSchedulerOptions } from '../../../core/pve/answers/ha-config.ts';
+import type { FailedTask } from '../failed-task.ts';
 import type { FailoverDisk } from './data-loss.ts';
 
 /**
@@ -153,6 +154,9 @@ export interface HaServiceMemory {
   cameFrom?: string;
   /** A start or a replication did not find its volumes on that node. */
   noDisksOn?: string;
+  /** These are its last start and its last move, while their failure explains its state. */
+  failedStart?: FailedTask;
+  failedMove?: FailedTask;
   /** This is the JSON of what was last reported about its missing disks. */
   saidDisks?: string;
   /** Since then it is starting on this node, and was not confirmed running. */

@@ -1,9 +1,10 @@
 import { z } from 'zod';
 import type { Advice, CardText } from '../../../core/card.ts';
-import type { GuestName } from '../../../core/news.ts';
+import type { DataLoss, DetectorWorld, GuestName } from '../../../core/news.ts';
 import { GUEST_NOUN } from '../../../core/pve/type-words.ts';
 import { cardText, commandText } from '../../../core/text/card-text.ts';
-import { guestPart, nodePart } from '../../../core/text/parts.ts';
+import { claimed, guestPart, nodePart } from '../../../core/text/parts.ts';
+import { describeDataLoss } from './data-loss.ts';
 import type { HaMemory, HaServiceMemory } from './memory.ts';
 
 /**
@@ -13,8 +14,12 @@ import type { HaMemory, HaServiceMemory } from './memory.ts';
 
 /** This is `facts.missingDisks` of news. */
 export const missingDisksFact = z.object({
-  /** This node has the guest and none of its disks. */
+  /** This node has the guest and lacks its disks. */
   on: z.string(),
+  /** It lacks only these, such as `efidisk0`, and has the others. */
+  only: z.array(z.string()).optional(),
+  /** This is what a start from the first of the copies would lose. */
+  lossFromCopy: z.custom<DataLoss>().optional(),
   /** The guest ran last on this node, which has the disks themselves. A bot that started later may not know it. */
   from: z.string().optional(),
   fromIsUp: z.literal(true).optional(),
@@ -24,8 +29,18 @@ export const missingDisksFact = z.object({
 export type MissingDisks = z.output<typeof missingDisksFact>;
 
 /** ZFS, LVM and Proxmox say this of a volume that is not on the node, in a start task or a replication. */
-export const MISSING_VOLUME_ERROR =
+const MISSING_VOLUME_ERROR =
   /dataset does not exist|volume '[^']*' does not exist|no such (logical )?volume|no zvol device link|unable to find volume/i;
+
+/** Proxmox names a disk after its guest, or keeps it in the guest's folder. Cloud-init drives and saved memory hold no data. */
+const GUEST_DISK = /\b(?:vm|subvol|base|basevol)-\d+-(?!cloudinit|state-|fleece-)|:\d+\/(?!vm-)/;
+
+/** An image, a snippet or a volume on shared storage may be missing too, but no other node has the guest's data for that. */
+export function namesMissingDisk(error: string, { storages }: Pick<DetectorWorld, 'storages'>): boolean {
+  if (!MISSING_VOLUME_ERROR.test(error) || !GUEST_DISK.test(error) || /:(?:iso|snippets)\//.test(error)) return false;
+  const [, storage = ''] = /'([\w.-]+):[^']*'/.exec(error) ?? [];
+  return storages[storage]?.shared !== true;
+}
 
 type JobEntry = readonly [id: string, job: HaMemory['jobs'][string]];
 
@@ -36,14 +51,22 @@ export function findMissingDisks(memory: HaMemory, vmid: number, service: HaServ
   if (service.noDisksOn !== on && !wasTakenFromItsDisks(memory, jobs, service)) return undefined;
   const ranOn = service.move?.from ?? service.cameFrom ?? jobs.map(([id]) => memory.replicas[id]?.source).find(Boolean);
   const from = ranOn === on ? undefined : ranOn;
+  const volumes = service.move?.disks?.filter(({ storage }) => storage !== undefined);
+  const local = volumes?.filter(({ shared }) => !shared);
+  if (local?.length === 0) return undefined;
+  // Where the replica is there, the disks that it leaves out are the missing ones, and no other replica has them.
+  const hasReplica = jobs.some(([id]) => memory.replicas[id]?.target === on);
+  const leftOut = hasReplica ? (local ?? []).filter((disk) => disk.leftOut) : [];
+  const lacking = leftOut.length > 0 ? leftOut : local;
+  const only = lacking?.length === volumes?.length ? undefined : lacking?.map(({ disk }) => disk);
   const jobsToOtherNodes = jobs.filter(([, { target }]) => target !== on && target !== from);
-  const copies = rankCopies(memory, jobsToOtherNodes);
+  const copies = leftOut.length > 0 ? [] : rankCopies(memory, jobsToOtherNodes);
   if (from === undefined) {
     // Of a disk that was deleted where it lay, no node is known to have a better one.
-    return copies.length > 0 ? { on, copies } : undefined;
+    return copies.length > 0 ? { on, copies, only } : undefined;
   }
-  if (isNodeUp(memory, from)) return { on, from, fromIsUp: true, copies };
-  return { on, from, copies };
+  if (isNodeUp(memory, from)) return { on, from, fromIsUp: true, copies, only };
+  return { on, from, copies, only };
 }
 
 /** Copies on nodes that are up come first, and among those the newest. */
@@ -76,15 +99,24 @@ function wasTakenFromItsDisks({ replicas }: HaMemory, jobs: readonly JobEntry[],
 }
 
 /** Writes the line that says where the data of the guest is. */
-export function describeWhereDisksAre(guest: GuestName, { on, from, copies }: MissingDisks): CardText {
-  const noDisks = cardText`${guestPart(guest)} has NO disks on ${on}.`;
+export function describeWhereDisksAre(guest: GuestName, missing: MissingDisks): CardText {
+  const { on, only, from, copies } = missing;
+  const lacks = only ? `lacks some of its disks (${only.join(', ')})` : 'has NO disks';
+  const noDisks = cardText`${guestPart(guest)} ${lacks} on ${on}.`;
   if (copies.length === 0) return cardText`${noDisks} Only ${from ? nodePart(from) : 'its old node'} has them.`;
   const places = copies.map(({ job, node, isUnsure }) => {
     const verb = isUnsure ? 'should have' : 'has';
     return `${node} ${verb} a copy (${job})`;
   });
   const original = from ? cardText`, and ${nodePart(from)} has the disks themselves` : '';
-  return cardText`${noDisks} ${places.join(', ')}${original}.`;
+  return cardText`${noDisks} ${places.join(', ')}${original}.${describeCopyAge(guest, missing)}`;
+}
+
+/** This decides between starting from the copy and waiting for the old node. */
+function describeCopyAge({ vmid }: GuestName, { copies: [best], lossFromCopy: loss }: MissingDisks): CardText {
+  if (!best || !loss?.seconds) return '';
+  const amount = claimed(describeDataLoss(loss), { kind: 'loss', vmid, atMost: loss.seconds[1] });
+  return cardText` Started from the copy on ${best.node}, it ${amount}.`;
 }
 
 /** Says how the guest gets to its data. With `mustStayOff`, its old node holds lost changes of other guests. */

@@ -3,6 +3,7 @@ import { vmidAndName } from '../../../core/text/parts.ts';
 import { reportFailover, takeMissingDisksToReport } from './failover.ts';
 import { guestOfSid, type HaContext, type HaMove } from './memory.ts';
 import { describeWhereDisksAre } from './missing-disks.ts';
+import { startErrorLines } from './start-error.ts';
 
 /** Reports that HA has moved a guest to another node. */
 
@@ -48,13 +49,16 @@ function reportMoveAfterFailedStart(context: HaContext, sid: string, move: HaMov
   const progress = endedAt === undefined ? 'HA tries' : 'now runs on';
   const title = `Start FAILED: ${vmidAndName(common.guest)} on ${from}, ${progress} ${to}`;
   const missing = takeMissingDisksToReport(context, sid);
+  const error = context.memory.services[sid]?.failedStart?.error;
+  const lines = startErrorLines(common.guest, error);
+  if (missing) lines.push(describeWhereDisksAre(common.guest, missing));
   context.report({
     kind: 'service-relocated-after-start-failure',
     severity: 'warning',
     incident: `ha/${sid}`,
     phase: endedAt === undefined ? 'opens' : 'goes-on',
     ...common,
-    ...worded(title, missing ? [describeWhereDisksAre(common.guest, missing)] : []),
-    facts: { by: by || undefined, runningAgain: endedAt },
+    ...worded(title, lines),
+    facts: { by: by || undefined, runningAgain: endedAt, error },
   });
 }

@@ -3,7 +3,7 @@ import { countMissedEndangeredJobs } from './aftermath.ts';
 import { recheckAllDisks, seeMissingVolume } from './disk-checks.ts';
 import { sidOfVmid } from './failback.ts';
 import type { HaContext } from './memory.ts';
-import { MISSING_VOLUME_ERROR } from './missing-disks.ts';
+import { namesMissingDisk } from './missing-disks.ts';
 
 /** Remembers the replication jobs and their last syncs, from which the data loss of a failover is worked out. */
 
@@ -33,7 +33,8 @@ const isPaused = ({ disable, remove_job }: Pick<PolledReplicationJob, 'disable' 
   disable && remove_job === undefined;
 
 /** An error on the target comes through ssh, so one without that word is about the source. */
-const isSourceVolumeMissing = (error = ''): boolean => MISSING_VOLUME_ERROR.test(error) && !/\bssh\b/.test(error);
+const isSourceVolumeMissing = ({ world }: HaContext, error = ''): boolean =>
+  namesMissingDisk(error, world) && !/\bssh\b/.test(error);
 
 /** Takes in the answer of `/nodes/N/replication`. */
 export function seeReplicaStates(context: HaContext, node: string, data: unknown): void {
@@ -44,7 +45,7 @@ export function seeReplicaStates(context: HaContext, node: string, data: unknown
     memory.jobs[id] ??= { guest, target };
     if (isPaused(row)) memory.jobs[id].disabled = true;
     else if (memory.jobs[id].disabled) delete memory.jobs[id].disabled;
-    if (row.fail_count > 0 && isSourceVolumeMissing(row.error))
+    if (row.fail_count > 0 && isSourceVolumeMissing(context, row.error))
       seeMissingVolume(context, sidOfVmid(memory, guest), node);
 
     // A reversed job has `last_sync` 0. Its forward replica, which a failover starts from, stays remembered.

@@ -1,10 +1,9 @@
 import { toBotClock } from '../nodes/evidence.ts';
 import { noteOutageFoundLate } from '../nodes/index.ts';
 import { readStartedTasks, type StartedTask } from '../task-rows.ts';
-import { seeMissingVolume } from './disk-checks.ts';
+import { seeFailedHaTasks } from './failed-tasks.ts';
 import { newFailoverMove } from './failover.ts';
 import { type HaContext, type HaMemory, type HaMove, servicesWithMove, vmidInSid } from './memory.ts';
-import { MISSING_VOLUME_ERROR } from './missing-disks.ts';
 import { reportHaMove } from './move-news.ts';
 
 /** The tasks of the cluster give more exact times than HA, say who asked for a move, and show what happened between polls. */
@@ -23,12 +22,7 @@ export function seeClusterTasks(context: HaContext, data: unknown): void {
     if (node && type === 'stopall') node.stoppedAll = Math.max(node.stoppedAll ?? 0, endtime ?? starttime);
   }
 
-  const starts = tasks.filter(isStart).sort((a, b) => a.starttime - b.starttime);
-  const newestStartByGuest = new Map(starts.map((task) => [task.id, task]));
-  for (const { id, type, node, status = '' } of newestStartByGuest.values()) {
-    const sid = type === 'qmstart' ? `vm:${id}` : `ct:${id}`;
-    if (MISSING_VOLUME_ERROR.test(status)) seeMissingVolume(context, sid, node);
-  }
+  seeFailedHaTasks(context, tasks);
 
   for (const { sid, move } of servicesWithMove(memory)) {
     const guestTasks = tasks.filter(({ id }) => id === String(vmidInSid(sid)));
