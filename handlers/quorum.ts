@@ -191,7 +191,7 @@ function adviceFor({ membership: { cutOff, members, quorate }, down: [first] }: 
   if (!quorate) return CHECK_NETWORK;
   if (cutOff.length > 0) {
     const says = cardText`check the network of ${nodePart(cutOff)}`;
-    return { id: 'check-network', says, needs: cutOff, startsNothing: true };
+    return { id: 'check-network', says, needs: cutOff };
   }
   const down = members.filter(({ online }) => !online).map(({ name }) => name);
   if (down.length > 0) return { id: 'start-node', says: cardText`bring ${nodePart(down)} back`, needs: down };

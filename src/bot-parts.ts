@@ -82,7 +82,7 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: P
   const people = new People(config, chats, names);
   const readOnly = new ReadOnlyMode({ config, store, clock, nameOf: (id) => people.nameOf(id) });
   const judge = withReadOnlyReason(parts.judge, readOnly);
-  const orders = (cluster: string) => loadKeepOffOrders({ config, store, clock }, cluster);
+  const orders = (cluster: string) => loadKeepOffOrders({ store }, cluster);
   const setups = new ClusterSetups({ config, clusters, ssh, commands: registry.commands, clock, log });
   const notices = new Notices({ config, store, outbox, clock, orders, setups });
   const secondFactor = new SecondFactor({ config, factors: parts.factors, store, notices, clock, log });

@@ -66,7 +66,7 @@ async function takePictures(page: Page): Promise<void> {
 
   await flip('ovh2');
   await save(alert('Node UNREACHABLE'), 'node-unreachable');
-  await save(alert(/Failover from ovh2.*runs on.*keep ovh2 OFF/s), 'failover');
+  await save(alert(/Failover from ovh2.*runs on.*do not start or reconnect ovh2/s), 'failover');
   await saveAnswers(['recover']);
 }
 

@@ -156,18 +156,11 @@ function failedNodeSteps({ world }: Simulator, audit: Audit): readonly GuideStep
       happened: () => world.guest(103)?.node !== node && world.guest(103)?.running === true,
     },
     {
-      title: 'Press Disable replication 103-0, then Run it',
-      about: `Otherwise ${node} deletes the last changes of 103 when it is back.`,
+      title: 'Press Keep lost changes',
+      about: `Otherwise replication or HA deletes the last changes of 103 when ${node} is back. Approve it as Oscar.`,
       person: 'alice',
-      press: 'Disable replication 103-0',
-      happened: () => world.state.jobs.get('103-0')?.disable === true,
-    },
-    {
-      title: 'Press Stop failback of 103',
-      about: 'HA would move 103 back, which deletes them too. Approve it as Oscar.',
-      person: 'alice',
-      press: 'Stop failback',
-      happened: () => audit.has('done', 'ha set', 'failback'),
+      press: 'Keep lost changes',
+      happened: () => audit.has('done', 'replication keep'),
     },
     {
       title: `Turn ${node} on again`,

@@ -179,8 +179,12 @@ export function finalNews(news: readonly News[]): News[] {
       last.delete(keyOf({ ...item, kind: kind as News['kind'] }, occurrence.count));
     last.set(keyOf(item, occurrence.count), item);
   }
-  return [...last.values()];
+  return [...last.values()].filter((item) => !isNoteOnUntouchedCopies(item));
 }
+
+/** Unless somebody has switched something off, the failover itself says what becomes of the old disks. */
+const isNoteOnUntouchedCopies = ({ phase, facts }: News) =>
+  phase === 'note' && facts?.oldCopies?.every(({ switchedOff }) => switchedOff.length === 0);
 
 function keyOf(
   { kind, incident, phase, guest, node, jobId, from, to, startedAt, at }: News,

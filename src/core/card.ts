@@ -108,12 +108,10 @@ export interface Advice {
   readonly id: string;
   /** The sentence, without `Next:`. */
   readonly says: CardText;
-  /** The nodes that one must start, reach or log in to. The advice is withdrawn while one of them must stay off. */
+  /** The nodes that one must start, reconnect or log in to. The advice is withdrawn while one of them must not rejoin. */
   readonly needs: NeededNodes;
   /** A sentence that is still right when the advice is withdrawn. */
   readonly otherwise?: CardText;
-  /** It switches no node on, so it is right until HA has taken that node's guests. */
-  readonly startsNothing?: boolean;
   /** Data are lost unless people act now. These few words go before the title of a notification. */
   readonly urgent?: string;
   /** The button that carries it out. */

@@ -64,10 +64,10 @@ export function redactText(text: CardText, sight: GuestVisibility): CardText {
 }
 
 export function visibleAdvice(advice: Advice, sight: GuestVisibility): Advice {
-  const { id, needs, startsNothing, says, otherwise, further, shell } = advice;
+  const { id, needs, says, otherwise, further, shell } = advice;
   const isShown = (line: CardText) => !revealsHidden(line, sight);
   return {
-    ...(isShown(says) ? advice : { id, needs, startsNothing }),
+    ...(isShown(says) ? advice : { id, needs }),
     says: redactText(says, sight),
     otherwise: otherwise && redactText(otherwise, sight),
     further: further?.filter(isShown),

@@ -4,11 +4,11 @@ import type { Advice, Card, CardText, NeededNodes } from './card.ts';
 import type { News } from './news.ts';
 import type { SystemReport } from './systems.ts';
 import { cardText, cardTextAsString, cardTextParts } from './text/card-text.ts';
-import { joinText, nodePart, nodesIn } from './text/parts.ts';
+import { claimed, joinText, nodePart, nodesIn } from './text/parts.ts';
 
-/** While an alert says that a node must stay off, advice that needs this node gives way to that order on every card. */
+/** While an alert says that a node must not rejoin, advice that needs this node gives way to that order on every card. */
 
-/** An alert's order to keep a node off. */
+/** An alert's order to keep a node out of the cluster, whether it is switched off or only cut off. */
 export interface KeepOffOrder {
   readonly node: string;
   /** The id of the alert that says so. */
@@ -33,14 +33,14 @@ const ordersFor = (nodes: NeededNodes, { keepOff }: NodeOrders): readonly KeepOf
 
 /** If the advice breaks no order, this returns the same object. */
 function applyOrdersToAdvice(advice: Advice, orders: NodeOrders): Advice {
-  // Until HA has taken its guests, the best thing for a node that is only cut off is to get its network back.
-  const broken = ordersFor(advice.needs, orders).filter(({ isSoon }) => !(isSoon && advice.startsNothing));
+  const broken = ordersFor(advice.needs, orders);
   if (broken.length === 0) return advice;
   const sentences = broken.map((order, index) => keepOffText(order, index === 0));
   const rest = forOtherNodes(advice, broken, orders) ?? advice.otherwise;
   if (rest) sentences.push(rest);
   const certain = broken.find(({ isSoon }) => !isSoon);
-  return { id: 'keep-off', says: joinText(sentences, ' '), needs: [], urgent: certain && `keep ${certain.node} OFF` };
+  const urgent = certain && cardTextAsString(doNotRejoinText(certain.node));
+  return { id: 'keep-off', says: joinText(sentences, ' '), needs: [], urgent };
 }
 
 function forOtherNodes({ needs, says }: Advice, broken: readonly KeepOffOrder[], orders: NodeOrders) {
@@ -97,13 +97,25 @@ function applyOrdersToLine(line: CardText, orders: NodeOrders): CardText {
   return cardText`${parts.slice(0, labelAt)}${nextStep(allowed, cardTextAsString(parts.slice(labelAt, labelAt + 1)))}`;
 }
 
+/** An unreachable node may be off or running, so the order always names both ways to bring it back. */
+export function doNotRejoinText(node: string, beginsSentence = false): CardText {
+  const order = claimed(`${beginsSentence ? 'Do' : 'do'} not start or reconnect`, {
+    kind: 'rejoin',
+    node,
+    isSafe: false,
+  });
+  return [order, ' ', { ...nodePart(node), staysOff: true }];
+}
+
+/** This is why a node must not rejoin although HA has not taken its guests yet. */
+export const SOON_AT_RISK = 'If HA starts its guests from their replicas, its return will delete their newest changes';
+
 /** Words the order, with a link to its alert. */
 export function keepOffText({ node, alert, isSoon }: KeepOffOrder, followsLabel = false): CardText {
-  const name = { ...nodePart(node), staysOff: true } as const;
+  const order = doNotRejoinText(node, !followsLabel);
   const link = { says: `alert ${alert}`, to: { alert } };
-  if (isSoon)
-    return cardText`${followsLabel ? 'do' : 'Do'} not start ${name} yet. HA is about to take its guests, and then it must stay OFF (${link}).`;
-  return cardText`${followsLabel ? 'keep' : 'Keep'} ${name} OFF. When it starts, the lost changes that only it has are deleted (${link}).`;
+  if (isSoon) return cardText`${order} yet. ${SOON_AT_RISK} (${link}).`;
+  return cardText`${order}. When it rejoins the cluster, the lost changes that only it has can be deleted (${link}).`;
 }
 
 /** This is the order for places that take plain words only. */

@@ -1,3 +1,5 @@
+import type { EndangeredCopy } from './endangered-copy.ts';
+
 /** These are the facts that code decides by. They are stored with alerts. All times are epoch seconds. */
 
 export interface GuestName {
@@ -56,9 +58,12 @@ type HaFacts = OutageFacts & {
   byHand?: boolean;
   /** The first errors of the guest's last start. */
   error?: string;
+  /** `failback` is only the guest's setting. `movesBack` says that HA will act on it. */
   failback?: boolean;
+  movesBack?: boolean;
   memory?: { node: string; used: number; total: number };
-  /** These two have schemas of their own, beside their detectors. */
+  oldCopies?: readonly EndangeredCopy[];
+  /** These two have schemas of their own, beside their readers. */
   kept?: unknown;
   missingDisks?: unknown;
 };

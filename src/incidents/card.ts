@@ -21,11 +21,11 @@ import {
   unmanagedGuests,
 } from './failover-card.ts';
 import { failoverPicture } from './failover-picture.ts';
-import { moveHomeOffers, offersFromDetectors, offersToFix } from './fix-offers.ts';
+import { lostChangesOffers, moveHomeOffers, offersFromDetectors, offersToFix } from './fix-offers.ts';
 import { groupCard } from './group-card.ts';
 import { isFlapping, newestPerMember, openMembers } from './grouping.ts';
 import { guestsWithProblem, isFailedBackup, nodeOfAlertKey } from './kinds.ts';
-import { describeWorkLeft, type LostChangeSafeguards, offersAfterNodeReturn } from './lost-changes.ts';
+import { observedCopyLines, workLeftOfAlert } from './lost-changes.ts';
 import { nodeSiteLines } from './node-sites.ts';
 import { recoveredGuestsCard } from './recovered-card.ts';
 import { isSystemNews } from './system-groups.ts';
@@ -35,7 +35,7 @@ import { ordersFromOtherAlerts } from './thread-lines.ts';
 /** An incident has one card, whatever state it is in. This file builds that card and its buttons. */
 
 /** This is what a card has to know besides its incident. */
-export interface AlertCardContext extends LostChangeSafeguards {
+export interface AlertCardContext {
   readonly zone: string;
   readonly nameOf: (person: string) => string;
   readonly now: number;
@@ -43,6 +43,7 @@ export interface AlertCardContext extends LostChangeSafeguards {
   readonly orders?: NodeOrders;
   /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */
   readonly lastBackupAt?: (vmid: number) => number | undefined;
+  readonly nodeOfGuest?: (vmid: number) => string | undefined;
   /** Returns the buttons that the site's config gives these open problems. */
   readonly siteOffers?: (open: readonly News[]) => readonly CommandOffer[];
 }
@@ -64,7 +65,7 @@ function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
   const hasWorkLeft =
     incident.state === 'resolved' &&
     nodeOfAlertKey(incident.key) !== undefined &&
-    describeWorkLeft(incident, scene) !== undefined;
+    workLeftOfAlert(incident) !== undefined;
   const { lines = [], details = [], ...body } = cardBody(incident, scene);
   const nextStepIndex = lines.findIndex(adviceOf);
   const meaningEnd = nextStepIndex < 0 ? lines.length : nextStepIndex;
@@ -105,10 +106,10 @@ type Body = Pick<Card, 'title' | 'lines' | 'table' | 'code' | 'details' | 'pictu
 function cardBody(incident: Incident, scene: AlertCardContext): Body {
   const { zone } = scene;
   if (failoversOf(incident).length > 0) {
-    return { ...failoverCard(incident, zone, scene), picture: failoverPicture(incident, zone) };
+    return { ...failoverCard(incident, zone, scene.orders), picture: failoverPicture(incident, zone) };
   }
   if (recoveredGuestsOf(incident).length > 0) {
-    return { ...recoveredGuestsCard(incident, zone, scene), picture: failoverPicture(incident, zone) };
+    return { ...recoveredGuestsCard(incident, zone, scene.orders), picture: failoverPicture(incident, zone) };
   }
 
   const members = withoutBackedUpGuests(mainMembers(incident), incident.news);
@@ -148,10 +149,12 @@ function previousProblem(incident: Incident, news: News): News | undefined {
 
 function openBody(incident: Incident, news: News, scene: AlertCardContext): Body {
   const guestErrors = guestsWithUnmentionedError(incident, news);
+  // Monitoring knows no time zone, so its own words do not say when a copy will be overwritten.
+  const lines = news.facts?.oldCopies ? observedCopyLines(incident, scene.zone) : news.lines;
   const jobLines = news.jobId ? [`Job: ${news.jobId}`] : [];
   return {
     title: titleOf(news),
-    lines: [...unmanagedGuestLines(incident, news), ...gapLines(news, scene), ...bodyOf(news)],
+    lines: [...unmanagedGuestLines(incident, news), ...gapLines(news, scene), ...bodyOf({ ...news, lines })],
     code: shellBlock([news]),
     details: [...jobLines, ...earlierHeadlines(incident, news)],
     table: guestErrors.length > 0 ? guestTable(guestErrors) : undefined,
@@ -288,13 +291,13 @@ function footerText(incident: Incident, { now, zone }: AlertCardContext): string
 /** Returns the commands that help, followed by acknowledge and snooze. Commands that this bot lacks are left out. */
 export function incidentOffers(
   incident: Incident,
-  scene: LostChangeSafeguards & Pick<AlertCardContext, 'now' | 'siteOffers' | 'orders'>,
+  scene: Pick<AlertCardContext, 'now' | 'nodeOfGuest' | 'siteOffers' | 'orders'>,
   hasCommand: (command: string) => boolean,
   judge?: JudgeOffer,
 ): readonly CommandOffer[] {
   const isAvailable = ({ command }: CommandOffer) => hasCommand(command);
   if (incident.state === 'resolved') {
-    const offers = [...offersAfterNodeReturn(incident, scene), ...moveHomeOffers(incident, scene, scene.now)];
+    const offers = [...lostChangesOffers(incident), ...moveHomeOffers(incident, scene.now, scene.nodeOfGuest)];
     return offers.filter(isAvailable);
   }
 
@@ -305,7 +308,7 @@ export function incidentOffers(
     ...offersFromDetectors(open),
     ...(scene.siteOffers?.(open) ?? []),
     ...systemOffers(open),
-    ...offersToFix(incident, scene, judge),
+    ...offersToFix(incident, judge),
   ];
   if (!acknowledged) offers.push({ label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id } });
   const isSnoozed = snoozed && snoozed.until > scene.now;

@@ -112,7 +112,7 @@ export const reportFooter = ({ now, notes, zone }: DailyReportFacts): string =>
   `${formatDate(now, zone)} · since ${formatWeekdayAndTime(notes.since, zone)}`;
 
 const cardTitle = (incident: Incident, scene: DailyReportFacts): string =>
-  incidentCard(withoutAges(incident), { ...scene, disabled: new Set() }).title;
+  incidentCard(withoutAges(incident), scene).title;
 
 /** The line links to the card of its alert, where the buttons are. */
 export function openLine(incident: Incident, scene: DailyReportFacts): CardText {

@@ -8,7 +8,6 @@ import { followsFromFailedBackups, haveOneCause } from './causes.ts';
 import { newsHeadline } from './ending.ts';
 import { FLAP_WINDOW_MS, GROUP_WINDOW_MS, isFlapping, openMembers } from './grouping.ts';
 import { guestsWithProblem, hasSeverityAtLeast } from './kinds.ts';
-import { replicasAtRisk } from './lost-changes.ts';
 import { isSystemNews } from './system-groups.ts';
 
 /**
@@ -132,7 +131,7 @@ function problemNames(news: News): string[] {
 function stepNames(news: News): string[] {
   const { id = 'wait' } = news.advice ?? {};
   const names = id === 'wait' ? [] : [id];
-  if (replicasAtRisk({ news: [news] }).length > 0) names.push(KEEP_OFF);
+  if (news.facts?.rescue?.length) names.push(KEEP_OFF);
   return names;
 }
 

@@ -1,11 +1,13 @@
 import { adviceLines } from '../core/advice.ts';
 import type { Card, CardText, CommandOffer, Table } from '../core/card.ts';
+import { forbidsRejoin } from '../core/endangered-copy.ts';
 import type { Incident } from '../core/incident.ts';
+import type { NodeOrders } from '../core/keep-off.ts';
 import type { GuestName, News } from '../core/news.ts';
 import { hasTrait, isKind, KINDS } from '../core/news-kinds.ts';
 import { cardText, cardTextParts } from '../core/text/card-text.ts';
 import { formatBytes } from '../core/text/format.ts';
-import { vmidAndName } from '../core/text/parts.ts';
+import { claimed, vmidAndName } from '../core/text/parts.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { ORDERLY_SHUTDOWN_CAUSE } from '../monitoring/detectors/ha/failover.ts';
 import {
@@ -14,6 +16,7 @@ import {
   missingDisksFact,
 } from '../monitoring/detectors/ha/missing-disks.ts';
 import { adviceAfterHaError, startErrorLines } from '../monitoring/detectors/ha/start-error.ts';
+import { copiesOfAlert, nodeUpSince } from './alert-copies.ts';
 import { titleOf } from './card-text.ts';
 import { ENDING_LABELS } from './ending.ts';
 import {
@@ -25,24 +28,12 @@ import {
   replicaLines,
   summarizeLosses,
 } from './failover-figures.ts';
-import {
-  describeWorkLeft,
-  guestsFailingBack,
-  jobsToDisable,
-  type LostChangeSafeguards,
-  lostChangesLines,
-  mustStayOff,
-  nodeUpSince,
-  stopFailbackOffers,
-  wasNodeRemoved,
-} from './lost-changes.ts';
+import { lostChangesLines, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
 
 /** This is the card of a node whose guests HA started elsewhere: which are down, which run where, and what was lost. */
 
 /** Up to this many guests get a line each, which a phone shows whole. More become a table. */
 const MAX_GUEST_LINES = 4;
-/** More buttons would push Acknowledge out of sight. The card names all jobs. */
-const MAX_DISABLE_BUTTONS = 6;
 
 /** These news are about one guest that left a failed node. */
 export type FailoverNews = News & { readonly guest: NonNullable<News['guest']> };
@@ -104,7 +95,7 @@ export function wasShutDownOnPurpose(moves: readonly FailoverNews[]): boolean {
 
 type Body = Pick<Card, 'title' | 'lines' | 'table' | 'details'>;
 
-export function failoverCard(incident: Incident, zone: string, safeguards: LostChangeSafeguards): Body {
+export function failoverCard(incident: Incident, zone: string, orders?: NodeOrders): Body {
   const moves = failoversAndRecoveries(incident);
   const node = moves[0]?.from ?? incident.key;
   const isOpen = incident.state === 'open';
@@ -119,9 +110,9 @@ export function failoverCard(incident: Incident, zone: string, safeguards: LostC
     ...otherNewsLines(incident),
   ];
   if (wasShutDown) lines.push(...unmanaged.map((names) => `Down until ${node} is back: ${names}`));
-  lines.push(...nodeBackLines(incident, node), ...lostChangesLines(incident, node, zone, safeguards));
+  lines.push(...nodeBackLines(incident, node), ...lostChangesLines(incident, zone, orders));
   if (isOpen) {
-    const isKeptOff = mustStayOff(incident, safeguards) && nodeUpSince(incident) === undefined;
+    const isKeptOff = copiesOfAlert(incident).some(forbidsRejoin);
     lines.push(...moves.flatMap((move) => missingDiskLines(move, isKeptOff)));
   }
 
@@ -131,10 +122,10 @@ export function failoverCard(incident: Incident, zone: string, safeguards: LostC
   if (!wasShutDown) details.push(...unmanaged.map((names) => `Not managed by HA, not started elsewhere: ${names}`));
   if (unmanaged.length > 0) details.push(...sentCopyLines(incident));
   details.push(...nodeTimeLines(moves, node, zone, wasShutDown), ...replicaLines(moves, zone), ...memoryLines(moves));
-  if (isOpen) details.push(...failbackLines(moves, node, safeguards));
+  if (isOpen) details.push(...failbackLines(incident, node));
 
   return {
-    title: isOpen ? openTitle(incident, moves, node) : resolvedTitle(incident, node, safeguards),
+    title: isOpen ? openTitle(incident, moves, node) : resolvedTitle(incident, node),
     lines,
     details,
     table: hasTable ? movesTable(moves) : undefined,
@@ -195,12 +186,12 @@ function describeNewNodes(moves: readonly FailoverNews[], verb: 'start' | 'run')
   return `${guests} ${inflected} on ${nodes.join(separator)}`;
 }
 
-function resolvedTitle(incident: Incident, node: string, safeguards: LostChangeSafeguards): string {
+function resolvedTitle(incident: Incident, node: string): string {
   if (wasNodeRemoved(incident))
     return `${ENDING_LABELS.unseen}: ${node} was removed from the cluster after its failover`;
   const failovers = failoversOf(incident);
   const notStarted = failovers.filter(isFailedFailover).map(({ guest }) => guest);
-  const workLeft = describeWorkLeft(incident, safeguards);
+  const workLeft = workLeftOfAlert(incident);
 
   const problems: string[] = [];
   if (notStarted.length > 0) problems.push(`${nameOrCount(notStarted)} NOT started again`);
@@ -294,15 +285,16 @@ function memoryLines(moves: readonly FailoverNews[]): readonly string[] {
   return [`Memory used: ${[...byNode.values()].join(', ')}`];
 }
 
-function failbackLines(
-  moves: readonly FailoverNews[],
-  node: string,
-  safeguards: LostChangeSafeguards,
-): readonly string[] {
-  const vmids = guestsFailingBack(moves, safeguards);
+/** The state of an endangered copy says whether HA will move its guest back, so this names only the other guests. */
+function failbackLines(incident: Incident, node: string): readonly CardText[] {
+  const withCopy = copiesOfAlert(incident).map(({ vmid }) => vmid);
+  const vmids = failoversOf(incident)
+    .filter(({ facts, guest }) => facts?.movesBack && !withCopy.includes(guest.vmid))
+    .map(({ guest }) => guest.vmid);
   if (vmids.length === 0) return [];
   const guests = vmids.length > MAX_GUEST_LINES ? `${vmids.length} guests` : vmids.join(', ');
-  return [`HA moves back to ${node} when it is up: ${guests}`];
+  const claims = vmids.map((vmid) => ({ kind: 'ha', vmid, will: 'move-back', nodes: [node] }) as const);
+  return [[claimed(`HA will move ${guests} back to ${node} when that rejoins.`, ...claims)]];
 }
 
 const isShownElsewhere = (kind: News['kind']): boolean =>
@@ -317,15 +309,4 @@ function otherNewsLines({ news, state }: Incident): readonly string[] {
     return phase !== 'ends' || state !== 'resolved';
   });
   return others.slice(-4).map(titleOf);
-}
-
-/** Returns the buttons that stop replication and failback from deleting the changes which only the failed node has. */
-export function keepLostChangesOffers(incident: Incident, safeguards: LostChangeSafeguards): readonly CommandOffer[] {
-  if (incident.state === 'resolved') return [];
-  const jobs = jobsToDisable(incident, safeguards).slice(0, MAX_DISABLE_BUTTONS);
-  return [...jobs.map(disableJobOffer), ...stopFailbackOffers(incident, safeguards)];
-}
-
-function disableJobOffer(job: string): CommandOffer {
-  return { label: `Disable replication ${job}`, style: 'danger', command: 'replication disable', options: { job } };
 }

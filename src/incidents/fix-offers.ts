@@ -4,11 +4,12 @@ import type { News } from '../core/news.ts';
 import { isKind, KINDS } from '../core/news-kinds.ts';
 import { DAY, toMs } from '../core/time-units.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
+import { disableReplicationOffer, moveHomeOffer, offersForCopies } from '../monitoring/detectors/ha/copy-text.ts';
+import { copiesOfAlert } from './alert-copies.ts';
 import { failedBackupOffers, withoutBackedUpGuests } from './failed-backups.ts';
-import { keepLostChangesOffers, reachDisksOffers } from './failover-card.ts';
+import { reachDisksOffers } from './failover-card.ts';
 import { openMembers } from './grouping.ts';
-import { guestsWithProblem } from './kinds.ts';
-import type { LostChangeSafeguards } from './lost-changes.ts';
+import { guestsWithProblem, nodeOfAlertKey } from './kinds.ts';
 import { recoverGuestOffers } from './recovered-card.ts';
 
 /** These are the buttons of an open alert that help to fix its problem. */
@@ -22,13 +23,9 @@ export function offersFromDetectors(open: readonly News[]): readonly CommandOffe
   return [...byLabel.values()].slice(0, MAX_BUTTONS);
 }
 
-export function offersToFix(
-  incident: Incident,
-  safeguards: LostChangeSafeguards,
-  judge?: JudgeOffer,
-): readonly CommandOffer[] {
+export function offersToFix(incident: Incident, judge?: JudgeOffer): readonly CommandOffer[] {
   const forFailedNode = [
-    ...keepLostChangesOffers(incident, safeguards),
+    ...lostChangesOffers(incident),
     ...reachDisksOffers(incident).slice(0, MAX_BUTTONS),
     ...recoverGuestOffers(incident, judge),
   ];
@@ -54,13 +51,26 @@ const MOVE_HOME_OFFERED_MS = toMs(DAY);
 
 /** Once all that a failover left is done, the guests that are still away can go home. */
 export function moveHomeOffers(
-  { kind, news, resolvedAt = 0 }: Incident,
-  { movedBack }: LostChangeSafeguards,
+  incident: Incident,
   now: number,
+  nodeOfGuest?: (vmid: number) => string | undefined,
 ): readonly CommandOffer[] {
-  if (kind !== 'failover-cleanup' || now - resolvedAt > MOVE_HOME_OFFERED_MS) return [];
-  const offers = news.findLast(({ phase }) => phase === 'ends')?.offers ?? [];
-  return offers.filter(({ options }) => !movedBack?.has(Number(options['vmid']))).slice(0, MAX_BUTTONS);
+  const { kind, news, resolvedAt = 0 } = incident;
+  if (now - resolvedAt > MOVE_HOME_OFFERED_MS) return [];
+  const offers =
+    kind === 'failover-cleanup'
+      ? (news.findLast(({ phase }) => phase === 'ends')?.offers ?? [])
+      : copiesOfAlert(incident).flatMap((copy) => (copy.mayMoveHome ? moveHomeOffer(copy, copy.node) : []));
+  return offers
+    .filter(({ options }) => nodeOfGuest?.(Number(options['vmid'])) !== options['target'])
+    .slice(0, MAX_BUTTONS);
+}
+
+export function lostChangesOffers(incident: Incident): readonly CommandOffer[] {
+  if (nodeOfAlertKey(incident.key) !== undefined) return offersForCopies(copiesOfAlert(incident));
+  // The alert about a guest that runs twice names the enabled jobs that would overwrite its second copy.
+  const jobs = openMembers(incident).flatMap(({ facts }) => facts?.rescue ?? []);
+  return jobs.slice(0, MAX_BUTTONS).map(({ job }) => disableReplicationOffer(job));
 }
 
 function addToBackupJobOffers(open: readonly News[]): readonly CommandOffer[] {

@@ -6,6 +6,7 @@ import { canonicalJson } from '../core/plan.ts';
 import { severityRank } from '../core/severity.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../core/time-units.ts';
+import { fileNoteOnCopies, isNoteOnCopies } from './alert-copies.ts';
 import { followsFromFailedBackups, haveOneCause, haveStatedCause } from './causes.ts';
 import { groupOfKind, isFailedBackup, isForDailyReport, isOneOffEvent, neverOpensIncident } from './kinds.ts';
 import {
@@ -83,6 +84,11 @@ function startGrouping(known: readonly Incident[], at: number) {
 
   function add(news: News): void {
     const current = [...incidents.values()];
+    if (isNoteOnCopies(news)) {
+      const alert = fileNoteOnCopies(current, news);
+      if (alert) update(alert, [news]);
+      return;
+    }
     const split = splitOffMember(current, news, at);
     if (split) update(split.oldIncident, []);
     const outcome = split?.newIncident ?? assignNews(current, news, at);
@@ -254,7 +260,14 @@ const topicOf = ({ incident, kind, phase, guest, node, jobId, from }: News): str
 
 /** The time at which each was reported does not count. */
 const isSameNews = (a: News, b: News): boolean =>
-  a.text === b.text && a.startedAt === b.startedAt && a.endedAt === b.endedAt && topicOf(a) === topicOf(b);
+  a.text === b.text &&
+  a.startedAt === b.startedAt &&
+  a.endedAt === b.endedAt &&
+  topicOf(a) === topicOf(b) &&
+  observationOf(a) === observationOf(b);
+
+/** An endangered copy may return to an earlier state, and that is news. */
+const observationOf = ({ at = 0, facts }: News) => facts?.oldCopies && canonicalJson([at, facts.oldCopies]);
 
 function isRepeat(incident: Incident, news: News): boolean {
   return newsSinceLastEnd(incident.news, news.incident).some((other) => isSameNews(other, news));
@@ -328,7 +341,7 @@ function trimHistory(history: readonly News[]): readonly News[] {
   const members = new Set(newestPerMember(history).slice(-MAX_MEMBERS));
   return history.filter((news, index) => {
     const isOldestOrNewest = index < OLDEST_NEWS_KEPT || index >= history.length - NEWEST_NEWS_KEPT;
-    return isOldestOrNewest || members.has(news) || hasTrait(news.kind, 'failover');
+    return isOldestOrNewest || members.has(news) || isNoteOnCopies(news) || hasTrait(news.kind, 'failover');
   });
 }
 

@@ -15,6 +15,7 @@ import { LostLead, type StoredOffer } from '../core/store.ts';
 import { readStoredNews } from '../core/stored-news.ts';
 import { incidentKeyPrefix } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
+import { isNoteOnCopies, loadAlertsOfNotes } from './alert-copies.ts';
 import { AlertSaver } from './alert-saver.ts';
 import { BackupNightRecorder } from './backup-nights.ts';
 import { CatchUp } from './catch-up.ts';
@@ -24,7 +25,6 @@ import { FLAP_WINDOW_MS, groupNewsInSlices, resolveIfExpired } from './grouping.
 import { KeepOffOrders } from './keep-off-orders.ts';
 import { guestsWithProblem } from './kinds.ts';
 import { usualDropReason } from './link-drops.ts';
-import { replicasAtRisk } from './lost-changes.ts';
 import { IncidentMessages } from './messages.ts';
 import { heldAsExistingReason, isHeldAsExisting, MonitoringStarted, type StartUpPhase } from './monitoring-started.ts';
 import { postNodeFullyBack } from './node-fully-back.ts';
@@ -99,7 +99,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const { store } = this.#parts;
     const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
     const resolved = await store.incidents({ cluster, states: ['resolved'], since: at - FLAP_WINDOW_MS, limit: 5000 });
-    const known = [...open, ...resolved];
+    const known = [...open, ...resolved, ...(await loadAlertsOfNotes(store, cluster, news, resolved))];
     const { changed, newsById, notes } = await groupNewsInSlices(known, news, at);
 
     const silences = changed.length > 0 ? await this.silences(cluster) : [];
@@ -117,7 +117,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     await this.#dailyReport.note(cluster, notes, at);
     await this.#nights.recordRuns(cluster, news, at);
 
-    const alsoAffected = await this.#updateOrdersAndFindAffected(cluster, known, changed);
+    const alsoAffected = this.#updateOrdersAndFindAffected(cluster, known, changed);
     for await (const { id } of eachInSlices([...changed, ...alsoAffected])) {
       const incident = await store.incident(id);
       if (!incident) continue;
@@ -140,17 +140,13 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     return this.#catchUp.isStale(incident);
   }
 
-  /** The card of an alert without news changes too when a keep-off order comes or goes, or a failover leaves more to do. */
-  async #updateOrdersAndFindAffected(cluster: string, known: readonly Incident[], changed: readonly Incident[]) {
+  /** The card of an alert without news changes too when a keep-off order comes or goes. */
+  #updateOrdersAndFindAffected(cluster: string, known: readonly Incident[], changed: readonly Incident[]) {
     const changedIds = new Set(changed.map(({ id }) => id));
     const unchanged = known.filter(({ id }) => !changedIds.has(id));
     const isOpen = ({ state }: Incident) => state === 'open';
-    const haveOrdersChanged = await this.#orders.update(cluster, [...changed, ...unchanged].filter(isOpen));
-    const hasCleanupChanged = changed.some(({ kind }) => kind === 'failover-cleanup');
-    return unchanged.filter((incident) => {
-      if (isOpen(incident)) return haveOrdersChanged;
-      return hasCleanupChanged && replicasAtRisk(incident).length > 0;
-    });
+    const haveOrdersChanged = this.#orders.update(cluster, [...changed, ...unchanged].filter(isOpen));
+    return haveOrdersChanged ? unchanged.filter(isOpen) : [];
   }
 
   /** Handles what depends on time: the end of silences, snoozes, quiet hours and flapping, reminders and daily reports. */
@@ -166,7 +162,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const { clock, store } = this.#parts;
     const at = clock.now();
     const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
-    await this.#orders.update(cluster, open);
+    this.#orders.update(cluster, open);
     const silences = open.length > 0 ? await this.silences(cluster) : [];
     const downtimes = open.length > 0 ? await this.#readDowntimes(cluster, open, silences, at) : [];
     const overdue = overdueRebootNews(cluster, open, downtimes, at);
@@ -346,7 +342,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const resolved = await store.incidents({ states: ['resolved'], limit: 5000 });
     this.#catchUp.begin(open);
     this.#shared.load([...open, ...resolved], this.#parts.clock.now());
-    const withLostChanges = resolved.filter((incident) => replicasAtRisk(incident).length > 0);
+    const withLostChanges = resolved.filter(({ news }) => news.some(isNoteOnCopies));
     for await (const { id, cluster } of eachInSlices([...open, ...withLostChanges]))
       await this.#clusterQueue.run(cluster, async () => {
         // It is read again, since somebody may have acknowledged it meanwhile.

@@ -83,7 +83,7 @@ export class IncidentMessages {
       zone: this.zone(cluster),
       nameOf,
       now: clock.now(),
-      ...(await this.#orders.safeguards(incident)),
+      nodeOfGuest: (vmid) => this.#parts.marks?.(cluster, vmid)?.node,
       orders: await this.#orders.of(cluster),
       lastBackupAt: (vmid) => lastGood?.(cluster, vmid),
       siteOffers: (open) => offersFromConfig(open, cluster, this.#parts.config),

@@ -1,6 +1,7 @@
 import type { Card, CardText, CommandOffer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
+import type { NodeOrders } from '../core/keep-off.ts';
 import type { GuestName } from '../core/news.ts';
 import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { vmidAndName } from '../core/text/parts.ts';
@@ -10,7 +11,7 @@ import { ENDING_LABELS } from './ending.ts';
 import { recoveredGuestsOf, unmanagedGuestNames, unmanagedGuests } from './failover-card.ts';
 import { describeRecovery } from './failover-figures.ts';
 import { nodeOfAlertKey } from './kinds.ts';
-import { describeWorkLeft, type LostChangeSafeguards, lostChangesLines, wasNodeRemoved } from './lost-changes.ts';
+import { lostChangesLines, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
 import { lastOutageOfNode } from './outage.ts';
 
 /** HA leaves some guests of a failed node to people. Here are the buttons that start them elsewhere, and the card after that. */
@@ -25,7 +26,7 @@ const MAX_BUTTONS = 3;
 export function recoveredGuestsCard(
   incident: Incident,
   zone: string,
-  safeguards: LostChangeSafeguards,
+  orders?: NodeOrders,
 ): Pick<Card, 'title' | 'lines'> {
   const guests = recoveredGuestsOf(incident);
   const node =
@@ -42,15 +43,15 @@ export function recoveredGuestsCard(
     const pronoun = guests.length === 1 ? 'it' : 'them';
     lines.push(`${node} does not start ${pronoun} again.`);
   }
-  lines.push(...lostChangesLines(incident, node, zone, safeguards));
+  lines.push(...lostChangesLines(incident, zone, orders));
 
   if (isOpen) return { title: `Node UNREACHABLE: ${node}, started elsewhere: ${locations}`, lines };
-  return { title: resolvedTitle(incident, node, safeguards), lines };
+  return { title: resolvedTitle(incident, node), lines };
 }
 
-function resolvedTitle(incident: Incident, node: string, safeguards: LostChangeSafeguards): string {
+function resolvedTitle(incident: Incident, node: string): string {
   if (wasNodeRemoved(incident)) return `${ENDING_LABELS.unseen}: ${node} was removed from the cluster`;
-  const workLeft = describeWorkLeft(incident, safeguards);
+  const workLeft = workLeftOfAlert(incident);
   if (workLeft) return `${node} is back, ${workLeft}`;
   return `${ENDING_LABELS.resolved}: ${node} is back`;
 }

@@ -1,10 +1,11 @@
 import { adviceLines, adviceOf, type Wording } from '../core/advice.ts';
-import type { Advice, CardText } from '../core/card.ts';
+import type { CardText } from '../core/card.ts';
 import type { AdviceLine, Incident } from '../core/incident.ts';
 import { applyOrdersToNews, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
+import { adviceToKeepCopies } from '../monitoring/detectors/ha/copy-text.ts';
+import { copiesOfAlert } from './alert-copies.ts';
 import { bodyOf } from './card-text.ts';
 import { nodeOfAlertKey } from './kinds.ts';
-import { jobsToDisable, type LostChangeSafeguards, mustStayOff, nodeUpSince, replicasAtRisk } from './lost-changes.ts';
 
 /** A thread line reports what happened at the time. What it asks for or warns of must still be right now. */
 
@@ -26,36 +27,20 @@ export function withAdvisingLines(incident: Incident, lines: readonly AdviceLine
 export function currentThreadLines(
   incident: Incident,
   line: Omit<AdviceLine, 'print'>,
-  scene: LostChangeSafeguards & { readonly orders?: NodeOrders },
+  scene: { readonly orders?: NodeOrders },
 ): readonly CardText[] {
   const statements = line.lines.filter((text) => !adviceOf(text));
   const isAboutNode = nodeOfAlertKey(incident.key) !== undefined;
+  const isCleanup = incident.kind === 'failover-cleanup';
   const allowed = applyOrdersToNews(line, ordersFromOtherAlerts(incident, scene.orders));
   // The thread of a resolved alert is never edited again, so no order may be left in it.
-  if (incident.state === 'resolved' && (isAboutNode || allowed !== line)) return statements;
-  if (isAboutNode && replicasAtRisk(incident).length > 0 && givesAdvice(line))
-    return [...statements, ...adviceLines(currentStep(incident, scene))];
+  if (incident.state === 'resolved' && (isAboutNode || isCleanup || allowed !== line)) return statements;
+  const copies = copiesOfAlert(incident);
+  if (isAboutNode && copies.length > 0 && givesAdvice(line))
+    return [...statements, ...adviceLines(adviceToKeepCopies(copies))];
+  if (isCleanup && copies.length > 0 && givesAdvice(line))
+    return [...statements, ...adviceLines(incident.news.at(-1)?.advice)];
   return [...bodyOf(allowed), ...(allowed.advice?.shell ?? [])];
-}
-
-function currentStep(incident: Incident, safeguards: LostChangeSafeguards): Advice | undefined {
-  const node = nodeOfAlertKey(incident.key) ?? incident.key;
-  const jobs = jobsToDisable(incident, safeguards).join(', ');
-  if (nodeUpSince(incident) !== undefined) {
-    if (!jobs) return undefined;
-    return {
-      id: 'disable-replication',
-      needs: [],
-      says: `disable replication ${jobs} NOW, or it deletes the lost changes on ${node}.`,
-    };
-  }
-  if (!mustStayOff(incident, safeguards)) return undefined;
-  const threat = jobs ? `replication ${jobs}` : 'the HA failback';
-  return {
-    id: 'keep-off',
-    needs: [],
-    says: `keep ${node} OFF. When it starts, ${threat} deletes the lost changes there.`,
-  };
 }
 
 /** Leaves out the order that this alert gives itself, since it has its own words for that. */

@@ -1,5 +1,5 @@
 import { worded } from '../core/advice.ts';
-import type { CardText } from '../core/card.ts';
+import type { CardText, CommandOffer } from '../core/card.ts';
 import {
   type GuestVisibility,
   mentionsHiddenGuest,
@@ -89,10 +89,11 @@ function withoutHiddenGuests(news: News, sight: GuestVisibility): News {
   const isShown = (line: CardText) => !revealsHidden(line, sightWithNames);
 
   // A button that cannot work here becomes a line on the card, with the number and the node of its guest.
-  const offers = news.offers?.filter(({ options }) => {
+  const isVisible = ({ options }: Pick<CommandOffer, 'options'>) => {
     const vmid = Number.parseInt(options['vmid'] ?? options['job'] ?? '', 10);
     return Number.isNaN(vmid) || !sight.hides(vmid);
-  });
+  };
+  const offers = news.offers?.filter(isVisible).map((offer) => ({ ...offer, parts: offer.parts?.filter(isVisible) }));
   const quotes = {
     facts: facts && withoutRevealingErrors(facts, sightWithNames),
     guests: news.guests && visible.map((guest) => withoutRevealingErrors(guest, sightWithNames)),

@@ -45,7 +45,7 @@ test('a rule that makes HA prefer the node says the order, and one that only nam
     return risks.find(({ code }) => code === 'kept-off')?.says;
   };
   expect(await saidOf('ovh3,ovh1')).toMatch(
-    /^After this, HA may move guests to ovh3 as soon as that is up\. Keep ovh3 OFF\./,
+    /^After this, HA may move guests to ovh3 as soon as that is up\. Do not start or reconnect ovh3\./,
   );
   expect(await saidOf('ovh1,ovh3')).toBeUndefined();
 });

@@ -20,9 +20,8 @@ const COMES_TO: readonly (readonly [step: string, shown?: string])[] = [
   ['Approve the update as Oscar', 'Updated: ovh4'],
   ['Turn off ovh2'],
   ['Wait until HA has started 103 elsewhere'],
-  ['Press Disable replication 103-0, then Run it', 'Replication job 103-0 is disabled'],
-  ['Press Stop failback of 103', 'change HA of CT 103 nutrition'],
-  ['Turn ovh2 on again', 'ovh2 has the lost changes of 103'],
+  ['Press Keep lost changes', 'ovh2 may be started or reconnected now'],
+  ['Turn ovh2 on again', 'copy what you need from ovh2'],
 ];
 
 test('every step of the guide works in the demo, and is ticked off when it has really happened', async () => {
@@ -69,7 +68,7 @@ test('every step of the guide works in the demo, and is ticked off when it has r
       if (step.fill) await deliver('/api/say', { person, channel: 'ops', input: { text: step.fill } });
       if (step.press) await press(person, step.press);
       if (step.title.endsWith('Run it')) await press(person, 'Run it');
-      if (step.about.endsWith('Approve it as Oscar.')) await press('oscar', 'Approve', 'change HA');
+      if (step.about.endsWith('Approve it as Oscar.')) await press('oscar', 'Approve', 'lost changes');
       const shown = async () => JSON.stringify((await cards(person)).map(({ card }) => card));
       await expect.poll(shown, { timeout: 20_000, message: step.title }).toContain(COMES_TO[index]![1] ?? '');
       await expect.poll(done, { timeout: 20_000, message: step.title }).toBe(index + 1);

@@ -179,7 +179,7 @@ describe('the failover thread', () => {
       'Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase run on ovh3',
       '103 robotoff lost up to 3 min 46 s of changes',
       '110 metabase lost up to 3 min 46 s of changes',
-      'Next: keep ovh2 OFF',
+      'Next: do not start or reconnect ovh2',
       '103 robotoff was down 2 min 3 s',
       'Started from replica: 103 as of',
       'fenced',
@@ -187,7 +187,7 @@ describe('the failover thread', () => {
     const top = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === undefined);
     expect(top.slice(2).map((one) => world.slack.visibleText(one))).toEqual([
       expect.stringContaining('WORSE: Node UNREACHABLE: ovh2, for 2 min'),
-      expect.stringContaining('Keep ovh2 OFF. Failover from ovh2'),
+      expect.stringContaining('Do not start or reconnect ovh2. Failover from ovh2'),
     ]);
     const below = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === top[1]!.ts);
     expect(below.map((one) => world.slack.visibleText(one)).join('\n')).toContain('110 metabase runs on ovh3');
@@ -195,23 +195,10 @@ describe('the failover thread', () => {
     await take(back());
     const over = await world.oscar.reads(
       'Resolved: ovh2 is back after its failover',
-      'the lost changes of 103, 110 can no longer be recovered',
+      'It is unknown whether ovh2 still has the lost changes of 103, 110',
     );
-    expect(over).not.toContain('keep ovh2 OFF');
-    expect(over).not.toContain('[Disable');
-  });
-
-  test('its button disables the job that would delete the lost changes', async () => {
-    await open();
-    const job = [...world.simulator.world.state.jobs.keys()].sort()[0]!;
-    const vmid = Number(job.split('-')[0]);
-    await take(lost(), failover(vmid, 'robotoff', { facts: { rescue: [{ job, returns: 'ovh2' }] } }));
-    await world.vera.clicks(`Disable replication ${job}`);
-    await world.vera.reads('replication disable NOT ALLOWED');
-    await world.oscar.clicks(`Disable replication ${job}`);
-    await world.oscar.clicks('Run it');
-    await world.becomes('done', 'replication disable');
-    expect(world.simulator.world.state.jobs.get(job)).toMatchObject({ disable: true });
+    expect(over).not.toContain('do not start or reconnect ovh2');
+    expect(over).not.toContain('[Keep');
   });
 });
 

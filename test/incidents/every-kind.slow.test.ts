@@ -114,7 +114,10 @@ describe.each(alerts)('%s', (kind) => {
       }),
     );
     const { chat, phone } = night.told();
-    expect({ chat, phone }).toEqual({ chat: once('keep proxmox OFF'), phone: once('keep proxmox OFF') });
+    expect({ chat, phone }).toEqual({
+      chat: once('do not start or reconnect proxmox'),
+      phone: once('do not start or reconnect proxmox'),
+    });
     expect([...chat, ...phone].join()).not.toContain('bring back');
     await night.passes(10);
     await night.hears(

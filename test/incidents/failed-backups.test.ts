@@ -61,7 +61,7 @@ function told(...news: readonly News[]): readonly Incident[] {
   return [...all.values()];
 }
 
-const scene = { zone: 'UTC', now: T0, nameOf: String, disabled: new Set<string>() };
+const scene = { zone: 'UTC', now: T0, nameOf: String };
 const shown = (incident: Incident | undefined) => {
   const { title, table } = drawnCard(incident!, scene);
   const buttons = incidentOffers(incident!, scene, () => true).map(({ label }) => label);

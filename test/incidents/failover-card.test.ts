@@ -13,9 +13,9 @@ test('a failover says who is down, who runs where, what was lost, and what the r
   expect(lines).toEqual([
     '103 robotoff lost up to 3 min 46 s of changes.',
     '110 metabase lost up to 3 min 41 s of changes.',
-    'Only ovh2 may still have them.',
-    'Next: keep ovh2 OFF. When it starts, replication deletes them.',
-    'If it must start: first disable replication 103-0, 110-0.',
+    'Only ovh2 may still have the lost changes of 103, 110. When it rejoins the cluster, replication will delete them.',
+    'Next: do not start or reconnect ovh2 before the lost changes are kept.',
+    'To keep them: {root}replication keep node:ovh2',
   ]);
   expect(details).toEqual([
     '103 robotoff was down 2 min 3 s',
@@ -25,8 +25,7 @@ test('a failover says who is down, who runs where, what was lost, and what the r
     'Started from replica: 103 as of 13:37:45 CET, 110 as of 13:37:50 CET',
   ]);
   expect(incidentOffers(failover, scene, () => true).map(({ label }) => label)).toEqual([
-    'Disable replication 103-0',
-    'Disable replication 110-0',
+    'Keep lost changes',
     'Acknowledge',
     'Snooze 1 h…',
     'Snooze until morning…',
@@ -37,10 +36,10 @@ test('a node that is up again before its guests run elsewhere is not told to be 
   const up = { ...unreachable, phase: 'goes-on' as const, facts: { stillDown: [], up: T + 90 } };
   const { lines = [], title } = drawnCard(of(...failover.news, up), scene);
   expect(lines.slice(-2)).toEqual([
-    'Only ovh2 may still have them. It is up since 13:42:51 CET: replication deletes them within 1 min.',
-    'Next: disable replication 103-0, 110-0 NOW.',
+    'Only ovh2 may still have the lost changes of 103, 110. It has rejoined, so replication can delete them at any moment.',
+    'Next: if you need the lost changes, keep them now: {root}replication keep node:ovh2',
   ]);
-  expect(`${title}${lines.join()}`).not.toMatch(/keep ovh2 OFF|117/);
+  expect(`${title}${lines.join()}`).not.toMatch(/do not start or reconnect ovh2|117/);
 });
 
 test('the button asks what somebody saw, unless HA has fenced the node since it was last there', () => {
@@ -57,105 +56,12 @@ test('the button asks what somebody saw, unless HA has fenced the node since it 
   });
 });
 
-test('a job that was disabled is out of danger, and so is its button', () => {
-  const disabled = new Set(['103-0']);
-  const { lines } = drawnCard(failover, { ...scene, disabled });
-  expect(lines).toContain('Disabled: 103-0. What ovh2 has of them is kept.');
-  expect(lines).toContain('If it must start: first disable replication 110-0.');
-  expect(incidentOffers(failover, { ...scene, disabled }, () => true)[0]).toMatchObject({
-    label: 'Disable replication 110-0',
-  });
-});
-
-test('a guest that HA takes home deletes the lost changes, whether its job is disabled or not, and the card says so', () => {
-  const facts = { rescue: [{ job: '103-0', returns: 'ovh2' }], failback: true };
-  const goesHome = of(unreachable, moved(103, 'robotoff', T - 216, { facts }));
-  expect(drawnCard(goesHome, scene).lines).toContain(
-    'If it must start: first disable replication 103-0 and the HA failback of 103.',
-  );
-  expect(drawnCard(goesHome, { ...scene, disabled: new Set(['103-0']) }).lines).toContain(
-    'Disabled: 103-0, but the HA failback of 103 deletes them too: stop it as well.',
-  );
-  const buttons = (since: object) =>
-    incidentOffers(goesHome, { ...scene, ...since }, () => true).map(({ label }) => label);
-  expect(buttons({}).slice(0, 2)).toEqual(['Disable replication 103-0', 'Stop failback of 103']);
-  const since = { disabled: new Set(['103-0']), failbackOff: new Set([103]) };
-  expect(drawnCard(goesHome, { ...scene, ...since }).lines).toContain(
-    'Disabled: 103-0. What ovh2 has of them is kept.',
-  );
-  expect(buttons(since)[0]).toBe('Acknowledge');
-});
-
-test('when the node is back, the card asks to stop a failback that would delete what is kept, and knows when it came to that', () => {
-  const facts = { rescue: [{ job: '103-0', returns: 'ovh2' }], failback: true };
-  const back = news({ kind: 'node-back', phase: 'ends', endedAt: T + 600, text: 'ovh2 is back, after 10 min' });
-  const over = { ...of(unreachable, moved(103, 'robotoff', T - 216, { facts }), back), state: 'resolved' as const };
-  const disabled = new Set(['103-0']);
-  const lines = (more: object) => drawnCard(over, { ...scene, disabled, ...more }).lines;
-  const buttons = (more: object) =>
-    incidentOffers(over, { ...scene, disabled, ...more }, () => true).map(({ label }) => label);
-  expect(lines({})).toContain('HA moves 103 there by itself. Next: stop its failback NOW.');
-  expect(buttons({})).toEqual(['Stop failback of 103', 'Restore a file of 103…', 'Enable replication 103-0']);
-  const failbackOff = new Set([103]);
-  expect(buttons({ failbackOff })).toEqual(['Restore a file of 103…', 'Enable replication 103-0']);
-  expect(lines({ failbackOff })).toContain('After that, allow the HA failback of 103 again.');
-  const home = { movedBack: new Set([103]) };
-  expect(lines(home)).toEqual(
-    expect.arrayContaining([
-      '103 moved back to ovh2, which deleted the lost changes there. 103-0 is still disabled.',
-      'Next: {root}replication enable job:103-0',
-    ]),
-  );
-  expect(buttons(home)).toEqual(['Enable replication 103-0']);
-});
-
-test('once nothing is kept any more, the card reminds of the failback that is still off, until somebody allows it again', () => {
-  const facts = { rescue: [{ job: '103-0', returns: 'ovh2' }], failback: true };
-  const back = news({ kind: 'node-back', phase: 'ends', endedAt: T + 600, text: 'ovh2 is back, after 10 min' });
-  const over = { ...of(unreachable, moved(103, 'robotoff', T - 216, { facts }), back), state: 'resolved' as const };
-  const enabled = { ...scene, disabled: new Set<string>(), failbackOff: new Set([103]) };
-  expect(drawnCard(over, enabled).lines).toEqual(
-    expect.arrayContaining([
-      'HA failback of 103 is still OFF: HA does not move it home.',
-      'Next: {root}ha set vmid:103 failback:yes',
-    ]),
-  );
-  const offers = (since: typeof enabled) => incidentOffers(over, since, () => true);
-  expect(offers(enabled)).toEqual([
-    { label: 'Allow failback of 103', command: 'ha set', options: { vmid: '103', failback: 'yes' } },
-  ]);
-  expect(offers({ ...enabled, failbackOff: new Set() })).toEqual([]);
-});
-
 test('while the node is back and guests on it do not run, the card names them and starts them', () => {
   const facts = { stillDown: [{ vmid: 117, type: 'lxc' as const, name: 'wiki' }], state: 'up', up: T + 300 };
   const up = of(unreachable, moved(103, 'robotoff', T - 216), news({ startedAt: T, facts }));
   expect(drawnCard(up, scene).lines).toContain('ovh2 is back, but does not run yet: 117 wiki.');
-  const offers = incidentOffers(up, { ...scene, disabled: new Set(['103-0']) }, () => true);
-  expect(offers[0]).toMatchObject({ label: 'Start 117', command: 'ct start', options: { vmid: '117' } });
-});
-
-test('changes that were kept are still there when the node is back, and the card says where', () => {
-  const back = news({ kind: 'node-back', phase: 'ends', endedAt: T + 600, text: 'ovh2 is back, after 10 min' });
-  const over = { ...of(...failover.news, back), state: 'resolved' as const };
-  const card = (...disabled: string[]) => drawnCard(over, { ...scene, disabled: new Set(disabled) });
-  expect(card().title).toBe('Resolved: ovh2 is back after its failover');
-  expect(card().lines).toContain(
-    'ovh2 is up since 13:51:21 CET: the lost changes of 103, 110 can no longer be recovered.',
-  );
-  expect(card('103-0').title).toBe('ovh2 is back, replication 103-0 DISABLED');
-  expect(card('103-0').lines).toEqual(
-    expect.arrayContaining([
-      'ovh2 is up since 13:51:21 CET: the lost changes of 110 can no longer be recovered.',
-      'ovh2 has the lost changes of 103 until 103-0 runs or the guest moves there.',
-      'Next: copy what you need from ovh2, then {root}replication enable job:103-0',
-    ]),
-  );
-  expect(card('103-0', '110-0').lines?.join()).not.toContain('no longer');
-  const buttons = (...disabled: string[]) =>
-    incidentOffers(over, { ...scene, disabled: new Set(disabled) }, () => true).map(({ label }) => label);
-  expect(buttons()).toEqual([]);
-  expect(buttons('103-0')).toEqual(['Restore a file of 103…', 'Enable replication 103-0']);
+  const offers = incidentOffers(up, scene, () => true);
+  expect(offers[1]).toMatchObject({ label: 'Start 117', command: 'ct start', options: { vmid: '117' } });
 });
 
 test('what is not known, what failed and what was not lost is said as it is', () => {

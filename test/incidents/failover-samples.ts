@@ -10,7 +10,6 @@ export const scene = {
   zone: 'Europe/Paris',
   nameOf: (id: string) => id,
   now: (T + 600) * 1000,
-  disabled: new Set<string>(),
 };
 
 export const of = (...news: News[]): Incident => groupNews([], news, T * 1000).changed[0]!;

@@ -36,7 +36,7 @@ async function goesOn(seconds: number): Promise<void> {
   await world.settled();
 }
 
-test('the thread unfolds in one message, tells who moved where and what was lost, and its button keeps the lost changes', async () => {
+test('the thread unfolds in one message, tells who moved where and what was lost, and that a disabled job does not stop a failback', async () => {
   world = await openWorld({
     watch: true,
     automations: [],
@@ -54,12 +54,12 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   await goesOn(50);
   await vera.reads('Node UNREACHABLE: ovh2');
   await goesOn(120);
-  const card = await vera.reads('Failover from ovh2', '103 nutrition was down', 'Next: keep ovh2 OFF');
+  const card = await vera.reads('Failover from ovh2', '103 nutrition was down', 'Next: do not start or reconnect ovh2');
   expect(card).toMatch(/103 nutrition was down \d min \d+ s/);
   expect(card).toMatch(/103 nutrition lost up to \d.* of changes/);
   expect(card).toContain('Not managed by HA, not started elsewhere: 104 mongodb');
   expect(card).toMatch(/Memory used: ovh3 .* of 64 GiB/);
-  expect(card).toContain('HA moves back to ovh2 when it is up: 103, 105, 106');
+  expect(card).toMatch(/lost changes of 103 nutrition.*replication or the HA failback will delete them/);
   expect(card).toContain('105 ledger lost only what was not yet written to shared storage vmstore');
   expect(card).toMatch(/106 photos: rootfs lost up to \d.* of changes; mp0 on shared folder/);
   const top = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === undefined);
@@ -67,7 +67,10 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   const ofFailover = top
     .map((one) => world.slack.visibleText(one))
     .filter((text) => text.includes('Failover from ovh2'));
-  expect(ofFailover).toEqual([expect.anything(), expect.stringContaining('Keep ovh2 OFF. Failover from ovh2')]);
+  expect(ofFailover).toEqual([
+    expect.anything(),
+    expect.stringContaining('Do not start or reconnect ovh2. Failover from ovh2'),
+  ]);
   // The simulated replication keeps real time: whether it is late tells nothing here.
   const alerts = top.map((one) => world.slack.visibleText(one));
   expect(alerts.filter((text) => text.includes('ovh2')).length - found).toBe(3);
@@ -79,14 +82,17 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   await vera.says('alert list');
   await vera.reads('open problems', 'Failover from ovh2', 'alert show id:');
 
-  await vera.clicks('Disable replication 103-0');
-  await vera.reads('replication disable NOT ALLOWED');
-  await oscar.clicks('Disable replication 103-0');
+  await vera.clicks('Keep lost changes');
+  await vera.reads('replication keep NOT ALLOWED');
+  await oscar.says('replication disable 103-0');
   await oscar.clicks('Run it');
   await world.becomes('done', 'replication disable');
   expect(world.simulator.world.state.jobs.get('103-0')?.disable).toBeTruthy();
   await goesOn(10);
-  await alice.reads('Failover from ovh2', 'Disabled: 103-0, but the HA failback of 103 deletes them too');
+  await alice.reads(
+    'Failover from ovh2',
+    '103 nutrition. When it rejoins the cluster, the HA failback will delete them',
+  );
   await oscar.clicks('Acknowledge', 'Failover from ovh2');
   await alice.reads('Failover from ovh2', 'Acknowledged by oscar');
 
@@ -94,11 +100,11 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   await goesOn(60);
   // HA has taken it home, and its disk there is the one that it runs from.
   await alice.reads(
-    'ovh2 is back, replication 103-0 DISABLED',
-    '103 moved back to ovh2',
+    'ovh2 is back, replication of 103 nutrition is DISABLED',
+    'can no longer be recovered',
     'Next: /pve replication enable',
   );
   expect(world.simulator.world.state.guests.get(103)?.node).toBe('ovh2');
   const after = world.slack.messages(OPS).map((one) => world.slack.visibleText(one));
-  expect(after.join('\n')).not.toContain('disable replication 103-0 NOW');
+  expect(after.join('\n')).not.toContain('keep them now');
 });

@@ -66,7 +66,7 @@ test('an order to keep a node off replaces only the steps that need it, comes fi
   const crowded = { ...card, lines: [...Array.from({ length: 5 }, () => 'x'.repeat(590)), ...card.lines!] };
   const paged = (shown: typeof card) =>
     fitMessage(buildPagerMessage({ pager: 'phone', incident, call, card: shown, root: '/pve ' })).lines;
-  const order = expect.stringMatching(/^Next for 502: keep backup OFF\./);
+  const order = expect.stringMatching(/^Next for 502: do not start or reconnect backup\./);
   expect(paged(card)).toEqual([order, 'Next for 404: start it.']);
   expect(paged(crowded)).toContainEqual(order);
 });

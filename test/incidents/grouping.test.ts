@@ -120,7 +120,7 @@ describe('a dead storage and the backups that fail for it', () => {
       [0, ...failing],
       [3, dead('nfs')],
     ]).all;
-    const scene = { zone: 'UTC', now: T0, nameOf: String, disabled: new Set<string>() };
+    const scene = { zone: 'UTC', now: T0, nameOf: String };
     expect(incidentCard(one!, scene).title).toBe('Storage NOT AVAILABLE: nfs; Backup FAILED: 103, 117');
   });
 });

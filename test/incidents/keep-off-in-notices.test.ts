@@ -36,5 +36,5 @@ test('what a schedule posts does not ask to start a node that must stay off', as
     { ...lost, kind: 'ha-failover', phase: 'goes-on', guest: { vmid: 103 }, from: 'ovh2', to: 'ovh3', facts },
   ]);
   await world.runs('reminder');
-  expect(await world.oscar.reads('ovh2 is off', 'Next: keep ovh2 OFF')).not.toContain('on again');
+  expect(await world.oscar.reads('ovh2 is off', 'Next: do not start or reconnect ovh2')).not.toContain('on again');
 });

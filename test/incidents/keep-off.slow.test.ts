@@ -38,8 +38,8 @@ test('one order holds on every card until the changes are safe, and what is left
   await goesOn(170);
   await simulator.unplug('ovh2');
   await goesOn(70);
-  expect(await answerTo('quorum')).toContain('do not start ovh2 yet');
-  await world.alice.reads('Node UNREACHABLE: ovh2', 'If it is off, do not start it yet');
+  expect(await answerTo('quorum')).toContain('do not start or reconnect ovh2 yet');
+  await world.alice.reads('Node UNREACHABLE: ovh2', 'but do not start or reconnect ovh2 yet');
 
   await goesOn(160);
   await world.oscar.clicks('Start 104 elsewhere');
@@ -47,7 +47,7 @@ test('one order holds on every card until the changes are safe, and what is left
   await world.becomes('done', 'ct recover');
   // Ceph waits as long as a reboot may take.
   await goesOn(900, 25);
-  await world.alice.reads('Ceph', 'Next: keep ovh2 OFF');
+  await world.alice.reads('Ceph', 'Next: do not start or reconnect ovh2');
   await world.alice.reads('Failover from ovh2', '104 mongodb, recovered by hand on ovh1: lost up to');
   for (const command of [
     'quorum',
@@ -59,25 +59,28 @@ test('one order holds on every card until the changes are safe, and what is left
     'update list ovh2',
     'node reboot ovh2',
   ])
-    expect(await answerTo(command), command).toMatch(/keep ovh2 OFF/i);
-  await world.alice.reads('ovh2 was not rebooted', 'Keep ovh2 OFF');
+    expect(await answerTo(command), command).toMatch(/do not start or reconnect ovh2/i);
+  await world.alice.reads('ovh2 was not rebooted', 'Do not start or reconnect ovh2');
   expect((await answerTo('alert list')).split('\n').slice(0, 3).join()).toContain('Failover from ovh2');
   expect(everything().join('\n')).not.toMatch(/bring back ovh2|bring ovh2 back|check power and network of ovh2/);
 
   simulator.world.state.jobs.get('103-0')!.disable = true;
   await goesOn(70);
-  await world.alice.reads('Failover from ovh2', 'When it starts, the HA failback deletes them');
+  await world.alice.reads('Failover from ovh2', 'When it rejoins the cluster, the HA failback will delete them');
   simulator.world.state.ha.resources.get('ct:103')!.failback = 0;
   await goesOn(20);
-  await world.alice.reads('Failover from ovh2', 'ovh2 may be started now');
+  await world.alice.reads('Failover from ovh2', 'ovh2 may be started or reconnected now');
   await world.alice.reads('Ceph', 'Next: bring back ovh2');
-  expect(everything().join('\n')).not.toMatch(/deletes the lost changes|it deletes the changes/);
+  expect(everything().join('\n')).not.toMatch(/will delete|do not start or reconnect/i);
 
   await simulator.plug('ovh2');
   await goesOn(70);
   await world.restart();
   await goesOn(20);
-  await world.alice.reads('ovh2 is back, replication 103-0, 104-0 DISABLED', '104 mongodb, recovered by hand');
+  await world.alice.reads(
+    'ovh2 is back, replication of 103 nutrition, 104 mongodb is DISABLED',
+    '104 mongodb, recovered by hand',
+  );
   expect(await answerTo('alert list')).toContain('replication of 103 nutrition, 104 mongodb is DISABLED');
   for (const job of ['103-0', '104-0']) simulator.world.state.jobs.get(job)!.disable = false;
   await simulator.replicationRound();
@@ -106,10 +109,10 @@ async function afterFailover(pve: '8.4' | '9.2'): Promise<void> {
 test('a request that needs the node says the order, and so do the notices of a bot that does not lead', async () => {
   await afterFailover('9.2');
   await world.oscar.says('replication enable 103-0');
-  await world.oscar.reads('needs ovh2, which must stay OFF', 'Keep ovh2 OFF.');
+  await world.oscar.reads('needs ovh2, which must stay OFF', 'Do not start or reconnect ovh2.');
   await world.alice.says('node reboot nowhere');
   await world.alice.fills('Correct it…', { node: 'ovh2' });
-  await world.alice.reads('ovh2 was not rebooted', 'Keep ovh2 OFF');
+  await world.alice.reads('ovh2 was not rebooted', 'Do not start or reconnect ovh2');
 
   const posted: Card[] = [];
   const outbox = { show: async (_key: string, _place: unknown, card: Card) => void posted.push(card) };
@@ -126,15 +129,15 @@ test('a request that needs the node says the order, and so do the notices of a b
   await goesOn(20);
   await notices.post('off', { key: 'second', card });
   expect(posted.map(({ lines = [] }) => cardTextAsString(lines[0]!))).toEqual([
-    expect.stringMatching(/^Next: keep ovh2 OFF/),
+    expect.stringMatching(/^Next: do not start or reconnect ovh2/),
     'Next: reboot ovh2.',
   ]);
 }, 120_000);
 
 test('on 8.4 the order holds while the group of the guest would take it home', async () => {
   await afterFailover('8.4');
-  await world.alice.reads('Failover from ovh2', 'When it starts, the HA failback deletes them');
+  await world.alice.reads('Failover from ovh2', 'When it rejoins the cluster, the HA failback will delete them');
   Object.assign(world.simulator.world.state.ha.groups.get('home')!, { nofailback: 1 });
   await goesOn(50);
-  await world.alice.reads('Failover from ovh2', 'ovh2 may be started now');
+  await world.alice.reads('Failover from ovh2', 'ovh2 may be started or reconnected now');
 }, 120_000);

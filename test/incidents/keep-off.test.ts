@@ -8,7 +8,8 @@ import { nodePart } from '../../src/core/text/parts.ts';
 
 /** Advice of kinds that do not exist yet, while the node `backup` must stay off. */
 
-const ORDER = 'keep backup OFF. When it starts, the lost changes that only it has are deleted (alert k3f9w).';
+const ORDER =
+  'do not start or reconnect backup. When it rejoins the cluster, the lost changes that only it has can be deleted (alert k3f9w).';
 const orders = (more: Partial<NodeOrders> = {}): NodeOrders => ({
   keepOff: [{ node: 'backup', alert: 'k3f9w', isSoon: false }],
   away: [],
@@ -42,17 +43,16 @@ test('what advice says of other nodes, or offers instead, still holds', () => {
   expect(stepOf(any, orders({ hasNoQuorum: true }))).toBe(`${ORDER} For other nodes only: bring a node back.`);
 });
 
-test('before HA has taken its guests, nobody is sent to start the node, but its network may be repaired', () => {
+test('before HA has taken its guests, nobody is sent to start the node or to repair its network', () => {
   const soon = orders({ keepOff: [{ node: 'backup', alert: 'k3f9w', isSoon: true }] });
   const advice = { says: 'go there.', needs: ['backup'] };
-  expect(stepOf(advice, soon)).toMatch(/^do not start backup yet\..*must stay OFF/);
-  expect(stepOf({ ...advice, startsNothing: true }, soon)).toBe('go there.');
+  expect(stepOf(advice, soon)).toMatch(/^do not start or reconnect backup yet\..*will delete their newest changes/);
 });
 
 test('a card of trouble about the node says the order once, and leads to its alert', () => {
   expect(linesOf({ lines: ['The backup failed.'] })).toHaveLength(1);
   expect(linesOf({ lines: [[nodePart('backup')]] })[1]).toContainEqual({ says: 'alert k3f9w', to: { alert: 'k3f9w' } });
-  expect(linesOf({ nodes: 'any' }).map(cardTextAsString)).toEqual([ORDER.replace('keep', 'Keep')]);
+  expect(linesOf({ nodes: 'any' }).map(cardTextAsString)).toEqual([ORDER.replace('do', 'Do')]);
   const step = cardText`It hangs. ${nextStep({ id: 'reset', says: 'reset it.', needs: ['backup'] }, 'Then: ')}`;
   expect(linesOf({ nodes: ['backup'], lines: [step] }).map(cardTextAsString)).toEqual([`It hangs. Then: ${ORDER}`]);
 });

@@ -25,7 +25,6 @@ function lived(file: string) {
         zone: 'Europe/Paris',
         nameOf: String,
         now: at * 1000,
-        disabled: new Set(),
       });
       if (titles.at(-1) !== title) titles.push(title);
     }
@@ -39,7 +38,7 @@ function lived(file: string) {
   }
   const at = observations.at(-1)!.at;
   const cards = [...all.values()].map((incident) =>
-    drawnCard(incident, { zone: 'Europe/Paris', nameOf: String, now: at * 1000, disabled: new Set() }),
+    drawnCard(incident, { zone: 'Europe/Paris', nameOf: String, now: at * 1000 }),
   );
   return { incidents: [...all.values()], cards, titles, memory };
 }
@@ -52,7 +51,7 @@ describe('recorded', () => {
     const text = cards[0]!.lines!.join('\n');
     expect(text).toMatch(/103 robotoff lost up to 3 min 4\d s of changes\./);
     expect(text).toMatch(/110 metabase lost up to 3 min 4\d s of changes\./);
-    expect(text).toContain('first disable replication 103-0, 110-0 and the HA failback of 103, 110.');
+    expect(text).toContain('To keep them: {root}replication keep node:ovh2');
     expect(titles.length).toBeGreaterThan(1);
     expect(oldestBackup(memory)).toEqual({});
     const coverage = { ...backupCoverageDetector.initialMemory, good: { 110: 50, 103: 100, 999: 1 } };

@@ -31,11 +31,11 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   await world.becomes('done', 'ct recover');
   await goesOn(60);
   const open = await world.oscar.reads('started elsewhere: 104 mongodb on ovh1');
-  expect(open).toContain('Disabled: 104-0. What ovh2 has of them is kept.');
+  expect(open).toContain('The lost changes of 104 mongodb are kept on ovh2.');
   expect(open).not.toContain('Start 104 elsewhere');
   await world.simulator.plug('ovh2');
   await goesOn(60);
-  const back = await world.oscar.reads('ovh2 is back, replication 104-0 DISABLED', 'Open from');
+  const back = await world.oscar.reads('ovh2 is back, replication of 104 mongodb is DISABLED', 'Open from');
   expect(back).toMatch(/104 mongodb was started on ovh1 from its copy of .*: lost up to .* of changes\./);
   expect(back).toContain('ovh2 does not start it again');
   expect(back).toContain('replication enable job:104-0');
@@ -47,13 +47,14 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   await world.nina.clicks('Approve', 'enable replication 104-0');
   await world.becomes('done', 'replication enable');
   await goesOn(10);
-  const over = await world.oscar.reads('the lost changes of 104 can no longer be recovered');
-  expect(over).not.toMatch(/Enable replication 104-0|Restore a file/);
+  const over = await world.oscar.reads('ovh2 is back, replication of 104 mongodb has not run yet');
+  expect(over).not.toMatch(/Enable replication 104-0|Restore a file|no longer be recovered/);
 
   // The move is refused until the job has run from the new node, so there is no button before that.
   expect(world.oscar.sees().join()).not.toContain('Move 104 home');
   await world.simulator.replicationRound();
   await goesOn(140);
+  await world.oscar.reads('Resolved: ovh2 is back', 'The lost changes of 104 mongodb can no longer be recovered');
   await world.oscar.clicks('Move 104 home to ovh2', 'nothing is left to do');
   await world.nina.clicks('Approve', 'CT 104');
   await world.becomes('done', 'ct migrate');

@@ -52,7 +52,7 @@ test('a node named proxmox erases no advice about Proxmox, and a hidden guest 50
   await goesOn(6, 30);
   await world.simulator.unplug('proxmox');
   await goesOn(24, 10);
-  await world.alice.reads('Failover from proxmox', '404 nutrition', 'Next: keep proxmox OFF');
+  await world.alice.reads('Failover from proxmox', '404 nutrition', 'Next: do not start or reconnect proxmox');
 
   world.guest(200)!.halted = 'io-error';
   status = 502;
@@ -151,7 +151,7 @@ describe('in a night with every trouble of the demo and a failover', () => {
   test('no decision changes when every sentence of advice is nonsense', async () => {
     const real = await decisions((news) => news);
     expect(new Set(heard.flatMap(({ news }) => news.map(({ advice }) => advice?.id))).size).toBeGreaterThan(10);
-    expect.soft(real.flatMap(({ notified }) => notified).join('\n')).toMatch(/^Keep ovh2 OFF\./m);
+    expect.soft(real.flatMap(({ notified }) => notified).join('\n')).toMatch(/^Do not start or reconnect ovh2\./m);
     const ceph = real.flatMap(({ cards }) => cards).filter(({ title }) => title.includes('Ceph'));
     expect.soft(ceph.flatMap(({ steps }) => steps)).toContain('keep-off');
     expect(await decisions(withNonsense)).toEqual(real);

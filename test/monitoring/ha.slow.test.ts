@@ -77,7 +77,7 @@ describe('a failover', () => {
       { job: '103-0', returns: 'ovh2' },
       { job: '110-0', returns: 'ovh2' },
     ]);
-    expect(lost.text).toContain('Next: keep ovh2 OFF');
+    expect(lost.text).toContain('Next: do not start or reconnect ovh2');
   });
 
   test('lists guests that HA does not manage as still down', () => {
@@ -188,7 +188,7 @@ test('a node that is there again while HA fences it is one trouble, with the los
       dataLoss: { lastAlive: T0 + 47, seconds },
     });
   const returned = news.filter(({ kind, text }) => kind === 'node-lost' && text.includes('is back'));
-  for (const { text } of returned) expect(text).not.toContain('keep ovh2 OFF');
+  for (const { text } of returned) expect(text).not.toContain('do not start or reconnect ovh2');
   expect(returned.at(-1)!.text).toContain('Next: disable replication 110-0 NOW');
 });
 

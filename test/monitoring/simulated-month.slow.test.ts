@@ -14,7 +14,8 @@ const isReport = (message: Message): boolean => titleOf(message).startsWith('Dai
 /** With the node program, the bot says after each start of a node whether all on it runs again. */
 const isAllBack = (message: Message): boolean => titleOf(message).startsWith('All back after the ');
 const alerts = (month: Month) => posted(month, OPS).filter((one) => !isReport(one) && !isAllBack(one));
-const KEEP_OFF = 'Keep pve2 OFF. Failover from pve2: 104 mail and 108 monitor DOWN, 103 db starts on pve3';
+const KEEP_OFF =
+  'Do not start or reconnect pve2. Failover from pve2: 104 mail and 108 monitor DOWN, 103 db starts on pve3';
 const STARTED = 'Monitoring started: no problems on cluster off';
 
 describe('in a month', () => {

@@ -16,9 +16,12 @@ function refusal(more: Partial<FailureText>): readonly string[] {
 
 test('a refusal gives way to the order by the nodes that it needs, whatever it says', () => {
   expect(refusal({ next: 'start it in Proxmox' })).toEqual(['Next: start it in Proxmox']);
-  expect(refusal({ nodes: ['proxmox'] })).toEqual([expect.stringMatching(/^Keep proxmox OFF/), 'Next: blah']);
+  expect(refusal({ nodes: ['proxmox'] })).toEqual([
+    expect.stringMatching(/^Do not start or reconnect proxmox/),
+    'Next: blah',
+  ]);
   expect(refusal({ needs: ['proxmox'], otherwise: 'Restore it.' })).toEqual([
-    expect.stringMatching(/^Next: keep proxmox OFF.*\)\. Restore it\.$/),
+    expect.stringMatching(/^Next: do not start or reconnect proxmox.*\)\. Restore it\.$/),
   ]);
 });
 

@@ -98,7 +98,7 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     await goesOn(60, 20);
     await world.simulator.unplug('ovh2');
     await goesOn(240);
-    const card = await world.oscar.reads('Failover from ovh2', 'keep ovh2 OFF', 'Acknowledge');
+    const card = await world.oscar.reads('Failover from ovh2', 'do not start or reconnect ovh2', 'Acknowledge');
     const buttons = ['Disable replication 103-0', 'Stop failback of 103', 'Start 104 elsewhere'];
     const lines = [
       'on any node that is up:\npvesr disable 103-0',
@@ -124,7 +124,7 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     await goesOn(80, 20);
     await world.simulator.plug('ovh2');
     await goesOn(80);
-    const back = await world.oscar.reads('ovh2 is back, replication 103-0 DISABLED', 'Open from');
+    const back = await world.oscar.reads('ovh2 is back, replication of 103 nutrition is DISABLED', 'Open from');
     expect(back.includes('\npvesr enable 103-0')).toBe(setup === 'watch');
     expect(back.includes('then enable replication 103-0 by hand')).toBe(setup === 'watch');
     expect(back.includes('zfs list -o name,mountpoint | grep subvol-103-')).toBe(setup !== 'ssh');
@@ -171,7 +171,7 @@ test('on 8.4 the line that stops a failback is that of the group, and a reading 
   const [id] = (await world.store.incidents({ states: ['open'] })).filter(({ key }) => key === 'node/ovh2');
   expect(await answerTo(() => world.oscar.says(`alert show ${id!.id}`))).toContain('pvesr disable 103-0');
   // Its line is for the node that must stay off.
-  expect(await answerTo(() => world.oscar.says('ct start 104'))).toContain('Keep ovh2 OFF');
+  expect(await answerTo(() => world.oscar.says('ct start 104'))).toContain('Do not start or reconnect ovh2');
 }, 120_000);
 
 test('with the reading token, a guest without a replica gets the line that adds one, not advice to leave HA', async () => {

@@ -57,7 +57,7 @@ export const HA = {
   'recovery-stalled': [['No node can take a guest of a failed node.', 'critical', WITH_NODE]],
   'failover-cleanup': [
     [
-      'Replication or failback is still disabled after an outage.',
+      'After an outage, lost changes are at risk, or replication or failback is still disabled.',
       'warning',
       'The jobs have run again and failback is on.',
     ],
@@ -166,7 +166,9 @@ export const REPLICATION = {
     ['A machine in `shell.copyHosts` cannot be read while copies are due there.', 'warning', 'It can be read.'],
   ],
   'replication-recovered': { reports: 'A job that failed or was late has succeeded.' },
-  'replication-followup-of-failover': { reports: 'A job fails only because one of its nodes is down.' },
+  'replication-followup-of-failover': {
+    reports: 'A job fails only because one of its nodes is down, or the lost changes there have a new state.',
+  },
   'replication-direction-switched': { reports: 'A job was reversed, because its guest has moved.' },
   'replication-job-created': { reports: 'A replication job was created.' },
   'replication-job-removed': { reports: 'A replication job was removed.' },

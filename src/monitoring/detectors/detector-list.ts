@@ -17,6 +17,7 @@ import { pbsDetector } from './backup-server/index.ts';
 import { backupRunsDetector } from './backups/index.ts';
 import { backupTasksToAsk } from './backups/tasks.ts';
 import { createdContainersDetector } from './created-containers.ts';
+import { endangeredJobsToAsk } from './ha/aftermath.ts';
 import { failoverConfigsToAsk } from './ha/disk-checks.ts';
 import { failedHaTaskLogsToAsk } from './ha/failed-tasks.ts';
 import { haDetector } from './ha/index.ts';
@@ -91,6 +92,7 @@ export function followUpEndpoints(memories: Memories, at: number): string[] {
     ...failoverConfigsToAsk(ha, at),
     ...haConfigToAsk(ha, at),
     ...failedHaTaskLogsToAsk(ha),
+    ...endangeredJobsToAsk(ha, at),
     ...backupTasksToAsk(memoryOf(memories, backupRunsDetector), at),
     ...replicationLogsToAsk(memoryOf(memories, replicationDetector)),
     ...secondCopiesToAsk(memoryOf(memories, runningTwiceDetector), at),

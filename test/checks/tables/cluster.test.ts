@@ -171,7 +171,7 @@ const NEEDING = {
   'a run of a job': replication(),
   'a job that is enabled': replication({ how: 'enable' }),
 };
-const ATTRACTS = [risk('kept-off', null, /^After this, HA may move guests to ovh3/, 'Keep ovh3 OFF')];
+const ATTRACTS = [risk('kept-off', null, /^After this, HA may move guests to ovh3/, 'Do not start or reconnect ovh3')];
 const rule = (priorities: Record<string, number>) => haRule({ home: preferring(priorities) });
 
 // biome-ignore format: this is a table
@@ -189,7 +189,7 @@ table(keptOffCheck, [
     replication(), NEEDS_IT, itsJob({ source: 'ovh3', target: 'ovh1' })],
   ['repeats the order for a new job, which only waits',
     [start(), replication({ how: 'add', target: 'ovh3' })],
-    [risk('kept-off', null, /^This replicates to ovh3/, 'Keep ovh3 OFF')]],
+    [risk('kept-off', null, /^This replicates to ovh3/, 'Do not start or reconnect ovh3')]],
   ['says nothing of a new job that leads elsewhere', replication({ how: 'add', target: 'ovh4' }), NOTHING],
   ['repeats it where HA prefers the node from now on', rule({ ovh1: 1, ovh3: 2 }), ATTRACTS],
   ['does not where both nodes rank the same', rule({ ovh1: 2, ovh3: 2 }), NOTHING],

@@ -253,7 +253,7 @@ const orders = ['ovh3', 'ovh4'].map((node) => ({ node, alert: `of-${node}`, isSo
 table(keptOffCheck, [
   ['names the order of the node that is needed', [start(), move({ target: 'ovh4' })], refused('conflict', 'ovh4', 'of-ovh4')],
   ['repeats only the order of the node that a new job waits for',
-    replication({ how: 'add', target: 'ovh4' }), [risk('kept-off', null, /^(?!.*ovh3)(?!.*HA may)/, 'is up. Keep ovh4 OFF')]],
+    replication({ how: 'add', target: 'ovh4' }), [risk('kept-off', null, /^(?!.*ovh3)(?!.*HA may)/, 'is up. Do not start or reconnect ovh4')]],
   ['says nothing of the job of a guest that is not listed', replication({ vmid: 999 }), NOTHING],
 ], off('ovh3', 'ovh4'), around({ keptOff: orders }));
 

@@ -29,7 +29,7 @@ function courseAfter(news: readonly DetectedNews[] | undefined): Course {
 function reportedBy(rule: (context: HaContext) => void, memory: object = {}): DetectedNews[] {
   const news: DetectedNews[] = [];
   const report = (one: DetectedNews) => news.push(one);
-  rule({ at: NOW, world: worldWith(), memory: { services: {}, ...memory }, report } as unknown as HaContext);
+  rule({ at: NOW, world: worldWith(), memory: { nodes: {}, services: {}, ...memory }, report } as unknown as HaContext);
   return news;
 }
 

@@ -1,27 +1,35 @@
 import { worded } from '../../../core/advice.ts';
+import { type EndangeredCopy, forbidsRejoin, isCopyAtRisk } from '../../../core/endangered-copy.ts';
+import { canonicalJson } from '../../../core/json.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { joinText } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { jobList } from '../guest-names.ts';
-import { toBotClock } from '../nodes/evidence.ts';
+import { factsOfCopies, reportFailoverCleanup } from './cleanup-news.ts';
 import {
-  type EndangeredJobStatus,
-  endFailoverCleanup,
-  type LostChangesProtection,
-  reportFailoverCleanup,
-} from './cleanup-news.ts';
-import { sidOfVmid, willFailBack } from './failback.ts';
-import type { EndangeredJob, FailoverAftermath, HaContext, HaMemory } from './memory.ts';
+  type CopyContext,
+  type FollowedCopy,
+  followedCopies,
+  haSwitchesOn,
+  noteFateOfCopy,
+  observeCopy,
+  wasJobRemoved,
+} from './copy-state.ts';
+import { copyStateLines, guestsOfCopies, switchedOffLines } from './copy-text.ts';
+import { sidOfVmid } from './failback.ts';
+import type { FailoverAftermath, HaContext, HaMemory } from './memory.ts';
+import { haViewOf } from './view.ts';
 
 /**
- * Follows the replication jobs that would delete what only a failed node still has, from the failover until they
- * replicate as before. That somebody disables one or stops a failback is seen here, whether done in chat or in Proxmox.
+ * Follows the copies that hold what only a failed node still has, from the failover until they are overwritten and all
+ * is switched on again. What people do about them is seen here, whether they do it in chat or in Proxmox.
  */
 
-/** This long after the node's return, an enabled job has either run or has an alert of its own. */
-const RUNS_WITHIN = 10 * MINUTE;
-const MISSES_TO_COUNT_AS_REMOVED = 2;
-const MAX_NAMED = 20;
+/** A copy that is overwritten sooner than this gets no alert of its own, since nobody could act on that. */
+const TIME_TO_ACT = MINUTE;
+/** A job that is due, or a failback, normally overwrites the copy within this time of the node's return. */
+const OVERWRITTEN_WITHIN = 3 * MINUTE;
+/** This is less than the time between two polls, so each of them asks once. */
+const ASK_EVERY = 5;
 
 /** Follows these jobs of the node from now on. */
 export function followEndangeredJobs(
@@ -37,157 +45,136 @@ export function followEndangeredJobs(
     if (followed && followed.backAt === undefined) continue;
     if (followed) aftermath.unproven = `${node} has failed again`;
     const vmid = Number.parseInt(job, 10);
-    aftermath.jobs[job] = { vmid, since: at };
-    if (memory.services[sidOfVmid(memory, vmid)]?.failback) aftermath.jobs[job].failback = true;
+    const outage = memory.nodes[node]?.open ?? memory.nodes[node]?.unsolved;
+    const lostAt = outage?.startedAt ?? memory.services[sidOfVmid(memory, vmid)]?.move?.startedAt;
+    const { failback, balancer } = { ...followed, ...outage?.haSwitches?.[vmid] };
+    aftermath.jobs[job] = { vmid, since: at, lostAt, failback, balancer };
   }
 }
 
-/** This runs after each list of all jobs. A list that is empty once may come from a service that restarts. */
-export function countMissedEndangeredJobs({ aftermath = {}, jobs: configured }: HaMemory): void {
-  for (const [id, job] of Object.values(aftermath).flatMap(({ jobs }) => Object.entries(jobs))) {
-    if (configured[id]) delete job.missed;
+/** From now on the copies of the node belong to an outage that is over, even if the next one begins at once. */
+export function closeOutageOfCopies({ memory, at }: HaContext, node: string): void {
+  for (const job of Object.values(memory.aftermath?.[node]?.jobs ?? {})) job.backAt ??= at;
+}
+
+/** This runs after each list of all jobs. */
+export function countMissedEndangeredJobs(memory: HaMemory): void {
+  for (const { id, job } of followedCopies(memory)) {
+    if (memory.jobs[id]) delete job.missed;
     else job.missed = (job.missed ?? 0) + 1;
   }
 }
 
+/** A recovery switches failback off before its guest is seen elsewhere. So what was on is noted when the node fails. */
+export function noteHaSwitchesOfOutage({ memory }: HaContext, node: string): void {
+  const outage = memory.nodes[node]?.open;
+  if (!outage?.wasAway) return;
+  const view = haViewOf(memory);
+  for (const { guest } of Object.values(memory.jobs)) {
+    if (memory.services[sidOfVmid(memory, guest)]?.node !== node) continue;
+    for (const name of haSwitchesOn(view, guest)) {
+      outage.haSwitches ??= {};
+      outage.haSwitches[guest] = { ...outage.haSwitches[guest], [name]: true };
+    }
+  }
+}
+
+/** Returns the copies that the node's present outage has left on it. */
+export function copiesOfPresentOutage(context: HaContext, name: string): EndangeredCopy[] {
+  const present = followedCopies(context.memory).filter(({ node, job }) => node === name && job.backAt === undefined);
+  for (const followed of present) noteFateOfCopy(context, followed);
+  const withView = { ...context, view: haViewOf(context.memory) };
+  return present.map((followed) => observeCopy(withView, followed));
+}
+
+/** People wait for the card after they have disabled a job, and it must not call a copy kept that is gone. */
+export function endangeredJobsToAsk(memory: HaMemory, at: number): string[] {
+  if (Math.abs(at - (memory.jobsAskedAt ?? 0)) < ASK_EVERY) return [];
+  const undecided = followedCopies(memory).filter(({ job }) => !job.fate && !wasJobRemoved(job));
+  if (undecided.length === 0) return [];
+  const isOnline = (name: string) => memory.nodes[name]?.online === true;
+  const hosts = undecided.flatMap(({ node, job: { host } }) => (host && isOnline(host) && isOnline(node) ? host : []));
+  return ['/cluster/replication', ...new Set(hosts.map((host) => `/nodes/${host}/replication`))];
+}
+
+type Observed = FollowedCopy & { readonly copy: EndangeredCopy };
+
 export function followFailoverAftermath(context: HaContext): void {
-  const { aftermath: byNode = {} } = context.memory;
+  const { memory } = context;
+  const { aftermath: byNode = {} } = memory;
+  for (const node in byNode) {
+    const outage = memory.nodes[node]?.open ?? memory.nodes[node]?.unsolved;
+    if (outage) followEndangeredJobs(context, node, outage.rescue);
+    else closeOutageOfCopies(context, node);
+  }
+  const all = followedCopies(memory);
+  if (all.length === 0) return;
+  const withView = { ...context, view: haViewOf(memory) };
+  for (const followed of all) noteFateOfCopy(context, followed);
   for (const [node, aftermath] of Object.entries(byNode)) {
-    for (const [id, job] of Object.entries(aftermath.jobs)) updateJob(context, node, aftermath, id, job);
-    const statuses = jobStatuses(context, node, aftermath);
-    const whileNodeIsAway = statuses.filter(({ isBack }) => !isBack);
-    const afterReturn = statuses.filter(({ isBack }) => isBack);
-    reportProtection(context, node, aftermath, whileNodeIsAway);
-    const leftToDo = afterReturn.filter(({ state, isStaying }) => state !== 'running' || isStaying);
-    if (leftToDo.length > 0)
-      reportFailoverCleanup(context, node, aftermath, leftToDo, summarizeProtection(afterReturn));
-    else endFailoverCleanup(context, node, aftermath);
+    const observed = all.filter((one) => one.node === node).map((one) => observeAndRemember(withView, one));
+    const outages = [...Map.groupBy(observed, ({ job }) => job.backAt).values()];
+    for (const ofOutage of outages) reportCopies(context, node, ofOutage);
+    const afterReturn = observed.filter(({ job }) => job.backAt !== undefined);
+    followCleanup(context, node, aftermath, afterReturn);
+    for (const { id } of outages.filter((ofOutage) => ofOutage.every(isFinished)).flat()) delete aftermath.jobs[id];
     if (Object.keys(aftermath.jobs).length === 0) delete byNode[node];
   }
 }
 
-function updateJob(
-  { memory, at }: HaContext,
-  node: string,
-  aftermath: FailoverAftermath,
-  id: string,
-  job: EndangeredJob,
-): void {
-  const configured = memory.jobs[id];
-  if (configured) job.disabled = configured.disabled === true;
-  if (willFailBack(memory, job.vmid, node)) job.failback = true;
-  const hasNodeAlert = (memory.nodes[node]?.open ?? memory.nodes[node]?.unsolved) !== undefined;
-  if (!hasNodeAlert) job.backAt ??= at;
-  if (job.backAt === undefined) return;
-
-  if (job.disabled) job.wasLeftDisabled = true;
-  if ((job.missed ?? 0) >= MISSES_TO_COUNT_AS_REMOVED) {
-    if (job.wasLeftDisabled) aftermath.unproven = cardText`replication ${jobList([id])} was removed`;
-    delete aftermath.jobs[id];
-    return;
+function observeAndRemember(context: CopyContext, followed: FollowedCopy): Observed {
+  const { job } = followed;
+  const copy = observeCopy(context, followed);
+  for (const name of haSwitchesOn(context.view, job.vmid)) {
+    // Once the copy is gone, whoever switches this off again does so for another reason.
+    if (job.replicatesAgain) delete job[name];
+    else job[name] = true;
   }
-  if (job.disabled || wasFailbackStopped(memory, node, job)) return;
-  const isOverdue = !job.wasLeftDisabled && at - job.backAt > RUNS_WITHIN;
-  const hasRun = hasRunSinceFailover(memory, id, job);
-  if (hasRun && job.wasLeftDisabled) aftermath.mayGoHome = [...new Set([...(aftermath.mayGoHome ?? []), job.vmid])];
-  if (hasRun || isOverdue) delete aftermath.jobs[id];
+  if (job.disabled && copy.threats.includes('ha')) job.hadToLeaveHa = true;
+  return { ...followed, copy };
 }
 
-function hasRunSinceFailover(memory: HaMemory, id: string, { since }: EndangeredJob): boolean {
-  const replica = memory.replicas[id];
-  return replica !== undefined && toBotClock(memory, replica.source, replica.lastSync) > since;
+function isFinished({ job, copy }: Observed): boolean {
+  if (job.backAt === undefined || copy.switchedOff.length > 0) return false;
+  return job.fate !== undefined || wasJobRemoved(job) || copy.nodeIs === 'removed';
 }
 
-/** HA would have taken the guest home, and somebody has switched that off. */
-const wasFailbackStopped = (memory: HaMemory, node: string, { failback, vmid }: EndangeredJob): boolean =>
-  failback === true && node in memory.nodes && willFailBack(memory, vmid, node) === false;
-
-function jobStatuses(
-  { memory, world }: HaContext,
-  node: string,
-  { jobs }: FailoverAftermath,
-): readonly EndangeredJobStatus[] {
-  const sortedById = Object.entries(jobs).sort(([a], [b]) => (a < b ? -1 : 1));
-  return sortedById.map(([id, job]) => {
-    const { vmid } = job;
-    const guest = world.guests[vmid];
-    const isBack = job.backAt !== undefined;
-    const isHome = isBack && guest?.node === node;
-    const hasRun = hasRunSinceFailover(memory, id, job);
-    return {
-      job: id,
-      guest: { vmid, name: guest?.name, type: guest?.type },
-      since: job.since,
-      isBack,
-      state: jobState(job, hasRun),
-      isOverwritten: isHome || hasRun,
-      isStaying: wasFailbackStopped(memory, node, job),
-      isHomeward: !isHome && willFailBack(memory, vmid, node) === true,
-    };
-  });
-}
-
-function jobState({ disabled, wasLeftDisabled }: EndangeredJob, hasRun: boolean): EndangeredJobStatus['state'] {
-  if (disabled) return 'disabled';
-  return wasLeftDisabled && !hasRun ? 'waiting' : 'running';
-}
-
-function summarizeProtection(statuses: readonly EndangeredJobStatus[]): LostChangesProtection {
-  const disabled = statuses.filter(({ state }) => state === 'disabled');
-  const distinctVmids = (jobs: readonly EndangeredJobStatus[]) => [...new Set(jobs.map(({ guest }) => guest.vmid))];
-  return {
-    disabled: disabled.map(({ job }) => job),
-    overwritten: disabled.filter(({ isOverwritten }) => isOverwritten).map(({ job }) => job),
-    staying: distinctVmids(statuses.filter(({ isStaying }) => isStaying)),
-    homeward: distinctVmids(statuses.filter(({ isHomeward }) => isHomeward)),
-  };
-}
-
-/**
- * Reports what was done to keep the lost changes, in one line of the node's thread that is edited. Nothing is reported
- * while all is as the news of the failover said.
- */
-function reportProtection(
-  context: HaContext,
-  node: string,
-  aftermath: FailoverAftermath,
-  statuses: readonly EndangeredJobStatus[],
-): void {
-  const { memory, at } = context;
-  if (statuses.length === 0) {
-    delete aftermath.saidKept;
-    return;
+/** This note goes to the alert of the copies' own outage, also after its end. It is one line of the thread, which is edited. */
+function reportCopies(context: HaContext, node: string, ofOutage: readonly Observed[]): void {
+  if (ofOutage.every(({ job, copy }) => job.said && canonicalJson(job.said) === canonicalJson(copy))) return;
+  const startedAt = Math.min(...ofOutage.map(({ job }) => job.outageAt ?? job.since));
+  for (const { job, copy } of ofOutage) {
+    job.said = copy;
+    job.outageAt = startedAt;
   }
-  const protection = summarizeProtection(statuses);
-  const enabled = statuses.filter(({ state }) => state !== 'disabled').map(({ job }) => job);
-  const lists = {
-    'replication disabled': protection.disabled,
-    'replication enabled': enabled,
-    'ran before it was disabled': protection.overwritten,
-    'HA failback off': protection.staying,
-    'HA failback on': protection.homeward,
-  };
-  const parts = Object.entries(lists)
-    .filter(([, items]) => items.length > 0)
-    .map(([label, items]) => cardText`${label}: ${jobList(items.map(String), MAX_NAMED)}`);
-  const wording = worded(cardText`For the lost changes on ${node}, ${joinText(parts, '; ')}`);
-
-  const isAsFailoverSaid = statuses.every(({ job, guest, state, isHomeward }) => {
-    if (state === 'disabled') return false;
-    // The news of a failover know only the failback that a guest has as a setting of its own.
-    const isOwnSetting = memory.services[sidOfVmid(memory, guest.vmid)]?.failback === true;
-    return !aftermath.jobs[job]?.failback || (isHomeward && isOwnSetting);
-  });
-  if (wording.text === aftermath.saidKept || (aftermath.saidKept === undefined && isAsFailoverSaid)) return;
-  aftermath.saidKept = wording.text;
+  const copies = ofOutage.map(({ copy }) => copy);
   context.report({
     kind: 'replication-followup-of-failover',
     severity: 'info',
     incident: `node/${node}`,
-    phase: 'goes-on',
+    phase: 'note',
     from: node,
-    at,
-    ...wording,
-    facts: { kept: protection },
+    at: context.at,
+    startedAt,
+    ...worded(`Lost changes on ${node}`, [...copyStateLines(copies), ...switchedOffLines(copies)]),
+    facts: factsOfCopies(copies),
   });
+}
+
+function followCleanup(context: HaContext, node: string, aftermath: FailoverAftermath, observed: readonly Observed[]) {
+  const { at } = context;
+  const needsAlert = ({ copy, job: { backAt = at } }: Observed) => {
+    if (copy.switchedOff.length > 0 || forbidsRejoin(copy)) return true;
+    return isCopyAtRisk(copy) && ((copy.dueAt ?? at) - at >= TIME_TO_ACT || at - backAt > OVERWRITTEN_WITHIN);
+  };
+  if (aftermath.saidCleanup === undefined && !observed.some(needsAlert)) {
+    delete aftermath.unproven;
+    return;
+  }
+  const removed = observed.filter(({ job }) => wasJobRemoved(job)).map(({ id }) => id);
+  if (removed.length > 0) aftermath.unproven = cardText`replication ${jobList(removed)} was removed`;
+  if (!(node in context.memory.nodes)) aftermath.unproven ??= `${node} has left the cluster`;
+  const copies = observed.map(({ copy }) => copy);
+  aftermath.mayGoHome = guestsOfCopies(copies.filter(({ mayMoveHome }) => mayMoveHome)).map(({ vmid }) => vmid);
+  reportFailoverCleanup(context, node, aftermath, copies);
 }

@@ -1,5 +1,6 @@
 import { type Wording, worded } from '../../../core/advice.ts';
 import type { CardText } from '../../../core/card.ts';
+import { haMoveTo } from '../../../core/ha-moves.ts';
 import type { DataLoss, GuestName } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { capitalize, formatDuration } from '../../../core/text/format.ts';
@@ -18,6 +19,7 @@ import {
 } from './memory.ts';
 import { describeWhereDisksAre, findMissingDisks, type MissingDisks } from './missing-disks.ts';
 import { adviceAfterHaError, startErrorLines } from './start-error.ts';
+import { haViewOf } from './view.ts';
 
 /** Follows the failover of one guest, and reports where it went and what it lost. */
 
@@ -192,6 +194,7 @@ function failoverFacts({ memory, world }: HaContext, sid: string, move: HaMove, 
     missingDisks: missing,
     memory: ram && { node: move.to, used: ram.used, total: ram.total },
     failback: memory.services[sid]?.failback || undefined,
+    movesBack: haMoveTo(haViewOf(memory), vmidInSid(sid), move.from, move.to).moves === 'will' || undefined,
     note: mayHaveBeenCutOff ? 'if the node was only cut off, its guests wrote up to 60 s longer' : undefined,
   };
   if (state === 'failed') return { ...facts, instead: ['ha-failover'], needsManual: HA_ERROR_MANUAL_STEPS };

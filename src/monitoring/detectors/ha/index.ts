@@ -71,6 +71,7 @@ export const haDetector: Detector<HaMemory> = {
     const isFrozen = quorate === false || (quorate === undefined && memory.nodes[via]?.cutSince !== undefined);
     const isAnswered = status === 200 || (status >= 400 && GUEST_CONFIG_PATH.test(endpoint));
     if (endpoint.startsWith('/cluster/')) seeHaConfig(memory, observation, isAnswered && !isFrozen);
+    if (endpoint === '/cluster/replication' && memory.aftermath) memory.jobsAskedAt = at;
     if (isAnswered && !isFrozen) seeTrustedAnswer(context, observation, quorate);
     // What one node says of its guests and jobs changes nothing about which nodes are there.
     if (!endpoint.startsWith('/nodes/')) cachedTables.delete(memory);

@@ -1,4 +1,5 @@
 import type { CardText } from '../../../core/card.ts';
+import type { EndangeredCopy } from '../../../core/endangered-copy.ts';
 import type { DataLoss, DetectedNews, DetectorWorld, GuestName, News } from '../../../core/news.ts';
 import type { HaGroupRow, HaResourceRow, HaRuleRow, HaSchedulerOptions } from '../../../core/pve/answers/ha-config.ts';
 import type { FailedTask } from '../failed-task.ts';
@@ -104,6 +105,10 @@ export interface NodeOutageMemory {
   /** These services were stopped and only their config was moved away, so they had no outage. */
   movedStopped: GuestName[];
   rescue: RescueJob[];
+  /** These HA settings of its replicated guests were seen switched on, by vmid. */
+  haSwitches?: Record<number, Pick<EndangeredJob, 'failback' | 'balancer'>>;
+  /** The jobs of these guests now run from another node without their state, so only their config was moved. */
+  takenAway?: number[];
   /** This counts its failovers. */
   moved: number;
   /** A person started these guests elsewhere. Each says where, what its copy there lacks, and since when it runs. */
@@ -115,13 +120,11 @@ export interface NodeOutageMemory {
 /** This is what follows from the lost changes that a node has. It outlasts the outage of the node. */
 export interface FailoverAftermath {
   jobs: Record<string, EndangeredJob>;
-  /** This text was last reported in the thread of the node. */
-  saidKept?: string;
-  /** This text was last reported in the alert about what is left to do. */
+  /** This sums up what was last reported in the alert about what is left to do. */
   saidCleanup?: string;
   /** This says why a job is no longer followed without proof that it replicates again. */
   unproven?: CardText;
-  /** The jobs of these guests were disabled, and have run again since. So a move home deletes nothing. */
+  /** HA will not bring these guests home, and a move there deletes nothing. */
   mayGoHome?: number[];
 }
 
@@ -129,8 +132,34 @@ export interface EndangeredJob {
   vmid: number;
   /** This is when its guest was seen elsewhere. */
   since: number;
-  /** HA was seen to want its guest back on the node. */
+  /** This is when the node failed. */
+  lostAt?: number;
+  /** This is `since` of the first job of the same outage, by which the alert of that outage is found. */
+  outageAt?: number;
+  /** The guest was last seen on this node. */
+  host?: string;
+  /** These HA settings of the guest were seen switched on. */
   failback?: true;
+  balancer?: true;
+  /** No setting would have stopped HA from moving the guest to the node. */
+  hadToLeaveHa?: true;
+  /** This is what the guest's new node last said of the job. */
+  run?: {
+    source: string;
+    target: string;
+    dueAt: number;
+    isDisabled: boolean;
+    isRunning: boolean;
+    isBeingRemoved: boolean;
+  };
+  /** A run failed during its transfer, and so may have rolled the old disks back. */
+  wasWrittenTo?: true;
+  /** This is what has become of the old disks. */
+  fate?: 'overwritten' | 'in-use';
+  /** The job was enabled after that. If it is disabled later, that is not because of this outage. */
+  replicatesAgain?: true;
+  /** This is the copy as it was last reported. */
+  said?: EndangeredCopy;
   disabled?: boolean;
   /** This is when the alert of the node ended. */
   backAt?: number;
@@ -226,6 +255,8 @@ export interface HaMemory {
   replicas: Record<string, { guest: number; source?: string; target: string; lastSync: number; due?: number }>;
   /** These are the replication jobs as they are configured, by id. */
   jobs: Record<string, { guest: number; target: string; disabled?: true }>;
+  /** This is when the list of all jobs was last asked for. */
+  jobsAskedAt?: number;
   /** Its keys are nodes. */
   aftermath?: Record<string, FailoverAftermath>;
   config?: HaConfigMemory;

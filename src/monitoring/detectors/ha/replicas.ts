@@ -1,3 +1,5 @@
+import { MINUTE } from '../../../core/time-units.ts';
+import { toBotClock } from '../nodes/evidence.ts';
 import { completeReplicationJobs, type PolledReplicationJob, readPolledReplicationJobs } from '../replication/job.ts';
 import { countMissedEndangeredJobs } from './aftermath.ts';
 import { recheckAllDisks, seeMissingVolume } from './disk-checks.ts';
@@ -48,6 +50,8 @@ export function seeReplicaStates(context: HaContext, node: string, data: unknown
     if (row.fail_count > 0 && isSourceVolumeMissing(context, row.error))
       seeMissingVolume(context, sidOfVmid(memory, guest), node);
 
+    seeEndangeredRun(context, node, row);
+    if (lastSync <= 0) noteGuestTakenAway(context, node, row);
     // A reversed job has `last_sync` 0. Its forward replica, which a failover starts from, stays remembered.
     if (lastSync <= 0) continue;
     const due = startOfNextRun(row);
@@ -65,4 +69,34 @@ function startOfNextRun({ pid, disable, last_try, next_sync, last_sync }: Polled
   if (disable && !isRunning) return undefined;
   const start = isRunning ? last_try : next_sync;
   return start > last_sync ? start : undefined;
+}
+
+function seeEndangeredRun({ memory }: HaContext, source: string, row: PolledReplicationJob): void {
+  for (const node in memory.aftermath) {
+    const job = memory.aftermath[node]?.jobs[row.id];
+    if (!job || job.fate) continue;
+    job.run = {
+      source,
+      target: row.target,
+      dueAt: toBotClock(memory, source, row.next_sync || retryTime(row)),
+      isDisabled: isPaused(row),
+      isRunning: row.pid !== undefined,
+      isBeingRemoved: row.remove_job !== undefined,
+    };
+    if (row.target === node && /\bpvesm (export|import)\b/.test(row.error ?? '')) job.wasWrittenTo = true;
+  }
+}
+
+/** Proxmox names no next run while the target is away, but the pause after a failure is fixed (pve-guest-common 6.0). */
+const retryTime = ({ last_try, fail_count }: PolledReplicationJob): number =>
+  last_try + (fail_count <= 3 ? 5 * fail_count : 30) * MINUTE;
+
+/** A guest may have been moved before its node was missed, as when the cluster had no quorum. Its job still shows that. */
+function noteGuestTakenAway({ memory }: HaContext, source: string, { id, target }: PolledReplicationJob): void {
+  const replica = memory.replicas[id];
+  const outage = memory.nodes[target]?.open;
+  const isReversed = replica?.source === target && replica.target === source;
+  if (!outage?.wasAway || !isReversed || memory.aftermath?.[target]?.jobs[id]) return;
+  if (memory.services[sidOfVmid(memory, replica.guest)]) return;
+  outage.takenAway = [...new Set([...(outage.takenAway ?? []), replica.guest])];
 }

@@ -1,11 +1,14 @@
 import { type Wording, worded } from '../../../core/advice.ts';
 import type { Advice, CardText } from '../../../core/card.ts';
+import { doNotRejoinText, SOON_AT_RISK } from '../../../core/keep-off.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { agePart, guestPart } from '../../../core/text/parts.ts';
 import { copiedDisks, diskCopyStatusOf, findZfsCopyReport, wereCopiesSearched } from '../../../core/zfs-copies.ts';
-import { guestList, jobList } from '../guest-names.ts';
-import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
+import { guestList } from '../guest-names.ts';
+import { copiesOfPresentOutage } from '../ha/aftermath.ts';
+import { adviceToKeepCopies } from '../ha/copy-text.ts';
+import { type HaContext, isRequestedToRun, type NodeMemory, type NodeOutageMemory } from '../ha/memory.ts';
 
 /** Writes the text of the alert about a node that is away. */
 
@@ -37,6 +40,7 @@ export function nodeOutageWording(
     case 'node-lost': {
       if (cause) lines.push(`Cause: ${cause}`);
       if (outage.wasEmptied) lines.push('No guest ran there. If somebody has switched it off, nothing is wrong.');
+      if (state === 'cut off') lines.push(...resetLines(context, name, node));
       lines.push(...guestLines(context, name, outage, state), ...copyLines(context, name, outage), ...recovered);
       const advice = outageAdvice(context, name, outage, state, mustSoonStayOff);
       return worded(unreachableTitle(context, name, outage, state), lines, advice);
@@ -121,26 +125,29 @@ function copyLines({ world }: HaContext, node: string, { stillDown, startedAt, u
   return [...shown, cardText`${lastLine} What to type: {root}recovery plan`];
 }
 
+/** The watchdog is armed on a node that runs HA guests, and on the HA master (pve-ha-manager 5.2). */
+function resetLines({ memory }: HaContext, name: string, { cutSilent }: NodeMemory): string[] {
+  if (memory.disarm || cutSilent) return [];
+  const services = Object.values(memory.services);
+  if (services.length === 0) return [];
+  const runsHaGuests = services.some((service) => service.node === name && isRequestedToRun(service));
+  // It also stays armed for some minutes after the last HA guest has left.
+  const verb = runsHaGuests || memory.master?.node === name ? 'will' : 'may';
+  return [
+    `${name} ${verb} reset itself about 1 min after it lost quorum. That stops all its guests, also those without HA.`,
+  ];
+}
+
 function outageAdvice(
-  { memory }: HaContext,
+  context: HaContext,
   name: string,
   { rescue, up }: NodeOutageMemory,
   state: string,
   mustSoonStayOff: boolean,
 ): Advice | undefined {
-  const enabledJobs = rescue.map(({ job }) => job).filter((job) => !memory.jobs[job]?.disabled);
-  if (enabledJobs.length > 0) {
-    const jobs = jobList(enabledJobs);
-    if (up) {
-      const says = cardText`disable replication ${jobs} NOW, or it deletes the lost changes on ${name}.`;
-      return { id: 'disable-replication', says, needs: [], urgent: 'disable replication NOW' };
-    }
-    const says = cardText`keep ${name} OFF. When it starts, replication ${jobs} deletes the lost changes there.`;
-    return { id: 'keep-off', says, needs: [], urgent: `keep ${name} OFF` };
-  }
-  if (up || rescue.length > 0) return undefined;
-  const warning = `If it is off, do not start it yet. HA is about to start guests from their replicas, and ${name} must then stay OFF: its start deletes their newest changes.`;
-  const common = { needs: [name], further: mustSoonStayOff ? [warning] : [] };
-  if (state !== 'cut off') return { id: 'check-power', says: `check power and network of ${name}.`, ...common };
-  return { id: 'check-network', says: `check the network of ${name}.`, startsNothing: true, ...common };
+  if (up || rescue.length > 0) return adviceToKeepCopies(copiesOfPresentOutage(context, name));
+  const [id, subject] = state === 'cut off' ? ['check-network', 'the network'] : ['check-power', 'power and network'];
+  const check = `check ${subject} of ${name}`;
+  if (!mustSoonStayOff) return { id, says: `${check}.`, needs: [name] };
+  return { id, says: cardText`${check}, but ${doNotRejoinText(name)} yet. ${SOON_AT_RISK}.`, needs: [name] };
 }

@@ -3,7 +3,7 @@ import { endFields, endsAs, PROVEN_WELL } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { guestList } from '../guest-names.ts';
-import { followEndangeredJobs } from '../ha/aftermath.ts';
+import { closeOutageOfCopies, followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import { forgetCutOff, isCutOff } from './evidence.ts';
 import { reportNodeOutage } from './news.ts';
@@ -40,6 +40,7 @@ export function reportNodeBack(
   const wasBrief = wasLostWithoutFailover && !outage.confirmed;
   if (outage.said === undefined && !wasBrief) reportNodeOutage(context, name, node, outage);
   followEndangeredJobs(context, name, outage.rescue);
+  if (!staysOpen) closeOutageOfCopies(context, name);
 
   const ranAllTheTime = wasLostWithoutFailover && !node.cutSilent && isCutOff(node, at);
   let awayFor = formatDuration(at - startedAt);

@@ -46,7 +46,11 @@ export function noteGuestsRecoveredByHand(
   name: string,
   outage: NodeOutageMemory,
 ): void {
-  for (const guest of outage.stillDown) {
+  const known = [...outage.stillDown, ...(outage.recovered ?? [])].map(({ vmid }) => vmid);
+  const foundLate = (outage.takenAway ?? [])
+    .filter((vmid) => !known.includes(vmid))
+    .map((vmid) => ({ vmid, type: world.guests[vmid]?.type, name: world.guests[vmid]?.name }));
+  for (const guest of [...outage.stillDown, ...foundLate]) {
     const to = world.guests[guest.vmid]?.node;
     if (to === undefined || to === name) continue;
     const aliveAt = outage.diedAt ?? memory.nodes[name]?.alive ?? outage.startedAt;

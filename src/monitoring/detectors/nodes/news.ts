@@ -4,7 +4,7 @@ import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { agePart, vmidAndName } from '../../../core/text/parts.ts';
-import { followEndangeredJobs } from '../ha/aftermath.ts';
+import { followEndangeredJobs, noteHaSwitchesOfOutage } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import { nodeOutageWording } from './alert-text.ts';
 import { isCutOff, isGraceOver } from './evidence.ts';
@@ -19,8 +19,9 @@ const FENCING_STUCK_AFTER = 150;
 export function reportNodeOutage(context: HaContext, name: string, node: NodeMemory, outage: NodeOutageMemory): void {
   const isMaintenance = outage.kind === 'node-maintenance';
   if (!isMaintenance) noteGuestsRecoveredByHand(context, name, outage);
+  noteHaSwitchesOfOutage(context, name);
   followEndangeredJobs(context, name, outage.rescue);
-  const mustSoonStayOff = outage.rescue.length === 0 && willHaveToStayOff(context, name, outage);
+  const mustSoonStayOff = willHaveToStayOff(context, name, outage);
   outage.stillDown = isMaintenance || outage.up ? [] : guestsLeftDown(context, name, outage);
   const state = outageState(node, outage, context.at);
 

@@ -1,4 +1,4 @@
-import { nextStep, worded } from '../../../core/advice.ts';
+import { worded } from '../../../core/advice.ts';
 import type { CardText } from '../../../core/card.ts';
 import {
   type DetectedNews,
@@ -188,10 +188,6 @@ function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: Detect
 
     const lines: CardText[] = [];
     if (!isFailover) lines.push(jobs.length === 1 ? 'Its guest was moved.' : 'Their guests were moved.');
-    else if (row.target === from) {
-      const says = `When ${from} starts, it deletes the changes that only ${from} still has.`;
-      lines.push(nextStep({ id: 'keep-off', says, needs: [] }, ''));
-    }
     return {
       kind: 'replication-direction-switched',
       severity: isFailover ? 'notice' : 'info',

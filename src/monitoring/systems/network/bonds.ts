@@ -84,9 +84,8 @@ function bondTrouble(bond: Bond): NetworkFindings['troubles'][number] {
   let next = {
     id: 'check-lacp',
     says: `check that the switch has the ports of ${name} in one active LACP group.`,
-    startsNothing: true,
   };
-  if (down) next = { id: 'check-cable', says: `check the cable and the switch port of ${down}.`, startsNothing: true };
+  if (down) next = { id: 'check-cable', says: `check the cable and the switch port of ${down}.` };
   if (down && bond.unwatched) next.says += ' Then set bond-miimon 100.';
   return {
     key: bondKey(node, name),

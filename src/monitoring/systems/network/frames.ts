@@ -127,7 +127,7 @@ function nameSuspects(failing: readonly Path[], all: readonly Path[]): string {
 
 function describeCut(network: string, cut: readonly Path[], all: readonly Path[]) {
   const suspects = nameSuspects(cut, all);
-  const atFarEnds = { needs: farEnds(cut), startsNothing: true };
+  const atFarEnds = { needs: farEnds(cut) };
   return {
     severity: 'critical',
     brief: 'Storage network CUT',
@@ -168,7 +168,7 @@ function describeLostFrames(
     brief: 'Large frames LOST',
     title: `Large frames LOST: ${network}`,
     means: [`Frames of ${mtu} bytes do not pass. Storage looks connected, but may hang.`, `Lost: ${namePaths(small)}.`],
-    next: { id: 'check-mtu', says: next, startsNothing: true },
+    next: { id: 'check-mtu', says: next },
     commands: [`ping -c 3 -M do -s ${mtu - headerBytes} ${address}`],
     nodes: distinctNodesOf(small),
     parts: farEnds(small),

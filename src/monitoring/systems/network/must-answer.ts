@@ -36,7 +36,7 @@ export function assessMustAnswer(memory: NetworkMemory, context: SystemContext):
         : [`No answer to ping from ${silentNodes}. The other nodes reach it.`],
       next: isEverywhere
         ? { id: 'check-power', says: `check power and network of ${name}.`, needs: [name] }
-        : { id: 'check-network', says: `check the network of ${silentNodes}.`, startsNothing: true },
+        : { id: 'check-network', says: `check the network of ${silentNodes}.` },
       nodes: distinctNodesOf(silent),
       parts: distinctNodesOf(silent),
       seenAt: newestTimeOf(silent),

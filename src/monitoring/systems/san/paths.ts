@@ -108,7 +108,7 @@ function cutOffTrouble(paths: NodeSanPaths, all: readonly SanConnection[], way: 
     brief: 'CUT OFF',
     title: `SAN CUT OFF: ${node} has no ${way} to ${listFew(lost.map(({ name }) => name))}`,
     means: [`Guests on ${node} with disks there ${fate}.`, ...failureLines(paths, lost)],
-    next: { id: 'check-san', says: `check the SAN, its switches and the cables of ${node}.`, startsNothing: true },
+    next: { id: 'check-san', says: `check the SAN, its switches and the cables of ${node}.` },
     commands: [INSPECTION_COMMANDS[way]],
     nodes: [node],
     parts: lost.map(({ name }) => name),
@@ -138,7 +138,6 @@ function lostPathTrouble(paths: NodeSanPaths, all: readonly SanConnection[], way
     next: {
       id: 'check-cable',
       says: `check cable, switch and SAN port of the failed ${way}. Reboot no other switch until then.`,
-      startsNothing: true,
     },
     commands: [INSPECTION_COMMANDS[way]],
     nodes: [node],

@@ -88,7 +88,6 @@ function diagnose({ source, views }: MonitoredShare, state: State, where: string
       next: {
         id: 'check-network',
         says: `check the network and the access from ${where} to ${server}.`,
-        startsNothing: true,
       },
     };
   const next = { id: 'check-server', says: `check ${server} and the network to it.`, needs: [] };

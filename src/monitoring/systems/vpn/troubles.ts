@@ -116,7 +116,6 @@ function describeSplit({ parts, ends }: VpnMesh, { world }: SystemContext) {
   let next: TroubleAdvice = {
     id: 'check-line',
     says: `check the line and the firewall of ${nameOf(rest)}.`,
-    startsNothing: true,
   };
   if (away)
     next = {
@@ -146,7 +145,7 @@ function describeDetour(broken: readonly TunnelEnd[]) {
     brief: pairs.length > 1 ? 'Tunnels DOWN' : 'Tunnel DOWN',
     title: `VPN tunnel DOWN: ${listFirstNames(pairs, 3)}`,
     means: ['Other tunnels still join these nodes. Traffic takes them only if your routing does that.'],
-    next: { id: 'check-line', says: 'check the line and the firewall between them.', startsNothing: true },
+    next: { id: 'check-line', says: 'check the line and the firewall between them.' },
     nodes: distinct(broken.flatMap(({ tunnel, to }) => [tunnel.node, to ?? tunnel.node])),
     parts: pairs,
   } as const;

@@ -116,7 +116,7 @@ function proxyCutOffTrouble(down: DownSites, proxy: ProxyStatus | undefined): De
       'nginx answers, but gets no connection to the machines of these sites.',
       `Sites: ${listFirstNames(base.parts, 12)}`,
     ],
-    next: { id: 'check-network', says: 'check the network and the firewall of the proxy.', startsNothing: true },
+    next: { id: 'check-network', says: 'check the network and the firewall of the proxy.' },
     subject: 'the network of the proxy',
     over: 'The proxy reaches what is behind it again',
     guest: proxy?.guest,

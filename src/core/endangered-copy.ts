@@ -1,0 +1,43 @@
+/**
+ * After a failover, a guest's old disks on the failed node hold the changes that its replica never got. Monitoring
+ * observes what becomes of that copy, and cards only print it. It is stored with alerts. Times are epoch seconds.
+ */
+export interface EndangeredCopy {
+  readonly vmid: number;
+  readonly type?: 'lxc' | 'qemu';
+  readonly name?: string;
+  readonly node: string;
+  /** This replication job was reversed by the failover. */
+  readonly job: string;
+  /** A node is `away` whether it is off or cut off. Nothing can overwrite its disks until it rejoins the cluster. */
+  readonly nodeIs: 'away' | 'joined' | 'removed';
+  /** With `in-use`, the guest was put back on these disks without a replication, so it has the changes again. */
+  readonly state: 'kept' | 'to-be-overwritten' | 'overwritten' | 'in-use' | 'unknown';
+  /** These will or may overwrite the copy once its node has rejoined. */
+  readonly threats: readonly CopyThreat[];
+  /** Nothing overwrites it before this time, at which the job is due. */
+  readonly dueAt?: number;
+  /** This clause says why the state is unknown. It names no guest. */
+  readonly doubt?: string;
+  /** These were switched off to keep the copy, and are still off. */
+  readonly switchedOff: readonly CopySwitch[];
+  /** Somebody kept the copy at first, and has since enabled its job again. */
+  readonly isGivenUp?: true;
+  /** Another copy still depends on what was switched off for this one. */
+  readonly protectsAnother?: true;
+  /** The guest runs elsewhere, HA will not bring it home, and a move there deletes nothing. */
+  readonly mayMoveHome?: true;
+}
+
+/** `ha` stands for the moves that no setting of the guest prevents, and `removal` for the removal of the job. */
+export type CopyThreat = CopySwitch | 'removal';
+
+/** `ha` is switched off by taking the guest out of HA. */
+export type CopySwitch = 'replication' | 'failback' | 'balancer' | 'ha';
+
+export const isCopyAtRisk = ({ threats }: EndangeredCopy): boolean => threats.length > 0;
+
+export const forbidsRejoin = (copy: EndangeredCopy): boolean => copy.nodeIs === 'away' && isCopyAtRisk(copy);
+
+/** Whether the node may still have changes that the guest lacks. */
+export const mayHoldChanges = ({ state }: EndangeredCopy): boolean => state !== 'overwritten' && state !== 'in-use';

@@ -1,0 +1,244 @@
+import type { Advice, CardText, CommandOffer } from '../../../core/card.ts';
+import type { Claim } from '../../../core/claims.ts';
+import {
+  type CopySwitch,
+  type CopyThreat,
+  type EndangeredCopy,
+  forbidsRejoin,
+  isCopyAtRisk,
+  mayHoldChanges,
+} from '../../../core/endangered-copy.ts';
+import { doNotRejoinText } from '../../../core/keep-off.ts';
+import type { GuestName } from '../../../core/news.ts';
+import { cardText, cardTextAsString, commandText } from '../../../core/text/card-text.ts';
+import { claimed } from '../../../core/text/parts.ts';
+import { guestList } from '../guest-names.ts';
+
+/** Words the endangered copies of one node for cards and thread lines: their states, the next step, and its buttons. */
+
+type Copies = readonly EndangeredCopy[];
+type FormatTime = (at: number) => string;
+
+const MAX_BUTTONS_PER_KIND = 3;
+
+export const guestsOfCopies = (copies: Copies): GuestName[] => [
+  ...new Map(copies.map(({ vmid, name, type }) => [vmid, { vmid, name, type }])).values(),
+];
+
+export const withSwitchOff = (copies: Copies, name: CopySwitch): Copies =>
+  copies.filter(({ switchedOff }) => switchedOff.includes(name));
+
+const THREAT_WORDS: Readonly<Record<CopyThreat, string>> = {
+  replication: 'replication',
+  failback: 'the HA failback',
+  balancer: 'HA’s load balancer',
+  ha: 'a move by HA',
+  removal: 'the removal of the replication job',
+};
+
+/** Copies in the same state share a line. Without `formatTime`, as in monitoring, which knows no zone, it names no time. */
+export function copyStateLines(copies: Copies, formatTime?: FormatTime): CardText[] {
+  const soonestFirst = copies.toSorted((a, b) => (a.dueAt ?? 0) - (b.dueAt ?? 0));
+  const groups = Map.groupBy(soonestFirst, ({ state, threats, doubt, dueAt }) =>
+    JSON.stringify([state, threats, doubt, dueAt === undefined]),
+  );
+  return [...groups.values()].map((group) => {
+    // `groupBy` makes no empty group.
+    const first = group[0]!;
+    const [before, after] = describeState(first, formatTime);
+    const claims = group.flatMap(({ vmid, node, state }): Claim[] =>
+      state === 'in-use' ? [] : [{ kind: 'copy', vmid, node, state, at: first.dueAt }],
+    );
+    return cardText`${before} ${guestList(guestsOfCopies(group))}${claimed(after, ...claims)}`;
+  });
+}
+
+/** Returns the words before and after the names of the guests. */
+function describeState(copy: EndangeredCopy, formatTime?: FormatTime): readonly [string, string] {
+  const { node, nodeIs, state, dueAt, doubt = 'monitoring has not recorded their state' } = copy;
+  const threats = copy.threats.map((threat) => THREAT_WORDS[threat]).join(' or ');
+  const mayHave = `Only ${node} may still have the lost changes of`;
+  switch (state) {
+    case 'kept':
+      return ['The lost changes of', ` are kept on ${node}.`];
+    case 'overwritten':
+      return ['The lost changes of', ` can no longer be recovered: they were overwritten on ${node}.`];
+    case 'in-use':
+      return [`The disks on ${node}, with the changes that were lost, are used again by`, '.'];
+    case 'unknown':
+      if (!isCopyAtRisk(copy))
+        return [`It is unknown whether ${node} still has the lost changes of`, `, because ${doubt}.`];
+      return [mayHave, `. It is unknown whether they are safe, because ${doubt}.`];
+    case 'to-be-overwritten': {
+      if (nodeIs === 'away') return [mayHave, `. When it rejoins the cluster, ${threats} will delete them.`];
+      if (dueAt === undefined) return [mayHave, `. It has rejoined, so ${threats} can delete them at any moment.`];
+      const when = formatTime ? `, which is due at ${formatTime(dueAt)}` : '';
+      return [`${node} still has the lost changes of`, `. Replication will delete them in its next run${when}.`];
+    }
+  }
+}
+
+/** Each switch has its name, what follows while it is off, and the command that switches it on, in the order of undoing. */
+const COPY_SWITCHES: readonly SwitchWords[] = [
+  {
+    name: 'replication',
+    words: 'replication',
+    off: 'DISABLED',
+    means: 'is disabled, so the job copies no new changes',
+    adviceId: 'enable-replication',
+    undo: ({ job }) => ({ label: `Enable replication ${job}`, command: 'replication enable', options: { job } }),
+  },
+  {
+    name: 'failback',
+    words: 'HA failback',
+    off: 'OFF',
+    means: 'is switched off',
+    adviceId: 'allow-failback',
+    undo: ({ vmid }) => guestOffer(`Allow failback of ${vmid}`, 'ha set', vmid, { failback: 'yes' }),
+  },
+  {
+    name: 'balancer',
+    words: 'HA rebalancing',
+    off: 'OFF',
+    means: 'is switched off',
+    adviceId: 'allow-rebalance',
+    undo: ({ vmid }) => guestOffer(`Allow rebalancing of ${vmid}`, 'ha set', vmid, { rebalance: 'yes' }),
+  },
+  {
+    name: 'ha',
+    words: 'HA protection',
+    off: 'OFF',
+    means: 'is switched off',
+    adviceId: 'add-to-ha',
+    undo: ({ vmid }) => guestOffer(`Add ${vmid} to HA`, 'ha add', vmid),
+  },
+];
+
+interface SwitchWords extends Record<'words' | 'off' | 'means' | 'adviceId', string> {
+  readonly name: CopySwitch;
+  undo(copy: EndangeredCopy): CommandOffer;
+}
+
+function guestOffer(label: string, command: string, vmid: number, more: Record<string, string> = {}): CommandOffer {
+  return { label, command, options: { vmid: String(vmid), ...more } };
+}
+
+export function switchedOffLines(copies: Copies): CardText[] {
+  const lines = COPY_SWITCHES.flatMap(({ name, words, means }) => {
+    const guests = guestsOfCopies(withSwitchOff(copies, name));
+    return guests.length > 0 ? [cardText`The ${words} of ${guestList(guests)} ${means}.`] : [];
+  });
+  const waiting = guestsOfCopies(copies.filter(({ protectsAnother }) => protectsAnother));
+  if (waiting.length === 0) return lines;
+  return [
+    ...lines,
+    cardText`Leave that as it is for ${guestList(waiting)}, since it still protects other lost changes.`,
+  ];
+}
+
+/** Says for a title what is left to do. It is undefined if nothing is. */
+export function describeWorkLeft(copies: Copies): CardText | undefined {
+  const atRisk = guestsOfCopies(copies.filter((copy) => isCopyAtRisk(copy) && !copy.isGivenUp));
+  if (atRisk.length > 0) return cardText`the lost changes of ${guestList(atRisk)} are AT RISK`;
+  for (const { name, words, off } of COPY_SWITCHES) {
+    const guests = guestsOfCopies(withSwitchOff(copies, name));
+    if (guests.length > 0) return cardText`${words} of ${guestList(guests)} is ${off}`;
+  }
+  const waiting = guestsOfCopies(copies.filter(isCopyAtRisk));
+  return waiting.length > 0 ? cardText`replication of ${guestList(waiting)} has not run yet` : undefined;
+}
+
+/** One button switches off all that can be. Where HA may move a guest even then, the guest has to leave HA. */
+function keepOffers(copies: Copies): CommandOffer[] {
+  const keepable = copies.find(({ threats }) => threats.some((threat) => threat !== 'ha' && threat !== 'removal'));
+  if (keepable) {
+    const options = { node: keepable.node };
+    return [
+      {
+        label: 'Keep lost changes',
+        style: 'primary',
+        command: 'replication keep',
+        options,
+        parts: copies.flatMap(switchOffOffers),
+      },
+    ];
+  }
+  const guests = guestsOfCopies(copies.filter(({ threats }) => threats.includes('ha')));
+  return guests
+    .slice(0, MAX_BUTTONS_PER_KIND)
+    .map(({ vmid }) => guestOffer(`Take ${vmid} out of HA`, 'ha remove', vmid));
+}
+
+/** Where the bot cannot make the change, the card shows what to type for each of these. */
+function switchOffOffers({ vmid, job, threats }: EndangeredCopy): CommandOffer[] {
+  const offers: Partial<Record<CopyThreat, CommandOffer>> = {
+    replication: disableReplicationOffer(job),
+    failback: guestOffer(`Stop failback of ${vmid}`, 'ha set', vmid, { failback: 'no' }),
+    balancer: guestOffer(`Stop rebalancing of ${vmid}`, 'ha set', vmid, { rebalance: 'no' }),
+  };
+  return threats.flatMap((threat) => offers[threat] ?? []);
+}
+
+export const disableReplicationOffer = (job: string): CommandOffer => ({
+  label: `Disable replication ${job}`,
+  style: 'danger',
+  command: 'replication disable',
+  options: { job },
+});
+
+const asText = ({ command, options }: CommandOffer): CardText => commandText(command, options);
+
+/** Says how to keep the copies that are at risk, if any is. */
+export function adviceToKeepCopies(copies: Copies): Advice | undefined {
+  const away = copies.find(forbidsRejoin);
+  const [keep] = keepOffers(away ? copies : copies.filter(({ isGivenUp }) => !isGivenUp));
+  if (away) {
+    const order = doNotRejoinText(away.node);
+    const says = cardText`${order} before the lost changes are kept.`;
+    const further = keep ? [cardText`To keep them: ${asText(keep)}`] : [];
+    return { id: 'keep-off', says, needs: [], urgent: cardTextAsString(order), further };
+  }
+  if (!keep) return undefined;
+  const says = cardText`if you need the lost changes, keep them now: ${asText(keep)}`;
+  return { id: 'keep-lost-changes', says, needs: [], urgent: 'keep the lost changes NOW' };
+}
+
+/** Replication is switched on first, and HA may move the guest again only after that has run. */
+function undoSteps(copies: Copies) {
+  const ready = copies.filter((copy) => copy.nodeIs === 'joined' && !copy.protectsAnother);
+  return COPY_SWITCHES.flatMap(({ name, adviceId, undo }) =>
+    withSwitchOff(ready, name)
+      .filter((copy) => name === 'replication' || !(isCopyAtRisk(copy) || copy.switchedOff.includes('replication')))
+      .slice(0, MAX_BUTTONS_PER_KIND)
+      .map((copy) => ({ copy, adviceId, offer: undo(copy) })),
+  );
+}
+
+/** People first keep the changes, then copy out what they need, and last undo what was switched off. */
+export function adviceForCopies(copies: Copies): Advice | undefined {
+  const toKeep = adviceToKeepCopies(copies);
+  const [step] = undoSteps(copies);
+  if (toKeep || !step) return toKeep;
+  const { copy, adviceId, offer } = step;
+  const needs = [copy.node];
+  if (!mayHoldChanges(copy)) return { id: adviceId, says: asText(offer), needs };
+  const says = cardText`copy what you need from ${copy.node}, then ${asText(offer)}`;
+  return { id: 'copy-lost-changes', says, needs, further: ['That last step deletes the lost changes.'] };
+}
+
+export function offersForCopies(copies: Copies): CommandOffer[] {
+  // Files can be read only from the disks of a container.
+  const readable = copies.filter(
+    (copy) => copy.nodeIs === 'joined' && copy.type !== 'qemu' && mayHoldChanges(copy) && copy.switchedOff.length > 0,
+  );
+  const restores = readable
+    .slice(0, MAX_BUTTONS_PER_KIND)
+    .map(({ vmid, node }) =>
+      guestOffer(`Restore a file of ${vmid}…`, 'file restore', vmid, { from: `${node}:live`, path: '' }),
+    );
+  const offers = [...keepOffers(copies), ...restores, ...undoSteps(copies).map(({ offer }) => offer)];
+  return [...new Map(offers.map((offer) => [offer.label, offer])).values()];
+}
+
+export const moveHomeOffer = ({ vmid, type }: GuestName, node: string): CommandOffer =>
+  guestOffer(`Move ${vmid} home to ${node}`, type === 'qemu' ? 'vm migrate' : 'ct migrate', vmid, { target: node });

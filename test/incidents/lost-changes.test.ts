@@ -1,0 +1,159 @@
+import { expect, test } from 'vitest';
+import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
+import { ordersOfAlerts } from '../../src/incidents/keep-off-orders.ts';
+import { visibleIncident } from '../../src/incidents/visible-incident.ts';
+import type { HaMemory } from '../../src/monitoring/detectors/ha/memory.ts';
+import { die } from '../monitoring/node-timelines.ts';
+import { OutageCards } from './outage-cards.ts';
+
+/** What the cards say of the changes that only a failed node has, from Proxmox's answers to the buttons. */
+
+const KEEP = 'Keep lost changes';
+const RESTORE = 'Restore a file of 103…';
+const ENABLE = 'Enable replication 103-0';
+const HOME = 'Move 103 home to ovh2';
+const PREFERS_HOME = { rule: { nodes: 'ovh2:2,ovh3:1' } };
+const BALANCES = { crs: { ha: 'dynamic', 'ha-auto-rebalance': 1 } };
+const DISABLED = { disable: 1 };
+
+const afterFailover = (setup: object = {}) => Object.assign(new OutageCards(), setup).failsOver();
+
+// biome-ignore format: this is a table
+test.each<[string, object, object, object, string, string[]]>([
+  ['an enabled job', {}, {}, {}, 'to-be-overwritten', [KEEP]],
+  ['a disabled job and equal priorities', {}, DISABLED, {}, 'kept', []],
+  ['a disabled job and a preferred node', PREFERS_HOME, DISABLED, {}, 'to-be-overwritten', [KEEP]],
+  ['failback switched off as well', PREFERS_HOME, DISABLED, { failback: 0 }, 'kept', []],
+  ['only failback switched off', PREFERS_HOME, {}, { failback: 0 }, 'to-be-overwritten', [KEEP]],
+  ['the load balancer', BALANCES, DISABLED, { failback: 0 }, 'unknown', [KEEP]],
+  ['the balancer switched off for the guest', BALANCES, DISABLED, { 'auto-rebalance': 0 }, 'kept', []],
+  ['a balancer without that switch', { ...BALANCES, settings: { failback: 1 } }, DISABLED, {}, 'unknown', ['Take 103 out of HA']],
+  ['a rule of an unknown kind', { rule: { type: 'rack-affinity' } }, DISABLED, {}, 'unknown', ['Take 103 out of HA']],
+  ['a disabled job that is being removed', {}, { ...DISABLED, remove_job: 'full' }, {}, 'to-be-overwritten', []],
+])('the node may rejoin only if the changes are kept: %s', (_, setup, job, settings, state, buttons) => {
+  const card = afterFailover(setup).sets(job, settings).card();
+  expect(card).toMatchObject({ state, buttons, mayRejoin: state === 'kept' });
+});
+
+test('a job that failed while the node was away leaves five minutes, and only its run ends the hope', () => {
+  const outage = afterFailover();
+  const triedAt = outage.at;
+  outage.sets({ fail_count: 1, last_try: triedAt, error: 'pvesr prepare-local-job failed: exit code 255' }).rejoins();
+  for (const key of ['node/ovh2', 'failover/ovh2']) {
+    expect(outage.card(key)).toMatchObject({
+      tone: 'warning',
+      state: 'to-be-overwritten',
+      until: triedAt + 300,
+      buttons: [KEEP],
+    });
+    expect(outage.card(key).text).toContain('due at 11:15:40 UTC');
+  }
+  expect(outage.minutes(12).card()).toMatchObject({ state: 'to-be-overwritten', until: undefined });
+  expect(outage.replicates().card()).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [HOME] });
+  expect(outage.card('failover/ovh2')).toMatchObject({ tone: 'good', buttons: [HOME] });
+});
+
+test('a job that is enabled and disabled again before it runs has deleted nothing', () => {
+  const outage = afterFailover().sets(DISABLED).rejoins().sets({ disable: 0 });
+  expect(outage.card()).toMatchObject({ state: 'to-be-overwritten', buttons: [KEEP] });
+  expect(outage.sets(DISABLED).card('failover/ovh2')).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
+});
+
+test.each([
+  ['is still running', { pid: 7 }],
+  ['broke off its transfer', { fail_count: 2, error: "command 'pvesm export local-zfs:subvol-103-disk-0' failed" }],
+])('a disabled job that %s is not said to have kept anything', (_, job) => {
+  expect(
+    afterFailover()
+      .rejoins()
+      .sets({ ...DISABLED, ...job })
+      .card().state,
+  ).toBe('unknown');
+});
+
+test('after the return the card leads to the files, and then undoes all that was switched off', () => {
+  const outage = afterFailover({ ...PREFERS_HOME, ...BALANCES });
+  outage.sets(DISABLED, { failback: 0, 'auto-rebalance': 0 }).rejoins();
+  expect(outage.card()).toMatchObject({ tone: 'warning', state: 'kept', buttons: [RESTORE, ENABLE] });
+  expect(outage.replicates().card().buttons).toEqual(['Allow failback of 103', 'Allow rebalancing of 103']);
+  expect(outage.sets({}, { failback: 1, 'auto-rebalance': 1 }).card()).toMatchObject({ tone: 'good', buttons: [] });
+});
+
+test('nobody is asked to allow a failback that was off before the outage', () => {
+  const outage = afterFailover({ ...PREFERS_HOME, settings: { failback: 0 } });
+  expect(outage.sets(DISABLED).rejoins().replicates().card()).toMatchObject({ tone: 'good', buttons: [HOME] });
+});
+
+test('a move home overwrites the changes although the job is disabled', () => {
+  const outage = afterFailover(PREFERS_HOME).sets(DISABLED).rejoins();
+  expect(outage.card().buttons).toEqual([KEEP, RESTORE, ENABLE]);
+  outage.service('ct:103', { node: 'ovh2' }).minutes();
+  expect(outage.card()).toMatchObject({ state: 'overwritten', buttons: [ENABLE] });
+});
+
+test('what is done in a later outage leaves the card of the first as it is', () => {
+  const outage = afterFailover().rejoins().replicates();
+  const first = outage.card();
+  outage.failsOver('ovh3', 'ovh2').sets(DISABLED);
+  expect(outage.card()).toEqual(first);
+  expect(outage.card('node/ovh3').state).toBe('kept');
+});
+
+test('a second failover onto the kept disks overwrites nothing, and their job now protects the other node', () => {
+  const outage = afterFailover().sets(DISABLED).rejoins().failsOver('ovh3', 'ovh2');
+  expect(outage.card().text).toContain('are used again by 103 shop');
+  expect([outage.card().buttons, outage.card('failover/ovh2').buttons]).toEqual([[], []]);
+  expect(outage.card('node/ovh3').state).toBe('kept');
+});
+
+test('a node that fails again before the job has run must not rejoin either', () => {
+  const outage = afterFailover().rejoins();
+  die(outage, 'ovh2');
+  expect(outage.minutes(2).card('node/ovh2', 1).mayRejoin).toBe(false);
+  expect(outage.sets(DISABLED).card('node/ovh2', 1)).toMatchObject({ state: undefined, mayRejoin: undefined });
+  expect(outage.card().state).toBe('kept');
+});
+
+test('the first card of a node that is cut off warns of its reset, and of reconnecting it', () => {
+  const outage = new OutageCards().minutes().node('ovh2', { quorate: false, state: 'unknown' });
+  outage.poll('ovh2');
+  const { text, mayRejoin } = outage.until(80).card();
+  expect(text).toMatch(/still runs.*ovh2 will reset itself.*do not start or reconnect ovh2/s);
+  expect(mayRejoin).toBe(false);
+});
+
+test('a guest that was moved by hand before its node was missed is on the cards, with its disabled job', () => {
+  const outage = new OutageCards({ ha: false }).minutes();
+  outage.guests[103]!.node = 'ovh3';
+  Object.assign(outage.jobs['103-0']!, { source: 'ovh3', target: 'ovh2', lastSync: 0 });
+  outage.see('ovh1', '/cluster/resources', 200, outage.resources());
+  die(outage, 'ovh2');
+  expect(outage.sets(DISABLED).minutes().card().text).toContain('started elsewhere: 103 shop on ovh3');
+  expect(outage.rejoins().card()).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
+});
+
+test('somebody who may not see the guest still reads the order, and nothing of the guest', () => {
+  const alerts = [...afterFailover().alerts.values()];
+  const sight = { isLimited: true, hides: (vmid: number) => vmid === 103, hidden: new Map([[103, 'shop']]) };
+  const alert = visibleIncident(alerts.find(({ key }) => key === 'node/ovh2')!, sight)!;
+  const scene = { zone: 'UTC', nameOf: String, now: 0, orders: ordersOfAlerts(alerts) };
+  const shown = JSON.stringify([incidentCard(alert, scene), incidentOffers(alert, scene, () => true)]);
+  expect(shown).toContain('do not start or reconnect');
+  expect(shown).not.toMatch(/\b103\b|shop/);
+});
+
+test('what an earlier release stored promises nothing, until the first poll brings the state', () => {
+  const outage = afterFailover(PREFERS_HOME).sets(DISABLED, { failback: 0 }).rejoins();
+  for (const [id, alert] of outage.alerts) {
+    const news = alert.news.map((item) => ({ ...item, facts: { ...item.facts, oldCopies: undefined } }));
+    outage.alerts.set(id, { ...alert, news });
+  }
+  const memory = outage.memory.parts['ha'] as HaMemory;
+  const { since, backAt } = memory.aftermath!['ovh2']!.jobs['103-0']!;
+  const job = { vmid: 103, since, backAt, failback: true, disabled: true, wasLeftDisabled: true } as const;
+  memory.aftermath = { ovh2: { jobs: { '103-0': job }, saidCleanup: 'Left to do after the outage of ovh2' } };
+  delete memory.config;
+  expect(outage.card()).toMatchObject({ state: 'unknown', buttons: [] });
+  expect(outage.minutes().card()).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
+  expect(outage.replicates().card('failover/ovh2').buttons).toEqual(['Allow failback of 103']);
+});
