@@ -33,7 +33,7 @@ export function drawTimeline(picture: FailoverTimeline): Drawing {
         scale(fencedAt),
         31,
         foot,
-        `fenced ${formatClockTime(fencedAt, zone)}`,
+        `fenced by ${formatClockTime(fencedAt, zone)}`,
         ' stroke-dasharray="3 2"',
       ),
     );
@@ -41,6 +41,10 @@ export function drawTimeline(picture: FailoverTimeline): Drawing {
   let legendTop = foot;
   if (left > 0) {
     parts.push(svgText(MARGIN, foot + 12, `and ${countOf(left, 'more guest')}`, SMALL));
+    legendTop += 16;
+  }
+  if (picture.note) {
+    parts.push(svgText(MARGIN, legendTop + 12, picture.note, { ...SMALL, most: 70 }));
     legendTop += 16;
   }
   parts.push(...drawLegend(legendTop + 17));

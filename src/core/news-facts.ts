@@ -21,6 +21,8 @@ export interface DataLoss {
   readonly seconds: readonly [number, number] | null;
   /** The guest does not run from that copy yet, and would lose this if somebody started it there. */
   readonly isForecast?: true;
+  /** The most seconds that were lost if the node ran on without a network. From outside, that looks like a power cut. */
+  readonly ifCutOff?: number;
   /** The loss of each disk, if they differ. */
   readonly disks?: readonly {
     readonly disk: string;
@@ -43,6 +45,8 @@ type OutageFacts = {
 
 type NodeFacts = OutageFacts & {
   up?: number;
+  /** The node had rejoined by then. It is set where that is before the end of its alert. */
+  backBy?: number;
   /** The guests that HA does not start elsewhere. It is `true` where the news' own guests are meant. */
   stillDown?: readonly GuestName[] | true;
   recovered?: readonly (GuestName & { to: string; dataLoss?: DataLoss; upAt?: number })[];
@@ -56,6 +60,10 @@ type NodeFacts = OutageFacts & {
 type HaFacts = OutageFacts & {
   by?: string;
   byHand?: boolean;
+  /** The guest was down for at most this many seconds. */
+  downtime?: number;
+  /** The node failed while it was not monitored, at an unknown time after `startedAt`. */
+  isFoundLate?: boolean;
   /** The first errors of the guest's last start. */
   error?: string;
   /** `failback` is only the guest's setting. `movesBack` says that HA will act on it. */

@@ -39,6 +39,7 @@ export const KINDS = {
   'fencing-stalled': row('ha', ALONE, 'Fencing stalled'),
   'node-lost': row('node', ALONE, 'Node UNREACHABLE', 'nodeAway'),
   'node-back': row('node', ALONE, 'Node back'),
+  'node-crashed': row('node', 'crash', 'Node CRASHED', 'oneOff'),
   'node-unreachable-brief': row('node', ALONE, 'Node unreachable brief'),
   'node-reboot': row('node', ALONE, 'Node reboot', 'nodeAway'),
   'node-shutdown': row('node', ALONE, 'Node shutdown', 'nodeAway'),

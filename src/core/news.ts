@@ -146,6 +146,8 @@ export interface DetectorWorld {
   readonly limits: MonitoringLimits;
   /** The alert that the cluster does not answer is open. */
   readonly isSilent?: boolean;
+  /** These nodes have booted during an outage of the whole cluster, which has an alert of its own. */
+  readonly resetNodes?: readonly string[];
   /**
    * The key is the name. `online` is as a node with quorum reports it, and `lastAlive` is the last sign of life in
    * epoch seconds. If the node's clock is wrong, `skew` is how many seconds it is behind the bot's.

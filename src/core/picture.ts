@@ -1,3 +1,5 @@
+import type { Claim } from './claims.ts';
+
 /**
  * A picture on a card, as plain data. An adapter draws it, and the platforms show it as an image. `alt` says the same
  * in words. All texts are untrusted and plain, as on the card.
@@ -36,6 +38,9 @@ export interface FailoverTimeline {
   readonly rows: readonly FailoverRow[];
   /** The number of guests that are left out. */
   readonly left: number;
+  /** It stands below the rows. */
+  readonly note?: string;
+  readonly claims?: readonly Claim[];
 }
 
 export interface FailoverRow {

@@ -24,6 +24,7 @@ import {
   describeDowntimeAndLoss,
   describeLoss,
   downtimeAndLossCells,
+  type FailoverNews,
   nodeTimeLines,
   replicaLines,
   summarizeLosses,
@@ -34,9 +35,6 @@ import { lostChangesLines, wasNodeRemoved, workLeftOfAlert } from './lost-change
 
 /** Up to this many guests get a line each, which a phone shows whole. More become a table. */
 const MAX_GUEST_LINES = 4;
-
-/** These news are about one guest that left a failed node. */
-export type FailoverNews = News & { readonly guest: NonNullable<News['guest']> };
 
 const isFailover = (news: News): news is FailoverNews => hasTrait(news.kind, 'failover') && news.guest !== undefined;
 

@@ -1,28 +1,61 @@
-import type { CardText } from '../core/card.ts';
+import type { CardText, CardTextPart } from '../core/card.ts';
+import type { Claim } from '../core/claims.ts';
+import type { DataLoss, GuestName, News } from '../core/news.ts';
 import { cardText } from '../core/text/card-text.ts';
-import { formatClockTime, formatDuration, formatZoneName } from '../core/text/format.ts';
-import { vmidAndName } from '../core/text/parts.ts';
+import { formatClockTime, formatUpperBound, formatZoneName } from '../core/text/format.ts';
+import { claimed, joinText, vmidAndName } from '../core/text/parts.ts';
 import { toMs } from '../core/time-units.ts';
-import { describeDataLoss, summarizeDataLosses } from '../monitoring/detectors/ha/data-loss.ts';
+import { describeDataLoss, lossClaims, summarizeDataLosses } from '../monitoring/detectors/ha/data-loss.ts';
+import { downtimeClaim, downtimeOf, downtimePart } from '../monitoring/detectors/ha/downtime.ts';
 import { clockWithZone } from './card-text.ts';
-import type { FailoverNews, recoveredGuestsOf } from './failover-card.ts';
 
 /** Words the figures of a failover: when things happened, how long each guest was down, and what it lost. */
 
+/** These news are about one guest that left a failed node. */
+export type FailoverNews = News & { readonly guest: NonNullable<News['guest']> };
+
 const MAX_NAMED_REPLICAS = 4;
 
-export function describeDowntime({ guest, to, startedAt, endedAt }: FailoverNews): CardText {
-  if (startedAt === undefined || endedAt === undefined)
-    return `${vmidAndName(guest)} starts on ${to ?? 'another node'}`;
-  return `${vmidAndName(guest)} was down ${formatDuration(endedAt - startedAt)}`;
+/** Only the news of HA's failovers state their downtime. */
+export const downtimeOfNews = (move: FailoverNews): number | undefined => move.facts?.downtime ?? downtimeOf(move);
+
+export function downtimeAndLossClaims(move: FailoverNews): Claim[] {
+  const { vmid } = move.guest;
+  const downtime = downtimeOfNews(move);
+  return [...lossClaims(vmid, move.dataLoss), ...(downtime === undefined ? [] : [downtimeClaim(vmid, downtime)])];
+}
+
+/** Each failover proves that the node was fenced before it, so the earliest is the best bound. */
+export function fencedBy(moves: readonly FailoverNews[]): number | undefined {
+  const times = moves.flatMap(({ facts }) => facts?.fencedAt ?? []);
+  return times.length > 0 ? Math.min(...times) : undefined;
+}
+
+export const fencedClaim = (node: string, at: number): Claim => ({
+  kind: 'event',
+  node,
+  event: 'fenced',
+  at,
+  isLatest: true,
+});
+
+const lossPart = ({ guest, dataLoss }: Pick<FailoverNews, 'guest' | 'dataLoss'>) =>
+  claimed(describeDataLoss(dataLoss), ...lossClaims(guest.vmid, dataLoss));
+
+export function describeDowntime(move: FailoverNews): CardText {
+  const { guest, to } = move;
+  const downtime = downtimeOfNews(move);
+  if (downtime === undefined) return `${vmidAndName(guest)} starts on ${to ?? 'another node'}`;
+  return cardText`${vmidAndName(guest)} ${downtimePart(guest.vmid, downtime)}`;
 }
 
 export function describeLoss(move: FailoverNews): CardText {
   const { guest, dataLoss, to } = move;
-  const loss = describeDataLoss(dataLoss);
-  if (move.facts?.byHand) return `${vmidAndName(guest)}, recovered by hand on ${to ?? 'another node'}: ${loss}.`;
-  if (dataLoss?.seconds && !dataLoss.disks) return `${vmidAndName(guest)} ${loss}.`;
-  return `${vmidAndName(guest)}: ${loss}.`;
+  const loss = lossPart(move);
+  if (move.facts?.byHand)
+    return cardText`${vmidAndName(guest)}, recovered by hand on ${to ?? 'another node'}: ${loss}.`;
+  if (dataLoss?.seconds && !dataLoss.disks) return cardText`${vmidAndName(guest)} ${loss}.`;
+  return cardText`${vmidAndName(guest)}: ${loss}.`;
 }
 
 export function nodeTimeLines(
@@ -31,15 +64,19 @@ export function nodeTimeLines(
   zone: string,
   wasShutDown: boolean,
 ): readonly CardText[] {
-  const lostAt = Math.min(...moves.map(({ startedAt, at }) => startedAt ?? at ?? Number.POSITIVE_INFINITY));
-  const fencedAt = moves.map(({ facts }) => facts?.fencedAt).find((time) => typeof time === 'number');
-  if (!Number.isFinite(lostAt)) {
-    return fencedAt === undefined ? [] : [`${node}: fenced ${clockWithZone(fencedAt, zone)}`];
+  const lostAt = Math.min(...moves.flatMap(({ startedAt }) => startedAt ?? []));
+  const fencedAt = fencedBy(moves);
+  const times: CardTextPart[] = [];
+  if (Number.isFinite(lostAt)) {
+    const clock = formatClockTime(lostAt, zone);
+    if (moves.some(({ facts }) => facts?.isFoundLate)) times.push(`went down unseen, some time after ${clock}`);
+    else if (wasShutDown) times.push(`off since ${clock}`);
+    else times.push(claimed(`unreachable since ${clock}`, { kind: 'event', node, event: 'lost', at: lostAt }));
   }
-  const state = wasShutDown ? 'off' : 'unreachable';
-  const times = [`${state} since ${formatClockTime(lostAt, zone)}`];
-  if (fencedAt !== undefined) times.push(`fenced ${formatClockTime(fencedAt, zone)}`);
-  return [`${node}: ${times.join(', ')} ${formatZoneName(toMs(lostAt), zone)}`];
+  if (fencedAt !== undefined)
+    times.push(claimed(`fenced by ${formatClockTime(fencedAt, zone)}`, fencedClaim(node, fencedAt)));
+  if (times.length === 0) return [];
+  return [cardText`${node}: ${joinText(times, ', ')} ${formatZoneName(toMs(fencedAt ?? lostAt), zone)}`];
 }
 
 /** Says from which replica each guest runs now. */
@@ -54,23 +91,24 @@ export function replicaLines(moves: readonly FailoverNews[], zone: string): read
 }
 
 /** An example is `104 mongodb was started on ovh1 from its copy of 13:37:45 CET: lost up to 3 min 46 s of changes.` */
-export function describeRecovery(guest: ReturnType<typeof recoveredGuestsOf>[number], zone: string): CardText {
+export function describeRecovery(guest: GuestName & { to: string; dataLoss?: DataLoss }, zone: string): CardText {
   const { dataLoss, to } = guest;
   let text = `${vmidAndName(guest)} was started on ${to}`;
   if (dataLoss?.lastSync !== undefined) text += ` from its copy of ${clockWithZone(dataLoss.lastSync, zone)}`;
-  if (dataLoss) text += `: ${describeDataLoss(dataLoss)}`;
-  return `${text}.`;
+  if (dataLoss?.orNewer) text += ' or newer';
+  return dataLoss ? cardText`${text}: ${lossPart({ guest, dataLoss })}.` : `${text}.`;
 }
 
 export function describeDowntimeAndLoss(move: FailoverNews): CardText {
-  return cardText`${describeDowntime(move)}, ${describeDataLoss(move.dataLoss)}`;
+  return cardText`${describeDowntime(move)}, ${lossPart(move)}`;
 }
 
+/** This line stands above the table, and also carries the claims of its cells, which are plain strings. */
 export function summarizeLosses(moves: readonly FailoverNews[]): CardText {
-  return summarizeDataLosses(moves.map(({ dataLoss }) => dataLoss));
+  return [claimed(summarizeDataLosses(moves.map(({ dataLoss }) => dataLoss)), ...moves.flatMap(downtimeAndLossClaims))];
 }
 
-export function downtimeAndLossCells({ startedAt, endedAt, dataLoss }: FailoverNews): readonly string[] {
-  const downtime = endedAt === undefined || startedAt === undefined ? '…' : formatDuration(endedAt - startedAt);
-  return [downtime, describeDataLoss(dataLoss)];
+export function downtimeAndLossCells(move: FailoverNews): readonly string[] {
+  const downtime = downtimeOfNews(move);
+  return [downtime === undefined ? '…' : `at most ${formatUpperBound(downtime)}`, describeDataLoss(move.dataLoss)];
 }

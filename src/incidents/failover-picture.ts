@@ -1,16 +1,16 @@
 import type { Incident } from '../core/incident.ts';
 import type { DataLoss } from '../core/news.ts';
 import type { FailoverRow, FailoverTimeline } from '../core/picture.ts';
-import { countOf, formatClockTime, formatDuration } from '../core/text/format.ts';
+import { countOf, formatClockTime, formatUpperBound } from '../core/text/format.ts';
 import { vmidAndName } from '../core/text/parts.ts';
 import {
-  type FailoverNews,
   failoversAndRecoveries,
   isFailedFailover,
   isRecoveredByHand,
   unmanagedGuests,
   wasShutDownOnPurpose,
 } from './failover-card.ts';
+import { downtimeAndLossClaims, downtimeOfNews, type FailoverNews, fencedBy, fencedClaim } from './failover-figures.ts';
 import { nodeOfAlertKey } from './kinds.ts';
 import { wasNodeRemoved } from './lost-changes.ts';
 
@@ -28,22 +28,28 @@ export function failoverPicture(incident: Incident, zone: string): FailoverTimel
   const signsOfLife = moves.flatMap(({ dataLoss, startedAt }) => dataLoss?.lastAlive ?? startedAt ?? []);
   if (!isFinished || signsOfLife.length === 0 || wasShutDownOnPurpose(moves)) return undefined;
 
+  // Without the time of the failure, the bars would show the bot's absence as downtime.
+  if (moves.some(({ facts }) => facts?.isFoundLate)) return undefined;
+
   const node = moves[0]?.from ?? nodeOfAlertKey(incident.key) ?? incident.key;
   const aliveAt = Math.min(...signsOfLife);
-  const fencedAt = moves.map(({ facts }) => facts?.fencedAt).find((time) => typeof time === 'number');
+  const fencedAt = fencedBy(moves);
   const worstFirst = moves.toSorted((a, b) => costInSeconds(b) - costInSeconds(a));
-  const rows = worstFirst.slice(0, MAX_ROWS).map((move) => timelineRow(move, aliveAt));
+  const shown = worstFirst.slice(0, MAX_ROWS);
+  const rows = shown.map((move) => timelineRow(move, aliveAt));
   const waiting = waitingRows(incident, node, aliveAt);
   const shownWaiting = waiting.slice(0, MAX_ROWS - rows.length);
   const left = moves.length + waiting.length - rows.length - shownWaiting.length;
 
-  const fenced = fencedAt === undefined ? '' : `, fenced ${formatClockTime(fencedAt, zone)}`;
+  const fenced = fencedAt === undefined ? '' : `, fenced by ${formatClockTime(fencedAt, zone)}`;
   const sentences = [
     `${node}: last sign of life ${formatClockTime(aliveAt, zone)}${fenced}.`,
     ...rows.map((row) => describeRow(row, zone)),
     ...shownWaiting.map(({ name, says }) => `${name}: ${says}.`),
   ];
   if (left > 0) sentences.push(`And ${countOf(left, 'more guest')}.`);
+  const note = cutOffNote(shown);
+  if (note) sentences.push(note);
   return {
     kind: 'failover-timeline',
     alt: sentences.join(' '),
@@ -53,7 +59,16 @@ export function failoverPicture(incident: Incident, zone: string): FailoverTimel
     fencedAt,
     rows: [...rows, ...shownWaiting],
     left,
+    note,
+    claims: [...shown.flatMap(downtimeAndLossClaims), ...(fencedAt === undefined ? [] : [fencedClaim(node, fencedAt)])],
   };
+}
+
+function cutOffNote(moves: readonly FailoverNews[]): string | undefined {
+  const more = Math.max(
+    ...moves.map(({ dataLoss: loss }) => (loss?.seconds && loss.ifCutOff ? loss.ifCutOff - loss.seconds[1] : 0)),
+  );
+  return more > 0 ? `If the node was only cut off, up to ${formatUpperBound(more)} more was lost.` : undefined;
 }
 
 /** The guests that nobody started elsewhere wait for their node. When each ran again after that is not known. */
@@ -61,8 +76,9 @@ function waitingRows(incident: Incident, node: string, aliveAt: number): readonl
   if (wasNodeRemoved(incident)) return [];
   const back = incident.state === 'resolved' ? incident.news.findLast(({ kind }) => kind === 'node-back') : undefined;
   if (incident.state === 'resolved' && back?.endedAt === undefined) return [];
-  const upAt = back?.endedAt;
-  const says = upAt === undefined ? 'no HA, still DOWN' : `no HA, waited ${formatDuration(upAt - aliveAt)} for ${node}`;
+  const upAt = back?.facts?.backBy ?? back?.endedAt;
+  const says =
+    upAt === undefined ? 'no HA, still DOWN' : `no HA, waited up to ${formatUpperBound(upAt - aliveAt)} for ${node}`;
   return unmanagedGuests(incident).map((guest) => ({ name: vmidAndName(guest), says, aliveAt, upAt }));
 }
 
@@ -75,7 +91,8 @@ function costInSeconds({ dataLoss, endedAt, startedAt = 0 }: FailoverNews): numb
 function timelineRow(move: FailoverNews, nodeAliveAt: number): FailoverRow {
   const { dataLoss, endedAt, guest, startedAt = nodeAliveAt } = move;
   const upAt = isFailedFailover(move) ? undefined : endedAt;
-  const downtime = upAt === undefined ? 'still DOWN' : `down ${formatDuration(upAt - startedAt)}`;
+  const seconds = upAt === undefined ? undefined : downtimeOfNews({ ...move, startedAt });
+  const downtime = seconds === undefined ? 'still DOWN' : `down up to ${formatUpperBound(seconds)}`;
   const hasLostNothing = dataLoss?.seconds?.[1] === 0;
   return {
     name: vmidAndName(guest),
@@ -90,8 +107,8 @@ function timelineRow(move: FailoverNews, nodeAliveAt: number): FailoverRow {
 function shortLossText(loss: DataLoss | undefined): string {
   if (!loss?.seconds) return 'lost changes UNKNOWN';
   const [, atMost] = loss.seconds;
-  if (loss.isForecast) return `would lose up to ${formatDuration(atMost)}`;
-  return atMost === 0 ? 'no changes lost' : `lost up to ${formatDuration(atMost)}`;
+  if (loss.isForecast) return `would lose up to ${formatUpperBound(atMost)}`;
+  return atMost === 0 ? 'no changes lost' : `lost up to ${formatUpperBound(atMost)}`;
 }
 
 function describeRow({ name, says, copiedAt, upAt }: FailoverRow, zone: string): string {

@@ -20,8 +20,12 @@ export const groupOfKind = (kind: NewsKind) => KINDS[kind].group;
 /** Returns the node whose outage an alert is about. News of many kinds join that alert, so only its key tells. */
 export const nodeOfAlertKey = (key: string): string | undefined => /^node\/(.+)$/.exec(key)?.[1];
 
-/** To Proxmox a share that hangs is a storage that is offline, and the errors of a drive once came only by mail. */
+/**
+ * To Proxmox a share that hangs is a storage that is offline, and the errors of a drive once came only by mail. A crash is
+ * the loss of a node that nobody saw.
+ */
 const KIND_ALIASES: Partial<Record<NewsKind, NewsKind>> = {
+  'node-crashed': 'node-lost',
   'share-trouble': 'storage-offline',
   'drive-trouble': 'system-mail',
 };

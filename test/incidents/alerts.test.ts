@@ -180,7 +180,7 @@ describe('the failover thread', () => {
       '103 robotoff lost up to 3 min 46 s of changes',
       '110 metabase lost up to 3 min 46 s of changes',
       'Next: do not start or reconnect ovh2',
-      '103 robotoff was down 2 min 3 s',
+      '103 robotoff was down at most 2 min 3 s',
       'Started from replica: 103 as of',
       'fenced',
     );

@@ -18,10 +18,10 @@ test('a failover says who is down, who runs where, what was lost, and what the r
     'To keep them: {root}replication keep node:ovh2',
   ]);
   expect(details).toEqual([
-    '103 robotoff was down 2 min 3 s',
-    '110 metabase was down 2 min 3 s',
+    '103 robotoff was down at most 2 min 3 s',
+    '110 metabase was down at most 2 min 3 s',
     'Not managed by HA, not started elsewhere: 117 wiki',
-    'ovh2: unreachable since 13:41:21, fenced 13:43:21 CET',
+    'ovh2: unreachable since 13:41:21, fenced by 13:43:21 CET',
     'Started from replica: 103 as of 13:37:45 CET, 110 as of 13:37:50 CET',
   ]);
   expect(incidentOffers(failover, scene, () => true).map(({ label }) => label)).toEqual([
@@ -100,7 +100,7 @@ test('sixty guests are a table and one line', () => {
   expect(card.title).toBe('Failover from ovh2: 60 guests run on ovh3');
   expect(card.lines?.[0]).toBe('Each lost up to 1 min 10 s of changes.');
   expect(card.table?.rows).toHaveLength(60);
-  expect(card.table?.rows[0]).toEqual(['100 g0', 'ovh3', '2 min 3 s', 'lost up to 1 min 10 s of changes']);
+  expect(card.table?.rows[0]).toEqual(['100 g0', 'ovh3', 'at most 2 min 3 s', 'lost up to 1 min 10 s of changes']);
 });
 
 test('of a node that somebody shut down it says what that cost, and calls nobody down who was stopped with it', () => {

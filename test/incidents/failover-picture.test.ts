@@ -22,10 +22,10 @@ test('it comes once nothing starts any more, the worst first, and says in words 
     moved(110, 'metabase', T, { dataLoss: shared, endedAt: T + 130 }),
   );
   expect(picture?.alt).toBe(
-    'ovh2: last sign of life 13:41:21, fenced 13:43:21. ' +
+    'ovh2: last sign of life 13:41:21, fenced by 13:43:21. ' +
       '104 mongodb: last copy 13:37:50, lost up to 3 min 41 s, still DOWN. ' +
-      '103 nutrition: last copy 13:40:11, lost up to 1 min 20 s, down 2 min 3 s, runs again 13:43:24. ' +
-      '110 metabase: no changes lost, down 2 min 10 s, runs again 13:43:31.',
+      '103 nutrition: last copy 13:40:11, lost up to 1 min 20 s, down up to 2 min 3 s, runs again 13:43:24. ' +
+      '110 metabase: no changes lost, down up to 2 min 10 s, runs again 13:43:31.',
   );
 });
 
@@ -33,9 +33,9 @@ test('the drawing has the times of the node, and beside each bar what it means',
   const words = [...pictureAsSvg(pictureOf(nutrition)!).matchAll(/<text [^>]*>([^<]*)</g)].map(([, word]) => word);
   expect(words.slice(0, 4)).toEqual([
     'ovh2: last sign of life 13:41:21',
-    'fenced 13:43:21',
+    'fenced by 13:43:21',
     '103 nutrition',
-    'lost up to 1 min 20 s, down 2 min 3 s',
+    'lost up to 1 min 20 s, down up to 2 min 3 s',
   ]);
 });
 
@@ -54,5 +54,5 @@ test('a guest without HA has a row too: still down, and later how long it waited
   expect(pictureOf(lost, nutrition)?.alt).toMatch(/ 117 wiki: no HA, still DOWN\.$/);
   const back: News = { ...ofNode, kind: 'node-back', phase: 'ends', endedAt: T + 600, facts: {} };
   const { picture } = incidentCard({ ...of(lost), state: 'resolved', news: [lost, nutrition, back] }, scene);
-  expect(picture?.alt).toMatch(/ 117 wiki: no HA, waited 10 min for ovh2\.$/);
+  expect(picture?.alt).toMatch(/ 117 wiki: no HA, waited up to 10 min for ovh2\.$/);
 });

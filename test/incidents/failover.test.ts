@@ -55,13 +55,13 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   await vera.reads('Node UNREACHABLE: ovh2');
   await goesOn(120);
   const card = await vera.reads('Failover from ovh2', '103 nutrition was down', 'Next: do not start or reconnect ovh2');
-  expect(card).toMatch(/103 nutrition was down \d min \d+ s/);
+  expect(card).toMatch(/103 nutrition was down at most \d min \d+ s/);
   expect(card).toMatch(/103 nutrition lost up to \d.* of changes/);
   expect(card).toContain('Not managed by HA, not started elsewhere: 104 mongodb');
   expect(card).toMatch(/Memory used: ovh3 .* of 64 GiB/);
   expect(card).toMatch(/lost changes of 103 nutrition.*replication or the HA failback will delete them/);
   expect(card).toContain('105 ledger lost only what was not yet written to shared storage vmstore');
-  expect(card).toMatch(/106 photos: rootfs lost up to \d.* of changes; mp0 on shared folder/);
+  expect(card).toMatch(/106 photos: rootfs lost up to \d.* of changes \(.* cut off\); mp0 on shared folder/);
   const top = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === undefined);
   const thread = top.find((one) => world.slack.visibleText(one).includes('Failover from ovh2'))!;
   const ofFailover = top

@@ -84,7 +84,7 @@ describe('when and where', () => {
       'Resolved: ovh2 is back after its failover',
       '103 robotoff lost up to 3 min 46 s of changes',
       'Was down, not managed by HA: 117 wiki',
-      '103 robotoff was down 2 min 3 s',
+      '103 robotoff was down at most 2 min 3 s',
       'Open from',
     );
     await world.restart();
@@ -119,7 +119,7 @@ describe('when and where', () => {
     await world.oscar.reads(
       'Resolved: 2 critical alerts during quiet hours',
       ': ovh2 is back after its failover',
-      '103 robotoff was down 2 min 3 s, lost up to 3 min 46 s of changes',
+      '103 robotoff was down at most 2 min 3 s, lost up to 3 min 46 s of changes',
       ': Cluster off has quorum again, after 5 min 3 s',
     );
     expect(cards()).toHaveLength(1);

@@ -49,8 +49,12 @@ describe('recorded', () => {
     expect(incidents.map(({ key }) => key)).toEqual(['node/ovh2']);
     expect(cards[0]!.title).toBe('Failover from ovh2: 103 robotoff and 110 metabase run on ovh3');
     const text = cards[0]!.lines!.join('\n');
-    expect(text).toMatch(/103 robotoff lost up to 3 min 4\d s of changes\./);
-    expect(text).toMatch(/110 metabase lost up to 3 min 4\d s of changes\./);
+    expect(text).toMatch(
+      /103 robotoff lost up to 3 min 4\d s of changes \(4 min 5\d s if its node was only cut off\)\./,
+    );
+    expect(text).toMatch(
+      /110 metabase lost up to 3 min 4\d s of changes \(4 min 5\d s if its node was only cut off\)\./,
+    );
     expect(text).toContain('To keep them: {root}replication keep node:ovh2');
     expect(titles.length).toBeGreaterThan(1);
     expect(oldestBackup(memory)).toEqual({});

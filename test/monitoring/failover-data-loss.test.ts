@@ -73,7 +73,7 @@ test('mixed: disk by disk', () => {
   });
   expect(loss.seconds![0]).toBeGreaterThan(200);
   expect(describeDataLoss(loss)).toBe(
-    'rootfs lost up to 4 min 17 s of changes; mp0 on shared storage nfs; mp1 on shared folder',
+    'rootfs lost up to 4 min 17 s of changes (5 min 27 s if its node was only cut off); mp0 on shared storage nfs; mp1 on shared folder',
   );
   const left = failover({
     rootfs: 'local-zfs:subvol-103-disk-0',
@@ -82,7 +82,7 @@ test('mixed: disk by disk', () => {
   expect(left.loss.seconds).toBeNull();
   expect(left.loss.basis).toBe('rootfs: replication job 103-0 -> ovh3; mp0: no replica on ovh3');
   expect(describeDataLoss(left.loss)).toBe(
-    'rootfs lost up to 4 min 17 s of changes; mp0 lost changes UNKNOWN (no replica on ovh3)',
+    'rootfs lost up to 4 min 17 s of changes (5 min 27 s if its node was only cut off); mp0 lost changes UNKNOWN (no replica on ovh3)',
   );
 });
 

@@ -135,8 +135,7 @@ test('a cut-off guest wrote until the watchdog reset its node', () => {
   const failover = final.find(({ kind }) => kind === 'ha-failover')!;
   expect(failover.facts?.cause).toBe('network partition, node reset by its watchdog');
   const [low, high] = failover.dataLoss!.seconds!;
-  expect(high - low).toBeGreaterThanOrEqual(50);
-  expect(high - low).toBeLessThanOrEqual(70);
+  expect(high - low).toBe(80);
 });
 
 test('an ordered power-off is a warning, with its own loss window', () => {
@@ -219,7 +218,7 @@ test('the trouble of a node that is back goes on until the guest runs whose fail
   expect(last.map(({ phase }) => phase)).toEqual(['goes-on', 'ends']);
   expect(news.at(-1)).toBe(last.at(-1));
   expect(news.at(-2)).toMatchObject({ kind: 'ha-failover', endedAt: T0 + 560 });
-  expect(news.at(-2)!.text).toBe('Failover: 103 robotoff back on ovh2, was down 8 min 33 s\nLost no changes.');
+  expect(news.at(-2)!.text).toBe('Failover: 103 robotoff back on ovh2, was down at most 8 min 33 s\nLost no changes.');
 });
 
 test('another death of a node is another incident, also when a guest of the last one was given up', () => {

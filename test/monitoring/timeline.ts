@@ -38,7 +38,15 @@ export class Timeline {
   readonly guests: Record<number, { name: string; node: string; status: string; type: 'lxc' | 'qemu' }> = {};
   readonly jobs: Record<string, { guest: number; source: string; target: string; lastSync: number; every: number }> =
     {};
-  readonly tasks: { node: string; type: string; id: string; user: string; starttime: number; status: string }[] = [];
+  readonly tasks: {
+    node: string;
+    type: string;
+    id: string;
+    user: string;
+    starttime: number;
+    endtime?: number;
+    status: string;
+  }[] = [];
   master: string;
   masterStamp = T0;
   /** The new master has not taken over yet. */
@@ -134,7 +142,10 @@ export class Timeline {
     if (since % 60 !== 0) return;
     for (const name of Object.keys(this.nodes)) this.replication(via, name);
     this.see(via, '/cluster/replication', 200, this.configured());
-    const tasks = this.tasks.map((task) => ({ ...task, starttime: task.starttime + this.nodes[task.node]!.skew }));
+    const tasks = this.tasks.map(({ starttime, endtime, ...task }) => {
+      const { skew } = this.nodes[task.node]!;
+      return { ...task, starttime: starttime + skew, endtime: endtime && endtime + skew };
+    });
     this.see(via, '/cluster/tasks', 200, tasks);
   }
 

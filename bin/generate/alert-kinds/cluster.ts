@@ -11,6 +11,10 @@ export const NODES = {
     ['A node is unreachable. This is critical after 1 to 3 min.', ['warning', 'critical'], NODE_IS_BACK],
     ['A node that had been drained is unreachable.', 'error', NODE_IS_BACK],
   ],
+  'node-crashed': [
+    ['A node has booted without a shutdown, and was not seen away.', 'error', AFTER_A_DAY],
+    ['A node has booted unseen, and its tasks cannot be read.', 'warning', AFTER_A_DAY],
+  ],
   'node-reboot': [['A node reboots. After 15 min it counts as unreachable.', ['notice', 'warning'], NODE_IS_BACK]],
   'node-shutdown': [['A node was shut down.', ['notice', 'warning'], NODE_IS_BACK]],
   'node-maintenance': [['A node is in maintenance mode.', 'notice', 'Maintenance mode ends.']],

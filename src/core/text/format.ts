@@ -44,6 +44,12 @@ export function formatDuration(seconds: number): string {
   return twoUnits(Math.max(0, Math.round(seconds)));
 }
 
+/** Writes a duration that must not be understated, so what its two units leave out is rounded up. */
+export function formatUpperBound(seconds: number): string {
+  const [, , smallUnit = 1] = UNIT_PAIRS.find(([large]) => seconds >= large) ?? [];
+  return formatDuration(Math.ceil(seconds / smallUnit) * smallUnit);
+}
+
 /** Writes a length of time that somebody chose, with nothing left out: `1 d 30 min`, `1 min 30 s`. */
 export function formatWholeDuration(seconds: number): string {
   let rest = Math.max(0, Math.round(seconds));

@@ -8,6 +8,7 @@ import { guestPart } from '../../core/text/parts.ts';
 import { guestList, jobList } from '../detectors/guest-names.ts';
 import { pathWithoutQuery, readableRows } from '../detectors/read-answers.ts';
 import { completeReplicationJobs } from '../detectors/replication/job.ts';
+import { hasLeftCluster } from '../systems/readings.ts';
 import type { Assessment, Trouble, TroubleEnd } from '../systems/tracking.ts';
 import { type ConditionContext, defineCondition } from './condition.ts';
 import { lockOfRunningTask } from './left-locks.ts';
@@ -82,7 +83,23 @@ export const runningTwiceDetector = defineCondition<RunningTwiceMemory, Told>({
     else if (data.length > 0) memory.listedAt = at;
     return undefined;
   },
+  passTime: forgetRemovedNodes,
 });
+
+/** A node that has left the cluster cannot be asked any more, though its copies may run on. */
+function forgetRemovedNodes(
+  { nodes }: RunningTwiceMemory,
+  { world }: ConditionContext<Told>,
+): Assessment<Told> | undefined {
+  const removed = Object.keys(nodes).filter((node) => hasLeftCluster(node, world));
+  if (removed.length === 0) return undefined;
+  for (const node of removed) delete nodes[node];
+  const endOf = ({ node, guests }: Told) => {
+    const words = worded(cardText`the second copy of ${guestList(guests)} on ${node}, which has left the cluster`);
+    return removed.includes(node) ? { ...NO_LONGER_SEEN, node, guests, ...words } : undefined;
+  };
+  return { troubles: [], endOf };
+}
 
 /** A job that has not changed stays the same object. */
 function readEnabledJobs(data: unknown, before: readonly EnabledJob[]): readonly EnabledJob[] {

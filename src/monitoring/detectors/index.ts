@@ -14,6 +14,7 @@ import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answe
 import { haDetector, nodeTables } from './ha/index.ts';
 import { maskObservation } from './mask-observation.ts';
 import { noAnswerDetector } from './no-answer.ts';
+import { restartedGuestsDetector } from './restarted-guests.ts';
 import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './world.ts';
 
 /**
@@ -210,6 +211,10 @@ class World implements DetectorWorld {
 
   get isSilent() {
     return memoryOf(this.#parts, noAnswerDetector).since !== undefined;
+  }
+
+  get resetNodes() {
+    return memoryOf(this.#parts, restartedGuestsDetector).outage?.reset;
   }
 
   get trouble() {

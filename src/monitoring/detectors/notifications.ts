@@ -15,6 +15,7 @@ import {
 import { cardText } from '../../core/text/card-text.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { DAY, MINUTE } from '../../core/time-units.ts';
+import { hasLeftCluster } from '../systems/readings.ts';
 import { driveCause, readSmartdMail, type SmartdMail } from '../systems/smartd-mail.ts';
 import { readZedMail } from '../systems/zed-mail.ts';
 import { guestList } from './guest-names.ts';
@@ -73,6 +74,12 @@ function isForOtherDetector(notification: ProxmoxNotification): boolean {
 function endUnseenFencing(memory: NotificationsMemory, at: number, world: DetectorWorld): DetectedNews[] {
   const news: DetectedNews[] = [];
   for (const [node, since] of Object.entries(memory.fenced)) {
+    if (hasLeftCluster(node, world) && at - since >= FENCING_SEEN_WITHIN) {
+      delete memory.fenced[node];
+      const words = worded(`${node} is no longer a member of the cluster`);
+      news.push({ ...endFields('node-back', `node/${node}`, at, since), ...NO_LONGER_SEEN, node, ...words });
+      continue;
+    }
     const isOk = world.nodes[node]?.online === true && !(node in world.trouble);
     if (at - since < FENCING_SEEN_WITHIN || !isOk) continue;
     delete memory.fenced[node];

@@ -9,7 +9,7 @@ import {
   PROVEN_WELL,
 } from '../../core/news.ts';
 import { cardText } from '../../core/text/card-text.ts';
-import { formatDuration, listFirstNames } from '../../core/text/format.ts';
+import { formatDuration, formatUpperBound, listFirstNames } from '../../core/text/format.ts';
 import { nodePart } from '../../core/text/parts.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readClusterStatus, readHaCurrent } from './ha/answers.ts';
 import { pathWithoutQuery } from './read-answers.ts';
@@ -20,6 +20,8 @@ import { pathWithoutQuery } from './read-answers.ts';
 const BELIEVE_MINORITY_AFTER = 25;
 /** The answers of one poll come within these seconds. */
 const POLL_TAKES = 5;
+/** After more seconds than these without an answer, quorum may have been back for long. */
+const LONGEST_POLL_GAP = 30;
 
 export interface QuorumMemory {
   /** These are the names of all members, online or not. */
@@ -28,6 +30,8 @@ export interface QuorumMemory {
   quorateAt?: number;
   /** This is the first poll since then in which no node did. */
   since?: number;
+  /** This is when a node last said that it has none. */
+  deniedAt?: number;
   /** These are the nodes that have said since then that they have no quorum. */
   said: string[];
   /** These are the members that a node without quorum last listed as offline. */
@@ -67,20 +71,24 @@ function seeMembers(memory: QuorumMemory, { data }: Observation): void {
 }
 
 function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
-  const { lost } = memory;
+  const { lost, deniedAt = at } = memory;
   memory.quorateAt = at;
   delete memory.since;
+  delete memory.deniedAt;
   delete memory.lost;
   delete memory.offline;
   memory.said = [];
   if (!lost) return [];
   const end = endFields('quorum-restored', 'quorum', at, lost.startedAt);
-  const words = worded(`Cluster ${cluster} has quorum again, after ${formatDuration(at - lost.startedAt)}`);
+  const seconds = at - lost.startedAt;
+  const duration = at - deniedAt > LONGEST_POLL_GAP ? `at most ${formatUpperBound(seconds)}` : formatDuration(seconds);
+  const words = worded(`Cluster ${cluster} has quorum again, after ${duration}`);
   return [{ ...end, ...PROVEN_WELL, ...words, facts: { asked: [via] } }];
 }
 
 function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
   const hadQuorumInThisPoll = memory.quorateAt !== undefined && Math.abs(at - memory.quorateAt) < POLL_TAKES;
+  memory.deniedAt = at;
   if (!hadQuorumInThisPoll) memory.since ??= at;
   if (!memory.said.includes(via)) memory.said = [...memory.said, via].sort();
   const { since = at, said: withoutQuorum, members } = memory;

@@ -10,7 +10,6 @@ import {
   type Observation,
 } from '../../core/news.ts';
 import type { FactsToReport } from '../../core/news-kinds.ts';
-import { taskSucceeded } from '../../core/pve/upid.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { guestPart, guestsPart } from '../../core/text/parts.ts';
@@ -19,7 +18,7 @@ import { guestList } from './guest-names.ts';
 import { isQuorateByAnswer } from './ha/answers.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 import { guestRows, nodeRows } from './resources.ts';
-import { readStartedTasks } from './task-rows.ts';
+import { isGuestStart, readStartedTasks, taskSucceededAt } from './task-rows.ts';
 
 /**
  * Detects guests that were down while the cluster could not be asked, and run again where they were: the cluster lost
@@ -156,14 +155,15 @@ function seeResources(memory: RestartedGuestsMemory, { data, at }: Observation):
 /** The tasks give more exact times of starts, and show which nodes were shut down in order rather than reset. */
 function seeStartsAndShutdowns({ outage, ran }: RestartedGuestsMemory, { data }: Observation): void {
   if (!outage) return;
-  for (const { type, node, id, starttime, status } of readStartedTasks(data)) {
+  for (const task of readStartedTasks(data)) {
+    const { type, node, id, starttime } = task;
     const isShutdown = type === 'stopall' && starttime > outage.since - SHUTDOWN_TAKES;
     if (isShutdown && !outage.ordered.includes(node)) outage.ordered.push(node);
     const guest = ran[Number(id)];
-    if (!/^(vz|qm)start$/.test(type) || guest?.node !== node || starttime <= outage.since) continue;
+    if (!isGuestStart(task) || guest?.node !== node || starttime <= outage.since) continue;
     outage.down[guest.vmid] ??= guest;
-    if (!taskSucceeded(status ?? '')) continue;
-    outage.up[guest.vmid] = Math.min(outage.up[guest.vmid] ?? starttime, starttime);
+    const upAt = taskSucceededAt(task);
+    if (upAt !== undefined) outage.up[guest.vmid] = Math.min(outage.up[guest.vmid] ?? upAt, upAt);
   }
 }
 

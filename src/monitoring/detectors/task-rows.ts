@@ -1,4 +1,5 @@
 import { TaskLogRow, TaskRow } from '../../core/pve/answers/tasks.ts';
+import { taskSucceeded } from '../../core/pve/upid.ts';
 import { oncePerAnswer, readableRows } from './read-answers.ts';
 
 /** These are the readable rows of `/cluster/tasks` or of `/nodes/N/tasks`. */
@@ -34,3 +35,21 @@ export const readStartedTasks = oncePerAnswer((data): readonly StartedTask[] =>
     (row): row is StartedTask => row.node !== undefined && row.type !== undefined && row.starttime !== undefined,
   ),
 );
+
+export const isGuestStart = ({ type }: StartedTask): boolean => type === 'vzstart' || type === 'qmstart';
+
+/** Returns when the task ended, if it has succeeded. A guest runs only from the end of its start task. */
+export function taskSucceededAt({ status = '', starttime, endtime = starttime }: StartedTask): number | undefined {
+  return taskSucceeded(status) ? endtime : undefined;
+}
+
+/** `/cluster/tasks` holds only this many tasks of each node. */
+const LISTED_PER_NODE = 25;
+
+/** Takes the tasks of one node in `/cluster/tasks`, and returns the time from which none can be missing. */
+export function tasksListedSince(tasksOfNode: readonly StartedTask[]): number {
+  if (tasksOfNode.length < LISTED_PER_NODE) return 0;
+  const startTimes = tasksOfNode.map(({ starttime }) => starttime);
+  // A task that still runs is listed however old it is.
+  return Math.min(Math.max(...startTimes), ...tasksOfNode.filter(hasTaskEnded).map(({ starttime }) => starttime));
+}

@@ -1,6 +1,7 @@
+import type { Claim } from '../../../core/claims.ts';
 import type { DataLoss, DetectorWorld } from '../../../core/news.ts';
 import { GuestConfigAnswer } from '../../../core/pve/answers/guest-config.ts';
-import { formatDuration } from '../../../core/text/format.ts';
+import { formatUpperBound } from '../../../core/text/format.ts';
 
 /** Works out which data of a guest did not come along in a failover. It goes disk by disk, since each may lie elsewhere. */
 
@@ -60,10 +61,10 @@ export function refineLossByDisk(
   const commonBasis = bases.length === 1 ? bases[0] : undefined;
   if (commonBasis === loss.basis) return loss;
 
-  const { lastSync, orNewer, ...withoutSync } = loss;
+  const { lastSync, orNewer, ifCutOff, ...withoutSync } = loss;
   const isAnyReplicated = bases.includes(loss.basis);
   let refined: DataLoss = { ...withoutSync, seconds: [0, 0] };
-  if (isAnyReplicated) refined = { ...withoutSync, lastSync, orNewer };
+  if (isAnyReplicated) refined = { ...withoutSync, lastSync, orNewer, ifCutOff };
   if (diskLosses.some(({ seconds }) => seconds === null)) refined = { ...refined, seconds: null };
   if (commonBasis !== undefined) return { ...refined, basis: commonBasis };
   return { ...refined, basis: diskLosses.map(({ disk, basis }) => `${disk}: ${basis}`).join('; '), disks: diskLosses };
@@ -72,10 +73,15 @@ export function refineLossByDisk(
 /** Writes `lost up to 3 min 46 s of changes`. Of a range, it names the worse end. */
 export function describeDataLoss(loss: DataLoss | undefined): string {
   if (!loss) return 'lost changes UNKNOWN';
-  if (loss.isForecast && loss.seconds) return `would lose up to ${formatDuration(loss.seconds[1])} of changes`;
-  if (loss.disks) return loss.disks.map(describeDiskLoss).join('; ');
+  if (loss.isForecast && loss.seconds) return `would lose ${describeBounds(loss.seconds[1], loss.ifCutOff)}`;
+  if (loss.disks) return loss.disks.map((disk) => describeDiskLoss(disk, loss.ifCutOff)).join('; ');
   if (isOnSharedStorage(loss)) return `lost only what was not yet written to ${loss.basis}`;
   return describeAmount(loss);
+}
+
+/** Returns what the words for this loss claim. An unknown loss claims nothing. */
+export function lossClaims(vmid: number, loss: DataLoss | undefined): Claim[] {
+  return loss?.seconds ? [{ kind: 'loss', vmid, atMost: loss.ifCutOff ?? loss.seconds[1] }] : [];
 }
 
 /** Sums up the losses of many guests in one line. */
@@ -84,20 +90,27 @@ export function summarizeDataLosses(losses: readonly (DataLoss | undefined)[]): 
   if (known.length === 0) return 'Lost changes are UNKNOWN.';
   const unknown = known.length < losses.length ? `; of ${losses.length - known.length} it is UNKNOWN` : '';
   const worst = Math.max(...known.map(({ seconds }) => seconds?.[1] ?? 0));
-  if (worst > 0) return `Each lost up to ${formatDuration(worst)} of changes${unknown}.`;
+  const worstIfCutOff = Math.max(...known.map(({ ifCutOff = 0 }) => ifCutOff));
+  if (worst > 0) return `Each lost ${describeBounds(worst, worstIfCutOff)}${unknown}.`;
   const isAnyShared = known.some((loss) => (loss.disks ?? [loss]).some(isOnSharedStorage));
   return `Each lost ${isAnyShared ? 'only what was not yet written to shared storage' : 'no changes'}${unknown}.`;
 }
 
-function describeDiskLoss(loss: DiskLoss): string {
+function describeDiskLoss(loss: DiskLoss, ifCutOff: number | undefined): string {
   if (isOnSharedStorage(loss)) return `${loss.disk} on ${loss.basis}`;
-  return `${loss.disk} ${describeAmount(loss)}`;
+  return `${loss.disk} ${describeAmount({ ...loss, ifCutOff })}`;
 }
 
 const isOnSharedStorage = ({ basis }: Pick<DataLoss, 'basis'>): boolean => basis.startsWith(SHARED);
 
-function describeAmount({ basis, seconds }: Pick<DataLoss, 'basis' | 'seconds'>): string {
+function describeAmount({ basis, seconds, ifCutOff }: DataLoss): string {
   if (seconds === null) return `lost changes UNKNOWN (${basis})`;
   const [, atMost] = seconds;
-  return atMost === 0 ? 'lost no changes' : `lost up to ${formatDuration(atMost)} of changes`;
+  return atMost === 0 ? 'lost no changes' : `lost ${describeBounds(atMost, ifCutOff)}`;
+}
+
+function describeBounds(atMost: number, ifCutOff = 0): string {
+  const amount = `up to ${formatUpperBound(atMost)} of changes`;
+  if (ifCutOff <= atMost || formatUpperBound(ifCutOff) === formatUpperBound(atMost)) return amount;
+  return `${amount} (${formatUpperBound(ifCutOff)} if its node was only cut off)`;
 }

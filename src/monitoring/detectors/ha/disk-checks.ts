@@ -51,7 +51,7 @@ export function seeMissingVolume(context: HaContext, sid: string, node: string):
 export function failoverConfigsToAsk(memory: Pick<HaMemory, 'services'>, at: number): string[] {
   const endpoints: string[] = [];
   for (const { sid, move } of servicesWithMove(memory)) {
-    if (move.kind !== 'failover' || move.disks || at - move.movedAt > ASK_CONFIG_FOR) continue;
+    if (move.kind !== 'failover' || move.disks || at - (move.foundAt ?? move.movedAt) > ASK_CONFIG_FOR) continue;
     if (at - (move.disksAskedAt ?? 0) < ASK_CONFIG_EVERY) continue;
     endpoints.push(`/nodes/${move.to}/${guestTypeInSid(sid)}/${vmidInSid(sid)}/config`);
   }

@@ -3,11 +3,15 @@ import type { CardText } from '../../../core/card.ts';
 import { haMoveTo } from '../../../core/ha-moves.ts';
 import type { DataLoss, GuestName } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
-import { capitalize, formatDuration } from '../../../core/text/format.ts';
-import { vmidAndName } from '../../../core/text/parts.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { capitalize } from '../../../core/text/format.ts';
+import { claimed, vmidAndName } from '../../../core/text/parts.ts';
+import { MINUTE } from '../../../core/time-units.ts';
 import { toBotClock } from '../nodes/evidence.ts';
+import { findStopOfGuests, HA_ROUND, wasSeenRunningCutOff } from '../nodes/times.ts';
 import { followEndangeredJobs } from './aftermath.ts';
-import { describeDataLoss, noReplicaBasis, refineLossByDisk } from './data-loss.ts';
+import { describeDataLoss, lossClaims, noReplicaBasis, refineLossByDisk } from './data-loss.ts';
+import { downtimeOf, downtimePart } from './downtime.ts';
 import {
   guestOfSid,
   type HaContext,
@@ -23,25 +27,16 @@ import { haViewOf } from './view.ts';
 
 /** Follows the failover of one guest, and reports where it went and what it lost. */
 
-/** The seconds of one round of HA. A guest dies within one round after its node's last sign of life. */
-const HA_ROUND = 10;
-/** The most seconds until the watchdog resets a node that is cut off. Its guests run on until then. */
-const WATCHDOG_RESETS_WITHIN = 70;
-
-/** Returns the earliest and the latest time at which the guests of the node stopped writing. */
-function diedBetween({ open, cutSince, refusedAt }: NodeMemory, aliveAt: number): readonly [number, number] {
-  if (open?.kind === 'node-shutdown') return [Math.min(open.startedAt, aliveAt), aliveAt + HA_ROUND];
-  if (cutSince === undefined) return [aliveAt, aliveAt + HA_ROUND];
-  const resetAt = aliveAt + WATCHDOG_RESETS_WITHIN;
-  if (refusedAt === undefined || refusedAt <= cutSince) return [aliveAt, resetAt];
-  return [aliveAt, Math.min(resetAt, Math.max(refusedAt, aliveAt + HA_ROUND))];
-}
+/** Replication is read every minute. What was known longer than this before a failure says little about the replica. */
+const REPLICA_KNOWN_FOR = 2 * MINUTE;
 
 /** Compares when the guest last wrote with when its replica on `to` was last synced. `seconds` is null where that is unknown. */
 export function estimateDataLoss(memory: HaMemory, vmid: number, from: string, to: string, aliveAt: number): DataLoss {
-  const node = memory.nodes[from] ?? {};
-  let lastAlive = aliveAt;
-  if (node.cutSince !== undefined && node.answeredAt !== undefined) lastAlive = Math.max(aliveAt, node.answeredAt);
+  const stored = memory.nodes[from];
+  // The outage still counts when its node is back and a guest has yet to start.
+  const node = { ...stored, open: stored?.open ?? stored?.unsolved };
+  const { quorateAt = aliveAt, pausedAt = aliveAt, resumedAt = 0 } = memory;
+  const { ranUntil: lastAlive, stoppedBy, stoppedByIfCutOff } = findStopOfGuests(node, aliveAt, quorateAt);
   const job = findJobTo(memory, vmid, to);
   if (!job) {
     const hasOtherJobs = Object.values(memory.jobs).some(({ guest }) => guest === vmid);
@@ -50,19 +45,23 @@ export function estimateDataLoss(memory: HaMemory, vmid: number, from: string, t
   }
   const basis = `replication job ${job} -> ${to}`;
   const replica = memory.replicas[job];
-  if (replica?.target !== to) return { basis, lastAlive, seconds: null };
+  if (replica?.target !== to || node.open?.isFoundLate) return { basis, lastAlive, seconds: null };
 
   const lastSync = toBotClock(memory, from, replica.lastSync);
-  const [earliestDeath, latestDeath] = diedBetween(node, aliveAt);
-  const atMost = Math.max(0, latestDeath - lastSync);
+  const atMost = Math.max(0, stoppedBy - lastSync);
+  // A replication that began after the node was lost began after its return, and has all that the guest wrote.
+  const mayBeMore = stoppedByIfCutOff !== undefined && atMost > 0;
+  const known = { basis, lastSync, lastAlive, ...(mayBeMore && { ifCutOff: stoppedByIfCutOff - lastSync }) };
   // A node that is up again before HA takes the guest replicates the guest's last writes.
-  const replicatedUntil = node.open?.up === undefined ? aliveAt + HA_ROUND : memory.currentAt;
+  const replicatedUntil = node.open?.diedAt === undefined ? aliveAt + HA_ROUND : quorateAt;
   const nextRunAt = replica.due === undefined ? undefined : toBotClock(memory, from, replica.due);
-  if (nextRunAt !== undefined && replicatedUntil !== undefined && nextRunAt <= replicatedUntil) {
+  if (nextRunAt !== undefined && nextRunAt <= replicatedUntil) {
+    if (aliveAt - pausedAt > REPLICA_KNOWN_FOR && aliveAt < resumedAt) return { basis, lastAlive, seconds: null };
     // It was not seen whether that run came to its end. It may have begun late, as the jobs of a node wait for each other.
-    return { basis, lastSync, orNewer: true, lastAlive, seconds: [0, atMost] };
+    return { ...known, orNewer: true, seconds: [0, atMost] };
   }
-  return { basis, lastSync, lastAlive, seconds: [Math.max(0, earliestDeath - lastSync), atMost] };
+  const earliestStop = node.open?.kind === 'node-shutdown' ? Math.min(node.open.startedAt, aliveAt) : aliveAt;
+  return { ...known, seconds: [Math.max(0, earliestStop - lastSync), atMost] };
 }
 
 /** Finds the job whose replica lies on that node. A guest may have several, one for each target. */
@@ -74,7 +73,13 @@ function findJobTo(memory: HaMemory, vmid: number, target: string): string | und
 }
 
 /** Makes the move of a guest whose node went away. */
-export function newFailoverMove({ memory, at }: HaContext, sid: string, from: string, to: string): HaMove {
+export function newFailoverMove(
+  { memory, at }: HaContext,
+  sid: string,
+  from: string,
+  to: string,
+  movedAt: number,
+): HaMove {
   const node = memory.nodes[from] ?? {};
   const lastSeenAt = node.alive ?? node.lastOnline ?? node.open?.startedAt ?? memory.currentAt ?? at;
   const aliveAt = node.open?.diedAt ?? lastSeenAt;
@@ -87,10 +92,13 @@ export function newFailoverMove({ memory, at }: HaContext, sid: string, from: st
     to,
     tried: [to],
     startedAt: ordered ? Math.min(node.open?.startedAt ?? aliveAt, aliveAt) : aliveAt,
-    movedAt: at,
-    fencedAt: ordered ? undefined : (memory.master?.wroteAt ?? at),
+    ranUntil: ordered ? undefined : dataLoss.lastAlive,
+    isFoundLate: node.open?.isFoundLate,
+    movedAt,
+    foundAt: at,
+    fencedAt: ordered ? undefined : (node.open?.fencedAt ?? movedAt),
     ordered,
-    cause: failoverCause(node, ordered),
+    cause: failoverCause(node, ordered, aliveAt),
     dataLoss,
     rescue: findOverwritingJobs(memory, vmid, from, to, dataLoss),
   };
@@ -132,9 +140,10 @@ export function redirectFailover(context: HaContext, sid: string, move: HaMove, 
 
 export const ORDERLY_SHUTDOWN_CAUSE = 'node was shut down in order';
 
-function failoverCause(node: NodeMemory, wasShutDown: boolean): string {
+function failoverCause(node: NodeMemory, wasShutDown: boolean, aliveAt: number): string {
   if (wasShutDown) return ORDERLY_SHUTDOWN_CAUSE;
-  if (node.cutSince !== undefined) return 'network partition, node reset by its watchdog';
+  if (node.open?.isFoundLate) return 'found after the bot was away';
+  if (wasSeenRunningCutOff(node, aliveAt)) return 'network partition, node reset by its watchdog';
   return 'node lost';
 }
 
@@ -183,19 +192,21 @@ export function reportFailover(context: HaContext, sid: string, move: HaMove): v
 function failoverFacts({ memory, world }: HaContext, sid: string, move: HaMove, missing: MissingDisks | undefined) {
   const state = failoverState(move);
   const ram = world.memory[move.to];
-  const mayHaveBeenCutOff = memory.nodes[move.from]?.cutSince === undefined && move.dataLoss?.seconds && !move.ordered;
   const facts: FactsToReport<'ha-failover'> = {
     cause: move.cause ?? 'node lost',
     state,
     fencedAt: move.fencedAt,
     tried: move.tried.length > 1 || state === 'failed' ? move.tried : undefined,
-    downtime: move.endedAt === undefined ? undefined : Math.max(0, move.endedAt - move.startedAt),
+    downtime: downtimeOf(move),
+    isFoundLate: move.isFoundLate,
     rescue: move.rescue?.length ? move.rescue : undefined,
     missingDisks: missing,
     memory: ram && { node: move.to, used: ram.used, total: ram.total },
     failback: memory.services[sid]?.failback || undefined,
     movesBack: haMoveTo(haViewOf(memory), vmidInSid(sid), move.from, move.to).moves === 'will' || undefined,
-    note: mayHaveBeenCutOff ? 'if the node was only cut off, its guests wrote up to 60 s longer' : undefined,
+    note: move.dataLoss?.ifCutOff
+      ? 'if the node was only cut off, its guests wrote longer: see dataLoss.ifCutOff'
+      : undefined,
   };
   if (state === 'failed') return { ...facts, instead: ['ha-failover'], needsManual: HA_ERROR_MANUAL_STEPS };
   return move.failed ? { ...facts, instead: ['ha-failover-failed'] } : facts;
@@ -222,7 +233,7 @@ export function takeMissingDisksToReport({ memory }: HaContext, sid: string): Mi
 export const HA_ERROR_MANUAL_STEPS = 'set state disabled, fix, set state started';
 
 function failoverWording(guest: GuestName, move: HaMove, missing: MissingDisks | undefined, error?: string): Wording {
-  const { from, to, startedAt, endedAt, dataLoss } = move;
+  const { from, to, dataLoss } = move;
   const obstacles: CardText[] = startErrorLines(guest, error);
   if (missing) obstacles.push(describeWhereDisksAre(guest, missing));
   if (missing?.fromIsUp) obstacles.push(`${from} is up again.`);
@@ -233,8 +244,13 @@ function failoverWording(guest: GuestName, move: HaMove, missing: MissingDisks |
     return worded(`Failover FAILED: ${vmidAndName(guest)} from ${from}, in error on ${to}`, obstacles, advice);
   }
   const route = to === from ? `back on ${from}` : `from ${from} to ${to}`;
-  const progress = endedAt === undefined ? 'starting' : `was down ${formatDuration(endedAt - startedAt)}`;
-  const title = `Failover: ${vmidAndName(guest)} ${route}, ${progress}`;
-  if (dataLoss && !missing) return worded(title, [...obstacles, capitalize(`${describeDataLoss(dataLoss)}.`)]);
+  const downtime = downtimeOf(move);
+  const progress = downtime === undefined ? 'starting' : downtimePart(guest.vmid, downtime);
+  const title = cardText`Failover: ${vmidAndName(guest)} ${route}, ${progress}`;
+  if (dataLoss && !missing)
+    return worded(title, [
+      ...obstacles,
+      [claimed(capitalize(`${describeDataLoss(dataLoss)}.`), ...lossClaims(guest.vmid, dataLoss))],
+    ]);
   return worded(title, obstacles);
 }

@@ -21,13 +21,14 @@ import {
   readHaCurrent,
   readHaManager,
 } from './answers.ts';
+import { beginCatchUpAfterPause, catchUpWithTasks, catchUpWithUptimes, finishCatchUp } from './catch-up.ts';
 import { seeFailoverConfig } from './disk-checks.ts';
 import { seeFailedHaTaskLog } from './failed-tasks.ts';
 import { seeHaArmedState, seeHaMaster } from './master.ts';
 import { guestOfSid, type HaContext, type HaMemory, type NodeMemory } from './memory.ts';
 import { seeConfiguredReplicas, seeReplicaStates } from './replicas.ts';
 import { seeHaServices } from './services.ts';
-import { seeClusterTasks } from './tasks.ts';
+import { refineMovesByTasks, seeClusterTasks } from './tasks.ts';
 import { isHaConfigEndpoint, seeHaConfig } from './view.ts';
 
 /**
@@ -40,6 +41,7 @@ const CLUSTER_PATHS = [
   HA_STATUS_ENDPOINT,
   HA_MANAGER_PATH,
   '/cluster/tasks',
+  '/cluster/resources',
   '/cluster/replication',
 ];
 
@@ -73,6 +75,7 @@ export const haDetector: Detector<HaMemory> = {
     if (endpoint.startsWith('/cluster/')) seeHaConfig(memory, observation, isAnswered && !isFrozen);
     if (endpoint === '/cluster/replication' && memory.aftermath) memory.jobsAskedAt = at;
     if (isAnswered && !isFrozen) seeTrustedAnswer(context, observation, quorate);
+    else if (endpoint === '/cluster/tasks' && !isFrozen) finishCatchUp(withClusterTime(context));
     // What one node says of its guests and jobs changes nothing about which nodes are there.
     if (!endpoint.startsWith('/nodes/')) cachedTables.delete(memory);
     return allNews;
@@ -85,22 +88,35 @@ function seeTrustedAnswer(context: HaContext, { endpoint, data }: Observation, q
   const [, replicatingNode] = NODE_REPLICATION_PATH.exec(path) ?? [];
   if (replicatingNode) seeReplicaStates(context, replicatingNode, data);
   else if (GUEST_CONFIG_PATH.test(path)) seeFailoverConfig(context, path, data);
-  else if (path === '/cluster/tasks') seeClusterTasks(context, data);
+  else if (path === '/cluster/tasks') seeTasks(withClusterTime(context), data);
+  else if (path === '/cluster/resources' && memory.catchUp)
+    catchUpWithUptimes(withClusterTime(context), memory.catchUp, data);
   else if (path === '/cluster/replication') seeConfiguredReplicas(context, data);
   else if (quorate === true && !isOutdated(memory, path, data)) seeQuorateStatus(context, path, data);
   if (memory.aftermath) followFailoverAftermath(context);
 }
 
+function seeTasks(context: HaContext, data: unknown): void {
+  const tasks = seeClusterTasks(context, data);
+  const { catchUp } = context.memory;
+  if (catchUp) catchUpWithTasks(context, catchUp, tasks);
+  else refineMovesByTasks(context, tasks);
+}
+
 function seeQuorateStatus(context: HaContext, path: string, data: unknown): void {
   const { memory, at } = context;
   const { quorateAt } = memory;
-  if (quorateAt === undefined || at - quorateAt > LONGEST_GAP || at < quorateAt) memory.resumedAt = at;
+  beginCatchUpAfterPause(withClusterTime(context));
+  if (quorateAt === undefined || at - quorateAt > LONGEST_GAP || at < quorateAt) {
+    memory.pausedAt = quorateAt;
+    memory.resumedAt = at;
+  }
   memory.quorateAt = at;
   noteOthersQuorate(memory);
   if (path === '/cluster/status') seeMemberStatus(memory, readClusterStatus(data), at);
   else if (path === HA_MANAGER_PATH) seeManagerStatus(context, data);
   else seeCurrentStatus(context, readHaCurrent(data));
-  updateNodeOutages(withClusterTime(context));
+  if (!memory.catchUp) updateNodeOutages(withClusterTime(context));
 }
 
 /** A node may have quorum and yet answer with an old state. Then no timestamp is newer than the known one, and some is older. */
@@ -143,6 +159,10 @@ function seeCurrentStatus(context: HaContext, current: HaCurrentAnswer): void {
   const isMasterFresh = seeHaMaster(clusterContext, current);
   if (!isMasterFresh) return;
   seeHaArmedState(clusterContext, current);
+  if (memory.catchUp) {
+    memory.catchUp.services = current.services;
+    return;
+  }
   seeHaServices(clusterContext, current.services);
   memory.currentAt = at;
 }

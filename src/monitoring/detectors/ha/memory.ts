@@ -3,6 +3,8 @@ import type { EndangeredCopy } from '../../../core/endangered-copy.ts';
 import type { DataLoss, DetectedNews, DetectorWorld, GuestName, News } from '../../../core/news.ts';
 import type { HaGroupRow, HaResourceRow, HaRuleRow, HaSchedulerOptions } from '../../../core/pve/answers/ha-config.ts';
 import type { FailedTask } from '../failed-task.ts';
+import type { StartedTask } from '../task-rows.ts';
+import type { HaServiceRow } from './answers.ts';
 import type { FailoverDisk } from './data-loss.ts';
 
 /**
@@ -15,6 +17,8 @@ export interface NodeMemory {
   stamp?: number;
   /** This is when `stopall` last stopped all its guests, as each shutdown in order does. */
   stoppedAll?: number;
+  /** This is when `startall` last ended. That task runs at each boot, and waits for quorum. */
+  startedAll?: number;
   /** This is its last sign of life: `stamp` by the bot's clock. */
   alive?: number;
   /** This is when `stamp` was last seen to change. */
@@ -49,6 +53,8 @@ export interface NodeMemory {
   refusedAt?: number;
   /** Since then, it says itself that it has no quorum. */
   cutSince?: number;
+  /** It said so until then, and had not failed to answer since it last wrote. */
+  cutUntil?: number;
   /** Another node had quorum after `cutSince`. */
   othersQuorate?: boolean;
   /** After that, this node still had none: it is cut off. */
@@ -74,6 +80,8 @@ export type RescueJob = { job: string; returns: string };
 export interface NodeOutageMemory {
   kind: 'node-lost' | 'node-reboot' | 'node-shutdown' | 'node-maintenance';
   startedAt: number;
+  /** This is when monitoring first missed the node. A timestamp from before that is no return. */
+  noticedAt?: number;
   /** This is when HA or the cluster gave the node up. */
   at?: number;
   /** This sums up what was last reported, so that nothing is reported twice. */
@@ -89,6 +97,8 @@ export interface NodeOutageMemory {
   up?: number;
   /** This is its last sign of life before it came up again, and so when its guests died. */
   diedAt?: number;
+  /** This is by when it was back. It is kept for the end of an alert that stays open. */
+  returned?: { backBy: number; isBound: boolean };
   fenceSince?: number;
   fencedAt?: number;
   /** This is when its fencing was reported as stuck. */
@@ -113,6 +123,8 @@ export interface NodeOutageMemory {
   moved: number;
   /** A person started these guests elsewhere. Each says where, what its copy there lacks, and since when it runs. */
   recovered?: (GuestName & { to: string; dataLoss: DataLoss; upAt?: number })[];
+  /** These are the newest starts of its guests on other nodes, by vmid. `upAt` is when that task succeeded. */
+  starts?: Record<number, { node: string; upAt?: number }>;
   /** The failover of these services failed, and they have not run since. */
   givenUp?: string[];
 }
@@ -221,7 +233,15 @@ export interface HaMove {
   /** These are all nodes that it was sent to, in order. */
   tried: string[];
   startedAt: number;
-  /** This is when it was first seen on the new node. */
+  /** The guest is known to have run until then. Without it, `startedAt` counts. */
+  ranUntil?: number;
+  /** Its node failed at an unknown time after `startedAt`. */
+  isFoundLate?: true;
+  /** This is when monitoring learnt of a failover, which may be long after it. */
+  foundAt?: number;
+  /** No task shows whether it was a migration or a failover. */
+  isUnexplained?: true;
+  /** It was on the new node by then. */
   movedAt: number;
   /** This is when it was first seen leaving. */
   at?: number;
@@ -289,6 +309,13 @@ export interface HaMemory {
   quorateAt?: number;
   /** This is the first such answer after a pause. */
   resumedAt?: number;
+  /** This is the last such answer before that pause. */
+  pausedAt?: number;
+  /** This is when the tasks of the cluster were last read. */
+  tasksAt?: number;
+  catchUp?: CatchUp;
+  /** `/cluster/status` was read, so no other answer makes a node known. */
+  hasMemberList?: true;
 }
 
 /** `answer` is missing while the endpoint cannot be read. */
@@ -300,6 +327,20 @@ interface HaConfigMemory {
   '/cluster/ha/groups'?: ConfigAnswer<HaGroupRow[]>;
   '/cluster/ha/resources'?: ConfigAnswer<HaResourceRow[]>;
   '/cluster/options'?: ConfigAnswer<HaSchedulerOptions>;
+}
+
+/** This collects the first answers after a pause, until they can be read together. */
+export interface CatchUp {
+  readonly pausedAt: number;
+  readonly resumedAt: number;
+  /** This is the last sign of life of each node before the pause. */
+  readonly aliveAt: Record<string, number>;
+  services?: readonly HaServiceRow[];
+  tasks?: readonly StartedTask[];
+  /** These nodes had more tasks during the pause than the cluster lists. */
+  incomplete?: readonly string[];
+  /** These nodes have booted during the pause. */
+  booted?: readonly string[];
 }
 
 /** This is what the HA detector works with while it takes in one answer. */

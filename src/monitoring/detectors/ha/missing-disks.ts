@@ -4,7 +4,7 @@ import type { DataLoss, DetectorWorld, GuestName } from '../../../core/news.ts';
 import { GUEST_NOUN } from '../../../core/pve/type-words.ts';
 import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { claimed, guestPart, nodePart } from '../../../core/text/parts.ts';
-import { describeDataLoss } from './data-loss.ts';
+import { describeDataLoss, lossClaims } from './data-loss.ts';
 import type { HaMemory, HaServiceMemory } from './memory.ts';
 
 /**
@@ -115,7 +115,7 @@ export function describeWhereDisksAre(guest: GuestName, missing: MissingDisks): 
 /** This decides between starting from the copy and waiting for the old node. */
 function describeCopyAge({ vmid }: GuestName, { copies: [best], lossFromCopy: loss }: MissingDisks): CardText {
   if (!best || !loss?.seconds) return '';
-  const amount = claimed(describeDataLoss(loss), { kind: 'loss', vmid, atMost: loss.seconds[1] });
+  const amount = claimed(describeDataLoss(loss), ...lossClaims(vmid, loss));
   return cardText` Started from the copy on ${best.node}, it ${amount}.`;
 }
 

@@ -8,6 +8,7 @@ import { startErrorLines } from './start-error.ts';
 /** Reports that HA has moved a guest to another node. */
 
 const LOSSLESS_MOVE = 'clean shutdown and final replication run (container) / live migration (VM)';
+const UNEXPLAINED_MOVE = 'The move was not seen, and no task explains it. If it was a failover, changes may be lost.';
 
 /** Moves for a maintenance are reported with their node, and an undecided one when its kind is known. */
 export function reportHaMove(context: HaContext, sid: string, move: HaMove): void {
@@ -37,8 +38,10 @@ function reportOrderlyMove(context: HaContext, sid: string, move: HaMove): void 
     phase: 'note',
     ...common,
     endedAt,
-    dataLoss: { basis: LOSSLESS_MOVE, seconds: [0, 0] },
-    ...worded(title),
+    dataLoss: move.isUnexplained
+      ? { basis: 'no task explains the move', seconds: null }
+      : { basis: LOSSLESS_MOVE, seconds: [0, 0] },
+    ...worded(title, move.isUnexplained ? [UNEXPLAINED_MOVE] : []),
     facts: { by: by || undefined },
   });
 }

@@ -1,7 +1,7 @@
 import { vmidAndName } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { reportBackFromMaintenance } from '../nodes/back.ts';
-import { ensureNodeMemory } from '../nodes/evidence.ts';
+import { memberMemory } from '../nodes/evidence.ts';
 import { ensureOutageForFailover, isBeingFencedOrRecovered } from '../nodes/index.ts';
 import type { HaServiceRow } from './answers.ts';
 import { recheckDisks } from './disk-checks.ts';
@@ -14,9 +14,11 @@ import {
   type HaMove,
   type HaServiceMemory,
   isConfirmedRunning,
+  type NodeMemory,
   secondsSinceSignOfLife,
 } from './memory.ts';
 import { reportHaMove } from './move-news.ts';
+import type { PastMove } from './past-moves.ts';
 
 /** Follows each HA service: where it is, where it went, and why. All lengths of time are seconds. */
 
@@ -91,13 +93,20 @@ function followPlacement(context: HaContext, row: HaServiceRow, service: HaServi
   if (row.node !== service.node) {
     service.cameFrom ??= service.node;
     startMove(context, row, service);
-    endFailedMoves(context, row.sid, service, row.node);
-    service.node = row.node;
-    service.starting = context.at;
-    delete service.leaving;
-    endHaRecovery(context, row.sid, service);
+    arriveOnNode(context, row.sid, service, row.node);
   }
-  if (!isConfirmedRunning(row)) return;
+  if (isConfirmedRunning(row)) endMove(context, row.sid, service, context.at);
+}
+
+function arriveOnNode(context: HaContext, sid: string, service: HaServiceMemory, node: string): void {
+  endFailedMoves(context, sid, service, node);
+  service.node = node;
+  service.starting = context.at;
+  delete service.leaving;
+  endHaRecovery(context, sid, service);
+}
+
+function endMove(context: HaContext, sid: string, service: HaServiceMemory, upAt: number): void {
   delete service.cameFrom;
   delete service.noDisksOn;
   const { move } = service;
@@ -105,20 +114,23 @@ function followPlacement(context: HaContext, row: HaServiceRow, service: HaServi
 
   const { open, unsolved } = context.memory.nodes[move.from] ?? {};
   const outage = open ?? unsolved;
-  if (outage?.givenUp) outage.givenUp = outage.givenUp.filter((sid) => sid !== row.sid);
-  move.endedAt = move.live ? move.movedAt : context.at;
-  reportHaMove(context, row.sid, move);
-  if (move.kind === 'failover' && row.node !== move.from) service.home = move.from;
-  else if (row.node === service.home || move.kind === 'planned') delete service.home;
+  if (outage?.givenUp) outage.givenUp = outage.givenUp.filter((other) => other !== sid);
+  move.endedAt = move.live ? move.movedAt : upAt;
+  reportHaMove(context, sid, move);
+  if (move.kind === 'failover' && service.node !== move.from) service.home = move.from;
+  else if (service.node === service.home || move.kind === 'planned') delete service.home;
 }
+
+export const isSilentForFailover = (node: NodeMemory | undefined, context: HaContext): boolean =>
+  secondsSinceSignOfLife(node, context) >= FAILOVER_NEEDS_SILENCE_OF;
 
 const isRequestedOff = ({ request }: HaServiceRow): boolean => request === 'stopped' || request === 'disabled';
 
 function startMove(context: HaContext, row: HaServiceRow, service: HaServiceMemory): void {
-  const oldNode = ensureNodeMemory(context.memory, service.node);
+  const oldNode = memberMemory(context.memory, service.node) ?? {};
   // A guest that left for a maintenance left a living node, even if that is off by now.
   const leftForMaintenance = oldNode.mode === 'maintenance' && oldNode.open?.kind !== 'node-lost';
-  const isOldNodeSilent = secondsSinceSignOfLife(oldNode, context) >= FAILOVER_NEEDS_SILENCE_OF && !leftForMaintenance;
+  const isOldNodeSilent = isSilentForFailover(oldNode, context) && !leftForMaintenance;
   const previous = service.move;
   if (isOldNodeSilent || isBeingFencedOrRecovered(service)) startFailover(context, row, service);
   else if (previous?.kind === 'failover' && previous.endedAt === undefined)
@@ -127,30 +139,66 @@ function startMove(context: HaContext, row: HaServiceRow, service: HaServiceMemo
 }
 
 function startFailover(context: HaContext, row: HaServiceRow, service: HaServiceMemory): void {
-  const { memory, at, world } = context;
-  const outage = ensureOutageForFailover(context, service.node);
   if (isRequestedOff(row)) {
     // A node with only stopped services has no armed watchdog: HA calls it fenced, but nothing has reset it
     // (pve-ha-manager 5.2, source). So this does not set `fencedAt`.
-    outage.movedStopped.push(guestOfSid(row.sid, world));
+    ensureOutageForFailover(context, service.node).movedStopped.push(guestOfSid(row.sid, context.world));
     delete service.move;
     return;
   }
-  if (outage.kind === 'node-lost') outage.fencedAt ??= memory.master?.wroteAt ?? at;
-  const move = newFailoverMove(context, row.sid, service.node, row.node);
+  service.move = recordFailover(context, row.sid, service.node, row.node, context.at);
+  reportFailover(context, row.sid, service.move);
+}
+
+/** Adds to the outage of a node that HA had taken this guest from it by `movedAt`. */
+export function recordFailover(context: HaContext, sid: string, from: string, to: string, movedAt: number): HaMove {
+  const outage = ensureOutageForFailover(context, from);
+  const { wroteAt = movedAt } = context.memory.master ?? {};
+  if (outage.kind === 'node-lost') outage.fencedAt = Math.min(outage.fencedAt ?? wroteAt, movedAt);
+  const move = newFailoverMove(context, sid, from, to, movedAt);
   outage.moved += 1;
   outage.confirmed = true;
   outage.rescue.push(...(move.rescue ?? []));
-  service.move = move;
-  reportFailover(context, row.sid, move);
+  return move;
+}
+
+/** Follows a move that only the tasks show, as if it had been seen at the time. */
+export function followPastMove(
+  context: HaContext,
+  current: HaServiceRow,
+  service: HaServiceMemory,
+  past: PastMove,
+  isFailover: boolean,
+): void {
+  const { sid } = current;
+  const { from, to, at, upAt, migratedAt } = past;
+  const previous = service.move;
+  service.cameFrom ??= from;
+  if (isFailover) {
+    service.move = recordFailover(context, sid, from, to, at);
+    if (upAt === undefined) reportFailover(context, sid, service.move);
+  } else if (previous?.kind === 'failover' && previous.endedAt === undefined) {
+    redirectFailover(context, sid, previous, to);
+  } else {
+    service.leaving ??= { at: migratedAt ?? at, state: 'migrate', startFailed: false };
+    startMoveFromLivingNode({ ...context, at }, { ...current, node: to, request: 'started' }, service);
+    if (service.move?.kind === 'undecided') service.move.kind = 'planned';
+    if (service.move && migratedAt === undefined) service.move.isUnexplained = true;
+  }
+  arriveOnNode(context, sid, service, to);
+  service.crm = 'started';
+  service.state = upAt === undefined ? 'starting' : 'started';
+  if (upAt === undefined) return;
+  if (service.move) service.move.endedAtTask = true;
+  endMove(context, sid, service, upAt);
 }
 
 function startMoveFromLivingNode(context: HaContext, row: HaServiceRow, service: HaServiceMemory): void {
   const { memory, at, world } = context;
   const { sid, node: to } = row;
   const { node: from, leaving } = service;
-  const oldNode = ensureNodeMemory(memory, from);
-  const newNode = ensureNodeMemory(memory, to);
+  const oldNode = memberMemory(memory, from) ?? {};
+  const newNode = memberMemory(memory, to) ?? {};
   const kind = classifyMove(context, row, service);
   const startedAt = leaving?.at ?? memory.currentAt ?? at;
   const move: HaMove = { kind, from, to, tried: [to], startedAt, movedAt: at, at: leaving?.at };
@@ -176,8 +224,8 @@ function classifyMove(
   { sid, node: to }: HaServiceRow,
   service: HaServiceMemory,
 ): HaMove['kind'] {
-  const oldNode = ensureNodeMemory(memory, service.node);
-  const newNode = ensureNodeMemory(memory, to);
+  const oldNode = memberMemory(memory, service.node) ?? {};
+  const newNode = memberMemory(memory, to) ?? {};
   if (oldNode.mode === 'maintenance' || oldNode.state === 'maintenance') return 'evacuated';
   if (newNode.evacuated?.[sid]) return 'back';
 
@@ -231,7 +279,9 @@ function expireMove(context: HaContext, sid: string, service: HaServiceMemory): 
   if (!move) return;
   if (move.kind === 'undecided' && at - move.movedAt > COUNTS_AS_PLANNED_AFTER) {
     move.kind = 'planned';
+    move.isUnexplained = true;
     if (move.endedAt !== undefined) reportHaMove(context, sid, move);
   }
-  if (move.endedAt !== undefined && at - move.endedAt > FORGET_MOVE_AFTER) delete service.move;
+  if (move.endedAt !== undefined && at - Math.max(move.endedAt, move.foundAt ?? 0) > FORGET_MOVE_AFTER)
+    delete service.move;
 }

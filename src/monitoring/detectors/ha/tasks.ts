@@ -1,34 +1,58 @@
 import { toBotClock } from '../nodes/evidence.ts';
-import { noteOutageFoundLate } from '../nodes/index.ts';
-import { readStartedTasks, type StartedTask } from '../task-rows.ts';
+import { openOutageFoundLate, updateNodeOutages } from '../nodes/index.ts';
+import { isGuestStart, readStartedTasks, type StartedTask, taskSucceededAt } from '../task-rows.ts';
 import { seeFailedHaTasks } from './failed-tasks.ts';
-import { newFailoverMove } from './failover.ts';
 import { type HaContext, type HaMemory, type HaMove, servicesWithMove, vmidInSid } from './memory.ts';
 import { reportHaMove } from './move-news.ts';
+import { findPastMoves } from './past-moves.ts';
+import { recordFailover } from './services.ts';
 
 /** The tasks of the cluster give more exact times than HA, say who asked for a move, and show what happened between polls. */
 
 /** A task belongs to a move even if it began up to these seconds before the move was seen. */
-const TASK_LEAD = 30;
+export const TASK_LEAD = 30;
 
-const isStart = ({ type }: StartedTask): boolean => type === 'vzstart' || type === 'qmstart';
-
-/** Takes in the answer of `/cluster/tasks`. */
-export function seeClusterTasks(context: HaContext, data: unknown): void {
+/** Takes in the answer of `/cluster/tasks`, and returns its tasks by the bot's clock. */
+export function seeClusterTasks(context: HaContext, data: unknown): StartedTask[] {
   const { memory } = context;
+  memory.tasksAt = context.at;
   const tasks = readStartedTasks(data).map((task) => withBotClock(memory, task));
   for (const { type, node: name, starttime, endtime } of tasks) {
     const node = memory.nodes[name];
     if (node && type === 'stopall') node.stoppedAll = Math.max(node.stoppedAll ?? 0, endtime ?? starttime);
+    if (node && type === 'startall' && endtime) node.startedAll = Math.max(node.startedAll ?? 0, endtime);
   }
 
   seeFailedHaTasks(context, tasks);
+  const starts = tasks.filter(isGuestStart).sort((a, b) => a.starttime - b.starttime);
+  noteStartsElsewhere(memory, starts);
+  return tasks;
+}
 
-  for (const { sid, move } of servicesWithMove(memory)) {
+/** The list of resources shows a guest that a person has moved as running before it does, so its task must tell. */
+function noteStartsElsewhere({ nodes }: HaMemory, oldestFirst: readonly StartedTask[]): void {
+  for (const [name, { open: outage }] of Object.entries(nodes)) {
+    if (!outage) continue;
+    const vmids = new Set([...outage.stillDown, ...(outage.recovered ?? [])].map(({ vmid }) => vmid));
+    for (const task of oldestFirst) {
+      const vmid = Number(task.id);
+      if (!vmids.has(vmid) || task.node === name || task.starttime < outage.startedAt) continue;
+      outage.starts ??= {};
+      if (outage.starts[vmid]?.upAt === undefined)
+        outage.starts[vmid] = { node: task.node, upAt: taskSucceededAt(task) };
+    }
+  }
+}
+
+export function refineMovesByTasks(context: HaContext, tasks: readonly StartedTask[]): void {
+  const moving = servicesWithMove(context.memory);
+  const undecided = moving.filter(({ move }) => move.kind === 'undecided');
+  for (const { sid, move } of moving) {
     const guestTasks = tasks.filter(({ id }) => id === String(vmidInSid(sid)));
     if (move.kind === 'undecided') decideKind(context, sid, move, guestTasks);
     else if (refineMove(move, guestTasks) && move.endedAt !== undefined) reportHaMove(context, sid, move);
   }
+  if (undecided.some(({ move }) => move.kind === 'failover')) updateNodeOutages(context);
 }
 
 function withBotClock(memory: HaMemory, task: StartedTask): StartedTask {
@@ -40,7 +64,7 @@ function withBotClock(memory: HaMemory, task: StartedTask): StartedTask {
   };
 }
 
-/** A start on the new node without a migration before it was a failover (pve-ha-manager 5.2). */
+/** The guest had moved before its start was among the tasks, or they could not be read at the time. */
 function decideKind(context: HaContext, sid: string, move: HaMove, guestTasks: readonly StartedTask[]): void {
   const recent = guestTasks.filter(({ starttime }) => starttime >= move.startedAt - TASK_LEAD);
   if (recent.some(({ type }) => /^(vz|q)migrate$|^hamigrate$/.test(type))) {
@@ -49,25 +73,20 @@ function decideKind(context: HaContext, sid: string, move: HaMove, guestTasks: r
     if (move.endedAt !== undefined) reportHaMove(context, sid, move);
     return;
   }
-  if (!recent.some((task) => isStart(task) && task.node === move.to)) return;
-
-  const failover = newFailoverMove(context, sid, move.from, move.to);
-  Object.assign(move, failover, {
-    startedAt: move.startedAt,
-    movedAt: move.movedAt,
-    cause: 'found after the bot was away',
-    dataLoss: failover.dataLoss && { ...failover.dataLoss, seconds: null },
-  });
+  const [past] = findPastMoves(recent, move.from);
+  if (!past) return;
+  openOutageFoundLate(context, move.from, move.startedAt, past.at);
+  Object.assign(move, recordFailover(context, sid, move.from, move.to, past.at));
   refineMove(move, guestTasks);
   reportHaMove(context, sid, move);
-  noteOutageFoundLate(context, move);
 }
 
 /** Returns whether the tasks have changed anything about the move. */
 function refineMove(move: HaMove, guestTasks: readonly StartedTask[]): boolean {
   const hasNewRequester = takeRequester(move, guestTasks);
   const hasNewEnd = takeEndFromStartTask(move, guestTasks);
-  return hasNewRequester || hasNewEnd;
+  const hasNewStop = takeStopFromShutdownTask(move, guestTasks);
+  return hasNewRequester || hasNewEnd || hasNewStop;
 }
 
 function takeRequester(move: HaMove, guestTasks: readonly StartedTask[]): boolean {
@@ -82,17 +101,33 @@ function takeRequester(move: HaMove, guestTasks: readonly StartedTask[]): boolea
   return true;
 }
 
-/** HA itself shows that a guest runs up to 10 s after its start task. */
+/** HA itself shows that a guest runs up to 20 s after its start task has ended. */
 function takeEndFromStartTask(move: HaMove, guestTasks: readonly StartedTask[]): boolean {
   const { endedAt } = move;
   if (endedAt === undefined || move.endedAtTask || move.live) return false;
-  const startTimes = guestTasks
-    .filter((task) => isStart(task) && task.node === move.to)
-    .filter(({ status }) => status === undefined || /^(OK|RUNNING|WARNINGS: \d+)$/.test(status))
-    .map(({ starttime }) => starttime)
-    .filter((starttime) => starttime >= move.movedAt - TASK_LEAD && starttime <= endedAt);
-  if (startTimes.length === 0) return false;
-  move.endedAt = Math.min(...startTimes);
+  const since = move.kind === 'failover' ? move.startedAt : Math.min(move.startedAt, move.movedAt - TASK_LEAD);
+  const starts = guestTasks.filter(
+    (task) => isGuestStart(task) && task.node === move.to && task.starttime >= since && task.starttime <= endedAt,
+  );
+  const upTimes = starts.flatMap((task) => taskSucceededAt(task) ?? []);
+  if (upTimes.length === 0) return false;
+  move.endedAt = Math.min(...upTimes);
   move.endedAtTask = true;
+  // HA starts a guest only after it has fenced the old node.
+  if (move.fencedAt !== undefined) move.fencedAt = Math.min(move.fencedAt, ...starts.map(({ starttime }) => starttime));
+  return true;
+}
+
+/** A node that is shut down stops its guests first, and may go on writing for minutes. */
+function takeStopFromShutdownTask(move: HaMove, guestTasks: readonly StartedTask[]): boolean {
+  if (!move.ordered || move.ranUntil !== undefined) return false;
+  const [last] = guestTasks
+    .filter(
+      ({ type, node, starttime }) =>
+        /^(vz|qm)(start|shutdown)$/.test(type) && node === move.from && starttime < move.movedAt,
+    )
+    .sort((a, b) => b.starttime - a.starttime);
+  if (!last || isGuestStart(last)) return false;
+  move.ranUntil = last.starttime;
   return true;
 }

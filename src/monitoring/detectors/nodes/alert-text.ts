@@ -68,7 +68,7 @@ function unreachableTitle(
     case 'fencing':
       return cardText`Node UNREACHABLE: ${name}${awayFor}, HA is fencing it`;
     case 'fenced':
-      return `Node FENCED: ${name}, after ${formatDuration((fencedAt ?? at) - startedAt)}`;
+      return `Node FENCED: ${name}, within ${formatDuration((fencedAt ?? at) - startedAt)}`;
     case 'up':
       if (fencedAt === undefined) return `Node ${name} is back, but HA still fences it`;
       return `Node ${name} is back, but not all its guests run yet`;

@@ -1,12 +1,14 @@
 import { worded } from '../../../core/advice.ts';
 import { endFields, endsAs, PROVEN_WELL } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { formatDuration } from '../../../core/text/format.ts';
+import { formatDuration, formatUpperBound } from '../../../core/text/format.ts';
+import { claimed } from '../../../core/text/parts.ts';
 import { guestList } from '../guest-names.ts';
 import { closeOutageOfCopies, followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import { forgetCutOff, isCutOff } from './evidence.ts';
 import { reportNodeOutage } from './news.ts';
+import { findReturnOfNode } from './times.ts';
 
 /** Reports that a node is back. */
 
@@ -42,11 +44,13 @@ export function reportNodeBack(
   followEndangeredJobs(context, name, outage.rescue);
   if (!staysOpen) closeOutageOfCopies(context, name);
 
-  const ranAllTheTime = wasLostWithoutFailover && !node.cutSilent && isCutOff(node, at);
-  let awayFor = formatDuration(at - startedAt);
-  if (outage.isFoundLate) awayFor = `at most ${awayFor}`;
+  const hasBooted = (node.startedAll ?? 0) > startedAt;
+  const ranAllTheTime = wasLostWithoutFailover && !hasBooted && !node.cutSilent && isCutOff(node, at);
+  outage.returned ??= findReturnOfNode(context, node, outage, at);
+  const { backBy, isBound } = outage.returned;
+  const awayFor = describeAbsence(backBy - startedAt, isBound || wasBrief);
   let title = `${name} is back, after ${awayFor}`;
-  if (wasBrief) title = `${name} answers again, after at most ${awayFor}; nothing was moved`;
+  if (wasBrief) title = `${name} answers again, after ${awayFor}; nothing was moved`;
   else if (ranAllTheTime) title = `${name} has quorum again, after ${awayFor}; it ran all the time`;
 
   context.report({
@@ -54,19 +58,23 @@ export function reportNodeBack(
     severity: wasBrief ? 'warning' : 'info',
     ...(staysOpen ? { phase: 'goes-on' } : endsAs(!outage.givenUp?.length)),
     node: name,
-    ...worded(title),
+    ...worded([claimed(title, { kind: 'event', node: name, event: 'rejoined', at: backBy, isLatest: true })]),
     facts: {
       instead: wasBrief ? ['node-lost'] : undefined,
       rescue: outage.rescue.length > 0 ? outage.rescue : undefined,
       followed: isFollowedUp(context, name),
       stillDown: staysOpen || ranAllTheTime ? [] : undefined,
       up: staysOpen ? at : undefined,
+      backBy: backBy < at ? backBy : undefined,
     },
   });
   if (!wasBackBefore) closeOutage(node, at);
   if (staysOpen) node.unsolved = outage;
   else delete node.unsolved;
 }
+
+const describeAbsence = (seconds: number, isBound: boolean): string =>
+  isBound ? `at most ${formatUpperBound(seconds)}` : formatDuration(seconds);
 
 export function endNodeMaintenance(context: HaContext, name: string, node: NodeMemory): void {
   closeOutage(node, context.at);
@@ -78,13 +86,14 @@ export function endNodeMaintenance(context: HaContext, name: string, node: NodeM
 export function endNodeReboot(context: HaContext, name: string, node: NodeMemory, reboot: NodeOutageMemory): void {
   const { at } = context;
   const { startedAt, guests, instead } = reboot;
+  const { backBy, isBound } = findReturnOfNode(context, node, reboot, at);
   context.report({
     ...endFields('node-reboot', `node/${name}`, at, startedAt),
     severity: 'notice',
     ...PROVEN_WELL,
     node: name,
     guests,
-    ...worded(`${name} has rebooted, in ${formatDuration(at - startedAt)}`),
+    ...worded(`${name} has rebooted, in ${describeAbsence(backBy - startedAt, isBound)}`),
     facts: { movedGuests: [], followed: isFollowedUp(context, name), instead },
   });
   closeOutage(node, at);

@@ -21,14 +21,21 @@ export function ensureNodeMemory(memory: HaMemory, name: string): NodeMemory {
   return memory.nodes[name];
 }
 
+/** HA lists a removed node for another hour, so its rows count as members only in a recording without the member list. */
+export function memberMemory(memory: HaMemory, name: string): NodeMemory | undefined {
+  return memory.hasMemberList ? memory.nodes[name] : ensureNodeMemory(memory, name);
+}
+
 /** A new timestamp of its LRM shows that the node was alive then. */
 export function seeLrm(memory: HaMemory, { node: name, mode, masked, timestamp }: LrmRow, at: number): void {
-  const node = ensureNodeMemory(memory, name);
+  const node = memberMemory(memory, name);
+  if (!node) return;
   if (timestamp !== undefined && isNewStamp(timestamp, node.stamp)) {
     // Only a long jump is a return: the last timestamp before its death may reach a slow client late, too.
     const isBackFromSilence = node.stamp !== undefined && Math.abs(timestamp - node.stamp) > SILENT_AFTER;
-    if (node.open?.kind === 'node-lost' && isBackFromSilence) node.open.diedAt ??= node.alive;
     updateSkew(node, timestamp, at);
+    const isAfterItWasMissed = timestamp + (node.skew ?? 0) > (node.open?.noticedAt ?? 0);
+    if (node.open?.kind === 'node-lost' && isBackFromSilence && isAfterItWasMissed) node.open.diedAt ??= node.alive;
     node.stamp = timestamp;
     node.alive = timestamp + (node.skew ?? 0);
     node.movedAt = at;
@@ -69,6 +76,7 @@ export function toBotClock({ nodes }: HaMemory, node: string | undefined, time: 
 
 export function seeMemberStatus(memory: HaMemory, { nodes: members }: MembershipAnswer, at: number): void {
   if (members.length === 0) return;
+  memory.hasMemberList = true;
   for (const { name, online } of members) {
     const node = ensureNodeMemory(memory, name);
     node.online = online;
@@ -87,7 +95,8 @@ export function seeManagerNodeStates(memory: HaMemory, manager: HaManagerAnswer,
   const writtenAt = timestamp === undefined ? at : toBotClock(memory, memory.master?.node, timestamp);
   const lrmByNode = new Map(manager.lrms.map((lrm) => [lrm.node, lrm]));
   for (const [name, state] of manager.nodes) {
-    const node = ensureNodeMemory(memory, name);
+    const node = memberMemory(memory, name);
+    if (!node) continue;
     if (node.state !== state) node.stateSince = Math.min(writtenAt, at);
     node.state = state;
     node.stateAt = at;
@@ -108,6 +117,7 @@ export function seeNodeOwnAnswer(
 ) {
   const node = memory.nodes[name];
   if (!node) return;
+  if (quorate === false && node.refusedAt !== undefined && node.open) node.cutSilent = true;
   if (status > 0) {
     node.answeredAt = at;
     delete node.refusedAt;
@@ -117,6 +127,7 @@ export function seeNodeOwnAnswer(
   }
   if (quorate === false) {
     node.cutSince ??= at;
+    if (!node.cutSilent) node.cutUntil = at;
     if (node.othersQuorate) node.cut = true;
   }
   if (quorate === true && !node.open) forgetCutOff(node);
@@ -131,6 +142,7 @@ export function noteOthersQuorate({ nodes }: HaMemory): void {
 
 export function forgetCutOff(node: NodeMemory): void {
   delete node.cutSince;
+  delete node.cutUntil;
   delete node.othersQuorate;
   delete node.cut;
   delete node.cutSilent;

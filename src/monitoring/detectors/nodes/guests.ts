@@ -53,7 +53,7 @@ export function noteGuestsRecoveredByHand(
   for (const guest of [...outage.stillDown, ...foundLate]) {
     const to = world.guests[guest.vmid]?.node;
     if (to === undefined || to === name) continue;
-    const aliveAt = outage.diedAt ?? memory.nodes[name]?.alive ?? outage.startedAt;
+    const aliveAt = memory.nodes[name]?.alive ?? outage.startedAt;
     const recovered = { ...guest, to, dataLoss: estimateDataLoss(memory, guest.vmid, name, to, aliveAt) };
     outage.recovered = [...(outage.recovered ?? []).filter(({ vmid }) => vmid !== guest.vmid), recovered];
     for (const [id, job] of Object.entries(memory.jobs)) {
@@ -64,7 +64,9 @@ export function noteGuestsRecoveredByHand(
   }
   for (const guest of outage.recovered ?? []) {
     const { node, status } = world.guests[guest.vmid] ?? {};
-    if (node === guest.to && status === 'running') guest.upAt ??= at;
+    const start = outage.starts?.[guest.vmid];
+    if (start?.node === guest.to) guest.upAt = start.upAt;
+    else if (node === guest.to && status === 'running') guest.upAt ??= at;
     if (node !== name || guest.upAt !== undefined) continue;
     // The guest did not start there, and was given back.
     outage.recovered = outage.recovered?.filter((other) => other !== guest);

@@ -3,7 +3,6 @@ import { endFields, NO_LONGER_SEEN } from '../../../core/news.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import {
   type HaContext,
-  type HaMove,
   type HaServiceMemory,
   isRequestedToRun,
   type NodeMemory,
@@ -44,7 +43,7 @@ export function updateNodeOutages(context: HaContext): void {
     const node = ensureNodeMemory(memory, name);
     if (!node.open && node.unsolved && isSolved(context, name, node))
       reportNodeBack(context, name, node, node.unsolved);
-    const outage = node.open ?? openOutageIfAny(context, name, node);
+    const outage = node.open ?? (node.missed ? undefined : openOutageIfAny(context, name, node));
     if (outage) followOutage(context, name, node, outage);
     if ((node.missed ?? 0) >= MISSES_TO_COUNT_AS_REMOVED) forgetNode(context, name, node);
   }
@@ -56,14 +55,14 @@ function isSolved(context: HaContext, name: string, { unsolved, backAt = 0 }: No
   return Math.abs(context.at - backAt) >= KEEP_LATE_ALERT_FOR && !hasPendingFailover(context, name);
 }
 
-/** The node of this failover failed and returned between two polls. Its alert learns that it is up, and can end. */
-export function noteOutageFoundLate(context: HaContext, { from, startedAt, rescue = [] }: HaMove): void {
-  const node = ensureNodeMemory(context.memory, from);
-  if (node.open) return;
-  const outage = node.unsolved ?? { ...blankOutage('node-lost', startedAt), said: 'found late', isFoundLate: true };
-  outage.moved += 1;
-  outage.rescue.push(...rescue);
-  if (!node.unsolved) reportNodeBack(context, from, node, outage, true);
+/** The node failed after `aliveAt`, and wrote again before monitoring could miss it. */
+export function openOutageFoundLate(context: HaContext, name: string, aliveAt: number, movedAt: number): void {
+  const node = ensureNodeMemory(context.memory, name);
+  if (node.open && node.open.kind !== 'node-maintenance') return;
+  const { stoppedAll = 0 } = node;
+  const kind = stoppedAll > aliveAt && stoppedAll < movedAt ? 'node-shutdown' : 'node-lost';
+  const outage = openOutage(context, name, node, kind, aliveAt);
+  Object.assign(outage, { said: 'found late', isFoundLate: true, confirmed: true, diedAt: aliveAt });
 }
 
 function blankOutage(kind: NodeOutageMemory['kind'], startedAt: number): NodeOutageMemory {
@@ -81,9 +80,10 @@ function openOutageIfAny(context: HaContext, name: string, node: NodeMemory): No
     delete node.movedBack;
     return maintenance;
   }
-  if (node.mode === 'shutdown') return open('node-shutdown', node.modeAt ?? at);
+  const announcedAt = Math.min(node.modeAt ?? at, node.alive ?? at);
+  if (node.mode === 'shutdown') return open('node-shutdown', announcedAt);
   if (!weighAbsence(node, context).isAway) return undefined;
-  if (node.mode === 'restart') return open('node-reboot', node.modeAt ?? at);
+  if (node.mode === 'restart') return open('node-reboot', announcedAt);
   const shutdownAt = orderlyShutdownTime(context, name, node);
   if (shutdownAt !== undefined) return open('node-shutdown', shutdownAt);
   return open('node-lost', lastSeenAlive(node, at));
@@ -104,7 +104,7 @@ function openOutage(
 ) {
   // Another outage is another incident, so the earlier one ends.
   if (node.unsolved) reportNodeBack(context, name, node, node.unsolved, false);
-  const outage: NodeOutageMemory = { ...blankOutage(kind, startedAt), early: true };
+  const outage: NodeOutageMemory = { ...blankOutage(kind, startedAt), noticedAt: context.at, early: true };
   node.open = outage;
   collectGuestsOfOutage(context, name, outage);
   return outage;
@@ -134,7 +134,8 @@ function turnMaintenanceIntoLoss(
   return outage;
 }
 
-export const isBeingFencedOrRecovered = ({ crm }: HaServiceMemory) => crm === 'fence' || crm === 'recovery';
+export const isBeingFencedOrRecovered = ({ crm }: Pick<HaServiceMemory, 'crm'>) =>
+  crm === 'fence' || crm === 'recovery';
 
 /** Says whether HA still has to take a guest from that node, or to get one to run elsewhere. */
 function hasPendingFailover({ memory }: HaContext, name: string): boolean {
@@ -219,7 +220,7 @@ function followOutage(context: HaContext, name: string, node: NodeMemory, curren
   }
   if (outage.kind === 'node-reboot') endNodeReboot(context, name, node, outage);
   else if (outage.kind === 'node-maintenance') endNodeMaintenance(context, name, node);
-  else reportNodeBack(context, name, node, outage);
+  else reportNodeBack(context, name, node, outage, outage.isFoundLate || hasFailedFailover(context, name));
 }
 
 function noteAway(node: NodeMemory, outage: NodeOutageMemory, { seenAliveAt, seenAwayAt }: AbsenceEvidence): void {

@@ -118,7 +118,7 @@ function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, o
     const since = fenceSince ?? stalledSince;
     delete outage.stalledSince;
     outage.fenceSince = at;
-    const text = `Node ${name} is fenced now, after ${formatDuration(at - since)}`;
+    const text = `Node ${name} is fenced now, after ${formatDuration(fencedAt - since)}`;
     context.report({ ...stuckFencingFields(name, outage, at), startedAt: since, endedAt: at, ...worded(text) });
     return;
   }

@@ -19,6 +19,7 @@ import {
   unavailableStorageTroubles,
 } from './all-back.ts';
 import { clockTroubles, describeClock, isClockRight } from './clocks.ts';
+import { reportCrashes } from './crashes.ts';
 import { isLoadProvenLow, loadTrouble, unjudgedMemoryLines } from './load.ts';
 import type { HostsMemory } from './memory.ts';
 import { type NodeReboot, REBOOT_CHECK_LEAD, REBOOT_GRACE } from './reboots.ts';
@@ -34,6 +35,7 @@ export function assess(memory: HostsMemory, context: SystemContext): SystemAsses
   const nodes = Object.keys(members).sort();
   if (nodes.length === 0) return undefined;
   const gone = forgetGone(memory, context);
+  const crashes = reportCrashes(memory, context);
   const { troubles, news, back, ended } = followNodes(memory, nodes, context);
   const { loads = {} } = memory;
   const overloads = Object.entries(loads).flatMap(([node, load]) => loadTrouble(node, load) ?? []);
@@ -58,7 +60,7 @@ export function assess(memory: HostsMemory, context: SystemContext): SystemAsses
     troubles,
     ended: { ...gone, ...ended },
     isHealthy: (key) => back.has(key) || isLoadProvenLow(loads, key) || isServiceOrClockHealthy(memory, key),
-    news,
+    news: [...crashes, ...news],
     unknown,
     table: {
       columns: ['Node', 'Services', 'Clock'],
@@ -176,7 +178,18 @@ function otherTroublesByNode({ world }: SystemContext): Map<string, TroubleAtNod
 /** Forgets nodes that left the cluster, or lost their SSH access or their chrony. It returns why their troubles end. */
 function forgetGone(memory: HostsMemory, { world: { nodes, systems, limits } }: SystemContext): Record<string, string> {
   const { up, reboots, units, apiUnits, apiMended = {}, clocks, versions, pins, loads = {} } = memory;
-  for (const byNode of [up, reboots, units, apiUnits, apiMended, clocks, versions, pins, loads])
+  for (const byNode of [
+    up,
+    reboots,
+    units,
+    apiUnits,
+    apiMended,
+    clocks,
+    versions,
+    pins,
+    loads,
+    memory.unexplained ?? {},
+  ])
     for (const node in byNode) if (!nodes[node]) delete byNode[node];
   const asked = new Set(limits.withAgent);
   for (const byNode of [units, clocks, pins])

@@ -5,6 +5,7 @@ import { queryEachNode, recordNodeReading } from '../readings.ts';
 import type { MonitoredSystem, SystemContext, SystemQuery } from '../system.ts';
 import { assess } from './assess.ts';
 import { nodeClockAnswer } from './clocks.ts';
+import { recordPowerTasks, SHUTDOWN_TASKS_ENDPOINT, shutdownTaskQueries } from './crashes.ts';
 import { recordHeavyTasks, recordLoads, recordZfsCache, ZFS_CACHE_SIGNS, zfsCacheQueries } from './load-memory.ts';
 import type { HostsMemory } from './memory.ts';
 import { guestConfigQueries, isRebootCheckNear, REBOOT_GRACE, recordReboots, recordStartAtBoot } from './reboots.ts';
@@ -30,6 +31,7 @@ function queries(memory: HostsMemory, context: SystemContext): SystemQuery[] {
   for (const [node, { online }] of Object.entries(nodes)) {
     if (!online) continue;
     due.push(...zfsCacheQueries(node, memory.loads?.[node], withAgent.has(node)));
+    due.push(...shutdownTaskQueries(memory, node));
     const reboot = memory.reboots[node];
     const isDue = reboot !== undefined && isRebootCheckNear(reboot, context.at);
     const isAwaited = isDue && !reboot.missed;
@@ -53,6 +55,7 @@ function record(memory: HostsMemory, observation: Observation, context: SystemCo
   const [, , node = ''] = path;
   const topic = path.at(-1);
   memory.loads ??= {};
+  if (topic?.startsWith('tasks')) recordPowerTasks(memory, observation, context);
   if (topic === 'units') recordNodeReading(memory.units, failedUnitsAnswer, observation);
   else if (topic === 'clock') recordNodeReading(memory.clocks, nodeClockAnswer, observation);
   else if (topic === 'kernelpin') recordNodeReading(memory.pins, kernelPinAnswer, observation);
@@ -61,7 +64,7 @@ function record(memory: HostsMemory, observation: Observation, context: SystemCo
   else if (topic === 'config') recordStartAtBoot(memory, node, observation);
   else if (topic === 'tasks') recordHeavyTasks(memory.loads, observation);
   else if (ZFS_CACHE_SIGNS.test(observation.endpoint)) recordZfsCache(memory.loads, observation);
-  else if (observation.status === 200) {
+  else if (topic === 'resources' && observation.status === 200) {
     recordReboots(memory, observation, context);
     recordLoads(memory.loads, observation, context);
   }
@@ -74,7 +77,9 @@ export const hostsSystem: MonitoredSystem<HostsMemory> = {
   initialMemory: { up: {}, reboots: {}, units: {}, apiUnits: {}, clocks: {}, versions: {}, pins: {} },
   readsEndpoint: (endpoint) =>
     [RESOURCES, TASKS].includes(endpoint) ||
-    [NODE_QUESTIONS, API_PATHS, GUEST_CONFIG_PATH, ZFS_CACHE_SIGNS].some((pattern) => pattern.test(endpoint)),
+    [NODE_QUESTIONS, API_PATHS, GUEST_CONFIG_PATH, ZFS_CACHE_SIGNS, SHUTDOWN_TASKS_ENDPOINT].some((pattern) =>
+      pattern.test(endpoint),
+    ),
   queries,
   record,
   assess,

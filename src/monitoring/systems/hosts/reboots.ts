@@ -12,6 +12,19 @@ export interface RebootsMemory {
   readonly up: Record<string, LastOnline>;
   /** By node, until all is back. */
   readonly reboots: Record<string, NodeReboot>;
+  /** By node, until it is known whether a shutdown came before. */
+  unexplained?: Record<string, UnexplainedBoot>;
+}
+
+export interface UnexplainedBoot {
+  /** The node was last seen then, and had booted before at `upSince`. */
+  readonly leftAt: number;
+  readonly upSince: number;
+  readonly bootedAt: number;
+  readonly foundAt: number;
+  wasShutDown?: boolean;
+  /** The node was asked for its shutdowns. A recording may lack that question. */
+  wasAsked?: true;
 }
 
 interface LastOnline {
@@ -20,6 +33,8 @@ interface LastOnline {
   readonly away: UnavailableStorages;
   /** The kind of the node's own alert while it was away since. */
   leftAs?: string;
+  /** The task `startall` has run there since. */
+  hasStartedAll?: true;
 }
 
 /** By storage that is not available on a node: since when. */
@@ -43,7 +58,7 @@ export interface NodeReboot {
    */
   unproven?: string[];
   /** What it is called. Without it, nobody saw how the node went. */
-  readonly was?: 'reboot' | 'outage';
+  was?: 'reboot' | 'outage' | 'crash';
   trouble?: DetectedTrouble;
 }
 
@@ -63,14 +78,11 @@ export const REBOOT_GRACE = 5 * MINUTE;
 export const REBOOT_CHECK_LEAD = 2 * MINUTE;
 /** What two nodes know of a third may differ by this much. */
 const LAG = MINUTE;
-/** A reboot that the bot slept through is no news. */
+/** That all is back is no news this long after a boot. */
 const LONG_AGO = HOUR;
 
-export function recordReboots(
-  { up, reboots }: RebootsMemory,
-  { data, at }: Observation,
-  { world }: SystemContext,
-): void {
+export function recordReboots(memory: RebootsMemory, { data, at }: Observation, { world }: SystemContext): void {
+  const { up, reboots } = memory;
   const back = new Map<string, NodeReboot>();
   const storages = Map.groupBy(
     storageRows(data).filter(({ status }) => status !== 'available'),
@@ -82,10 +94,20 @@ export function recordReboots(
     if (status !== 'online' || !uptime) continue;
     const away = (storages.get(node) ?? []).map(({ storage }) => [storage, before?.away[storage] ?? at]);
     up[node] = { at, uptime, away: Object.fromEntries(away) };
-    if (before && uptime < Math.min(before.uptime, at - before.at + LAG, LONG_AGO)) {
+    if (before && hasBootedSince(before, uptime, at)) {
       const { leftAt = before.at, unproven, trouble } = reboots[node] ?? {};
       const was = EVENT_BY_ALERT_KIND[before.leftAs ?? ''];
-      reboots[node] = { leftAt, backAt: at, seenAt: at, waiting: [], onboot: {}, unproven, was, trouble };
+      if (!was && !world.resetNodes?.includes(node)) {
+        memory.unexplained ??= {};
+        memory.unexplained[node] = {
+          leftAt: before.at,
+          upSince: before.at - before.uptime,
+          bootedAt: at - uptime,
+          foundAt: at,
+        };
+      }
+      if (uptime < LONG_AGO)
+        reboots[node] = { leftAt, backAt: at, seenAt: at, waiting: [], onboot: {}, unproven, was, trouble };
     }
     if (reboots[node]) back.set(node, reboots[node]);
   }
@@ -104,6 +126,12 @@ export function recordReboots(
       .filter(({ vmid }) => at - reboot.backAt <= LAG || waited.has(vmid))
       .map(({ vmid, type, name, hastate }) => ({ vmid, type, name, hastate }));
   }
+}
+
+/** After a long gap, the new uptime may be the longer one. A jump of the bot's clock looks the same, but leaves no task. */
+function hasBootedSince(before: LastOnline, uptime: number, at: number): boolean {
+  const gap = at - before.at;
+  return uptime < Math.min(before.uptime, gap + LAG) || (before.hasStartedAll === true && uptime < gap);
 }
 
 /** A guest that was destroyed, or a storage that was removed, is no longer missing, and not back either. */

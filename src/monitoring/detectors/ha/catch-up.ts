@@ -1,0 +1,106 @@
+import { MINUTE } from '../../../core/time-units.ts';
+import { isBeingFencedOrRecovered, openOutageFoundLate, updateNodeOutages } from '../nodes/index.ts';
+import { nodeRows } from '../resources.ts';
+import { type StartedTask, tasksListedSince } from '../task-rows.ts';
+import type { HaServiceRow } from './answers.ts';
+import { type CatchUp, type HaContext, vmidInSid } from './memory.ts';
+import { findPastMoves, type PastMove } from './past-moves.ts';
+import { followPastMove, isSilentForFailover, seeHaServices } from './services.ts';
+import { refineMovesByTasks, TASK_LEAD } from './tasks.ts';
+
+/**
+ * After a pause, HA's state shows how things ended, but not what happened or when. So nothing is concluded from it until
+ * the tasks of the same poll have told the story.
+ */
+
+/** No failover fits into a shorter pause. */
+const SHORTEST_PAUSE = MINUTE;
+/** An alert waits at most these seconds for answers that do not come. */
+const LONGEST_WAIT = 30;
+
+/** This runs before each answer with quorum is taken in. */
+export function beginCatchUpAfterPause(context: HaContext): void {
+  const { memory, at } = context;
+  const { quorateAt: pausedAt = at, tasksAt, catchUp } = memory;
+  if (catchUp) {
+    if (Math.abs(at - catchUp.resumedAt) >= LONGEST_WAIT) finishCatchUp(context);
+    return;
+  }
+  const areTasksPolled = tasksAt !== undefined && tasksAt >= pausedAt - MINUTE;
+  if (at - pausedAt <= SHORTEST_PAUSE || !areTasksPolled) return;
+  const signsOfLife = Object.entries(memory.nodes).map(([name, { alive = pausedAt }]) => [name, alive]);
+  memory.catchUp = { pausedAt, resumedAt: at, aliveAt: Object.fromEntries(signsOfLife) };
+}
+
+export function catchUpWithTasks(context: HaContext, catchUp: CatchUp, tasks: readonly StartedTask[]): void {
+  const byNode = [...Map.groupBy(tasks, ({ node }) => node)];
+  catchUp.tasks = tasks.filter(({ starttime, endtime = starttime }) => endtime >= catchUp.pausedAt - TASK_LEAD);
+  catchUp.incomplete = byNode.filter(([, own]) => tasksListedSince(own) > catchUp.pausedAt).map(([node]) => node);
+  if (catchUp.incomplete.length === 0 || catchUp.booted) finishCatchUp(context);
+}
+
+export function catchUpWithUptimes(context: HaContext, catchUp: CatchUp, resources: unknown): void {
+  const booted = nodeRows(resources).filter(({ uptime }) => uptime && context.at - uptime > catchUp.pausedAt);
+  catchUp.booted = booted.map(({ node }) => node);
+  if (catchUp.tasks) finishCatchUp(context);
+}
+
+/** Concludes from the answers that have come. */
+export function finishCatchUp(context: HaContext): void {
+  const { memory, at } = context;
+  const { catchUp } = memory;
+  if (!catchUp) return;
+  delete memory.catchUp;
+  const { services, tasks = [] } = catchUp;
+  if (services) {
+    const tasksByGuest = Map.groupBy(tasks, ({ id }) => Number(id));
+    for (const row of services.toSorted((a, b) => (a.sid < b.sid ? -1 : 1)))
+      catchUpWithService(context, catchUp, row, tasksByGuest.get(vmidInSid(row.sid)) ?? []);
+    seeHaServices(context, services);
+    memory.currentAt = at;
+  }
+  refineMovesByTasks(context, tasks);
+  updateNodeOutages(context);
+}
+
+function catchUpWithService(
+  context: HaContext,
+  catchUp: CatchUp,
+  row: HaServiceRow,
+  tasks: readonly StartedTask[],
+): void {
+  const { nodes, services } = context.memory;
+  const service = services[row.sid];
+  if (!service) return;
+  const openLate = (node: string, movedAt: number) =>
+    openOutageFoundLate(context, node, catchUp.aliveAt[node] ?? catchUp.pausedAt, movedAt);
+
+  // A start on another node from before the guest's last known move is no news.
+  const unseen = tasks.filter(
+    ({ node, starttime }) => node === service.node || starttime > (service.move?.movedAt ?? 0),
+  );
+  for (const move of findPastMoves(unseen, service.node)) {
+    // The tasks are a moment newer than HA's state, so the next poll shows such a move.
+    if (move.at >= catchUp.resumedAt && move.to !== row.node) break;
+    const isFailover = wasFailover(context, catchUp, move);
+    if (isFailover && !isSilentForFailover(nodes[move.from], { ...context, at: move.at })) openLate(move.from, move.at);
+    followPastMove(context, row, service, move, isFailover);
+  }
+  if (isBeingFencedOrRecovered(row) && !isSilentForFailover(nodes[row.node], context)) openLate(row.node, context.at);
+}
+
+/** The lack of a migration proves a failover only if all tasks of the old node are listed. Otherwise it must have failed. */
+function wasFailover(
+  context: HaContext,
+  { tasks, incomplete, booted }: CatchUp,
+  { from, at, migratedAt }: PastMove,
+): boolean {
+  const node = context.memory.nodes[from];
+  if (migratedAt !== undefined || !node || node.missed) return false;
+  if (isSilentForFailover(node, { ...context, at })) return true;
+  // The cluster may have lost the tasks of a node that is away.
+  if (node.online === false && !tasks?.some((task) => task.node === from)) return false;
+  if (!incomplete?.includes(from)) return true;
+  const wasDrainedForReboot = (node.stoppedAll ?? 0) > at;
+  return booted?.includes(from) === true && !wasDrainedForReboot;
+}

@@ -1,0 +1,56 @@
+import { isGuestStart, type StartedTask, taskSucceededAt } from '../task-rows.ts';
+
+/** Reads from the tasks of one guest where it went while nobody watched. */
+
+export interface PastMove {
+  readonly from: string;
+  readonly to: string;
+  /** The guest was on the new node by then. */
+  readonly at: number;
+  /** This is when its migration began. A move without one was a failover (pve-ha-manager 5.2). */
+  readonly migratedAt?: number;
+  /** This is when it first ran on the new node. */
+  upAt?: number;
+}
+
+/** `hamigrate` only asks for a migration, and the node may fail before that begins. */
+const isMigration = ({ type }: StartedTask): boolean => /^(vz|q)migrate$/.test(type);
+
+/** Lists the moves of a guest that was on `firstNode` before these tasks, the oldest first. */
+export function findPastMoves(guestTasks: readonly StartedTask[], firstNode: string): PastMove[] {
+  const moves: PastMove[] = [];
+  const inOrder = guestTasks.toSorted(
+    (a, b) => a.starttime - b.starttime || Number(isMigration(b)) - Number(isMigration(a)),
+  );
+  let node = firstNode;
+  let migration: StartedTask | undefined;
+  for (const task of inOrder) {
+    if (isMigration(task) && task.node === node) migration = task;
+    if (!isGuestStart(task)) continue;
+    // A live migration starts the VM on its target first, and leaves it where it was if it then fails or still runs.
+    const isUnfinished = migration !== undefined && taskSucceededAt(migration) === undefined;
+    if (migration && isUnfinished && isStartForMigration(task, migration)) continue;
+    if (task.node !== node) {
+      moves.push({
+        from: node,
+        to: task.node,
+        at: task.starttime,
+        migratedAt: isUnfinished ? undefined : migration?.starttime,
+      });
+      node = task.node;
+    }
+    migration = undefined;
+    const last = moves.at(-1);
+    if (last) last.upAt ??= taskSucceededAt(task);
+  }
+  return moves;
+}
+
+/** HA takes no guest from a node that was alive within these seconds. */
+const FENCE_DELAY = 60;
+
+/** A task whose node died has no end, or gets one with this status when the node has booted again. */
+function isStartForMigration(start: StartedTask, { starttime, endtime, status }: StartedTask): boolean {
+  const lastAlive = status === 'unexpected status' ? starttime : (endtime ?? starttime);
+  return start.starttime < lastAlive + FENCE_DELAY;
+}

@@ -1,0 +1,59 @@
+import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
+
+/** Proxmox does not record when a node failed or returned. This works out the bounds that its stamps and tasks prove. */
+
+/** The seconds of one round of HA. A node fails within one round after its last timestamp. */
+export const HA_ROUND = 10;
+/**
+ * The watchdog resets a node that is cut off between these seconds after its last timestamp. It waits 60 s and then up to
+ * 10 s more, and may last have been fed in a round that wrote no timestamp.
+ */
+const WATCHDOG = { earliest: 55, latest: 80 };
+
+export interface StopOfGuests {
+  /** The guests are known to have run until then. */
+  readonly ranUntil: number;
+  /** They wrote nothing after this. */
+  readonly stoppedBy: number;
+  /** This takes the place of `stoppedBy` if the node ran on where the bot could not reach it. */
+  readonly stoppedByIfCutOff?: number;
+}
+
+/** A node without quorum may also be one that has just booted. Only an answer before any reset shows that it ran on. */
+export function wasSeenRunningCutOff({ cutSince, cutUntil }: NodeMemory, aliveAt: number): boolean {
+  return cutSince !== undefined && (cutUntil ?? 0) > aliveAt && cutSince <= aliveAt + WATCHDOG.earliest;
+}
+
+/** Says when the guests of a node stopped. Only a node that HA has fenced is known to have had a watchdog. */
+export function findStopOfGuests(node: NodeMemory, aliveAt: number, now: number): StopOfGuests {
+  const { open, cutSince, cutUntil = 0, refusedAt } = node;
+  const atOnce = { ranUntil: aliveAt, stoppedBy: aliveAt + HA_ROUND };
+  if (open?.kind === 'node-shutdown') return atOnce;
+  const isFenced = open?.fencedAt !== undefined;
+  const latest = isFenced ? aliveAt + WATCHDOG.latest : Math.max(now, atOnce.stoppedBy);
+  if (cutSince === undefined) return { ...atOnce, stoppedByIfCutOff: latest };
+
+  const ranUntil = wasSeenRunningCutOff(node, aliveAt) ? Math.min(cutUntil, aliveAt + WATCHDOG.earliest) : aliveAt;
+  if (refusedAt === undefined || refusedAt >= latest) return { ranUntil, stoppedBy: latest };
+  const wasReset = isFenced && refusedAt >= aliveAt + WATCHDOG.earliest;
+  const stoppedBy = Math.max(refusedAt, atOnce.stoppedBy);
+  return { ranUntil, stoppedBy, stoppedByIfCutOff: wasReset ? undefined : latest };
+}
+
+/** What is noticed within these seconds after a pause may have happened during it. */
+const NOTICED_WITHIN = 30;
+
+/** Says by when a node was back that was seen at `seenAt`. With `isBound`, its outage may have been much shorter. */
+export function findReturnOfNode(
+  { memory }: HaContext,
+  { startedAll = 0 }: NodeMemory,
+  { startedAt, up, isFoundLate }: NodeOutageMemory,
+  seenAt: number,
+): { readonly backBy: number; readonly isBound: boolean } {
+  const noticedAt = Math.min(up ?? seenAt, seenAt);
+  const { pausedAt, resumedAt = 0 } = memory;
+  const wasUnseen = pausedAt !== undefined && noticedAt >= resumedAt && noticedAt - resumedAt <= NOTICED_WITHIN;
+  const isBound = wasUnseen || isFoundLate === true;
+  const hasBootedSince = startedAll > Math.max(startedAt, pausedAt ?? 0);
+  return { backBy: isBound && hasBootedSince ? Math.min(startedAll, noticedAt) : noticedAt, isBound };
+}

@@ -1,0 +1,94 @@
+import { worded } from '../../../core/advice.ts';
+import type { DetectedNews, Observation } from '../../../core/news.ts';
+import { formatDuration } from '../../../core/text/format.ts';
+import { claimed } from '../../../core/text/parts.ts';
+import { MINUTE } from '../../../core/time-units.ts';
+import { readStartedTasks, tasksListedSince } from '../../detectors/task-rows.ts';
+import { isIgnoredInConfig } from '../detector.ts';
+import type { SystemContext, SystemQuery } from '../system.ts';
+import type { RebootsMemory, UnexplainedBoot } from './reboots.ts';
+
+/**
+ * Finds out why a node has booted that nobody saw leave, as when the bot went down with it. Each shutdown and reboot runs
+ * the task `stopall`, so a boot without one follows a crash. Times are epoch seconds.
+ */
+
+export const SHUTDOWN_TASKS_ENDPOINT = /^\/nodes\/([^/]+)\/tasks\?typefilter=stopall&/;
+
+/** A node is still seen for up to this long after it has stopped its guests. */
+const SHUTDOWN_TAKES = 5 * MINUTE;
+/** After this time without its tasks, a boot is posted with an unknown cause. */
+const WAIT_FOR_TASKS = 3 * MINUTE;
+
+/** The starts of many guests push the shutdown out of the cluster's list, so the node is asked for its own. */
+export function shutdownTaskQueries({ unexplained = {} }: RebootsMemory, node: string): SystemQuery[] {
+  if (!unexplained[node]) return [];
+  return [{ endpoint: `/nodes/${node}/tasks?typefilter=stopall&source=all&limit=10`, every: MINUTE }];
+}
+
+/** Takes in the tasks of the cluster, or the shutdowns of one node. */
+export function recordPowerTasks(
+  { up, unexplained = {} }: RebootsMemory,
+  { endpoint, status, data }: Observation,
+  { world }: SystemContext,
+): void {
+  const [, askedNode = ''] = SHUTDOWN_TASKS_ENDPOINT.exec(endpoint) ?? [];
+  if (unexplained[askedNode]) unexplained[askedNode].wasAsked = true;
+  if (status !== 200 || !Array.isArray(data)) return;
+  const tasks = readStartedTasks(data);
+  const skewOf = (node: string) => world.nodes[node]?.skew ?? 0;
+  for (const { type, node, starttime } of tasks) {
+    const last = type === 'startall' ? up[node] : undefined;
+    if (last && starttime + skewOf(node) > last.at) last.hasStartedAll = true;
+  }
+  for (const [node, boot] of Object.entries(unexplained)) {
+    const own = tasks.filter((task) => task.node === node);
+    const since = Math.max(boot.leftAt - SHUTDOWN_TAKES, boot.upSince) - skewOf(node);
+    const hasRun = (wanted: string, after: number) =>
+      own.some(({ type, starttime, endtime = starttime }) => type === wanted && endtime >= after);
+    // The cluster's list of a node is from before its boot until that has begun to start its guests.
+    const isComplete = hasRun('startall', boot.leftAt - skewOf(node)) && tasksListedSince(own) <= since;
+    if (hasRun('stopall', since)) boot.wasShutDown = true;
+    else if (askedNode === node || isComplete) boot.wasShutDown ??= false;
+  }
+}
+
+/** Reports each boot that turned out to have had no shutdown before it. */
+export function reportCrashes({ unexplained = {}, reboots }: RebootsMemory, context: SystemContext): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  for (const [node, boot] of Object.entries(unexplained)) {
+    const { wasShutDown, foundAt } = boot;
+    if (wasShutDown === undefined && Math.abs(context.at - foundAt) < WAIT_FOR_TASKS) continue;
+    delete unexplained[node];
+    if (reboots[node] && wasShutDown === false) reboots[node].was = 'crash';
+    const isNews = wasShutDown === undefined ? boot.wasAsked : !wasShutDown;
+    if (isNews && !isIgnoredInConfig(`nodes/${node}/crash`, context)) news.push(crashNews(node, boot, context.at));
+  }
+  return news;
+}
+
+function crashNews(node: string, { leftAt, bootedAt, wasShutDown }: UnexplainedBoot, at: number): DetectedNews {
+  const [title, cause] =
+    wasShutDown === false
+      ? [
+          `Node CRASHED: ${node} went down without a shutdown, and is up again`,
+          'It lost power, was reset or crashed. Its guests were stopped without warning, and lost what they had not saved.',
+        ]
+      : [
+          `Node RESTARTED: ${node}, for an unknown reason`,
+          'Its tasks could not be read, so it may have gone down without a shutdown.',
+        ];
+  const times = `It was last seen ${formatDuration(at - leftAt)} before this alert, and had been up again for ${formatDuration(at - bootedAt)}.`;
+  const booted = claimed(times, { kind: 'event', node, event: 'booted', at: bootedAt, isLatest: true });
+  const says = `look for the cause at the end of the previous journal of ${node}.`;
+  return {
+    kind: 'node-crashed',
+    severity: wasShutDown === false ? 'error' : 'warning',
+    incident: `crash/${node}/${bootedAt}`,
+    phase: 'opens',
+    node,
+    at,
+    ...worded(title, [cause, [booted]], { id: 'read-journal', says, needs: [], shell: ['journalctl -b -1 -e'] }),
+    facts: { lastSeenAt: leftAt, bootedAt },
+  };
+}
