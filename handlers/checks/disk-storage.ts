@@ -4,6 +4,7 @@ import { type CheckContext, type CheckFindings, defineCheck } from '../../src/co
 import type { GuestDetail, Storage, Volume } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haServiceFor } from '../../src/core/ha.ts';
+import { haAllowsNode } from '../../src/core/ha-moves.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { diskContentType, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
@@ -182,7 +183,7 @@ async function haRisks(disk: ArrivingDisk, isCopied: boolean, context: CheckCont
   if (!service || isCopied) return [];
   const [nodes, placements] = await Promise.all([everything.nodes(), everything.haPlacements()]);
   const home = placements.find(({ sid }) => sid === service.sid);
-  const allowed = home?.strict ? home.nodes : nodes;
+  const allowed = nodes.filter(({ name }) => !home || haAllowsNode(home, name));
   const others = allowed.map(({ name }) => name).filter((name) => name !== guest.node);
   let without = others;
   if (storage.shared) {

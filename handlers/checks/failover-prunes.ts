@@ -1,4 +1,5 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { haAllowsNode } from '../../src/core/ha-moves.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { backupsLostBy, jobsAfterMove, type Pruning, predictLostBackups } from '../backup/losses/lost-backups.ts';
@@ -30,7 +31,7 @@ export const failoverPrunesCheck = defineCheck({
       const isNamed = changes.some((change) => change.kind === 'ha' && change.vmid === guest.vmid);
       const isChanged = isNamed || !isSamePreference(before.get(guest.vmid) ?? ANY_NODE, home);
       if (!isChanged || leavingHa.includes(guest.vmid)) return [];
-      const possibleNodes = home.strict ? home.nodes : nodes;
+      const possibleNodes = nodes.filter(({ name }) => haAllowsNode(home, name));
       return possibleNodes.map(({ name }) => jobsAfterMove(name, guest, jobs.value));
     });
     const { known, unknown } = await predictLostBackups(jobsAfterFailover, context);

@@ -14,6 +14,7 @@ import {
   isSamePreference,
   readGuestWithFailoverFacts,
   STARTS_WITH_OLD_DATA,
+  waitForFirstCopy,
 } from '../failover/ha-forecast.ts';
 import { attributeRisksToGuest } from './changes/guests.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
@@ -73,6 +74,7 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what 
   const isUp = (node: string) => facts.nodes.some(({ name, online }) => name === node && online);
   // The advice is for the node that lacks least.
   const nearest =
+    others.find(({ lacks }) => lacks?.pending) ??
     others.find(({ lacks }) => lacks?.paused) ??
     others.find(({ node }) => facts.jobs.some((job) => job.guest === guest.vmid && job.target === node)) ??
     others.find(({ node, lacks }) => lacks?.kind === 'disk' && isUp(node)) ??
@@ -82,6 +84,7 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what 
   const refuse = (next: CardText) =>
     fail('conflict', { what, why: `It can run only on ${guest.node}: ${lack.why}`, next });
   if (lack.kind !== 'disk') refuse(lack.next ?? 'leave it without HA, or give another node what it lacks');
+  if (lack.pending) refuse(waitForFirstCopy(lack.pending));
   if (lack.paused)
     refuse(
       cardText`copy what only ${nearest.node} may still have, then ${commandText('replication enable', { job: lack.paused })}`,
@@ -90,7 +93,8 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what 
 }
 
 function failoverRisks(guest: GuestDetail, home: NodePreference, facts: FailoverFacts): readonly PlanRisk[] {
-  const { wouldNotStart, wouldNotStartLater, risks } = forecastFailover(guest, home, facts);
+  const { wouldNotStart, wouldNotStartLater, risks, unknown } = forecastFailover(guest, home, facts);
+  if (unknown) return [{ code: 'ha-unknown', says: `It is not known where HA will run it, because ${unknown}.` }];
   const [badTarget] = [...wouldNotStart, ...wouldNotStartLater];
   if (!badTarget?.lacks) return risks;
   const outcome = badTarget.lacks.paused ? STARTS_WITH_OLD_DATA : 'does NOT start';

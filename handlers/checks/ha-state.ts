@@ -14,7 +14,7 @@ export const haStateCheck = defineCheck({
   kinds: ['start', 'stop', 'move', 'rollback', 'replace', 'destroy', 'other'],
   concerns: (change) => change.kind !== 'stop' || change.how !== 'with-node',
   async inspect(changes, context) {
-    const services = await context.everything.haServices();
+    const [services, { arming }] = await Promise.all([context.everything.haServices(), context.everything.haManager()]);
     const risks = changes.flatMap((change, index): readonly PlanRisk[] => {
       const guest = context.guest(change.vmid);
       const service = guest && haServiceFor(guest, services);
@@ -38,7 +38,8 @@ export const haStateCheck = defineCheck({
         });
       if (change.kind !== 'stop') return [];
       const startsLater = changes.slice(index + 1).some(({ kind, vmid }) => kind === 'start' && vmid === guest.vmid);
-      const says = change.how === 'reboot' || startsLater ? RESTARTS : KEEPS_OFF;
+      let says = change.how === 'reboot' || startsLater ? RESTARTS : KEEPS_OFF;
+      if (arming !== 'armed') says = RESTARTS;
       return [{ code: 'ha-managed', says, vmid: guest.vmid }];
     });
     return { risks };

@@ -15,6 +15,7 @@ import { fileCopiesCheck } from './file-copies.ts';
 import { fileSharersCheck } from './file-sharers.ts';
 import { firstCopyCheck } from './first-copy.ts';
 import { gatewayCheck } from './gateway.ts';
+import { haArmedCheck } from './ha-armed.ts';
 import { haCanStartCheck } from './ha-can-start.ts';
 import { haStateCheck } from './ha-state.ts';
 import { keptOffCheck } from './kept-off.ts';
@@ -60,6 +61,7 @@ export const checks: readonly PlanCheck[] = [
   quorumCheck,
   pveVersionCheck,
   keptOffCheck,
+  haArmedCheck,
   nodeSpareCheck,
   nodeBusyCheck,
   nodeMissedCheck,

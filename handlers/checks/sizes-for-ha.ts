@@ -68,7 +68,7 @@ async function readHaNodes(guest: Guest, { everything }: CheckContext) {
   // A replicated VM starts only where its disks are, however large it is.
   const replicas = jobs.filter((job) => job.guest === guest.vmid).map(({ target }) => target);
   const others = nodes.filter(({ name }) => name !== guest.node && (replicas.length === 0 || replicas.includes(name)));
-  if (!home || home.nodes.length === 0) return { preferred: others, lastResort: [] };
+  if (!home || home.unknown || home.nodes.length === 0) return { preferred: others, lastResort: [] };
   const isInRule = ({ name }: Node) => home.nodes.some((node) => node.name === name);
   const preferred = others.filter(isInRule);
   if (home.strict) return { preferred, lastResort: [] };

@@ -53,7 +53,7 @@ async function assertOnlyPlannedGoDown(
 
 async function assertOnlyPlannedComeHome(node: string, context: CheckContext): Promise<void> {
   const returning = await guestsHaMovesHome(node, context);
-  await assertReturnKeepsNewerData(node, returning, context, context.what);
+  await assertReturnKeepsNewerData(node, context, context.what);
   const unplanned = returning.filter((guest) => !isPlanned('move', guest, context));
   await refuseAny(unplanned, (names) => `HA would move ${names} to ${node}`, context);
 }

@@ -1,7 +1,15 @@
 import type { ClusterReader, GuestDetail, Node, ReplicationJob, Volume } from '../../src/core/cluster.ts';
 import { setupAtNextStart } from '../../src/core/guests.ts';
-import type { NodePreference } from '../../src/core/ha.ts';
-import { haPriorityOf, haStartsGuestsOn } from '../../src/core/ha-moves.ts';
+import type { HaPlacement, NodePreference } from '../../src/core/ha.ts';
+import {
+  type HaView,
+  haAllowsNode,
+  haChoicesFor,
+  haDoubtAbout,
+  haPlacementOf,
+  nodesAvailableToHa,
+  readHaView,
+} from '../../src/core/ha-moves.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { allInSlices } from '../../src/core/slices.ts';
@@ -19,6 +27,7 @@ import { obstacleKind, type PlacementObstacle } from '../guest/placement/verdict
  */
 
 export interface FailoverFacts extends NodeEquipment {
+  readonly ha: HaView;
   readonly jobs: readonly ReplicationJob[];
   /** The ids of the jobs that have copied everything at least once. */
   readonly synced: ReadonlySet<string>;
@@ -30,8 +39,9 @@ export interface FailoverFacts extends NodeEquipment {
 
 /** The reader must see everything. `guestNodes` are the nodes of the guests in question. */
 export async function readFailoverFacts(reader: ClusterReader, guestNodes: readonly string[]): Promise<FailoverFacts> {
-  const [equipment, jobs, states] = await Promise.all([
+  const [equipment, ha, jobs, states] = await Promise.all([
     readNodeEquipment(reader),
+    readHaView(reader),
     reader.replicationJobs(),
     allInSlices(
       [...new Set(guestNodes)],
@@ -41,6 +51,7 @@ export async function readFailoverFacts(reader: ClusterReader, guestNodes: reado
   const jobStates = states.flatMap(([, answer]) => answerOf(answer) ?? []);
   return {
     ...equipment,
+    ha,
     jobs,
     synced: new Set(jobStates.filter(({ lastSync }) => lastSync > 0).map(({ id }) => id)),
     unreachable: new Set(states.filter(([, answer]) => 'failed' in answer).map(([name]) => name)),
@@ -75,10 +86,15 @@ interface Lack extends PlacementObstacle {
   readonly kind: string;
   /** The disabled replication job that would bring it there. */
   readonly paused?: string;
+  /** The enabled replication job that has not finished its first copy there. */
+  readonly pending?: string;
 }
 
 /** HA does not ask how old the disks are that a disabled job has left. Where there are none, the guest stays down. */
 export const STARTS_WITH_OLD_DATA = 'starts with OLD data, or not at all';
+
+export const waitForFirstCopy = (job: string): string =>
+  `wait until ${job} has finished; {root}replication list shows whether it runs or fails`;
 
 /** Judges every node as a place for the guest. Its own node comes first. */
 export function failoverCandidates(guest: GuestDetail, facts: FailoverFacts): readonly FailoverCandidate[] {
@@ -113,11 +129,10 @@ function missingCopy(disk: Volume, guest: GuestDetail, node: string, facts: Fail
     return { kind: 'foreign-disk', code, why, next: 'move that disk to shared storage, or take it out, in Proxmox' };
   }
   if (hasCopy(disk, guest, node, facts)) return undefined;
-  const paused = facts.jobs.find((job) => job.guest === guest.vmid && job.target === node && job.disabled);
-  if (!paused || paused.removing || !disk.replicate) {
-    return { kind: 'disk', code, why: `${node} has no copy of ${key}` };
-  }
-  return { kind: 'disk', code, why: `replication ${paused.id} to ${node} is disabled`, paused: paused.id };
+  const job = facts.jobs.find((one) => one.guest === guest.vmid && one.target === node && !one.removing);
+  if (!job || !disk.replicate) return { kind: 'disk', code, why: `${node} has no copy of ${key}` };
+  if (job.disabled) return { kind: 'disk', code, why: `replication ${job.id} to ${node} is disabled`, paused: job.id };
+  return { kind: 'disk', code, why: `replication ${job.id} to ${node} has not finished a copy yet`, pending: job.id };
 }
 
 function hasCopy(
@@ -144,6 +159,8 @@ export function isSamePreference(preference: NodePreference, other: NodePreferen
 }
 
 export interface FailoverForecast {
+  /** This says why HA's choice is not known. `to` then has every node that is up, and is no promise. */
+  readonly unknown?: string;
   /** HA chooses among these nodes if the guest's own fails now. Without any, it waits until one is back. */
   readonly to: readonly string[];
   /** The nodes of `to` on which the guest would not start. */
@@ -157,27 +174,35 @@ export interface FailoverForecast {
 /** HA takes the best nodes that are up, whatever they have. */
 export function forecastFailover(guest: GuestDetail, home: NodePreference, facts: FailoverFacts): FailoverForecast {
   const candidates = failoverCandidates(guest, facts).filter(({ node }) => node !== guest.node);
-  const priority = ({ node }: FailoverCandidate) => haPriorityOf(home, node);
-  const allowed = candidates.filter(({ node }) => !home.strict || home.nodes.some(({ name }) => name === node));
-  const availableNodes = new Set(facts.nodes.filter(haStartsGuestsOn).map(({ name }) => name));
-  const up = allowed.filter(({ node }) => availableNodes.has(node));
-  const bestPriority = Math.max(...up.map(priority));
-  const preferred = up.filter((candidate) => priority(candidate) === bestPriority);
+  const view = { ...facts.ha, available: nodesAvailableToHa(facts.nodes) };
+  const choices = new Set(haChoicesFor(view, guest.vmid, guest.node, home));
+  const preferred = candidates.filter(({ node }) => choices.has(node));
   return {
+    unknown: home.unknown ?? (haPlacementOf(view, guest.vmid) && haDoubtAbout(view, guest.vmid)),
     to: preferred.map(({ node }) => node),
     wouldNotStart: preferred.filter(({ lacks }) => lacks),
-    wouldNotStartLater: allowed.filter(
-      (candidate) => candidate.lacks && !(availableNodes.has(candidate.node) && priority(candidate) === bestPriority),
-    ),
+    wouldNotStartLater: candidates.filter(({ node, lacks }) => lacks && !choices.has(node) && haAllowsNode(home, node)),
     risks: preferred.find(({ lacks, risks }) => !lacks && risks.length > 0)?.risks ?? [],
   };
 }
 
 /** Gives a text such as `ovh2, then ovh3, nowhere else`. */
-export function describePreference({ nodes, strict }: NodePreference): string {
+export function describePreference({ nodes, strict, avoids, unknown }: NodePreference): string {
+  if (unknown) return 'unknown nodes';
+  if (avoids) return `any node except ${avoids.join(' and ')}${strict ? '' : ', unless no other is up'}`;
   if (nodes.length === 0) return 'any node';
   const ranks = Map.groupBy(nodes, ({ priority }) => priority);
   const steps = [...ranks].sort(([a], [b]) => b - a).map(([, same]) => same.map(({ name }) => name).join(' or '));
   const otherNodes = strict ? 'nowhere else' : 'then any other';
   return `${steps.join(', then ')}, ${otherNodes}`;
 }
+
+/** Says why `ha set` cannot change the nodes of this guest. It writes only plain lists of preferred nodes. */
+export function whyNodesAreFixed({ rule, nodes, avoids, unknown }: HaPlacement): string | undefined {
+  if (unknown) return `Its nodes are not known, because ${unknown}`;
+  if (rule === undefined) return nodes.length > 0 ? ONE_RULE_FOR_ALL : undefined;
+  return avoids && `HA rule ${rule} lists the nodes to avoid, and Bascule does not edit such a rule`;
+}
+
+export const ONE_RULE_FOR_ALL =
+  'HA keeps it together with other guests, and Proxmox allows only one rule of nodes for all of them';

@@ -11,18 +11,17 @@ import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import {
   describePreference,
   type FailoverFacts,
-  forecastFailover,
+  failoverCandidates,
   readGuestWithFailoverFacts,
 } from '../failover/ha-forecast.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, haRuleOptions } from '../options/index.ts';
+import { assertHaKeepsNewerData, failoverFact, haViewAfter, predictHaMove } from './settings/consequences.ts';
 import {
-  assertHaKeepsNewerData,
   type HaIntent,
   haRuleSteps,
   type NodePreferenceRequest,
   planHaGroup,
-  predictHaMove,
   resolveNodePreference,
   withCausesOnLastStep,
 } from './settings/node-preference.ts';
@@ -85,7 +84,8 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
   assertHaGroupsMigrated(setup, what);
   const state = initialHaState(detail, what);
   const home = resolveNodePreference(detail, request, { facts, setup }, what);
-  assertHaKeepsNewerData(detail, home, facts, failback, what);
+  const after = haViewAfter(detail, state, { ...home, failback, unknown: setup.unknown }, facts);
+  assertHaKeepsNewerData(detail, after, facts, what);
   const manualCommand = `ha-manager add ${sid} --state ${state}`;
   const channel = await chooseHaChannel(context, found, what, manualCommand);
   const group = setup.kind === 'groups' ? planHaGroup(detail, home, failback, setup, channel) : undefined;
@@ -100,7 +100,7 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
     ? [...group.steps, add]
     : [add, ...haRuleSteps(detail, home, setup, channel)];
   await dryRunFirstHaStep(steps, context, what, manualCommand);
-  const move = predictHaMove(detail, home, facts, failback);
+  const move = predictHaMove(detail, after);
   const risks = [...move.risks];
   const nodeHasHaGuest = services.some(({ node, requested }) => node === found.node && requested !== 'ignored');
   if (!nodeHasHaGuest) risks.push(firstOnNodeRisk(found.node));
@@ -110,7 +110,8 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
     title: `Put ${label} under HA`,
     intent: { node: found.node, vmid: found.vmid, state, home: describePreference(home), failback },
     guards: [...guards, { code: 'not-in-ha', says: 'it is not under HA' }],
-    observations: failoverFacts(detail, forecastFailover(detail, home, facts).to, facts),
+    // The result repeats the first observation.
+    observations: [failoverFact(detail, after, (targets) => describeStart(detail, targets, facts))],
     risks,
     steps: withCausesOnLastStep(steps, move.causes),
     reserves: [],
@@ -125,14 +126,15 @@ function initialHaState({ status }: GuestDetail, what: string): string {
   return fail('unavailable', { what, why: 'Its node does not report whether it runs', next: 'try again in a minute' });
 }
 
-/** This must be the first observation of the plan, since the result repeats that one. */
-function failoverFacts({ vmid, node }: GuestDetail, targets: readonly string[], { jobs }: FailoverFacts) {
-  const label = `If ${node} fails`;
-  if (targets.length === 0) return [{ label, value: `stays down until ${node} is back` }];
+function describeStart(guest: GuestDetail, targets: readonly string[], facts: FailoverFacts): string {
+  const lack = failoverCandidates(guest, facts).find(({ node, lacks }) => lacks && targets.includes(node))?.lacks;
+  if (lack) return `HA takes it to ${targets.join(' or ')}, but ${lack.why}`;
   let value = `starts on ${targets.join(' or ')} after about 2 min`;
-  const job = jobs.find(({ guest, target, removing }) => guest === vmid && targets.includes(target) && !removing);
+  const job = facts.jobs.find(
+    ({ guest: vmid, target, removing }) => vmid === guest.vmid && targets.includes(target) && !removing,
+  );
   if (job) value += `; changes since the last replication (${describeSchedule(job.schedule)}) are lost`;
-  return [{ label, value }];
+  return value;
 }
 
 /** HA arms the watchdog of a node with its first guest there. */

@@ -3,7 +3,8 @@ import type { CardText, Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaManager, HaPlacement, HaService } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { setupAtNextStart } from '../../src/core/guests.ts';
-import { haSid, isHaDisarmed } from '../../src/core/ha.ts';
+import { ARM_HA, haSid, isHaDisarmed } from '../../src/core/ha.ts';
+import { type HaFailover, haFailoverOf, haPlacementOf } from '../../src/core/ha-moves.ts';
 import { allInSlices, inSlices } from '../../src/core/slices.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
@@ -11,12 +12,15 @@ import { naturalOrder } from '../../src/core/text/order.ts';
 import { lastSeenHaList } from '../cluster/last-seen/cards.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import {
+  ANY_NODE,
   describePreference,
   type FailoverFacts,
   type FailoverForecast,
   forecastFailover,
   readFailoverFacts,
   STARTS_WITH_OLD_DATA,
+  waitForFirstCopy,
+  whyNodesAreFixed,
 } from '../failover/ha-forecast.ts';
 import { addStoredFiles } from '../guest/placement/files.ts';
 import { readFailedStartLines } from '../task/reading/failed-starts.ts';
@@ -32,9 +36,8 @@ export const haList = defineCommand({
   everyCluster: 'rows',
   async answer(_options, context) {
     const { reader } = context;
-    const [services, homes, manager, membership] = await Promise.all([
+    const [services, manager, membership] = await Promise.all([
       reader.haServices(),
-      reader.haPlacements(),
       reader.haManager(),
       reader.membership(),
     ]);
@@ -47,11 +50,14 @@ export const haList = defineCommand({
         hints: [cardText`${commandText('ha add', { vmid: '…' })} puts a guest under HA`],
       };
     }
-    const rows = await readRows(services, homes, context);
+    const rows = await readRows(services, context);
     const unprotected = rows.filter(({ rank }) => rank < PROTECTED);
     const total = countOf(rows.length, 'guest');
     let summary = `HA protects ${total}`;
     if (unprotected.length > 0) summary = `HA: ${unprotected.length} of ${total} NOT protected`;
+    if (unprotected.length > 0 && unprotected.every(({ rank }) => rank === NOT_UNDERSTOOD))
+      summary = `HA: protection of ${unprotected.length} of ${total} UNKNOWN`;
+    if (!membership.quorate) summary = `HA: ${total} NOT protected without quorum`;
     const lines: CardText[] = [...problems, ...(await readFailedStartLines(services, context))];
     const [worst] = unprotected;
     if (worst?.next) lines.push(nextStep({ id: 'protect', says: worst.next, needs: [] }));
@@ -112,12 +118,9 @@ interface Row {
 
 /** Lower ranks are for guests that HA does not bring back. */
 const PROTECTED = 10;
+const NOT_UNDERSTOOD = 8;
 
-async function readRows(
-  services: readonly HaService[],
-  homes: readonly HaPlacement[],
-  { reader }: ReadContext,
-): Promise<readonly Row[]> {
+async function readRows(services: readonly HaService[], { reader }: ReadContext): Promise<readonly Row[]> {
   const guests = Map.groupBy(await reader.guests(), haSid);
   const managed = services.flatMap(({ sid }) => guests.get(sid) ?? []);
   const homeNodes = services.map(({ node }) => node).filter((name) => name !== '');
@@ -133,10 +136,12 @@ async function readRows(
   const rowOf = (service: HaService): Row => {
     const guest = guests.get(service.sid)?.[0];
     if (!guest) return { rank: 0, cells: [service.sid, 'its guest is gone', '', service.node, ''] };
-    const home = homes.find(({ sid }) => sid === service.sid) ?? { nodes: [], strict: false };
+    const placement = haPlacementOf(facts.ha, guest.vmid);
+    const home = placement ?? ANY_NODE;
     const detail = details.get(guest);
     let forecast = UNKNOWN;
-    if (detail) forecast = failoverCell(detail, forecastFailover(detail, home, factsWithFiles));
+    if (detail) forecast = failoverCell(detail, placement, forecastFailover(detail, home, factsWithFiles));
+    forecast = notStartedCell(haFailoverOf(facts.ha, guest.vmid), forecast);
     const state = stateCell(service, facts);
     return {
       rank: Math.min(state.rank, forecast.rank),
@@ -157,6 +162,12 @@ interface Cell {
 
 const UNKNOWN: Cell = { rank: PROTECTED - 1, says: 'unknown: its node does not answer' };
 
+const notUnderstoodCell = (why: string): Cell => ({
+  rank: NOT_UNDERSTOOD,
+  says: `unknown: ${why}`,
+  next: 'check its rules in Proxmox: Datacenter → HA',
+});
+
 function stateCell({ sid, node, crmState, state = 'queued', requested }: HaService, { nodes }: FailoverFacts): Cell {
   if (crmState === 'error' || state === 'error') {
     const next = cardText`find out why ${sid} does not start, then ${commandText('ha set', { vmid: sid.slice(3), state: 'disabled' })}, which stops it if it runs, and after that state:started`;
@@ -171,8 +182,30 @@ function stateCell({ sid, node, crmState, state = 'queued', requested }: HaServi
   return { rank: PROTECTED, says: `${state}, should be ${wanted}` };
 }
 
+/** What the other nodes have matters only if HA is known to start the guest. */
+function notStartedCell(failover: HaFailover, byNodes: Cell): Cell {
+  if (failover.will === 'start-elsewhere') return byNodes;
+  if (failover.will === 'unknown') return notUnderstoodCell(failover.why);
+  switch (failover.because) {
+    case 'disarmed':
+      return { rank: 3, says: 'stays down: HA is disarmed', next: `to arm HA again, run on a node: ${ARM_HA}` };
+    case 'unmanaged':
+    case 'stuck':
+      return { rank: 4, says: 'stays down' };
+    case 'not-wanted':
+      return byNodes.rank < PROTECTED ? byNodes : { ...byNodes, says: 'stays stopped' };
+    case 'no-node':
+      return byNodes;
+  }
+}
+
 /** Says what becomes of a guest if its node fails now. */
-function failoverCell(guest: GuestDetail, { to, wouldNotStart, wouldNotStartLater, risks }: FailoverForecast): Cell {
+function failoverCell(
+  guest: GuestDetail,
+  home: HaPlacement | undefined,
+  { unknown, to, wouldNotStart, wouldNotStartLater, risks }: FailoverForecast,
+): Cell {
+  if (unknown) return notUnderstoodCell(unknown);
   const { vmid } = guest;
   const [firstTarget] = to;
   if (firstTarget === undefined) return { rank: 4, says: 'waits: no other node may take it now' };
@@ -181,12 +214,16 @@ function failoverCell(guest: GuestDetail, { to, wouldNotStart, wouldNotStartLate
     const outcome = lack.paused ? STARTS_WITH_OLD_DATA : 'does NOT start';
     const cell = { rank: 5, says: `${outcome}: ${lack.why}` };
     if (lack.kind !== 'disk') return { ...cell, next: `make ${vmid} able to run elsewhere: ${lack.why}` };
+    if (lack.pending) return { ...cell, next: waitForFirstCopy(lack.pending) };
     if (lack.paused) return { ...cell, next: commandText('replication enable', { job: lack.paused }) };
     return { ...cell, next: commandText('replication add', { vmid, target: firstTarget }) };
   }
   if (lack) {
     const workingNodes = to.filter((target) => !wouldNotStart.some(({ node }) => node === target));
-    const next = commandText('ha set', { vmid, nodes: [guest.node, ...workingNodes].join(','), strict: 'yes' });
+    const next =
+      home && whyNodesAreFixed(home)
+        ? `in Proxmox, Datacenter → HA, allow it only on ${[guest.node, ...workingNodes].join(' and ')}`
+        : commandText('ha set', { vmid, nodes: [guest.node, ...workingNodes].join(','), strict: 'yes' });
     const outcome = lack.paused ? 'start with OLD data' : 'NOT start';
     return { rank: 6, says: `may ${outcome}: ${lack.why}`, next };
   }

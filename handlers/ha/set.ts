@@ -14,19 +14,24 @@ import type { Plan, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { describePreference, forecastFailover, readGuestWithFailoverFacts } from '../failover/ha-forecast.ts';
+import { describePreference, readGuestWithFailoverFacts, whyNodesAreFixed } from '../failover/ha-forecast.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, haRuleOptions, haStateOption, optional } from '../options/index.ts';
 import {
-  assertFitsAffinityRules,
   assertHaKeepsNewerData,
+  describeUnusualReturn,
+  failoverFact,
+  haViewAfter,
+  predictHaMove,
+} from './settings/consequences.ts';
+import {
+  assertFitsAffinityRules,
   currentHaRule,
   type HaIntent,
   haRuleSteps,
   type NodePreferenceRequest,
   needsEqualPriorities,
   planHaGroup,
-  predictHaMove,
   resolveNodePreference,
   withCausesOnLastStep,
 } from './settings/node-preference.ts';
@@ -65,13 +70,15 @@ function preview(plan: Plan<HaIntent>): PlanPreview {
 }
 
 function settingLines({ intent }: Plan<HaIntent>): readonly [home: string, state: string, failback: string] {
-  const failback = intent.failback ? 'HA moves it there again' : 'it stays where it is';
   return [
     `HA may run it on: ${intent.home}.`,
     STATE_LINES[intent.state] ?? '',
-    `When a node that it prefers is back, ${failback}.`,
+    intent.onReturn ?? describeFailback(intent.failback),
   ];
 }
+
+const describeFailback = (isOn: boolean): string =>
+  `When a node that it prefers is back, ${isOn ? 'HA moves it there again' : 'it stays where it is'}.`;
 
 const STATE_LINES: Readonly<Record<string, string | undefined>> = {
   started: 'HA keeps it running.',
@@ -113,9 +120,10 @@ async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanCont
   const home = resolveNodePreference(detail, request, { facts, setup, current }, what);
   assertFitsAffinityRules(home, current, homes, what);
   const newFailback = failback ?? current.failback;
+  const after = haViewAfter(detail, states.after, { ...home, failback: newFailback }, facts);
   // An order to stop the guest must not be refused because of a preference that HA has already.
   const mayAttractGuest = request.nodes !== undefined || request.strict !== undefined || failback === true;
-  if (mayAttractGuest && states.after !== 'ignored') assertHaKeepsNewerData(detail, home, facts, newFailback, what);
+  if (mayAttractGuest) assertHaKeepsNewerData(detail, after, facts, what);
   const manualCommand = `ha-manager set ${sid} --state ${states.after}`;
   const channel = await chooseHaChannel(context, found, what, manualCommand);
   if (setup.kind === 'groups' && failback !== undefined && home.nodes.length === 0)
@@ -127,16 +135,14 @@ async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanCont
   const steps = updateSteps({ detail, home, failback: newFailback, current, state: states }, setup, channel, label);
   if (steps.length === 0) fail('conflict', { what, why: 'It is so already', next: 'nothing to do' });
   await dryRunFirstHaStep(steps, context, what, manualCommand);
-  const targets = forecastFailover(detail, home, facts).to;
-  let ifNodeFails = `it stays down until ${found.node} is back`;
-  if (targets.length > 0) ifNodeFails = `HA takes it to ${targets.join(' or ')}`;
   const observations: Fact[] = [
     { label: 'So far', value: `${states.before}; ${describePreference(current)}` },
-    { label: `If ${found.node} fails`, value: ifNodeFails },
+    failoverFact(detail, after, (targets) => `HA takes it to ${targets.join(' or ')}`),
   ];
   if (needsEqualPriorities(current) && (request.nodes?.length ?? 0) > 1)
     observations.push({ label: 'No node is preferred', value: WHY_EQUAL_PRIORITY });
-  const move = states.after === 'started' ? predictHaMove(detail, home, facts, newFailback) : { risks: [], causes: [] };
+  const move = states.after === 'started' ? predictHaMove(detail, after) : { risks: [], causes: [] };
+  const onReturn = describeUnusualReturn(detail, after, facts);
   const causes = [...move.causes];
   // With groups the failback of a guest is that of its group, so no call names both.
   if (setup.kind === 'groups' && newFailback !== current.failback)
@@ -151,6 +157,7 @@ async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanCont
       state: states.after,
       home: describePreference(home),
       failback: newFailback,
+      ...(onReturn !== undefined && { onReturn }),
     },
     guards: [{ code: 'in-ha', says: 'it is under HA' }],
     observations,
@@ -176,7 +183,9 @@ function updateSteps(
   label: string,
 ): readonly PlannedStep[] {
   const { sid } = current;
-  const group = setup.kind === 'groups' ? planHaGroup(detail, home, newFailback, setup, channel) : undefined;
+  const mayEditRule = whyNodesAreFixed(current) === undefined;
+  const group =
+    setup.kind === 'groups' && mayEditRule ? planHaGroup(detail, home, newFailback, setup, channel) : undefined;
   // Both name only what changes.
   let settings: HaSettings = {};
   let oldSettings: HaSettings = {};
@@ -192,7 +201,7 @@ function updateSteps(
     settings = { ...settings, failback: newFailback };
     oldSettings = { ...oldSettings, failback: current.failback };
   }
-  const preferenceSteps = group?.steps ?? haRuleSteps(detail, home, setup, channel);
+  const preferenceSteps = group?.steps ?? (mayEditRule ? haRuleSteps(detail, home, setup, channel) : []);
   if (Object.keys(settings).length === 0) return preferenceSteps;
   const settingsStep = haStep(
     'set',

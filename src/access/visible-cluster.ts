@@ -230,7 +230,15 @@ function haAndReplicationReads(reader: ClusterReader, scope: Scope) {
       const onlyVisible = (sids: readonly string[]) => sids.filter((sid) => visible.has(sid));
       return (await reader.haPlacements())
         .filter(({ sid }) => visible.has(sid))
-        .map((home) => ({ ...home, together: onlyVisible(home.together), apart: onlyVisible(home.apart) }));
+        .map((home) => ({
+          ...home,
+          together: onlyVisible(home.together),
+          apart: onlyVisible(home.apart),
+          // Without the hidden guest, a forecast would name the node that it blocks.
+          unknown: home.apart.every((sid) => visible.has(sid))
+            ? home.unknown
+            : 'an HA rule keeps it apart from another guest',
+        }));
     },
     async haSetup() {
       const visible = await scope.haIds();

@@ -30,7 +30,7 @@ const CODES: Readonly<Record<Exclude<DangerRank, 'serious'>, readonly string[]>>
   ],
   caution: [
     'caution', 'may-force-off', 'no-undo', 'prod-tag', 'protected', 'protection-no-help', 'starts-at-boot', 'jump-host',
-    'ha-managed', 'ha-together', 'ha-failback', 'ha-starts', 'ha-shutdown-late', 'ha-node-size-unknown',
+    'ha-managed', 'ha-together', 'ha-failback', 'ha-balancer', 'ha-starts', 'ha-shutdown-late', 'ha-node-size-unknown',
     'replicated', 'replica-stays', 'replication-restarts', 'replication-may-need-it', 'configuration-back',
     'not-made-here', 'snapshots-stay', 'little-room', 'room-unknown', 'size-unknown', 'memory-tight', 'caps-disk',
     'runs-often', 'was-excluded', 'local-backups', 'used-number', 'leased-address', 'typed-address',

@@ -66,7 +66,8 @@ function readGroups({ groups, resources }: HaConfig): readonly HaRule[] {
 
 export function haSetupFrom(config: HaConfig, major: number): HaSetup {
   if (major < 9) return { kind: 'groups', rules: readGroups(config) };
-  return { kind: config.groups.length > 0 ? 'migrating' : 'rules', rules: readNodeRules(config) };
+  const [unknown] = config.rules.filter(({ disable, resources }) => !disable && !resources).map(doubtAbout);
+  return { unknown, kind: config.groups.length > 0 ? 'migrating' : 'rules', rules: readNodeRules(config) };
 }
 
 const byGuest = (rules: readonly HaRule[]): ReadonlyMap<string, HaRule> =>

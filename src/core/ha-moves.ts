@@ -25,7 +25,7 @@ export async function readHaView(reader: ClusterReader): Promise<HaView> {
     reader.haServices(),
     reader.haPlacements(),
     reader.nodes(),
-    reader.haMaintenanceOrigins(),
+    reader.haServices().then((all) => (all.length > 0 ? reader.haMaintenanceOrigins() : new Map<string, string>())),
     reader.haManager(),
   ]);
   return { services, placements, available: nodesAvailableToHa(nodes), maintenanceOrigins, arming };
@@ -57,24 +57,34 @@ export function withHaSettings(view: HaView, vmid: number, settings: Partial<Omi
   return { ...view, placements: view.placements.map((one) => (one === current ? { ...one, ...settings } : one)) };
 }
 
+const UNRESTRICTED: HaPlacement = { sid: '', nodes: [], strict: false, failback: true, together: [], apart: [] };
+
 /** Returns the view as it is once HA manages a guest in this state, whether or not it did before. */
 export function withHaService(view: HaView, service: HaService): HaView {
   const { sid } = service;
   const services = [...view.services.filter((other) => other.sid !== sid), service];
   if (haPlacementOf(view, vmidOf(sid))) return { ...view, services };
-  const placement = { sid, nodes: [], strict: false, failback: true, together: [], apart: [] };
+  // The balancing is the same for all guests, and is read only with them.
+  const [{ balancing } = { balancing: { unknown: "the settings of HA's load balancer have not been read" } }] =
+    view.placements;
+  const placement = { ...UNRESTRICTED, sid, balancing };
   return { ...view, services, placements: [...view.placements, placement] };
 }
 
+const prioritiesByNode = cachePerObject(
+  (nodes: NodePreference['nodes']) => new Map(nodes.map(({ name, priority }) => [name, priority])),
+);
+
 /** Nodes that its rule does not name come last. */
 export const haPriorityOf = ({ nodes }: Pick<NodePreference, 'nodes'>, node: string): number =>
-  nodes.find(({ name }) => name === node)?.priority ?? -1;
+  prioritiesByNode(nodes).get(node) ?? -1;
 
+/** A rule that is not understood rules out no node. */
 export const haAllowsNode = (home: NodePreference, node: string): boolean =>
-  !home.strict || haPriorityOf(home, node) >= 0;
+  !home.strict || home.unknown !== undefined || haPriorityOf(home, node) >= 0;
 
 /** Of these nodes, HA considers only the allowed ones with the highest priority, whatever they have or lack. */
-export function haBestNodes(home: NodePreference, nodes: readonly string[]): readonly string[] {
+function haBestNodes(home: NodePreference, nodes: readonly string[]): readonly string[] {
   const allowed = nodes.filter((node) => haAllowsNode(home, node));
   const best = Math.max(...allowed.map((node) => haPriorityOf(home, node)));
   return allowed.filter((node) => haPriorityOf(home, node) === best);
@@ -98,11 +108,14 @@ function choicesAmong(view: HaView, placement: HaPlacement, nodes: readonly stri
   return withPartners.length > 0 ? withPartners : free;
 }
 
-/** Returns the nodes among which HA chooses when a guest must leave `from`. With an unknown rule, any may be chosen. */
-export function haChoicesFor(view: HaView, vmid: number, from: string): readonly string[] {
+/**
+ * Returns the nodes among which HA chooses when a guest must leave `from`. With an unknown rule, any may be chosen.
+ * `home` takes the place of its present node rule.
+ */
+export function haChoicesFor(view: HaView, vmid: number, from: string, home?: NodePreference): readonly string[] {
   const others = view.available.filter((node) => node !== from);
-  const placement = haPlacementOf(view, vmid);
-  return placement && !placement.unknown ? choicesAmong(view, placement, others) : others;
+  const present = haPlacementOf(view, vmid) ?? UNRESTRICTED;
+  return present.unknown || home?.unknown ? others : choicesAmong(view, { ...present, ...home }, others);
 }
 
 /** Says why nothing can be promised about where HA puts this guest, in a clause that names no guest. */
@@ -223,7 +236,9 @@ export const haMovesBecause = (forecast: HaMoveForecast, ...reasons: readonly Ha
   'reasons' in forecast && forecast.reasons.some((reason) => reasons.includes(reason));
 
 /** Returns the nodes to which its rule makes HA take a running guest that is on `from`. With none, it stays. */
-export const haCarriesOnTo = (view: HaView, vmid: number, from: string): readonly string[] =>
-  haChoicesFor(view, vmid, from).filter((node) =>
-    haMovesBecause(haMoveTo(view, vmid, node, from), 'failback', 'displaced'),
-  );
+export function haCarriesOnTo(view: HaView, vmid: number, from: string): readonly string[] {
+  const choices = haChoicesFor(view, vmid, from);
+  // They all have the same priority, so one answers for all.
+  const [first = from] = choices;
+  return haMovesBecause(haMoveTo(view, vmid, first, from), 'failback', 'displaced') ? choices : [];
+}

@@ -39,6 +39,8 @@ export interface HaSetup {
    */
   readonly kind: 'rules' | 'groups' | 'migrating';
   readonly rules: readonly HaRule[];
+  /** This says what was not understood of a rule that may concern any guest, also a new one. */
+  readonly unknown?: string;
 }
 
 /** A node rule (Proxmox VE 9) or a group (8) as it is configured, with all its guests. */

@@ -38,7 +38,9 @@ test.each<[string, string | undefined, Record<string, number> | undefined, strin
   const nodes = [...up, { name: 'ovh5', online: false }, { name: 'ovh6', online: true, hastate: 'maintenance' }];
   const own = priorities ? [{ sid: 'ct:103', ...preferring(priorities) }] : [];
   const homes = [{ sid: 'ct:110', ...preferring({ ovh4: 5 }) }, ...own];
-  const context = contextOf({ everything: { nodes: async () => nodes, haPlacements: async () => homes } });
+  const haPlacements = async () => homes.map((home) => ({ ...home, together: [], apart: [] }));
+  const ha = { haPlacements, haServices: async () => [], haManager: async () => ({ arming: 'armed' }) };
+  const context = contextOf({ everything: { nodes: async () => nodes, ...ha } });
   expect(await possibleDestinations(guest, move({ target }) as never, context)).toEqual(destinations);
 });
 

@@ -56,6 +56,8 @@ export class Timeline {
   pve8 = false;
   via = 'ovh1';
   every = 10;
+  /** By default, each replicated guest may run on the two nodes of its job, as after `ha add`. */
+  haRules?: readonly object[];
 
   constructor(names: readonly string[] = ['ovh1', 'ovh2', 'ovh3']) {
     this.master = names[0]!;
@@ -139,6 +141,7 @@ export class Timeline {
       this.see(via, '/cluster/ha/status/manager_status', 200, this.manager(via));
       this.see(via, '/cluster/resources', 200, this.resources());
     }
+    if (since % 30 === 0 && Object.values(this.nodes).some(({ up, quorate }) => !up || !quorate)) this.haConfig(via);
     if (since % 60 !== 0) return;
     for (const name of Object.keys(this.nodes)) this.replication(via, name);
     this.see(via, '/cluster/replication', 200, this.configured());
@@ -147,6 +150,31 @@ export class Timeline {
       return { ...task, starttime: starttime + skew, endtime: endtime && endtime + skew };
     });
     this.see(via, '/cluster/tasks', 200, tasks);
+  }
+
+  private haConfig(via: string): void {
+    const sids = Object.keys(this.services);
+    const rules = sids.flatMap((sid) => {
+      const job = this.jobs[`${sid.slice(3)}-0`];
+      if (!job) return [];
+      return [
+        {
+          rule: `home-${job.guest}`,
+          type: 'node-affinity',
+          resources: sid,
+          nodes: `${job.source},${job.target}`,
+          strict: 1,
+        },
+      ];
+    });
+    this.see(
+      via,
+      '/cluster/ha/resources',
+      200,
+      sids.map((sid) => ({ sid })),
+    );
+    this.see(via, '/cluster/options', 200, {});
+    if (!this.pve8) this.see(via, '/cluster/ha/rules', 200, this.haRules ?? rules);
   }
 
   see(via: string, endpoint: string, status: number, data: unknown, error?: string): void {

@@ -37,7 +37,7 @@ export async function judgeMovedGuest(change: ChangeOf<'move'>, context: CheckCo
   );
   // A plan for a whole node adds up the memory of all its guests, and means them to come home.
   const risks = place.risks.filter(
-    ({ code }) => !isForWholeNode || (code !== 'memory-tight' && code !== 'ha-failback'),
+    ({ code }) => !isForWholeNode || (code !== 'memory-tight' && code !== 'ha-failback' && code !== 'ha-balancer'),
   );
   const isByHa = context.plan.steps.some(({ causes }) =>
     causes?.some((cause) => cause.kind === 'move' && cause.vmid === change.vmid && cause.target === change.target),

@@ -1,11 +1,11 @@
 import type {
-  HaPlacement,
   HaService,
   MigrationObstacles,
   ReplicationJob,
   ReplicationState,
   Volume,
 } from '../../../src/core/cluster.ts';
+import type { HaView } from '../../../src/core/ha-moves.ts';
 import type { BackupHarm } from '../../backup/losses/harm-by-node.ts';
 import type { EmptiedNode } from '../../node/drain/emptied-nodes.ts';
 import type { NodeEquipment } from '../placement/equipment.ts';
@@ -19,7 +19,8 @@ export interface MigrationFacts extends NodeEquipment {
   /** The states of the jobs on the guest's node, or undefined when that node did not answer. */
   readonly states: readonly ReplicationState[] | undefined;
   readonly services: readonly HaService[];
-  readonly homes: readonly HaPlacement[];
+  /** Which nodes are available follows from `nodes`, which plans replace to look ahead. */
+  readonly ha: Omit<HaView, 'available'>;
   /** The HA ids of the guests that the asker may see. Other guests are not named. */
   readonly visibleSids: ReadonlySet<string>;
   /** Models of processors by node, where they were asked for. */

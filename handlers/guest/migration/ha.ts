@@ -1,7 +1,20 @@
+import type { CardText } from '../../../src/core/card.ts';
 import type { GuestDetail, HaPlacement, Node } from '../../../src/core/cluster.ts';
-import { haSid } from '../../../src/core/ha.ts';
-import { haPriorityOf, haStartsGuestsOn } from '../../../src/core/ha-moves.ts';
+import {
+  type HaMoveReason,
+  type HaView,
+  haAllowsNode,
+  haCarriesOnTo,
+  haMovesBecause,
+  haMoveTo,
+  haPlacementOf,
+  haPriorityOf,
+  haStartsGuestsOn,
+  nodesAvailableToHa,
+} from '../../../src/core/ha-moves.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { whyNodesAreFixed } from '../../failover/ha-forecast.ts';
 import { findHaService } from '../ha-and-tags.ts';
 import type { PlacementObstacle } from '../placement/verdict.ts';
 import type { MigrationFacts } from './facts.ts';
@@ -11,15 +24,17 @@ import type { MigrationFacts } from './facts.ts';
  * and then HA carries it back, which is two interruptions (Proxmox VE 9.2).
  */
 
-type HaFacts = Pick<MigrationFacts, 'nodes' | 'emptied' | 'homes' | 'services' | 'visibleSids' | 'objections'>;
+type HaFacts = Pick<MigrationFacts, 'nodes' | 'emptied' | 'ha' | 'services' | 'visibleSids' | 'objections'>;
 
 const haRulesOf = (guest: GuestDetail, facts: HaFacts): HaPlacement | undefined =>
-  findHaService(guest, facts.services) && facts.homes.find(({ sid }) => sid === haSid(guest));
+  findHaService(guest, facts.services) && haPlacementOf(facts.ha, guest.vmid);
+
+export const haViewOfFacts = ({ ha, nodes }: HaFacts): HaView => ({ ...ha, available: nodesAvailableToHa(nodes) });
 
 /** Says how much HA prefers a node for this guest. Without a rule all nodes are equal. */
 export function haPreferenceFor(guest: GuestDetail, node: string, facts: HaFacts): number {
   const home = haRulesOf(guest, facts);
-  if (!home || home.nodes.length === 0) return 0;
+  if (!home || home.unknown || home.nodes.length === 0) return 0;
   return haPriorityOf(home, node);
 }
 
@@ -37,8 +52,11 @@ export function haObstacles(guest: GuestDetail, node: Node, facts: HaFacts): rea
     return [{ code: 'ha-node', why, next }];
   }
   const home = haRulesOf(guest, facts);
-  if (home) {
-    const obstacles = [...nodeRuleObstacles(home, node.name, facts), ...keepApartObstacles(home, node.name, facts)];
+  if (home && !home.unknown) {
+    const obstacles = [
+      ...nodeRuleObstacles(guest, home, node.name, facts),
+      ...keepApartObstacles(home, node.name, facts),
+    ];
     if (obstacles.length > 0) return obstacles;
   }
   return reportedObstacles(guest, node.name, facts);
@@ -57,21 +75,35 @@ function reportedObstacles(
 
 const CHANGE_RULE = 'change that rule first, in Proxmox: Datacenter → HA';
 
-function nodeRuleObstacles(home: HaPlacement, node: string, { nodes }: HaFacts): readonly PlacementObstacle[] {
-  const { rule, strict, failback } = home;
-  if (rule === undefined) return [];
-  const allowed = home.nodes.map(({ name }) => name);
-  if (strict && !allowed.includes(node)) {
-    const why = `HA rule ${rule} allows only ${allowed.join(' and ')}: HA would carry it back, two interruptions`;
-    return [{ code: 'ha-rule', why, next: CHANGE_RULE }];
+function nodeRuleObstacles(
+  guest: GuestDetail,
+  home: HaPlacement,
+  node: string,
+  facts: HaFacts,
+): readonly PlacementObstacle[] {
+  if (home.nodes.length === 0 && !home.strict) return [];
+  const rule = home.rule === undefined ? 'The HA rule of a guest that it is kept with' : `HA rule ${home.rule}`;
+  const obstacle = (why: string) => [{ code: 'ha-rule', why, next: howToAllow(guest, home, node) }];
+  if (!haAllowsNode(home, node)) {
+    const limit = home.avoids ? `forbids ${node}` : `allows only ${home.nodes.map(({ name }) => name).join(' and ')}`;
+    return obstacle(`${rule} ${limit}: HA would carry it back, two interruptions`);
   }
-  const up = nodes.filter(haStartsGuestsOn).map(({ name }) => name);
-  const best = up.toSorted((a, b) => haPriorityOf(home, b) - haPriorityOf(home, a))[0];
-  if (best === undefined || haPriorityOf(home, node) >= haPriorityOf(home, best)) return [];
-  // Without failback it stays wherever the rule lets it be.
-  if (!failback) return [];
-  const why = `HA rule ${rule} prefers ${best}: HA would carry it back there at once, two interruptions`;
-  return [{ code: 'ha-rule', why, next: CHANGE_RULE }];
+  const [best] = haCarriesOnTo(haViewOfFacts(facts), guest.vmid, node);
+  // Among equal nodes only a rival drives it away, which is an obstacle of its own.
+  if (best === undefined || haPriorityOf(home, best) <= haPriorityOf(home, node)) return [];
+  if (home.avoids) return obstacle(`${rule} avoids ${node}: HA would carry it away at once, two interruptions`);
+  return obstacle(`${rule} prefers ${best}: HA would carry it back there at once, two interruptions`);
+}
+
+/** The offered command puts the node among the best ones, and leaves the rest of the rule as it is. */
+function howToAllow({ vmid }: GuestDetail, home: HaPlacement, node: string): CardText {
+  if (whyNodesAreFixed(home)) return CHANGE_RULE;
+  const others = home.nodes.filter(({ name }) => name !== node).toSorted((a, b) => b.priority - a.priority);
+  const [best = [], ...lower] = [...Map.groupBy(others, ({ priority }) => priority).values()].map((rank) =>
+    rank.map(({ name }) => name),
+  );
+  const nodes = [[...best, node], ...lower].map((rank) => rank.join('+')).join();
+  return cardText`change that rule first: ${commandText('ha set', { vmid, nodes, strict: home.strict ? 'yes' : 'no' })}`;
 }
 
 /** A guest that the asker may not see is not named. */
@@ -93,19 +125,21 @@ function keepApartObstacles({ apart }: HaPlacement, node: string, facts: HaFacts
 export function haSideEffectRisks(guest: GuestDetail, node: Node, facts: HaFacts): readonly PlanRisk[] {
   const home = haRulesOf(guest, facts);
   if (!home) return [];
+  if (home.unknown) return [{ code: 'ha-unknown', says: `HA may refuse this move or undo it: ${home.unknown}.` }];
   const others = home.together.filter((sid) =>
     facts.services.some((service) => service.sid === sid && service.node !== node.name),
   );
-  const preferredButDown = home.nodes.filter(({ name, priority }) => {
-    const listed = facts.nodes.find((candidate) => candidate.name === name);
-    return listed !== undefined && !haStartsGuestsOn(listed) && priority > haPriorityOf(home, node.name);
-  });
-  const returning = preferredButDown.map(({ name }) => name).join(' or ');
+  const view = haViewOfFacts(facts);
+  const isDrawnTo = (other: string, ...reasons: HaMoveReason[]) =>
+    haMovesBecause(haMoveTo(view, guest.vmid, other, node.name), ...reasons);
+  const away = facts.nodes.filter((other) => !haStartsGuestsOn(other)).map(({ name }) => name);
+  const returning = away.filter((other) => isDrawnTo(other, 'failback', 'maintenance')).join(' or ');
   const risks: PlanRisk[] = [];
   if (others.length > 0) {
     risks.push({ code: 'ha-together', says: `HA moves ${nameVisible(others, facts)} along with it.` });
   }
-  if (home.failback && returning)
-    risks.push({ code: 'ha-failback', says: `When ${returning} is back, HA moves it there again.` });
+  if (isDrawnTo(guest.node, 'balancer'))
+    risks.push({ code: 'ha-balancer', says: "HA's load balancer may move it again." });
+  if (returning) risks.push({ code: 'ha-failback', says: `When ${returning} is back, HA moves it there again.` });
   return risks;
 }

@@ -3,6 +3,9 @@ import type { ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { setupAtNextStart } from '../../../src/core/guests.ts';
 import { haSid } from '../../../src/core/ha.ts';
+
+import { readHaView } from '../../../src/core/ha-moves.ts';
+
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
@@ -48,15 +51,15 @@ async function readFactsForSettings(listed: Guest, context: Context) {
 /** These facts are read once for a plan, since a drain needs them for each of its guests. */
 const readClusterFacts = cachePerObject(async (context: Context) => {
   const { everything: reader, reader: asker } = context;
-  const [equipment, emptied, jobs, services, homes, visible] = await Promise.all([
+  const [equipment, emptied, jobs, services, ha, visible] = await Promise.all([
     readNodeEquipment(reader),
     readEmptiedNodes(context),
     reader.replicationJobs(),
     reader.haServices(),
-    reader.haPlacements(),
+    readHaView(reader),
     asker.guests(),
   ]);
-  return { ...equipment, emptied, jobs, services, homes, visibleSids: new Set(visible.map(haSid)) };
+  return { ...equipment, emptied, jobs, services, ha, visibleSids: new Set(visible.map(haSid)) };
 });
 
 async function readProcessorModels(

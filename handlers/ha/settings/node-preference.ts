@@ -2,7 +2,6 @@ import type { CausedChange } from '../../../src/core/changes/change.ts';
 import type { GuestDetail, HaPlacement, HaRule, HaSetup } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { haSid, type NodePreference } from '../../../src/core/ha.ts';
-import { haPriorityOf } from '../../../src/core/ha-moves.ts';
 import {
   type HaExecutingNode,
   type HaSettings,
@@ -12,11 +11,16 @@ import {
   type WantedHaGroup,
   type WantedHaRule,
 } from '../../../src/core/operations/ha.ts';
-import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
-import { cardText } from '../../../src/core/text/card-text.ts';
-import { ANY_NODE, type FailoverFacts, failoverCandidates, isSamePreference } from '../../failover/ha-forecast.ts';
+import type { PlannedStep } from '../../../src/core/plan.ts';
+import {
+  ANY_NODE,
+  type FailoverFacts,
+  failoverCandidates,
+  isSamePreference,
+  ONE_RULE_FOR_ALL,
+  whyNodesAreFixed,
+} from '../../failover/ha-forecast.ts';
 import { requireNode } from '../../operations/preconditions.ts';
-import { commandToReplicateNow } from '../../replication/status/job-states.ts';
 
 /** This file plans on which nodes HA may run a guest. That is a rule in Proxmox VE 9 and a group in 8; people see no difference. */
 
@@ -28,6 +32,8 @@ export type HaIntent = {
   /** The nodes on which it may run, in words. */
   readonly home: string;
   readonly failback: boolean;
+  /** What HA does when a node returns, in words, where `failback` alone does not decide that. */
+  readonly onReturn?: string;
 };
 
 export interface NodePreferenceRequest {
@@ -60,6 +66,14 @@ export function resolveNodePreference(
   { facts, setup, current }: { readonly facts: FailoverFacts; readonly setup: HaSetup; readonly current?: HaPlacement },
   what: string,
 ): NodePreference {
+  const whyFixed = current && whyNodesAreFixed(current);
+  if (whyFixed) {
+    // In Proxmox VE 8, failback is a setting of the group too.
+    const editsRule =
+      nodes !== undefined || strict !== undefined || (setup.kind === 'groups' && failback !== undefined);
+    if (editsRule) fail('conflict', { what, why: whyFixed, next: 'change the rule in Proxmox: Datacenter → HA' });
+    return current;
+  }
   const all = failoverCandidates(guest, facts);
   const fittingNodes = all.filter(({ lacks }) => !lacks).map(({ node }) => node);
   const canRunAnywhere = fittingNodes.length === all.length;
@@ -97,8 +111,7 @@ export function assertFitsAffinityRules(
   const thoseWithRule = (sids: readonly string[]) =>
     homes.filter(({ sid, rule }) => sids.includes(sid) && rule !== undefined);
   if (thoseWithRule(current.together).length > 0) {
-    const why = 'HA keeps it together with other guests, and Proxmox allows only one rule of nodes for all of them';
-    fail('conflict', { what, why, next: 'change their rule in Proxmox: Datacenter → HA' });
+    fail('conflict', { what, why: ONE_RULE_FOR_ALL, next: 'change their rule in Proxmox: Datacenter → HA' });
   }
   // Guests that are each kept apart from this one may still share a node, so only pairs are sure to collide.
   const leavesOneNode = ({ nodes }: NodePreference) =>
@@ -109,23 +122,6 @@ export function assertFitsAffinityRules(
   }
 }
 
-/** HA may move the guest as soon as it has the new preference. This returns that move as a risk and as a change. */
-export function predictHaMove(
-  guest: GuestDetail,
-  home: NodePreference,
-  facts: FailoverFacts,
-  failback: boolean,
-): { readonly risks: readonly PlanRisk[]; readonly causes: readonly CausedChange[] } {
-  const targets = immediateTargets(guest, home, facts, failback);
-  const [firstTarget] = targets;
-  if (firstTarget === undefined || guest.status === 'stopped') return { risks: [], causes: [] };
-  const downtime = guest.type === 'lxc' ? 'It is down until it has arrived.' : 'It goes on running.';
-  return {
-    risks: [{ code: `ha-moves:${firstTarget}`, says: `HA moves it to ${targets.join(' or ')} at once. ${downtime}` }],
-    causes: targets.map((target) => ({ kind: 'move', vmid: guest.vmid, target, running: true })),
-  };
-}
-
 /** The changes follow from the last step, since HA knows everything only then. */
 export function withCausesOnLastStep(
   steps: readonly PlannedStep[],
@@ -134,49 +130,6 @@ export function withCausesOnLastStep(
   const last = steps.at(-1);
   if (!last || causes.length === 0) return steps;
   return steps.with(-1, { ...last, causes });
-}
-
-/**
- * HA moves a guest by replicating it there first, as people do, and even by a disabled job. After a failover that deletes
- * what only the node that failed still has (Proxmox VE 9.2). So no node may draw it there before its job has run once.
- */
-export function assertHaKeepsNewerData(
-  guest: GuestDetail,
-  home: NodePreference,
-  { jobs, synced }: FailoverFacts,
-  failback: boolean,
-  what: string,
-): void {
-  const currentPriority = haPriorityOf(home, guest.node);
-  const attractingNodes = home.nodes
-    .filter(({ priority }) => priority > currentPriority && (failback || currentPriority < 0))
-    .map(({ name }) => name);
-  const job = jobs.find(
-    ({ id, guest: vmid, target }) => vmid === guest.vmid && attractingNodes.includes(target) && !synced.has(id),
-  );
-  if (!job) return;
-  fail('conflict', {
-    what,
-    why: `HA would move it to ${job.target}. ${job.id} has not run from ${guest.node} yet, so that deletes what only ${job.target} has`,
-    next: cardText`put ${guest.node} first in nodes:, or, if nobody needs that data, replicate it first: ${commandToReplicateNow(job)}`,
-  });
-}
-
-/** Returns the nodes among which HA chooses as soon as it has the new preference. With none the guest stays. */
-function immediateTargets(
-  { node }: GuestDetail,
-  home: NodePreference,
-  facts: FailoverFacts,
-  failback: boolean,
-): readonly string[] {
-  const onlineNodes = home.nodes.filter(({ name }) =>
-    facts.nodes.some((candidate) => candidate.name === name && candidate.online),
-  );
-  const topPriority = Math.max(...onlineNodes.map(({ priority }) => priority));
-  const currentNode = home.nodes.find(({ name }) => name === node);
-  if (currentNode && (!failback || currentNode.priority >= topPriority)) return [];
-  if (!currentNode && !home.strict && !failback) return [];
-  return onlineNodes.filter(({ priority }) => priority === topPriority).map(({ name }) => name);
 }
 
 /** Writes the nodes as Proxmox takes them: `ovh1:2,ovh3:1`. */
@@ -250,7 +203,9 @@ export function planHaGroup(
 ): { readonly settings: Pick<HaSettings, 'group'>; readonly steps: readonly PlannedStep[] } {
   const current = currentHaRule(setup, haSid(guest));
   if (home.nodes.length === 0) return { settings: current ? { group: null } : {}, steps: [] };
-  const matchingGroup = setup.rules.find((group) => isSamePreference(group, home) && group.failback === failback);
+  const matchingGroup = setup.rules.find(
+    (group) => !group.unknown && isSamePreference(group, home) && group.failback === failback,
+  );
   if (matchingGroup && matchingGroup === current) return { settings: {}, steps: [] };
   if (matchingGroup) return { settings: { group: matchingGroup.name }, steps: [] };
   const groupStep = (says: string, change: WantedHaGroup, undo: WantedHaGroup) =>

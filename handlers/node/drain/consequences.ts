@@ -81,7 +81,7 @@ export function drainRisks(
   for (const { guest, place, unsure } of moves) {
     if (!unsure || !sees(guest)) continue;
     for (const { code, says } of place.risks) {
-      if (code === 'memory-tight' || code === 'ha-failback') continue;
+      if (code === 'memory-tight' || code === 'ha-failback' || code === 'ha-balancer') continue;
       risks.push({ code, says: `${named([guest])}: ${says}`, vmid: guest.vmid });
     }
   }

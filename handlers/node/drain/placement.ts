@@ -1,10 +1,12 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import { haSid } from '../../../src/core/ha.ts';
+import { haChoicesFor, haMovesBecause, haMoveTo, haPlacementOf } from '../../../src/core/ha-moves.ts';
 import { formatBytes, formatDuration } from '../../../src/core/text/format.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 import { nodeRefusalLines } from '../../cards/node-refusals.ts';
 import { estimateBytesToCopy, secondsToCopy } from '../../guest/migration/downtime.ts';
 import type { MigrationFacts, MigrationTarget } from '../../guest/migration/facts.ts';
+import { haPreferenceFor, haViewOfFacts } from '../../guest/migration/ha.ts';
 import { migratesLive } from '../../guest/migration/live.ts';
 import { assumeNodeEmptied } from '../../guest/migration/read-facts.ts';
 import { isBetterForBackups, migrationTargets } from '../../guest/migration/targets.ts';
@@ -62,19 +64,14 @@ export function placeRunningGuests(
   const results: DrainPlacement[] = [];
   for (const order of [largestFirst, fewestChoicesFirst]) {
     for (const spread of [false, true])
-      results.push(placeInOrder(node, order, new RemainingCapacity(committedMemory), spread));
+      results.push(placeInOrder(order, new RemainingCapacity(committedMemory), spread));
   }
   const penalty = ({ moves, stuck }: DrainPlacement) => stuck.length * 1000 + moves.filter(({ tight }) => tight).length;
   return results.reduce((best, result) => (penalty(result) < penalty(best) ? result : best));
 }
 
 /** With `spread` a guest goes to where most memory is left, even if a better target could still take it. */
-function placeInOrder(
-  node: string,
-  guests: readonly LeavingGuest[],
-  capacity: RemainingCapacity,
-  spread: boolean,
-): DrainPlacement {
+function placeInOrder(guests: readonly LeavingGuest[], capacity: RemainingCapacity, spread: boolean): DrainPlacement {
   const candidates = guests.map((leaving) => ({ leaving, nodes: possibleNodes(leaving) }));
   const moves: DrainMove[] = [];
   const stuck: StuckGuest[] = [];
@@ -95,10 +92,11 @@ function placeInOrder(
     );
     const ranked = harmlessToBackups(allowed);
     if (spread) ranked.sort((a, b) => spareMemory(b) - spareMemory(a));
-    const pinned = isPinned(leaving, node) || companions.some((other) => isPinned(other.leaving, node));
+    const pinned = isPinned(leaving) || companions.some((other) => isPinned(other.leaving));
     let choicesOfHa: readonly MigrationTarget[] = [];
     let [chosen] = ranked;
-    if (pinned) choicesOfHa = targets.filter((target) => mayHaChoose(leaving, target.node, targets));
+    const nodesOfHa = pinned ? nodesHaChooses(leaving) : [];
+    if (pinned) choicesOfHa = targets.filter((target) => nodesOfHa.includes(target.node));
     else
       chosen =
         allowed.find((target) => target.node === approvedTarget) ??
@@ -123,14 +121,14 @@ function placeInOrder(
  * an updated node before the best one, unless that costs it a replica, a longer copy, a danger or the favour of HA.
  */
 function bestOrUpdated(leaving: LeavingGuest, bestFirst: readonly MigrationTarget[]): MigrationTarget | undefined {
-  const { guest, updated } = leaving;
+  const { guest, facts, updated } = leaving;
   const [best] = bestFirst;
   if (!best || !updated || !migratesLive(guest)) return best;
   const isAsGood = ({ node, replica, copies, risks }: MigrationTarget) =>
     (replica !== undefined || best.replica === undefined) &&
     copies <= best.copies &&
     risks.length <= best.risks.length &&
-    haPriority(leaving, node) >= haPriority(leaving, best.node);
+    haPreferenceFor(guest, node, facts) >= haPreferenceFor(guest, best.node, facts);
   return bestFirst.find((target) => updated.has(target.node) && isAsGood(target)) ?? best;
 }
 
@@ -227,22 +225,16 @@ function whyThisTarget(place: MigrationTarget, places: readonly MigrationTarget[
   return `sees its disks, ${formatBytes(freeMemory)} of memory free`;
 }
 
-const homeOf = ({ guest, facts }: LeavingGuest) => facts.homes.find(({ sid }) => sid === haSid(guest));
+const homeOf = ({ guest, facts }: LeavingGuest) => haPlacementOf(facts.ha, guest.vmid);
 
-const haPriority = (leaving: LeavingGuest, node: string): number =>
-  homeOf(leaving)?.nodes.find(({ name }) => name === node)?.priority ?? -1;
+const nodesHaChooses = ({ guest, facts }: LeavingGuest): readonly string[] =>
+  haChoicesFor(haViewOfFacts(facts), guest.vmid, guest.node);
 
-function isPinned(leaving: LeavingGuest, node: string): boolean {
-  const home = homeOf(leaving);
-  if (!leaving.managed || !home?.failback) return false;
-  return leaving.facts.nodes.every(
-    ({ name }) => name === node || haPriority(leaving, name) < haPriority(leaving, node),
-  );
-}
+/** Whether HA takes the guest back to its own node from `target`, as long as that node is not in maintenance. */
+export const failsBackFrom = ({ guest, facts }: LeavingGuest, target: string): boolean =>
+  haMovesBecause(haMoveTo(haViewOfFacts(facts), guest.vmid, guest.node, target), 'failback');
 
-/** HA chooses among the nodes that are up, and that have the highest priority of those. */
-function mayHaChoose(leaving: LeavingGuest, node: string, places: readonly MigrationTarget[]): boolean {
-  const up = places.filter(({ against }) => !against.some(({ code }) => /^(offline|ha-node)$/.test(code)));
-  const best = Math.max(...up.map((candidate) => haPriority(leaving, candidate.node)));
-  return up.some((candidate) => candidate.node === node) && haPriority(leaving, node) === best;
+function isPinned(leaving: LeavingGuest): boolean {
+  const [bestOther] = leaving.managed ? nodesHaChooses(leaving) : [];
+  return bestOther !== undefined && failsBackFrom(leaving, bestOther);
 }

@@ -1,8 +1,12 @@
+import type { CardText } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { haIsStarting, haServiceFor } from '../../../src/core/ha.ts';
+import { type HaMoveForecast, haMovesBecause, readHaView } from '../../../src/core/ha-moves.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { readFailoverFacts } from '../../failover/ha-forecast.ts';
+import { forecastReturn } from './moved-by-ha.ts';
 
 /**
  * When the maintenance of a node ends, HA takes home the guests that prefer it, and replicates there first, even by a
@@ -11,16 +15,22 @@ import { readFailoverFacts } from '../../failover/ha-forecast.ts';
  */
 export async function assertReturnKeepsNewerData(
   node: string,
-  returningGuests: readonly Guest[],
   { everything, reader }: PlanContext,
   what: string,
 ): Promise<void> {
   const jobs = await everything.replicationJobs();
   const disabledJobs = jobs.filter(({ disabled, target }) => disabled && target === node);
+  if (disabledJobs.length === 0) return;
+  const [guests, view] = await Promise.all([everything.guests(), readHaView(everything)]);
   const pairs = disabledJobs.flatMap((job) => {
-    const guest = returningGuests.find(({ vmid }) => vmid === job.guest);
-    if (!guest) return [];
-    return [{ guest, job }];
+    const guest = guests.find(({ vmid }) => vmid === job.guest);
+    // HA moves a stopped guest only when somebody starts it.
+    if (!guest || !haIsStarting(haServiceFor(guest, view.services))) return [];
+    const forecast = forecastReturn(view, guest, node);
+    const mayMove =
+      forecast.moves === 'unknown' ||
+      haMovesBecause(forecast, 'failback', 'maintenance', 'balancer', 'together', 'displaced');
+    return mayMove ? [{ guest, job, forecast }] : [];
   });
   if (pairs.length === 0) return;
   const { synced } = await readFailoverFacts(
@@ -29,17 +39,25 @@ export async function assertReturnKeepsNewerData(
   );
   const endangered = pairs.find(({ job }) => !synced.has(job.id));
   if (!endangered) return;
-  const { guest, job } = endangered;
+  const { guest, job, forecast } = endangered;
+  const would = forecast.moves === 'will' ? 'would' : 'might';
   const isVisible = (await reader.guests()).some(({ vmid }) => vmid === guest.vmid);
   if (!isVisible)
     fail('conflict', {
       what,
-      why: `HA would then move a guest that you may not see to it, and delete what only ${node} has`,
+      why: `HA ${would} then move a guest that you may not see to it, and delete what only ${node} has`,
       next: 'ask somebody who sees all guests',
     });
   fail('conflict', {
     what,
-    why: `HA would then move ${guest.vmid} ${guest.name} to it, and delete what only ${node} has: ${job.id} has not run from ${guest.node} yet`,
-    next: cardText`copy what you need from ${node}, then ${commandText('replication enable', { job: job.id })}; or keep the guest where it is: ${commandText('ha set', { vmid: guest.vmid, failback: 'no' })}`,
+    why: `HA ${would} then move ${guest.vmid} ${guest.name} to it, and delete what only ${node} has: ${job.id} has not run from ${guest.node} yet`,
+    next: cardText`copy what you need from ${node}, then ${commandText('replication enable', { job: job.id })}${howToKeepInPlace(guest, forecast)}`,
   });
+}
+
+function howToKeepInPlace({ vmid }: Guest, forecast: HaMoveForecast): CardText {
+  const isFailbackAlone = 'reasons' in forecast && !haMovesBecause(forecast, 'balancer', 'together', 'displaced');
+  if (isFailbackAlone)
+    return cardText`; or keep the guest where it is: ${commandText('ha set', { vmid, failback: 'no' })}`;
+  return cardText`; or suspend HA for the guest until then: ${commandText('ha set', { vmid, state: 'ignored' })}`;
 }

@@ -1,11 +1,9 @@
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import { haSid } from '../../../src/core/ha.ts';
-import { haPriorityOf } from '../../../src/core/ha-moves.ts';
 import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
-import type { DrainMove } from '../drain/placement.ts';
+import { type DrainMove, failsBackFrom } from '../drain/placement.ts';
 import { planDrainMoveStep } from '../drain/steps.ts';
 import { planHaMaintenanceStep } from '../maintenance/ha-mode.ts';
 import { waitUntilReady, withWaitForHa } from '../return/wait-for-ha.ts';
@@ -44,9 +42,4 @@ export async function planWayBack(
 }
 
 /** HA brings back those that its maintenance took away, and those that prefer their node to the one that they went to. */
-function isTakenHomeByHa({ pinned, managed, guest, place, facts }: DrainMove): boolean {
-  if (pinned) return true;
-  const home = facts.homes.find(({ sid }) => sid === haSid(guest));
-  if (!managed || !home?.failback) return false;
-  return haPriorityOf(home, guest.node) > haPriorityOf(home, place.node);
-}
+const isTakenHomeByHa = (move: DrainMove): boolean => move.pinned || failsBackFrom(move, move.place.node);

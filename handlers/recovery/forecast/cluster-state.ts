@@ -1,6 +1,7 @@
-import type { BackupStorage, GuestDetail, HaPlacement, Membership, Storage } from '../../../src/core/cluster.ts';
+import type { BackupStorage, GuestDetail, Membership, Storage } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
-import { haSid, isHaDisarmed } from '../../../src/core/ha.ts';
+import { isHaDisarmed, type NodePreference } from '../../../src/core/ha.ts';
+import { haPlacementOf } from '../../../src/core/ha-moves.ts';
 import type { KeepOffOrder } from '../../../src/core/keep-off.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication-health.ts';
@@ -11,7 +12,7 @@ import { toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { findZfsCopyReport, type ZfsCopyReport } from '../../../src/core/zfs-copies.ts';
 import { readKnownBackups } from '../../backup/inventory/known-backups.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { type FailoverFacts, readFailoverFacts } from '../../failover/ha-forecast.ts';
+import { ANY_NODE, type FailoverFacts, readFailoverFacts } from '../../failover/ha-forecast.ts';
 import { newestUsableBackup } from '../../guest/backups.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
 import { addStoredFiles } from '../../guest/placement/files.ts';
@@ -23,7 +24,7 @@ export type RecoverySources = Pick<ReadContext, 'reader' | 'clock' | 'zone' | 's
 export interface RecoveryGuest {
   readonly detail: GuestDetail;
   /** Where HA may start it. It is undefined where HA does not start it. */
-  readonly home?: Pick<HaPlacement, 'nodes' | 'strict'>;
+  readonly home?: NodePreference;
   /** How current the copy on each node is: `copied every 5 min`. A node is missing where it has no copy, or the disks are shared. */
   readonly copies: ReadonlyMap<string, string>;
   /** Replication jobs that run, by id. */
@@ -78,11 +79,8 @@ export async function readRecoveryState(
   sent = findZfsCopyReport(systems),
 ): Promise<RecoveryState> {
   const guests = await reader.guests();
-  const [membership, services, homes, manager, holdings, places] = await Promise.all([
+  const [membership, holdings, places] = await Promise.all([
     reader.membership(),
-    reader.haServices(),
-    reader.haPlacements(),
-    reader.haManager(),
     readFailoverFacts(
       reader,
       guests.map(({ node }) => node),
@@ -99,7 +97,6 @@ export async function readRecoveryState(
     }),
   ]);
   const jobsOf = Map.groupBy(holdings.jobs, ({ guest }) => guest);
-  const homesOf = Map.groupBy(homes, ({ sid }) => sid);
   const toRecover = configured.filter(({ detail }) => detail.status !== 'stopped' || detail.onboot);
   return {
     cluster: reader.name,
@@ -117,8 +114,8 @@ export async function readRecoveryState(
     sent,
     members: toRecover.map(({ detail, unread }): RecoveryGuest => {
       const { vmid } = detail;
-      const service = findHaService(detail, services);
-      const home = homesOf.get(haSid(detail))?.[0] ?? { nodes: [], strict: false };
+      const service = findHaService(detail, holdings.ha.services);
+      const home = haPlacementOf(holdings.ha, vmid) ?? ANY_NODE;
       const owners = (backups.notOurs.get(vmid) ?? []).map(({ owner }) => owner);
       return {
         detail,
@@ -132,7 +129,7 @@ export async function readRecoveryState(
       };
     }),
     off: configured.length - toRecover.length,
-    disarmed: isHaDisarmed(manager),
+    disarmed: isHaDisarmed(holdings.ha),
     places: answerOf(places) ?? [],
     placesUnread: 'failed' in places ? places.failed : undefined,
   };

@@ -1,4 +1,5 @@
 import type { Node } from '../../../src/core/cluster.ts';
+import { haGaveUp, haServiceFor } from '../../../src/core/ha.ts';
 import { haStartsGuestsOn } from '../../../src/core/ha-moves.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
 import { copiedDisks, wereCopiesSearched } from '../../../src/core/zfs-copies.ts';
@@ -137,7 +138,10 @@ function fateOf(
   const best = emptiestFirst(fit, freeMemory)[0];
   const cause = unread ? { why: `its settings cannot be read: ${unread}` } : whyNoNodeFits(all);
   if (home && !disarmed) {
-    const { to, wouldNotStart, risks } = forecastFailover(detail, home, holdings);
+    const { to, wouldNotStart, risks, unknown } = forecastFailover(detail, home, holdings);
+    if (unknown) return { kind: 'stuck', member, why: `it is not known whether HA starts it, because ${unknown}` };
+    if (haGaveUp(haServiceFor(detail, holdings.ha.services)))
+      return { kind: 'stuck', member, why: 'HA gave up on it (state "error"), and does not move it' };
     const [first] = to;
     if (first === undefined) return { kind: 'stuck', member, why: 'HA may run it on no other node that is up' };
     if (unread) return { kind: 'ha', member, to, astray: [], better: first, doubts: risks };

@@ -17,7 +17,7 @@ import { pathWithoutQuery } from './read-answers.ts';
 /** Detects that the cluster has lost its quorum. A single node that is cut off gets an alert about that node instead. */
 
 /** Quorum counts as lost when no node has claimed it for these seconds, even if only a minority has answered. */
-const BELIEVE_MINORITY_AFTER = 25;
+export const BELIEVE_MINORITY_AFTER = 25;
 /** The answers of one poll come within these seconds. */
 const POLL_TAKES = 5;
 /** After more seconds than these without an answer, quorum may have been back for long. */

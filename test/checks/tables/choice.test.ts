@@ -101,6 +101,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'file-copies': FILES,
   'file-sharers': FILES,
   gateway: 'interrupts',
+  'ha-armed': `start shutdown reboot ${MOVES} ha-add ha-add-stopped ha-start ha-disable maintenance-on maintenance-off`,
   'ha-can-start': 'ha-add ha-add-stopped ha-start ha-disable ha-failback rule-set rule-remove',
   'ha-state': `start shutdown reboot ${MOVES} replace destroy rollback ${OTHERS}`,
   'kept-off': `start ${MOVES} recover create ${RESTORES} job-add job-run job-enable ${HA_STAYS} ha-remove rule-set

@@ -53,7 +53,7 @@ describe('ha list', () => {
     const world = withHa((it) => {
       it.states = it.states.map((state) => ({ ...state, lastSync: 0 }));
     });
-    expect(await last(world)).toBe('does NOT start: ovh3 has no copy of rootfs');
+    expect(await last(world)).toBe('does NOT start: replication 103-0 to ovh3 has not finished a copy yet');
   });
 
   test('a disabled replication is named, and enabling it is the next step', async () => {
@@ -94,6 +94,7 @@ describe('ha list', () => {
       'HA is switched OFF for the whole cluster: nothing is restarted when a node fails.',
       'Its master ovh1 does not answer. Another node takes over within 2 min.',
       'HA on ovh4 does not answer.',
+      'Next: to arm HA again, run on a node: ha-manager crm-command arm-ha',
     ]);
   });
 

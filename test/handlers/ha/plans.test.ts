@@ -73,6 +73,7 @@ describe('the plan to put a guest under HA', () => {
 
   // biome-ignore format: this is a table
   const refused: readonly (readonly [string, (world: FakeWorld) => void, RegExp, RegExp, Record<string, string>?])[] = [
+    ['whose first copy is under way', (world) => (world.states = world.states.map((state) => ({ ...state, lastSync: 0 }))), /103-0 to ovh3 has not finished a copy/, /^wait until 103-0/],
     ['whose disks are only on its node', (world) => (world.jobs = []), /It can run only on ovh1: ovh2 has no copy of rootfs/, /replication add vmid:103 target:ovh2/],
     ['whose copy is old, since its replication is disabled', (world) => (world.jobs = world.jobs.map((job) => ({ ...job, disabled: true }))), /It can run only on ovh1: replication 103-0 to ovh3 is disabled/, /copy what only ovh3 may still have, then .*replication enable job:103-0/],
     ['with a folder of its node', (world) => (world.guests[0] = { ...world.guests[0]!, volumes: [{ key: 'mp0', volid: '/mnt/nas', replicate: true }] }), /mp0 is \/mnt\/nas of ovh1/, /shared=1/],

@@ -33,6 +33,7 @@ function cluster(size: number): RecoveryState {
       members: names.map((name) => ({ name, online: true, votes: 1 })),
     },
     holdings: {
+      ha: { services: [], placements: [], available: names, maintenanceOrigins: new Map(), arming: 'armed' },
       nodes: names.map((name) => ({ name, online: true, memoryTotal: 256 * GIB })),
       storages: new Map(names.map((name) => [name, [zfs]])),
       bridges: new Map(names.map((name) => [name, ['vmbr0']])),

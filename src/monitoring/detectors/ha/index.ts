@@ -8,6 +8,7 @@ import {
   seeNodeOwnAnswer,
 } from '../nodes/evidence.ts';
 import { updateNodeOutages } from '../nodes/index.ts';
+import { withdrawFailoverPromises } from '../nodes/news.ts';
 import { pathWithoutQuery } from '../read-answers.ts';
 import { NODE_REPLICATION_PATH } from '../replication/job.ts';
 import { GUEST_CONFIG_PATH } from '../resources.ts';
@@ -76,6 +77,7 @@ export const haDetector: Detector<HaMemory> = {
     if (endpoint === '/cluster/replication' && memory.aftermath) memory.jobsAskedAt = at;
     if (isAnswered && !isFrozen) seeTrustedAnswer(context, observation, quorate);
     else if (endpoint === '/cluster/tasks' && !isFrozen) finishCatchUp(withClusterTime(context));
+    if (quorate === false) withdrawFailoverPromises(withClusterTime(context));
     // What one node says of its guests and jobs changes nothing about which nodes are there.
     if (!endpoint.startsWith('/nodes/')) cachedTables.delete(memory);
     return allNews;

@@ -9,6 +9,7 @@ import { guestList } from '../guest-names.ts';
 import { copiesOfPresentOutage } from '../ha/aftermath.ts';
 import { adviceToKeepCopies } from '../ha/copy-text.ts';
 import { type HaContext, isRequestedToRun, type NodeMemory, type NodeOutageMemory } from '../ha/memory.ts';
+import { haOutlookLines } from './ha-outlook.ts';
 
 /** Writes the text of the alert about a node that is away. */
 
@@ -78,12 +79,8 @@ function unreachableTitle(
 }
 
 /** Says what becomes of the guests of an unreachable node. */
-function guestLines(
-  { memory }: HaContext,
-  name: string,
-  { confirmed, guests, stillDown, fencedAt, up }: NodeOutageMemory,
-  state: string,
-): CardText[] {
+function guestLines(context: HaContext, name: string, outage: NodeOutageMemory, state: string): CardText[] {
+  const { confirmed, guests, stillDown, fencedAt, up } = outage;
   const lines: CardText[] = [];
   if (guests.length > 0 && fencedAt === undefined && up === undefined) {
     const hasStartButtons = confirmed && stillDown.length > 0 && state !== 'cut off';
@@ -91,19 +88,7 @@ function guestLines(
       lines.push(`Its guests may still run: start them elsewhere only if you SAW that ${name} is off.`);
     else lines.push('Its guests may still run: do not start them elsewhere.');
   }
-
-  const managed = guests.filter((guest) => !stillDown.includes(guest) && (up === undefined || guest.sid !== undefined));
-  const frozen = managed.filter(({ sid }) => memory.services[sid ?? '']?.crm === 'freeze');
-  if (memory.disarm) {
-    lines.push('HA is disarmed: it will not start them on another node.');
-  } else if (frozen.length > 0) {
-    lines.push(cardText`HA does not move ${guestList(frozen)} until ${name} is back.`);
-  } else if (managed.length > 0 && fencedAt === undefined) {
-    const exception = stillDown.length > 0 ? cardText`, but not ${guestList(stillDown)}` : '';
-    return [...lines, cardText`HA will start ${guestList(managed)} on another node after fencing${exception}.`];
-  }
-  if (stillDown.length > 0) lines.push(cardText`Not managed by HA, not started elsewhere: ${guestList(stillDown)}`);
-  return lines;
+  return [...lines, ...haOutlookLines(context, name, outage)];
 }
 
 /** The copies of further guests are in the recovery plan. */

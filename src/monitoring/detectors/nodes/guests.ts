@@ -2,6 +2,7 @@ import type { GuestName } from '../../../core/news.ts';
 import { sidOfVmid } from '../ha/failback.ts';
 import { estimateDataLoss } from '../ha/failover.ts';
 import { guestOfSid, type HaContext, isRequestedToRun, type NodeOutageMemory } from '../ha/memory.ts';
+import { mayHaStartElsewhere } from './ha-outlook.ts';
 
 /** Follows what becomes of the guests of a node that is away. */
 
@@ -33,7 +34,8 @@ export function guestsLeftDown({ memory, world }: HaContext, name: string, { gue
   return guests.filter(({ vmid, sid }) => {
     const service = memory.services[sid ?? ''] ?? memory.services[sidOfVmid(memory, vmid)];
     const listed = world.guests[vmid];
-    return !service && listed?.hastate === undefined && listed?.node === name;
+    const isManaged = service ? service.request !== 'ignored' : listed?.hastate !== undefined;
+    return !isManaged && listed?.node === name;
   });
 }
 
@@ -75,11 +77,11 @@ export function noteGuestsRecoveredByHand(
 }
 
 /** Says whether HA is about to start a guest of the node from a replica, after which the node must stay off. */
-export function willHaveToStayOff({ memory }: HaContext, name: string, { kind, up }: NodeOutageMemory): boolean {
-  if (kind !== 'node-lost' || up !== undefined || memory.disarm) return false;
+export function willHaveToStayOff(context: HaContext, name: string, { kind, up }: NodeOutageMemory): boolean {
+  if (kind !== 'node-lost' || up !== undefined) return false;
+  const { memory } = context;
   return Object.values(memory.jobs).some(({ guest }) => {
     const service = memory.services[sidOfVmid(memory, guest)];
-    if (service?.node !== name || service.stalled || !isRequestedToRun(service)) return false;
-    return service.crm !== 'freeze' && service.crm !== 'error';
+    return !service?.stalled && mayHaStartElsewhere(context, name, guest);
   });
 }

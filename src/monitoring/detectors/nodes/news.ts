@@ -9,6 +9,7 @@ import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import { nodeOutageWording } from './alert-text.ts';
 import { isCutOff, isGraceOver } from './evidence.ts';
 import { guestsLeftDown, noteGuestsRecoveredByHand, willHaveToStayOff } from './guests.ts';
+import { isQuorumMissed, summarizeHaOutlook } from './ha-outlook.ts';
 
 /** Reports a node that is away, once for each stage of its outage. */
 
@@ -25,7 +26,7 @@ export function reportNodeOutage(context: HaContext, name: string, node: NodeMem
   outage.stillDown = isMaintenance || outage.up ? [] : guestsLeftDown(context, name, outage);
   const state = outageState(node, outage, context.at);
 
-  const summary = summarizeOutage(node, outage, state, mustSoonStayOff);
+  const summary = summarizeOutage(node, outage, state, mustSoonStayOff) + summarizeHaOutlook(context, name, outage);
   if (summary !== outage.said) {
     context.report({
       kind: outage.kind,
@@ -43,6 +44,16 @@ export function reportNodeOutage(context: HaContext, name: string, node: NodeMem
     delete outage.instead;
   }
   checkStuckFencing(context, name, node, outage);
+}
+
+/** Without quorum nothing new is learnt of the nodes, but their alerts must stop promising a failover. */
+export function withdrawFailoverPromises(context: HaContext): void {
+  if (!isQuorumMissed(context)) return;
+  for (const [name, node] of Object.entries(context.memory.nodes)) {
+    const { open } = node;
+    if (open?.said === undefined || open.said.endsWith(summarizeHaOutlook(context, name, open))) continue;
+    reportNodeOutage(context, name, node, open);
+  }
 }
 
 /** The outage is reported again whenever this text changes. It is stored, so its form must stay. */

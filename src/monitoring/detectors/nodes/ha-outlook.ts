@@ -1,0 +1,127 @@
+import { cachePerObject } from '../../../core/cache-per-object.ts';
+import type { CardText } from '../../../core/card.ts';
+import { type HaFailover, haFailoverOf } from '../../../core/ha-moves.ts';
+import type { GuestName } from '../../../core/news.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { claimed } from '../../../core/text/parts.ts';
+import { guestList } from '../guest-names.ts';
+import { sidOfVmid } from '../ha/failback.ts';
+import type { HaContext, NodeOutageMemory } from '../ha/memory.ts';
+import { haViewOf } from '../ha/view.ts';
+import { BELIEVE_MINORITY_AFTER } from '../quorum.ts';
+
+/** Says what HA is going to do with the guests of an unreachable node. */
+
+/** Many nodes may be away at once, and they share one view for each answer. */
+const viewOf = cachePerObject(({ memory }: HaContext) => haViewOf(memory));
+const jobsByGuest = cachePerObject(({ memory }: HaContext) =>
+  Map.groupBy(Object.values(memory.jobs), ({ guest }) => guest),
+);
+
+type Fate =
+  | Extract<HaFailover, { will: 'not-start' }>['because']
+  | 'starts'
+  | 'may-lack-replica'
+  | 'no-quorum'
+  | 'unknown';
+
+interface Outlook {
+  readonly guest: GuestName;
+  readonly fate: Fate;
+  readonly why?: string;
+}
+
+/** It is undefined for a guest that HA does not have on that node. */
+function failoverFrom(context: HaContext, node: string, vmid: number): HaFailover | undefined {
+  const { memory, world } = context;
+  const service = memory.services[sidOfVmid(memory, vmid)];
+  if (service) return service.node === node ? haFailoverOf(viewOf(context), vmid) : undefined;
+  const listed = world.guests[vmid];
+  if (listed?.node !== node || listed.hastate === undefined) return undefined;
+  return { will: 'unknown', why: 'the state of HA has not been read' };
+}
+
+export const mayHaStartElsewhere = (context: HaContext, node: string, vmid: number): boolean =>
+  (failoverFrom(context, node, vmid)?.will ?? 'not-start') !== 'not-start';
+
+export const isQuorumMissed = ({ memory, at }: HaContext): boolean =>
+  at - (memory.quorateAt ?? at) >= BELIEVE_MINORITY_AFTER;
+
+function outlooksOf(context: HaContext, node: string, { guests, fencedAt }: NodeOutageMemory): readonly Outlook[] {
+  return guests.flatMap((guest): Outlook[] => {
+    const failover = failoverFrom(context, node, guest.vmid);
+    if (failover?.will === 'not-start') return [{ guest, fate: failover.because }];
+    // After the fencing, the news of each failover say what really happened.
+    if (!failover || fencedAt !== undefined) return [];
+    if (isQuorumMissed(context)) return [{ guest, fate: 'no-quorum' }];
+    if (failover.will === 'unknown') return [{ guest, fate: 'unknown', why: failover.why }];
+    const replicas = jobsByGuest(context)
+      .get(guest.vmid)
+      ?.map(({ target }) => target);
+    const mayLackReplica = replicas !== undefined && failover.nodes.some((target) => !replicas.includes(target));
+    return [{ guest, fate: mayLackReplica ? 'may-lack-replica' : 'starts' }];
+  });
+}
+
+/** The alert is reported again when this changes. It is empty while HA simply starts all its guests. */
+export function summarizeHaOutlook(context: HaContext, node: string, outage: NodeOutageMemory): string {
+  if (outage.kind !== 'node-lost') return '';
+  const unusual = outlooksOf(context, node, outage).filter(({ fate }) => fate !== 'starts');
+  return unusual.map(({ guest, fate }) => ` ${guest.vmid}:${fate}`).join('');
+}
+
+export function haOutlookLines(context: HaContext, node: string, outage: NodeOutageMemory): CardText[] {
+  const { stillDown } = outage;
+  const byFate = Map.groupBy(outlooksOf(context, node, outage), ({ fate }) => fate);
+  const lines = [...byFate].flatMap(([fate, outlooks]) => fateLines(fate, outlooks, node, stillDown));
+  if (stillDown.length === 0 || byFate.has('starts')) return lines;
+  return [
+    ...lines,
+    cardText`Not managed by HA, ${claim('not started elsewhere', 'not-start', stillDown)}: ${guestList(stillDown)}`,
+  ];
+}
+
+const claim = (words: string, will: 'start-elsewhere' | 'not-start', guests: readonly GuestName[]) =>
+  claimed(words, ...guests.map(({ vmid }) => ({ kind: 'ha', vmid, will }) as const));
+
+function fateLines(
+  fate: Fate,
+  outlooks: readonly Outlook[],
+  node: string,
+  stillDown: readonly GuestName[],
+): CardText[] {
+  const guests = outlooks.map(({ guest }) => guest);
+  const names = guestList(guests);
+  const staysDown = (words: string) => claim(words, 'not-start', guests);
+  switch (fate) {
+    case 'starts': {
+      const exception =
+        stillDown.length > 0 ? cardText`, ${claim('but not', 'not-start', stillDown)} ${guestList(stillDown)}` : '';
+      return [
+        cardText`${claim('HA will start', 'start-elsewhere', guests)} ${names} on another node after fencing${exception}.`,
+      ];
+    }
+    case 'may-lack-replica':
+      return [
+        cardText`HA will try to start ${names} on another node after fencing, but may choose one that has no replica.`,
+      ];
+    case 'unknown': {
+      const reasons = [...new Set(outlooks.map(({ why }) => why))].join(', and ');
+      return [cardText`HA may start ${names} on another node after fencing. That is not certain, because ${reasons}.`];
+    }
+    case 'no-quorum':
+      return [cardText`HA needs quorum to start ${names} on another node, and no node that answers has it.`];
+    case 'disarmed':
+      return [cardText`HA is disarmed: ${staysDown('it will not start them on another node')}.`];
+    case 'stuck':
+      return [cardText`${staysDown('HA does not move')} ${names} until ${node} is back.`];
+    case 'no-node':
+      return [
+        cardText`${staysDown('HA cannot start')} ${names} elsewhere: its rules allow no other node that is available.`,
+      ];
+    case 'not-wanted':
+      return [cardText`${staysDown('HA will not start')} ${names}, since the wanted state is not "started".`];
+    case 'unmanaged':
+      return [];
+  }
+}
