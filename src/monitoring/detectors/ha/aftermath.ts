@@ -15,8 +15,8 @@ import {
   wasJobRemoved,
 } from './copy-state.ts';
 import { copyStateLines, guestsOfCopies, switchedOffLines } from './copy-text.ts';
-import { sidOfVmid } from './failback.ts';
 import type { FailoverAftermath, HaContext, HaMemory } from './memory.ts';
+import { sidOfVmid } from './memory.ts';
 import { haViewOf } from './view.ts';
 
 /**

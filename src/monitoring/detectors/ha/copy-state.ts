@@ -1,8 +1,8 @@
 import type { CopySwitch, CopyThreat, EndangeredCopy } from '../../../core/endangered-copy.ts';
 import { type HaView, haMoveTo, haPlacementOf } from '../../../core/ha-moves.ts';
 import { toBotClock, weighAbsence } from '../nodes/evidence.ts';
-import { sidOfVmid } from './failback.ts';
 import type { EndangeredJob, HaContext, HaMemory } from './memory.ts';
+import { sidOfVmid } from './memory.ts';
 
 /** Works out the state of an endangered copy from what monitoring has seen. No other code decides that. */
 

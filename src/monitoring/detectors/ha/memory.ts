@@ -356,6 +356,9 @@ export interface HaContext {
 /** A sid is the id of an HA service, such as `ct:103` or `vm:200`. */
 export const vmidInSid = (sid: string): number => Number(sid.slice('ct:'.length));
 
+export const sidOfVmid = ({ services }: Pick<HaMemory, 'services'>, vmid: number): string =>
+  services[`vm:${vmid}`] ? `vm:${vmid}` : `ct:${vmid}`;
+
 export const guestTypeInSid = (sid: string): 'lxc' | 'qemu' => (sid.startsWith('vm:') ? 'qemu' : 'lxc');
 
 /** Returns the guest of a service, with its name as far as that is known. */

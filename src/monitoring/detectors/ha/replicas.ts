@@ -3,8 +3,8 @@ import { toBotClock } from '../nodes/evidence.ts';
 import { completeReplicationJobs, type PolledReplicationJob, readPolledReplicationJobs } from '../replication/job.ts';
 import { countMissedEndangeredJobs } from './aftermath.ts';
 import { recheckAllDisks, seeMissingVolume } from './disk-checks.ts';
-import { sidOfVmid } from './failback.ts';
 import type { HaContext } from './memory.ts';
+import { sidOfVmid } from './memory.ts';
 import { namesMissingDisk } from './missing-disks.ts';
 
 /** Remembers the replication jobs and their last syncs, from which the data loss of a failover is worked out. */

@@ -1,7 +1,6 @@
 import type { GuestName } from '../../../core/news.ts';
-import { sidOfVmid } from '../ha/failback.ts';
 import { estimateDataLoss } from '../ha/failover.ts';
-import { guestOfSid, type HaContext, isRequestedToRun, type NodeOutageMemory } from '../ha/memory.ts';
+import { guestOfSid, type HaContext, isRequestedToRun, type NodeOutageMemory, sidOfVmid } from '../ha/memory.ts';
 import { mayHaStartElsewhere } from './ha-outlook.ts';
 
 /** Follows what becomes of the guests of a node that is away. */

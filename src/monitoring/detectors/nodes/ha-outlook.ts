@@ -5,8 +5,8 @@ import type { GuestName } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { claimed } from '../../../core/text/parts.ts';
 import { guestList } from '../guest-names.ts';
-import { sidOfVmid } from '../ha/failback.ts';
 import type { HaContext, NodeOutageMemory } from '../ha/memory.ts';
+import { sidOfVmid } from '../ha/memory.ts';
 import { haViewOf } from '../ha/view.ts';
 import { BELIEVE_MINORITY_AFTER } from '../quorum.ts';
 
