@@ -1,23 +1,11 @@
 import { MessageFlags, type RepliableInteraction } from 'discord.js';
-import type { Clock } from '../../src/core/clock.ts';
 import { discordErrorCode } from './errors.ts';
 import { ALREADY_ACKNOWLEDGED } from './refusals.ts';
 import type { Deferral } from './replies.ts';
 import { canReadEarlierMessages } from './thinking-message.ts';
 
 /** Discord drops an interaction that gets no first answer within 3 s, so whatever comes before it must be done sooner. */
-const ANSWER_WITHIN_MS = 2000;
-
-/** The value of `promise`, or undefined when it takes longer than Discord waits for the first answer. */
-export async function beforeDeadline<T>(promise: Promise<T>, clock: Clock): Promise<T | undefined> {
-  const settled = new AbortController();
-  const deadline = clock.wait(ANSWER_WITHIN_MS, settled.signal).then(() => undefined);
-  try {
-    return await Promise.race([promise, deadline]);
-  } finally {
-    settled.abort();
-  }
-}
+export const FIRST_ANSWER_MS = 2000;
 
 /**
  * Waits for a first answer. discord.js repeats a call that got a 5xx although it worked, and Discord then refuses the

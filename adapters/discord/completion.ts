@@ -1,7 +1,8 @@
 import type { ApplicationCommandOptionChoiceData, AutocompleteInteraction } from 'discord.js';
 import type { CompletionChoice } from '../../src/core/chat.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
-import { beforeDeadline } from './acknowledge.ts';
+import { within } from '../../src/core/within.ts';
+import { FIRST_ANSWER_MS } from './acknowledge.ts';
 import { readSlashCommand } from './inputs.ts';
 import type { InteractionContext } from './interaction-context.ts';
 import { CHOICE_MAX, COMMAND_CHOICES_MAX } from './limits.ts';
@@ -30,7 +31,7 @@ async function findChoices(
     warn('completion failed', error);
     return [];
   });
-  return (await beforeDeadline(search, clock)) ?? [];
+  return (await within(FIRST_ANSWER_MS, search, clock)) ?? [];
 }
 
 function matchingChoices(values: readonly string[], typed: string): CompletionChoice[] {

@@ -16,6 +16,7 @@ import type { Clock } from '../../src/core/clock.ts';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import { describeConnectionError, explainConnectionError } from '../../src/core/network/explain.ts';
 import { hasProxyVariable } from '../../src/core/network/proxy-settings.ts';
+import { within } from '../../src/core/within.ts';
 import { failedFromDiscordError, networkCode } from './errors.ts';
 import type { createIdentifyThrottler } from './identify-throttler.ts';
 import { inviteUrl } from './invitation.ts';
@@ -75,7 +76,6 @@ export async function createGatewayClient(
  * connection: it resumes after op 7, op 9 and dropped sockets, and Discord replays the interactions that were missed.
  */
 export async function connectGateway(client: Client, botToken: string, guildId: string, clock: Clock): Promise<void> {
-  const settled = new AbortController();
   const ready = new Promise<Client<true>>((resolve) => client.once(Events.ClientReady, resolve));
   const refused = new Promise<Failure>((resolve) =>
     client.once(Events.ShardDisconnect, ({ code }) => resolve(closedWith(code))),
@@ -86,18 +86,15 @@ export async function connectGateway(client: Client, botToken: string, guildId: 
       if (why) resolve(why);
     }),
   );
-  const timedOut = clock.wait(READY_WITHIN_MS, settled.signal).then(() => NO_ANSWER);
   try {
     const loggedIn = client.login(botToken).then(() => ready);
-    const outcome = await Promise.race([loggedIn, refused, blocked, timedOut]);
+    const outcome = (await within(READY_WITHIN_MS, Promise.race([loggedIn, refused, blocked]), clock)) ?? NO_ANSWER;
     if (!(outcome instanceof Client)) throw new Failed(outcome);
     if (!outcome.guilds.cache.has(guildId))
       throw new Failed(notAMember(outcome.application.id, guildId, NOT_CONNECTED));
   } catch (error) {
     if (isBadToken(error)) throw new Failed(badToken(NOT_CONNECTED));
     throw failedFromDiscordError(error, NOT_CONNECTED);
-  } finally {
-    settled.abort();
   }
 }
 

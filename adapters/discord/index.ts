@@ -4,7 +4,8 @@ import type { Chat, ChatListener } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Failure } from '../../src/core/failure.ts';
 import type { DrawPicture } from '../../src/core/picture.ts';
-import { beforeDeadline } from './acknowledge.ts';
+import { within } from '../../src/core/within.ts';
+import { FIRST_ANSWER_MS } from './acknowledge.ts';
 import { createDiscordApi } from './api.ts';
 import { examineChannels } from './channels.ts';
 import type { MenuLength } from './commands.ts';
@@ -93,10 +94,8 @@ export function createDiscord(options: DiscordOptions): Chat {
   }
 
   async function stop(): Promise<void> {
-    const deadline = new AbortController();
     const drained = Promise.all(underWay).then(() => editQueue.flush());
-    await Promise.race([drained, clock.wait(DRAIN_MS, deadline.signal)]);
-    deadline.abort();
+    await within(DRAIN_MS, drained, clock);
     await client?.destroy();
     api.close();
   }
@@ -133,7 +132,7 @@ export function createDiscord(options: DiscordOptions): Chat {
         warn('the name of a person is not known', error);
         return undefined;
       });
-      return beforeDeadline(name, clock);
+      return within(FIRST_ANSWER_MS, name, clock);
     },
     post,
     async update(posted, card) {

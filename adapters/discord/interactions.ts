@@ -9,7 +9,8 @@ import {
 } from 'discord.js';
 import type { Card } from '../../src/core/card.ts';
 import type { IncomingCommand } from '../../src/core/chat.ts';
-import { acknowledge, beforeDeadline, deferAnswer } from './acknowledge.ts';
+import { within } from '../../src/core/within.ts';
+import { acknowledge, deferAnswer, FIRST_ANSWER_MS } from './acknowledge.ts';
 import { createCommandFinder, optionWithPicker, PERSON_COMMAND, PICKER_OPTION } from './commands.ts';
 import { completeOption } from './completion.ts';
 import { cannotViewChannel } from './edit-tokens.ts';
@@ -130,7 +131,7 @@ async function handleClick(context: InteractionContext, interaction: MessageComp
     return;
   }
   const lookup = receiver.prompt({ ...origin, ref });
-  const promptInTime = await beforeDeadline(lookup, clock);
+  const promptInTime = await within(FIRST_ANSWER_MS, lookup, clock);
   if (promptInTime) {
     await acknowledge(interaction.showModal(renderModal(ref, promptInTime)));
     return;

@@ -2,8 +2,8 @@ import type { Card } from '../../src/core/card.ts';
 import type { PostedMessage } from '../../src/core/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { toMs } from '../../src/core/time-units.ts';
+import { within } from '../../src/core/within.ts';
 import { retryAfterMs, type SlackApi } from './api.ts';
-import { resultWithin } from './deadline.ts';
 import type { SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
 import { NO_MARKUP } from './posting.ts';
@@ -113,7 +113,7 @@ export function createMessageEditor(
     /** Resolves when no edit is under way, or after `withinMs`: a long 429 must not hold up a stop. */
     async idle(withinMs: number): Promise<void> {
       const underWay = [...messages.values()].flatMap(({ sending }) => sending ?? []);
-      await resultWithin(Promise.all(underWay), withinMs, []);
+      await within(withinMs, Promise.all(underWay));
     },
   };
 }

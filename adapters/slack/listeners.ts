@@ -1,8 +1,8 @@
 import type { App, types } from '@slack/bolt';
 import type { Actor, ChatListener, FieldErrors } from '../../src/core/chat.ts';
 import { isThanks } from '../../src/core/text/command-surroundings.ts';
+import { within } from '../../src/core/within.ts';
 import type { SlackApi } from './api.ts';
-import { resultWithin } from './deadline.ts';
 import {
   COMMAND_FORM,
   commandView,
@@ -186,7 +186,7 @@ function listenToSuggestions(app: App, { receiver, log }: ListenerParts): void {
         log({ level: 'error', says: 'completion failed', reason: redactedReason(error) });
         return [];
       });
-      await ack({ options: renderSelectOptions(await resultWithin(search, ANSWER_WITHIN_MS, [])) });
+      await ack({ options: renderSelectOptions((await within(ANSWER_WITHIN_MS, search)) ?? []) });
     },
   );
 }
@@ -208,7 +208,7 @@ async function findFormErrors(
   const empty = findBlankFields(blocks, values);
   if (Object.keys(empty).length > 0) return empty;
   const blockIds = new Set(blocks.map((block) => block.block_id));
-  const errorsByName = await resultWithin(check(), ANSWER_WITHIN_MS, {});
+  const errorsByName = (await within(ANSWER_WITHIN_MS, check())) ?? {};
   const shown = Object.entries(errorsByName)
     .map(([name, text]) => [`${FIELD_ID_PREFIX}${name}`, fitPlainText(text, FIELD_ERROR_MAX, 'Not right')] as const)
     .filter(([id]) => blockIds.has(id));

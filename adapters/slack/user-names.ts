@@ -1,6 +1,6 @@
 import { forgetOldest } from '../../src/core/forget-oldest.ts';
+import { within } from '../../src/core/within.ts';
 import { type SlackApi, slackErrorCode } from './api.ts';
-import { resultWithin } from './deadline.ts';
 import { redactedReason, type SlackLog } from './log.ts';
 
 /** Nobody waits longer for a name. */
@@ -25,7 +25,7 @@ export function createUserNameLookup(api: SlackApi, log: SlackLog): (id: string)
     }
   };
   return async (id) => {
-    if (!names.has(id) && mayAsk) await resultWithin(fetchName(id), NAME_WITHIN_MS, undefined);
+    if (!names.has(id) && mayAsk) await within(NAME_WITHIN_MS, fetchName(id));
     return names.get(id);
   };
 }

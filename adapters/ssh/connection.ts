@@ -2,6 +2,7 @@ import type { Duplex } from 'node:stream';
 import type { Clock } from '../../src/core/clock.ts';
 import type { ChangedHostKey } from '../../src/core/nodes.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
+import { within } from '../../src/core/within.ts';
 import { SshConnectionError, safeNodeText } from './errors.ts';
 import {
   formatSshAddress,
@@ -136,10 +137,8 @@ export class PersistentSshConnection {
     const link = this.#live;
     if (!link) return;
     const closed = new Promise<void>((resolve) => link.client.once('close', () => resolve()));
-    const stopWaiting = new AbortController();
     link.client.end();
-    await Promise.race([closed, this.#options.clock.wait(CLOSE_TIMEOUT_MS, stopWaiting.signal)]);
-    stopWaiting.abort();
+    await within(CLOSE_TIMEOUT_MS, closed, this.#options.clock);
     link.drop();
   }
 

@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import { outsideDeadline } from '../../src/core/bystanders.ts';
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
-import { systemClock } from '../../src/core/clock.ts';
 import type { ClusterReader, Guest, GuestDetail, NetworkCard } from '../../src/core/cluster.ts';
 import { unlessFailed } from '../../src/core/failure.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
+import { within } from '../../src/core/within.ts';
 import { readOriginalOfCopy } from './restore/copy-notes.ts';
 
 /**
@@ -112,11 +112,10 @@ async function askNodes(
     const configs = await askNode(name, programs);
     if (configs) firstAnswer.resolve(configs);
   });
-  const done = new AbortController();
-  const patience = systemClock.wait(PATIENCE_MS + PATIENCE_PER_GUEST_MS * guests.length, done.signal);
-  const noAnswer = Promise.race([Promise.all(calls), patience]).then(() => []);
-  const configs = await Promise.race([firstAnswer.promise, noAnswer]).finally(() => done.abort());
-  return new Map(configs.map((config) => [config.vmid, config]));
+  const noAnswer = Promise.all(calls).then(() => undefined);
+  const patienceMs = PATIENCE_MS + PATIENCE_PER_GUEST_MS * guests.length;
+  const configs = await within(patienceMs, Promise.race([firstAnswer.promise, noAnswer]));
+  return new Map(configs?.map((config) => [config.vmid, config]));
 }
 
 async function askNode(node: string, programs: Pick<NodeReader, 'systemFacts'>) {

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Config } from '../config/schema.ts';
 import type { Chat, MenuEntry } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
@@ -8,6 +7,7 @@ import { formatStamp } from '../core/plan.ts';
 import { PLATFORMS } from '../core/platforms.ts';
 import type { Notice } from '../core/schedule.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
+import { within } from '../core/within.ts';
 import type { Notices } from '../messages/notices.ts';
 import { noticePlaces } from '../messages/places.ts';
 
@@ -38,7 +38,7 @@ export async function registerMenus(parts: RegisteringParts): Promise<void> {
     const failure = await tryToRegister(chat, parts);
     if (failure) retryUntilRegistered(chat, failure, parts).catch(parts.onBroken);
   });
-  await Promise.race([Promise.all(firstTries).catch(parts.onBroken), sleep(FIRST_TRY_MS, undefined, { ref: false })]);
+  await within(FIRST_TRY_MS, Promise.all(firstTries).catch(parts.onBroken));
 }
 
 async function tryToRegister(chat: Chat, { log, menu, signal }: RegisteringParts): Promise<Failure | undefined> {

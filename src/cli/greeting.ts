@@ -1,6 +1,7 @@
 import type { Config } from '../config/schema.ts';
 import type { Chat, ChatPlace } from '../core/chat.ts';
 import { type ChatService, configuredServices, isChatService, PLATFORMS } from '../core/platforms.ts';
+import { within } from '../core/within.ts';
 import { noticePlaces, placeKey } from '../messages/places.ts';
 import { commandPrefixAt } from '../requests/planning.ts';
 import { howToKeepRunning } from './how-to-call.ts';
@@ -53,9 +54,11 @@ const NAME_TIMEOUT_MS = 5000;
 
 /** Returns a text such as `#ops on Slack`. If the platform does not say the name, the id stands in for it. */
 async function describeChannel(place: ChatPlace, config: Config): Promise<string> {
-  const timeout = new Promise<undefined>((resolve) => setTimeout(() => resolve(undefined), NAME_TIMEOUT_MS).unref());
   // Whatever else is wrong with the platform has a line of its own.
-  const name = await Promise.race([channelName(place, config).catch(() => undefined), timeout]);
+  const name = await within(
+    NAME_TIMEOUT_MS,
+    channelName(place, config).catch(() => undefined),
+  );
   const channel = name === undefined ? place.channel : `#${name}`;
   return `${channel} on ${PLATFORMS[place.platform].name}`;
 }

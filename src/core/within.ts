@@ -1,6 +1,9 @@
 import { type Clock, systemClock } from './clock.ts';
 
-/** Gives undefined if the work takes longer, and lets it go on. The limit is for the network, so it runs in real time. */
+/**
+ * Puts a time limit on a wait. The result is undefined if the work takes longer, which means "unknown" and never "none".
+ * The work goes on. Limits are for the network, so they run in real time unless a clock is given.
+ */
 export async function within<T>(ms: number, work: Promise<T>, clock: Clock = systemClock): Promise<T | undefined> {
   const timer = new AbortController();
   try {

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Config } from '../config/schema.ts';
 import type { ByHandFacts, ByHandGuest } from '../core/by-hand.ts';
 import type { Card } from '../core/card.ts';
@@ -10,6 +9,7 @@ import { initStepsFor } from '../core/init-steps.ts';
 import type { Log } from '../core/log.ts';
 import type { TokenPrivileges } from '../core/pve/token-privileges.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
+import { within } from '../core/within.ts';
 import { withClusterInCommands, withClusterInTitle } from './cluster-on-card.ts';
 import { type BlockedUse, type CommandUse, commandsOnCard, fitCardToSetup } from './fit-card.ts';
 import { type ClusterSetup, dependsOnRights, findSetupObstacle, type SetupObstacle } from './setup-obstacles.ts';
@@ -166,7 +166,7 @@ export class ClusterSetups {
         log[level]({ cluster, fact, error: String(error) }, 'cards are written without this fact');
       },
     );
-    const waited = Promise.race([answered, delay(LONGEST_WAIT_MS, undefined, { ref: false })]);
+    const waited = within(LONGEST_WAIT_MS, answered);
     const reading = { dueAt: clock.now() + READ_AGAIN_AFTER_MS, waited };
     this.#readings.set(key, reading);
     return waited;

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { checkOptions } from '../commands/parse.ts';
 import { adviceOf } from '../core/advice.ts';
 import type { CardText, CommandOffer } from '../core/card.ts';
@@ -10,6 +9,7 @@ import type { Log } from '../core/log.ts';
 import { cardText, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
 import { quoted } from '../core/text/parts.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
+import { within } from '../core/within.ts';
 import type { ClusterSetups } from './cluster-setups.ts';
 
 /** An offer is checked by making the plan of its command and dropping it, so no card has rules of its own. */
@@ -135,8 +135,7 @@ export class OfferChecks {
 /** Input that is missing is asked of the person, and a question without an answer says nothing about the command. */
 const isRefusal = ({ kind, sent = 'refused' }: Failure): boolean => kind !== 'bad-input' && sent === 'refused';
 
-const waitBriefly = (work: readonly Promise<unknown>[]) =>
-  Promise.race([Promise.all(work), delay(LONGEST_WAIT_MS, undefined, { ref: false })]);
+const waitBriefly = (work: readonly Promise<unknown>[]) => within(LONGEST_WAIT_MS, Promise.all(work));
 
 /** A command that opens a next step, or is an aside in it, is for now. Any other may depend on what comes before it. */
 function usesOn({ offers = [], lines = [] }: CardWithOffers): readonly Use[] {

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Card } from '../core/card.ts';
 import type { Chat, ChatPlace, Platform, PostedMessage, Reply } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
@@ -6,6 +5,7 @@ import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { OutboxMessage, Store } from '../core/store.ts';
 import { DAY, MINUTE, toMs } from '../core/time-units.ts';
+import { within } from '../core/within.ts';
 import type { Fallback } from './fallback.ts';
 
 /** These are the pauses after the first failed tries; after every later one comes the longest. */
@@ -105,15 +105,7 @@ export class Outbox {
   /** What became of the first try, if that is known soon. */
   async firstTryResult(key: string): Promise<DeliveryResult> {
     const tried = this.#deliveries.get(key)?.tried.promise;
-    if (tried) {
-      const settled = new AbortController();
-      // This waits in real time, since a platform answers whatever our clock says.
-      const deadline = delay(FIRST_TRY_WITHIN_MS, undefined, { signal: settled.signal, ref: false }).catch(
-        () => undefined,
-      );
-      await Promise.race([tried, deadline]);
-      settled.abort();
-    }
+    if (tried) await within(FIRST_TRY_WITHIN_MS, tried);
     const posted = (await this.#store.message(key))?.posted;
     if (posted?.message === NEVER_POSTED && posted.note) return { why: posted.note };
     if (posted) return { posted };

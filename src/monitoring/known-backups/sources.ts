@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { BackupListSource, BackupStorage } from '../../core/backups.ts';
 import type { Clock } from '../../core/clock.ts';
@@ -8,6 +7,7 @@ import type { NodeReader } from '../../core/nodes.ts';
 import { StorageContentRow } from '../../core/pve/answers/storage.ts';
 import { inSlices } from '../../core/slices.ts';
 import { toMs } from '../../core/time-units.ts';
+import { within } from '../../core/within.ts';
 import { type ConfiguredBackupServer, listOnBackupServer } from './backup-server.ts';
 import type { BackupTaskLogs, LogGap } from './task-logs.ts';
 
@@ -80,12 +80,8 @@ const NodeList = z.object({ backups: z.array(z.unknown()), complete: z.literal(t
 /** A list without the guests that the node does not allow is not used: they would seem to have no backup. */
 async function listOnNode({ nodes, node }: Asking, { id }: BackupStorage) {
   if (!nodes?.has(node)) return undefined;
-  const answered = new AbortController();
   try {
-    const answers = await Promise.race([
-      nodes.systemFacts(node, { backups: { storage: id } }),
-      sleep(NODE_WAIT_MS, undefined, { signal: answered.signal }),
-    ]);
+    const answers = await within(NODE_WAIT_MS, nodes.systemFacts(node, { backups: { storage: id } }));
     const answer = answers?.['backups'];
     if (answer?.state !== 'ok') return undefined;
     return await readEveryRow(StorageContentRow, NodeList.safeParse(answer.facts).data?.backups);
@@ -93,8 +89,6 @@ async function listOnNode({ nodes, node }: Asking, { id }: BackupStorage) {
     // Monitoring of the systems reports a node that cannot be reached, and the card names the source that answered.
     if (error instanceof Failed) return undefined;
     throw error;
-  } finally {
-    answered.abort();
   }
 }
 
