@@ -2,11 +2,10 @@ import { currentDeadline } from '../../src/core/bystanders.ts';
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import { isAnswered } from '../../src/core/deadline.ts';
 import type { ClusterStatusRow } from '../../src/core/pve/answers/cluster.ts';
-import { ClusterStatusAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import { within } from '../../src/core/within.ts';
 import type { ReadOnlyClient, SuccessfulAnswer } from './client.ts';
-import { fetchAnswer } from './fetch-answer.ts';
+import { fetchClusterStatus, showsQuorum } from './quorum.ts';
 import { isAddressOf } from './still-answers.ts';
 
 /**
@@ -65,10 +64,10 @@ async function leaveIfSilent(client: ReadOnlyClient, url: string): Promise<boole
   const other = Promise.withResolvers<string>();
   const reports: (readonly ClusterStatusRow[])[] = [];
   const askOther = async (candidate: string) => {
-    const rows = await fetchAnswer(client, apiReads.clusterStatus(), ClusterStatusAnswer, candidate);
+    const rows = await fetchClusterStatus(client, candidate);
     reports.push(rows);
     // A node without quorum answers with frozen data, which is worse than waiting.
-    if (!rows.some(({ type, quorate }) => type === 'cluster' && quorate !== true)) other.resolve(candidate);
+    if (showsQuorum(rows)) other.resolve(candidate);
   };
   let asked: Promise<unknown> = Promise.resolve();
   const timer = setTimeout(() => {

@@ -3,12 +3,13 @@ import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterMember, Membership } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { type ClusterStatusRow, type CorosyncNodeRow, QdeviceStatus } from '../../src/core/pve/answers/cluster.ts';
-import { ClusterNodesAnswer, ClusterStatusAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { ClusterNodesAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { fetchAnswer } from './fetch-answer.ts';
 import { HANGS, unlessEntryHangs } from './hanging-entry.ts';
+import { fetchClusterStatus, showsQuorum } from './quorum.ts';
 import { askBystander } from './respondents.ts';
 import { isAddressOf } from './still-answers.ts';
 
@@ -153,7 +154,7 @@ async function askNode(client: ReadOnlyClient, url: string): Promise<NodeReport>
     fetchAnswer(client, apiReads.qdevice(), QdeviceStatus, url),
     'unknown',
   );
-  const status = await fetchAnswer(client, apiReads.clusterStatus(), ClusterStatusAnswer, url);
+  const status = await fetchClusterStatus(client, url);
   // A stand-alone host has no corosync configuration to read.
   if (!status.some((row) => row.type === 'cluster')) return { url, status, votes: [], qdevice: NO_QDEVICE };
   return { url, status, votes: await votes, qdevice: await qdevice };
@@ -174,11 +175,7 @@ const nodeRows = (report: NodeReport) =>
 
 const localName = (report: NodeReport) => nodeRows(report).find((row) => row.local)?.name ?? new URL(report.url).host;
 
-/** Without a cluster row it is a stand-alone host, which always has quorum. */
-function isQuorate(report: NodeReport): boolean {
-  const cluster = report.status.find((row) => row.type === 'cluster');
-  return cluster === undefined || cluster.quorate === true;
-}
+const isQuorate = (report: NodeReport): boolean => showsQuorum(report.status);
 
 function membershipFrom(report: NodeReport, clock: Clock, cutOff: readonly string[]): Membership {
   const cluster = report.status.find((row) => row.type === 'cluster');

@@ -1,11 +1,12 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { Observation } from '../../src/core/news.ts';
 import { ClusterStatusRow } from '../../src/core/pve/answers/cluster.ts';
-import { apiReads } from '../../src/core/pve/api-reads.ts';
+import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import type { AnswerOrError, ProxmoxClient } from './client.ts';
 import { refusalMessage } from './errors.ts';
 import type { ApiResponse } from './http.ts';
+import { withCurrentQuorum } from './quorum.ts';
 
 /** If monitoring waits longer than this for one node, it misses what happens to the others. */
 const TIMEOUT_MS = 8_000;
@@ -18,7 +19,7 @@ export const BACKUP_LIST_TIMEOUT_MS = 125_000;
 /** Questions to nodes leave some of the client's slots free, so that the one about the cluster's status never queues. */
 const MAX_NODE_QUESTIONS = 20;
 
-/** Monitoring gets answers from here as they come, with the name of the node that gave them. */
+/** Monitoring gets answers from here as they come, with the name of the node that gave them and its current quorum. */
 export class RawReader {
   readonly #client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls' | 'nodeNames'>;
   readonly #clock: Clock;
@@ -52,15 +53,9 @@ export class RawReader {
   }
 
   observeAllNodes(endpoint: string): Promise<readonly Observation[]> {
-    const { urls } = this.#client;
+    const read = parseEndpoint(endpoint);
     return Promise.all(
-      urls.map(async (url) => {
-        const others = new Set(urls.filter((other) => other !== url));
-        return this.#toObservation(
-          endpoint,
-          await this.#client.raw(parseEndpoint(endpoint), others, TIMEOUT_MS, { mayPreferUrl: false }),
-        );
-      }),
+      this.#client.urls.map(async (url) => this.#toObservation(endpoint, await this.#askOnly(url, read))),
     );
   }
 
@@ -77,7 +72,18 @@ export class RawReader {
         error: error ?? '',
       };
     const via = await this.#nodeAt(url, endpoint, answer);
-    return { cluster, at, via, endpoint, ...contentOf(answer) };
+    const observation = { cluster, at, via, endpoint, ...contentOf(answer) };
+    if (endpoint !== '/cluster/status' || observation.data === undefined) return observation;
+    const data = await withCurrentQuorum(observation.data, async (read) => {
+      const asked = await this.#askOnly(url, read);
+      return asked.answer && contentOf(asked.answer).data;
+    });
+    return { ...observation, data };
+  }
+
+  #askOnly(url: string, read: ApiRead): Promise<AnswerOrError> {
+    const others = new Set(this.#client.urls.filter((other) => other !== url));
+    return this.#client.raw(read, others, TIMEOUT_MS, { mayPreferUrl: false });
   }
 
   /**
