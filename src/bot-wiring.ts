@@ -44,7 +44,15 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     const spell = hasShortMenu ? (text: string): string => spellForShortMenu(text) : undefined;
     return chatWithPrefix(chat, commandPrefixAt(chat, given.config), findPeople, links, spell);
   });
-  const clusters = withBackupOwners({ ...given, seen: () => ({ ...seen, backupJobs }) });
+  const clusters = withBackupOwners({ ...given, seen: () => ({ ...seen, backupJobs }) }).map((connection) => ({
+    ...connection,
+    reader: () => connection.reader((vmid) => recallName(connection.name, vmid)),
+  }));
+  const recallName = async (cluster: string, vmid: number): Promise<string | undefined> => {
+    // After a restart, a command may come before the first poll.
+    if (!spread) await poller.loadMemory(cluster);
+    return seen.marks(cluster, vmid)?.name;
+  };
   const backupJobs = (cluster: string) => monitoredBackupJobs(poller.memory(cluster));
   const parts: BotParts = { ...given, chats, clusters };
   const { config, store, clock, log, onBroken } = parts;

@@ -1,6 +1,6 @@
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import type { Guest, GuestDetail, Snapshots, Volume } from '../../src/core/cluster.ts';
+import type { Guest, GuestDetail, RecallGuestName, Snapshots, Volume } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import type { GuestSetup } from '../../src/core/guests.ts';
@@ -26,12 +26,11 @@ export type GuestAddress = Pick<Guest, 'vmid' | 'node' | 'type'>;
 
 /** This part of the reader asks about guests: which there are, their settings and snapshots, and free vmids. */
 export class GuestReader extends StorageReader {
-  /** This map outlives the reader, and keeps the names of guests whose node is unreachable. */
-  readonly #guestNames: Map<number, string>;
+  readonly #recallName: RecallGuestName | undefined;
 
-  constructor(client: ReadOnlyClient, clock: Clock, names: Map<number, string>) {
+  constructor(client: ReadOnlyClient, clock: Clock, recallName?: RecallGuestName) {
     super(client, clock);
-    this.#guestNames = names;
+    this.#recallName = recallName;
   }
 
   async guestHistory({ node, type, vmid }: GuestAddress, period: HistoryPeriod): Promise<readonly LoadSample[]> {
@@ -39,7 +38,12 @@ export class GuestReader extends StorageReader {
   }
 
   #listGuests(): Promise<readonly Guest[]> {
-    return this.askOnce('guests', async () => guestsFrom(await this.resources(), this.#guestNames));
+    return this.askOnce('guests', async () => {
+      const guests: Guest[] = [];
+      for (const guest of guestsFrom(await this.resources()))
+        guests.push(guest.name ? guest : { ...guest, name: (await this.#recallName?.(guest.vmid)) ?? '' });
+      return guests;
+    });
   }
 
   async guests(): Promise<readonly Guest[]> {

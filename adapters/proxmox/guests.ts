@@ -30,9 +30,9 @@ export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
 
 /**
  * The result leaves out templates. Guests of an unreachable node keep their last values for five minutes and then lose
- * status and name: their status is `unknown` at once, and `names` remembers what they were called.
+ * status and name. Here their status is `unknown` at once.
  */
-export function guestsFrom(rows: readonly ResourceRow[], names: Map<number, string>): readonly Guest[] {
+export function guestsFrom(rows: readonly ResourceRow[]): readonly Guest[] {
   const onlineNodes = new Set(
     nodesFrom(rows)
       .filter(({ online }) => online)
@@ -44,7 +44,7 @@ export function guestsFrom(rows: readonly ResourceRow[], names: Map<number, stri
   for (const row of rows.filter(isGuestResource)) {
     if (row.template) continue;
     if (!tagLists.has(row.tags)) tagLists.set(row.tags, parseTags(row.tags));
-    guests.push(guestFrom(row, onlineNodes, names, tagLists.get(row.tags)));
+    guests.push(guestFrom(row, onlineNodes, tagLists.get(row.tags)));
   }
   return guests.sort((a, b) => a.vmid - b.vmid);
 }
@@ -53,20 +53,14 @@ export const guestTemplatesFrom = (rows: readonly ResourceRow[]): readonly Guest
   rows
     .filter(isGuestResource)
     .filter((row) => row.template)
-    .map((row) => ({ ...guestFrom(row, new Set(), new Map()), template: true }));
+    .map((row) => ({ ...guestFrom(row, new Set()), template: true }));
 
-function guestFrom(
-  row: GuestResource,
-  onlineNodes: ReadonlySet<string>,
-  names: Map<number, string>,
-  tags = parseTags(row.tags),
-): Guest {
+function guestFrom(row: GuestResource, onlineNodes: ReadonlySet<string>, tags = parseTags(row.tags)): Guest {
   const { vmid } = row;
-  if (row.name) names.set(vmid, row.name);
   return {
     vmid,
     type: row.type,
-    name: row.name || (names.get(vmid) ?? ''),
+    name: row.name ?? '',
     node: row.node,
     status: onlineNodes.has(row.node) ? guestStatusFrom(row.status, undefined) : 'unknown',
     hasCrashed: hasCrashed(row.status) || undefined,

@@ -34,12 +34,11 @@ export interface ProxmoxOptions {
  */
 export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
   const client = new ProxmoxClient(options);
-  const guestNames = new Map<number, string>();
   const rawReader = new RawReader(client, options.clock);
   const probed = probedCluster(client, options.clock);
   return {
     name: options.name,
-    reader: () => new ProxmoxReader(client, options.clock, guestNames),
+    reader: (recallName) => new ProxmoxReader(client, options.clock, recallName),
     observe: (endpoint, lookOptions) => rawReader.look(endpoint, lookOptions),
     observeAllNodes: (endpoint) => rawReader.observeAllNodes(endpoint),
     answersAnywhere: () => answersAnywhere(client),

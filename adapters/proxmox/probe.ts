@@ -39,7 +39,7 @@ export async function probeCluster(
 export const probedCluster = (client: ReadOnlyClient, clock: Clock): ProbedCluster => ({
   tokenId: client.tokenId,
   read: (read, schema) => fetchAnswer(client, read, schema),
-  freshReader: () => new ProxmoxReader(client, clock, new Map()),
+  freshReader: () => new ProxmoxReader(client, clock),
   guestTasks: (...wanted) => listGuestTasks(client, ...wanted),
   taskState: (upid, node) => fetchTaskState(client, upid, node),
   taskEnd: (upid, exit) => readTaskEnd(client, upid, exit),

@@ -1,6 +1,7 @@
 import { distance } from 'fastest-levenshtein';
 import type { Guest, GuestType } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
+import { listFirstNames } from '../core/text/format.ts';
 
 const TYPE_LABELS = { lxc: 'CT', qemu: 'VM' } as const;
 const COMMAND_NOUNS = { lxc: 'ct', qemu: 'vm' } as const;
@@ -9,6 +10,7 @@ const COMMAND_NOUNS = { lxc: 'ct', qemu: 'vm' } as const;
 const NUMBER_AND_NAME = /^(?:(?:ct|vm|lxc)[\s:-]?|#)?(\d+)(?: (\S+))?$/;
 
 const MAX_SUGGESTIONS = 3;
+const MAX_NAMELESS = 8;
 
 /** The guests that somebody may mean by a number or a name. */
 export function guestsCalled<G extends Guest>(guests: readonly G[], wanted: string): readonly G[] {
@@ -20,6 +22,11 @@ export function guestsCalled<G extends Guest>(guests: readonly G[], wanted: stri
   return guests.filter((guest) => String(guest.vmid) === number && (!name || guest.name.toLowerCase() === name));
 }
 
+/** The guests whose name neither Proxmox nor monitoring knows. Any name may be theirs, but no other number. */
+export function guestsPerhapsCalled<G extends Guest>(guests: readonly G[], wanted: string): readonly G[] {
+  return /^\d+$/.test(wanted.trim()) ? [] : guests.filter(({ name }) => name === '');
+}
+
 /** Finds the guest that somebody means by a number or a name, or throws Failed. It never hints at any but these guests. */
 export function pickGuest<G extends Guest>(guests: readonly G[], wanted: string, type?: GuestType): G {
   const typed = wanted.trim().toLowerCase();
@@ -29,7 +36,7 @@ export function pickGuest<G extends Guest>(guests: readonly G[], wanted: string,
   if (matches.length === 0) {
     const [, number, name] = NUMBER_AND_NAME.exec(typed) ?? [];
     const numbered = guests.find(({ vmid }) => String(vmid) === number);
-    if (numbered && name !== undefined)
+    if (numbered?.name && name !== undefined)
       return fail('bad-input', {
         what: `Which guest is meant: ${wanted}?`,
         why: `${numbered.vmid} is called ${numbered.name}, not ${name}`,
@@ -47,6 +54,13 @@ export function pickGuest<G extends Guest>(guests: readonly G[], wanted: string,
   if (type === undefined) next += ' and {root}vm list';
   if (suggestions.length > 0) next = `did you mean ${suggestions.join(' or ')}?`;
   const label = type ? TYPE_LABELS[type] : 'guest';
+  const nameless = guestsPerhapsCalled(guests.filter(hasType), wanted).map(({ vmid }) => String(vmid));
+  if (nameless.length > 0)
+    return fail('not-found', {
+      what: `No ${label} ${wanted} was found`,
+      why: `Proxmox does not report the name of ${listFirstNames(nameless, MAX_NAMELESS)} at the moment`,
+      next: suggestions.length > 0 ? next : 'use the number of the guest instead of its name',
+    });
   return fail('not-found', {
     what: `There is no ${label} ${wanted}`,
     why: 'You see nothing by that number or name',

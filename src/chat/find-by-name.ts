@@ -7,7 +7,7 @@ import { canonicalIp } from '../core/ip-addresses.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
 import { type Asker, type ClusterContents, readClusterContents, viewsOf, visibleLastSeen } from './cluster-contents.ts';
 import type { ChatParts } from './dependencies.ts';
-import { clustersWith, matchesIn, type NamedTarget } from './named-targets.ts';
+import { clustersWith, matchesIn, mayHaveUnseen, type NamedTarget } from './named-targets.ts';
 import { failWhichCluster } from './which-cluster.ts';
 
 /** This file finds the cluster that has the guest or node which a command names. */
@@ -32,7 +32,7 @@ export async function findClusterByName(search: NameSearch, parts: ChatParts): P
   const { parsed, targets } = search;
   const contents = await readContents(search, parts);
   const having = clustersWith(targets, contents);
-  const unknown = contents.filter(({ source }) => source === 'unknown');
+  const unknown = contents.filter((one) => !having.includes(one) && mayHaveUnseen(one, targets));
   const [first] = having;
   if (!first) return failNowhere(search, contents);
   // An answer from the wrong cluster does no harm, and says what was left out. A change there would.
@@ -59,7 +59,7 @@ export async function findClusterOutsideChannel(
   const seen = await visibleLastSeen(own, asker, parts);
   if (seen && hasTarget({ ...seen, cluster: own, source: 'memory' })) return stays;
   const [here] = await readClusterContents(viewsOf([own], asker, parts), asker, parts);
-  if (here?.source !== 'answer' || hasTarget(here)) return stays;
+  if (here?.source !== 'answer' || hasTarget(here) || mayHaveUnseen(here, [target])) return stays;
 
   const others = { ...search, visible: visible.filter((name) => name !== own) };
   const having = (await readContents(others, parts)).filter(hasTarget);
@@ -103,17 +103,24 @@ function foundLine(contents: ClusterContents, targets: readonly NamedTarget[]): 
 }
 
 function unsearchedLine({ cluster, source }: ClusterContents): string {
-  if (source === 'unknown') return `Cluster ${cluster}: NO answer, and it may have that name too`;
-  return `Cluster ${cluster}: NO answer. It did not have that name when it was last seen`;
+  if (source !== 'answer') return `Cluster ${cluster}: NO answer, and it may have that name too`;
+  return `Cluster ${cluster} may have that name too: Proxmox does not report the names of some of its guests`;
 }
+
+const lastSeenWithoutLine = ({ cluster }: ClusterContents): string =>
+  `Cluster ${cluster}: NO answer. It did not have that name when it was last seen`;
 
 function failNowhere({ parsed, targets, visible }: NameSearch, contents: readonly ClusterContents[]): never {
   const [target] = targets;
   if (!target) throw new Error('a search by name has no name');
   const silent = contents.filter(({ source }) => source !== 'answer');
-  const unknown = silent.filter(({ source }) => source === 'unknown');
+  const unknown = contents.filter((one) => mayHaveUnseen(one, targets));
   const where = silent.length > 0 ? 'any cluster that answers' : 'any cluster';
-  const lines = [`You see no ${target.is} ${target.name} in ${where}`, ...silent.map(unsearchedLine)];
+  const lines = [
+    `You see no ${target.is} ${target.name} in ${where}`,
+    ...silent.filter((one) => !unknown.includes(one)).map(lastSeenWithoutLine),
+    ...unknown.map(unsearchedLine),
+  ];
   if (parsed.command.findsDestroyed && target.is !== 'node')
     return failWhichCluster(parsed, visible, [...lines, 'A destroyed guest is looked for in one cluster only']);
   if (unknown.length > 0) return failWhichCluster(parsed, unknown.map(nameOf), lines);

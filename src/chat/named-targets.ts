@@ -1,4 +1,4 @@
-import { guestsCalled } from '../access/pick-guest.ts';
+import { guestsCalled, guestsPerhapsCalled } from '../access/pick-guest.ts';
 import { isGuestOption } from '../commands/option-kinds.ts';
 import type { ParsedCommand } from '../commands/parse.ts';
 import type { GuestType } from '../core/cluster.ts';
@@ -47,6 +47,15 @@ export function matchesIn({ guests, nodes }: ClusterContents, { name, is, type }
   const node = is === 'guest' ? undefined : findByName(nodes, name, (candidate) => candidate.name);
   const found = called.filter((guest) => type === undefined || guest.type === type);
   return [...found.map((guest) => `${guestLabel(guest)} on ${guest.node}`), ...(node ? [`node ${node.name}`] : [])];
+}
+
+/** Whether the cluster may have what the command names, although it was not found there. */
+export function mayHaveUnseen(contents: ClusterContents, targets: readonly NamedTarget[]): boolean {
+  if (contents.source === 'unknown') return true;
+  const missing = targets.filter((target) => matchesIn(contents, target).length === 0);
+  const mayBeNameless = ({ is, name, type }: NamedTarget) =>
+    is !== 'node' && guestsPerhapsCalled(contents.guests, name).some((guest) => guest.type === (type ?? guest.type));
+  return missing.length > 0 && missing.every(mayBeNameless);
 }
 
 /**

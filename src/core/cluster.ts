@@ -256,10 +256,13 @@ export interface VisibleCluster extends ClusterReader {
   storageUse(node: string, storage: Storage): Promise<StorageUse>;
 }
 
+/** Says what a guest was last called. Proxmox drops the names of an unreachable node's guests after five minutes. */
+export type RecallGuestName = (vmid: number) => Promise<string | undefined>;
+
 /** One configured cluster. It gives a fresh reader for each request, and has the writer that only a run may use. */
 export interface ClusterConnection {
   readonly name: string;
-  reader(): ClusterReader;
+  reader(recallName?: RecallGuestName): ClusterReader;
   /**
    * Makes one GET for monitoring, and returns the raw answer of the first node that gives one. It never throws.
    * `endpoint` includes its query: `/nodes/ovh1/tasks?limit=50`. The nodes in `not` are skipped, and the one that

@@ -28,6 +28,7 @@ export interface AlertRoute {
 
 /** This is what routing needs to know about a guest. */
 export interface GuestRoutingFacts {
+  readonly name?: string;
   readonly tags: readonly string[];
   readonly pool?: string;
   readonly node?: string;

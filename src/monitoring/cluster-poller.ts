@@ -82,6 +82,10 @@ export class ClusterPoller {
     return this.#memory.memory;
   }
 
+  loadMemory(): Promise<void> {
+    return this.#memory.load();
+  }
+
   /** Processes a webhook at once, even during a poll. It resolves when the resulting news is handed on. */
   async processWebhook(observation: Observation): Promise<void> {
     await this.#memory.load();

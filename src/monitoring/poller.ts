@@ -53,6 +53,11 @@ export class Poller {
     this.#wakeUps.get(observation.cluster)?.abort();
   }
 
+  /** Reads what is stored of a cluster, unless a poll has done so. */
+  async loadMemory(cluster: string): Promise<void> {
+    await this.#pollers.get(cluster)?.loadMemory();
+  }
+
   /** Returns what is known of a cluster now, or undefined before the first poll. */
   memory(cluster: string): DetectorMemory | undefined {
     return this.#pollers.get(cluster)?.memory;

@@ -42,7 +42,7 @@ async function viewOf(answer: (path: string, tool: string) => Behaviour) {
     const asked = filepath === '/' ? '/' : Buffer.from(filepath, 'base64').toString();
     return answer(asked, url.pathname.split('/').at(-1)!);
   });
-  return { server, view: new ProxmoxReader(connect([server], pinned(server)), clock, new Map()) };
+  return { server, view: new ProxmoxReader(connect([server], pinned(server)), clock) };
 }
 
 describe('a folder in a backup', () => {

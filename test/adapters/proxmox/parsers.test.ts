@@ -175,7 +175,7 @@ describe('recorded answers', () => {
   test.for(readers)('of %s are read by %s', async ([path, , ask]) => {
     expect([...recorded.keys()]).toContain(path);
     const client = asker((asked) => recorded.get(asked) ?? empty);
-    await ask(new ProxmoxReader(client, clock, new Map()), client);
+    await ask(new ProxmoxReader(client, clock), client);
   });
 
   test.for(readers)('of %s, spoilt, make %s fail in no way but ours', async ([path, , ask]) => {
@@ -183,7 +183,7 @@ describe('recorded answers', () => {
       fc.asyncProperty(spoils, async (list) => {
         const body = spoilt(recorded.get(path), list);
         const client = asker((asked) => (asked === path ? body : (recorded.get(asked) ?? empty)));
-        const outcome = await ask(new ProxmoxReader(client, clock, new Map()), client).catch((error: unknown) => error);
+        const outcome = await ask(new ProxmoxReader(client, clock), client).catch((error: unknown) => error);
         if (outcome instanceof Error && !(outcome instanceof Failed)) throw outcome;
       }),
       { numRuns: 150 },
@@ -207,7 +207,6 @@ test('a stand-alone 9.2 host is read like a cluster of one', async () => {
   const view = new ProxmoxReader(
     asker((path) => recorded9.get(path) ?? empty),
     clock,
-    new Map(),
   );
   expect(await view.membership()).toMatchObject({
     asked: 'pve4',
@@ -241,7 +240,6 @@ test('numbers as text are numbers all the same', async () => {
       new ProxmoxReader(
         asker(() => one),
         clock,
-        new Map(),
       ),
   );
   expect(await text!.guests()).toEqual(await plain!.guests());

@@ -404,14 +404,13 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
   });
 });
 
-test('a guest of a dead node keeps the name it had', () => {
-  const names = new Map<number, string>();
+test('a guest of a dead node is of unknown status at once, and later loses its name', () => {
   const rows = (status: string, name?: string) =>
     ResourcesAnswer.parse([
       { type: 'node', node: 'ovh2', status },
       { type: 'lxc', vmid: 103, node: 'ovh2', status: name ? 'running' : 'unknown', ...(name ? { name } : {}) },
     ]);
-  expect(guestsFrom(rows('online', 'robotoff'), names)).toMatchObject([{ name: 'robotoff', status: 'running' }]);
-  expect(guestsFrom(rows('offline'), names)).toMatchObject([{ name: 'robotoff', status: 'unknown' }]);
-  expect(guestsFrom(rows('offline'), new Map())).toMatchObject([{ name: '', status: 'unknown' }]);
+  expect(guestsFrom(rows('online', 'robotoff'))).toMatchObject([{ name: 'robotoff', status: 'running' }]);
+  expect(guestsFrom(rows('offline', 'robotoff'))).toMatchObject([{ name: 'robotoff', status: 'unknown' }]);
+  expect(guestsFrom(rows('offline'))).toMatchObject([{ name: '', status: 'unknown' }]);
 });

@@ -46,7 +46,7 @@ test('an unreadable retention stops a command, and monitoring keeps the job', ()
 
 test('a guest whose name and tag arrive as numbers keeps them', () => {
   const data = [{ type: 'lxc', vmid: 103, node: 'ovh1', name: 2024, tags: 7 }];
-  expect(guestsFrom(schema.ResourcesAnswer.parse(data), new Map())).toMatchObject([{ name: '2024', tags: ['7'] }]);
+  expect(guestsFrom(schema.ResourcesAnswer.parse(data))).toMatchObject([{ name: '2024', tags: ['7'] }]);
   expect(guestRows(data)).toMatchObject([{ name: '2024', tags: '7' }]);
 });
 
@@ -61,7 +61,7 @@ test('an unreadable guest stops a command, and costs monitoring only that row', 
 
 test('an unreadable storage does not stop a command that wants the guests', () => {
   const data = [{ type: 'storage' }, { type: 'lxc', vmid: 103, node: 'ovh1' }];
-  expect(guestsFrom(schema.ResourcesAnswer.parse(data), new Map())).toMatchObject([{ vmid: 103 }]);
+  expect(guestsFrom(schema.ResourcesAnswer.parse(data))).toMatchObject([{ vmid: 103 }]);
 });
 
 test('a number may be written with a signed exponent, as Perl does, but is never infinite', () => {
