@@ -1,4 +1,5 @@
 import { nextStep } from '../src/core/advice.ts';
+import { outsideDeadline } from '../src/core/bystanders.ts';
 import type { Advice, Card, CardText } from '../src/core/card.ts';
 import type { Membership } from '../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../src/core/command.ts';
@@ -8,6 +9,7 @@ import type { QuorumFacts } from '../src/core/nodes.ts';
 import { cardText } from '../src/core/text/card-text.ts';
 import { countOf, formatTimeOfDay } from '../src/core/text/format.ts';
 import { nodePart } from '../src/core/text/parts.ts';
+import { within } from '../src/core/within.ts';
 import { type DownLink, downLinksInAlerts, downLinksSeenFrom } from './cluster/quorum/corosync-links.ts';
 import { forecastLinkCut, nodesThatMayFail } from './cluster/quorum/votes.ts';
 import { answerOf, attempt } from './cluster/reading/attempt.ts';
@@ -39,8 +41,8 @@ export const quorum = defineCommand({
   },
 });
 
-/** A node may take this much longer than the API. */
-const NODE_GRACE_MS = 500;
+/** A node may take this much longer than the API. Its program alone needs half a second, and more on a busy node. */
+const NODE_GRACE_MS = 2_500;
 
 /** This is what corosync itself counts, as one node reports it. */
 type Votes =
@@ -55,7 +57,7 @@ interface EarlyQuestion {
 
 /** A node's failure is returned and not thrown, since the API's answer counts without it. */
 async function askCorosync(node: string, { nodes }: ReadContext): Promise<Votes> {
-  const facts = await attempt(() => nodes.quorumFacts(node));
+  const facts = await outsideDeadline(() => attempt(() => nodes.quorumFacts(node)));
   if ('failed' in facts) return { failed: `${node}: ${facts.failed}` };
   return { node, facts: facts.value };
 }
@@ -77,8 +79,7 @@ async function readVotes(
   const node = reachable.find((name) => name === early?.node) ?? reachable[0];
   if (node === undefined) return { kind: 'no-access' };
   const answer = early?.node === node ? early.answer : askCorosync(node, context);
-  const late = context.clock.wait(NODE_GRACE_MS).then((): Votes => ({ failed: `${node} did not answer in time` }));
-  return Promise.race([answer, late]);
+  return (await within(NODE_GRACE_MS, answer)) ?? { failed: `${node} did not answer in time` };
 }
 
 /** With `two_node` one vote is enough, which only corosync itself shows. */
@@ -86,6 +87,9 @@ function withTwoNodeRule(membership: Membership, votes: Votes): Membership {
   const hasRule = membership.quorate && 'facts' in votes && votes.facts.flags.includes('2Node');
   return hasRule ? { ...membership, needed: votes.facts.needed } : membership;
 }
+
+const mayHaveTwoNodeRule = ({ membership: { members, expected, present, quorate }, votes }: QuorumState): boolean =>
+  !('facts' in votes) && quorate && members.length === 2 && expected === 2 && present === 2;
 
 function downLinks(membership: Membership, votes: Votes, open: readonly Incident[]): DownLink[] {
   if (!('facts' in votes) || !votes.facts.links) return downLinksInAlerts(open, undefined);
@@ -124,6 +128,7 @@ function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone 
     ...reliabilityLines(membership),
     ...disagreementLines(membership, votes),
   ];
+  if (mayHaveTwoNodeRule(state)) lines.push('If corosync has two_node set, one vote is enough. That was not read.');
   const detailLines = [`Asked ${membership.asked} at ${formatTimeOfDay(membership.at, zone)}`];
   if (cut) {
     lines.push(cut.says);
@@ -138,7 +143,8 @@ function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone 
   return { title: titleOf(state, reader.name), tone: toneOf(state), ...body };
 }
 
-function titleOf({ membership, down }: QuorumState, cluster: string): string {
+function titleOf(state: QuorumState, cluster: string): string {
+  const { membership, votes, down } = state;
   const { asked, members, quorate } = membership;
   if (!quorate) {
     const isIsolated = members.filter(({ online }) => online).length <= 1 && members.length > 1;
@@ -148,6 +154,7 @@ function titleOf({ membership, down }: QuorumState, cluster: string): string {
   if (members.length <= 1) return `Quorum OK, this host is alone: cluster ${cluster}`;
   const spare = nodesThatMayFail(membership);
   const but = down.length > 0 ? `, but ${countOf(down.length, 'link')} DOWN` : '';
+  if ('failed' in votes && mayHaveTwoNodeRule(state)) return `Quorum OK${but}, may need both nodes: cluster ${cluster}`;
   const canLose = spare === 0 ? 'NO more nodes' : countOf(spare, 'more node');
   return `Quorum OK${but}, can lose ${canLose}: cluster ${cluster}`;
 }

@@ -8,6 +8,7 @@ import type {
   CtTemplate,
   Guest,
   OfferedTemplate,
+  StorageListing,
 } from '../../src/core/cluster.ts';
 import type { StoredVolume } from '../../src/core/guest-settings.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
@@ -46,19 +47,18 @@ export class StorageReader extends StorageStateReader {
     return (await this.get(apiReads.volume(node, storage, volid), schema.VolumeAnswer)).size;
   }
 
-  async templates(node: string): Promise<readonly CtTemplate[]> {
+  async templates(node: string): Promise<StorageListing<CtTemplate>> {
     const { name } = await this.findNode(node);
-    const [storages, machine] = await Promise.all([this.activeStorages(name, 'vztmpl'), this.#readMachine(name)]);
-    const lists = await Promise.all(
-      storages.map(async ({ id }) => {
-        const read = apiReads.content(name, id, 'vztmpl');
-        const rows = await this.listOrSkip(name, id, read);
-        // With Datastore.AllocateSpace alone the list is there and empty (PVE 8.4 and 9.2).
-        if (rows.length === 0) await this.assertMayList(read, ['Datastore.Audit'], [`/storage/${id}`], false);
-        return templatesFrom(id, rows);
-      }),
-    );
-    return templatesForMachine(lists.flat().sort(newestFirst), machine);
+    const readOf = (id: string) => apiReads.content(name, id, 'vztmpl');
+    const [{ found, unread }, machine] = await Promise.all([
+      this.listEach(name, 'vztmpl', readOf),
+      this.#readMachine(name),
+    ]);
+    // With Datastore.AllocateSpace alone the list is there and empty (PVE 8.4 and 9.2).
+    for (const { id, rows } of found)
+      if (rows.length === 0) await this.assertMayList(readOf(id), ['Datastore.Audit'], [`/storage/${id}`], false);
+    const templates = found.flatMap(({ id, rows }) => templatesFrom(id, rows));
+    return { found: templatesForMachine(templates.sort(newestFirst), machine), unread };
   }
 
   async offeredTemplates(node: string): Promise<readonly OfferedTemplate[]> {
@@ -88,7 +88,7 @@ export class StorageReader extends StorageStateReader {
     const lists = await Promise.all(
       storages.map(({ id }) => {
         const read = apiReads.disks(name, id, vmid);
-        return only ? this.listOrFail(name, id, read) : this.listOrSkip(name, id, read);
+        return only ? this.listOrFail(name, id, read) : this.listIfAllowed(name, id, read);
       }),
     );
     return lists
@@ -98,18 +98,12 @@ export class StorageReader extends StorageStateReader {
       .sort();
   }
 
-  async backups(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly Backup[]> {
+  async backups(guest: Pick<Guest, 'vmid' | 'node'>): Promise<StorageListing<Backup>> {
     const { name } = await this.findNode(guest.node);
-    const storages = await this.activeStorages(name, 'backup');
-    const lists = await Promise.all(
-      storages.map(async ({ id }) => {
-        const rows = await this.listOrSkip(name, id, apiReads.backups(name, id, guest.vmid));
-        return backupsFrom(id, rows);
-      }),
-    );
+    const { found, unread } = await this.listEach(name, 'backup', (id) => apiReads.backups(name, id, guest.vmid));
     // Proxmox filters by vmid itself; one that names another guest is dropped all the same.
-    const own = lists.flat().filter(({ vmid }) => vmid === guest.vmid);
-    return own.sort((a, b) => b.at - a.at);
+    const own = found.flatMap(({ id, rows }) => backupsFrom(id, rows)).filter(({ vmid }) => vmid === guest.vmid);
+    return { found: own.sort((a, b) => b.at - a.at), unread };
   }
 
   async storedBackups(node: string, storage: string): Promise<readonly Backup[]> {

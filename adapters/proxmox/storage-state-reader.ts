@@ -1,5 +1,5 @@
 import { asBystander, involve } from '../../src/core/bystanders.ts';
-import type { Storage, UnreadStorage } from '../../src/core/cluster.ts';
+import type { Storage, StorageListing, UnreadStorage } from '../../src/core/cluster.ts';
 import { Failed, unlessFailed } from '../../src/core/failure.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import type { StorageContentRow } from '../../src/core/pve/answers/storage.ts';
@@ -13,6 +13,11 @@ const LATE_MS = 500;
 
 type Rows = StorageContentRow[];
 
+interface StorageRows {
+  readonly id: string;
+  readonly rows: Rows;
+}
+
 const placeOf = (node: string, storage: string): string => `${node.toLowerCase()}/${storage}`;
 
 /**
@@ -24,7 +29,6 @@ const placeOf = (node: string, storage: string): string => `${node.toLowerCase()
  */
 export class StorageStateReader extends CachingReader {
   readonly #neededPlaces = new Set<string>();
-  readonly #whyUnread = new Map<string, string>();
 
   async storages(node: string, needed: readonly (string | undefined)[] = []): Promise<readonly Storage[]> {
     for (const id of needed) if (id !== undefined) this.#neededPlaces.add(placeOf(node, id));
@@ -49,16 +53,6 @@ export class StorageStateReader extends CachingReader {
       this.#readUnreported(name, unreported, storages),
     ]);
     return reported.map((storage) => live.find(({ id }) => id === storage.id) ?? storage);
-  }
-
-  async unreadStorages(node: string): Promise<readonly UnreadStorage[]> {
-    const { name } = await this.findNode(node);
-    return (await this.storages(name)).flatMap((storage) => {
-      if (storage.disabled) return [];
-      if (!storage.active) return [{ ...storage, why: `Storage ${storage.id} is not active on ${name}` }];
-      const why = this.#whyUnread.get(placeOf(name, storage.id));
-      return why === undefined ? [] : [{ ...storage, why }];
-    });
   }
 
   protected async activeStorages(node: string, kind: string): Promise<readonly Storage[]> {
@@ -94,16 +88,35 @@ export class StorageStateReader extends CachingReader {
     }
   }
 
-  /** One storage that fails must not hide what the others hold. `unreadStorages` names it afterwards. */
-  protected async listOrSkip(node: string, storage: string, read: ApiRead): Promise<Rows> {
+  /** Lists every storage for this kind of content. One that fails must not hide what the others hold. */
+  protected async listEach(
+    node: string,
+    kind: string,
+    readOf: (storage: string) => ApiRead,
+  ): Promise<StorageListing<StorageRows>> {
+    const storages = (await this.storages(node)).filter(({ disabled, content }) => !disabled && content.includes(kind));
+    const answers = await Promise.all(
+      storages.map(async (storage): Promise<StorageRows | UnreadStorage> => {
+        const { id, active } = storage;
+        if (!active) return { ...storage, why: `Storage ${id} is not active on ${node}` };
+        try {
+          return { id, rows: await this.listIfAllowed(node, id, readOf(id)) };
+        } catch (error) {
+          if (!(error instanceof Failed)) throw error;
+          return { ...storage, why: error.failure.why };
+        }
+      }),
+    );
+    return { found: answers.filter((answer) => 'rows' in answer), unread: answers.filter((answer) => 'why' in answer) };
+  }
+
+  /** Like `list`, but a storage that the token may not look into holds nothing for it. */
+  protected async listIfAllowed(node: string, storage: string, read: ApiRead): Promise<Rows> {
     try {
-      const rows = await this.list(node, storage, read);
-      this.#whyUnread.delete(placeOf(node, storage));
-      return rows;
+      return await this.list(node, storage, read);
     } catch (error) {
-      if (!(error instanceof Failed)) throw error;
-      if (error.failure.kind !== 'no-privilege') this.#whyUnread.set(placeOf(node, storage), error.failure.why);
-      return [];
+      if (error instanceof Failed && error.failure.kind === 'no-privilege') return [];
+      throw error;
     }
   }
 

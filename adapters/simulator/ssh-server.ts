@@ -160,6 +160,7 @@ export class SshListener {
     const fault = this.#faults.takeSsh(agent.node, verb, mode);
     if (fault?.kind === 'drop') cut();
     if (fault?.kind === 'drop' || (fault?.kind === 'hang' && !fault.execute)) return;
+    if (this.#faults.programStartMs > 0) await sleep(this.#faults.programStartMs);
     if (fault?.kind === 'delay') await sleep(fault.ms);
     const answer = await this.#answer(input, request?.id, fault);
     if (fault?.kind === 'lose-answer') cut();

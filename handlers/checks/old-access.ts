@@ -123,5 +123,5 @@ async function readSource(change: DiskChange, context: CheckContext): Promise<Di
     attempt(() => everything.backupGuest(node, backup)),
     attempt(() => everything.backups({ vmid: vmidOfBackup(backup), node })),
   ]);
-  return { mac: answerOf(archived)?.mac, at: answerOf(backups)?.find(({ volid }) => volid === backup)?.at };
+  return { mac: answerOf(archived)?.mac, at: answerOf(backups)?.found.find(({ volid }) => volid === backup)?.at };
 }

@@ -45,11 +45,11 @@ export const sameAddressCheck = defineCheck({
       mayHoldLease({ ...guest, networks: nearbyCards(guest, fixedCards) }),
     );
     const leasesLeftOut = new Set(withLeaseNearby.slice(MOST_GUESTS_READ));
-    const others = await mapWithLimit(read, async (guest) => ({
-      ...guest,
-      guest,
-      networks: leasesLeftOut.has(guest) ? guest.networks : await withLeases(guest, fixedCards, context),
-    }));
+    const others = await mapWithLimit(read, async (guest) => {
+      const leased = leasesLeftOut.has(guest) ? undefined : await readLeasedCards(guest, fixedCards, context);
+      if (!leased) leasesLeftOut.add(guest);
+      return { ...guest, guest, networks: [...guest.networks, ...(leased ?? [])] };
+    });
     const found = await mapWithLimit(startingGuests, async (starting) => {
       const dangers = [
         ...(await clashLines(starting, others, startingGuests, context)),
@@ -79,16 +79,14 @@ const nearbyCards = ({ networks }: NetworkedGuest, fixedCards: readonly NetworkC
   networks.filter((card) => fixedCards.some((fixed) => areOnSameNetwork(card, fixed)));
 
 /** A fixed address also clashes with one that a container got by DHCP. So each lease counts as one more card. */
-async function withLeases(
+async function readLeasedCards(
   guest: NetworkedGuest,
   fixedCards: readonly NetworkCard[],
   { everything }: CheckContext,
-): Promise<readonly NetworkCard[]> {
-  const leased = nearbyCards(guest, fixedCards).map(async (card) => {
-    const leases = answerOf(await attempt(() => readLeasedAddresses(guest, everything, [card]))) ?? [];
-    return leases.map((ip) => ({ ...card, ip }));
-  });
-  return [...guest.networks, ...(await Promise.all(leased)).flat()];
+): Promise<readonly NetworkCard[] | undefined> {
+  const readLeases = async (card: NetworkCard) =>
+    (await readLeasedAddresses(guest, everything, [card])).map((ip) => ({ ...card, ip }));
+  return answerOf(await attempt(() => Promise.all(nearbyCards(guest, fixedCards).map(readLeases))))?.flat();
 }
 
 /** Sorts the other guests by how likely they are to clash. A copy is called as its original is, with something added. */

@@ -57,15 +57,16 @@ export const clusterStatus = defineCommand({
         `Proxmox gets no report from pvestatd on ${unreported.join(', ')}. Guests there may run as before.`,
       );
 
+    const isPartlyUnread = 'failed' in services || 'failed' in jobs || states.unreachable.length > 0;
     let tone: Tone = 'good';
     if (!membership.quorate) tone = 'bad';
-    else if (down.length > 0 || troubles.length > 0 || jobsNotOk.length > 0) tone = 'warning';
+    else if (down.length > 0 || troubles.length > 0 || jobsNotOk.length > 0 || isPartlyUnread) tone = 'warning';
     const guestsFact = { label: 'Guests', value: guestsText(guests, unreachable) };
     const haFact = { label: 'HA', value: describeAttempt(services, (all) => haText(all, unreachable)) };
     const versionFact = { label: 'Version', value: describeAttempt(version, ({ text }) => text) };
     const details = [`Asked ${membership.asked} at ${formatTimeOfDay(membership.at, zone)}`];
     // Jobs that are left from a time with more nodes are still worth their line.
-    if (isSingleNode(membership) && down.length === 0 && !answerOf(jobs)?.length) {
+    if (isSingleNode(membership) && down.length === 0 && !isPartlyUnread && !answerOf(jobs)?.length) {
       const facts: Fact[] = [...nodes.map(nodeFact), guestsFact];
       if (answerOf(services)?.length) facts.push(haFact);
       facts.push(versionFact);

@@ -34,8 +34,8 @@ export interface NetworkSources {
 const FEW_GUESTS = 10;
 /** The second node answers in place of one that hangs. */
 const NODES_ASKED = 2;
-/** After this much real time the API is asked instead. */
-const PATIENCE_MS = 800;
+/** After this much real time the API is asked instead. The node program needs half a second just to start. */
+const PATIENCE_MS = 1_500;
 const PATIENCE_PER_GUEST_MS = 1;
 
 const settings = z.record(z.string(), z.string());

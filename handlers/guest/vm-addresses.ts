@@ -38,6 +38,8 @@ export async function readAgentAddresses(
 
 /** A card waits this many seconds for a guest agent. */
 const AGENT_PATIENCE = 2;
+/** Over SSH, the node program has to start first. */
+const AGENT_PATIENCE_OVER_SSH = 3;
 
 const MAY_NOT_ASK_AGENT =
   'the bot may not ask its guest agent. That needs VM.GuestAgent.Audit on Proxmox VE 9, or SSH to the node';
@@ -48,7 +50,7 @@ export async function askGuestAgent(
   { reader, nodes }: Pick<ReadContext, 'reader' | 'nodes'>,
 ): Promise<Attempt<readonly string[]>> {
   if (!vm.hasAgent) return { failed: 'QEMU Guest Agent is off in its options' };
-  const ask = async (): Promise<Attempt<readonly string[]>> => {
+  const askByToken = async (): Promise<Attempt<readonly string[]> | 'not allowed'> => {
     try {
       const macs = vm.networks.flatMap(({ mac }) => mac?.toLowerCase() ?? []);
       // Docker's bridges and tunnels have other MAC addresses than the cards that Proxmox gave the VM.
@@ -58,12 +60,14 @@ export async function askGuestAgent(
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       if (error.failure.kind !== 'no-privilege') return { failed: error.failure.why };
-      return nodes.has(vm.node) ? readAgentAddresses(vm, nodes) : { failed: MAY_NOT_ASK_AGENT };
+      return 'not allowed';
     }
   };
-  return (
-    (await within(toMs(AGENT_PATIENCE), ask())) ?? {
-      failed: `its guest agent gave no answer within ${AGENT_PATIENCE} s`,
-    }
-  );
+  const answer = (await within(toMs(AGENT_PATIENCE), askByToken())) ?? lateAgent(AGENT_PATIENCE);
+  if (answer !== 'not allowed') return answer;
+  if (!nodes.has(vm.node)) return { failed: MAY_NOT_ASK_AGENT };
+  const overSsh = await within(toMs(AGENT_PATIENCE_OVER_SSH), readAgentAddresses(vm, nodes));
+  return overSsh ?? lateAgent(AGENT_PATIENCE_OVER_SSH);
 }
+
+const lateAgent = (seconds: number) => ({ failed: `its guest agent gave no answer within ${seconds} s` });

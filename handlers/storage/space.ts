@@ -9,7 +9,7 @@ import { formatBytes, formatPercent } from '../../src/core/text/format.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
 import { lastSeenStorages } from '../cluster/last-seen/cards.ts';
-import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
 import { takesBackups } from '../guest/backups.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { nodeOption, optional, storageOption } from '../options/index.ts';
@@ -76,9 +76,14 @@ async function findFullestStorage(wanted: Wanted, { reader }: ReadContext): Prom
   const named = wanted.node === undefined ? undefined : requireNode(nodes, wanted.node, what);
   if (named) requireNodeOnline(named, nodes, what);
   const asked = named ? [named] : nodes.filter((candidate) => candidate.online);
+  const unread: string[] = [];
   const placesByNode = await allInSlices(asked, async ({ name }) => {
-    const storages = answerOf(await attempt(() => reader.storages(name))) ?? [];
-    return storages.map((found): NodeStorage => ({ node: name, storage: found }));
+    const storages = await attempt(() => reader.storages(name));
+    if ('failed' in storages) {
+      unread.push(`The storages of ${name} could not be read: ${storages.failed}`);
+      return [];
+    }
+    return storages.value.map((found): NodeStorage => ({ node: name, storage: found }));
   });
   const places = placesByNode.flat();
   const wantedId = findByName(places, wanted.storage ?? '', (place) => place.storage.id)?.storage.id;
@@ -87,6 +92,8 @@ async function findFullestStorage(wanted: Wanted, { reader }: ReadContext): Prom
     .filter((place) => place.storage.active)
     .toSorted((a, b) => fullness(b.storage) - fullness(a.storage));
   if (fullest) return fullest;
+  const [why] = unread.sort();
+  if (why) fail('unavailable', { what, why, next: 'ask again once that is fixed' });
   const where = named ? `on ${named.name}` : 'on any node';
   const ids = [...new Set(places.filter((place) => place.storage.active).map((place) => place.storage.id))];
   let next = "check that the bot's token has Datastore.Audit";

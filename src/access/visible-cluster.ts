@@ -157,7 +157,6 @@ function nodeReads(reader: ClusterReader, scope: Scope) {
     canMigrateConntrack: async (node) => reader.canMigrateConntrack(await scope.nodeName(node)),
     poolFill: async (node) => reader.poolFill(await scope.nodeName(node)),
     storages: async (node, needed) => reader.storages(await scope.nodeName(node), needed),
-    unreadStorages: async (node) => reader.unreadStorages(await scope.nodeName(node)),
     templates: async (node) => reader.templates(await scope.nodeName(node)),
     offeredTemplates: async (node) => reader.offeredTemplates(await scope.nodeName(node)),
     bridges: async (node) => reader.bridges(await scope.nodeName(node)),

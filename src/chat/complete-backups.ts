@@ -27,7 +27,7 @@ async function backupTimes(typedGuest: string | undefined, reader: VisibleCluste
   if (typedGuest === undefined) return [];
   try {
     const guest = await reader.findGuest(typedGuest);
-    const usable = (await reader.backups(guest)).filter(
+    const usable = (await reader.backups(guest)).found.filter(
       (backup) => isOwnBackup(backup) && backup.verified !== 'failed' && guestTypeOfBackup(backup.volid) === guest.type,
     );
     return usable

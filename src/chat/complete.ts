@@ -264,8 +264,8 @@ const choicesFromCluster: Readonly<
   async template({ query, reader }) {
     const node = await chosenNode(query, reader);
     if (node === undefined) return [];
-    const lists = await Promise.all([reader.templates(node), reader.offeredTemplates(node)]);
-    return [...new Set(lists.flat().map(({ name }) => name))].map(plainChoice);
+    const [{ found }, offered] = await Promise.all([reader.templates(node), reader.offeredTemplates(node)]);
+    return [...new Set([...found, ...offered].map(({ name }) => name))].map(plainChoice);
   },
 };
 

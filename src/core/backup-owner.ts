@@ -56,6 +56,12 @@ export const notesMention = (notes: string | undefined, word: string | undefined
 export const writesNamelessNotes = (template: string | undefined): boolean =>
   Boolean(template) && !notesMention(template?.replaceAll('{{guestname}}', 'its-name'), 'its-name');
 
+/** A cluster that was never seen may have a guest of either type under this vmid, and may call it `name`. */
+export const possibleTwins = (vmid: number, name?: string): readonly ForeignGuest[] => [
+  { vmid, name, type: 'lxc' },
+  { vmid, name, type: 'qemu' },
+];
+
 /**
  * Judges all backups that one vmid has on one storage, and returns those that are not known to be ours with their
  * `owner`. The notes hold the guest's name unless somebody changed the template (PVE 9.2).

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Awaited, Deadline, isAnswered, type Need, type OnLongWait, type Respondent } from './deadline.ts';
+import { Failed } from './failure.ts';
 
 /**
  * A command waits only for what it needs. Handlers mark the reads that they can do without, readers pass each question
@@ -10,13 +11,55 @@ import { type Awaited, Deadline, isAnswered, type Need, type OnLongWait, type Re
 /** The mark travels with the calls that a read makes, so the functions between a handler and a reader need not know it. */
 const current = new AsyncLocalStorage<{ readonly deadline: Deadline; readonly need: Need }>();
 
+interface Reading<T> {
+  readonly value: T;
+  /** The bystanders that were given up. */
+  readonly missed: readonly Awaited[];
+}
+
 /** Does the reading of one command. `involved` may name the nodes and storages that it is about. */
-export async function withDeadline<T>(
+export function withDeadline<T>(
   work: () => Promise<T>,
   involved: readonly string[] = [],
   onLongWait?: OnLongWait,
-): Promise<{ readonly value: T; readonly missed: readonly Awaited[] }> {
-  const deadline = new Deadline(onLongWait);
+): Promise<Reading<T>> {
+  return readUnder(new Deadline(onLongWait), involved, work);
+}
+
+/** A busy node or storage answers within this time, and one that hangs does not hold up a run for long. */
+const SECOND_TRY_MS = 10_000;
+
+interface SecondTry<T> {
+  readonly involved?: readonly string[];
+  readonly onLongWait?: OnLongWait | undefined;
+  /** Whether a missing answer may be to blame for this result or refusal. */
+  readonly isDoubtful: (outcome: T | Failed) => boolean;
+}
+
+/**
+ * Like `withDeadline`, for a plan. Which bystander it needs often shows only when it fails without that one. So after a
+ * doubtful outcome for which a bystander was given up, the work is done once more, with more patience.
+ */
+export async function withSecondTry<T>(
+  work: () => Promise<T>,
+  { involved = [], onLongWait, isDoubtful }: SecondTry<T>,
+): Promise<Reading<T>> {
+  const first = new Deadline(onLongWait);
+  const isFinal = (outcome: T | Failed) => first.missed.length === 0 || !isDoubtful(outcome);
+  try {
+    const reading = await readUnder(first, involved, work);
+    if (isFinal(reading.value)) return reading;
+  } catch (error) {
+    if (!(error instanceof Failed) || isFinal(error)) throw error;
+  }
+  return readUnder(new Deadline(onLongWait, SECOND_TRY_MS), involved, work);
+}
+
+async function readUnder<T>(
+  deadline: Deadline,
+  involved: readonly string[],
+  work: () => Promise<T>,
+): Promise<Reading<T>> {
   deadline.involve(involved);
   try {
     const value = await current.run({ deadline, need: 'needed' }, work);

@@ -24,6 +24,7 @@ import type { ContainerInterface, DnsSettings, NodeInterface, Subnet, VmInterfac
 import type { Observation } from './news.ts';
 import type { Probe, ProbeAnswer, StepTrace } from './probe.ts';
 import type { BackupRetention } from './pve/retention.ts';
+import type { Storage, StorageListing } from './storages.ts';
 import type { NodeTasks, TaskFilter, TaskWithLog } from './tasks.ts';
 import type { OpenVmBackup } from './vm-backups.ts';
 
@@ -45,6 +46,7 @@ export type {
 export type { HaManager, HaPlacement, HaRule, HaService, HaSetup } from './ha.ts';
 export type { ClusterMember, Membership, Node, NodeDetail } from './membership.ts';
 export type { ProbeAnswer, StepTrace } from './probe.ts';
+export type { Storage, StorageListing, UnreadStorage } from './storages.ts';
 
 /**
  * Reads a cluster, and never changes it. A reader lives for one request and caches its answers, so that a card shows
@@ -102,14 +104,12 @@ export interface ClusterReader {
    * on. Any other list fails after about two seconds if its storage shows no sign of life.
    */
   storages(node: string, needed?: readonly (string | undefined)[]): Promise<readonly Storage[]>;
-  /** What `backups`, `templates` and `disksOf` have left out so far: the storages that are not active or have failed. */
-  unreadStorages(node: string): Promise<readonly UnreadStorage[]>;
   /** Every volume on a storage that the bot's token may see, as that node sees it. */
   contents(node: string, storage: string): Promise<readonly StoredVolume[]>;
   /** The size of the disk in an image to import. It is undefined if the storage has no such file. */
   imageDiskBytes(node: string, storage: string, volid: string): Promise<number | undefined>;
   /** The CT templates on the node's storages, with the newest name first. */
-  templates(node: string): Promise<readonly CtTemplate[]>;
+  templates(node: string): Promise<StorageListing<CtTemplate>>;
   /** The CT templates that the node can download. Plain distributions come first, and among them the newest. */
   offeredTemplates(node: string): Promise<readonly OfferedTemplate[]>;
   /** The node's bridges and SDN vnets. Proxmox leaves out those on which the bot's token has no privilege. */
@@ -157,7 +157,7 @@ export interface ClusterReader {
    * The finished backups of a guest on all readable storages. An empty list may also mean that the token may not see
    * them.
    */
-  backups(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly Backup[]>;
+  backups(guest: Pick<Guest, 'vmid' | 'node'>): Promise<StorageListing<Backup>>;
   /** The finished backups on one storage, as that node sees it, of all guests whose backups the token may read. */
   storedBackups(node: string, storage: string): Promise<readonly Backup[]>;
   /**
@@ -201,8 +201,8 @@ export interface ClusterReader {
   snapshotVolumes(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<readonly Volume[]>;
   /**
    * The volume ids of all disks on the node that carry this guest's vmid, whether its configuration names them or not.
-   * The list is also empty where the token may not see disks. With `only`, it asks these storages and no others, and
-   * throws if one of them fails.
+   * The list is also empty where the token may not see disks. With `only`, it asks these storages and no others. It
+   * throws if a storage fails or is given up.
    */
   disksOf(
     guest: Pick<Guest, 'vmid' | 'node'> & { readonly type?: GuestType },
@@ -317,26 +317,6 @@ export interface PveVersion {
   readonly minor: number;
   /** The version as the node prints it, such as `9.2.11`. */
   readonly text: string;
-}
-
-export interface Storage {
-  readonly id: string;
-  /** Proxmox's type: `zfspool`, `dir`, `nfs`, `pbs` … */
-  readonly type: string;
-  readonly content: readonly string[];
-  readonly shared: boolean;
-  readonly active: boolean;
-  /** It is switched off, or meant for other nodes. Any other storage that is not active has failed. */
-  readonly disabled?: true;
-  /** It is an LVM storage with `snapshot-as-volume-chain`, and so takes qcow2 images. */
-  readonly hasVolumeChains?: true;
-  /** Both are in bytes. */
-  readonly free?: number;
-  readonly total?: number;
-}
-
-export interface UnreadStorage extends Storage {
-  readonly why: string;
 }
 
 /** What stands in the way of migrating a guest. Devices are named by their keys, such as `hostpci0`. */

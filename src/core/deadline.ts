@@ -33,9 +33,11 @@ export type Need = 'needed' | 'optional' | 'bystander';
 /** Time is counted in ticks, which are late when the bot itself is busy. So its own load is not held against a node. */
 const TICK_MS = 100;
 /** A little under two seconds leaves a command the time to bring its card within three. */
-const PATIENCE_MS = 1_800;
+export const BYSTANDER_PATIENCE_MS = 1_800;
 /** What is left for a node that has not answered yet, once the command has lost its two seconds to another. */
 const LEAST_PATIENCE_MS = 500;
+/** The same over SSH, where the login comes first and the node program alone needs half a second. */
+const LEAST_SSH_PATIENCE_MS = 1_500;
 /** A node or a storage that is known to hang gets only this long, in case it has just come back. */
 const COMEBACK_MS = 200;
 const PING_AFTER_MS = 300;
@@ -73,14 +75,19 @@ export class Deadline {
   readonly #involved = new Set<string>();
   readonly #missed = new Set<Party>();
   readonly #timer = setInterval(() => this.#tick(), TICK_MS).unref();
+  readonly #minimumMs: number;
   #onLongWait: OnLongWait | undefined;
   #now = 0;
   #lostMs = 0;
   #firstAnswerMs: number | undefined;
   #hasEnded = false;
 
-  /** `onLongWait` is called at each tick at which somebody has kept the command waiting for long. */
-  constructor(onLongWait?: OnLongWait) {
+  /**
+   * `onLongWait` is called at each tick at which somebody has kept the command waiting for long. No bystander is given
+   * up before `minimumMs`.
+   */
+  constructor(onLongWait?: OnLongWait, minimumMs = 0) {
+    this.#minimumMs = minimumMs;
     this.#onLongWait = onLongWait;
   }
 
@@ -194,7 +201,7 @@ export class Deadline {
     }
     if (!storage || !mayLeaveStorage) return undefined;
     if (storage.isGivenUp) return storage;
-    const patience = to.storage?.isKnownToHang ? COMEBACK_MS : PATIENCE_MS;
+    const patience = to.storage?.isKnownToHang ? COMEBACK_MS : BYSTANDER_PATIENCE_MS;
     if (silenceSince(storage.answeredAt) < this.#scaled(patience)) return undefined;
     return to.storage?.isKnownToHang ? storage : this.#suspectOf(question);
   }
@@ -204,15 +211,18 @@ export class Deadline {
     return storage && (lastSignOf(host) ?? -1) > askedAt ? storage : host;
   }
 
-  #patienceWith({ to: { cluster, node } }: Question): number {
+  #patienceWith({ to }: Question): number {
+    const { cluster, node } = to;
     const isAlive = [true, false].some(
       (isOverSsh) => lastSignOf(this.#hostOf({ cluster, node, isOverSsh })) !== undefined,
     );
-    return this.#scaled(isAlive ? PATIENCE_MS : Math.max(PATIENCE_MS - this.#lostMs, LEAST_PATIENCE_MS));
+    const mayBeStarting = to.isOverSsh && !this.#hostOf({ cluster, node }).isGivenUp;
+    const leastMs = mayBeStarting ? LEAST_SSH_PATIENCE_MS : LEAST_PATIENCE_MS;
+    return this.#scaled(isAlive ? BYSTANDER_PATIENCE_MS : Math.max(BYSTANDER_PATIENCE_MS - this.#lostMs, leastMs));
   }
 
   #scaled(ms: number): number {
-    return Math.max(ms, SLOW_SITE_FACTOR * (this.#firstAnswerMs ?? 0));
+    return Math.max(ms, this.#minimumMs, SLOW_SITE_FACTOR * (this.#firstAnswerMs ?? 0));
   }
 
   #mayLeaveHost({ need, to }: Pick<Question, 'need' | 'to'>): boolean {
@@ -230,7 +240,7 @@ export class Deadline {
     // A bystander that is about to be given up is not worth a message.
     const isWorthTelling = (question: Question) => {
       const isAboutToEnd = this.#mayLeaveHost(question) || (question.storage && this.#mayLeaveStorage(question));
-      return this.#now - question.askedAt >= (isAboutToEnd ? PATIENCE_MS + 2 * TICK_MS : LONG_WAIT_MS);
+      return this.#now - question.askedAt >= (isAboutToEnd ? BYSTANDER_PATIENCE_MS + 2 * TICK_MS : LONG_WAIT_MS);
     };
     const awaited = new Set([...this.#open].filter(isWorthTelling).map((question) => this.#suspectOf(question)));
     if (awaited.size > 0) this.#onLongWait([...awaited]);

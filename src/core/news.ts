@@ -34,6 +34,8 @@ export interface Observation {
   readonly fromLogs?: 'all' | 'some';
   /** With a list of backups come the guests of the other clusters that have the same storage. */
   readonly foreignGuests?: readonly ForeignGuest[];
+  /** A cluster that was never seen may have that storage too. */
+  readonly hasUnseenNeighbour?: boolean;
   /** A job of this cluster writes notes without the guest's name to the storage of this list. */
   readonly hasNamelessNotes?: boolean;
   /** The IANA time zone in which mails write their times, if that is known. */

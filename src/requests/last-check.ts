@@ -9,12 +9,13 @@ import type { ChangeCommand, PlanContext } from '../core/command.ts';
 import { Failed, fail, failure } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { Person } from '../core/person.ts';
-import { type Plan, type PlanRisk, planFingerprint, riskKeys } from '../core/plan.ts';
+import { type Plan, type PlanRisk, planFingerprint } from '../core/plan.ts';
 import { titleInSentence } from '../core/plan-title.ts';
 import { describePolicyNeed, type PolicyNeed } from '../core/policy.ts';
 import type { RequestRecord, Vote } from '../core/request.ts';
 import { LostLead, type Store } from '../core/store.ts';
 import type { LastCheckResult } from '../runs/runner-hooks.ts';
+import { isAsApproved, risksNotApproved } from './as-approved.ts';
 import { describePlanChanges } from './plan-changes.ts';
 import { needsSecondFactorFor } from './plan-verdict.ts';
 import type { Planning } from './planning.ts';
@@ -146,11 +147,7 @@ export class LastCheck {
       except: request.id,
       previous: request.plan,
     });
-    // The fingerprint is made with the approved dangers, so that a danger which has vanished needs no new approval.
-    const approvedRisks = request.plan.risks.flatMap(riskKeys);
-    const approved = new Set(approvedRisks);
-    const newRisks = plan.risks.filter((risk) => riskKeys(risk).some((key) => !approved.has(key)));
-    if (newRisks.length === 0 && planFingerprint(plan, approvedRisks) === request.fingerprint) return undefined;
+    if (isAsApproved(plan, request.plan)) return undefined;
     await this.#assertNotReplanningForever(request);
     const { refused } = await requests.submit(command, request.options, plan, {
       person,
@@ -158,7 +155,7 @@ export class LastCheck {
       place: request.place,
       replaces: request,
       note: [
-        whyAskedAgain(request.plan, newRisks),
+        whyAskedAgain(request.plan, risksNotApproved(plan, request.plan)),
         ...describePlanChanges(command, request.plan, plan, (guest) =>
           planning.labelGuest(guest, person, request.place),
         ),

@@ -16,7 +16,7 @@ import { visibleClusterOf } from '../access/visible-cluster.ts';
 import { visibleRecords } from '../access/visible-records.ts';
 import { botHome } from '../config/bot-home.ts';
 import type { Config } from '../config/schema.ts';
-import { describeMissed, namesInOptions, withDeadline } from '../core/bystanders.ts';
+import { describeMissed, namesInOptions, withSecondTry } from '../core/bystanders.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { PlanCheck } from '../core/changes/check.ts';
 import { checkNextSteps, type NextSteps } from '../core/changes/checked-part.ts';
@@ -28,7 +28,7 @@ import type { ChangeCommand, PlanContext, RequestHistory, ShowProgress } from '.
 import type { PlanUnderWay } from '../core/command-contexts.ts';
 import type { Awaited, OnLongWait } from '../core/deadline.ts';
 import type { Defaults } from '../core/defaults.ts';
-import { fail } from '../core/failure.ts';
+import { Failed, fail } from '../core/failure.ts';
 import type { Github } from '../core/github.ts';
 import type { NodeOrders } from '../core/keep-off.ts';
 import type { NodeReader, SshConnection } from '../core/nodes.ts';
@@ -43,6 +43,7 @@ import type { SystemReport } from '../core/systems.ts';
 import { findZfsCopyReport } from '../core/zfs-copies.ts';
 import { isServerOf } from '../monitoring/known-backups/backup-server.ts';
 import { nodesWithoutSsh } from '../runs/nodes-without-ssh.ts';
+import { mayLackAnAnswer } from './as-approved.ts';
 import { whyNodeMayBeOn } from './node-still-off.ts';
 import { readNodeOutage } from './outages.ts';
 import { type JudgedRequest, judgePlan, ownActionOf } from './plan-verdict.ts';
@@ -185,13 +186,15 @@ export class Planning {
 
   /** When a request is planned again, `except` is its id, so that it is not in its own way, and `previous` is its plan. */
   async plan(command: ChangeCommand, values: Readonly<Record<string, unknown>>, asking: Asking): Promise<Plan> {
-    const { checks, judge } = this.#parts;
-    const context = await this.#planContext(asking);
-    const makePlan = async () =>
-      withUnseenPools(await makeCheckedPlan(command, values, context, checks), judge.pools, context.everything);
+    const { checks } = this.#parts;
+    const makePlan = () => this.#planAfresh(asking, (context) => makeCheckedPlan(command, values, context, checks));
     // Nobody waits for the plan of a schedule, or reads it before it runs.
     if (asking.person.automation) return makePlan();
-    const { value: plan, missed } = await withDeadline(makePlan, namesInOptions(values), asking.onLongWait);
+    const { value: plan, missed } = await withSecondTry(makePlan, {
+      involved: namesInOptions(values),
+      onLongWait: asking.onLongWait,
+      isDoubtful: (outcome) => mayLackAnAnswer(outcome, asking.previous),
+    });
     const scene = this.scene(asking.person, asking.place, asking.cluster);
     const { action, risk } = command;
     const reason = typeof values['reason'] === 'string' ? values['reason'] : '';
@@ -235,11 +238,15 @@ export class Planning {
 
   /** Checks the next steps of a run. Throws a refusal, or resolves them as a plan for the policies. */
   async checkNextSteps({ cluster, id, place, plan }: RequestRecord, next: NextSteps, person: Person): Promise<Plan> {
-    const { checks, judge } = this.#parts;
-    const context = await this.#planContext({ person, place, cluster, except: id, previous: plan });
-    const check = async () =>
-      withUnseenPools(await checkNextSteps(plan, next, context, checks), judge.pools, context.everything);
-    return person.automation ? check() : (await withDeadline(check)).value;
+    const asking = { person, place, cluster, except: id, previous: plan };
+    const check = () => this.#planAfresh(asking, (context) => checkNextSteps(plan, next, context, this.#parts.checks));
+    if (person.automation) return check();
+    return (await withSecondTry(check, { isDoubtful: (outcome) => outcome instanceof Failed })).value;
+  }
+
+  async #planAfresh(asking: Asking, make: (context: PlanContext) => Promise<Plan>): Promise<Plan> {
+    const context = await this.#planContext(asking);
+    return withUnseenPools(await make(context), this.#parts.judge.pools, context.everything);
   }
 
   async #planContext(asking: Asking): Promise<PlanContext> {

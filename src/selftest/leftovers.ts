@@ -148,7 +148,7 @@ async function jobBackups(step: 'create' | 'restore', ownGuest: GuestDetail | un
   if (vmid === undefined || !(ownGuest || (await made.reader.vmidFree(vmid)))) return [];
   const found = new Map<string, SelftestLeftover>();
   for (const node of nodesUsed(progress))
-    for (const { notes, volid } of await made.reader.backups({ vmid, node }))
+    for (const { notes, volid } of (await made.reader.backups({ vmid, node })).found)
       if (!made.isMarked('backup', notes))
         found.set(volid, {
           kind: 'job-backup',

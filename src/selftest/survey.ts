@@ -173,7 +173,7 @@ async function hasTemplate(template: string, namedNode: string | undefined, read
   const nodes = namedNodes.length > 0 ? namedNodes : onlineNodes;
   for (const node of nodes) {
     const templates = await reader.templates(node);
-    if (templates.some(({ volid }) => volid.toLowerCase().includes(template.toLowerCase()))) return true;
+    if (templates.found.some(({ volid }) => volid.toLowerCase().includes(template.toLowerCase()))) return true;
   }
   return false;
 }

@@ -23,7 +23,7 @@ describe('the search for keys under other names', () => {
       asked.push(path);
       return shown[path] ?? failure('not-found');
     };
-    const nodes = { show, folderContents: async () => failure() } as unknown as NodeReader;
+    const nodes = { show, folderContents: async () => failure('not-found') } as unknown as NodeReader;
     const patterns = await findIndirectAccessFiles(guest, nodes);
     return { asked: asked.toSorted(), patterns, finds: (path: string) => patterns.some((one) => one.test(path)) };
   }

@@ -11,8 +11,10 @@ const storage = (id: string, content: string) =>
 
 async function templateFor(wanted: string, onNode: readonly string[], offered: readonly string[]): Promise<string> {
   const reader = {
-    templates: async () => onNode.map((name) => ({ name, storage: 'local', volid: `local:vztmpl/${name}.tar.zst` })),
-    unreadStorages: async () => [],
+    templates: async () => ({
+      unread: [],
+      found: onNode.map((name) => ({ name, storage: 'local', volid: `local:vztmpl/${name}.tar.zst` })),
+    }),
     offeredTemplates: async () => offered.map((name) => ({ name, file: `${name}.tar.zst`, from: 'example.org' })),
   };
   const chosen = await chooseTemplate(wanted, { node: 'pve', storages: [] }, false, { reader } as never, 'Not created');

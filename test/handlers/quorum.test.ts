@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { worded } from '../../src/core/advice.ts';
 import type { Card } from '../../src/core/card.ts';
 import type { ClusterSite } from '../../src/core/command.ts';
@@ -140,7 +140,11 @@ describe('quorum', () => {
       const told = await onNodes(failing, { details: 'yes' });
       expect(told.title).toBe(title);
       expect(told.details).toContain("Corosync's own count is missing: ovh2: its helper is missing");
-      const hanging = await onNodes(() => new Promise(() => {}), { details: 'yes' });
+      vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+      onTestFinished(() => void vi.useRealTimers());
+      const asked = onNodes(() => new Promise(() => {}), { details: 'yes' });
+      await vi.runAllTimersAsync();
+      const hanging = await asked;
       expect(hanging.title).toBe(title);
       expect(hanging.details?.join()).toContain('did not answer in time');
     });

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { REAL_PROGRAM_START_MS } from '../../adapters/simulator/cluster/faults.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { atDiscord } from '../support/fakes/discord-people.ts';
 import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
@@ -20,6 +21,7 @@ const NOT_CHECKED = 'Not checked: ovh4, which does not answer.';
 async function open(options: WorldOptions = {}) {
   const timings = { connect: TEN_MINUTES, local: TEN_MINUTES, read: TEN_MINUTES };
   world = await openWorld({ automations: [], timings, ...options });
+  world.simulator.faults.programStartMs = REAL_PROGRAM_START_MS;
 }
 
 async function hangs(node: string) {

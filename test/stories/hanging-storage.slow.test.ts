@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
+import { REAL_PROGRAM_START_MS } from '../../adapters/simulator/cluster/faults.ts';
 import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** The NAS `backups` hangs, and Proxmox still lists it as available. The Backup Server `pbs` is healthy. */
@@ -8,6 +9,7 @@ afterEach(() => world.close());
 
 async function open(content: readonly string[] = ['backup'], options: WorldOptions = {}): Promise<void> {
   world = await openWorld({ ssh: true, automations: [], simulator: { speed: 0, pbs: true, past: true }, ...options });
+  world.simulator.faults.programStartMs = REAL_PROGRAM_START_MS;
   world.simulator.world.state.storages.get('backups')!.content = [...content];
   world.simulator.switchStorage('backups', false, 'hang');
 }

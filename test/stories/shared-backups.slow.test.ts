@@ -3,6 +3,7 @@ import type { GuestSpec, WorldSpec } from '../../adapters/simulator/cluster/type
 import { basculeRights, type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { GIB } from '../../src/core/byte-units.ts';
 import { HOUR, MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
+import { lastBackupTime } from '../../src/monitoring/detectors/backups/last-backups.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 let world: World;
@@ -261,4 +262,17 @@ describe('a new guest', () => {
     await lab?.unplug('lab1', 'hang');
     await answer('ct create hostname:ours', 'create CT 101 ours', 'Not checked: another cluster');
   });
+});
+
+test('while another cluster was never seen, a backup counts only if something shows that it is ours', async () => {
+  await open({ 100: 'payroll' });
+  await lab?.unplug('lab1');
+  backedUp(1, 'payroll', 'payroll');
+  await answer('backup list', 'Backup UNKNOWN for 1 of 1');
+  await monitors(27);
+  expect(lastBackupTime(world.bot.poller.memory('off'), 100)).toBeUndefined();
+  backedUp(2, 'shop', 'shop');
+  await answer('ct destroy 100', "may be of another cluster's guest");
+  const own = backedUp(50, 'shop');
+  await answer('ct restore 100', 'restore a copy of CT 100 shop', own);
 });

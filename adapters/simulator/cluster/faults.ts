@@ -69,8 +69,13 @@ interface Armed<Match, Fault> {
   left: number;
 }
 
+/** On a lightly loaded node, Perl took 340 ms to compile the node program, which then answered in 180 ms. */
+export const REAL_PROGRAM_START_MS = 520;
+
 /** Faults waiting for the requests and tasks they are for. */
 export class Faults {
+  /** Every call of the node program takes this much real time, in addition to its faults. `clear` does not reset it. */
+  programStartMs = 0;
   readonly #requests: Armed<RequestMatch, RequestFault>[] = [];
   readonly #tasks: Armed<TaskMatch, TaskFault>[] = [];
   readonly #sshCalls: Armed<SshMatch, SshFault>[] = [];

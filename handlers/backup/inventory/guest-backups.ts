@@ -2,7 +2,6 @@ import type { Backup, ClusterReader, Guest, UnreadStorage } from '../../../src/c
 import { fail } from '../../../src/core/failure.ts';
 import { describeSilentStorage } from '../../../src/core/pve/silent-storage.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
-import { takesBackups } from '../../guest/backups.ts';
 import { confirmNewestOwners, isOfAnotherCluster } from './owners.ts';
 
 /** These functions list the backups of one guest, and never take a storage that was not read for an empty one. */
@@ -17,8 +16,8 @@ export interface GuestBackups {
 }
 
 export async function readGuestBackups(reader: ClusterReader, guest: GuestOnNode): Promise<GuestBackups> {
-  const backups = await confirmNewestOwners(await reader.backups(guest), guest.node, reader);
-  return { backups, unread: (await reader.unreadStorages(guest.node)).filter(takesBackups) };
+  const { found, unread } = await reader.backups(guest);
+  return { backups: await confirmNewestOwners(found, guest.node, reader), unread };
 }
 
 /**

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { NodeReader } from '../../../src/core/nodes.ts';
-import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { unlessRefused } from '../../cluster/reading/attempt.ts';
 
 /** This file knows which files of a container decide who gets in, or run as root. */
 
@@ -42,7 +42,7 @@ const MOST_HOMES = 20;
 
 /**
  * Finds files that decide on access under a name that does not show it: a link below /etc or among somebody's keys leads
- * to them, or sshd is told to read keys there. What cannot be read adds nothing, and the well-known names still count.
+ * to them, or sshd is told to read keys there. A path that the node refuses adds nothing. Without an answer it throws.
  */
 export async function findIndirectAccessFiles(guest: Guest, nodes: NodeReader): Promise<readonly RegExp[]> {
   const found = await Promise.all([linkedFromEtc(guest, nodes), linkedKeys(guest, nodes), keysOfSshd(guest, nodes)]);
@@ -50,9 +50,9 @@ export async function findIndirectAccessFiles(guest: Guest, nodes: NodeReader): 
 }
 
 async function linkedFromEtc({ node, vmid }: Guest, nodes: NodeReader): Promise<readonly string[]> {
-  const listed = await attempt(() => nodes.folderContents(node, vmid, { path: '/etc' }, 'live'));
+  const listed = await unlessRefused(() => nodes.folderContents(node, vmid, { path: '/etc' }, 'live'));
   const targets: string[] = [];
-  for (const { path, target } of answerOf(listed) ?? []) {
+  for (const { path, target } of listed ?? []) {
     const link = `/etc/${path}`;
     if (target !== undefined && isAccessFile(link)) targets.push(resolveLink(link, target));
   }
@@ -91,7 +91,7 @@ async function keysOfSshd(guest: Guest, nodes: NodeReader): Promise<readonly str
 }
 
 async function readIfPossible(path: string, { node, vmid }: Guest, nodes: NodeReader) {
-  return answerOf(await attempt(() => nodes.show(node, vmid, { path }, 'live')));
+  return unlessRefused(() => nodes.show(node, vmid, { path }, 'live'));
 }
 
 const resolveLink = (link: string, target: string): string => posix.resolve(posix.dirname(link), target);

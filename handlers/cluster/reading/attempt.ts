@@ -19,7 +19,18 @@ export async function attempt<T>(read: () => Promise<T>): Promise<Attempt<T>> {
   }
 }
 
-/** Returns undefined where the attempt failed. */
+/** Returns undefined where the answer is a refusal. No answer at all proves nothing, so that failure is thrown on. */
+export async function unlessRefused<T>(read: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    if (error.failure.kind !== 'unavailable' || error.failure.sent === 'refused') return undefined;
+    throw error;
+  }
+}
+
+/** Returns undefined where the attempt failed. That means "unknown", so it must not become an empty list on a card. */
 export function answerOf<T>(result: Attempt<T>): T | undefined {
   return 'value' in result ? result.value : undefined;
 }

@@ -30,7 +30,7 @@ export async function withTemplateAdvice<T>(choosing: Promise<T>, node: string, 
     return await choosing;
   } catch (error) {
     if (!(error instanceof Failed) || !['not-found', 'no-privilege'].includes(error.failure.kind)) throw error;
-    const names = [...new Set((await reader.templates(node)).map(({ name }) => name))].slice(0, 5);
+    const names = [...new Set((await reader.templates(node)).found.map(({ name }) => name))].slice(0, 5);
     const [newest] = names;
     if (newest === undefined) throw error;
     let { next } = error.failure;

@@ -64,6 +64,7 @@ export async function chooseContainerPlacement(
   // A node that hangs is passed over, unless there is no choice or it was approved.
   involve(candidates.filter(({ name }) => candidates.length === 1 || name === plannedNode).map(({ name }) => name));
   let refusals: NodeRefusal[] = [];
+  let isAnyUnread = false;
   let aboutConfig: string | undefined;
   // A node that has the template is ready sooner than one that has to download it.
   for (const mayDownload of [false, true]) {
@@ -78,6 +79,7 @@ export async function chooseContainerPlacement(
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
         refusals.push({ node: candidate.name, why: error.failure.why });
+        isAnyUnread ||= error.failure.kind === 'unavailable';
         if (mayDownload && error.failure.reason === 'unfit-default') aboutConfig ??= error.failure.next;
       }
     }
@@ -86,7 +88,7 @@ export async function chooseContainerPlacement(
   if (refusals.length > 0) why = `No node can take it:\n${nodeRefusalLines(refusals).join('\n')}`;
   // Where the config does not fit the cluster, no other node helps.
   const next = aboutConfig ?? 'change what does not fit, for example template:, storage:, disk: or replicate:no';
-  return fail('conflict', { what, why, next });
+  return fail(isAnyUnread ? 'unavailable' : 'conflict', { what, why, next });
 }
 
 async function requirePlacementOn(

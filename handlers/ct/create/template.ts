@@ -1,3 +1,4 @@
+import { involve } from '../../../src/core/bystanders.ts';
 import { GIB } from '../../../src/core/byte-units.ts';
 import type { CtTemplate, OfferedTemplate, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
@@ -8,7 +9,7 @@ import { describeSilentStorage } from '../../../src/core/pve/silent-storage.ts';
 import { findClosestMatch } from '../../../src/core/text/closest-match.ts';
 import { bareSpelling } from '../../../src/core/text/find-by-name.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
-import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { unlessRefused } from '../../cluster/reading/attempt.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import type { CtCreateIntent } from './intent.ts';
 
@@ -39,10 +40,10 @@ function beginsInOtherSpelling(name: string, typed: string): boolean {
 
 const beginsAsTyped = (name: string, typed: string): boolean => name.toLowerCase().startsWith(typed.toLowerCase());
 
-const readOffered = async (
-  node: string,
-  { reader }: Pick<PlanContext, 'reader'>,
-): Promise<readonly OfferedTemplate[]> => answerOf(await attempt(() => reader.offeredTemplates(node))) ?? [];
+/** It throws if there is no answer. A node that refuses the question has nothing that the bot could download. */
+async function readOffered(node: string, { reader }: Pick<PlanContext, 'reader'>): Promise<readonly OfferedTemplate[]> {
+  return (await unlessRefused(() => reader.offeredTemplates(node))) ?? [];
+}
 
 /** Another spelling counts only where nothing begins as typed: somebody's `debian12-mail` is not what `debian-12` asks for. */
 async function findMatchingTemplates(
@@ -72,7 +73,11 @@ export async function chooseTemplate(
 ): Promise<ChosenTemplate> {
   const { node } = place;
   const { previous, reader } = context;
-  const templates = await reader.templates(node);
+  // A node's own storage is waited for. A shared one may hang by itself, and is needed once its template is approved.
+  const isNeeded = ({ id, shared }: Storage) => !shared || previous?.intent.template.startsWith(`${id}:`);
+  const templateStorages = place.storages.filter(({ active, content }) => active && content.includes('vztmpl'));
+  involve(templateStorages.filter(isNeeded).map(({ id }) => id));
+  const { found: templates, unread } = await reader.templates(node);
   const matching = await findMatchingTemplates(wanted, templates, node, context);
   const planned = matching.find(({ volid }) => volid === previous?.intent.template);
   const from = previous?.intent.downloadFrom;
@@ -82,7 +87,6 @@ export async function chooseTemplate(
   const template = planned ?? matching[0];
   if (template)
     return { template, guard: { code: `template:${node}/${template.volid}`, says: `${template.name} is on ${node}` } };
-  const unread = (await reader.unreadStorages(node)).filter(({ content }) => content.includes('vztmpl'));
   let offered: readonly OfferedTemplate[] = [];
   if (mayDownload) offered = await readOffered(node, context);
   const wantedFile = fileNameOf(wanted);

@@ -55,7 +55,7 @@ export async function listPbsBackups(guest: Guest, context: Reader): Promise<rea
   const node = await nodeForBackupQueries(guest, context);
   const [backups, storages] = await Promise.all([reader.backups({ vmid: guest.vmid, node }), reader.storages(node)]);
   const pbs = new Set(storages.filter((storage) => storage.type === 'pbs').map(({ id }) => id));
-  return withoutOtherClusters(backups)
+  return withoutOtherClusters(backups.found)
     .filter((backup) => pbs.has(backup.storage) && isBackupOfType(guest.type, backup))
     .toSorted((a, b) => b.at - a.at);
 }

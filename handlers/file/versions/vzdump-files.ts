@@ -22,7 +22,7 @@ type Sources = Pick<ReadContext, 'reader' | 'nodes'>;
 export async function listVzdumpFiles(guest: Guest, sources: Sources): Promise<readonly Backup[]> {
   if (guest.type !== 'lxc') return [];
   const backups = await sources.reader.backups({ vmid: guest.vmid, node: await nodeForBackupQueries(guest, sources) });
-  return withoutOtherClusters(backups).filter(({ volid }) => isVzdumpFile(volid));
+  return withoutOtherClusters(backups.found).filter(({ volid }) => isVzdumpFile(volid));
 }
 
 export async function findVzdumpVersions(

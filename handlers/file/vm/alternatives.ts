@@ -29,7 +29,7 @@ export const CLONE_SNAPSHOT = 'clone the VM from a snapshot (in Proxmox: More, C
 export async function listOtherBackups(guest: Guest, context: Reader): Promise<readonly Backup[]> {
   const all = await context.reader.backups({ vmid: guest.vmid, node: await nodeForBackupQueries(guest, context) });
   const onServer = new Set((await listPbsBackups(guest, context)).map(({ volid }) => volid));
-  return withoutOtherClusters(all)
+  return withoutOtherClusters(all.found)
     .filter((backup) => isBackupOfType(guest.type, backup) && !onServer.has(backup.volid))
     .toSorted((a, b) => b.at - a.at);
 }

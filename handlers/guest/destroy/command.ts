@@ -208,6 +208,7 @@ function assertStoppedAndUnprotected(detail: GuestDetail, what: string): void {
 function diskFacts(detail: GuestDetail, strays: StrayDisks): readonly Fact[] {
   const deleted = volumesDeletedWithGuest(detail);
   const facts = [{ label: 'Disks', value: [...deleted.map(diskText), ...strays.deleted].join(', ') || 'none' }];
+  if (strays.whyUnknown) facts.push({ label: 'Other disks with its number', value: `unknown: ${strays.whyUnknown}` });
   if (strays.kept.length > 0)
     facts.push({ label: 'NOT deleted', value: `${strays.kept.join(', ')}: not in its configuration` });
   const foreign = detail.volumes.filter(
@@ -244,6 +245,7 @@ function backupFacts(backups: Attempt<GuestBackups>, now: number): readonly Fact
 interface StrayDisks {
   readonly deleted: readonly string[];
   readonly kept: readonly string[];
+  readonly whyUnknown?: string;
 }
 
 /**
@@ -251,8 +253,9 @@ interface StrayDisks {
  * any disk, and what it had made goes with it.
  */
 async function findStrayDisks(guest: Guest, { volumes }: GuestDetail, { reader }: PlanContext): Promise<StrayDisks> {
-  const disks = answerOf(await attempt(() => reader.disksOf(guest))) ?? [];
-  const strays = disks.filter((disk) => !volumes.some(({ volid }) => volid === disk));
+  const disks = await attempt(() => reader.disksOf(guest));
+  if ('failed' in disks) return { deleted: [], kept: [], whyUnknown: disks.failed };
+  const strays = disks.value.filter((disk) => !volumes.some(({ volid }) => volid === disk));
   if (volumes.length === 0) return { deleted: strays, kept: [] };
   return { deleted: [], kept: strays };
 }

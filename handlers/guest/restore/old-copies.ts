@@ -27,6 +27,12 @@ const readReplicationJobs = async ({ vmid }: Guest, { everything }: PlanContext)
 
 const idAndTarget = ({ id, target }: ReplicationJob) => ({ id, target });
 
+async function findLocalStoragesWithDisks(guest: Guest, { everything }: PlanContext): Promise<readonly string[]> {
+  const local = (await everything.storages(guest.node)).filter(({ shared }) => !shared).map(({ id }) => id);
+  const disks = await everything.disksOf(guest, local);
+  return local.filter((id) => disks.some((disk) => disk.startsWith(`${id}:`)));
+}
+
 /** Nothing else has what the guest wrote last, so its jobs wait until somebody has checked. */
 export async function planKeepingOldCopies(
   guest: Guest,
@@ -40,18 +46,12 @@ export async function planKeepingOldCopies(
   const found = await Promise.all(
     nodes.map(async ({ name }) => {
       if (jobs.some(({ target }) => target === name)) return [];
-      const [disks, storages] = await Promise.all([
-        attempt(() => context.everything.disksOf({ ...guest, node: name })),
-        attempt(() => context.everything.storages(name)),
-      ]);
-      if ('failed' in disks || 'failed' in storages) {
+      const withOldDisks = await attempt(() => findLocalStoragesWithDisks({ ...guest, node: name }, context));
+      if ('failed' in withOldDisks) {
         isAnyUnread = true;
         return (approved?.copies ?? []).filter((copy) => copy.node === name);
       }
-      const withOldDisks = storages.value.filter(
-        ({ id, shared }) => !shared && disks.value.some((disk) => disk.startsWith(`${id}:`)),
-      );
-      return withOldDisks.slice(0, 1).map(({ id }) => ({ node: name, storage: id }));
+      return withOldDisks.value.slice(0, 1).map((id) => ({ node: name, storage: id }));
     }),
   );
   const steps = jobs

@@ -40,9 +40,9 @@ export async function findNodeWithBackup(
   const isUsable = up.includes(guest.node) && !emptied.has(guest.node);
   const hasBackupIn = async (list: () => Promise<readonly Backup[]>) => {
     const found = await attempt(list);
-    return 'value' in found && (await backupsMeantBy(guest, found.value, context)).length > 0;
+    return 'failed' in found ? undefined : (await backupsMeantBy(guest, found.value, context)).length > 0;
   };
-  if (isUsable && (await hasBackupIn(() => reader.backups(guest)))) return guest.node;
+  if (isUsable && (await hasBackupIn(async () => (await reader.backups(guest)).found))) return guest.node;
   const others = up.filter((name) => name !== guest.node && !emptied.has(name));
   const places = [...(await askEachNode(others, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
     storages
@@ -55,9 +55,11 @@ export async function findNodeWithBackup(
   const found = await mapWithLimit(asked, ({ node, id }) => hasBackupIn(() => reader.storedBackups(node, id)));
   const node = asked[found.indexOf(true)]?.node ?? guest.node;
   if (up.includes(node)) return node;
+  const unread = asked.filter((_, index) => found[index] === undefined).map(({ id, node }) => `${id} on ${node}`);
+  const doubt = unread.length > 0 ? `, but ${unread.join(', ')} could not be read` : '';
   return fail('unavailable', {
     what,
-    why: `${node} is offline, and no backup of ${guestLabel(guest)} was found on the other nodes`,
+    why: `${node} is offline, and no backup of ${guestLabel(guest)} was found on the other nodes${doubt}`,
     next: `see where there are any: {root}backup list vmid:${guest.vmid}`,
     nodes: [node],
   });

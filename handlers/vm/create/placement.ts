@@ -71,7 +71,8 @@ export async function chooseVmPlacement(
     }
   }
   const why = ['No node can take it:', ...nodeRefusalLines(refusals)].join('\n');
-  return fail('conflict', { what, why, next: failures[0]?.failure.next ?? 'wait until a node is back' });
+  const kind = failures.some(({ failure }) => failure.kind === 'unavailable') ? 'unavailable' : 'conflict';
+  return fail(kind, { what, why, next: failures[0]?.failure.next ?? 'wait until a node is back' });
 }
 
 async function requirePlacementOn(

@@ -1,4 +1,4 @@
-import { judgeBackupOwners, type OtherOwner, type SharedVmids } from '../../core/backup-owner.ts';
+import { judgeBackupOwners, type OtherOwner, possibleTwins, type SharedVmids } from '../../core/backup-owner.ts';
 import type { Backup } from '../../core/backups.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster.ts';
 import type { Observation } from '../../core/news.ts';
@@ -29,13 +29,14 @@ export function withBackupOwners(parts: NeighbourParts): readonly ClusterConnect
 async function withSignsOfOwners(answer: Observation, cluster: string, neighbours: BackupNeighbours) {
   const [, storage] = BACKUP_LIST_PATH.exec(answer.endpoint) ?? [];
   if (!storage || answer.status !== 200) return answer;
-  const [foreignGuests, hasNamelessNotes] = await Promise.all([
+  const [{ guests: foreignGuests, hasGap }, hasNamelessNotes] = await Promise.all([
     neighbours.guestsOn(cluster, decodeURIComponent(storage)),
     neighbours.hasNamelessNotes(cluster, decodeURIComponent(storage)),
   ]);
   return {
     ...answer,
     ...(foreignGuests.length > 0 && { foreignGuests }),
+    ...(hasGap && { hasUnseenNeighbour: true }),
     ...(hasNamelessNotes && { hasNamelessNotes }),
   };
 }
@@ -44,18 +45,27 @@ type Listed = Pick<Backup, 'volid' | 'at' | 'notes'> & { readonly vmid?: number 
 
 function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): ClusterReader {
   /** Returns the owners by volume id, for the backups of one storage that are not known to be ours. */
-  async function findOwners(storage: string, backups: readonly Listed[]): Promise<ReadonlyMap<string, OtherOwner>> {
+  async function findOwners(
+    storage: string,
+    backups: readonly Listed[],
+    doubtsName = false,
+  ): Promise<ReadonlyMap<string, OtherOwner>> {
     if (backups.length === 0) return new Map();
     const [guests, foreign] = await Promise.all([
       readGuestsAndTemplates(reader),
       neighbours.guestsOn(reader.name, storage),
     ]);
-    const twins = Map.groupBy(foreign, ({ vmid }) => vmid);
+    const twins = Map.groupBy(foreign.guests, ({ vmid }) => vmid);
     const judge = (hasNamelessNotes: boolean) => {
       const ours = new Map(guests.map(({ vmid, name }) => [vmid, { name, cluster: reader.name, hasNamelessNotes }]));
+      const twinsOf = (vmid: number) => {
+        const known = twins.get(vmid) ?? [];
+        if (!foreign.hasGap) return known;
+        return [...known, ...possibleTwins(vmid, doubtsName ? ours.get(vmid)?.name : undefined)];
+      };
       return inSlices([...Map.groupBy(backups, ({ vmid = 0 }) => vmid)], (slice) =>
         slice
-          .flatMap(([vmid, group]) => judgeBackupOwners(group, ours.get(vmid), twins.get(vmid) ?? []))
+          .flatMap(([vmid, group]) => judgeBackupOwners(group, ours.get(vmid), twinsOf(vmid)))
           .flatMap(({ volid, owner }) => (owner ? [[volid, owner] as const] : [])),
       );
     };
@@ -65,9 +75,9 @@ function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): Clu
     return new Map(hasDoubt && (await neighbours.hasNamelessNotes(reader.name, storage)) ? await judge(true) : judged);
   }
 
-  async function withOwners(backups: readonly Backup[]): Promise<readonly Backup[]> {
+  async function withOwners(backups: readonly Backup[], { doubtsName = false } = {}): Promise<readonly Backup[]> {
     const byStorage = [...Map.groupBy(backups, ({ storage }) => storage)];
-    const owners = await Promise.all(byStorage.map(([storage, group]) => findOwners(storage, group)));
+    const owners = await Promise.all(byStorage.map(([storage, group]) => findOwners(storage, group, doubtsName)));
     return owners.reduce(addOwners, backups);
   }
 
@@ -77,7 +87,11 @@ function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): Clu
   const { knownBackups } = reader;
   let sharedVmids: Promise<SharedVmids> | undefined;
   reader.sharedVmids = () => (sharedVmids ??= neighbours.sharedVmids(reader.name));
-  reader.backups = async (guest) => withOwners(await backups(guest));
+  reader.backups = async (guest) => {
+    const { found, unread } = await backups(guest);
+    // A destroy or a restore rests on this list, and can tell a namesake in an unseen cluster by its MAC address.
+    return { found: await withOwners(found, { doubtsName: true }), unread };
+  };
   reader.storedBackups = async (node, storage) => withOwners(await storedBackups(node, storage));
   reader.contents = async (node, storage) => {
     const volumes = await contents(node, storage);

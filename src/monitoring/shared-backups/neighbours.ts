@@ -3,6 +3,7 @@ import type { RemoteStorage } from '../../core/backups.ts';
 import { outsideDeadline } from '../../core/bystanders.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest } from '../../core/cluster.ts';
+import { BYSTANDER_PATIENCE_MS } from '../../core/deadline.ts';
 import { unlessFailed } from '../../core/failure.ts';
 import type { ClusterMemories } from '../../core/last-seen.ts';
 import type { Store } from '../../core/store.ts';
@@ -33,8 +34,6 @@ interface Sharing {
   readonly theirId: string;
 }
 
-/** Another cluster is only a bystander. Two questions in a row stay within what a bystander gets. */
-const PATIENCE_MS = 800;
 const ANSWER_KEPT_MS = toMs(MINUTE);
 
 /**
@@ -51,18 +50,18 @@ export class BackupNeighbours {
     this.#parts = parts;
   }
 
-  /** The guests of the other clusters that have this storage. */
-  async guestsOn(cluster: string, storage: string): Promise<readonly ForeignGuest[]> {
-    const { sharings } = await this.#findSharings(cluster, storage);
+  /** The guests of the other clusters that have this storage. With `hasGap`, a cluster that was never seen may have more. */
+  async guestsOn(cluster: string, storage: string): Promise<{ guests: readonly ForeignGuest[]; hasGap: boolean }> {
+    const { sharings, hasGap } = await this.#findSharings(cluster, storage);
     const lists = await Promise.all(
       sharings.map(async ({ cluster: other, theirId }) => {
         const jobs = this.#parts.seen().backupJobs(other);
         const isOnlyReading = jobs?.every((job) => job.storage !== theirId) ?? false;
-        const guests = (await this.#knownGuests(other)) ?? [];
-        return guests.map(({ vmid, type, name }) => ({ vmid, type, name, cluster: other, isOnlyReading }));
+        const guests = await this.#knownGuests(other);
+        return guests?.map(({ vmid, type, name }) => ({ vmid, type, name, cluster: other, isOnlyReading }));
       }),
     );
-    return lists.flat();
+    return { guests: lists.flatMap((list) => list ?? []), hasGap: hasGap || lists.includes(undefined) };
   }
 
   /** Whether a job of the cluster itself writes notes without the guest's name to this storage. */
@@ -143,7 +142,7 @@ export class BackupNeighbours {
     if (!connection || this.#parts.seen().isSilent(cluster)) return undefined;
     return unlessFailed(() =>
       within(
-        PATIENCE_MS,
+        BYSTANDER_PATIENCE_MS,
         outsideDeadline(() => read(connection.reader())),
       ),
     );

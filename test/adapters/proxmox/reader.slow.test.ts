@@ -221,7 +221,7 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
       ['local-zfs', 'zfspool'],
     ]);
     expect(storages.every(({ active, free, total }) => active && free! > 0 && total! > free!)).toBe(true);
-    expect((await view.templates('ovh1')).map(({ name }) => name)).toEqual([
+    expect((await view.templates('ovh1')).found.map(({ name }) => name)).toEqual([
       'debian-13-standard_13.1-2_amd64',
       'debian-12-standard_12.12-1_amd64',
     ]);

@@ -141,6 +141,8 @@ table(fileAccessCheck, [
     files({ shown: { '/etc/ssh/sshd_config.d': { names: [{ name: 'a' }] }, '/etc/ssh/sshd_config.d/a': { text: 'AuthorizedPrincipalsCommand /srv/a' } } })],
   ['follows links in a VM too, where some files are missing',
     restoreFile({ vmid: 200 }), gives('under another name', 200), sshd('AuthorizedKeysFile /srv/a')],
+  ['refuses where the node falls silent about a container',
+    restoreFile(), refused('unavailable', /^Not done/), files({ isSilent: true })],
   ['refuses where the agent of a VM falls silent',
     restoreFile({ vmid: 200 }), refused('unavailable', 'timeout'),
     files({ isSilent: true })],

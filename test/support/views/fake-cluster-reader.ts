@@ -450,16 +450,12 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         hasFailed(storage) ? { ...storage, active: false } : storage,
       );
     },
-    unreadStorages: async (name) =>
-      (world.storages[name] ?? [])
-        .filter(({ active, disabled }) => !active && !disabled)
-        .map((storage) => ({ ...storage, why: `Storage ${storage.id} is not active on ${name}` })),
     async offeredTemplates() {
       return world.offered ?? [];
     },
     async templates(name) {
       nodeUp(name);
-      return world.templates[name] ?? [];
+      return { found: world.templates[name] ?? [], unread: inactiveStorages(world, name, 'vztmpl') };
     },
     nodeHistory: async () => [],
     guestHistory: async () => [],
@@ -505,10 +501,12 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     haManager: async () => world.manager ?? managerOf(world),
     haMaintenanceOrigins: async () => new Map(Object.entries(world.takenFrom ?? {})),
     ceph: async () => world.ceph,
-    backups: async ({ vmid, node }) =>
-      world.backups
+    backups: async ({ vmid, node }) => ({
+      unread: inactiveStorages(world, node, 'backup'),
+      found: world.backups
         .filter((backup) => backup.vmid === vmid && (backup.node ?? node) === node)
         .map((backup) => ({ protected: false, ...backup })),
+    }),
     async storedBackups(name, storage) {
       nodeUp(name);
       return world.backups
@@ -711,3 +709,8 @@ function membershipOf(world: FakeWorld): Membership {
     ...world.membership,
   };
 }
+
+const inactiveStorages = (world: FakeWorld, node: string, kind: string) =>
+  (world.storages[node] ?? [])
+    .filter(({ active, disabled, content }) => !active && !disabled && content.includes(kind))
+    .map((storage) => ({ ...storage, why: `Storage ${storage.id} is not active on ${node}` }));

@@ -64,7 +64,7 @@ async function surveyNode(name: string, reader: ClusterReader, connection: Clust
       gateways: [row?.gateway, row?.gateway6].filter((gateway) => gateway !== undefined),
     };
   });
-  return { name, storages, bridges, templates: templates.map((template) => template.name) };
+  return { name, storages, bridges, templates: templates.found.map((template) => template.name) };
 }
 
 async function surveyNewestContainers(guests: readonly GuestDetail[], reader: ClusterReader) {

@@ -1,4 +1,10 @@
-import { type BackupCandidate, type ForeignGuest, isOwnBackup, judgeBackupOwners } from '../../../core/backup-owner.ts';
+import {
+  type BackupCandidate,
+  type ForeignGuest,
+  isOwnBackup,
+  judgeBackupOwners,
+  possibleTwins,
+} from '../../../core/backup-owner.ts';
 import { cachePerObject } from '../../../core/cache-per-object.ts';
 import type { Observation } from '../../../core/news.ts';
 import { StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
@@ -30,7 +36,9 @@ export const archiveRows = oncePerAnswerInSteps(function* (data) {
   return content.filter((row): row is Archive => row.ctime !== undefined);
 });
 
-interface Listing extends Pick<Observation, 'cluster' | 'foreignGuests' | 'hasNamelessNotes'> {
+type SignsOfOwners = Pick<Observation, 'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes'>;
+
+interface Listing extends SignsOfOwners {
   readonly node: string;
   readonly storage: string;
   readonly data: unknown;
@@ -49,12 +57,13 @@ const groupByVmid = cachePerObject((guests: readonly ForeignGuest[]) => Map.grou
 export function judgeArchives(
   archives: readonly Archive[],
   vmid: number,
-  { cluster, foreignGuests, hasNamelessNotes }: Pick<Listing, 'cluster' | 'foreignGuests' | 'hasNamelessNotes'>,
+  { cluster, foreignGuests, hasUnseenNeighbour, hasNamelessNotes }: SignsOfOwners,
   guests: Guests,
 ) {
   const backups = archives.map((archive) => ({ ...archive, at: archive.ctime }));
   const ours = guests[vmid] && { name: guests[vmid].name, cluster, hasNamelessNotes };
-  return judgeBackupOwners(backups, ours, (foreignGuests && groupByVmid(foreignGuests).get(vmid)) ?? []);
+  const twins = (foreignGuests && groupByVmid(foreignGuests).get(vmid)) ?? [];
+  return judgeBackupOwners(backups, ours, hasUnseenNeighbour ? [...twins, ...possibleTwins(vmid)] : twins);
 }
 
 export function rememberArchives(memory: ArchiveMemory, listing: Listing, guests: Guests): void {

@@ -1,0 +1,26 @@
+export interface Storage {
+  readonly id: string;
+  /** Proxmox's type: `zfspool`, `dir`, `nfs`, `pbs` … */
+  readonly type: string;
+  readonly content: readonly string[];
+  readonly shared: boolean;
+  readonly active: boolean;
+  /** It is switched off, or meant for other nodes. Any other storage that is not active has failed. */
+  readonly disabled?: true;
+  /** It is an LVM storage with `snapshot-as-volume-chain`, and so takes qcow2 images. */
+  readonly hasVolumeChains?: true;
+  /** Both are in bytes. */
+  readonly free?: number;
+  readonly total?: number;
+}
+
+export interface UnreadStorage extends Storage {
+  readonly why: string;
+}
+
+/** What several storages hold. Something that is not `found` is absent only if none is `unread`. */
+export interface StorageListing<T> {
+  readonly found: readonly T[];
+  /** These storages are not active, have failed or were given up. */
+  readonly unread: readonly UnreadStorage[];
+}

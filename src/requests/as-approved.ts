@@ -1,0 +1,20 @@
+import { Failed } from '../core/failure.ts';
+import { type Plan, type PlanRisk, planFingerprint, riskKeys } from '../core/plan.ts';
+
+/** These functions compare a plan that was made again with the one that people approved. */
+
+export function risksNotApproved(plan: Plan, approved: Plan): readonly PlanRisk[] {
+  const known = new Set(approved.risks.flatMap(riskKeys));
+  return plan.risks.filter((risk) => riskKeys(risk).some((key) => !known.has(key)));
+}
+
+/** The fingerprint is made with the approved dangers, so that a danger which has vanished needs no new approval. */
+export const isAsApproved = (plan: Plan, approved: Plan): boolean =>
+  risksNotApproved(plan, approved).length === 0 &&
+  planFingerprint(plan, approved.risks.flatMap(riskKeys)) === planFingerprint(approved);
+
+/** A slow answer must not void an approval. Before one, only a refusal for something missing is worth a longer wait. */
+export function mayLackAnAnswer(outcome: Plan | Failed, approved: Plan | undefined): boolean {
+  if (approved) return outcome instanceof Failed || !isAsApproved(outcome, approved);
+  return outcome instanceof Failed && ['unavailable', 'not-found'].includes(outcome.failure.kind);
+}
