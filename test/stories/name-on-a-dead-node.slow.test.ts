@@ -22,13 +22,13 @@ async function restartWithDeadNode({ wasSeen }: { readonly wasSeen: boolean }) {
 test('a guest keeps the name that monitoring stored before the restart', async () => {
   const { oscar } = await restartWithDeadNode({ wasSeen: true });
   await oscar.says('reboot staging');
-  await oscar.reads('Which cluster', 'Cluster off: CT 120 staging on ovh4');
+  await oscar.reads('which cluster', 'Cluster off: CT 120 staging on ovh4');
 });
 
 test('a guest whose name was never seen may be the one that is meant', async () => {
   const { oscar, store } = await restartWithDeadNode({ wasSeen: false });
   await oscar.says('reboot staging');
-  await oscar.reads('Which cluster', 'Cluster off may have that name too');
+  await oscar.reads('which cluster', 'Cluster off may have that name too');
   await oscar.says('ct show staging cluster:off');
   await oscar.reads('No CT staging was found', 'does not report the name', '120');
   expect(await store.requests({ limit: 1 })).toEqual([]);

@@ -6,6 +6,7 @@ import { fileSharersCheck } from '../../../handlers/checks/file-sharers.ts';
 import { isAboveAccessFiles, isAccessFile } from '../../../handlers/checks/files/access-files.ts';
 import { autoloadedFolderOf } from '../../../handlers/checks/files/autoloaded-folders.ts';
 import type { ArchiveSource, BackupSource } from '../../../src/core/archive-source.ts';
+import { fail } from '../../../src/core/failure.ts';
 import type { FileVersion, FileVersions, NodeReader } from '../../../src/core/nodes.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { noRecords } from '../../support/views/call-command.ts';
@@ -27,6 +28,8 @@ interface Files extends Pick<FileVersions, 'bind' | 'sharers'> {
   readonly isOldProgram?: boolean;
   /** No path can be shown. */
   readonly isSilent?: boolean;
+  /** The node answers that it cannot show any. */
+  readonly isUnopenable?: boolean;
 }
 
 function files(parts: Files = {}) {
@@ -45,8 +48,10 @@ function files(parts: Files = {}) {
         return from === 'live' ? Object.entries(linksInEtc).map(([path, target]) => ({ path, target })) : [];
       return below === 'unread' ? failure() : below.map((path) => ({ path }));
     },
-    show: async (_node: string, _vmid: number, { path }: { path: string }, from: string) =>
-      (from === 'live' ? shown[path] : undefined) ?? failure(isSilent ? 'unavailable' : 'not-found'),
+    show: async (_node: string, _vmid: number, { path }: { path: string }, from: string) => {
+      if (parts.isUnopenable) fail('unavailable', { what: 'Not read', why: 'its storage', next: '', sent: 'refused' });
+      return (from === 'live' ? shown[path] : undefined) ?? failure(isSilent ? 'unavailable' : 'not-found');
+    },
     restrictsCopiesToRoot: async () => !isOldProgram,
   };
   return ssh(answers as unknown as NodeReader);
@@ -142,7 +147,7 @@ table(fileAccessCheck, [
   ['follows links in a VM too, where some files are missing',
     restoreFile({ vmid: 200 }), gives('under another name', 200), sshd('AuthorizedKeysFile /srv/a')],
   ['refuses where the node falls silent about a container',
-    restoreFile(), refused('unavailable', /^Not done/), files({ isSilent: true })],
+    restoreFile(), refused('unavailable', 'timeout'), files({ isSilent: true })],
   ['refuses where the agent of a VM falls silent',
     restoreFile({ vmid: 200 }), refused('unavailable', 'timeout'),
     files({ isSilent: true })],
@@ -170,7 +175,8 @@ table(fileAccessCheck, [
   ['says nothing of the undo of a copy where every file is read',
     undoFile(), NOTHING, restoredBefore(false, '/etc/sudoers.d/a')],
   ['does not look into a file', restoreFile(), NOTHING, files({ below: 'unread' })],
-  ['goes on without the links of a container that cannot be read', restoreFile(), NOTHING, files({ isSilent: true })],
+  ['goes on without the links of a container whose root disk the node cannot open',
+    restoreFile(), NOTHING, files({ isUnopenable: true })],
   ['says nothing of a guest that is not listed', restoreFile({ vmid: 999 }), NOTHING, mode('4755')],
   ...['TrustedUserCAKeys  =  /srv/a ', 'AuthorizedKeysFile /srv/b \t /srv/a', 'AuthorizedKeysFile %h/a', 'AuthorizedKeysFile /srv/%U'].map(
     (line): Row => [`reads the line ${line} of sshd`, restoreFile(), INDIRECT, sshd(line)]),
