@@ -2,9 +2,11 @@ import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test } from 'vitest';
 import { ManualClock, type SimulatedPveVersion } from '../../../adapters/simulator/index.ts';
 import { shapeProblems } from '../../conformance/shape.ts';
-import { type Client, startClient } from '../../support/fakes/simulator-client.ts';
+import { type Answer, type Client, startClient } from '../../support/fakes/simulator-client.ts';
 
 /** In this world ovh1 is HA's master. CT 103 prefers ovh2, and is replicated to ovh3. */
+
+type Row = Answer['data'];
 
 let client: Client;
 let clock: ManualClock;
@@ -20,14 +22,14 @@ async function open(pve: SimulatedPveVersion = '9.2') {
 
 const minutes = (count: number) => clock.advance(count * 60_000);
 const get = async (path: string, node = 'ovh1') => (await client.call('GET', path, undefined, { node })).data;
-const ofType = (rows, wanted: string) => rows.filter(({ type }) => type === wanted);
+const ofType = (rows: Row[], wanted: string) => rows.filter(({ type }) => type === wanted);
 
 /** Returns the last answer to this path in a recording of three real nodes. */
 function recorded(name: string, path: string) {
   const { calls } = JSON.parse(
     readFileSync(new URL(`../../recordings/pve/failover/${name}.json`, import.meta.url), 'utf8'),
   );
-  return calls.findLast((call) => call.path === path).body.data;
+  return calls.findLast((call: Row) => call.path === path).body.data;
 }
 
 async function failOverAndReturn(): Promise<void> {
@@ -48,14 +50,14 @@ describe('as in the recordings of three real nodes', () => {
     await minutes(5);
     expect(simulator.world.node('ovh1')).toMatchObject({ powered: true, bootedAt });
     expect(simulator.tasks.of('ovh1')[0]).toMatchObject({ type: 'startall', log: ['waiting for quorum ...'] });
-    const withAddress = (rows) => rows.filter(({ ip }) => ip).map(({ local }) => local);
+    const withAddress = (rows: Row[]) => rows.filter(({ ip }) => ip).map(({ local }) => local);
     expect(withAddress(await get('/cluster/status'))).toEqual(
       withAddress(recorded('cut-off-and-rebooted', '/cluster/status')),
     );
 
     const ours = await get('/cluster/ha/status/current');
     const real = recorded('cut-off-and-rebooted', '/cluster/ha/status/current');
-    const texts = (rows) =>
+    const texts = (rows: Row[]) =>
       new Set(rows.map(({ status }) => status.replaceAll(/(pve|ovh)\d|(ct|vm):\d+|, \w{3} \w{3} .*/g, '')));
     expect(texts(ours)).toEqual(texts(real));
     expect(shapeProblems(real, ours, new Set(['auto-rebalance']))).toEqual([]);
@@ -79,8 +81,12 @@ describe('as in the recordings of three real nodes', () => {
     await failOverAndReturn();
     expect(guest.node).toBe('ovh3');
     expect(ofType(await get('/cluster/ha/status/current'), 'service')[0].failback).toBe(1);
-    const waiting = ({ last_sync, fail_count, next_sync, last_try }) => [last_sync, fail_count, next_sync - last_try];
-    const ours = (await get('/nodes/ovh3/replication')).find(({ id }) => id === '103-0');
+    const waiting = ({ last_sync, fail_count, next_sync, last_try }: Row) => [
+      last_sync,
+      fail_count,
+      next_sync - last_try,
+    ];
+    const ours = (await get('/nodes/ovh3/replication')).find(({ id }: Row) => id === '103-0');
     expect(waiting(ours)).toEqual(waiting(recorded('reversed-job-after-return', '/nodes/pve2/replication')[0]));
   });
 });
