@@ -79,6 +79,7 @@ import { recoveryPlan } from './recovery/plan.ts';
 import { replicationAdd } from './replication/add.ts';
 import { replicationDisable } from './replication/disable.ts';
 import { replicationEnable } from './replication/enable.ts';
+import { replicationKeep } from './replication/keep.ts';
 import { replicationList } from './replication/list.ts';
 import { replicationMissing } from './replication/missing.ts';
 import { replicationRemove } from './replication/remove.ts';
@@ -226,6 +227,7 @@ export const commands: readonly Command[] = [
   replicationAdd,
   replicationDisable,
   replicationEnable,
+  replicationKeep,
   replicationList,
   replicationMissing,
   replicationRemove,

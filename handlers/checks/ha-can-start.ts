@@ -1,5 +1,6 @@
 import type { CardText } from '../../src/core/card.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { setsNoHaState } from '../../src/core/changes/common-changes.ts';
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid, type NodePreference } from '../../src/core/ha.ts';
@@ -27,12 +28,15 @@ export const haCanStartCheck = defineCheck({
   concerns: (change) => change.kind === 'ha-rule' || (change.how !== 'remove' && change.state !== 'ignored'),
   async inspect(changes, context) {
     const { everything, reader } = context;
-    const [setup, services, guests, visible] = await Promise.all([
+    const [setup, services, guests, visible, nodes] = await Promise.all([
       everything.haSetup(),
       everything.haServices(),
       everything.guests(),
       reader.guests(),
+      everything.nodes(),
     ]);
+    // The settings of a guest cannot be read there, and its failback must be stopped all the same.
+    const isAway = (node: string) => nodes.some(({ name, online }) => name === node && !online);
     const [before, after] = [preferencesAfter(setup, []), preferencesAfter(setup, changes)];
     const haChanges = context.changes.filter((change) => change.kind === 'ha');
     const ignored = new Set(services.filter(({ requested }) => requested === 'ignored').map(({ sid }) => sid));
@@ -41,7 +45,7 @@ export const haCanStartCheck = defineCheck({
       if (lastChange?.how === 'remove' || lastChange?.state === 'ignored') return false;
       if (ignored.has(haSid(guest)) && lastChange?.state === undefined) return false;
       return (
-        lastChange !== undefined ||
+        (lastChange !== undefined && !(setsNoHaState(lastChange) && isAway(guest.node))) ||
         !isSamePreference(before.get(guest.vmid) ?? ANY_NODE, after.get(guest.vmid) ?? ANY_NODE)
       );
     });

@@ -4,8 +4,8 @@ import { fail } from '../../src/core/failure.ts';
 import type { NodePreference } from '../../src/core/ha.ts';
 import { haPriorityOf } from '../../src/core/ha-moves.ts';
 import { type KeepOffOrder, keepOffLine } from '../../src/core/keep-off.ts';
+import { otherNodeOfJob } from '../../src/core/old-copies.ts';
 import { ANY_NODE } from '../failover/ha-forecast.ts';
-import { otherNodeOfJob } from '../replication/safeguards/newer-data.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
 
 const KINDS = [
@@ -61,11 +61,10 @@ async function neededNode(change: NodeBoundChange, context: CheckContext): Promi
   return 'node' in change ? change.node : undefined;
 }
 
-function refuse({ node, alert, isSoon }: KeepOffOrder, { what }: CheckContext): never {
-  const order = isSoon ? 'must not be started yet' : 'must stay OFF';
+function refuse({ node, alert }: KeepOffOrder, { what }: CheckContext): never {
   return fail('conflict', {
     what,
-    why: `it needs ${node}, which ${order}`,
+    why: `it needs ${node}, which must not be started or reconnected yet`,
     next: `read what has to be done first: {root}alert show ${alert}`,
     nodes: [node],
   });

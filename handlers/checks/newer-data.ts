@@ -2,21 +2,24 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
+import { haServiceFor } from '../../src/core/ha.ts';
+import { haMoveTo, readHaView } from '../../src/core/ha-moves.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import { findNewerData, type NewerData } from '../replication/safeguards/newer-data.ts';
 import { possibleDestinations } from './changes/destinations.ts';
 import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
 
-type OverwritingChange = ChangeOf<'replication' | 'replace' | 'rollback' | 'move'>;
+type OverwritingChange = ChangeOf<'replication' | 'replace' | 'rollback' | 'move' | 'start'>;
 
 /** Changes of a guest that only a failed node has are never deleted on the word of one person. */
 export const newerDataCheck = defineCheck({
   name: 'newer-data',
-  kinds: ['replication', 'replace', 'rollback', 'move'],
+  kinds: ['replication', 'replace', 'rollback', 'move', 'start'],
   // The check old-disks judges the target of a new job.
   concerns: (change) => change.kind !== 'replication' || !['add', 'disable'].includes(change.how),
-  async inspect(changes, context) {
+  async inspect(all, context) {
+    const changes = await withoutPlainStarts(all, context);
     const byGuest = Map.groupBy(changes, ({ vmid }) => vmid);
     const found = await allInSlices(guestsNotRecovered(changes, context), async (guest) => {
       const newer = await findNewerData(guest, context.everything);
@@ -31,6 +34,16 @@ export const newerDataCheck = defineCheck({
     };
   },
 });
+
+/** Only HA moves a guest because it was started. */
+async function withoutPlainStarts(changes: readonly OverwritingChange[], context: CheckContext) {
+  if (!changes.some(({ kind }) => kind === 'start')) return changes;
+  const services = await context.everything.haServices();
+  return changes.filter(({ kind, vmid }) => {
+    const guest = context.guest(vmid);
+    return kind !== 'start' || (guest !== undefined && haServiceFor(guest, services) !== undefined);
+  });
+}
 
 async function lossRisks(
   change: OverwritingChange,
@@ -49,6 +62,14 @@ async function lossRisks(
     const ofJob = newer.filter(({ job }) => job.id === change.job);
     const code = change.how === 'remove' ? 'deletes-lost-changes' : 'overwrites-target';
     return risksFor(ofJob, code, 'This DELETES them');
+  }
+  if (change.kind === 'start') {
+    // While the node is away, a start deletes nothing, and the alert says what must come before it rejoins.
+    const ha = await readHaView(context.everything);
+    const reached = newer.filter(
+      ({ node }) => ha.available.includes(node) && haMoveTo(ha, guest.vmid, node).moves !== 'no',
+    );
+    return risksFor(reached, 'overwrites-target', 'Once it is started, HA may move it there, which DELETES them');
   }
   if (change.kind === 'move') {
     const nodes = await possibleDestinations(guest, change, context);

@@ -1,9 +1,9 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
+import { otherNodeOfJob } from '../../src/core/old-copies.ts';
 import type { PlanGuard } from '../../src/core/plan.ts';
 import { stopSecondCopyCommand } from '../../src/core/pve/second-copy.ts';
-import { otherNodeOfJob } from '../replication/safeguards/newer-data.ts';
 
 /**
  * A node that was cut off goes on running a guest that was started elsewhere meanwhile, also after its return. No list of

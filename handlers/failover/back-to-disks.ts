@@ -2,9 +2,11 @@ import type { Guest, GuestDetail, ReplicationJob } from '../../src/core/cluster.
 import type { PlanBody, PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha.ts';
+import { readHaView } from '../../src/core/ha-moves.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
 import { haStep, setHaResourceCall } from '../../src/core/operations/ha.ts';
 import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
+import { thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import type { PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
@@ -15,12 +17,12 @@ import { locateMissingDisks, type MissingDisks } from '../guest/missing-disks.ts
 import { chooseHaChannel, dryRunFirstHaStep } from '../ha/settings/preconditions.ts';
 import { rehearseOnNode } from '../operations/new-verbs.ts';
 import { requireNode, requireUnlocked } from '../operations/preconditions.ts';
-import { linesToMoveInHa } from './by-hand.ts';
+import { linesToKeep, linesToMoveInHa } from './by-hand.ts';
+import { neededHaHolds, pauseStep, planHaHolds } from './keep-steps.ts';
 import {
   assertNoJobBeingRemoved,
   describeCopyAge,
   lostChangesRisks,
-  pauseStep,
   type RecoverIntent,
   type RecoveryRequest,
 } from './plan.ts';
@@ -61,10 +63,30 @@ export async function planBackToDisks(
   assertNoJobBeingRemoved(jobs, from, what);
   const guards = [requireUnlocked(guest, what), { code: `copy:${to}`, says: `${to} has all its disks` }];
 
-  const byHand = linesToMoveInHa(guest, to).join(' && ');
+  const paused = chosen.isReplica || mayBeNewer.length > 0 ? jobs : [];
+  const replication = paused.map(({ id }) => id).sort();
+  const [ha, setup] = await Promise.all([readHaView(everything), everything.haSetup()]);
+  const needed = neededHaHolds(
+    mayBeNewer.map((node) => ({ guest, node, hosts: [to] })),
+    ha,
+  );
+  const visible = new Set((await reader.guests()).map((other) => other.vmid));
+  const keeping = linesToKeep(
+    replication,
+    needed.filter((hold) => visible.has(hold.vmid)),
+    setup,
+  );
+  const byHand = linesToMoveInHa(guest, to, keeping).join(' && ');
   const move = nodeCall({ cluster: reader.name, node: on }, 'guest.rehome', { vmid, type, to });
   await rehearseOnNode(move, what, `on ${on}: ${byHand}`, context);
-  const paused = chosen.isReplica || mayBeNewer.length > 0 ? jobs : [];
+  const held = await planHaHolds(needed, context);
+  const steps = [
+    await disableStep(guest, what, byHand, context),
+    ...paused.filter(({ disabled }) => !disabled).map((job) => pauseStep(job, from)),
+    ...held.steps,
+    nodeProgramStep(move, { name: 'move', says: `Moving the configuration of ${label} from ${on} to ${to}` }),
+    startStep({ ...guest, node: to }),
+  ];
   const copy = chosen.isReplica ? chosen.taken : undefined;
   return {
     refusal: what,
@@ -76,20 +98,16 @@ export async function planBackToDisks(
       noDisksOn: on,
       proof: 'HA has moved it',
       copy: copy ?? null,
-      replication: paused.map(({ id }) => id).sort(),
+      replication,
+      holds: held.holds.length > 0 ? held.holds : undefined,
       lock: null,
     },
     guards,
     observations: [{ label: `Disks on ${to}`, value: describeAge(chosen, mayBeNewer, context), stands: 'in-summary' }],
     risks: [...lostChangesRisks({ ...chosen, taken: copy }, from, zone), ...newerDataRisks(mayBeNewer)],
-    steps: [
-      await disableStep(guest, what, byHand, context),
-      ...paused.filter(({ disabled }) => !disabled).map((job) => pauseStep(job, from)),
-      nodeProgramStep(move, { name: 'move', says: `Moving the configuration of ${label} from ${on} to ${to}` }),
-      startStep({ ...guest, node: to }),
-    ],
+    steps: thenCheckOldCopies(steps, mayBeNewer, [vmid]),
     reserves: [],
-    locks: [`guest/${reader.name}/${vmid}`],
+    locks: [...new Set([`guest/${reader.name}/${vmid}`, ...held.locks])],
   };
 }
 
@@ -149,7 +167,7 @@ function describeAge(holder: DiskHolder, mayBeNewer: readonly string[], context:
 
 function newerDataRisks(nodes: readonly string[]): readonly PlanRisk[] {
   if (nodes.length === 0) return [];
-  const says = `${nodes.join(' or ')} may have NEWER data. If HA moves the guest there later, that is overwritten.`;
+  const says = `${nodes.join(' or ')} may have NEWER data. A later move of the guest there overwrites it.`;
   return [{ code: 'newer-copy', says }];
 }
 

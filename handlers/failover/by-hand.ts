@@ -1,5 +1,8 @@
+import type { HaSetup } from '../../src/core/ha.ts';
+import { haSwitchLine } from '../../src/core/operations/ha.ts';
 import type { GuestType } from '../../src/core/plan.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../../src/core/pve/type-words.ts';
+import type { HaHold } from './keep-steps.ts';
 
 /**
  * People type these lines as root to start the guest of a node that is off. Refusals and the recovery plan share them.
@@ -26,6 +29,18 @@ export const guestToolOf = (type: GuestType): string => GUEST_TOOL[type];
 /** This line prints the node and stops the chain if it is a member again, since its guests then run there. */
 export const notAMemberLine = (node: string): string => `! pvecm nodes | grep ' ${node}$'`;
 
+const pauseLine = (id: string): string => `pvesh set /cluster/replication/${id} --disable 1`;
+
+/** These lines do what the steps of keep-steps.ts do. `ha-manager` takes a bare vmid. */
+export function linesToKeep(
+  jobs: readonly string[],
+  holds: readonly HaHold[],
+  setup: HaSetup | undefined,
+): readonly string[] {
+  const ofHa = holds.flatMap(({ vmid, setting }) => haSwitchLine(String(vmid), setting, false, setup) ?? []);
+  return [...jobs.map(pauseLine), ...new Set(ofHa)];
+}
+
 /**
  * Each line must run only if the one before it worked. Replication is disabled first: the job turns round with the
  * guest, and would overwrite the newer disks of the old node about a minute after that returns (run on PVE 9.2).
@@ -33,7 +48,7 @@ export const notAMemberLine = (node: string): string => `! pvecm nodes | grep ' 
 export function linesToStart({ vmid, type, from, to, jobs }: ManualRecovery): readonly string[] {
   return [
     notAMemberLine(from),
-    ...jobs.map((id) => `pvesh set /cluster/replication/${id} --disable 1`),
+    ...jobs.map(pauseLine),
     `mv ${guestConfigFolder(from, type)}/${vmid}.conf ${guestConfigFolder(to, type)}/`,
     `${guestToolOf(type)} start ${vmid}`,
   ];
@@ -41,10 +56,16 @@ export function linesToStart({ vmid, type, from, to, jobs }: ManualRecovery): re
 
 /**
  * HA moves only the configuration, so these lines move it to where the disks are. HA notices `disabled` within 10 s.
+ * `keeping` are the lines that keep newer data on another node.
  */
-export function linesToMoveInHa({ type, vmid }: Pick<ManualRecovery, 'type' | 'vmid'>, to: string): readonly string[] {
+export function linesToMoveInHa(
+  { type, vmid }: Pick<ManualRecovery, 'type' | 'vmid'>,
+  to: string,
+  keeping: readonly string[],
+): readonly string[] {
   const set = `ha-manager set ${GUEST_NOUN[type]}:${vmid} --state`;
   return [
+    ...keeping,
     `${set} disabled`,
     'sleep 30',
     `mv ${guestConfigFolder('*', type)}/${vmid}.conf ${guestConfigFolder(to, type)}/`,

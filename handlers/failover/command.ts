@@ -1,7 +1,9 @@
+import { nextStep } from '../../src/core/advice.ts';
 import type { Card, CardText } from '../../src/core/card.ts';
 import type { GuestType } from '../../src/core/cluster.ts';
 import { type ChangeCommand, type CommandOption, defineCommand, type PlanPreview } from '../../src/core/command.ts';
 import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
+import { checksOldCopies } from '../../src/core/operations/old-copies.ts';
 import { PRIVILEGES_IF_REPLICATED } from '../../src/core/operations/privileges.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { GUEST_NOUN, GUEST_WORD } from '../../src/core/pve/type-words.ts';
@@ -11,6 +13,7 @@ import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { recoverByHand } from '../operations/by-hand/guests.ts';
 import { ctOption, optional, seenOption, targetOption, vmOption } from '../options/index.ts';
 import { planBackToDisks } from './back-to-disks.ts';
+import { previewHolds, resultWithOldCopies } from './keep-cards.ts';
 import { planRecovery, type RecoverIntent } from './plan.ts';
 
 /** `ct recover` and `vm recover` start a guest elsewhere while its node is off. They differ in names only. */
@@ -55,7 +58,7 @@ function staysDisabled(jobs: readonly string[]): string {
 }
 
 function preview(plan: Plan<RecoverIntent>): PlanPreview {
-  const { from, to, lock, noDisksOn, replication: jobs } = plan.intent;
+  const { from, to, lock, noDisksOn, replication: jobs, holds = [] } = plan.intent;
   const lines: string[] = [];
   const dangers = [];
   if (noDisksOn) lines.push(`HA has put it on ${noDisksOn} without its disks. Only its configuration is moved.`);
@@ -69,28 +72,25 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
   }
   if (jobs.length > 0) {
     const them = jobs.length === 1 ? 'it' : 'them';
-    const says = `${staysDisabled(jobs)} until somebody enables ${them}, so that ${from} keeps its newer data.`;
+    const says = `${staysDisabled(jobs)} until somebody enables ${them}, since replication would overwrite the newer data on ${from}.`;
     dangers.push({ code: 'caution', says });
   }
-  return previewCard(plan, lines, { dangers });
+  const ofHa = previewHolds(holds);
+  return previewCard(plan, [...lines, ...ofHa.lines], { dangers: [...dangers, ...ofHa.dangers] });
 }
 
 function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Card {
-  const { from, to, lock, replication: jobs } = plan.intent;
+  const { to, lock, replication: jobs, holds = [] } = plan.intent;
   const { id, name } = plan.target;
   const label = `${GUEST_NOUN[type].toUpperCase()} ${id} ${name}`.trim();
   const lines: CardText[] = plan.risks.filter(({ code }) => code === 'older-copy').map(({ says }) => says);
-  const [firstJob] = jobs;
-  if (firstJob !== undefined) lines.push(`${staysDisabled(jobs)}, so that ${from} keeps it.`);
-  if (lock !== null) {
-    const typed = (verb: string) => commandText(`${GUEST_NOUN[type]} ${verb}`, { vmid: id });
-    lines.push(cardText`Next: ${typed('unlock')}, then ${typed('start')}`);
-    return { ...resultCard(`NOT started yet: ${label} belongs to ${to} now`, run, lines), tone: 'warning' };
-  }
-  if (firstJob !== undefined) {
-    lines.push(
-      cardText`Next: when ${from} is back, copy what you need from there, then ${commandText('replication enable', { job: firstJob })}`,
-    );
-  }
-  return resultCard(`${label} runs on ${to}`, run, lines);
+  if (jobs.length > 0) lines.push(`${staysDisabled(jobs)}.`);
+  const cardWith = (title: string, next?: CardText) =>
+    checksOldCopies(plan)
+      ? resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true, next })
+      : resultCard(title, run, next ? [...lines, next] : lines);
+  if (lock === null) return cardWith(`${label} runs on ${to}`);
+  const typed = (verb: string) => commandText(`${GUEST_NOUN[type]} ${verb}`, { vmid: id });
+  const next = nextStep({ id: 'unlock', says: cardText`${typed('unlock')}, then ${typed('start')}`, needs: [] });
+  return { ...cardWith(`NOT started yet: ${label} belongs to ${to} now`, next), tone: 'warning' };
 }

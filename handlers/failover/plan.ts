@@ -4,7 +4,7 @@ import type { PlanBody, PlanContext } from '../../src/core/command.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node-verb.ts';
-import { switchReplicationStep } from '../../src/core/operations/replication.ts';
+import { thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import type { NodeCall, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatAge, formatClockTime } from '../../src/core/text/format.ts';
@@ -15,6 +15,7 @@ import { guestTarget } from '../cards/change-cards.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { chooseBestReplica } from './best-copy.ts';
 import { linesToStart } from './by-hand.ts';
+import { type HaHold, pauseStep } from './keep-steps.ts';
 import { setupOfLostGuest } from './lost-guest.ts';
 import {
   type NodeSeenOff,
@@ -43,6 +44,8 @@ export type RecoverIntent = NodeSeenOff & {
   readonly copy: number | null;
   /** The ids of its replication jobs, all of which are disabled afterwards. */
   readonly replication: readonly string[];
+  /** The settings of HA that would take the guest to its newer data. It is missing if there are none. */
+  readonly holds?: readonly HaHold[];
   /** The lock that the guest had when its node failed. A locked guest is not started. */
   readonly lock: string | null;
 };
@@ -71,8 +74,7 @@ export async function planRecovery(
   const { since, ...proven } = await requireProofNodeIsOff(guest, wanted.seen, what, context);
   const whileOff = { node: from, since };
   const takeOver = takeOverStep(guest, to, context);
-  // The node itself checks once more: it asks the old one and the guest's own address.
-  await context.nodes.dryRun(takeOver.call as NodeCall);
+  await rehearseTakeOver(takeOver, from, context);
   const steps = jobs.filter(({ disabled }) => !disabled).map((job) => pauseStep(job, from));
   steps.push({ ...takeOver, whileOff });
   if (lock === null) steps.push({ ...startStep({ ...guest, node: to }), whileOff });
@@ -87,7 +89,7 @@ export async function planRecovery(
       { label: `Disks on ${to}`, value: describeCopyAge(copy, context) },
     ],
     risks: [...lostChangesRisks(copy, from, zone), ...newer],
-    steps,
+    steps: thenCheckOldCopies(steps, jobs.length > 0 ? [from] : [], [vmid]),
     reserves: [],
     locks: [`guest/${reader.name}/${vmid}`],
   };
@@ -225,16 +227,15 @@ function requireHarmlessLock({ guest }: GuestReplica, { node: from }: Guest, wha
   });
 }
 
-/**
- * This step comes first: the job turns round, and would overwrite the newer disks about a minute after their node
- * returns (PVE 9.2).
- */
-export function pauseStep({ id }: ReplicationJob, from: string): PlannedStep {
-  return {
-    ...switchReplicationStep(id, true),
-    name: `pause-${id}`,
-    stays: `Replication ${id} stays disabled. Next: once ${from} is back, {root}replication enable job:${id}`,
-  };
+/** The node checks once more: it asks the old one and the guest's own address. It may advise reconnecting the old one. */
+async function rehearseTakeOver({ call }: PlannedStep, from: string, { nodes }: PlanContext): Promise<void> {
+  try {
+    await nodes.dryRun(call as NodeCall);
+  } catch (error) {
+    if (!(error instanceof Failed) || error.failure.kind !== 'conflict') throw error;
+    const otherwise = `Make sure that ${from} is switched off, then ask again.`;
+    throw new Failed({ ...error.failure, needs: [from], otherwise }, { cause: error });
+  }
 }
 
 function takeOverStep({ vmid, type, name, node: from }: Guest, to: string, { reader }: PlanContext): PlannedStep {

@@ -2,6 +2,8 @@ import type { CardText } from '../../src/core/card.ts';
 import type { Guest, Membership } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { haSid } from '../../src/core/ha.ts';
+import { haFailoverOf, readHaView } from '../../src/core/ha-moves.ts';
 import type { PlanGuard } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { findSignOfLife } from '../../src/core/pve/sign-of-life.ts';
@@ -28,7 +30,7 @@ export function requireQuorum(membership: Membership, what: string): PlanGuard {
       'bring another node or the network back.',
       `Only if you have SEEN that all the other nodes are off: on ${asked}, pvecm expected 1.`,
       'If one of them still runs, the same guests then run twice and their data is damaged.',
-      'HA starts its guests there within 2 min.',
+      'HA may start its guests there within 2 min.',
     ].join(' '),
     needs: 'any',
   });
@@ -51,15 +53,33 @@ export async function requireNodeUnreachable(guest: Guest, what: string, context
     fail('conflict', {
       what,
       why: `${node} STILL RUNS: it is cut off from the cluster, but answers ${sign}`,
-      next: `repair the network of ${node}, or switch it off; ${guest.vmid} may still run there`,
+      next: `switch ${node} off, then ask again; ${guest.vmid} may still run there`,
+      nodes: [node],
     });
   }
   return { code: `silent:${node}`, says: `${node} answers neither the cluster nor the bot` };
 }
 
+const WHY_HA_WAITS = {
+  unmanaged: 'it is set to ignore it',
+  disarmed: 'HA is disarmed',
+  'not-wanted': 'its wanted state is not "started"',
+  stuck: 'it is frozen or in error there',
+  'no-node': 'its rules allow no node that is up',
+} as const;
+
 /** HA recovers its own guests, and the bot would get in its way. */
 export async function requireNotManagedByHa(guest: Guest, what: string, context: PlanContext): Promise<PlanGuard> {
   if (!(await readHaService(context, guest))) return { code: 'not-in-ha', says: 'HA does not manage it' };
+  const failover = haFailoverOf(await readHaView(context.everything), guest.vmid);
+  if (failover.will !== 'start-elsewhere') {
+    const fate =
+      failover.will === 'unknown'
+        ? `whether it starts it elsewhere is unknown: ${failover.why}`
+        : `does not start it elsewhere: ${WHY_HA_WAITS[failover.because]}`;
+    const next = `check Datacenter → HA. To recover it without HA, on a node that is up: ha-manager remove ${haSid(guest)}, then ask again`;
+    return fail('conflict', { what, why: `HA manages it, but ${fate}`, next });
+  }
   return fail('conflict', {
     what,
     why: `HA manages it, and starts it on another node once ${guest.node} is fenced`,

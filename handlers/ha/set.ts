@@ -3,19 +3,24 @@ import type { GuestDetail, HaPlacement, HaService, HaSetup } from '../../src/cor
 import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid, type NodePreference } from '../../src/core/ha.ts';
+import { otherNodeOfJob } from '../../src/core/old-copies.ts';
 import {
   CHANGE_HA,
   type HaExecutingNode,
   type HaSettings,
   haStep,
+  haSwitchLine,
   setHaResourceCall,
 } from '../../src/core/operations/ha.ts';
+import { checksOldCopies, thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import type { Plan, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { describePreference, readGuestWithFailoverFacts, whyNodesAreFixed } from '../failover/ha-forecast.ts';
+import { resultWithOldCopies } from '../failover/keep-cards.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
+import { yesNoOption } from '../options/define.ts';
 import { guestOption, haRuleOptions, haStateOption, optional } from '../options/index.ts';
 import {
   assertHaKeepsNewerData,
@@ -36,12 +41,18 @@ import {
   withCausesOnLastStep,
 } from './settings/node-preference.ts';
 import { assertHaGroupsMigrated, chooseHaChannel, dryRunFirstHaStep } from './settings/preconditions.ts';
+import { rebalanceSteps } from './settings/rebalance.ts';
 
 export const haSet = defineCommand({
   name: 'ha set',
   summary: 'Change on which nodes HA may run a guest, or whether HA keeps it started',
   examples: ['ha set vmid:103 nodes:ovh1,ovh3 strict:yes', 'ha set vmid:103 state:started'],
-  options: { vmid: guestOption, ...haRuleOptions, state: optional(haStateOption) },
+  options: {
+    vmid: guestOption,
+    ...haRuleOptions,
+    state: optional(haStateOption),
+    rebalance: optional(yesNoOption('rebalance', 'yes: the load balancer of HA may move it')),
+  },
   positional: ['vmid'],
   action: 'ha.set',
   byHand: CHANGE_HA.byHand,
@@ -55,25 +66,26 @@ export const haSet = defineCommand({
   version: 1,
   plan,
   preview,
-  result: (plan, run) =>
-    resultCard(
-      `HA changed: ${plan.target.id} ${plan.target.name}, wanted state ${plan.intent.state}, may run on ${plan.intent.home}`,
-      run,
-      settingLines(plan),
-    ),
+  result(plan, run) {
+    const title = `HA changed: ${plan.target.id} ${plan.target.name}, wanted state ${plan.intent.state}, may run on ${plan.intent.home}`;
+    const lines = settingLines(plan);
+    if (!checksOldCopies(plan)) return resultCard(title, run, lines);
+    return resultWithOldCopies(title, run, { lines, jobs: [], holds: [] });
+  },
 });
 
 function preview(plan: Plan<HaIntent>): PlanPreview {
-  const [home, state, failback] = settingLines(plan);
-  if (plan.intent.state === 'started') return previewCard(plan, [home, state, failback]);
-  return previewCard(plan, [home, failback], { dangers: [{ code: 'caution', says: state }] });
+  const [home, state, ...moves] = settingLines(plan);
+  if (plan.intent.state === 'started') return previewCard(plan, [home, state, ...moves]);
+  return previewCard(plan, [home, ...moves], { dangers: [{ code: 'caution', says: state }] });
 }
 
-function settingLines({ intent }: Plan<HaIntent>): readonly [home: string, state: string, failback: string] {
+function settingLines({ intent }: Plan<HaIntent>): readonly [home: string, state: string, ...moves: string[]] {
   return [
     `HA may run it on: ${intent.home}.`,
     STATE_LINES[intent.state] ?? '',
     intent.onReturn ?? describeFailback(intent.failback),
+    ...(intent.rebalance === undefined ? [] : [`The load balancer ${intent.rebalance ? 'may' : 'does not'} move it.`]),
   ];
 }
 
@@ -92,10 +104,14 @@ const WHY_EQUAL_PRIORITY =
 
 interface HaSetRequest extends NodePreferenceRequest {
   readonly vmid: string;
+  readonly rebalance?: boolean | undefined;
   readonly state?: 'started' | 'stopped' | 'disabled' | 'ignored' | undefined;
 }
 
-async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanContext): Promise<PlanBody<HaIntent>> {
+async function plan(
+  { vmid, state, rebalance, ...request }: HaSetRequest,
+  context: PlanContext,
+): Promise<PlanBody<HaIntent>> {
   const { failback } = request;
   const { reader, everything } = context;
   const found = await reader.findGuest(vmid);
@@ -113,18 +129,23 @@ async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanCont
   if (!service || !current)
     return fail('conflict', { what, why: 'It is not under HA', next: commandText('ha add', { vmid: found.vmid }) });
   assertHaGroupsMigrated(setup, what);
-  if (failback === undefined && state === undefined && request.nodes === undefined && request.strict === undefined)
-    fail('bad-input', { what, why: 'Nothing to change was named', next: 'give nodes:, strict:, failback: or state:' });
+  if ([failback, rebalance, state, request.nodes, request.strict].every((value) => value === undefined))
+    fail('bad-input', {
+      what,
+      why: 'Nothing to change was named',
+      next: 'give nodes:, strict:, failback:, rebalance: or state:',
+    });
   const states = resolveState(service, state, what);
   const [detail, facts] = await readGuestWithFailoverFacts(found, everything);
   const home = resolveNodePreference(detail, request, { facts, setup, current }, what);
   assertFitsAffinityRules(home, current, homes, what);
   const newFailback = failback ?? current.failback;
-  const after = haViewAfter(detail, states.after, { ...home, failback: newFailback }, facts);
+  const autoRebalance = rebalance ?? current.autoRebalance;
+  const after = haViewAfter(detail, states.after, { ...home, failback: newFailback, autoRebalance }, facts);
   // An order to stop the guest must not be refused because of a preference that HA has already.
-  const mayAttractGuest = request.nodes !== undefined || request.strict !== undefined || failback === true;
+  const mayAttractGuest = request.nodes !== undefined || request.strict !== undefined || failback || rebalance;
   if (mayAttractGuest) assertHaKeepsNewerData(detail, after, facts, what);
-  const manualCommand = `ha-manager set ${sid} --state ${states.after}`;
+  const manualCommand = lineToType(sid, { failback, rebalance, state }, states.after, setup);
   const channel = await chooseHaChannel(context, found, what, manualCommand);
   if (setup.kind === 'groups' && failback !== undefined && home.nodes.length === 0)
     fail('bad-input', {
@@ -132,7 +153,12 @@ async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanCont
       why: 'Without preferred nodes there is nowhere to move back to',
       next: 'name them: nodes:…',
     });
-  const steps = updateSteps({ detail, home, failback: newFailback, current, state: states }, setup, channel, label);
+  const notRun = facts.jobs.filter(({ id, guest }) => guest === found.vmid && !facts.synced.has(id));
+  const steps = [
+    ...updateSteps({ detail, home, failback: newFailback, current, state: states }, setup, channel, label),
+    ...(await rebalanceSteps({ guest: found, rebalance, current: current.autoRebalance }, channel, context, what)),
+  ];
+  const oldNodes = failback === false || rebalance === false ? notRun.map((job) => otherNodeOfJob(job, found)) : [];
   if (steps.length === 0) fail('conflict', { what, why: 'It is so already', next: 'nothing to do' });
   await dryRunFirstHaStep(steps, context, what, manualCommand);
   const observations: Fact[] = [
@@ -158,14 +184,24 @@ async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanCont
       home: describePreference(home),
       failback: newFailback,
       ...(onReturn !== undefined && { onReturn }),
+      rebalance,
     },
     guards: [{ code: 'in-ha', says: 'it is under HA' }],
     observations,
     risks: [...move.risks, ...stateRisks(states.after, states.before, detail.status), ...togetherRisks(current)],
-    steps: withCausesOnLastStep(steps, causes),
+    steps: thenCheckOldCopies(withCausesOnLastStep(steps, causes), oldNodes, [found.vmid]),
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`, `ha/${reader.name}`],
   };
+}
+
+function lineToType(sid: string, wanted: HaSettings, state: string, setup: HaSetup): string {
+  const lines = (['failback', 'rebalance'] as const).flatMap((setting) => {
+    const isOn = wanted[setting];
+    return isOn === undefined ? [] : (haSwitchLine(sid, setting, isOn, setup) ?? []);
+  });
+  if (wanted.state !== undefined || lines.length === 0) lines.push(`ha-manager set ${sid} --state ${state}`);
+  return lines.join('; ');
 }
 
 interface HaUpdate {

@@ -1,13 +1,14 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import { SWITCH_REPLICATION, switchReplicationStep } from '../../src/core/operations/replication.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { previewCard } from '../cards/change-cards.ts';
+import { resultWithOldCopies } from '../failover/keep-cards.ts';
 import { replicationJobOption } from '../options/index.ts';
 import { type ReplicationJobIntent, replicationJobPlan, requireReplicationJob } from './jobs/existing-job.ts';
 
-const MOVE_WARNING = 'The copy is still overwritten if the guest moves there, as HA does with failback on.';
+const MOVE_WARNING = 'The copy is still overwritten if the guest moves there, which HA may do by itself.';
 
 /**
  * This command is routine, and asks nothing that could be slow: once a failed node is back, replication deletes what
@@ -34,23 +35,22 @@ export const replicationDisable = defineCommand({
         next: 'nothing to do',
       });
     }
-    return replicationJobPlan('Disable', found, context, {
+    const plan = replicationJobPlan('Disable', found, context, {
       step: switchReplicationStep(found.job.id, true),
       risks: [],
       observations: [{ label: 'Schedule', value: describeSchedule(found.job.schedule) }],
     });
+    // Before a failover, the changes to keep are on the guest's own node.
+    const away = (await context.everything.nodes()).find(({ name, online }) => name === found.guest.node && !online);
+    return { ...plan, steps: thenCheckOldCopies(plan.steps, [away?.name ?? found.job.target], [found.guest.vmid]) };
   },
   preview: (plan) =>
-    previewCard(plan, [`${plan.intent.target} keeps its copy as it is now.`], {
+    previewCard(plan, ['A run that has already begun is not stopped.'], {
       dangers: [
         { code: 'caution', says: 'New data is not copied until the job is enabled again.' },
         { code: 'caution', says: MOVE_WARNING },
       ],
     }),
-  result: (plan, run) =>
-    resultCard(`Replication job ${plan.intent.job} is disabled`, run, [
-      `${plan.intent.target} keeps its copy as it is now.`,
-      MOVE_WARNING,
-      cardText`Next: once you have what you need from there, ${commandText('replication enable', { job: plan.intent.job })}`,
-    ]),
+  result: ({ intent: { job } }, run) =>
+    resultWithOldCopies(`Replication job ${job} is disabled`, run, { jobs: [job], holds: [] }),
 });

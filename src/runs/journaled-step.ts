@@ -19,6 +19,8 @@ export interface StepWork {
   readonly settle?: { readonly probe: Probe; readonly seconds: number };
   /** What people should do when `settle` did not become true in time. */
   readonly otherwise?: string;
+  /** The answer to this becomes the result of a step that has worked. */
+  readonly observes?: Probe;
   /** The call is for a guest that this run has made. */
   readonly own?: true;
   /** The call undoes an earlier step. */
@@ -116,6 +118,7 @@ export class JournaledStep {
 
   /** Writes down the result. `ours` says that the effect is known to be this run's doing, so that an undo may touch it. */
   async end(state: 'done' | 'failed' | 'in-doubt', why: string, { ours = false } = {}): Promise<StoredStep> {
+    if (state === 'done' && this.work.observes) await this.probe(this.work.observes);
     const interruptions = state === 'failed' ? await this.#interruptions() : [];
     const warnings = state === 'done' ? this.warnings : [];
     const note = noteWithWarnings([why, ...interruptions].join('\n'), warnings);

@@ -1,6 +1,7 @@
 import { type ChangeKind, isGuestChange, type PlanChange } from '../core/changes/change.ts';
 import type { EffectName } from '../core/changes/change-effects.ts';
 import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
+import { setsNoHaState } from '../core/changes/common-changes.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import { Failed } from '../core/failure.ts';
 import { isNodeMaintenance } from '../core/locks.ts';
@@ -62,6 +63,14 @@ const recoveries = (request: WithPlan) => knownChanges(request).filter((change) 
 const isReplication = (change: PlanChange, how: 'run' | 'disable'): boolean =>
   change.kind === 'replication' && change.how === how;
 
+/** Disabling a job waits no longer because its guest's failback is stopped in the same run. */
+function keepsLostChanges(changes: readonly PlanChange[]): boolean {
+  const rest = changes.filter(
+    (change) => change.kind !== 'ha-rule' && !(change.kind === 'ha' && setsNoHaState(change)),
+  );
+  return rest.length > 0 && rest.every((change) => isReplication(change, 'disable'));
+}
+
 const isLong = (change: PlanChange): boolean => LONG_CHANGES.has(change.kind) || isReplication(change, 'run');
 
 const isEmergency = (request: RequestRecord): boolean =>
@@ -72,7 +81,7 @@ const isEmergency = (request: RequestRecord): boolean =>
  * end of access behind it.
  */
 export function isUrgent(request: RequestRecord): boolean {
-  if (isEmergency(request)) return true;
+  if (isEmergency(request) || keepsLostChanges(knownChanges(request))) return true;
   const changes = knownChanges(request).filter(isGuestChange);
   const cannotWait = ({ does }: PlanChange) => does.some((effect) => URGENT_EFFECTS.includes(effect));
   // A schedule deletes its expired snapshots in the run that makes the new ones.
@@ -85,7 +94,7 @@ const LONG_IN_PLACE: readonly ChangeKind[] = ['back-up', 'move-disk', 'run-scrip
 /** The end of access and the end of replication cannot wait, and leave the guest's disks and settings as they are. */
 export function passesWorkInPlace(request: WithPlan): boolean {
   const changes = knownChanges(request);
-  return onlyEndsAccess(changes) || (changes.length > 0 && changes.every((change) => isReplication(change, 'disable')));
+  return onlyEndsAccess(changes) || keepsLostChanges(changes);
 }
 
 /** Whether the run does only such work. A container is shut down for the move of a disk. */

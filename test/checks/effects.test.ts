@@ -29,7 +29,7 @@ const TABLE: readonly Row[] = [
   [['ssh grant', 'ssh extend', 'ssh adopt'], ['gives-access'], []],
   [['ssh sync'], ['gives-access', 'ends-access'], []],
   // These are needed just when a node has failed.
-  [['replication disable', ...both('recover')], ['ends-failover', 'keeps-data'], ['quorum']],
+  [['replication disable', 'replication keep', ...both('recover')], ['ends-failover', 'keeps-data'], ['quorum']],
   [['replication enable'], [], ['quorum']],
   // Backup jobs belong to the cluster.
   [['backup add', 'backup cover', 'backup retention', 'backup schedule'], [], ['quorum']],

@@ -109,7 +109,10 @@ async function afterFailover(pve: '8.4' | '9.2'): Promise<void> {
 test('a request that needs the node says the order, and so do the notices of a bot that does not lead', async () => {
   await afterFailover('9.2');
   await world.oscar.says('replication enable 103-0');
-  await world.oscar.reads('needs ovh2, which must stay OFF', 'Do not start or reconnect ovh2.');
+  await world.oscar.reads(
+    'needs ovh2, which must not be started or reconnected yet',
+    'Do not start or reconnect ovh2.',
+  );
   await world.alice.says('node reboot nowhere');
   await world.alice.fills('Correct it…', { node: 'ovh2' });
   await world.alice.reads('ovh2 was not rebooted', 'Do not start or reconnect ovh2');

@@ -105,6 +105,8 @@ function serviceRow(call: RouteCall, resource: HaResource): unknown {
     group: resource.group,
   };
   if (call.world.pve === '9.2') row.failback = resource.failback ?? 1;
+  // The recordings are of a version without this setting, so it appears only once the balancer has been configured.
+  if (call.state.options.crs) row['auto-rebalance'] = resource['auto-rebalance'] ?? 1;
   row.comment = resource.comment;
   return row;
 }

@@ -34,6 +34,8 @@ export type HaIntent = {
   readonly failback: boolean;
   /** What HA does when a node returns, in words, where `failback` alone does not decide that. */
   readonly onReturn?: string;
+  /** Whether the load balancer may move it. It is there only if the request says so. */
+  readonly rebalance?: boolean;
 };
 
 export interface NodePreferenceRequest {
@@ -195,7 +197,7 @@ const createRule = (rule: HaRule): WantedHaRule => ({ ...updateRule(rule, rule.g
  * that others use are never changed. `group: null` takes the guest out of its group.
  */
 export function planHaGroup(
-  guest: GuestDetail,
+  guest: Pick<GuestDetail, 'type' | 'vmid'>,
   home: NodePreference,
   failback: boolean,
   setup: HaSetup,

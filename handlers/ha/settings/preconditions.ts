@@ -50,6 +50,21 @@ export async function dryRunFirstHaStep(
   }
 }
 
+/** An earlier node program would refuse the setting as unknown. */
+export async function requireRebalanceSwitch(
+  channel: HaExecutingNode,
+  { nodes }: PlanContext,
+  what: string,
+  manualCommand: string,
+): Promise<void> {
+  if (!channel || (await nodes.switchesRebalancing(channel.node))) return;
+  fail('unavailable', {
+    what,
+    why: `The program bascule-node on ${channel.node} is too old for this`,
+    next: `update it: bascule node update; or on a node: ${manualCommand}`,
+  });
+}
+
 /** Without quorum HA starts nothing, and a node with guests under HA resets itself. */
 export function requireQuorumWithoutItsNode(
   { members, expected, needed }: Membership,

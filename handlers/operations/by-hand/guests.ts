@@ -1,8 +1,10 @@
 import type { ByHand, ByHandFacts } from '../../../src/core/by-hand.ts';
 import type { GuestType } from '../../../src/core/guests.ts';
+import { haSid } from '../../../src/core/ha.ts';
+import { haPriorityOf } from '../../../src/core/ha-moves.ts';
 import { onItsNode, vmidWord } from '../../../src/core/operations/by-hand.ts';
 import { GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
-import { linesToMoveInHa, linesToStart } from '../../failover/by-hand.ts';
+import { linesToKeep, linesToMoveInHa, linesToStart } from '../../failover/by-hand.ts';
 
 /** How people change a guest without the bot. `pct`, `qm` and `vzdump` work only on the node that has the guest. */
 
@@ -15,18 +17,24 @@ export const unlockByHand =
 
 export const recoverByHand =
   (type: GuestType) =>
-  ({ target }: { readonly target?: string }, { guest, replicationJobs }: ByHandFacts): ByHand | undefined => {
-    if (guest?.node && guest.isNodeUp && target !== undefined)
-      return {
-        does: `move ${guest.vmid} to its disks on ${target}`,
-        on: guest.node,
-        caution: `Only if HA has put it on ${guest.node} without its disks.`,
-        lines: [linesToMoveInHa({ vmid: guest.vmid, type }, target).join(' &&\n')],
-      };
+  ({ target }: { readonly target?: string }, { guest, replicationJobs, haSetup }: ByHandFacts): ByHand | undefined => {
     // Without its jobs the lines would let replication overwrite the newer disks.
     if (!guest?.node || !replicationJobs) return undefined;
     const { vmid, node: from } = guest;
     const own = replicationJobs.filter((job) => job.guest === vmid);
+    if (guest.isNodeUp && target !== undefined) {
+      const jobs = own.some((job) => job.target === target) ? own.map(({ id }) => id) : [];
+      const home = haSetup?.rules.find(({ guests }) => guests.includes(haSid({ vmid, type })));
+      const failsBack = jobs.length > 0 && home?.nodes.some(({ priority }) => priority > haPriorityOf(home, target));
+      const keeping = linesToKeep(jobs, failsBack ? [{ vmid, setting: 'failback' }] : [], haSetup);
+      const newer = jobs.length > 0 ? ' Its old node has newer data: read the alert before that node rejoins.' : '';
+      return {
+        does: `move ${guest.vmid} to its disks on ${target}`,
+        on: guest.node,
+        caution: `Only if HA has put it on ${guest.node} without its disks.${newer}`,
+        lines: [linesToMoveInHa({ vmid, type }, target, keeping).join(' &&\n')],
+      };
+    }
     const enabled = own.filter(({ disabled }) => !disabled);
     const to = target ?? [...enabled, ...own].find((job) => job.target !== from)?.target;
     const steps = linesToStart({ vmid, type, from, to: to ?? 'NODE', jobs: own.map(({ id }) => id) });

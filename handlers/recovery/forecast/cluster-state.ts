@@ -1,6 +1,6 @@
 import type { BackupStorage, GuestDetail, Membership, Storage } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
-import { isHaDisarmed, type NodePreference } from '../../../src/core/ha.ts';
+import { type HaSetup, isHaDisarmed, type NodePreference } from '../../../src/core/ha.ts';
 import { haPlacementOf } from '../../../src/core/ha-moves.ts';
 import type { KeepOffOrder } from '../../../src/core/keep-off.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
@@ -57,6 +57,7 @@ export interface RecoveryState {
   readonly zone: string;
   readonly membership: Membership;
   readonly holdings: FailoverFacts;
+  readonly haSetup: HaSetup;
   readonly sites: RecoverySources['sites'];
   readonly bot: RecoverySources['bot'];
   /** Guests that run, or start with their node. */
@@ -87,7 +88,8 @@ export async function readRecoveryState(
     ),
     attempt(() => reader.backupStorages()),
   ]);
-  const [copies, backups, configured] = await Promise.all([
+  const [haSetup, copies, backups, configured] = await Promise.all([
+    reader.haSetup(),
     copyTexts({ reader, zone }, holdings, toSeconds(now())),
     newestBackups(reader, holdings),
     mapWithLimit(guests, async (guest) => {
@@ -110,6 +112,7 @@ export async function readRecoveryState(
     ),
     sites: sites.map(({ name, nodes }) => ({ name, nodes: nodes.filter((node) => isMember(membership, node)) })),
     bot,
+    haSetup,
     systems,
     sent,
     members: toRecover.map(({ detail, unread }): RecoveryGuest => {

@@ -14,6 +14,7 @@ import type { FailoverFacts } from '../../failover/ha-forecast.ts';
 import { arrivingRestarted } from '../../guest/placement/arrival.ts';
 import { checkCanRunOn } from '../../guest/placement/can-run.ts';
 import type { RecoveryGuest, RecoveryState } from './cluster-state.ts';
+import { linesToKeepOldDisks } from './old-disks.ts';
 
 /** This file says how a guest is started from ZFS copies that Proxmox has not made, from what monitoring remembers of its disks. */
 
@@ -74,7 +75,9 @@ export function startFromZfsCopy(
     return { why: `no other node can start it as it is; it has a ${where}`, copyMade };
   const { vmid, type, node: from } = detail;
   const start =
-    home && !state.disarmed ? linesToMoveInHa(detail, to) : linesToStart({ vmid, type, from, to, jobs }).slice(1);
+    home && !state.disarmed
+      ? linesToMoveInHa(detail, to, linesToKeepOldDisks(member, [to], state))
+      : linesToStart({ vmid, type, from, to, jobs }).slice(1);
   const brought = new Set(chosen.flatMap((candidate) => linesToBring(candidate, to, pool, state)));
   const unknown = chosen.find(({ copy }) => copy.unknown)?.copy.unknown;
   const doubts = [STOP_THE_JOB];

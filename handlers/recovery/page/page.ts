@@ -5,6 +5,7 @@ import { inSlices } from '../../../src/core/slices.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../../src/core/text/format.ts';
 import { chainShellLines, linesToMoveInHa } from '../../failover/by-hand.ts';
 import type { RecoveryGuest, RecoveryState } from '../forecast/cluster-state.ts';
+import { linesToKeepOldDisks } from '../forecast/old-disks.ts';
 import { type OutageForecast, outageForecaster, type StuckAfterOutage } from '../forecast/outage.ts';
 import { backupsSection } from './backups-section.ts';
 import { botSection } from './bot-section.ts';
@@ -159,7 +160,7 @@ function outageSection(heading: string, outage: OutageForecast, state: RecoveryS
       ],
     });
   if (isEmpty) blocks.push({ text: 'No guest runs there: nothing to start.' });
-  blocks.push(...haBlocks(outage), ...byHandBlocks(outage, state));
+  blocks.push(...haBlocks(outage, state), ...byHandBlocks(outage, state));
   if (full.length > 0) {
     const lacking = full.map(({ node, bytes }) => `${node} lacks ${formatBytes(bytes)}`).join(', ');
     blocks.push({
@@ -169,10 +170,25 @@ function outageSection(heading: string, outage: OutageForecast, state: RecoveryS
       ],
     });
   }
-  return [...blocks, ...stuckBlocks(outage)];
+  return [...blocks, ...stuckBlocks(outage), ...beforeRejoinBlocks(outage, state)];
 }
 
-function haBlocks({ byHa }: OutageForecast): readonly DocumentBlock[] {
+/** A guest on shared storage leaves nothing behind. */
+const keeping = (member: RecoveryGuest, hosts: readonly string[], state: RecoveryState) =>
+  member.copies.size > 0 ? linesToKeepOldDisks(member, hosts, state) : [];
+
+function beforeRejoinBlocks({ byHa }: OutageForecast, state: RecoveryState): readonly DocumentBlock[] {
+  const lines = [...new Set(byHa.flatMap(({ member, to }) => keeping(member, to, state)))];
+  if (lines.length === 0) return [];
+  const title =
+    'Only that node has the last changes of the guests that HA took. Replication, or a move back, deletes them. On a node that is up:';
+  return [
+    { heading: 'Before you start or reconnect the failed node', level: 3 },
+    { title, lines },
+  ];
+}
+
+function haBlocks({ byHa }: OutageForecast, state: RecoveryState): readonly DocumentBlock[] {
   if (byHa.length === 0) return [];
   return [
     { heading: 'HA starts these by itself', level: 3 },
@@ -195,7 +211,7 @@ function haBlocks({ byHa }: OutageForecast): readonly DocumentBlock[] {
             strong(recoveryGuestLabel(member)),
             ` cannot start on ${nodesText(astray)}. Only if HA has moved it there:`,
           ],
-          lines: chainShellLines(linesToMoveInHa(member.detail, better)),
+          lines: chainShellLines(linesToMoveInHa(member.detail, better, keeping(member, [better], state))),
         }),
       ),
   ];
@@ -266,7 +282,7 @@ function byHandBlocks({ byHand }: OutageForecast, { membership }: RecoveryState)
 }
 
 function nodeIsBackSection({ nodes }: RecoveryPlan): readonly DocumentBlock[] {
-  const job = nodes.flatMap(({ byHand }) => byHand).flatMap(({ member }) => member.jobs)[0];
+  const job = nodes.flatMap(({ byHand, byHa }) => [...byHand, ...byHa]).flatMap(({ member }) => member.jobs)[0];
   const astray = nodes.flatMap(({ stuck }) => stuck).filter((fate) => fate.astray);
   if (job === undefined && astray.length === 0) return [];
   const blocks: DocumentBlock[] = [{ heading: 'When the failed node is back', level: 2, sheet: true }];
@@ -277,7 +293,7 @@ function nodeIsBackSection({ nodes }: RecoveryPlan): readonly DocumentBlock[] {
         strong(recoveryGuestLabel(member)),
         `: HA has moved it away from its disks. When ${member.detail.node} is back:`,
       ],
-      lines: chainShellLines(linesToMoveInHa(member.detail, member.detail.node)),
+      lines: chainShellLines(linesToMoveInHa(member.detail, member.detail.node, [])),
     });
   return blocks;
 }
@@ -291,5 +307,6 @@ const moveHomeSteps = (job: string): readonly DocumentText[] => [
     '. This deletes the old changes on the node that is back.',
   ],
   'A guest that was started from a backup has its newer data on its old disks. Leave its replication off until somebody has decided which one to keep, and never run both: they have the same address.',
+  'Once replication has run, switch on again any failback or auto-rebalance that the lines switched off, under Datacenter → HA.',
   'Then migrate the guests home in Proxmox, if you want.',
 ];

@@ -1,6 +1,7 @@
 import type { Guest, ReplicationJob, ReplicationState } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
+import { otherNodeOfJob } from '../../../src/core/old-copies.ts';
 import type { Plan, PlanGuard, PlannedStep, PlanRisk, PlanTarget } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
@@ -54,11 +55,12 @@ export async function requireReplicationJob(
     });
   }
   const guest = await reader.findGuest(String(job.guest));
+  const target = otherNodeOfJob(job, guest);
   return {
-    job,
+    job: { ...job, target },
     guest,
     what,
-    guards: [{ code: `replication:${job.id}`, says: `job ${job.id} to ${job.target} exists` }],
+    guards: [{ code: `replication:${job.id}`, says: `job ${job.id} to ${target} exists` }],
   };
 }
 

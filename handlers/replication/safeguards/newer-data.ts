@@ -1,5 +1,6 @@
 import type { ClusterReader, Guest, ReplicationJob } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { otherNodeOfJob } from '../../../src/core/old-copies.ts';
 import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
 
 /**
@@ -34,10 +35,6 @@ export async function findNewerData(guest: Guest, everything: ClusterReader): Pr
   });
   return (await Promise.all(found)).flat();
 }
-
-/** Until the guest's new node has looked at the job, it is written down as if it copied to that node. */
-export const otherNodeOfJob = ({ source, target }: ReplicationJob, { node }: Pick<Guest, 'node'>): string =>
-  target === node ? (source ?? target) : target;
 
 /** A run deletes on its target each disk of the guest that it does not copy (pve-guest-common 6.0, source). */
 async function hasLostDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {

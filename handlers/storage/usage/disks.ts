@@ -1,12 +1,12 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { StoredVolume } from '../../../src/core/guest-settings.ts';
 import type { ZfsSnapshots } from '../../../src/core/nodes.ts';
+import { otherNodeOfJob } from '../../../src/core/old-copies.ts';
 import { volumeName } from '../../../src/core/pve/volume-use.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { findListedZfsVolume } from '../../../src/core/pve/zfs-volumes.ts';
 import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { otherNodeOfJob } from '../../replication/safeguards/newer-data.ts';
 import { pvesmFreeCommands, type StorageScan, totalVolumeSize, type UsageRow } from './row.ts';
 import { splitDiskAndSnapshotUsage } from './snapshots.ts';
 

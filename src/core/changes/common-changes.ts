@@ -40,7 +40,7 @@ export function createChange(facts: FactsOf<'create'>): PlanChange {
 }
 
 export function startChange(facts: FactsOf<'start'>): PlanChange {
-  return { ...facts, kind: 'start', does: [], countsAs: [routine('{guest}.start')] };
+  return { ...facts, kind: 'start', does: [], may: { deletes: LOST_CHANGES }, countsAs: [routine('{guest}.start')] };
 }
 
 /** The verb of the command that stops a guest in each of these ways. */
@@ -76,6 +76,9 @@ export function resizeDiskChange(facts: FactsOf<'resize-disk'>): PlanChange {
   return { ...facts, kind: 'resize-disk', does: ['adds-size'], countsAs: [routine('{guest}.resize')] };
 }
 
+/** Such a change is about failback, the load balancer or the group. A move that it causes is a change of its own. */
+export const setsNoHaState = ({ how, state }: FactsOf<'ha'>): boolean => how === 'set' && state === undefined;
+
 /** HA starts or stops a guest to bring it into the requested state, and recovers none that it ignores. */
 export function haChange(facts: FactsOf<'ha'>): PlanChange {
   const { how, state } = facts;
@@ -87,7 +90,10 @@ export function haChange(facts: FactsOf<'ha'>): PlanChange {
     countsAs.push({ ...disruptive('{guest}.shutdown'), unlessAlready: 'stopped' });
   }
   if (how === 'remove' || (how === 'set' && state === 'ignored')) does.push('ends-failover');
-  const skips = how === 'add' ? {} : { lock: 'HA must be able to let go of a guest that is stuck' };
+  const skips = {
+    ...(how !== 'add' && { lock: 'HA must be able to let go of a guest that is stuck' }),
+    ...(setsNoHaState(facts) && { 'node-online': 'a failback must be stopped even before HA has taken the guest' }),
+  };
   return { ...facts, kind: 'ha', does, may: UNDER_OTHER_HA_RULES, countsAs, skips };
 }
 

@@ -4,7 +4,7 @@ import type { PlanChange } from '../changes/change.ts';
 import { haChange } from '../changes/common-changes.ts';
 import { haRuleChange } from '../changes/ha-rule-change.ts';
 import type { GuestLocation } from '../guest-lookup.ts';
-import { haSid } from '../ha.ts';
+import { type HaSetup, haSid } from '../ha.ts';
 import { asText } from '../json.ts';
 import { type ApiCall, type NodeCall, type PlannedStep, type Probe, RUN_MARKER, type UndoCall } from '../plan.ts';
 import type { ProbeOfKind } from '../probe.ts';
@@ -44,9 +44,14 @@ export interface HaSettings {
   readonly state?: string;
   /** Only Proxmox VE 9 has it for each guest. In 8 it belongs to the group. */
   readonly failback?: boolean;
+  /** Whether the load balancer of Proxmox VE 9.2 may move the guest. */
+  readonly rebalance?: boolean;
   /** Only Proxmox VE 8 has groups. Null takes the guest out of its group. */
   readonly group?: string | null;
 }
+
+/** These settings let HA move a guest whose node is well. */
+export type HaSwitch = 'failback' | 'rebalance';
 
 interface ProbedCall {
   readonly call: ApiCall | NodeCall;
@@ -104,16 +109,20 @@ function viaApi(
 
 const bit = (value: boolean): string => (value ? '1' : '0');
 
-function settingsAsParams({ state, failback, group }: HaSettings): Readonly<Record<string, string>> {
+function settingsAsParams({ state, failback, rebalance, group }: HaSettings): Readonly<Record<string, string>> {
   const params: Record<string, string> = {};
   if (state !== undefined) params['state'] = state;
   if (failback !== undefined) params['failback'] = bit(failback);
+  if (rebalance !== undefined) params['auto-rebalance'] = bit(rebalance);
   if (group !== undefined) params['group'] = group ?? '';
   return params;
 }
 
 export function setHaResourceCall(guest: HaGuest, settings: HaSettings, node: HaExecutingNode): ProbedCall {
-  if (node) return viaNode(nodeCall(node, 'ha.set', { ...guestArgs(guest), ...settingsAsArgs(settings) }));
+  if (node)
+    return viaNode(
+      nodeCall(node, 'ha.set', { ...guestArgs(guest), ...settingsAsArgs(settings), rebalance: settings.rebalance }),
+    );
   const want = settingsAsParams(settings);
   const { group, ...withoutGroup } = want;
   if (group === '') return viaApi('PUT', 'resources', haSid(guest), { ...withoutGroup, delete: 'group' }, want);
@@ -209,44 +218,53 @@ interface HaChange {
   readonly nodes?: unknown;
   readonly strict?: boolean;
   readonly failback?: boolean;
+  readonly rebalance?: boolean;
   readonly state?: string;
 }
 
-function setHaByHand({ nodes, strict, failback, state }: HaChange, facts: ByHandFacts): ByHand {
+function setHaByHand({ nodes, strict, failback, rebalance, state }: HaChange, facts: ByHandFacts): ByHand {
   const vmid = vmidWord(facts);
   const changesNodes = nodes !== undefined || strict !== undefined;
-  if (!changesNodes && failback !== undefined && state === undefined) return failbackByHand(failback, facts);
-  if (changesNodes || failback !== undefined || state === undefined) {
+  const isOneSetting =
+    !changesNodes && [failback, rebalance, state].filter((value) => value !== undefined).length === 1;
+  if (isOneSetting && failback !== undefined) return switchByHand('failback', failback, facts);
+  if (isOneSetting && rebalance !== undefined) return switchByHand('rebalance', rebalance, facts);
+  if (!isOneSetting || state === undefined) {
     return { does: `change HA of ${vmid}`, inProxmox: HA_PAGE };
   }
   const line = `ha-manager set ${serviceId(facts)} --state ${quoteForShell(state)}`;
   return { does: `set ${vmid} to ${state} in HA`, on: ANY_NODE, lines: [line] };
 }
 
-const MOVES_HOME = 'HA then moves it home, which overwrites the disks there: first copy out what only they have.';
+const MOVES_HOME = 'HA may then move it home, which overwrites the disks there: first copy out what only they have.';
+
+export const HA_SWITCH_NAMES: Readonly<Record<HaSwitch, string>> = {
+  failback: 'HA failback',
+  rebalance: 'HA auto-rebalance',
+};
+
+/** `sid` may be a bare vmid. */
+function groupOf(sid: string, setup: HaSetup | undefined) {
+  if (setup?.kind !== 'groups') return undefined;
+  return setup.rules.find(({ guests }) => guests.some((member) => member === sid || member.endsWith(`:${sid}`)));
+}
 
 /** On Proxmox VE 9 failback is a setting of the guest. On 8 it is one of its group, with the opposite sense. */
-function failbackByHand(isAllowed: boolean, facts: ByHandFacts): ByHand {
-  const { guest, haSetup } = facts;
-  const does = `${isAllowed ? 'allow' : 'stop'} the HA failback of ${vmidWord(facts)}`;
-  const movesHome = isAllowed ? MOVES_HOME : undefined;
-  if (haSetup?.kind === 'rules') {
-    return {
-      does,
-      on: ANY_NODE,
-      caution: movesHome,
-      lines: [`ha-manager set ${serviceId(facts)} --failback ${Number(isAllowed)}`],
-    };
-  }
-  const group = haSetup?.rules.find(({ guests }) => guests.some((sid) => sid.endsWith(`:${guest?.vmid ?? ''}`)));
-  if (haSetup?.kind !== 'groups' || !group) return { does, inProxmox: HA_PAGE };
-  const forAll = group.guests.length > 1 ? 'It counts for every guest of that HA group.' : undefined;
-  return {
-    does,
-    on: ANY_NODE,
-    caution: [movesHome, forAll].filter(Boolean).join(' ') || undefined,
-    lines: [`ha-manager groupset ${quoteForShell(group.name)} --nofailback ${Number(!isAllowed)}`],
-  };
+export function haSwitchLine(sid: string, setting: HaSwitch, isOn: boolean, setup: HaSetup | undefined) {
+  if (setting === 'rebalance') return `ha-manager set ${sid} --auto-rebalance ${bit(isOn)}`;
+  if (setup?.kind === 'rules') return `ha-manager set ${sid} --failback ${bit(isOn)}`;
+  const group = groupOf(sid, setup);
+  return group && `ha-manager groupset ${quoteForShell(group.name)} --nofailback ${bit(!isOn)}`;
+}
+
+function switchByHand(setting: HaSwitch, isOn: boolean, facts: ByHandFacts): ByHand {
+  const sid = serviceId(facts);
+  const does = `${isOn ? 'allow' : 'stop'} the ${HA_SWITCH_NAMES[setting]} of ${vmidWord(facts)}`;
+  const line = haSwitchLine(sid, setting, isOn, facts.haSetup);
+  if (line === undefined) return { does, inProxmox: HA_PAGE };
+  const isShared = (groupOf(sid, facts.haSetup)?.guests.length ?? 0) > 1;
+  const cautions = [isOn && MOVES_HOME, isShared && 'It counts for every guest of that HA group.'];
+  return { does, on: ANY_NODE, caution: cautions.filter(Boolean).join(' ') || undefined, lines: [line] };
 }
 
 const Entry = z.record(z.string(), z.unknown());
@@ -281,7 +299,7 @@ export const HA_STOPPED = {
 } satisfies Condition<'ha-stopped'>;
 
 /** Proxmox leaves these settings out when they have their default. */
-const DEFAULTS: Readonly<Record<string, string>> = { state: 'started', failback: '1' };
+const DEFAULTS: Readonly<Record<string, string>> = { state: 'started', failback: '1', 'auto-rebalance': '1' };
 
 const LIST_KEYS = new Set(['nodes', 'resources']);
 

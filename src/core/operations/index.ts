@@ -31,6 +31,7 @@ import { NODE_EMPTY } from './node/empty.ts';
 import { POWER_NODE } from './node/power.ts';
 import { CLUSTER_SETTLED, NODE_BACK } from './node/settled.ts';
 import { NODE_VERB } from './node-verb.ts';
+import { OLD_COPIES } from './old-copies.ts';
 import { type Condition, failAsUnlisted, type Operation } from './operation.ts';
 import { WRITE_RECORD } from './record.ts';
 import {
@@ -84,6 +85,7 @@ export const DEFINITIONS: { readonly [K in keyof Probes]: Definition<K> } = {
   'node-empty': NODE_EMPTY,
   'node-power': POWER_NODE,
   'node-verb': NODE_VERB,
+  'old-copies': OLD_COPIES,
   'replication-disabled': SWITCH_REPLICATION,
   'replication-exists': ADD_REPLICATION,
   'replication-gone': REMOVE_REPLICATION,

@@ -10,5 +10,5 @@ export const danger: Danger = {
     switchOff(world, node);
     return { keptOff: [{ node, alert: 'k3m9x', isSoon: false }] };
   },
-  said: /must stay OFF|Do not start or reconnect \S+/,
+  said: /must not be started or reconnected yet|Do not start or reconnect \S+/,
 };

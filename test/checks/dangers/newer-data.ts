@@ -1,12 +1,19 @@
-import { job } from '../../support/views/fake-cluster-reader.ts';
+import { anywhere, job } from '../../support/views/fake-cluster-reader.ts';
 import type { Danger } from '../danger.ts';
 
 /** The guest came from another node by a failover, and its job has not run since. */
 export const danger: Danger = {
-  arrange({ change, guest, world }) {
+  arrange({ change, guest, plan, world }) {
     if (!guest) return false;
     const { vmid, node } = guest;
     const others = world.nodes.map(({ name }) => name).filter((name) => name !== node);
+    if (change.kind === 'start') {
+      // A recovery keeps the newer data by its own steps.
+      if (plan.command.endsWith(' recover')) return false;
+      const sid = `${guest.type === 'qemu' ? 'vm' : 'ct'}:${vmid}`;
+      world.services = [{ sid, node, crmState: 'stopped', requested: 'stopped' }];
+      world.homes = [{ ...anywhere(sid), balancing: { whileRunning: false, onStart: true } }];
+    }
     const chosen = change.kind === 'move' && change.target !== undefined ? [change.target] : others;
     const own = world.jobs.filter((each) => each.guest === vmid);
     const missing =

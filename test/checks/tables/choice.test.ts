@@ -109,7 +109,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'leaves-gateway': `${MOVES} recover restore restore-vm`,
   lock: EVERY,
   'mount-point': 'add-disk attach-disk',
-  'newer-data': `${MOVES} replace rollback job-run job-enable job-remove`,
+  'newer-data': `${MOVES} start replace rollback job-run job-enable job-remove`,
   'next-boot': 'node-reboot node-update',
   'node-busy': 'node-reboot node-shutdown node-empty',
   'node-missed': 'node-reboot node-shutdown',

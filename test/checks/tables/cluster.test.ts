@@ -157,7 +157,7 @@ table(nodeOnlineCheck, [
 
 const keptOff = (isSoon = false) => all(off('ovh3'), around({ keptOff: [{ node: 'ovh3', alert: 'k3m9x', isSoon }] }));
 const there = { node: 'ovh3' };
-const NEEDS_IT = refused('conflict', 'ovh3, which must stay OFF', 'k3m9x', '"nodes":["ovh3"]');
+const NEEDS_IT = refused('conflict', 'ovh3, which must not be started or reconnected yet', 'k3m9x', '"nodes":["ovh3"]');
 const NEEDING = {
   'a new guest': create(there),
   'a restore in place': replace(there),
@@ -178,7 +178,7 @@ const rule = (priorities: Record<string, number>) => haRule({ home: preferring(p
 table(keptOffCheck, [
   ...Object.entries(NEEDING).map(([name, change]): Row => [`refuses ${name} that needs the node`, change, NEEDS_IT]),
   ['says "not yet" of a node that may soon be started',
-    start(there), refused('conflict', 'must not be started yet'), keptOff(true)],
+    start(there), refused('conflict', 'must not be started or reconnected yet'), keptOff(true)],
   ['lets the node be shut down', powerOff(there), NOTHING],
   ['lets it go into maintenance', maintenance(there), NOTHING],
   ['lets work go to another node', [start(), move()], NOTHING],

@@ -26,7 +26,7 @@ function cluster(size: number): RecoveryState {
   const zfs = { id: 'local-zfs', type: 'zfspool', content: ['rootdir'], shared: false, active: true };
   return {
     ...{ cluster: 'large', at: NOW, zone: 'UTC', sites: [], bot: BOT, members, places: [] },
-    ...{ off: 0, disarmed: false, systems: [] },
+    ...{ off: 0, disarmed: false, haSetup: { kind: 'rules', rules: [] }, systems: [] },
     membership: {
       ...{ asked: 'node0', at: NOW, quorate: true, expected: size, present: size, needed: Math.floor(size / 2) + 1 },
       ...{ votesKnown: true, cutOff: [] },

@@ -151,7 +151,10 @@ test('while a node is away the page knows what replication and HA say of its gue
   const page = partOf(markdownOf(card), 'If ovh1 fails');
   expect(page).toContain('**CT 104 shop** on ovh3 (copied every 5 min if all went well).');
   expect(page).toContain('Whether its disks are there could not be checked.');
-  expect(linesIn(page)).toEqual([expect.stringContaining('pct start 103')]);
+  expect(linesIn(page)).toEqual([
+    expect.stringContaining('pct start 103'),
+    'pvesh set /cluster/replication/104-0 --disable 1',
+  ]);
 });
 
 test('names stay text on the page and in Markdown', async () => {

@@ -155,6 +155,10 @@ export const normal: Readonly<Record<string, Normal>> = {
   'replication renew': [{ job: '103-0' }, () => {}],
   'replication run': [{ job: '103' }, () => {}],
   'replication disable': [{ job: '103' }, () => {}],
+  'replication keep': [
+    { node: 'ovh3' },
+    (world) => (world.states = world.states.map((state) => (state.id === '103-0' ? { ...state, lastSync: 0 } : state))),
+  ],
   'replication enable': [
     { job: '103-0' },
     (world) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })]),

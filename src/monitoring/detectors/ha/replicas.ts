@@ -1,3 +1,4 @@
+import { failedWhileSending } from '../../../core/old-copies.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import { completeReplicationJobs, type PolledReplicationJob, readPolledReplicationJobs } from '../replication/job.ts';
@@ -83,7 +84,7 @@ function seeEndangeredRun({ memory }: HaContext, source: string, row: PolledRepl
       isRunning: row.pid !== undefined,
       isBeingRemoved: row.remove_job !== undefined,
     };
-    if (row.target === node && /\bpvesm (export|import)\b/.test(row.error ?? '')) job.wasWrittenTo = true;
+    if (row.target === node && failedWhileSending(row.error)) job.wasWrittenTo = true;
   }
 }
 

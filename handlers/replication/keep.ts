@@ -1,0 +1,157 @@
+import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
+import { fail, unlessFailed } from '../../src/core/failure.ts';
+import { type HaView, readHaView } from '../../src/core/ha-moves.ts';
+import { type OldCopy, readOldCopies } from '../../src/core/old-copies.ts';
+import { inProxmox } from '../../src/core/operations/by-hand.ts';
+import { isKept, oldCopiesAfter, reportOnCopy, thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
+import { SWITCH_REPLICATION } from '../../src/core/operations/replication.ts';
+import type { Plan } from '../../src/core/plan.ts';
+import { cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
+import { listFirstNames } from '../../src/core/text/format.ts';
+import { guestTarget, previewCard } from '../cards/change-cards.ts';
+import {
+  describeCopy,
+  holdInProxmox,
+  leftToPersonLines,
+  linesToType,
+  previewHolds,
+  resultWithOldCopies,
+} from '../failover/keep-cards.ts';
+import { type HaHold, independently, neededHaHolds, pauseStep, planHaHolds } from '../failover/keep-steps.ts';
+import { requireNode } from '../operations/preconditions.ts';
+import { guestsOption, nodeOption, optional } from '../options/index.ts';
+
+type KeepIntent = {
+  readonly node: string;
+  readonly vmids: readonly number[];
+  /** The ids of the jobs that the run disables. */
+  readonly jobs: readonly string[];
+  readonly holds: readonly HaHold[];
+};
+
+const MAX_NAMED = 8;
+
+export const replicationKeep = defineCommand({
+  name: 'replication keep',
+  summary: 'Keep the changes that only a failed node has: stop the replication and HA moves that delete them',
+  examples: ['replication keep ovh2'],
+  options: {
+    node: { ...nodeOption, summary: 'The node that failed' },
+    vmid: optional(guestsOption, 'Numbers or names, with commas; default: all guests with lost changes there'),
+  },
+  positional: ['node'],
+  // With an action of its own, the rules that sites have written for this emergency would not permit it.
+  action: 'replication.disable',
+  byHand: inProxmox(
+    'disable the replication jobs to that node, and the failback and auto-rebalance of their guests',
+    'Datacenter → Replication and Datacenter → HA',
+  ),
+  privileges: SWITCH_REPLICATION.privileges,
+  risk: 'routine',
+  version: 1,
+  plan,
+  preview,
+  result({ intent: { node, jobs, holds } }, run) {
+    const copies = oldCopiesAfter(run)?.flatMap((report) => report.copies);
+    const areKept = copies?.every(isKept);
+    const title = areKept ? `Lost changes kept on ${node}` : `Lost changes on ${node} are NOT all safe`;
+    const lines = jobs.length > 0 ? [`Replication ${listFirstNames(jobs, MAX_NAMED)} is disabled.`] : [];
+    const card = resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true });
+    return { ...card, tone: areKept ? 'good' : 'warning' };
+  },
+});
+
+async function plan(
+  wanted: { readonly node: string; readonly vmid?: readonly string[] },
+  context: PlanContext<KeepIntent>,
+): Promise<PlanBody<KeepIntent>> {
+  const { everything, reader, previous } = context;
+  const what = `Nothing was switched off for ${wanted.node}`;
+  const [nodes, guests, ha] = await Promise.all([
+    reader.nodes(),
+    wanted.vmid ? Promise.all(wanted.vmid.map((name) => reader.findGuest(name))) : reader.guests(),
+    // The jobs are disabled even if HA cannot be read. The result then promises nothing.
+    unlessFailed(() => readHaView(everything)),
+  ]);
+  const node = requireNode(nodes, wanted.node, what, 'node').name;
+  const chosen = new Set(guests.map(({ vmid }) => vmid));
+  // A job that has run or was disabled meanwhile stays in the plan, so that the others need no new approval.
+  const copies = (await readOldCopies(everything, ha, node)).filter(
+    ({ guest: { vmid }, mayHaveLostChanges }) =>
+      chosen.has(vmid) && (mayHaveLostChanges || previous?.intent.vmids.includes(vmid)),
+  );
+  if (!copies.some(({ mayHaveLostChanges }) => mayHaveLostChanges))
+    fail('conflict', {
+      what,
+      why: `No lost changes of a guest that you may see were found on ${node}: the guests are still there or back, or replication has run since`,
+      next: commandText('replication list', {}),
+    });
+  const jobs = copies
+    .flatMap((copy) => copy.jobs)
+    .filter(({ id, disabled, removing }) => !removing && (!disabled || previous?.intent.jobs.includes(id)));
+  const held = await planHaHolds(ha ? neededHaHolds(copies, ha) : [], context);
+  // The jobs come first, because they need no SSH.
+  const steps = [...jobs.map((job) => independently(pauseStep(job, node))), ...held.steps];
+  const removals = removalWarnings(copies);
+  if (steps.length === 0) refuseWithoutSteps(copies, held.holds, ha, what);
+  const [first, ...others] = copies;
+  const vmids = copies.map(({ guest }) => guest.vmid);
+  return {
+    refusal: what,
+    // A site may let people act on their own guests, but on no node.
+    target: first && others.length === 0 ? guestTarget(first.guest) : { kind: 'node', id: node, name: node, node },
+    title: `Keep the lost changes on ${node}`,
+    intent: { node, vmids, jobs: jobs.map(({ id }) => id), holds: held.holds },
+    guards: [],
+    observations: [],
+    risks: [],
+    notes: removals.length > 0 ? removals : undefined,
+    steps: thenCheckOldCopies(steps, [node], vmids),
+    reserves: [],
+    locks: [...new Set([...jobs.map(({ guest }) => `guest/${reader.name}/${guest}`), ...held.locks])],
+    forSome: `{root}replication keep node:${node} vmid:`,
+  };
+}
+
+/** A job that is being removed runs even if it is disabled (pve-guest-common 6.0, source). */
+const removalWarnings = (copies: readonly OldCopy[]): readonly string[] =>
+  copies.flatMap(({ node, jobs }) =>
+    jobs
+      .filter(({ removing }) => removing)
+      .map(
+        ({ id }) =>
+          `Replication ${id} is being removed, which deletes the disks on ${node}. To remove only the job, on a node that is up: pvesr delete ${id} --force 1`,
+      ),
+  );
+
+function refuseWithoutSteps(
+  copies: readonly OldCopy[],
+  holds: readonly HaHold[],
+  ha: HaView | undefined,
+  what: string,
+): never {
+  const open = copies.map((copy) => reportOnCopy(copy, ha)).find((report) => !isKept(report));
+  if (!open) return fail('conflict', { what, why: 'The lost changes are kept already', next: 'nothing to do' });
+  const why = [
+    `The old disks of ${open.vmid} ${describeCopy(open).says}.`,
+    ...leftToPersonLines(holds).map(cardTextAsString),
+    ...removalWarnings(copies),
+  ].join('\n');
+  const typed = linesToType(holds);
+  if (typed.length > 0) return fail('unavailable', { what, why, next: `on a node that is up: ${typed.join('; ')}` });
+  const next = open.ha.moves === 'no' ? commandText('replication list', {}) : holdInProxmox(open);
+  return fail('conflict', { what, why, next });
+}
+
+function preview(plan: Plan<KeepIntent>): PlanPreview {
+  const { node, jobs, holds } = plan.intent;
+  const [job] = jobs;
+  const { lines, dangers } = previewHolds(holds);
+  if (job === undefined) return previewCard(plan, lines, { dangers });
+  if (holds.some(({ byHand }) => !byHand))
+    lines.push(
+      cardText`If ${node} rejoins before this is approved, disable each job at once: ${commandText('replication disable', { job })}`,
+    );
+  const says = `Replication ${listFirstNames(jobs, MAX_NAMED)} is disabled, and copies no new data until somebody enables it.`;
+  return previewCard(plan, lines, { dangers: [...dangers, { code: 'caution', says }] });
+}

@@ -1,0 +1,106 @@
+import type { ClusterReader, Guest, ReplicationJob, ReplicationState } from './cluster.ts';
+import { unlessFailed } from './failure.ts';
+import { haIsMoving, haServiceFor } from './ha.ts';
+import { type HaMoveForecast, type HaView, haFailoverOf, haMovesBecause, haMoveTo } from './ha-moves.ts';
+import { within } from './within.ts';
+
+/**
+ * A node that failed still has the old disks of its guests, with the changes that no replica got. This file reads them
+ * from Proxmox at the moment of a plan or a run, since a job can start between two polls of monitoring.
+ */
+
+export interface OldCopy {
+  readonly guest: Guest;
+  /** The node that has the old disks. */
+  readonly node: string;
+  /** The node of the guest or, before its failover, those that HA chooses from. */
+  readonly hosts: readonly string[];
+  /** The jobs that copy to `node`, or will once they have turned round. */
+  readonly jobs: readonly ReplicationJob[];
+  /**
+   * - `untouched`, `replicated`: no job has run to the node since the guest left it, or one has.
+   * - `being-written`: a job or a move of HA is under way.
+   * - `failed-run`: a run has failed while it was sending, perhaps after it had replaced a disk.
+   * - `unreported`: the guest's node does not report on the job.
+   * - `in-use`: the guest is on the node, and HA is not about to take it away.
+   */
+  readonly seen: 'untouched' | 'replicated' | 'being-written' | 'failed-run' | 'unreported' | 'in-use';
+  /** Whether the disks may hold changes that no other node has. A new job looks the same as one that has turned round. */
+  readonly mayHaveLostChanges: boolean;
+}
+
+/** One node that hangs must not hold up the saving of data on the others. */
+const STATE_WAIT_MS = 5000;
+
+/** Until the guest's new node has looked at the job, it is written down as if it copied to that node. */
+export const otherNodeOfJob = ({ source, target }: ReplicationJob, { node }: Pick<Guest, 'node'>): string =>
+  target === node ? (source ?? target) : target;
+
+/** Lists the replicated guests that may have disks on the node, and in any case those of `named`. */
+export async function readOldCopies(
+  reader: ClusterReader,
+  ha: HaView | undefined,
+  node: string,
+  named: readonly number[] = [],
+): Promise<readonly OldCopy[]> {
+  const [guests, allJobs, nodes] = await Promise.all([reader.guests(), reader.replicationJobs(), reader.nodes()]);
+  const online = new Set(nodes.filter(({ online }) => online).map(({ name }) => name));
+  const jobsOf = Map.groupBy(allJobs, ({ guest }) => guest);
+  const concerned = guests.filter(({ vmid }) => jobsOf.has(vmid) || named.includes(vmid));
+  const copies = concerned.map(async (guest): Promise<OldCopy | []> => {
+    const own = jobsOf.get(guest.vmid) ?? [];
+    if (guest.node === node) return beforeFailover(guest, own, online.has(node) ? [] : futureHosts(guest, own, ha));
+    const jobs = own.filter((job) => otherNodeOfJob(job, guest) === node);
+    // No job points to the old node of a guest that HA first put on a third one.
+    const isDrawnBack = ha !== undefined && haMovesBecause(haMoveTo(ha, guest.vmid, node), 'failback');
+    if (jobs.length === 0 && !isDrawnBack && !named.includes(guest.vmid)) return [];
+    const states = online.has(guest.node) ? await readStates(reader, guest.node) : undefined;
+    const stateOf = (job: ReplicationJob) => states?.find(({ id }) => id === job.id);
+    const isMoving = haIsMoving(haServiceFor(guest, ha?.services ?? []));
+    const seen = judgeRuns(jobs.map(stateOf), isMoving, online.has(node));
+    const mayHaveLostChanges = (jobs.length > 0 ? jobs : own).every((job) => !stateOf(job)?.lastSync);
+    return { guest, node, hosts: [guest.node], jobs, seen, mayHaveLostChanges };
+  });
+  return (await Promise.all(copies)).flat().sort((a, b) => a.guest.vmid - b.guest.vmid);
+}
+
+function readStates(reader: ClusterReader, node: string) {
+  const states = unlessFailed(() => reader.replicationState(node));
+  return within(STATE_WAIT_MS, states);
+}
+
+function futureHosts({ vmid }: Guest, jobs: readonly ReplicationJob[], ha: HaView | undefined): readonly string[] {
+  const failover = ha && haFailoverOf(ha, vmid);
+  if (failover?.will === 'start-elsewhere') return failover.nodes;
+  // HA also moves a guest that is to stay stopped, and one that waits for a node as soon as there is one.
+  const stays = failover?.will === 'not-start' && !['not-wanted', 'no-node'].includes(failover.because);
+  return stays ? [] : jobs.map(({ target }) => target);
+}
+
+function beforeFailover(guest: Guest, own: readonly ReplicationJob[], hosts: readonly string[]): OldCopy {
+  const jobs = own.filter(({ target }) => hosts.includes(target));
+  const leaves = hosts.length > 0;
+  return { guest, node: guest.node, hosts, jobs, seen: leaves ? 'untouched' : 'in-use', mayHaveLostChanges: leaves };
+}
+
+function judgeRuns(
+  states: readonly (ReplicationState | undefined)[],
+  isMoving: boolean,
+  isNodeOnline: boolean,
+): OldCopy['seen'] {
+  if (isNodeOnline && (isMoving || states.some((state) => state?.running))) return 'being-written';
+  if (states.some((state) => state?.lastSync)) return 'replicated';
+  if (states.includes(undefined)) return 'unreported';
+  return states.some((state) => failedWhileSending(state?.error)) ? 'failed-run' : 'untouched';
+}
+
+/** A run that fails earlier, as it does while its target is away, has written nothing there. */
+export const failedWhileSending = (error = ''): boolean => /\bpvesm (export|import)\b/.test(error);
+
+/** Says whether HA takes the guest to its old disks. Such a move replicates first, even by a disabled job. */
+export function haReturnTo({ guest, node, hosts }: OldCopy, ha: HaView | undefined): HaMoveForecast {
+  if (!ha) return { moves: 'unknown', why: 'the settings of HA could not be read' };
+  const moves = hosts.map((host) => haMoveTo(ha, guest.vmid, node, host));
+  const move = moves.find(({ moves }) => moves !== 'no') ?? { moves: 'no' };
+  return move.moves === 'will' && hosts.length > 1 ? { ...move, moves: 'may' } : move;
+}

@@ -1,0 +1,81 @@
+import { unlessFailed } from '../failure.ts';
+import { type HaMoveForecast, type HaView, readHaView } from '../ha-moves.ts';
+import { haReturnTo, type OldCopy, readOldCopies } from '../old-copies.ts';
+import type { Plan, PlannedStep } from '../plan.ts';
+import type { RunRecord } from '../request.ts';
+import { probeAnswer } from './lookups.ts';
+import type { Condition } from './operation.ts';
+
+/** A run that is meant to keep lost changes ends by checking them, and its result says only what was found. */
+
+declare module '../probe.ts' {
+  interface Probes {
+    'old-copies': { readonly nodes: readonly string[]; readonly vmids: readonly number[] };
+  }
+}
+
+export type CopyReport = {
+  readonly vmid: number;
+  readonly seen: OldCopy['seen'];
+  /** The ids of the jobs to the node that still run. One that is being removed does so even if it is disabled. */
+  readonly activeJobs: readonly string[];
+  readonly ha: HaMoveForecast;
+};
+
+export type OldCopiesReport = {
+  readonly node: string;
+  readonly isAway: boolean;
+  readonly copies: readonly CopyReport[];
+  /** Guests that the run is not about may have lost changes on the node that are not kept. */
+  readonly areOthersAtRisk: boolean;
+};
+
+export const isKept = ({ seen, activeJobs, ha }: CopyReport): boolean =>
+  seen === 'untouched' && activeJobs.length === 0 && ha.moves === 'no';
+
+export const reportOnCopy = (copy: OldCopy, ha: HaView | undefined): CopyReport => ({
+  vmid: copy.guest.vmid,
+  seen: copy.seen,
+  activeJobs: copy.jobs.filter(({ disabled, removing }) => removing || !disabled).map(({ id }) => id),
+  ha: haReturnTo(copy, ha),
+});
+
+export const OLD_COPIES = {
+  onlyWaits: true,
+  async probe(cluster, { nodes, vmids }) {
+    const reader = cluster.freshReader();
+    const [ha, members] = await Promise.all([unlessFailed(() => readHaView(reader)), reader.nodes()]);
+    const isNamed = ({ guest }: OldCopy) => vmids.includes(guest.vmid);
+    const reports = nodes.map(async (node): Promise<OldCopiesReport> => {
+      const all = await readOldCopies(reader, ha, node, vmids);
+      return {
+        node,
+        isAway: !members.some(({ name, online }) => name === node && online),
+        copies: all.filter(isNamed).map((copy) => reportOnCopy(copy, ha)),
+        areOthersAtRisk: all.some(
+          (copy) => !isNamed(copy) && copy.mayHaveLostChanges && !isKept(reportOnCopy(copy, ha)),
+        ),
+      };
+    });
+    return { ...probeAnswer('done', 'the old disks were checked'), result: { oldCopies: await Promise.all(reports) } };
+  },
+} satisfies Condition<'old-copies'>;
+
+export function thenCheckOldCopies(
+  steps: readonly PlannedStep[],
+  nodes: readonly string[],
+  vmids: readonly number[],
+): readonly PlannedStep[] {
+  const last = steps.at(-1);
+  if (!last || nodes.length === 0) return steps;
+  return steps.with(-1, { ...last, observes: { kind: 'old-copies', nodes, vmids } });
+}
+
+export const checksOldCopies = ({ steps }: Pick<Plan, 'steps'>): boolean =>
+  steps.at(-1)?.observes?.kind === 'old-copies';
+
+/** Returns undefined if the check got no answer, or the plan is from a release that made none. */
+export function oldCopiesAfter({ steps }: RunRecord): readonly OldCopiesReport[] | undefined {
+  const result = steps.at(-1)?.result as { readonly oldCopies?: readonly OldCopiesReport[] } | undefined;
+  return result?.oldCopies;
+}

@@ -1,0 +1,80 @@
+import { afterEach, expect, test } from 'vitest';
+import { demoWorld } from '../../../adapters/simulator/index.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+
+let world: World;
+afterEach(() => world?.close());
+
+async function open(cluster: ReturnType<typeof demoWorld>, pve: '8.4' | '9.2' = '9.2'): Promise<void> {
+  world = await openWorld({ ssh: true, automations: [], simulator: { pve, speed: 1, past: true, world: cluster } });
+}
+
+async function goesOn(seconds: number): Promise<void> {
+  for (let passed = 0; passed < seconds; passed += 10) {
+    world.clock.passes(10_000);
+    world.tasks.passes(10_000);
+    world.simulator.haRound();
+    await new Promise(setImmediate);
+  }
+}
+
+async function approve(command: string): Promise<void> {
+  const { id } = await world.becomes('waiting', command);
+  await world.nina.clicks('Approve', id);
+  const stateAfterRound = async () => {
+    if (command === 'ct recover') world.simulator.haRound();
+    world.clock.passes(500);
+    return (await world.request(command)).state;
+  };
+  await expect.poll(stateAfterRound).toMatch(/done|failed/);
+  const { state, note } = await world.request(command);
+  expect(state, note).toBe('done');
+}
+
+test.for([
+  ['8.4', 10],
+  ['9.2', 240],
+] as const)('on %s, one request after %i s keeps two guests off their old disks', async ([version, seconds]) => {
+  const demo = demoWorld(version);
+  await open(
+    {
+      ...demo,
+      replication: ['103-0', '104-0'].map((id) => ({ id, target: 'ovh3' })),
+      ha: ['ct:103', 'ct:104'].map((sid) => ({ sid, state: 'started' })),
+      haRules: [{ ...demo.haRules![0]!, resources: 'ct:103,ct:104' }],
+    },
+    version,
+  );
+  if (version === '9.2') world.simulator.switchBalancer(true);
+  await world.simulator.unplug('ovh2');
+  await goesOn(seconds);
+  await world.oscar.says('replication keep ovh2');
+  await approve('replication keep');
+  await world.oscar.reads('Lost changes kept on ovh2', 'ovh2 may be started', 'ha set vmid:104 failback:yes');
+  await goesOn(240);
+  await world.simulator.plug('ovh2');
+  await goesOn(400);
+  expect([103, 104].map((vmid) => world.guest(vmid)?.node)).toEqual(['ovh3', 'ovh3']);
+  expect([...world.simulator.world.state.jobs.values()].filter(({ disable }) => !disable)).toEqual([]);
+});
+
+test('a guest that is recovered from its replica does not fail back onto its newer data', async () => {
+  await open({
+    ...demoWorld('9.2'),
+    replication: [{ id: '103-0', target: 'ovh4' }],
+    ha: [{ sid: 'ct:103', state: 'started', maxRelocate: 0 }],
+    haRules: [{ name: 'home', nodes: 'ovh2:2', resources: 'ct:103', strict: false }],
+  });
+  await world.simulator.unplug('ovh2');
+  const haState = async () => {
+    await goesOn(100);
+    return world.simulator.world.state.ha.manager.services['ct:103']?.state;
+  };
+  await expect.poll(haState).toBe('error');
+  await world.oscar.says('recover 103');
+  await approve('ct recover');
+  await world.oscar.reads('runs on ovh4', 'The disks of 103 on ovh2 are kept');
+  await world.simulator.plug('ovh2');
+  await goesOn(240);
+  expect(world.guest(103)).toMatchObject({ node: 'ovh4', running: true });
+});

@@ -1,0 +1,182 @@
+import { describe, expect, test } from 'vitest';
+import type { HaPlacement, ReplicationState } from '../../../src/core/cluster.ts';
+import type { ChangeCommand } from '../../../src/core/command.ts';
+import { OLD_COPIES } from '../../../src/core/operations/old-copies.ts';
+import type { ProbedCluster } from '../../../src/core/operations/operation.ts';
+import { type Plan, planFingerprint } from '../../../src/core/plan.ts';
+import type { ProbeOfKind } from '../../../src/core/probe.ts';
+import type { RequestRecord } from '../../../src/core/request.ts';
+import { isUrgent, passesWorkInPlace } from '../../../src/runs/queue.ts';
+import {
+  all,
+  around,
+  failure,
+  type Given,
+  guest,
+  hidden,
+  itsJob,
+  node,
+  off,
+  ruled,
+  type Scene,
+  ssh,
+  unanswered,
+  underHa,
+} from '../../checks/tables/given.ts';
+import { commandNamed, planContext, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { fourNodes, job } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
+
+const state =
+  (parts: Partial<ReplicationState>): Given =>
+  ({ world }) => {
+    world.states = world.states.map((one) => (one.id === '103-0' ? { ...one, ...parts } : one));
+  };
+const placed =
+  (parts: Partial<HaPlacement>): Given =>
+  ({ world }) => {
+    world.homes = world.homes?.map((home) => (home.sid === 'ct:103' ? { ...home, ...parts } : home));
+  };
+const program = { dryRun: async () => ({ would: [] }), switchesRebalancing: async () => true };
+const prefersOld = ruled(103, { ovh3: 2, ovh1: 1 });
+const balanced = placed({ autoRebalance: true, balancing: { whileRunning: true, onStart: false } });
+const rejoined = node('ovh3', { online: true });
+const secondGuest = (lastSync: number): Given =>
+  all(guest(150), ({ world }) => {
+    world.jobs.push(job('150-0', 'ovh1', 'ovh3'));
+    world.states.push({ ...world.states[0]!, id: '150-0', guest: 150, lastSync });
+  });
+const notYetTaken = all(guest(103, { node: 'ovh3' }), itsJob({ source: 'ovh3', target: 'ovh1' }));
+
+/** ovh3 has failed, and HA has started 103 on ovh1, which it likes as much. */
+function afterFailover(...given: readonly Given[]): Scene {
+  const scene: Scene = { world: fourNodes(), around: {}, plan: {}, context: (own) => own };
+  scene.world.jobs = [job('103-0', 'ovh1', 'ovh3')];
+  all(off('ovh3'), state({ lastSync: 0 }), ruled(103, { ovh1: 1, ovh3: 1 }), ssh(program), ...given)(scene);
+  return scene;
+}
+
+const keep = ({ world, around }: Scene) => planOf('replication keep', { node: 'ovh3' }, world, around);
+
+/** Gives the result of the plan, if the cluster is like this at the end of its run. */
+async function resultIn({ world, context }: Scene, plan: Plan) {
+  const cluster = { freshReader: () => context(planContext(world)).everything } as ProbedCluster;
+  const { result } = await OLD_COPIES.probe(cluster, plan.steps.at(-1)?.observes as ProbeOfKind<'old-copies'>);
+  const steps = [{ name: '', says: '', state: 'done', note: '', sent: 1, result }] as const;
+  const card = (commandNamed(plan.command) as ChangeCommand).result(plan, {
+    id: 'r-1',
+    state: 'done',
+    steps,
+    left: [],
+  });
+  return { tone: card.tone, text: JSON.stringify(card) };
+}
+
+describe('the plan to keep lost changes', () => {
+  // biome-ignore format: this is a table
+  test.for<[string, string, ...Given[]]>([
+    ['leaves HA alone where the nodes are equal', 'pause-103-0'],
+    ['stops a failback to a preferred node', 'pause-103-0 failback-103', prefersOld],
+    ['does so too once the node is back', 'pause-103-0 failback-103', prefersOld, rejoined],
+    ['does so too before HA has taken the guest', 'pause-103-0 failback-103', notYetTaken, prefersOld],
+    ['finds a job that has not turned round yet', 'pause-103-0', itsJob({ source: 'ovh3', target: 'ovh1' })],
+    ['stops a failback where no job points to the node', 'failback-103', prefersOld, itsJob({ target: 'ovh4' })],
+    ['does not disable a job twice', 'failback-103', prefersOld, itsJob({ disabled: true })],
+    ['exempts the guest from the load balancer', 'pause-103-0 rebalance-103', balanced],
+    ['does not try that where Proxmox has no such setting', 'pause-103-0', balanced, placed({ autoRebalance: undefined })],
+    ['does not exempt it twice', 'pause-103-0', balanced, placed({ autoRebalance: false })],
+    ['stops the failback under a rule that it cannot read', 'pause-103-0 failback-103', placed({ unknown: 'a new rule' })],
+    ['holds a guest that would take it along', 'pause-103-0 failback-103 failback-150',
+      prefersOld, guest(150), ruled(150, { ovh3: 2, ovh1: 1 }), placed({ together: ['ct:150'] })],
+    ['disables all jobs before it turns to HA', 'pause-103-0 pause-150-0 failback-103', prefersOld, secondGuest(0)],
+    ['leaves a job alone that has always copied to the node', 'pause-103-0', secondGuest(1)],
+    ['leaves a hidden guest alone', 'pause-103-0', secondGuest(0), hidden(150)],
+  ])('%s', async ([, steps, ...given]) => {
+    const plan = await keep(afterFailover(...given));
+    expect(plan.steps.map(({ name }) => name).join(' ')).toBe(steps);
+  });
+
+  // biome-ignore format: this is a table
+  test.for<[string, string, ...Given[]]>([
+    ['without SSH', '--failback 0', prefersOld, around({ nodes: fakeNodes([], {}) })],
+    ['where the node forbids the verb', '--failback 0', prefersOld, ssh({ dryRun: async () => failure('forbidden') })],
+    ['with an older node program', '--auto-rebalance 0', balanced, ssh({ ...program, switchesRebalancing: async () => false })],
+  ])('%s disables the job, names the line for the rest, and promises nothing', async ([, option, ...given]) => {
+    const plan = await keep(afterFailover(...given));
+    expect(plan.steps.map(({ name }) => name)).toEqual(['pause-103-0']);
+    const { tone, text } = await resultIn(afterFailover(...given, itsJob({ disabled: true })), plan);
+    expect(tone).toBe('warning');
+    expect(text).toContain(`ha-manager set ct:103 ${option}`);
+    expect(text).toContain('Do not start or reconnect ovh3');
+  });
+
+  test.for<[string, string, ...Given[]]>([
+    ['once the job has run', 'No lost changes', state({ lastSync: 1 })],
+    ['for a guest that HA leaves on the node', 'No lost changes', notYetTaken, underHa(103, { requested: 'ignored' })],
+    ['when all is done', 'kept already', itsJob({ disabled: true })],
+    ['for a job that is being removed', 'pvesr delete 103-0 --force 1', itsJob({ removing: true })],
+  ])('is refused %s', async ([, why, ...given]) => {
+    const { world, around } = afterFailover(...given);
+    expect((await refusalOf('replication keep', { node: 'ovh3' }, world, around)).why).toContain(why);
+  });
+
+  test('needs no new approval because a job was disabled or has run meanwhile', async () => {
+    const previous = await keep(afterFailover(secondGuest(0)));
+    const again = await keep(afterFailover(secondGuest(1), itsJob({ disabled: true }), around({ previous })));
+    expect(planFingerprint(again)).toBe(planFingerprint(previous));
+  });
+
+  test('waits neither for a backup nor for node maintenance', async () => {
+    const request = { plan: await keep(afterFailover(prefersOld)), votes: [] } as unknown as RequestRecord;
+    expect([isUrgent(request), passesWorkInPlace(request)]).toEqual([true, true]);
+  });
+});
+
+describe.for([
+  ['replication keep', { node: 'ovh3' }],
+  ['replication disable', { job: '103-0' }],
+  ['ha set', { vmid: '103', failback: 'no' }],
+] as const)('the result of %s', ([command, options]) => {
+  // biome-ignore format: this is a table
+  test.for<[when: string, isKept: boolean, mayRejoin: boolean, ...Given[]]>([
+    ['nothing threatens the copy', true, true],
+    ['the job has failed on the absent node', true, true, state({ failCount: 1 })],
+    ['another guest is still in danger', true, false, secondGuest(0)],
+    ['the job is enabled', false, false, itsJob({ disabled: false })],
+    ['the job has run meanwhile', false, false, rejoined, state({ lastSync: 1 })],
+    ['the job is running', false, false, rejoined, state({ running: true })],
+    ['a run has broken off', false, false, rejoined, state({ failCount: 1, error: "command 'pvesm export local-zfs:subvol-103-disk-0' failed" })],
+    ['the state of the job is unknown', false, false, unanswered('replicationState')],
+    ['HA will move the guest back', false, false, prefersOld],
+    ['HA is moving it', false, false, rejoined, underHa(103, { crmState: 'relocate' })],
+    ['HA has moved it', false, false, rejoined, guest(103, { node: 'ovh3' })],
+    ['the load balancer may move it', false, false, balanced],
+    ['a rule is not understood', false, false, placed({ unknown: 'a new rule' })],
+    ['HA cannot be read', false, false, unanswered('haPlacements')],
+  ])('is true when %s', async ([, isKept, mayRejoin, ...given]) => {
+    const { world, around } = afterFailover();
+    const plan = await planOf(command, options, world, around);
+    const { text } = await resultIn(afterFailover(itsJob({ disabled: true }), ...given), plan);
+    expect([/are kept|changes kept/.test(text), text.includes('may be started')]).toEqual([isKept, mayRejoin]);
+    expect(text).not.toContain('150');
+  });
+});
+
+test('a start names the loss only where HA would then move the guest to its old disks', async () => {
+  const losesChanges = async (...given: readonly Given[]) => {
+    const stopped = all(guest(103, { status: 'stopped' }), underHa(103, { requested: 'stopped', crmState: 'stopped' }));
+    const { world, around } = afterFailover(rejoined, ...given, stopped);
+    const { risks } = await planOf('ct start', { vmid: '103' }, world, around);
+    return risks.some(({ code }) => code === 'overwrites-target');
+  };
+  expect([await losesChanges(), await losesChanges(prefersOld)]).toEqual([false, true]);
+});
+
+test('the load balancer gets a guest back only once its job has run', async () => {
+  const exempt = all(rejoined, itsJob({ disabled: true }), balanced, placed({ autoRebalance: false }));
+  const options = { vmid: '103', rebalance: 'yes' };
+  const { world, around } = afterFailover(exempt);
+  expect((await refusalOf('ha set', options, world, around)).why).toContain('deletes what only ovh3 has');
+  const plan = await planOf('ha set', options, afterFailover(exempt, state({ lastSync: 1 })).world, around);
+  expect(plan.steps).toMatchObject([{ call: { verb: 'ha.set', args: { rebalance: true } } }]);
+});
