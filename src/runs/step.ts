@@ -217,16 +217,16 @@ class StepPerformer implements NormalCourse {
       const seen = await step.probe(settle.probe);
       if (seen.warning !== undefined) step.warnings = [...step.warnings, seen.warning];
       if (seen.state === 'done' || seen.state === 'already') return step.end('done', note, { ours });
-      if (seen.gaveUp !== undefined) return this.#afterGivingUp(seen.gaveUp, settle.probe);
+      if (seen.gaveUp !== undefined) return this.#afterGivingUp(seen.gaveUp, settle.probe, ours);
       if (clock.now() >= giveUpAt) return this.#endUnsettled(seen, settle.seconds, ours);
       await step.wait(SETTLE_PAUSE_MS);
     }
   }
 
   /** Where the step waited for more than its call, the probe of the call would only say again that the call worked. */
-  #afterGivingUp(note: string, awaited: Probe): Promise<StoredStep> {
+  #afterGivingUp(note: string, awaited: Probe, ours: boolean): Promise<StoredStep> {
     if (awaited.kind === this.#step.work.probe.kind) return this.afterTaskFailed(note);
-    return this.#step.end('failed', this.#withAdvice(note));
+    return this.#step.end('failed', this.#withAdvice(note), { ours });
   }
 
   #withAdvice(note: string): string {

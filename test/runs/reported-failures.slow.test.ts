@@ -16,7 +16,7 @@ test('a replication to a full node ends its run with the line of the log, which 
   await world.oscar.clicks('Run it', '103-0');
   await world.slack.waitFor(() => world.writes().length === 1, 'the call');
   world.simulator.replicationRound();
-  const card = await world.oscar.reads('FAILED', 'was tried and failed');
+  const card = await world.oscar.reads('FAILED: run replication 103-0');
   expect(card).toMatch(cause);
   expect(card).toContain('Next: free space on ovh3');
   expect(card).not.toMatch(/partly done|but after|BatchMode/);
@@ -30,7 +30,7 @@ test('a start that HA gives up ends its run with the error of the start, which t
   await world.oscar.says('ct shutdown 103');
   await world.nina.clicks('Approve', '103 nutrition');
   await world.becomes('done', 'ct shutdown');
-  world.simulator.onTask({ type: 'vzstart', id: '103', times: 20 }, { fail });
+  world.simulator.onTask({ type: 'vzstart', id: '103', times: 20 }, { fail, stage: 'starting' });
   await world.oscar.says('ct start 103');
   await world.oscar.clicks('Run it', 'start CT 103');
   const card = await world.oscar.reads(

@@ -12,6 +12,8 @@ const MAX_LINE_LENGTH = 400;
 const MAX_CAUSES = 6;
 const TAIL_LINES = 25;
 const MAX_TAIL_LENGTH = 1_600;
+/** The whole channel sees a list, so it quotes only from the logs that alerts quote too. */
+const QUOTED_IN_ALERTS = /^(?:vzdump|(?:vz|qm?)(?:start|migrate))$/;
 
 /** Says why a task failed or what it warned of, the cause first. */
 export function explainTask(task: TaskWithLog): readonly string[] {
@@ -31,9 +33,10 @@ export function explainTask(task: TaskWithLog): readonly string[] {
   return shown;
 }
 
-/** Quotes in one line why a listed task failed. Its log is read only where its status does not say that. */
-export async function readTaskError({ upid, exit = '' }: ProxmoxTask, context: ReadContext): Promise<string> {
-  const needsLog = onlySaysItFailed(exit) && context.mayRun('task show');
+/** Quotes in one line why a listed task failed. Its log is read only where its status cannot say that. */
+export async function readTaskError({ upid, type, exit = '' }: ProxmoxTask, context: ReadContext): Promise<string> {
+  const needsLog =
+    QUOTED_IN_ALERTS.test(type) && (type === 'vzdump' || onlySaysItFailed(exit)) && context.mayRun('task show');
   const task = needsLog ? answerOf(await attempt(() => context.reader.taskWithLog(upid))) : undefined;
   const ofGuests = task?.type === 'vzdump' ? explainFailedBackups(readVzdumpLog(task.lines).guests) : [];
   return joinErrorLines(ofGuests.length > 0 ? ofGuests : firstErrorLines(exit, task?.lines));

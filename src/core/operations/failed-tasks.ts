@@ -1,9 +1,10 @@
+import { unlessFailed } from '../failure.ts';
 import type { GuestLocation } from '../guest-lookup.ts';
 import type { TimedTrace } from '../probe.ts';
 import { shortenQuotedCommand } from '../pve/error-lines.ts';
 import { readUpid, taskBeganBefore, taskSucceeded } from '../pve/upid.ts';
 import { toMs } from '../time-units.ts';
-import { guestTaskType, stepStartOnNodeMs, unlessUnreachable } from './lookups.ts';
+import { guestTaskType, stepStartOnNodeMs } from './lookups.ts';
 import type { ProbedCluster } from './operation.ts';
 
 /** HA carries out an order with tasks of its own, and only those say why it failed (PVE 9.2, source). */
@@ -17,7 +18,7 @@ export interface FailedTasks {
 
 /**
  * Looks at the `newest` tasks of a guest on that node since the step began, whoever began them. The result is undefined
- * when the last of them that has ended worked, when none has ended, and when the node cannot be asked.
+ * when the last of them that has ended worked, when none has ended, and when they cannot be read: no failure is known then.
  */
 export function findFailedTasks(
   cluster: ProbedCluster,
@@ -39,7 +40,7 @@ export function findFailedTasks(
     const { cause = [] } = await cluster.taskEnd(last.upid, last.exit);
     return { why: [shortenQuotedCommand(last.exit), ...cause].join('\n'), count: failed.length };
   };
-  return unlessUnreachable(find());
+  return unlessFailed(find);
 }
 
 /** On its own node, the task of the step shows exactly which tasks are older. */

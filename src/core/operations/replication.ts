@@ -321,14 +321,16 @@ export const RUN_REPLICATION = {
     if (!state)
       return probeAnswer('unknown', `${node} has no replication job ${id}: its guest has moved, or it was removed`);
     const { last_sync: lastSync, last_try: lastTry, fail_count: failCount } = state;
-    if (lastSync >= since && lastSync > 0) return probeAnswer('done', `replication job ${id} has copied since`);
+    // A scheduled copy from seconds before the step must not hide that the requested one waits, runs or has failed.
+    const hasLastTryCopied = lastTry > 0 && failCount === 0 && state.pid === undefined;
+    if (lastSync >= since && hasLastTryCopied) return probeAnswer('done', `replication job ${id} has copied since`);
     if (state.pid !== undefined)
       return { ...probeAnswer('unknown', `replication job ${id} is copying`), underWay: true };
     if (lastTry >= since && failCount > 0) {
       const { quote, cause } = await readReplicationError(cluster.freshReader(), node, replicationStateFrom(state));
       const evidence = `replication job ${id} was tried and failed: ${quote}`;
       const next = cardTextAsString(replicationAdvice(cause, state.target, node).says);
-      return { ...probeAnswer('absent', evidence), gaveUp: `${evidence}\nNext: ${next}` };
+      return { ...probeAnswer('absent', evidence), gaveUp: `${quote}\nNext: ${next}` };
     }
     // When a run is requested, Proxmox forgets the time of the last try until the next round of the scheduler.
     if (lastTry === 0)

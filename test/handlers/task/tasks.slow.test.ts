@@ -82,7 +82,9 @@ describe.each(['8.4', '9.2'] as const)('the tasks of Proxmox VE %s', (pve) => {
   });
 
   test('somebody who sees one guest learns nothing of the others', async () => {
-    const card = await answer('oscar', `task show ${backup}`, '110 metabase: zstd: ', 'No space left');
+    const card = await answer('oscar', `task show ${backup}`, 'Backup FAILED', '110 metabase: zstd: ', 'No space left');
+    const list = await answer('oscar', 'task list failed:yes type:backup', 'FAILED: 110 metabase: zstd: ');
+    expect(list).not.toMatch(/mongodb|VM 104|locked/);
     expect(card).not.toMatch(/mongodb|VM 104|locked/);
     await answer('oscar', `task show id:${ofHiddenGuest}`, 'The task was not shown', 'You see no task');
     await answer('oscar', 'task list 104', 'No task found');
