@@ -10,6 +10,7 @@ import { isQuote, vmidAndName, vmidsIn } from '../core/text/parts.ts';
 import { toMs } from '../core/time-units.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
+import { copiesOfAlert } from './alert-copies.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { ENDING_LABELS, hasEndedWithoutProof, incidentEnding, newsHeadline } from './ending.ts';
 import { withoutBackedUpGuests } from './failed-backups.ts';
@@ -25,7 +26,7 @@ import { lostChangesOffers, moveHomeOffers, offersFromDetectors, offersToFix } f
 import { groupCard } from './group-card.ts';
 import { isFlapping, newestPerMember, openMembers } from './grouping.ts';
 import { guestsWithProblem, isFailedBackup, nodeOfAlertKey } from './kinds.ts';
-import { observedCopyLines, workLeftOfAlert } from './lost-changes.ts';
+import { lostChangesLines, observedCopyLines, workLeftOfAlert } from './lost-changes.ts';
 import { nodeSiteLines } from './node-sites.ts';
 import { recoveredGuestsCard } from './recovered-card.ts';
 import { isSystemNews } from './system-groups.ts';
@@ -117,6 +118,8 @@ function cardBody(incident: Incident, scene: AlertCardContext): Body {
 
   const news = members[0] ?? incident.news[0];
   if (!news) throw new Error(`alert ${incident.id} has no news`);
+  const node = nodeOfAlertKey(incident.key);
+  if (node && copiesOfAlert(incident).length > 0) return bodyWithLostChanges(incident, node, news, scene);
   if (incident.state === 'resolved') return resolvedBody(incident, news, scene);
   // A flapping alert is known by its problem, also while it is OK for a moment.
   if (news.phase === 'ends' && isFlapping(incident)) {
@@ -125,6 +128,18 @@ function cardBody(incident: Incident, scene: AlertCardContext): Body {
       return { title: `Comes and goes: ${newsHeadline(problem)}`, lines: [`Just now: ${newsHeadline(news)}`] };
   }
   return openBody(incident, news, scene);
+}
+
+/** A node may hold lost changes although no failover was seen. Their state then decides the next step. */
+function bodyWithLostChanges(incident: Incident, node: string, news: News, scene: AlertCardContext): Body {
+  const isOpen = incident.state === 'open';
+  const body = (isOpen ? openBody : resolvedBody)(incident, { ...news, advice: undefined }, scene);
+  const workLeft = isOpen ? undefined : workLeftOfAlert(incident);
+  return {
+    ...body,
+    title: workLeft ? `${node} is back, ${workLeft}` : body.title,
+    lines: [...(body.lines ?? []), ...lostChangesLines(incident, scene.zone, scene.orders)],
+  };
 }
 
 /** A replication that waits for a lost node is a side effect, and so is a failed backup that grows old. */

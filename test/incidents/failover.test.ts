@@ -59,6 +59,7 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   expect(card).toMatch(/103 nutrition lost up to \d.* of changes/);
   expect(card).toContain('Not managed by HA, not started elsewhere: 104 mongodb');
   expect(card).toMatch(/Memory used: ovh3 .* of 64 GiB/);
+  expect(card).toContain('HA will move 105 back to ovh2 when that rejoins.');
   expect(card).toMatch(/lost changes of 103 nutrition.*replication or the HA failback will delete them/);
   expect(card).toContain('105 ledger lost only what was not yet written to shared storage vmstore');
   expect(card).toMatch(/106 photos: rootfs lost up to \d.* of changes \(.* cut off\); mp0 on shared folder/);

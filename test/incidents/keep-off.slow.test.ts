@@ -82,6 +82,8 @@ test('one order holds on every card until the changes are safe, and what is left
     '104 mongodb, recovered by hand',
   );
   expect(await answerTo('alert list')).toContain('replication of 103 nutrition, 104 mongodb is DISABLED');
+  // The card of the node still follows when it has long been resolved.
+  await goesOn(1900, 950);
   for (const job of ['103-0', '104-0']) simulator.world.state.jobs.get(job)!.disable = false;
   await simulator.replicationRound();
   await goesOn(140);

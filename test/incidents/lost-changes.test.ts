@@ -3,7 +3,8 @@ import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
 import { ordersOfAlerts } from '../../src/incidents/keep-off-orders.ts';
 import { visibleIncident } from '../../src/incidents/visible-incident.ts';
 import type { HaMemory } from '../../src/monitoring/detectors/ha/memory.ts';
-import { die } from '../monitoring/node-timelines.ts';
+import { blankDetectorMemory } from '../../src/monitoring/detectors/index.ts';
+import { die, recover } from '../monitoring/node-timelines.ts';
 import { OutageCards } from './outage-cards.ts';
 
 /** What the cards say of the changes that only a failed node has, from Proxmox's answers to the buttons. */
@@ -130,6 +131,30 @@ test('a guest that was moved by hand before its node was missed is on the cards,
   die(outage, 'ovh2');
   expect(outage.sets(DISABLED).minutes().card().text).toContain('started elsewhere: 103 shop on ovh3');
   expect(outage.rejoins().card()).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
+});
+
+test('a bot that starts after the failover finds the lost changes by the reversed job', () => {
+  const outage = afterFailover();
+  outage.memory = blankDetectorMemory('off');
+  outage.alerts.clear();
+  expect(outage.minutes().card()).toMatchObject({ state: 'to-be-overwritten', mayRejoin: false, buttons: [KEEP] });
+  expect(outage.sets(DISABLED).card().mayRejoin).toBe(true);
+  expect(outage.rejoins().card()).toMatchObject({ tone: 'warning', state: 'kept', buttons: [RESTORE, ENABLE] });
+});
+
+test.each([
+  ['after', 10, 'to-be-overwritten'],
+  ['long before', 3600, undefined],
+])('HA moves a guest that was shut down %s its last replication', (_, secondsAgo, state) => {
+  const outage = new OutageCards();
+  const stopped = { crm: 'stopped', state: 'stopped', request: 'stopped' };
+  const stoppedAt = outage.at - secondsAgo;
+  outage.task('vzshutdown', 'ovh2', 103, 'root@pam', 'OK', stoppedAt).service('ct:103', stopped);
+  const upid = `UPID:ovh2:00000001:00000001:${stoppedAt.toString(16).toUpperCase()}:vzshutdown:103:root@pam:`;
+  Object.assign(outage.tasks[0]!, { upid });
+  die(outage.minutes(), 'ovh2');
+  recover(outage.minutes(2), 'ovh2', 'ovh3');
+  expect(outage.service('ct:103', stopped).minutes().card().state).toBe(state);
 });
 
 test('somebody who may not see the guest still reads the order, and nothing of the guest', () => {

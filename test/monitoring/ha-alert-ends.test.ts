@@ -68,7 +68,11 @@ test('a failover that is found only when its node is up again says so, and ends 
   line.task('vzstart', 'ovh3', 103, 'root@pam', 'OK', start + 400);
   const ofNode = () => newsOf(line).filter(({ incident }) => incident === 'node/ovh2');
   line.until(1000);
-  expect(ofNode().map(({ kind, phase }) => `${kind} ${phase}`)).toEqual(['ha-failover goes-on', 'node-back goes-on']);
+  expect(ofNode().map(({ kind, phase }) => `${kind} ${phase}`)).toEqual([
+    'ha-failover goes-on',
+    'node-back goes-on',
+    'replication-followup-of-failover note',
+  ]);
   expect(nodeUpSince({ news: ofNode() })).toBeDefined();
   expect(lastOf(line.until(1600), 'node/ovh2')).toMatchObject({
     phase: 'ends',

@@ -99,7 +99,7 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     await world.simulator.unplug('ovh2');
     await goesOn(240);
     const card = await world.oscar.reads('Failover from ovh2', 'do not start or reconnect ovh2', 'Acknowledge');
-    const buttons = ['Disable replication 103-0', 'Stop failback of 103', 'Start 104 elsewhere'];
+    const buttons = ['Keep lost changes', 'Start 104 elsewhere'];
     const lines = [
       'on any node that is up:\npvesr disable 103-0',
       'on any node that is up:\nha-manager set ct:103 --failback 0',

@@ -52,7 +52,7 @@ export function seeReplicaStates(context: HaContext, node: string, data: unknown
       seeMissingVolume(context, sidOfVmid(memory, guest), node);
 
     seeEndangeredRun(context, node, row);
-    if (lastSync <= 0) noteGuestTakenAway(context, node, row);
+    if (lastSync <= 0) noteJobWithoutSync(context, node, guest, row);
     // A reversed job has `last_sync` 0. Its forward replica, which a failover starts from, stays remembered.
     if (lastSync <= 0) continue;
     const due = startOfNextRun(row);
@@ -92,12 +92,31 @@ function seeEndangeredRun({ memory }: HaContext, source: string, row: PolledRepl
 const retryTime = ({ last_try, fail_count }: PolledReplicationJob): number =>
   last_try + (fail_count <= 3 ? 5 * fail_count : 30) * MINUTE;
 
-/** A guest may have been moved before its node was missed, as when the cluster had no quorum. Its job still shows that. */
-function noteGuestTakenAway({ memory }: HaContext, source: string, { id, target }: PolledReplicationJob): void {
+/** A guest goes on writing for up to this long after it was told to shut down. */
+const SHUTDOWN_TAKES = 3 * MINUTE;
+
+/** A job that leads to an absent node and has no last run may be the only sign that its guest was taken from there. */
+function noteJobWithoutSync(
+  { memory, world }: HaContext,
+  source: string,
+  vmid: number,
+  row: PolledReplicationJob,
+): void {
+  const { id, target } = row;
+  const { open: outage, lastOnline } = memory.nodes[target] ?? {};
+  if (!outage?.wasAway || memory.aftermath?.[target]?.jobs[id] || outage.rescue.some(({ job }) => job === id)) return;
+  const rescue = { job: id, returns: target };
   const replica = memory.replicas[id];
-  const outage = memory.nodes[target]?.open;
-  const isReversed = replica?.source === target && replica.target === source;
-  if (!outage?.wasAway || !isReversed || memory.aftermath?.[target]?.jobs[id]) return;
-  if (memory.services[sidOfVmid(memory, replica.guest)]) return;
-  outage.takenAway = [...new Set([...(outage.takenAway ?? []), replica.guest])];
+  // Monitoring began after the failover.
+  if (!replica && lastOnline === undefined && !outage.guests.some((guest) => guest.vmid === vmid))
+    outage.rescue.push(rescue);
+  if (replica?.source !== target || replica.target !== source) return;
+
+  if (!memory.services[sidOfVmid(memory, vmid)]) {
+    // Somebody may have moved it before its node was missed, as when the cluster had no quorum.
+    outage.takenAway = [...new Set([...(outage.takenAway ?? []), vmid])];
+  } else if (outage.movedStopped.some((guest) => guest.vmid === vmid)) {
+    // HA takes stopped guests too, and this one may have written after its last replication.
+    if ((world.power.stops[vmid] ?? 0) + SHUTDOWN_TAKES > replica.lastSync) outage.rescue.push(rescue);
+  }
 }
