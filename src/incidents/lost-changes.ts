@@ -12,6 +12,7 @@ import {
 } from '../monitoring/detectors/ha/copy-text.ts';
 import { copiesOfAlert } from './alert-copies.ts';
 import { clockWithZone } from './card-text.ts';
+import { nodeOfAlertKey } from './kinds.ts';
 
 /** A failed node may still hold changes that no replica got. This file prints what monitoring has observed of them. */
 
@@ -39,13 +40,13 @@ export function lostChangesLines(
   const copies = copiesOfAlert(incident);
   const advice = adviceForCopies(copies);
   const lines = [...observedCopyLines(incident, zone), ...adviceLines(advice)];
-  const node = copies.find(({ nodeIs }) => nodeIs === 'away')?.node;
+  const node = nodeOfAlertKey(incident.key);
   if (advice || node === undefined || incident.state === 'resolved') return lines;
 
   // The node may hold more: from an earlier outage, of a guest that the reader may not see, or of one that HA is about to take.
   const order = orders.keepOff.find((one) => one.node === node);
   if (order) return [...lines, keepOffText(order)];
-  if (copies.some(({ state }) => state === 'unknown')) return lines;
+  if (!copies.some(({ nodeIs }) => nodeIs === 'away') || copies.some(({ state }) => state === 'unknown')) return lines;
   const says = [claimed(`${node} may be started or reconnected now.`, { kind: 'rejoin', node, isSafe: true })];
   return [...lines, ...adviceLines({ id: 'may-rejoin', says, needs: [node] })];
 }

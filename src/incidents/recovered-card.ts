@@ -1,4 +1,5 @@
 import type { Card, CardText, CommandOffer } from '../core/card.ts';
+import { mayHoldChanges } from '../core/endangered-copy.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import type { NodeOrders } from '../core/keep-off.ts';
@@ -7,6 +8,7 @@ import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { vmidAndName } from '../core/text/parts.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { startGuestOffer } from '../monitoring/detectors/start-offer.ts';
+import { copiesOfAlert } from './alert-copies.ts';
 import { ENDING_LABELS } from './ending.ts';
 import { recoveredGuestsOf, unmanagedGuestNames, unmanagedGuests } from './failover-card.ts';
 import { describeRecovery } from './failover-figures.ts';
@@ -60,7 +62,7 @@ const labelOf = ({ vmid, name }: GuestName): string => vmidAndName({ vmid, name:
 
 /** The buttons start guests elsewhere once their node has been unreachable for long, and in place when it is back. */
 export function recoverGuestOffers(
-  { news, state }: Incident,
+  { key, news, state }: Incident,
   judge: JudgeOffer = () => 'stands',
 ): readonly CommandOffer[] {
   const nodeNews = news.findLast(
@@ -72,6 +74,9 @@ export function recoverGuestOffers(
 
   const stillDown = unmanagedGuests({ news: [nodeNews] });
   if (nodeState === 'up') return firstThatStand(stillDown.values().map(startGuestOffer), judge);
+  // A node rejoins some seconds before HA sees that it is up.
+  const copies = copiesOfAlert({ key, news, state }).filter(mayHoldChanges);
+  if (copies.some(({ nodeIs }) => nodeIs === 'joined')) return [];
   const isFenced = lastOutageOfNode(news)?.fencedAt !== undefined;
   const startOffer = (guest: GuestName) => startElsewhereOffer(guest, isFenced);
   const cannotStart = stillDown.values().filter((guest) => typeof judge(startOffer(guest)) === 'object');

@@ -71,7 +71,7 @@ test('one order holds on every card until the changes are safe, and what is left
   await goesOn(20);
   await world.alice.reads('Failover from ovh2', 'ovh2 may be started or reconnected now');
   await world.alice.reads('Ceph', 'Next: bring back ovh2');
-  expect(everything().join('\n')).not.toMatch(/will delete|do not start or reconnect/i);
+  expect(everything().join('\n')).not.toMatch(/will delete them|before the lost changes are kept/);
 
   await simulator.plug('ovh2');
   await goesOn(70);

@@ -188,7 +188,7 @@ test('a node that is there again while HA fences it is one trouble, with the los
     });
   const returned = news.filter(({ kind, text }) => kind === 'node-lost' && text.includes('is back'));
   for (const { text } of returned) expect(text).not.toContain('do not start or reconnect ovh2');
-  expect(returned.at(-1)!.text).toContain('Next: disable replication 110-0 NOW');
+  expect(returned.at(-1)!.text).toContain('Next: if you need the lost changes, keep them now');
 });
 
 test('a replica that such a node may have brought up to date unseen is not called old', () => {
