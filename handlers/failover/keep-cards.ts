@@ -41,7 +41,7 @@ export function describeCopy({ seen, activeJobs, ha }: CopyReport): {
   readonly state?: Extract<Claim, { kind: 'copy' }>['state'];
 } {
   const unknown = (says: string) => ({ says, state: 'unknown' }) as const;
-  if (seen === 'replicated') return { says: 'are as the last replication left them, and hold no lost changes' };
+  if (seen === 'replicated') return { says: 'were already overwritten by the last replication' };
   if (seen === 'in-use') return { says: 'are the current ones, because the guest is on that node' };
   if (seen === 'being-written')
     return unknown('may be overwritten right now: a replication or a move has already begun');

@@ -126,6 +126,8 @@ async function chooseCopy(
   const usual = replicas.length > 0 ? replicas : up;
   const candidates = named ? [named.name] : [...new Set(usual)].sort();
   if (!candidates.some((name) => context.nodes.has(name))) refuseWithoutSsh(guest, jobs, candidates, what);
+  // A node that people have approved is waited for, however slow it is.
+  if (context.previous) involve([context.previous.intent.to]);
   const copies = await readCopies([...new Set([...candidates, ...replicas])], candidates, guest, context);
   const possible = copies.filter(({ node }) => candidates.includes(node));
   const complete = possible.filter(({ missing }) => missing.length === 0);

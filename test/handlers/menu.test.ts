@@ -32,6 +32,7 @@ describe('the menu', () => {
       'vm stop': 'disruptive',
       'backup run': 'routine',
       'replication disable': 'routine',
+      'replication keep': 'routine',
       'replication run': 'routine',
       'replication remove': 'disruptive',
       'run cancel': 'control',

@@ -6,7 +6,7 @@ let world: World;
 afterEach(() => world?.close());
 
 async function open(cluster: ReturnType<typeof demoWorld>, pve: '8.4' | '9.2' = '9.2'): Promise<void> {
-  world = await openWorld({ ssh: true, automations: [], simulator: { pve, speed: 1, past: true, world: cluster } });
+  world = await openWorld({ ssh: true, automations: [], pve, simulator: { speed: 1, past: true, world: cluster } });
 }
 
 async function goesOn(seconds: number): Promise<void> {

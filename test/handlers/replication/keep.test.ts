@@ -126,6 +126,15 @@ describe('the plan to keep lost changes', () => {
     expect(planFingerprint(again)).toBe(planFingerprint(previous));
   });
 
+  test('counts for each guest as the single commands, so that their policies hold', async () => {
+    const { guests = [] } = await keep(afterFailover(prefersOld, secondGuest(0)));
+    const disable = { action: 'replication.disable', risk: 'routine' };
+    expect(guests.map(({ actions }) => actions)).toEqual([
+      [disable, { action: 'ha.set', risk: 'disruptive' }],
+      [disable],
+    ]);
+  });
+
   test('waits neither for a backup nor for node maintenance', async () => {
     const request = { plan: await keep(afterFailover(prefersOld)), votes: [] } as unknown as RequestRecord;
     expect([isUrgent(request), passesWorkInPlace(request)]).toEqual([true, true]);
