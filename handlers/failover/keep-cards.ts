@@ -139,7 +139,7 @@ function switchBackLines({ jobs, holds }: Safeguards): readonly CardText[] {
     ...jobs.map((job) => commandText('replication enable', { job })),
     ...holds.map(({ vmid, setting }) => commandText('ha set', { vmid, [setting]: 'yes' })),
   ];
-  return commands.length > 0 ? ['Once the old disks are not needed any more, switch these on again:', ...commands] : [];
+  return commands.length > 0 ? ['To switch back on, which lets the old disks be overwritten:', ...commands] : [];
 }
 
 interface KeepResult extends Safeguards {

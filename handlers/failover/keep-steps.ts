@@ -14,7 +14,7 @@ import {
 import { switchReplicationStep } from '../../src/core/operations/replication.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { planHaGroup, withCausesOnLastStep } from '../ha/settings/node-preference.ts';
+import { planHaGroup } from '../ha/settings/node-preference.ts';
 import {
   assertHaGroupsMigrated,
   chooseHaChannel,
@@ -133,7 +133,8 @@ async function holdSteps(hold: HaHold, guest: Guest, setup: HaSetup, context: Pl
     steps = group.steps.map(({ undo: _, ...step }) => ({ ...step, name: `group-${vmid}` }));
     const join = haStep(name, says, setHaResourceCall(guest, group.settings, channel));
     if (group.settings.group) steps = [...steps, { ...join, needs: steps.map((step) => step.name) }];
-    steps = withCausesOnLastStep(steps, [{ kind: 'ha', how: 'set', vmid, failback: false }]);
+    // A run checks the steps of one guest together, and must see its new group when it judges the move into it.
+    steps = steps.map((step) => ({ ...step, causes: [{ kind: 'ha', how: 'set', vmid, failback: false }] }));
   }
   // Each step is rehearsed, since a node may allow one verb and not the other.
   await Promise.all(steps.map((step) => dryRunFirstHaStep([step], context, what, 'ha-manager set')));

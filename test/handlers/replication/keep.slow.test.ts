@@ -33,6 +33,7 @@ async function approve(command: string): Promise<void> {
 
 test.for([
   ['8.4', 10],
+  ['8.4', 240],
   ['9.2', 240],
 ] as const)('on %s, one request after %i s keeps two guests off their old disks', async ([version, seconds]) => {
   const demo = demoWorld(version);
