@@ -1,0 +1,94 @@
+import type { Card, CardName } from '../../src/core/card.ts';
+import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat.ts';
+import type { Claim } from '../../src/core/claims.ts';
+import { cardTextAsString, cardTextParts } from '../../src/core/text/card-text.ts';
+
+export const PLACE: ChatPlace = { platform: 'slack', channel: 'C000OPS' };
+
+export interface Message {
+  readonly key: string;
+  readonly postedAt: number;
+  /** The card of an alert is kept up to date. Any other message speaks only of the moment at which it was written. */
+  readonly isAlert: boolean;
+  card: Card;
+  writtenAt: number;
+}
+
+/** A claim, and the time for which one message made it. */
+export interface Statement<C extends Claim = Claim> {
+  readonly claim: C;
+  readonly says: string;
+  readonly message: Message;
+  readonly from: number;
+  until?: number;
+}
+
+/** A chat that keeps cards as data, since no platform carries their claims. Times are epoch seconds. */
+export class Channel implements Chat {
+  readonly platform = 'slack';
+  readonly messages: Message[] = [];
+  readonly statements: Statement[] = [];
+  readonly #now: () => number;
+  readonly #tell: (line: string) => void;
+
+  constructor(now: () => number, tell: (line: string) => void) {
+    this.#now = now;
+    this.#tell = tell;
+  }
+
+  async post(place: ChatPlace, card: Card, key: string): Promise<PostedMessage> {
+    let index = this.messages.findIndex((message) => message.key === key);
+    if (index < 0) {
+      const isAlert = /^incident\/[^/]+\/[^/]+$/.test(key);
+      index =
+        this.messages.push({
+          key,
+          postedAt: this.#now(),
+          writtenAt: this.#now(),
+          isAlert,
+          card: { title: '', tone: 'plain' },
+        }) - 1;
+    }
+    const posted = { ...place, message: String(index) };
+    await this.update(posted, card);
+    return posted;
+  }
+
+  async update(posted: PostedMessage, card: Card): Promise<void> {
+    const message = this.messages[Number(posted.message)]!;
+    if (card.tone !== 'busy' && textOf(card) !== textOf(message.card))
+      this.#tell(`${message.key}\n${textOf(card).replace(/^/gm, '    | ')}`);
+    message.card = card;
+    message.writtenAt = this.#now();
+    const fresh = new Map(claimsOn(card).map((made) => [JSON.stringify(made.claim), made]));
+    for (const statement of this.statements) {
+      if (statement.message !== message || statement.until !== undefined) continue;
+      if (!fresh.delete(JSON.stringify(statement.claim))) statement.until = this.#now();
+    }
+    for (const made of fresh.values()) this.statements.push({ ...made, message, from: this.#now() });
+  }
+
+  start = async () => {};
+  stop = async () => {};
+  groupsOf = async () => [];
+  lastKnownGroupsOf = () => [];
+}
+
+const textsOn = ({ lines = [], facts = [], details = [] }: Card) => [
+  ...lines,
+  ...facts.map(({ value }) => value),
+  ...details,
+];
+
+export const partsOn = (card: Card): CardName[] =>
+  textsOn(card)
+    .flatMap(cardTextParts)
+    .filter((part): part is CardName => typeof part !== 'string' && 'says' in part && !('to' in part));
+
+export const claimsOn = (card: Card): Pick<Statement, 'claim' | 'says'>[] =>
+  partsOn(card).flatMap((part) => ('claims' in part ? part.claims.map((claim) => ({ claim, says: part.says })) : []));
+
+export function textOf(card: Card): string {
+  const buttons = (card.actions ?? []).map(({ label }) => `[${label}]`).join(' ');
+  return [`${card.title} (${card.tone})`, ...textsOn(card).map(cardTextAsString), buttons].join('\n').trim();
+}
