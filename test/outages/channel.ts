@@ -23,6 +23,8 @@ export interface Statement<C extends Claim = Claim> {
   until?: number;
 }
 
+type FindCard = (key: string) => Promise<Card | undefined>;
+
 /** A chat that keeps cards as data, since no platform carries their claims. Times are epoch seconds. */
 export class Channel implements Chat {
   readonly platform = 'slack';
@@ -30,8 +32,10 @@ export class Channel implements Chat {
   readonly statements: Statement[] = [];
   readonly #now: () => number;
   readonly #tell: (line: string) => void;
+  readonly #findStored: FindCard;
 
-  constructor(now: () => number, tell: (line: string) => void) {
+  constructor(now: () => number, tell: (line: string) => void, findStored: FindCard) {
+    this.#findStored = findStored;
     this.#now = now;
     this.#tell = tell;
   }
@@ -54,8 +58,10 @@ export class Channel implements Chat {
     return posted;
   }
 
-  async update(posted: PostedMessage, card: Card): Promise<void> {
+  async update(posted: PostedMessage, sent: Card): Promise<void> {
     const message = this.messages[Number(posted.message)]!;
+    // A card loses its typed parts on the way from the outbox to a chat.
+    const card = (await this.#findStored(message.key)) ?? sent;
     if (card.tone !== 'busy' && textOf(card) !== textOf(message.card))
       this.#tell(`${message.key}\n${textOf(card).replace(/^/gm, '    | ')}`);
     message.card = card;
@@ -85,8 +91,12 @@ export const partsOn = (card: Card): CardName[] =>
     .flatMap(cardTextParts)
     .filter((part): part is CardName => typeof part !== 'string' && 'says' in part && !('to' in part));
 
-export const claimsOn = (card: Card): Pick<Statement, 'claim' | 'says'>[] =>
-  partsOn(card).flatMap((part) => ('claims' in part ? part.claims.map((claim) => ({ claim, says: part.says })) : []));
+export function claimsOn(card: Card): Pick<Statement, 'claim' | 'says'>[] {
+  const parts = [{ ...card.picture, says: 'the picture' }, ...partsOn(card)];
+  return parts.flatMap((part) =>
+    ('claims' in part ? (part.claims ?? []) : []).map((claim) => ({ claim, says: part.says })),
+  );
+}
 
 export function textOf(card: Card): string {
   const buttons = (card.actions ?? []).map(({ label }) => `[${label}]`).join(' ');

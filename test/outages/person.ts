@@ -16,10 +16,11 @@ type Purpose = (button: Button) => boolean;
 
 const setsHa = ({ command, options }: Button, value: string) =>
   command === 'ha set' && [options['failback'], options['rebalance']].includes(value);
-const keepsChanges: Purpose = (button) => /^replication (keep|disable)$/.test(button.command) || setsHa(button, 'no');
+const keepsChanges: Purpose = (button) =>
+  /^(replication keep|replication disable|ha remove)$/.test(button.command) || setsHa(button, 'no');
 const startsElsewhere: Purpose = ({ command }) => command.endsWith(' recover');
 const restoresFile: Purpose = ({ command }) => command === 'file restore';
-const endsKeeping: Purpose = (button) => button.command === 'replication enable' || setsHa(button, 'yes');
+const endsKeeping: Purpose = (button) => /^(replication enable|ha add)$/.test(button.command) || setsHa(button, 'yes');
 const movesHome: Purpose = ({ command }) => command.endsWith(' migrate');
 
 /** The person on call acts on what the cards say, and can see whether a machine's power is on. */

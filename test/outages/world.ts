@@ -63,7 +63,7 @@ export class OutageWorld {
     this.simulator = simulator;
     this.witness = scenario.spare;
     this.#clock = clock;
-    this.channel = new Channel(this.now, this.tell);
+    this.channel = new Channel(this.now, this.tell, async (key) => (await this.#running?.store.message(key))?.card);
     this.truth = new Truth(simulator, this.now, (line) => this.tell(`TRUTH ${line}`));
     this.#config = configOf(simulator, this.#folder);
     if (scenario.hasWebhooks)
