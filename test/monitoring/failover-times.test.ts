@@ -104,6 +104,18 @@ describe('after the bot was away for two hours', () => {
     ]);
   });
 
+  test('a first poll that is slow still waits for its tasks', () => {
+    const line = diedAt(140);
+    failOver(line, 265);
+    line.at = T0 + 7160;
+    line.see('ovh1', '/cluster/status', 200, line.status('ovh1'));
+    line.at = T0 + 7200;
+    const slow = line
+      .until(7210)
+      .observations.filter(({ at, endpoint }) => at < T0 + 7200 || endpoint !== '/cluster/status');
+    expect(last(told(slow), 'node-lost').facts?.fencedAt).toBe(T0 + 265);
+  });
+
   test('the loss is unknown if the node replicated unseen for long', () => {
     const line = diedAt(3000);
     failOver(line, 3125);

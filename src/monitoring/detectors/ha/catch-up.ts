@@ -15,21 +15,24 @@ import { refineMovesByTasks, TASK_LEAD } from './tasks.ts';
 
 /** No failover fits into a shorter pause. */
 const SHORTEST_PAUSE = MINUTE;
-/** An alert waits at most these seconds for answers that do not come. */
+/** An alert waits these seconds for answers that do not come, and for the rest of a poll that takes longer. */
 const LONGEST_WAIT = 30;
+const STATUS_ANSWERS_PER_POLL = 3;
 
 /** This runs before each answer with quorum is taken in. */
 export function beginCatchUpAfterPause(context: HaContext): void {
   const { memory, at } = context;
   const { quorateAt: pausedAt = at, tasksAt, catchUp } = memory;
   if (catchUp) {
-    if (Math.abs(at - catchUp.resumedAt) >= LONGEST_WAIT) finishCatchUp(context);
+    catchUp.statusAnswers += 1;
+    if (catchUp.statusAnswers > STATUS_ANSWERS_PER_POLL && Math.abs(at - catchUp.resumedAt) >= LONGEST_WAIT)
+      finishCatchUp(context);
     return;
   }
   const areTasksPolled = tasksAt !== undefined && tasksAt >= pausedAt - MINUTE;
   if (at - pausedAt <= SHORTEST_PAUSE || !areTasksPolled) return;
   const signsOfLife = Object.entries(memory.nodes).map(([name, { alive = pausedAt }]) => [name, alive]);
-  memory.catchUp = { pausedAt, resumedAt: at, aliveAt: Object.fromEntries(signsOfLife) };
+  memory.catchUp = { pausedAt, resumedAt: at, statusAnswers: 1, aliveAt: Object.fromEntries(signsOfLife) };
 }
 
 export function catchUpWithTasks(context: HaContext, catchUp: CatchUp, tasks: readonly StartedTask[]): void {
@@ -83,10 +86,15 @@ function catchUpWithService(
     // The tasks are a moment newer than HA's state, so the next poll shows such a move.
     if (move.at >= catchUp.resumedAt && move.to !== row.node) break;
     const isFailover = wasFailover(context, catchUp, move);
-    if (isFailover && !isSilentForFailover(nodes[move.from], { ...context, at: move.at })) openLate(move.from, move.at);
+    if (isFailover && !isSilentSince(context, move.from, move.at)) openLate(move.from, move.at);
     followPastMove(context, row, service, move, isFailover);
   }
   if (isBeingFencedOrRecovered(row) && !isSilentForFailover(nodes[row.node], context)) openLate(row.node, context.at);
+}
+
+function isSilentSince(context: HaContext, name: string, time: number): boolean {
+  const node = context.memory.nodes[name];
+  return isSilentForFailover(node, context) && (node?.alive ?? time) < time;
 }
 
 /** The lack of a migration proves a failover only if all tasks of the old node are listed. Otherwise it must have failed. */
@@ -97,7 +105,7 @@ function wasFailover(
 ): boolean {
   const node = context.memory.nodes[from];
   if (migratedAt !== undefined || !node || node.missed) return false;
-  if (isSilentForFailover(node, { ...context, at })) return true;
+  if (isSilentSince(context, from, at)) return true;
   // The cluster may have lost the tasks of a node that is away.
   if (node.online === false && !tasks?.some((task) => task.node === from)) return false;
   if (!incomplete?.includes(from)) return true;

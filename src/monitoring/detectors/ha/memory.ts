@@ -335,6 +335,8 @@ export interface CatchUp {
   readonly resumedAt: number;
   /** This is the last sign of life of each node before the pause. */
   readonly aliveAt: Record<string, number>;
+  /** This counts the answers since then about the members and the state of HA. */
+  statusAnswers: number;
   services?: readonly HaServiceRow[];
   tasks?: readonly StartedTask[];
   /** These nodes had more tasks during the pause than the cluster lists. */
