@@ -161,15 +161,25 @@ function openTitle(incident: Incident, moves: readonly FailoverNews[], node: str
   if (!wasShutDown) down.push(...unmanagedGuests(incident));
   const moved = moves.filter((move) => !staysDown(move));
   const starting = moved.filter(({ endedAt }) => endedAt === undefined);
-  const running = moved.filter(({ endedAt }) => endedAt !== undefined);
+  const started = moved.filter(({ endedAt }) => endedAt !== undefined);
+  const home = started.filter((move) => hasFailedBack(incident, move));
+  const running = started.filter((move) => !home.includes(move));
 
   const parts: string[] = [];
   if (down.length > 0) parts.push(`${nameOrCount(down)} DOWN`);
   if (starting.length > 0) parts.push(describeNewNodes(starting, 'start'));
   if (running.length > 0) parts.push(describeNewNodes(running, 'run'));
+  const onOwnNode = home.map((move) => ({ ...move, to: node }));
+  if (home.length > 0) parts.push(`${describeNewNodes(onOwnNode, 'run')} again`);
   const event = wasShutDown ? `${node} was shut down` : `Failover from ${node}`;
   return `${event}: ${parts.join(', ')}`;
 }
+
+const hasFailedBack = ({ news }: Incident, move: FailoverNews): boolean =>
+  news.some(
+    ({ kind, guest, endedAt = 0 }) =>
+      kind === 'ha-failback' && guest?.vmid === move.guest.vmid && endedAt >= (move.endedAt ?? 0),
+  );
 
 function nameOrCount(guests: readonly GuestName[]): string {
   if (guests.length > 2) return `${guests.length} guests`;

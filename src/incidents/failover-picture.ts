@@ -44,7 +44,7 @@ export function failoverPicture(incident: Incident, zone: string): FailoverTimel
   const fenced = fencedAt === undefined ? '' : `, fenced by ${formatClockTime(fencedAt, zone)}`;
   const sentences = [
     `${node}: last sign of life ${formatClockTime(aliveAt, zone)}${fenced}.`,
-    ...rows.map((row) => describeRow(row, zone)),
+    ...rows.map((row, index) => describeRow(row, shown[index]?.dataLoss, zone)),
     ...shownWaiting.map(({ name, says }) => `${name}: ${says}.`),
   ];
   if (left > 0) sentences.push(`And ${countOf(left, 'more guest')}.`);
@@ -111,9 +111,10 @@ function shortLossText(loss: DataLoss | undefined): string {
   return atMost === 0 ? 'no changes lost' : `lost up to ${formatUpperBound(atMost)}`;
 }
 
-function describeRow({ name, says, copiedAt, upAt }: FailoverRow, zone: string): string {
+function describeRow({ name, says, copiedAt, upAt }: FailoverRow, loss: DataLoss | undefined, zone: string): string {
   const parts = [says];
-  if (copiedAt !== undefined) parts.unshift(`last copy ${formatClockTime(copiedAt, zone)}`);
+  if (copiedAt !== undefined)
+    parts.unshift(`last copy ${formatClockTime(copiedAt, zone)}${loss?.orNewer ? ' or newer' : ''}`);
   if (upAt !== undefined) parts.push(`runs again ${formatClockTime(upAt, zone)}`);
   return `${name}: ${parts.join(', ')}.`;
 }

@@ -2,7 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { finalNews, replay } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/news.ts';
 import { cardTextParts } from '../../src/core/text/card-text.ts';
+import { incidentCard } from '../../src/incidents/card.ts';
+import { failoverPicture } from '../../src/incidents/failover-picture.ts';
 import { describeDataLoss } from '../../src/monitoring/detectors/ha/data-loss.ts';
+import { of, scene } from '../incidents/failover-samples.ts';
 import { die, lose, recover, run } from './node-timelines.ts';
 import { gist, T0, Timeline, told } from './timeline.ts';
 
@@ -98,6 +101,7 @@ describe('after the bot was away for two hours', () => {
     const line = diedAt(140);
     failOver(line, 265);
     const news = returnAt(line, 7200);
+    expect(failoverPicture(of(...news), 'UTC')?.alt).toMatch(/last copy [\d:]+ or newer/);
     expect(new Set(news.map(({ startedAt }) => startedAt))).toEqual(new Set([T0 + 140]));
     expect(news.filter(({ kind }) => kind === 'ha-failover')).toMatchObject([
       { facts: { downtime: 145, fencedAt: T0 + 265 }, dataLoss: { seconds: [0, 350], orNewer: true } },
@@ -132,6 +136,7 @@ describe('after the bot was away for two hours', () => {
     const news = returnAt(line, 7200);
     expect(gist(news)).toEqual(['ha-failback 103 ovh3→ovh2', 'ha-failover 103 ovh2→ovh3', 'node-back ovh2']);
     expect(last(news, 'ha-failover')).toMatchObject({ dataLoss: { seconds: null }, facts: { downtime: 143 } });
+    expect(incidentCard(of(...news), scene).title).toBe('Failover from ovh2: 103 robotoff runs on ovh2 again');
     expect(last(news, 'node-back')).toMatchObject({ phase: 'goes-on', text: 'ovh2 is back, after at most 6 min' });
     expect(returnAt(line, 8400).slice(news.length)).toMatchObject([
       { phase: 'ends', text: 'ovh2 is back, after at most 6 min' },
@@ -236,6 +241,23 @@ describe('a node that has booted unseen', () => {
     const news = replayed(line.until(botReturnsAt + 180).observations);
     expect(news.filter(({ kind }) => kind === 'node-crashed').map(({ title }) => title)).toEqual(titles);
   });
+});
+
+test('a node that was seen to fail gets no second alert, although it returns with its old uptime at first', () => {
+  const line = cluster();
+  const listAt = (t: number, status: string, uptime: number) =>
+    line.until(t).see('ovh1', '/cluster/resources', 200, [{ type: 'node', node: 'ovh3', status, uptime }]);
+  listAt(40, 'online', 9000);
+  die(line.until(60), 'ovh3');
+  listAt(120, 'offline', 9010);
+  task(line.until(240).node('ovh3', { up: true, state: 'online' }), 'startall', 'ovh3', 270, 275);
+  listAt(250, 'online', 9010);
+  listAt(260, 'online', 9010);
+  listAt(280, 'online', 45);
+  expect(gist(replayed(line.until(400).observations)).filter((one) => one.startsWith('node-'))).toEqual([
+    'node-back ovh3',
+    'node-lost ovh3',
+  ]);
 });
 
 describe('a node that has left the cluster, and that HA still lists,', () => {

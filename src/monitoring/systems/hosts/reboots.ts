@@ -33,6 +33,8 @@ interface LastOnline {
   readonly away: UnavailableStorages;
   /** The kind of the node's own alert while it was away since. */
   leftAs?: string;
+  /** When the node reported that uptime, if that was long before `at`. */
+  readonly reportedAt?: number;
   /** The task `startall` has run there since. */
   hasStartedAll?: true;
 }
@@ -93,15 +95,16 @@ export function recordReboots(memory: RebootsMemory, { data, at }: Observation, 
     if (before) before.leftAs = world.nodes[node]?.state ?? before.leftAs;
     if (status !== 'online' || !uptime) continue;
     const away = (storages.get(node) ?? []).map(({ storage }) => [storage, before?.away[storage] ?? at]);
-    up[node] = { at, uptime, away: Object.fromEntries(away) };
+    up[node] = { at, uptime, away: Object.fromEntries(away), ...keptWhileStale(before, uptime, at) };
     if (before && hasBootedSince(before, uptime, at)) {
       const { leftAt = before.at, unproven, trouble } = reboots[node] ?? {};
       const was = EVENT_BY_ALERT_KIND[before.leftAs ?? ''];
       if (!was && !world.resetNodes?.includes(node)) {
+        const { reportedAt = before.at } = before;
         memory.unexplained ??= {};
         memory.unexplained[node] = {
-          leftAt: before.at,
-          upSince: before.at - before.uptime,
+          leftAt: reportedAt,
+          upSince: reportedAt - before.uptime,
           bootedAt: at - uptime,
           foundAt: at,
         };
@@ -126,6 +129,15 @@ export function recordReboots(memory: RebootsMemory, { data, at }: Observation, 
       .filter(({ vmid }) => at - reboot.backAt <= LAG || waited.has(vmid))
       .map(({ vmid, type, name, hastate }) => ({ vmid, type, name, hastate }));
   }
+}
+
+/** A node that has rejoined is listed with its old uptime until pvestatd reports (PVE 9.2), so its boot is yet to show. */
+function keptWhileStale(before: LastOnline | undefined, uptime: number, at: number): Partial<LastOnline> {
+  if (!before) return {};
+  const { leftAs, reportedAt = before.at } = before;
+  const grown = uptime - before.uptime;
+  const isStale = grown >= 0 && grown <= (at - before.at) / 2;
+  return isStale && !hasBootedSince(before, uptime, at) ? { leftAs, reportedAt: reportedAt + grown } : {};
 }
 
 /** After a long gap, the new uptime may be the longer one. A jump of the bot's clock looks the same, but leaves no task. */
