@@ -19,7 +19,7 @@ export interface FirstLook {
   readonly since: number | undefined;
   /** These alerts are not posted, because they are older than monitoring. */
   readonly existing: readonly Incident[];
-  /** An alert says that something is not monitored. */
+  /** The cluster does not answer, or an alert says that something is not monitored. */
   readonly hasGap: boolean;
   readonly size: ClusterSize;
   readonly orders: NodeOrders;

@@ -157,13 +157,13 @@ export class MonitoringStarted {
   }
 
   async #readLook(cluster: string): Promise<FirstLook> {
-    const { size, store } = this.#parts;
+    const { isSilent, size, store } = this.#parts;
     const open = await store.incidents({ cluster, states: ['open'] });
     return {
       cluster,
       since: (this.#baselines.get(cluster) ?? (await this.#load(cluster)))?.since,
       existing: open.filter(isHeldAsExisting),
-      hasGap: open.some(isMonitoringGap),
+      hasGap: open.some(isMonitoringGap) || isSilent?.(cluster) === true,
       size: size?.(cluster),
       orders: await this.#orders.of(cluster),
     };

@@ -48,4 +48,6 @@ export interface IncidentParts extends IncidentMessagesParts, Pick<SharedCausePa
   readonly nodesUp?: (cluster: string) => readonly string[] | undefined;
   /** Returns undefined until monitoring has completed its first check. */
   readonly size?: (cluster: string) => { readonly nodes: number; readonly guests: number } | undefined;
+  /** Whether the last poll got no answer, which takes a while to become an alert. */
+  readonly isSilent?: (cluster: string) => boolean;
 }

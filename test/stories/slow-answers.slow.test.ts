@@ -1,14 +1,16 @@
 import { afterEach, expect, test } from 'vitest';
 import { REAL_PROGRAM_START_MS } from '../../adapters/simulator/cluster/faults.ts';
+import { GIB } from '../../src/core/byte-units.ts';
+import { HOUR } from '../../src/core/time-units.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
-/** Everything answers here, but later than the simulator usually does. */
+/** An answer that is late or missing must not be taken for an empty one. */
 
 let world: World;
 afterEach(() => world.close());
 
 const slowDown = (path: RegExp) =>
-  world.simulator.onRequest({ path, times: Number.POSITIVE_INFINITY }, { kind: 'delay', ms: 2_200 });
+  world.simulator.onRequest({ path, times: Number.POSITIVE_INFINITY }, { kind: 'delay', ms: 2_400 });
 
 test("quorum has corosync's own answer from a node program as slow as a real one", async () => {
   world = await openWorld({ ssh: true, automations: [] });
@@ -28,12 +30,24 @@ test('a template on a slow storage is found, and not downloaded again', async ()
   expect(plan.steps.map(({ name }) => name).join()).not.toContain('download');
 });
 
-test('an approval holds although the storage with the backups has become slow since', async () => {
-  world = await openWorld({ automations: [], simulator: { speed: 0, past: true } });
-  world.simulator.world.guest(102)!.running = false;
-  await world.alice.says('ct destroy 102');
+test('the check before a run keeps its plan although the storage with the backups has become slow since', async () => {
+  world = await openWorld({ automations: [] });
+  const volid = 'backups:backup/vzdump-lxc-115-2027_01_13-09_00_00.tar.zst';
+  const file = { storage: 'backups', content: 'backup', format: 'tar.zst', size: GIB, used: GIB } as const;
+  world.simulator.world.volumes.push({ ...file, volid, vmid: 115, ctime: Math.floor(Date.now() / 1000) - HOUR });
+  await world.alice.says('ct destroy 115');
   const request = await world.becomes('waiting');
+  expect(request.plan.risks.map(({ code }) => code)).not.toContain('no-recent-backup');
   slowDown(/\/storage\/backups\/content/);
-  await world.bot.recheck.check(request);
+  // Nobody has voted, so a plan that still holds goes back to waiting.
+  expect(await world.bot.recheck.check(request)).toEqual({ go: false, became: 'waiting' });
   expect((await world.store.requests({ limit: 9 })).map(({ id }) => id)).toEqual([request.id]);
+});
+
+test('monitoring does not start with "no problems" on a cluster that has given no usable answer', async () => {
+  world = await openWorld({ watch: true, automations: [] });
+  const refusal = { kind: 'answer', status: 401, reason: 'Authentication failed!' } as const;
+  world.simulator.onRequest({ times: Number.POSITIVE_INFINITY }, refusal);
+  await world.polls();
+  expect(await world.oscar.reads('Monitoring started')).toContain('state of cluster off UNKNOWN');
 });
