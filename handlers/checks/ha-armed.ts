@@ -43,7 +43,7 @@ function bypassesHa({ kind }: Order, { changes }: CheckContext): boolean {
   return kind === 'start' || kind === 'stop';
 }
 
-const MAY_NOT_ACT: PlanRisk = { code: 'ha-disarmed', says: `${UNKNOWN_ARMING}, so HA may not carry this out.` };
+const MAY_NOT_ACT: PlanRisk = { code: 'ha-arming-unknown', says: `${UNKNOWN_ARMING}, so HA may not carry this out.` };
 const MAY_BE_UNDONE: PlanRisk = {
   code: 'ha-disarmed',
   says: `HA is disarmed, so this bypasses it. After ${ARM_HA}, HA applies its wanted states and rules again, which may undo this.`,

@@ -13,6 +13,7 @@ import {
   failoverCandidates,
   forecastFailover,
   isSamePreference,
+  mayHaveOldDisks,
   readGuestWithFailoverFacts,
   STARTS_WITH_OLD_DATA,
   waitForFirstCopy,
@@ -101,7 +102,7 @@ function failoverRisks(guest: GuestDetail, home: NodePreference, facts: Failover
   if (unknown) return [{ code: 'ha-unknown', says: `It is not known where HA will run it, because ${unknown}.` }];
   const [badTarget] = [...wouldNotStart, ...wouldNotStartLater];
   if (!badTarget?.lacks) return risks;
-  const outcome = badTarget.lacks.paused ? STARTS_WITH_OLD_DATA : 'does NOT start';
+  const outcome = mayHaveOldDisks(badTarget.lacks) ? STARTS_WITH_OLD_DATA : 'does NOT start';
   const says = `HA may move it to ${badTarget.node} when a node fails, and there it ${outcome}: ${badTarget.lacks.why}.`;
   return [{ code: 'ha-no-disks', says }, ...risks];
 }

@@ -93,6 +93,9 @@ interface Lack extends PlacementObstacle {
 /** HA does not ask how old the disks are that a disabled job has left. Where there are none, the guest stays down. */
 export const STARTS_WITH_OLD_DATA = 'starts with OLD data, or not at all';
 
+/** A job that a failover has reversed looks like a new one, although its target still has the guest's old disks. */
+export const mayHaveOldDisks = ({ paused, pending }: Lack): boolean => (paused ?? pending) !== undefined;
+
 export const waitForFirstCopy = (job: string): string =>
   `wait until ${job} has finished; {root}replication list shows whether it runs or fails`;
 

@@ -8,7 +8,7 @@ import {
   type PlanPreview,
 } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { haIsMoving, haIsStarting } from '../../src/core/ha.ts';
+import { haIsMoving, haIsStarting, isHaDisarmed } from '../../src/core/ha.ts';
 import { POWER_GUEST, rebootStep, shutdownStep, startStep, stopStep } from '../../src/core/operations/guest/power.ts';
 import { resumeStep, STAYS_RUNNING_SECONDS } from '../../src/core/operations/guest/resume.ts';
 import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';
@@ -186,10 +186,12 @@ async function planPower(
   if (resumes && guest.hasCrashed) assertNotPaused(guest, what);
   const row = resumes ? RESUME : VERBS[verb];
   // A container that HA moves is stopped only in passing, and the check of HA's state says so.
-  if (!resumes && !haIsMoving(service)) refuseWrongState(guest, verb, service, what);
+  // A disarmed HA is about to do nothing. The check ha-armed says whether the order can bypass it.
+  const activeService = service && !isHaDisarmed(await context.reader.haManager()) ? service : undefined;
+  if (!resumes && !haIsMoving(service)) refuseWrongState(guest, verb, activeService, what);
   let intent: PowerIntent = { node: guest.node, seconds: waitsForShutdown(verb) ? seconds : null };
   if (resumes) intent = { ...intent, resumes };
-  else if (service && verb === 'start') intent = { ...intent, managed: true };
+  else if (activeService && verb === 'start') intent = { ...intent, managed: true };
   let state = guestStatusWord(guest);
   if (guest.uptime && guest.status === 'running') state += ` for ${formatAge(guest.uptime)}`;
   const haState = service ? (service.state ?? service.crmState ?? 'queued') : 'no';
@@ -247,7 +249,8 @@ function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | un
 
 function preview(plan: Plan<PowerIntent>, type: GuestType, verb: PowerVerb): PlanPreview {
   // Plans of earlier versions say it only by their risk.
-  const managed = plan.intent.managed ?? plan.risks.some(({ code }) => code === 'ha-managed');
+  const codes = plan.risks.map(({ code }) => code);
+  const managed = plan.intent.managed ?? (codes.includes('ha-managed') && !codes.includes('ha-disarmed'));
   const row = plan.intent.resumes ? RESUME : VERBS[verb];
   const lines = verb === 'start' && managed ? ['HA starts it: its wanted state becomes "started".'] : [];
   return previewCard(plan, lines, row.effect(plan.intent.seconds ?? 0, type, managed));

@@ -17,6 +17,7 @@ import {
   type FailoverFacts,
   type FailoverForecast,
   forecastFailover,
+  mayHaveOldDisks,
   readFailoverFacts,
   STARTS_WITH_OLD_DATA,
   waitForFirstCopy,
@@ -54,9 +55,11 @@ export const haList = defineCommand({
     const unprotected = rows.filter(({ rank }) => rank < PROTECTED);
     const total = countOf(rows.length, 'guest');
     let summary = `HA protects ${total}`;
-    if (unprotected.length > 0) summary = `HA: ${unprotected.length} of ${total} NOT protected`;
-    if (unprotected.length > 0 && unprotected.every(({ rank }) => rank === NOT_UNDERSTOOD))
-      summary = `HA: protection of ${unprotected.length} of ${total} UNKNOWN`;
+    const unknown = rows.filter(({ rank }) => rank === NOT_UNDERSTOOD).length;
+    if (unprotected.length > unknown) {
+      summary = `HA: ${unprotected.length - unknown} of ${total} NOT protected`;
+      if (unknown > 0) summary += `, ${unknown} unknown`;
+    } else if (unknown > 0) summary = `HA: protection of ${unknown} of ${total} UNKNOWN`;
     if (!membership.quorate) summary = `HA: ${total} NOT protected without quorum`;
     const lines: CardText[] = [...problems, ...(await readFailedStartLines(services, context))];
     const [worst] = unprotected;
@@ -211,7 +214,7 @@ function failoverCell(
   if (firstTarget === undefined) return { rank: 4, says: 'waits: no other node may take it now' };
   const lack = wouldNotStart[0]?.lacks;
   if (lack && wouldNotStart.length === to.length) {
-    const outcome = lack.paused ? STARTS_WITH_OLD_DATA : 'does NOT start';
+    const outcome = mayHaveOldDisks(lack) ? STARTS_WITH_OLD_DATA : 'does NOT start';
     const cell = { rank: 5, says: `${outcome}: ${lack.why}` };
     if (lack.kind !== 'disk') return { ...cell, next: `make ${vmid} able to run elsewhere: ${lack.why}` };
     if (lack.pending) return { ...cell, next: waitForFirstCopy(lack.pending) };
@@ -224,7 +227,7 @@ function failoverCell(
       home && whyNodesAreFixed(home)
         ? `in Proxmox, Datacenter → HA, allow it only on ${[guest.node, ...workingNodes].join(' and ')}`
         : commandText('ha set', { vmid, nodes: [guest.node, ...workingNodes].join(','), strict: 'yes' });
-    const outcome = lack.paused ? 'start with OLD data' : 'NOT start';
+    const outcome = mayHaveOldDisks(lack) ? 'start with OLD data' : 'NOT start';
     return { rank: 6, says: `may ${outcome}: ${lack.why}`, next };
   }
   let says = `starts on ${to.join(' or ')}`;

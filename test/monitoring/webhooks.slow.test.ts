@@ -263,7 +263,7 @@ describe('from the node to the card', () => {
       tasks.passes(10_000);
       simulator.haRound();
     }
-    await alice.reads('Node FENCED: ovh2', 'HA starts on other nodes: 103 nutrition');
+    await alice.reads('Node FENCED: ovh2', 'HA tries to recover on other nodes: 103 nutrition');
     const keys = (await store.incidents({ states: ['open', 'resolved'] })).map(({ key }) => key);
     expect(keys.filter((key) => key.startsWith('node/'))).toEqual(['node/ovh2']);
   });

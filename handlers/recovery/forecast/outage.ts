@@ -9,6 +9,7 @@ import {
   type FailoverFacts,
   failoverCandidates,
   forecastFailover,
+  mayHaveOldDisks,
 } from '../../failover/ha-forecast.ts';
 import { arrivingRestarted } from '../../guest/placement/arrival.ts';
 import { checkCanRunOn } from '../../guest/placement/can-run.ts';
@@ -51,6 +52,8 @@ export interface StuckAfterOutage {
   readonly lacksCopy?: boolean;
   /** HA moves it nevertheless, to where it cannot start. */
   readonly astray?: true;
+  /** A node that HA may choose may have old disks of it, from which it would start. */
+  readonly mayStartOld?: boolean;
   /** Where its backup can be restored, and how. */
   readonly to?: string;
   readonly lines?: readonly string[];
@@ -145,7 +148,8 @@ function fateOf(
     const [first] = to;
     if (first === undefined) return { kind: 'stuck', member, why: 'HA may run it on no other node that is up' };
     if (unread) return { kind: 'ha', member, to, astray: [], better: first, doubts: risks };
-    if (best === undefined) return { kind: 'stuck', member, ...cause, astray: true };
+    const mayStartOld = wouldNotStart.some(({ lacks }) => lacks && mayHaveOldDisks(lacks));
+    if (best === undefined) return { kind: 'stuck', member, ...cause, astray: true, mayStartOld };
     return { kind: 'ha', member, to, astray: wouldNotStart.map(({ node }) => node), better: best, doubts: risks };
   }
   const { vmid, type, node: from } = detail;
@@ -176,6 +180,8 @@ function fateWithZfsCopy(
 
 function whyNoNodeFits(others: readonly FailoverCandidate[]): Pick<StuckAfterOutage, 'why' | 'lacksCopy'> {
   if (others.length === 0) return { why: 'no other node is up' };
+  const outdated = others.find(({ lacks }) => lacks && mayHaveOldDisks(lacks))?.lacks;
+  if (outdated) return { why: outdated.why };
   if (others.every(({ lacks }) => lacks?.kind === 'disk'))
     return { why: 'no other node has a copy of its disks', lacksCopy: true };
   return { why: [...new Set(others.flatMap(({ lacks }) => lacks?.why ?? []))].slice(0, 3).join('; ') };

@@ -4,6 +4,7 @@ import type { PlanRisk } from '../../../src/core/plan.ts';
 import { inSlices } from '../../../src/core/slices.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../../src/core/text/format.ts';
 import { chainShellLines, linesToMoveInHa } from '../../failover/by-hand.ts';
+import { STARTS_WITH_OLD_DATA } from '../../failover/ha-forecast.ts';
 import type { RecoveryGuest, RecoveryState } from '../forecast/cluster-state.ts';
 import { linesToKeepOldDisks } from '../forecast/old-disks.ts';
 import { type OutageForecast, outageForecaster, type StuckAfterOutage } from '../forecast/outage.ts';
@@ -244,8 +245,9 @@ function stuckBlocks({ stuck }: OutageForecast): readonly DocumentBlock[] {
   return blocks;
 }
 
-function stuckText({ member, why, copyMade, astray, lines }: StuckAfterOutage): DocumentText {
+function stuckText({ member, why, copyMade, astray, mayStartOld, lines }: StuckAfterOutage): DocumentText {
   const reason = [strong(recoveryGuestLabel(member)), copyMade ? `: ${why}, made ${copyMade}.` : `: ${why}.`];
+  if (mayStartOld) return [...reason, ` HA moves it all the same, and there it ${STARTS_WITH_OLD_DATA}.`];
   if (astray) return [...reason, ' HA moves it all the same, and it fails there: see “When the failed node is back”.'];
   if (lines) return reason;
   if (member.isBackupUnknown) return [...reason, ' Whether it has a backup is UNKNOWN.'];
@@ -287,11 +289,11 @@ function nodeIsBackSection({ nodes }: RecoveryPlan): readonly DocumentBlock[] {
   if (job === undefined && astray.length === 0) return [];
   const blocks: DocumentBlock[] = [{ heading: 'When the failed node is back', level: 2, sheet: true }];
   if (job !== undefined) blocks.push({ steps: moveHomeSteps(job) });
-  for (const { member } of astray)
+  for (const { member, mayStartOld } of astray)
     blocks.push({
       title: [
         strong(recoveryGuestLabel(member)),
-        `: HA has moved it away from its disks. When ${member.detail.node} is back:`,
+        `: HA has moved it away from its disks. When ${member.detail.node} is back${mayStartOld ? ', and only if the guest did not start' : ''}:`,
       ],
       lines: chainShellLines(linesToMoveInHa(member.detail, member.detail.node, [])),
     });

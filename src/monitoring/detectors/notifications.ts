@@ -261,7 +261,7 @@ function reportFencing(
   }
   const affected = affectedSids(message);
   const guests = affected.map((sid) => guestOfSid(sid, world));
-  const lines = guests.length > 0 ? [cardText`HA starts on other nodes: ${guestList(guests)}`] : [];
+  const lines = guests.length > 0 ? [cardText`HA tries to recover on other nodes: ${guestList(guests)}`] : [];
 
   return {
     kind: isDone ? 'node-fenced' : 'node-fencing-started',

@@ -308,7 +308,7 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
       apart: [],
     });
     expect(docker).toMatchObject({ sid: 'vm:201', nodes: [], strict: false, failback: true });
-    expect(docker).not.toHaveProperty('rule');
+    expect(docker?.rule).toBeUndefined();
   });
 
   test('answers an empty list for lack of rights with the right that lacks', async () => {

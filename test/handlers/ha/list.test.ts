@@ -53,7 +53,9 @@ describe('ha list', () => {
     const world = withHa((it) => {
       it.states = it.states.map((state) => ({ ...state, lastSync: 0 }));
     });
-    expect(await last(world)).toBe('does NOT start: replication 103-0 to ovh3 has not finished a copy yet');
+    expect(await last(world)).toBe(
+      'starts with OLD data, or not at all: replication 103-0 to ovh3 has not finished a copy yet',
+    );
   });
 
   test('a disabled replication is named, and enabling it is the next step', async () => {

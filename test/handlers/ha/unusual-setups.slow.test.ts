@@ -26,7 +26,7 @@ test('a rule that lists nodes to avoid allows the others, and is never edited', 
   );
   expect(await answerTo('ha set 103 nodes:ovh2,ovh3', 'was not changed')).toContain('lists the nodes to avoid');
   await world.alice.says('ha set 103 failback:no');
-  await world.oscar.clicks('Approve', 'Change HA of CT 103');
+  await world.oscar.clicks('Approve', 'change HA of CT 103');
   await world.alice.reads('HA changed: 103');
   expect(rule()).toEqual(before);
   rule().nodes = 'ovh3';
@@ -35,9 +35,11 @@ test('a rule that lists nodes to avoid allows the others, and is never edited', 
 
 test('a rule that is not understood gives no promise', async () => {
   await open({ affinity: 'neutral' });
-  expect(await answerTo('ha list', 'does not understand "affinity"')).not.toContain('starts on ovh3');
+  expect(await answerTo('ha list', '1 of 2 guests NOT protected, 1 unknown')).toContain(
+    'does not understand "affinity"',
+  );
   expect(await answerTo('ha set 103 strict:no', 'was not changed')).toContain('Its nodes are not known');
-  expect(await answerTo('ha set 103 failback:no', 'Change HA of CT 103')).not.toContain('stays where it is');
+  expect(await answerTo('ha set 103 failback:no', 'change HA of CT 103')).not.toContain('stays where it is');
   await answerTo('ct migrate 103 ovh3', 'HA may refuse this move or undo it');
 });
 
@@ -46,7 +48,7 @@ test('the ha set that a refused migration offers lets it pass', async () => {
   const offer = 'ha set vmid:103 nodes:ovh2+ovh3 strict:yes';
   expect(await answerTo('ct migrate 103 ovh3', 'prefers ovh2')).toContain(offer);
   await world.alice.says(offer);
-  await world.oscar.clicks('Approve', 'Change HA of CT 103');
+  await world.oscar.clicks('Approve', 'change HA of CT 103');
   await world.alice.reads('HA changed: 103');
   world.simulator.switchBalancer(true);
   await answerTo('ct migrate 103 ovh3', 'load balancer may move it again');
@@ -60,9 +62,9 @@ test.each([
   await open();
   world.simulator.disarmHa(mode);
   expect(await answerTo('ha list', 'stays down: HA is disarmed')).not.toContain('starts on');
-  expect(await answerTo('ct shutdown 103', ofShutdown)).not.toContain('HA keeps it off');
+  expect(await answerTo('ct shutdown 103', ofShutdown)).not.toMatch(/HA keeps it off|HA gives up/);
   expect(await answerTo('ha add 104', 'was not put under HA')).toContain('arm-ha');
   expect(await answerTo('node drain ovh2', 'ovh2 was not')).toContain('arm-ha');
   expect(await answerTo('ha set 103 nodes:ovh3,ovh2', 'was not changed')).toContain('arm-ha');
-  expect(await answerTo('ha set 103 failback:no', 'Change HA of CT 103')).not.toContain('arm-ha');
+  expect(await answerTo('ha set 103 failback:no', 'change HA of CT 103')).not.toContain('arm-ha');
 });

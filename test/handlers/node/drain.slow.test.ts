@@ -282,5 +282,7 @@ describe('a plan to return a node', () => {
     expect(next).toContain('ha set vmid:103 failback:no');
     world.homes = [{ ...world.homes[0]!, failback: false }];
     expect((await planOf('node return', { node: 'ovh3' }, world, given)).title).toBe('Return node ovh3');
+    world.homes = [{ ...world.homes[0]!, balancing: { whileRunning: true } }];
+    expect((await refusalOf('node return', { node: 'ovh3' }, world, given)).why).toContain('HA might then move 103');
   });
 });

@@ -181,3 +181,18 @@ test('on a single node it leads to the backups, and says nothing of quorum or HA
   expect(markdownOf(card)).toContain('Newest backups when this was written');
   expect(JSON.stringify(card)).not.toMatch(/quorum|\bHA\b|replica/);
 });
+
+test('a job that has not run since a failover leaves old disks, from which HA may start the guest', async () => {
+  const reversed = world();
+  reversed.states = reversed.states.map((state) => ({ ...state, lastSync: 0 }));
+  expect(markdownOf(await answerOf('recovery plan', {}, reversed))).toContain(
+    'has not finished a copy yet. HA moves it all the same, and there it starts with OLD data, or not at all.',
+  );
+});
+
+test('no start is promised under an HA rule that is not understood', async () => {
+  const unclear = { ...world(), homes: [{ ...anywhere('ct:104'), unknown: 'of a new rule' }] };
+  const card = await answerOf('recovery plan', {}, unclear);
+  expect(card.lines?.[0]).toContain('HA starts 0 guests');
+  expect(markdownOf(card)).toContain('it is not known whether HA starts it, because of a new rule');
+});
