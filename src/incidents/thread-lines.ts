@@ -29,17 +29,16 @@ export function currentThreadLines(
   line: Omit<AdviceLine, 'print'>,
   scene: { readonly orders?: NodeOrders },
 ): readonly CardText[] {
+  // The state of lost changes and the next step soon change again, so they stand only on the card.
+  if (incident.kind === 'failover-cleanup' && line.phase !== 'ends') return [];
   const statements = line.lines.filter((text) => !adviceOf(text));
   const isAboutNode = nodeOfAlertKey(incident.key) !== undefined;
-  const isCleanup = incident.kind === 'failover-cleanup';
   const allowed = applyOrdersToNews(line, ordersFromOtherAlerts(incident, scene.orders));
   // The thread of a resolved alert is never edited again, so no order may be left in it.
-  if (incident.state === 'resolved' && (isAboutNode || isCleanup || allowed !== line)) return statements;
+  if (incident.state === 'resolved' && (isAboutNode || allowed !== line)) return statements;
   const copies = copiesOfAlert(incident);
   if (isAboutNode && copies.length > 0 && givesAdvice(line))
     return [...statements, ...adviceLines(adviceToKeepCopies(copies))];
-  if (isCleanup && copies.length > 0 && givesAdvice(line))
-    return [...statements, ...adviceLines(incident.news.at(-1)?.advice)];
   return [...bodyOf(allowed), ...(allowed.advice?.shell ?? [])];
 }
 

@@ -51,7 +51,7 @@ test('a job that failed while the node was away leaves five minutes, and only it
   }
   expect(outage.minutes(12).card()).toMatchObject({ state: 'to-be-overwritten', until: undefined });
   expect(outage.replicates().card()).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [HOME] });
-  expect(outage.card('failover/ovh2')).toMatchObject({ tone: 'good', buttons: [HOME] });
+  expect(outage.card('failover/ovh2')).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [HOME] });
 });
 
 test('a job that is enabled and disabled again before it runs has deleted nothing', () => {

@@ -220,16 +220,7 @@ export const stories: readonly HaStory[] = [
   {
     title: 'a node dies again after a guest of it was given up',
     timeline: diesAgain(),
-    // The job of 103 never runs, so its old disks stay at risk.
-    truth: [
-      'failover-cleanup  ovh2→undefined',
-      'ha-failback 110 ovh3→ovh2',
-      'ha-failover 110 ovh2→ovh3',
-      FAILED,
-      'node-back ovh2',
-      ...LOST,
-      ...LOST,
-    ],
+    truth: ['ha-failback 110 ovh3→ovh2', 'ha-failover 110 ovh2→ovh3', FAILED, 'node-back ovh2', ...LOST, ...LOST],
   },
   {
     title: 'there is no replica where a guest is recovered',

@@ -237,6 +237,7 @@ export function staysOffInMaintenance(mode: 'restart' | 'shutdown'): Timeline {
 export function diesAgain(): Timeline {
   const line = noReplica('error');
   line.node('ovh2', { up: true, state: 'online' }).until(420);
+  Object.assign(line.jobs['103-0']!, { source: 'ovh3', target: 'ovh2', lastSync: line.at });
   line.service('ct:103', { crm: 'stopped', state: 'stopped', request: 'stopped', failed: [] });
   line.service('ct:110', { node: 'ovh2', crm: 'started', state: 'started' }).until(900);
   die(line, 'ovh2');

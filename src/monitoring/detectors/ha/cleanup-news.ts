@@ -38,7 +38,7 @@ export function reportFailoverCleanup(
 ): void {
   const workLeft = describeWorkLeft(copies);
   if (!workLeft) {
-    endFailoverCleanup(context, node, aftermath);
+    endFailoverCleanup(context, node, aftermath, copies);
     return;
   }
   const summary = JSON.stringify(copies);
@@ -68,7 +68,12 @@ const adviceAfterRemoval = (node: string): Advice => ({
   needs: [],
 });
 
-export function endFailoverCleanup(context: HaContext, node: string, aftermath: FailoverAftermath): void {
+export function endFailoverCleanup(
+  context: HaContext,
+  node: string,
+  aftermath: FailoverAftermath,
+  copies: readonly EndangeredCopy[] = [],
+): void {
   const { saidCleanup, unproven, mayGoHome = [] } = aftermath;
   delete aftermath.mayGoHome;
   delete aftermath.saidCleanup;
@@ -83,7 +88,10 @@ export function endFailoverCleanup(context: HaContext, node: string, aftermath: 
     ...endsAs(!unproven),
     from: node,
     endedAt: context.at,
-    ...worded(unproven ?? `nothing is left to do after the outage of ${node}`),
+    ...worded(
+      unproven ?? `nothing is left to do after the outage of ${node}`,
+      copyStateLines(copies.filter((copy) => !mayHoldChanges(copy))),
+    ),
     offers: offers.length > 0 ? offers : undefined,
   });
 }
