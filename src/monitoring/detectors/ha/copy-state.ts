@@ -102,13 +102,16 @@ function forecastCopy(context: CopyContext, copy: FollowedCopy, nodeIs: Endanger
   if (threats.length === 0) return { state: 'kept', threats };
   if (byJob.length === 0 && byHa.doubt) return { state: 'unknown', threats, doubt: byHa.doubt };
 
-  const dueAt = job.run?.dueAt ?? 0;
+  const dueAt = currentRun(job)?.dueAt ?? 0;
   const isTimeKnown = nodeIs === 'joined' && byHa.threats.length === 0 && dueAt > context.at;
   return { state: 'to-be-overwritten', threats, dueAt: isTimeKnown ? dueAt : undefined };
 }
 
+/** What a node said of the job no longer counts once the guest has left that node. */
+const currentRun = ({ run, host }: EndangeredJob) => (run?.source === host ? run : undefined);
+
 function threatOfJob({ node, job }: FollowedCopy, nodeIs: EndangeredCopy['nodeIs']): CopyThreat[] {
-  const run = job.run?.source === job.host ? job.run : undefined;
+  const run = currentRun(job);
   // A job turns towards the node that had the config last, which after two moves is not the one that failed.
   if (run && run.target !== node) return [];
   if (run?.isBeingRemoved) return ['removal'];
