@@ -29,15 +29,12 @@ export const haCanStartCheck = defineCheck({
   concerns: (change) => change.kind === 'ha-rule' || (change.how !== 'remove' && change.state !== 'ignored'),
   async inspect(changes, context) {
     const { everything, reader } = context;
-    const [setup, services, guests, visible, nodes] = await Promise.all([
+    const [setup, services, guests, visible] = await Promise.all([
       everything.haSetup(),
       everything.haServices(),
       everything.guests(),
       reader.guests(),
-      everything.nodes(),
     ]);
-    // The settings of a guest cannot be read there, and its failback must be stopped all the same.
-    const isAway = (node: string) => nodes.some(({ name, online }) => name === node && !online);
     const [before, after] = [preferencesAfter(setup, []), preferencesAfter(setup, changes)];
     const haChanges = context.changes.filter((change) => change.kind === 'ha');
     const ignored = new Set(services.filter(({ requested }) => requested === 'ignored').map(({ sid }) => sid));
@@ -45,8 +42,9 @@ export const haCanStartCheck = defineCheck({
       const lastChange = haChanges.findLast(({ vmid }) => vmid === guest.vmid);
       if (lastChange?.how === 'remove' || lastChange?.state === 'ignored') return false;
       if (ignored.has(haSid(guest)) && lastChange?.state === undefined) return false;
+      // Keeping a guest in place adds no danger to its failover, and must work while its node is away.
       return (
-        (lastChange !== undefined && !(setsNoHaState(lastChange) && isAway(guest.node))) ||
+        (lastChange !== undefined && (!setsNoHaState(lastChange) || lastChange.failback === true)) ||
         !isSamePreference(before.get(guest.vmid) ?? ANY_NODE, after.get(guest.vmid) ?? ANY_NODE)
       );
     });

@@ -195,6 +195,7 @@ table(haCanStartCheck, [
     add, refused('conflict', 'only ovh3 may still have', 'replication enable'), paused],
   ['says what the node of its replica lacks', add, refused('conflict', 'ovh3 has no bridge vmbr0'), noBridge('ovh3')],
   ['only warns of a guest that is under HA already', ha({ state: 'started' }), NO_DISKS, alone, underHa(103)],
+  ['says nothing where only the failback is switched off', ha({ failback: false }), NOTHING, paused, underHa(103)],
   ['says that a paused replica starts with old data',
     rule(withReplica), [risk('ha-no-disks', 103, 'to ovh3', /there it (?!does NOT)/)], paused, underHa(103)],
   ['says nothing of a rule that stays as it is', rule({ ovh2: 1 }), NOTHING, ruled(103, { ovh2: 1 }, true)],
