@@ -153,7 +153,8 @@ export class ReplicationScheduler {
     const started = now;
     const cancel = this.#world.clock.after(this.#settings.runMs, () => {
       this.#cancels.delete(cancel);
-      if (node.powered) this.#finish(job, guest, node, state, started);
+      // A migration waits for the job in Proxmox. Here its own copy replaces this run.
+      if (node.powered && guest.node === node.name) this.#finish(job, guest, node, state, started);
       else state.runningSince = undefined;
     });
     this.#cancels.add(cancel);
