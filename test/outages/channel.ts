@@ -1,6 +1,7 @@
 import type { Card, CardName } from '../../src/core/card.ts';
 import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import type { Claim } from '../../src/core/claims.ts';
+import type { Store } from '../../src/core/store.ts';
 import { cardTextAsString, cardTextParts } from '../../src/core/text/card-text.ts';
 
 export const PLACE: ChatPlace = { platform: 'slack', channel: 'C000OPS' };
@@ -23,8 +24,6 @@ export interface Statement<C extends Claim = Claim> {
   until?: number;
 }
 
-type FindCard = (key: string) => Promise<Card | undefined>;
-
 /** A chat that keeps cards as data, since no platform carries their claims. Times are epoch seconds. */
 export class Channel implements Chat {
   readonly platform = 'slack';
@@ -32,10 +31,10 @@ export class Channel implements Chat {
   readonly statements: Statement[] = [];
   readonly #now: () => number;
   readonly #tell: (line: string) => void;
-  readonly #findStored: FindCard;
+  readonly #store: () => Store | undefined;
 
-  constructor(now: () => number, tell: (line: string) => void, findStored: FindCard) {
-    this.#findStored = findStored;
+  constructor(now: () => number, tell: (line: string) => void, store: () => Store | undefined) {
+    this.#store = store;
     this.#now = now;
     this.#tell = tell;
   }
@@ -61,17 +60,26 @@ export class Channel implements Chat {
   async update(posted: PostedMessage, sent: Card): Promise<void> {
     const message = this.messages[Number(posted.message)]!;
     // A card loses its typed parts on the way from the outbox to a chat.
-    const card = (await this.#findStored(message.key)) ?? sent;
+    const card = (await this.#store()?.message(message.key))?.card ?? sent;
+    const claims = [...claimsOn(card), ...(await this.#claimsInTitle(message.key, card))];
     if (card.tone !== 'busy' && textOf(card) !== textOf(message.card))
       this.#tell(`${message.key}\n${textOf(card).replace(/^/gm, '    | ')}`);
     message.card = card;
     message.writtenAt = this.#now();
-    const fresh = new Map(claimsOn(card).map((made) => [JSON.stringify(made.claim), made]));
+    const fresh = new Map(claims.map((made) => [JSON.stringify(made.claim), made]));
     for (const statement of this.statements) {
       if (statement.message !== message || statement.until !== undefined) continue;
       if (!fresh.delete(JSON.stringify(statement.claim))) statement.until = this.#now();
     }
     for (const made of fresh.values()) this.statements.push({ ...made, message, from: this.#now() });
+  }
+
+  /** A title is plain text, so its claims are looked up in the news that it was made from. */
+  async #claimsInTitle(key: string, { title, tone }: Card) {
+    const id = /^incident\/([^/]+)/.exec(key)?.[1];
+    const incident = id === undefined ? undefined : await this.#store()?.incident(id);
+    const lines = incident?.news.map((news) => news.title);
+    return claimsOn({ title, tone, lines }).filter(({ says }) => title.includes(says));
   }
 
   start = async () => {};

@@ -50,19 +50,18 @@ export const OUTAGE_EVENTS: Readonly<Record<Scenario['outage'], Outage>> = {
     await person.attends([node]);
   },
 
-  /** The bot lives in a guest that HA manages. */
+  /** The bot lives in a guest that HA manages, or in one that waits for its node. */
   async 'bot dies'(world, person, dice) {
     const { simulator, scenario } = world;
     await world.killBot();
     await simulator.unplug(scenario.home);
-    const bootSeconds = 5 + dice.below(MINUTE);
-    const latest = world.now() + 6 * MINUTE;
-    world.when(
-      // If HA does not start it, somebody starts it on another machine.
-      () => simulator.world.guest(GUESTS.notes)!.running || world.now() >= latest,
-      () => world.after(bootSeconds, () => world.startBot()),
-    );
-    await world.passesUntil(() => world.hasBot, 10 * MINUTE);
-    await person.attends([scenario.home]);
+    const returnsByItself = dice.chance(0.4);
+    if (returnsByItself) world.after(30 + dice.below(5 * MINUTE), () => simulator.plug(scenario.home));
+    const host = returnsByItself ? GUESTS.plain : GUESTS.notes;
+    // If its guest does not start, somebody starts the bot on another machine.
+    await world.passesUntil(() => simulator.world.guest(host)!.running, 6 * MINUTE);
+    await world.passes(5 + dice.below(MINUTE));
+    await world.startBot();
+    await person.attends([scenario.home], { returnsByItself });
   },
 };

@@ -83,12 +83,16 @@ function* missingClaims({ truth, channel, botGaps }: OutageWorld): Generator<str
         .filter(({ message, from }) => message.isAlert && from >= absence.lost && from <= next + ALERT_LAG)
         .filter(({ claim }) => ('vmid' in claim ? claim.vmid === vmid : claim.node === node))
         .filter(({ claim }) => sortOf(claim) !== 'copy unknown');
-      const due: Claim['kind'][] = ['loss', 'downtime', 'copy', 'event'];
+      const due = ['downtime', 'copy'];
+      // Once the node is back, Proxmox forgets when its jobs last ran.
+      const wasMissed = botGaps.some(({ until = 0 }) => until >= (absence.rejoined ?? next));
+      if (!wasMissed) due.push('loss');
+      if (vmid !== GUESTS.plain) due.push(wasMissed ? 'event' : 'event lost');
       const seenAt = Math.max(resumed.at, ...botGaps.map(({ until = 0 }) => until));
       if ((absence.rejoined ?? next) > seenAt + ALERT_LAG) due.push('rejoin');
       const isOnlyFault = botGaps.length === 0 && truth.absences.length === 1;
       if (isOnlyFault && absence.fenced && vmid !== GUESTS.plain) due.push('ha');
-      for (const kind of due.filter((one) => !made.some(({ claim }) => claim.kind === one)))
+      for (const kind of due.filter((one) => !made.some(({ claim }) => sortOf(claim).startsWith(one))))
         yield `${timeOfDay(resumed.at)} missing ${kind}: no alert made this claim about the failover of ${vmid} from ${node}`;
     }
   }

@@ -155,15 +155,26 @@ export class Person {
     this.#pressed.add(keyOf(button));
     const pressedAt = world.now();
     const outcome = await this.#keyboard.presses(button, FORM_ANSWERS);
+    // A move is rightly put off while the guest is being replicated, so it is tried again at the next look.
+    if (movesHome(button) && !outcome.request && this.#isReplicating(button)) {
+      this.#pressed.delete(keyOf(button));
+      return false;
+    }
     // No card can know what has happened since the last poll.
     const changes = [
       ...truth.absences.flatMap(({ rejoined, boots }) => [rejoined, ...boots]),
       ...truth.copies.map(({ overwrittenAt }) => overwrittenAt),
+      ...truth.moves.filter(({ vmid }) => button.options['vmid'] === `${vmid}`).map(({ at }) => at),
     ];
     if (outcome.request?.state !== 'done' && changes.some((at = 0) => at > pressedAt - GLANCE)) return true;
     this.#expectsDone(`the button "${button.label}"`, outcome);
     if (restoresFile(button) && outcome.request?.state === 'done') this.#opensRestoredFile(button);
     return true;
+  }
+
+  #isReplicating({ options }: Button): boolean {
+    const nodes = [...this.#world.simulator.world.nodes.values()];
+    return nodes.some(({ replication }) => replication.get(`${options['vmid']}-0`)?.runningSince !== undefined);
   }
 
   #opensRestoredFile({ label, options }: Button): void {

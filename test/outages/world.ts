@@ -41,7 +41,7 @@ export class OutageWorld {
   readonly #config: Config;
   readonly #traffic = new Traffic();
   readonly #folder = mkdtempSync(join(tmpdir(), 'bascule-outage-'));
-  readonly #triggers = new Set<{ isDue(): boolean; run(): unknown }>();
+  readonly #triggers = new Set<{ readonly dueAt: number; run(): unknown }>();
   readonly #errors: unknown[] = [];
   #running: { readonly bot: Bot; readonly store: SqlStore } | undefined;
 
@@ -63,7 +63,7 @@ export class OutageWorld {
     this.simulator = simulator;
     this.witness = scenario.spare;
     this.#clock = clock;
-    this.channel = new Channel(this.now, this.tell, async (key) => (await this.#running?.store.message(key))?.card);
+    this.channel = new Channel(this.now, this.tell, () => this.#running?.store);
     this.truth = new Truth(simulator, this.now, (line) => this.tell(`TRUTH ${line}`));
     this.#config = configOf(simulator, this.#folder);
     if (scenario.hasWebhooks)
@@ -74,10 +74,6 @@ export class OutageWorld {
   readonly now = (): number => Math.floor(toSeconds(this.#clock.now()));
   readonly tell = (line: string): void => void this.transcript.push(`${timeOfDay(this.now())} ${line}`);
   readonly #onBroken = (error: unknown): void => void this.#errors.push(error);
-
-  get hasBot(): boolean {
-    return this.#running !== undefined;
-  }
 
   get running() {
     if (!this.#running) throw new Error('the bot does not run');
@@ -119,14 +115,8 @@ export class OutageWorld {
     this.tell('BOT dies');
   }
 
-  /** Runs something once, in the first second in which it is due. */
-  when(isDue: () => boolean, run: () => unknown): void {
-    this.#triggers.add({ isDue, run });
-  }
-
   after(seconds: number, run: () => unknown): void {
-    const dueAt = this.now() + seconds;
-    this.when(() => this.now() >= dueAt, run);
+    this.#triggers.add({ dueAt: this.now() + seconds, run });
   }
 
   async passes(seconds: number): Promise<void> {
@@ -163,7 +153,8 @@ export class OutageWorld {
     await this.#clock.advance(toMs(1));
     this.truth.recordGuests();
     await this.#traffic.ceased();
-    for (const trigger of this.#triggers) if (trigger.isDue() && this.#triggers.delete(trigger)) await trigger.run();
+    for (const trigger of this.#triggers)
+      if (trigger.dueAt <= this.now() && this.#triggers.delete(trigger)) await trigger.run();
     this.truth.recordNodes(this.witness);
     if (this.now() % POLL_INTERVAL === this.scenario.pollOffset) {
       await this.#running?.bot.poller.poll('off');
