@@ -6,7 +6,7 @@ import { inProxmox } from '../../src/core/operations/by-hand.ts';
 import { isKept, oldCopiesAfter, reportOnCopy, thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import { SWITCH_REPLICATION } from '../../src/core/operations/replication.ts';
 import type { Plan } from '../../src/core/plan.ts';
-import { cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
+import { cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
 import { listFirstNames } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard } from '../cards/change-cards.ts';
 import {
@@ -145,13 +145,9 @@ function refuseWithoutSteps(
 
 function preview(plan: Plan<KeepIntent>): PlanPreview {
   const { node, jobs, holds } = plan.intent;
-  const [job] = jobs;
   const { lines, dangers } = previewHolds(holds);
-  if (job === undefined) return previewCard(plan, lines, { dangers });
-  if (holds.some(({ byHand }) => !byHand))
-    lines.push(
-      cardText`If ${node} rejoins before this is approved, disable each job at once: ${commandText('replication disable', { job })}`,
-    );
-  const says = `Replication ${listFirstNames(jobs, MAX_NAMED)} is disabled, and copies no new data until somebody enables it.`;
+  lines.push(`If ${node} is still away, leave it so until the result says that it may rejoin.`);
+  if (jobs.length === 0) return previewCard(plan, lines, { dangers });
+  const says = `This disables replication ${listFirstNames(jobs, MAX_NAMED)}. No new data is copied until somebody enables it again.`;
   return previewCard(plan, lines, { dangers: [...dangers, { code: 'caution', says }] });
 }
