@@ -85,6 +85,31 @@ describe('while the bot watches', () => {
     expect(last(told(line.until(400).observations), 'node-lost').facts?.recovered).toMatchObject([{ upAt: T0 + 281 }]);
   });
 
+  test.each([
+    ['lacked its disks', 'ovh4', 'ovh3', 'ovh2'],
+    ['was still starting it', 'ovh3', 'ovh4', 'ovh3'],
+  ])('a guest is down since the first failure if a second node fails that %s', (_, second, third, from) => {
+    const line = new Timeline(['ovh1', 'ovh2', 'ovh3', 'ovh4', 'ovh5']).guest(103, 'robotoff', 'ovh2', {
+      target: 'ovh3',
+    });
+    recover(lose(line).until(180), 'ovh2', second);
+    if (second === 'ovh4')
+      task(line, 'vzstart', second, 180, 181, "cannot open 'rpool/subvol-103-disk-0': dataset does not exist");
+    die(line.until(250), second);
+    recover(line.until(380), second, third);
+    run(line, third);
+    const failover = told(line.until(400).observations).findLast(({ kind }) => kind === 'ha-failover');
+    expect(failover).toMatchObject({ from, to: third, facts: { downtime: 333 } });
+  });
+
+  test('a replication from a node on which the guest never ran does not make its replica newer', () => {
+    const line = lose(cluster()).until(180);
+    recover(line, 'ovh2', 'ovh1');
+    line.jobs['103-0']!.source = 'ovh1';
+    line.until(300).service('ct:103', { node: 'ovh3', state: 'started' });
+    expect(last(told(line.until(320).observations), 'ha-failover').dataLoss?.seconds).toEqual([247, 257]);
+  });
+
   test('a loss of hours is rounded up', () => {
     expect(describeDataLoss({ basis: 'job', seconds: [0, 3601] })).toBe('lost up to 1 h 1 min of changes');
   });

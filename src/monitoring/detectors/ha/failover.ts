@@ -17,6 +17,7 @@ import {
   type HaContext,
   type HaMemory,
   type HaMove,
+  type HaServiceMemory,
   type NodeMemory,
   type RescueJob,
   vmidInSid,
@@ -137,6 +138,10 @@ export function redirectFailover(context: HaContext, sid: string, move: HaMove, 
   }
   if (!move.failed) reportFailover(context, sid, move);
 }
+
+/** Returns the failover since which the guest has not run. */
+export const unfinishedFailoverOf = (service: HaServiceMemory | undefined): HaMove | undefined =>
+  service?.move?.kind === 'failover' && service.move.endedAt === undefined ? service.move : undefined;
 
 export const ORDERLY_SHUTDOWN_CAUSE = 'node was shut down in order';
 

@@ -4,6 +4,7 @@ import { toBotClock } from '../nodes/evidence.ts';
 import { completeReplicationJobs, type PolledReplicationJob, readPolledReplicationJobs } from '../replication/job.ts';
 import { countMissedEndangeredJobs } from './aftermath.ts';
 import { recheckAllDisks, seeMissingVolume } from './disk-checks.ts';
+import { unfinishedFailoverOf } from './failover.ts';
 import type { HaContext } from './memory.ts';
 import { sidOfVmid } from './memory.ts';
 import { namesMissingDisk } from './missing-disks.ts';
@@ -55,6 +56,9 @@ export function seeReplicaStates(context: HaContext, node: string, data: unknown
     if (lastSync <= 0) noteJobWithoutSync(context, node, guest, row);
     // A reversed job has `last_sync` 0. Its forward replica, which a failover starts from, stays remembered.
     if (lastSync <= 0) continue;
+    // Until the guest runs again, only its failed node has anything newer to send.
+    const failedNode = unfinishedFailoverOf(memory.services[sidOfVmid(memory, guest)])?.from;
+    if (failedNode !== undefined && failedNode !== node && failedNode !== target) continue;
     const due = startOfNextRun(row);
     const stored = memory.replicas[id];
     // Most rows say the same as before.

@@ -7,7 +7,7 @@ import type { HaServiceRow } from './answers.ts';
 import { recheckDisks } from './disk-checks.ts';
 import { endHaError, endHaRecovery, seeServiceAfterError, seeServiceInError, seeServiceInRecovery } from './errors.ts';
 import { countFailedMoves, endFailedMoves } from './failing-moves.ts';
-import { newFailoverMove, redirectFailover, reportFailover } from './failover.ts';
+import { newFailoverMove, redirectFailover, reportFailover, unfinishedFailoverOf } from './failover.ts';
 import {
   guestOfSid,
   type HaContext,
@@ -15,8 +15,11 @@ import {
   type HaServiceMemory,
   isConfirmedRunning,
   type NodeMemory,
+  type NodeOutageMemory,
   secondsSinceSignOfLife,
+  vmidInSid,
 } from './memory.ts';
+import { findMissingDisks } from './missing-disks.ts';
 import { reportHaMove } from './move-news.ts';
 import type { PastMove } from './past-moves.ts';
 
@@ -131,10 +134,9 @@ function startMove(context: HaContext, row: HaServiceRow, service: HaServiceMemo
   // A guest that left for a maintenance left a living node, even if that is off by now.
   const leftForMaintenance = oldNode.mode === 'maintenance' && oldNode.open?.kind !== 'node-lost';
   const isOldNodeSilent = isSilentForFailover(oldNode, context) && !leftForMaintenance;
-  const previous = service.move;
+  const previous = unfinishedFailoverOf(service);
   if (isOldNodeSilent || isBeingFencedOrRecovered(service)) startFailover(context, row, service);
-  else if (previous?.kind === 'failover' && previous.endedAt === undefined)
-    redirectFailover(context, row.sid, previous, row.node);
+  else if (previous) redirectFailover(context, row.sid, previous, row.node);
   else startMoveFromLivingNode(context, row, service);
 }
 
@@ -146,18 +148,33 @@ function startFailover(context: HaContext, row: HaServiceRow, service: HaService
     delete service.move;
     return;
   }
-  service.move = recordFailover(context, row.sid, service.node, row.node, context.at);
+  const { memory, at } = context;
+  const unfinished = unfinishedFailoverOf(service);
+  // This node never had the guest's data, so its losses are still those of the first outage.
+  if (unfinished && findMissingDisks(memory, vmidInSid(row.sid), service)) {
+    recordFencing(context, service.node, at);
+    redirectFailover(context, row.sid, unfinished, row.node);
+    return;
+  }
+  service.move = recordFailover(context, row.sid, service.node, row.node, at);
   reportFailover(context, row.sid, service.move);
+}
+
+function recordFencing(context: HaContext, node: string, movedAt: number): NodeOutageMemory {
+  const outage = ensureOutageForFailover(context, node);
+  const { wroteAt = movedAt } = context.memory.master ?? {};
+  if (outage.kind === 'node-lost') outage.fencedAt = Math.min(outage.fencedAt ?? wroteAt, movedAt);
+  outage.confirmed = true;
+  return outage;
 }
 
 /** Adds to the outage of a node that HA had taken this guest from it by `movedAt`. */
 export function recordFailover(context: HaContext, sid: string, from: string, to: string, movedAt: number): HaMove {
-  const outage = ensureOutageForFailover(context, from);
-  const { wroteAt = movedAt } = context.memory.master ?? {};
-  if (outage.kind === 'node-lost') outage.fencedAt = Math.min(outage.fencedAt ?? wroteAt, movedAt);
+  const outage = recordFencing(context, from, movedAt);
   const move = newFailoverMove(context, sid, from, to, movedAt);
+  const unfinished = unfinishedFailoverOf(context.memory.services[sid]);
+  if (unfinished) move.ranUntil = unfinished.ranUntil ?? unfinished.startedAt;
   outage.moved += 1;
-  outage.confirmed = true;
   outage.rescue.push(...(move.rescue ?? []));
   return move;
 }
@@ -172,12 +189,12 @@ export function followPastMove(
 ): void {
   const { sid } = current;
   const { from, to, at, upAt, migratedAt } = past;
-  const previous = service.move;
+  const previous = unfinishedFailoverOf(service);
   service.cameFrom ??= from;
   if (isFailover) {
     service.move = recordFailover(context, sid, from, to, at);
     if (upAt === undefined) reportFailover(context, sid, service.move);
-  } else if (previous?.kind === 'failover' && previous.endedAt === undefined) {
+  } else if (previous) {
     redirectFailover(context, sid, previous, to);
   } else {
     service.leaving ??= { at: migratedAt ?? at, state: 'migrate', startFailed: false };
