@@ -88,6 +88,7 @@ export class ProxmoxReader extends GuestReader implements ClusterReader {
     const status = await this.get(apiReads.nodeStatus(node.name), schema.NodeStatusAnswer);
     return {
       ...node,
+      uptime: status.uptime ?? node.uptime,
       pveVersion: status.pveversion?.split('/')[1] ?? status.pveversion,
       kernel: status['current-kernel']?.release ?? status.kversion,
       load: status.loadavg,

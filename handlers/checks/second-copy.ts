@@ -51,7 +51,7 @@ async function requireSecondCopyDetectable(guest: Guest, node: string, context: 
     fail('unavailable', { what, why: `${node} is unreachable, ${unknown}`, next, nodes: [node] });
   }
   const { networks } = configured(guest.vmid) ?? (await context.everything.guestDetail(guest));
-  if (networks.length === 0) {
+  if (networks.length === 0 && !(await hasBootedSinceStart(node, guest, context))) {
     const checkCommand = guest.type === 'lxc' ? `lxc-info -n ${guest.vmid}` : `cat /run/qemu-server/${guest.vmid}.pid`;
     fail('conflict', {
       what,
@@ -60,6 +60,16 @@ async function requireSecondCopyDetectable(guest: Guest, node: string, context: 
     });
   }
   return { code: `no-second-copy:${node}`, says: `no second copy of it runs on ${node}` };
+}
+
+/** The node itself is asked, since the cluster's list shows an old uptime for a while after a node rejoins. */
+async function hasBootedSinceStart(
+  node: string,
+  { uptime = 0 }: Guest,
+  { everything }: CheckContext,
+): Promise<boolean> {
+  const nodeUptime = (await everything.node(node)).uptime ?? 0;
+  return nodeUptime > 0 && nodeUptime < uptime;
 }
 
 const isOnline = async (node: string, { everything }: CheckContext): Promise<boolean> =>
