@@ -71,7 +71,6 @@ export const VersionAnswer = z.object({ version: name });
 /** Load averages arrive as text. */
 export const NodeStatusAnswer = z.object({
   uptime: maybe(num),
-  uptime: maybe(num),
   pveversion: maybe(text),
   kversion: maybe(text),
   'current-kernel': maybe(z.object({ release: maybe(text), machine: maybe(text) })),
