@@ -46,8 +46,8 @@ const ECHO = anyOf(
 
 /** Other echoes still say at which step the work ended, such as a hook script or an upload. */
 const BARE_STATUS = /^(?:command '|job errors|migration |start(?:up)? )|- check log$/;
-/** ZFS calls even a failed read a warning, so such a line stands in where there is no error. */
-const WARNING = /\bwarning:/i;
+/** A warning stands in where there is no error. What ZFS calls a warning when it cannot read a disk is an error. */
+const WARNING = /\bwarning:(?! cannot send )/i;
 /** Whatever fails after this line fails in the clean-up of a migration. */
 const CLEANUP_BEGINS = /^aborting phase \d/;
 const NAMES_ITS_PROGRAM = /^(?!.*\b[Ww]arning:)[a-z_][\w.-]*: /;

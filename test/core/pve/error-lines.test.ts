@@ -45,7 +45,10 @@ test.each<[string, string, string[]]>([
     '>zstd: error 70 : No space left on device', 'tar: Exiting with failure status due to previous errors']],
   ['a status that says why, without the progress before it', '>got timeout', ['mounted /srv', 'TASK ERROR: got timeout']],
   ['a status that says why, with the error before it', '>got timeout', ['>iscsiadm: Could not login']],
-  ['a warning, where the log has nothing else', `>${TAR_FAILED}`, [">warning: cannot send 'a@b': Input/output error"]],
+  ['a warning, where the log has nothing else', `>${TAR_FAILED}`, ['>tar: warning: short read']],
+  ['the failed read of ZFS, and not only what the receiver made of it', TAR_FAILED, [
+    ">warning: cannot send 'a@b': Input/output error", '>cannot receive new filesystem stream: checksum mismatch',
+  ]],
 ])('the error lines are %s', (_, status, log) => {
   const plain = (line: string) => line.replace(/^>/, '');
   const shown = [...log, status].filter((line) => line.startsWith('>')).map((line) => plain(line).trim());
