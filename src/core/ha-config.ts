@@ -27,8 +27,9 @@ const notUnderstood = (subject: string, field: string | undefined): string | und
 /** The text leaves out the rule's name, which may reveal a guest that the reader of a card must not see. */
 function doubtAbout(rule: HaRuleRow): string | undefined {
   if (rule.errors) return 'Proxmox reports a conflict between HA rules';
+  if (!rule.type) return 'Bascule does not understand the type of an HA rule';
   const isBetweenGuests = rule.type === 'resource-affinity';
-  const required = ['type', 'resources', isBetweenGuests ? 'affinity' : 'nodes'] as const;
+  const required = ['resources', isBetweenGuests ? 'affinity' : 'nodes'] as const;
   const misplaced = isBetweenGuests ? (['nodes', 'strict'] as const).find((key) => rule[key]) : undefined;
   return notUnderstood('an HA rule', required.find((key) => !rule[key]) ?? rule.unknownField ?? misplaced);
 }

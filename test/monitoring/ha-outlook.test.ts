@@ -20,6 +20,8 @@ test.each<[string, (line: Timeline) => unknown, string]>([
   ['no other node is allowed', withRule({ affinity: 'negative', nodes: 'ovh1,ovh3' }), 'HA cannot start 103 web'],
   ['a node without a replica is allowed', withRule({ nodes: 'ovh1,ovh2,ovh3' }), 'may choose one that has no replica'],
   ['the rule is not understood', withRule({ nodes: 'ovh3', invert: 1 }), 'does not understand "invert"'],
+  ['the kind of rule is new', withRule({ type: 'zone-affinity' }), 'does not understand the type of an HA rule'],
+  ['the disks may be on that node only', (line) => delete line.jobs['103-0'], 'only for disks on shared storage'],
   ['HA ignores the guest', (line) => line.service('ct:103', { request: 'ignored' }), 'not started elsewhere: 102 plain, 103 web'],
   ['HA is disarmed', (line) => Object.assign(line, { armed: 'disarmed' }), 'HA is disarmed'],
 ])('no start is promised if %s', (_, prepare, words) => {

@@ -22,6 +22,7 @@ type Fate =
   | Extract<HaFailover, { will: 'not-start' }>['because']
   | 'starts'
   | 'may-lack-replica'
+  | 'not-replicated'
   | 'no-quorum'
   | 'unknown';
 
@@ -58,15 +59,19 @@ function outlooksOf(context: HaContext, node: string, { guests, fencedAt }: Node
     const replicas = jobsByGuest(context)
       .get(guest.vmid)
       ?.map(({ target }) => target);
-    const mayLackReplica = replicas !== undefined && failover.nodes.some((target) => !replicas.includes(target));
+    // Where its disks lie cannot be read while its node is away.
+    if (!replicas) return [{ guest, fate: 'not-replicated' }];
+    const mayLackReplica = failover.nodes.some((target) => !replicas.includes(target));
     return [{ guest, fate: mayLackReplica ? 'may-lack-replica' : 'starts' }];
   });
 }
 
-/** The alert is reported again when this changes. It is empty while HA simply starts all its guests. */
+/** The alert is reported again when this changes. It is empty while HA simply takes all its guests. */
 export function summarizeHaOutlook(context: HaContext, node: string, outage: NodeOutageMemory): string {
   if (outage.kind !== 'node-lost') return '';
-  const unusual = outlooksOf(context, node, outage).filter(({ fate }) => fate !== 'starts');
+  const unusual = outlooksOf(context, node, outage).filter(
+    ({ fate }) => fate !== 'starts' && fate !== 'not-replicated',
+  );
   return unusual.map(({ guest, fate }) => ` ${guest.vmid}:${fate}`).join('');
 }
 
@@ -104,6 +109,10 @@ function fateLines(
     case 'may-lack-replica':
       return [
         cardText`HA will try to start ${names} on another node after fencing, but may choose one that has no replica.`,
+      ];
+    case 'not-replicated':
+      return [
+        cardText`HA will try to start ${names} on another node after fencing. Without a replica, that works only for disks on shared storage.`,
       ];
     case 'unknown': {
       const reasons = [...new Set(outlooks.map(({ why }) => why))].join(', and ');
