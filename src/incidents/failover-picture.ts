@@ -108,7 +108,7 @@ function shortLossText(loss: DataLoss | undefined): string {
   if (!loss?.seconds) return 'lost changes UNKNOWN';
   const [, atMost] = loss.seconds;
   if (loss.isForecast) return `would lose up to ${formatUpperBound(atMost)}`;
-  return atMost === 0 ? 'no changes lost' : `lost up to ${formatUpperBound(atMost)}`;
+  return atMost === 0 ? 'no saved data lost' : `lost up to ${formatUpperBound(atMost)}`;
 }
 
 function describeRow({ name, says, copiedAt, upAt }: FailoverRow, loss: DataLoss | undefined, zone: string): string {
