@@ -6,7 +6,7 @@ import { inProxmox } from '../../src/core/operations/by-hand.ts';
 import { isKept, oldCopiesAfter, reportOnCopy, thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import { SWITCH_REPLICATION } from '../../src/core/operations/replication.ts';
 import type { Plan } from '../../src/core/plan.ts';
-import { cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
+import { cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
 import { listFirstNames } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard } from '../cards/change-cards.ts';
 import {
@@ -51,6 +51,15 @@ export const replicationKeep = defineCommand({
   version: 1,
   plan,
   preview,
+  progress({ intent: { node } }, { state }) {
+    if (state !== 'failed' && state !== 'in-doubt') return {};
+    return {
+      lines: [
+        `The lost changes may still be overwritten. If ${node} is still away, do not start or reconnect it yet.`,
+        cardText`When the cause is fixed, this does the rest: ${commandText('replication keep', { node })}`,
+      ],
+    };
+  },
   result({ intent: { node, jobs, holds } }, run) {
     const copies = oldCopiesAfter(run)?.flatMap((report) => report.copies);
     const areKept = copies?.every(isKept);

@@ -233,7 +233,7 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
   /** The card of a run that failed, where the command knows more than the bot's own card. Undefined leaves it to that. */
   failedResult?(plan: Plan<I>, run: RunRecord): CardWithOffers | undefined;
   /**
-   * For a plan in stages: how far each node has come, and how to go on. The bot puts it on the card of a run that is
+   * How far the run has come, such as on each node, and how to go on. The bot puts it on the card of a run that is
    * under way, has failed or was stopped.
    */
   progress?(plan: Plan<I>, run: RunRecord): Pick<CardWithOffers, 'lines' | 'offers'>;

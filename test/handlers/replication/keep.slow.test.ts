@@ -59,6 +59,17 @@ test.for([
   expect([...world.simulator.world.state.jobs.values()].filter(({ disable }) => !disable)).toEqual([]);
 });
 
+test('a request that fails halfway says that the node must still stay away', async () => {
+  await open(demoWorld('9.2'));
+  await world.simulator.unplug('ovh2');
+  await goesOn(240);
+  world.simulator.onRequest({ method: 'PUT', path: /replication/ }, { kind: 'answer', status: 403, reason: 'Denied' });
+  await world.oscar.says('replication keep ovh2 vmid:103');
+  await world.nina.clicks('Approve', (await world.becomes('waiting')).id);
+  await world.becomes('failed');
+  await world.oscar.reads('FAILED', 'If ovh2 is still away, do not start or reconnect it', 'keep node:ovh2');
+});
+
 test('a guest that is recovered from its replica does not fail back onto its newer data', async () => {
   await open({
     ...demoWorld('9.2'),
