@@ -145,9 +145,10 @@ function refuseWithoutSteps(
     `The old disks of ${open.vmid} ${describeCopy(open).says}.`,
     ...leftToPersonLines(holds).map(cardTextAsString),
     ...removalWarnings(copies),
-  ].join('\n');
+  ].join(' ');
   const typed = linesToType(holds);
-  if (typed.length > 0) return fail('unavailable', { what, why, next: `on a node that is up: ${typed.join('; ')}` });
+  if (typed.length > 0)
+    return fail('unavailable', { what, why, needs: [], next: `on a node that is up: ${typed.join('; ')}` });
   const next = open.ha.moves === 'no' ? commandText('replication list', {}) : holdInProxmox(open);
   return fail('conflict', { what, why, next });
 }

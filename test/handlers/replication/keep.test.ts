@@ -120,6 +120,13 @@ describe('the plan to keep lost changes', () => {
     expect((await refusalOf('replication keep', { node: 'ovh3' }, world, around)).why).toContain(why);
   });
 
+  test('is refused with a line that an alert may print, once only the part without SSH is left', async () => {
+    const scene = afterFailover(prefersOld, around({ nodes: fakeNodes([], {}) }), itsJob({ disabled: true }));
+    const refusal = await refusalOf('replication keep', { node: 'ovh3' }, scene.world, scene.around);
+    expect(refusal).toMatchObject({ needs: [], next: expect.stringContaining('ha-manager set ct:103 --failback 0') });
+    expect(refusal.why).not.toContain('\n');
+  });
+
   test('needs no new approval because a job was disabled or has run meanwhile', async () => {
     const previous = await keep(afterFailover(secondGuest(0)));
     const again = await keep(afterFailover(secondGuest(1), itsJob({ disabled: true }), around({ previous })));
