@@ -57,7 +57,7 @@ describe('a replication job', () => {
     expect(gistOf(watch.sees(LIST, [due], NOW + 720))).toEqual(['replication-overdue warning opens']);
   });
 
-  test('to another node than the old one overwrites nothing there', () => {
+  test('that has turned round is reported, and leaves the fate of the old disks to the outage’s card', () => {
     const watch = new Living();
     const second = { id: '103-1', jobnum: 1 };
     watch.sees(LIST, [row(), row({ ...second, target: 'ovh1' })], NOW);
@@ -68,7 +68,7 @@ describe('a replication job', () => {
       NOW + 60,
     );
     expect(news.map(({ text }) => text)).toEqual([
-      'Replication now runs from ovh3 to ovh2: 103-0\nWhen ovh2 starts, it deletes the changes that only ovh2 still has.',
+      'Replication now runs from ovh3 to ovh2: 103-0',
       'Replication now runs from ovh3 to ovh1: 103-1',
     ]);
   });
@@ -432,5 +432,5 @@ test('after a power loss replication adds to the node’s thread and opens none 
   const watch = new Living();
   for (const { endpoint, data, at, ...more } of powerLoss(three()).observations) watch.sees(endpoint, data, at, more);
   const mine = watch.news.filter(({ kind }) => kind.startsWith('replication-'));
-  for (const { incident, phase } of mine) expect(`${incident} ${phase}`).toBe('node/ovh2 goes-on');
+  expect(mine.map(({ incident, phase }) => `${incident} ${phase}`)).toEqual(['node/ovh2 note']);
 });
