@@ -25,8 +25,6 @@ export interface DiskSnapshot {
 /** The files of one volume on one node. Until something changes them they are the seed, and written only when looked at. */
 export class SimulatedDisk {
   readonly volume: SimulatedVolume;
-  /** `subvol-103-disk-0` */
-  readonly name: string;
   readonly #disks: SimulatedDisks;
   #snapshots: DiskSnapshot[] = [];
   #live: string | undefined;
@@ -34,8 +32,12 @@ export class SimulatedDisk {
 
   constructor(volume: SimulatedVolume, disks: SimulatedDisks) {
     this.volume = volume;
-    this.name = volume.volid.replace(/.*[:/]/s, '');
     this.#disks = disks;
+  }
+
+  /** It reads like `subvol-103-disk-0`, and a migration may change it. */
+  get name(): string {
+    return this.volume.volid.replace(/.*[:/]/s, '');
   }
 
   get vmid(): number {
