@@ -29,7 +29,7 @@ interface RejoinClaim {
 interface HaClaim {
   readonly kind: 'ha';
   readonly vmid: number;
-  readonly will: 'start-elsewhere' | 'not-start' | 'move-back' | 'stay';
+  readonly will: 'start-elsewhere' | 'not-start' | 'move-back';
   readonly nodes?: readonly string[];
 }
 

@@ -297,6 +297,8 @@ function memoryLines(moves: readonly FailoverNews[]): readonly string[] {
 function failbackLines(incident: Incident, node: string): readonly CardText[] {
   const withCopy = copiesOfAlert(incident).map(({ vmid }) => vmid);
   const vmids = failoversOf(incident)
+    // A guest that does not run yet may end in HA's error state, in which it is never moved.
+    .filter((move) => move.endedAt !== undefined && !staysDown(move))
     .filter(({ facts, guest }) => facts?.movesBack && !withCopy.includes(guest.vmid))
     .map(({ guest }) => guest.vmid);
   if (vmids.length === 0) return [];

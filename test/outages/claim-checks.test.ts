@@ -48,8 +48,6 @@ const CASES: readonly [Claim, number, keyof typeof HISTORIES, boolean][] = [
   [{ kind: 'ha', vmid, will: 'not-start' }, 110, 'kept', false],
   [{ kind: 'ha', vmid, will: 'move-back' }, 300, 'failback', true],
   [{ kind: 'ha', vmid, will: 'move-back' }, 110, 'kept', false],
-  [{ kind: 'ha', vmid, will: 'stay' }, 300, 'kept', true],
-  [{ kind: 'ha', vmid, will: 'stay' }, 300, 'failback', false],
   [{ kind: 'loss', vmid, atMost: 40 }, 300, 'kept', true],
   [{ kind: 'loss', vmid, atMost: 38 }, 300, 'kept', false],
   [{ kind: 'downtime', vmid, seconds: 145, is: 'about' }, 300, 'kept', true],

@@ -145,12 +145,9 @@ const checkHa: Check<'ha'> = ({ claim: { vmid, will, nodes } }, reading) => {
     return Math.min(end, rejoined) - at > FAILOVER_WITHIN ? { but: 'HA did not start it elsewhere' } : 'untested';
   }
 
-  const move = moves.find(
-    (one) => one.at < end && one.at >= (will === 'stay' ? at : knownAt) && !isFailover(one, history),
-  );
-  if (move) return will === 'stay' ? { but: `HA moved it to ${move.to} at ${timeOfDay(move.at)}` } : isNamed(move.to);
-  if (end < Math.max(at, rejoined) + MOVE_WITHIN) return 'untested';
-  return holdsIf(will === 'stay', 'HA did not move it back');
+  const move = moves.find((one) => one.at >= knownAt && one.at < end && !isFailover(one, history));
+  if (move) return isNamed(move.to);
+  return end < Math.max(at, rejoined) + MOVE_WITHIN ? 'untested' : { but: 'HA did not move it back' };
 };
 
 const isFailover = ({ from, at }: History['moves'][number], { absences }: History): boolean =>

@@ -74,7 +74,7 @@ function* unnamedLosses({ truth }: OutageWorld, { advisedReturns }: Person): Gen
 }
 
 /** Cards that claim nothing would never be wrong, so the alerts of each failover must make their claims. */
-function* missingClaims({ truth, channel, botGaps }: OutageWorld): Generator<string> {
+function* missingClaims({ truth, channel, botGaps, scenario }: OutageWorld): Generator<string> {
   for (const vmid of Object.values(GUESTS)) {
     for (const { from: node, resumed, absence } of outagesOf(vmid, truth)) {
       if (!resumed || resumed.lostSeconds === 0) continue;
@@ -86,12 +86,16 @@ function* missingClaims({ truth, channel, botGaps }: OutageWorld): Generator<str
       const due = ['downtime', 'copy'];
       // Once the node is back, Proxmox forgets when its jobs last ran.
       const wasMissed = botGaps.some(({ until = 0 }) => until >= (absence.rejoined ?? next));
-      if (!wasMissed) due.push('loss');
+      // No job has a time for the disk that an earlier outage left behind, either.
+      const isOnOldDisk = truth.copies.some(
+        (copy) => copy.vmid === vmid && (copy.reusedAt ?? 0) > absence.lost && copy.node === resumed.on,
+      );
+      if (!wasMissed && !isOnOldDisk) due.push('loss');
       if (vmid !== GUESTS.plain) due.push(wasMissed ? 'event' : 'event lost');
       const seenAt = Math.max(resumed.at, ...botGaps.map(({ until = 0 }) => until));
       if ((absence.rejoined ?? next) > seenAt + ALERT_LAG) due.push('rejoin');
-      const isOnlyFault = botGaps.length === 0 && truth.absences.length === 1;
-      if (isOnlyFault && absence.fenced && vmid !== GUESTS.plain) due.push('ha');
+      const isForeseeable = !scenario.isRuleLoose && botGaps.length === 0 && truth.absences.length === 1;
+      if (isForeseeable && absence.fenced && vmid !== GUESTS.plain) due.push('ha');
       for (const kind of due.filter((one) => !made.some(({ claim }) => sortOf(claim).startsWith(one))))
         yield `${timeOfDay(resumed.at)} missing ${kind}: no alert made this claim about the failover of ${vmid} from ${node}`;
     }

@@ -1,3 +1,4 @@
+import { haSidOf } from '../../adapters/simulator/cluster/world.ts';
 import type { Card } from '../../src/core/card.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import type { Dice } from '../luck/dice.ts';
@@ -155,8 +156,8 @@ export class Person {
     this.#pressed.add(keyOf(button));
     const pressedAt = world.now();
     const outcome = await this.#keyboard.presses(button, FORM_ANSWERS);
-    // A move is rightly put off while the guest is being replicated, so it is tried again at the next look.
-    if (movesHome(button) && !outcome.request && this.#isReplicating(button)) {
+    // A move is rightly put off while the guest is being replicated or rebalanced, so it is tried again later.
+    if (movesHome(button) && !outcome.request && this.#isBusy(button)) {
       this.#pressed.delete(keyOf(button));
       return false;
     }
@@ -172,9 +173,11 @@ export class Person {
     return true;
   }
 
-  #isReplicating({ options }: Button): boolean {
-    const nodes = [...this.#world.simulator.world.nodes.values()];
-    return nodes.some(({ replication }) => replication.get(`${options['vmid']}-0`)?.runningSince !== undefined);
+  #isBusy({ options }: Button): boolean {
+    const cluster = this.#world.simulator.world;
+    const guest = cluster.guest(Number(options['vmid']))!;
+    if (cluster.state.ha.manager.services[haSidOf(guest)]?.target !== undefined) return true;
+    return cluster.node(guest.node).replication.get(`${guest.vmid}-0`)?.runningSince !== undefined;
   }
 
   #opensRestoredFile({ label, options }: Button): void {

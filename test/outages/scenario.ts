@@ -50,7 +50,7 @@ export function scenarioOf(seed: number) {
     others: nodes.filter((node) => node !== home && node !== spare),
     schedule: dice.pick(['*/1', '*/2', '*/5', '*/15']),
     /** The rule names only the preferred node, so HA may choose one without the disks. */
-    isRuleLoose: dice.chance(0.25),
+    isRuleLoose: dice.chance(0.25) && entryOf(SETUPS).ha === 'unequal priorities',
     hasWebhooks: dice.chance(0.5),
     taskSeconds: dice.pick([2, 5, 25]),
     pollOffset: dice.below(10),

@@ -31,7 +31,7 @@ export interface OldCopy {
   readonly since: number;
   readonly lastLine: string;
   overwrittenAt?: number;
-  /** The guest came back to this disk as it was. */
+  /** The guest came back to the node, and this disk was left as it was. */
   reusedAt?: number;
 }
 
@@ -102,7 +102,7 @@ export class Truth {
     }
     for (const copy of this.copies) {
       if (copy.overwrittenAt !== undefined || copy.reusedAt !== undefined) continue;
-      if (!this.#read(copy.vmid, copy.node).includes(copy.lastLine)) {
+      if (!this.#read(copy.vmid, copy.node, 'any disk').includes(copy.lastLine)) {
         copy.overwrittenAt = this.#now();
         this.#tell(`the lost changes of ${copy.vmid} on ${copy.node} are overwritten`);
       } else if (this.#writers.get(copy.vmid)?.node === copy.node) copy.reusedAt = this.#now();
@@ -147,9 +147,14 @@ export class Truth {
     appendFileSync(join(this.#simulator.files(vmid), CLOCK_FILE), `${now}\n`);
   }
 
-  #read(vmid: number, node: string): string {
-    const [disk] = this.#simulator.disks.on(node, vmid);
-    const file = disk && join(disk.live(), CLOCK_FILE);
-    return file && existsSync(file) ? readFileSync(file, 'utf8') : '';
+  /** A migration leaves an old disk that is in its way on the node, so a guest may have several there. */
+  #read(vmid: number, node: string, which: 'its own disk' | 'any disk' = 'its own disk'): string {
+    const settings = Object.values(this.#simulator.world.guest(vmid)!.config).join();
+    return this.#simulator.disks
+      .on(node, vmid)
+      .filter(({ volume }) => which === 'any disk' || settings.includes(volume.volid))
+      .map((disk) => join(disk.live(), CLOCK_FILE))
+      .map((file) => (existsSync(file) ? readFileSync(file, 'utf8') : ''))
+      .join('');
   }
 }

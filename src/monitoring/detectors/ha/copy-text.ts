@@ -49,6 +49,8 @@ export function copyStateLines(copies: Copies, formatTime?: FormatTime): CardTex
     const claims = group.flatMap(({ vmid, node, state }): Claim[] =>
       state === 'in-use' ? [] : [{ kind: 'copy', vmid, node, state, at: first.dueAt }],
     );
+    if (first.state === 'to-be-overwritten' && first.threats.join() === 'failback')
+      claims.push(...group.map(({ vmid, node }): Claim => ({ kind: 'ha', vmid, will: 'move-back', nodes: [node] })));
     return cardText`${before} ${guestList(guestsOfCopies(group))}${claimed(after, ...claims)}`;
   });
 }
