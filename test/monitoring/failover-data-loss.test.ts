@@ -115,6 +115,12 @@ test.each([
   expect(told.filter(({ facts }) => facts?.missingDisks !== undefined)).toEqual([]);
 });
 
+test('a job that was first seen after it had turned round still counts as a replica, and as a danger', () => {
+  const { told, loss } = failover({ rootfs: 'local-zfs:subvol-103-disk-0' }, { target: 'ovh2' });
+  expect(loss).toMatchObject({ basis: 'replication job 103-0 -> ovh3', seconds: null });
+  expect(told.at(-1)?.facts?.rescue).toEqual([{ job: '103-0', returns: 'ovh2' }]);
+});
+
 test('local and without a job: there is no copy, whatever is lost', () => {
   const { loss } = failover({ rootfs: 'local-zfs:subvol-103-disk-0' }, { alone: true });
   expect(loss).toMatchObject({ basis: 'no replica on ovh3', seconds: null });

@@ -38,7 +38,7 @@ export function estimateDataLoss(memory: HaMemory, vmid: number, from: string, t
   const node = { ...stored, open: stored?.open ?? stored?.unsolved };
   const { quorateAt = aliveAt, pausedAt = aliveAt, resumedAt = 0 } = memory;
   const { ranUntil: lastAlive, stoppedBy, stoppedByIfCutOff } = findStopOfGuests(node, aliveAt, quorateAt);
-  const job = findJobTo(memory, vmid, to);
+  const job = findJobOfMove(memory, vmid, { from, to });
   if (!job) {
     const hasOtherJobs = Object.values(memory.jobs).some(({ guest }) => guest === vmid);
     const basis = hasOtherJobs ? noReplicaBasis(to) : 'no replication job, and its disks are not known';
@@ -65,12 +65,12 @@ export function estimateDataLoss(memory: HaMemory, vmid: number, from: string, t
   return { ...known, seconds: [Math.max(0, earliestStop - lastSync), atMost] };
 }
 
-/** Finds the job whose replica lies on that node. A guest may have several, one for each target. */
-function findJobTo(memory: HaMemory, vmid: number, target: string): string | undefined {
-  const leadsThere = ([, job]: readonly [string, { readonly guest: number; readonly target: string }]) =>
-    job.guest === vmid && job.target === target;
-  const [id] = Object.entries(memory.replicas).find(leadsThere) ?? Object.entries(memory.jobs).find(leadsThere) ?? [];
-  return id;
+/** Finds the job whose replica lies on the guest's new node. A guest may have several, one for each target. */
+function findJobOfMove(memory: HaMemory, vmid: number, { from, to }: Pick<HaMove, 'from' | 'to'>): string | undefined {
+  const findIn = (jobs: HaMemory['jobs'], node: string) =>
+    Object.entries(jobs).find(([, { guest, target }]) => guest === vmid && target === node)?.[0];
+  // A job that has turned round already leads to the node that the guest left.
+  return findIn(memory.replicas, to) ?? findIn(memory.jobs, to) ?? findIn(memory.jobs, from);
 }
 
 /** Makes the move of a guest whose node went away. */
@@ -107,7 +107,7 @@ export function newFailoverMove(
 
 /** Finds the job that would overwrite on the old node what the new one never got. */
 function findOverwritingJobs(memory: HaMemory, vmid: number, from: string, to: string, loss: DataLoss): RescueJob[] {
-  const job = findJobTo(memory, vmid, to);
+  const job = findJobOfMove(memory, vmid, { from, to });
   const isNothingLost = loss.seconds?.[1] === 0;
   if (!job || isNothingLost) return [];
   return [{ job, returns: from }];
@@ -156,7 +156,7 @@ function failoverCause(node: NodeMemory, wasShutDown: boolean, aliveAt: number):
 export function refineLossOfMove({ memory }: HaContext, sid: string, move: HaMove): boolean {
   const { disks, to, dataLoss } = move;
   if (!disks || !dataLoss) return false;
-  const hasReplica = findJobTo(memory, vmidInSid(sid), to) !== undefined;
+  const hasReplica = findJobOfMove(memory, vmidInSid(sid), move) !== undefined;
   move.dataLoss = refineLossByDisk(dataLoss, disks, to, hasReplica);
   return move.dataLoss !== dataLoss;
 }
