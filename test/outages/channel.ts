@@ -8,7 +8,8 @@ export const PLACE: ChatPlace = { platform: 'slack', channel: 'C000OPS' };
 
 export interface Message {
   readonly key: string;
-  readonly postedAt: number;
+  /** When the message was posted, or the alert in whose thread it stands. */
+  readonly topicSince: number;
   /** The card of an alert is kept up to date. Any other message speaks only of the moment at which it was written. */
   readonly isAlert: boolean;
   card: Card;
@@ -46,7 +47,7 @@ export class Channel implements Chat {
       index =
         this.messages.push({
           key,
-          postedAt: this.#now(),
+          topicSince: this.messages.find((one) => key.startsWith(`${one.key}/`))?.topicSince ?? this.#now(),
           writtenAt: this.#now(),
           isAlert,
           card: { title: '', tone: 'plain' },

@@ -60,8 +60,14 @@ const CASES: readonly [Claim, number, keyof typeof HISTORIES, boolean][] = [
 ];
 
 test.each(CASES)('the claim %j, read at %i in the story "%s", is %s', (claim, at, name, isTrue) => {
-  const message = { key: '', postedAt: at, writtenAt: at, isAlert: false, card: { title: '', tone: 'plain' } } as const;
-  const reading = { history: HISTORIES[name], at, knownAt: at, storyEnd: 2000, hasBalancer: false };
+  const message = {
+    key: '',
+    topicSince: at,
+    writtenAt: at,
+    isAlert: false,
+    card: { title: '', tone: 'plain' },
+  } as const;
+  const reading = { history: HISTORIES[name], at, madeAt: at, knownAt: at, storyEnd: 2000, hasBalancer: false };
   const verdict = checkClaim({ claim, says: '', message, from: at }, reading);
   expect(verdict).toEqual(isTrue ? 'true' : { but: expect.any(String) });
 });

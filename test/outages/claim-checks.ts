@@ -13,6 +13,7 @@ export type History = Pick<Truth, 'absences' | 'interruptions' | 'copies' | 'int
 export interface Reading {
   readonly history: History;
   readonly at: number;
+  readonly madeAt: number;
   /** The card must know all that happened before this time. */
   readonly knownAt: number;
   readonly storyEnd: number;
@@ -46,15 +47,15 @@ function checkAgainst<T>(
   check: (event: T) => Verdict,
 ): Verdict | undefined {
   const past = events.filter((event) => timeOf(event) <= from);
-  const first = past.findLastIndex((event) => timeOf(event) <= message.postedAt);
+  const first = past.findLastIndex((event) => timeOf(event) <= message.topicSince);
   const verdicts = past.slice(Math.max(0, first)).map(check);
   return verdicts.find((verdict) => typeof verdict === 'string') ?? verdicts.at(-1);
 }
 
 /** A forecast holds until a person changes the guest, or another node fails. */
-function undisturbedUntil(vmid: number, { history, at, knownAt, storyEnd }: Reading): number {
+function undisturbedUntil(vmid: number, { history, madeAt, knownAt, storyEnd }: Reading): number {
   const changes = history.interventions.filter((one) => (one.vmid ?? vmid) === vmid && one.at >= knownAt);
-  const failures = history.absences.filter(({ lost }) => lost >= at);
+  const failures = history.absences.filter(({ lost }) => lost >= Math.max(madeAt, knownAt));
   return Math.min(storyEnd, ...changes.map((one) => one.at), ...failures.map(({ lost }) => lost));
 }
 

@@ -59,7 +59,7 @@ function* readingsOf({ message, from, until }: Statement, world: OutageWorld): G
   for (let at = from; at <= last; at += READ_EVERY) {
     const gap = world.botGaps.find((one) => one.from <= at && at - lag < (one.until ?? storyEnd));
     const knownAt = (gap?.from ?? at) - lag;
-    yield { history: world.truth, at, knownAt, storyEnd, hasBalancer: world.scenario.ha === 'balancer' };
+    yield { history: world.truth, at, madeAt: from, knownAt, storyEnd, hasBalancer: world.scenario.ha === 'balancer' };
   }
 }
 
