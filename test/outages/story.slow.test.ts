@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { IS_FULL_RUN, SEED } from '../setup/extent.ts';
+import { describeScenario, scenarioOf } from './scenario.ts';
+import { playOutage } from './story.ts';
+
+/** These seeds have every kind of outage, set-up and person, and put every sort of claim to the test. */
+const SAMPLE = [1, 2, 3, 77, 82, 95, 174];
+
+// biome-ignore format: this is a table
+const SORTS_OF_CLAIM = [
+  'copy kept', 'copy to-be-overwritten', 'copy overwritten', 'rejoin safe', 'rejoin unsafe',
+  'ha start-elsewhere', 'ha not-start', 'ha move-back',
+  'loss', 'downtime', 'event lost', 'event fenced', 'event booted', 'event rejoined', 'file got back',
+];
+
+const askedFor = process.env['BASCULE_OUTAGES'];
+const count = Number(askedFor ?? (IS_FULL_RUN ? 200 : 0));
+
+if (askedFor === undefined) {
+  test('the cards are true in a sample of outages that tests every sort of claim', async () => {
+    const met = new Set<string>();
+    for (const scenario of SAMPLE.map(scenarioOf)) {
+      const { violations, confirmed } = await playOutage(scenario);
+      expect.soft(violations, describeScenario(scenario)).toEqual([]);
+      for (const sort of confirmed) met.add(sort);
+    }
+    expect(SORTS_OF_CLAIM.filter((sort) => !met.has(sort))).toEqual([]);
+  });
+}
+
+for (let seed = SEED; seed < SEED + count; seed++) {
+  const scenario = scenarioOf(seed);
+  test(`the cards are true with ${describeScenario(scenario)}`, async () => {
+    expect((await playOutage(scenario)).violations).toEqual([]);
+  });
+}
