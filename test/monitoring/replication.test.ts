@@ -432,5 +432,7 @@ test('after a power loss replication adds to the node’s thread and opens none 
   const watch = new Living();
   for (const { endpoint, data, at, ...more } of powerLoss(three()).observations) watch.sees(endpoint, data, at, more);
   const mine = watch.news.filter(({ kind }) => kind.startsWith('replication-'));
-  expect(new Set(mine.map(({ incident, phase }) => `${incident} ${phase}`))).toEqual(new Set(['node/ovh2 note']));
+  expect(new Set(mine.map(({ incident, phase }) => `${incident} ${phase}`))).toEqual(
+    new Set(['node/ovh2 note', 'node/ovh2 goes-on']),
+  );
 });
