@@ -7,6 +7,7 @@ import { NODE_VERBS } from '../../src/core/verbs/index.ts';
 import { MAX_VM_FILE_BYTES } from '../../src/core/vm-backups.ts';
 import { type NodeWorld, OPEN_CONFIG, openNode, run } from '../bascule-node/world.ts';
 import { startBoxedAgent } from './node/boxed-agent.ts';
+import { programsOf } from './node/guest-tools.ts';
 import { unfit } from './node/real-node.ts';
 
 const vmid = 102;
@@ -77,12 +78,10 @@ describe.skipIf(unfit())('files of a VM, by the real program through a real gues
     node.remove();
   });
 
-  test.each(['coreutils', 'busybox'])(
+  test.each(['gnu', 'busybox', 'uutils'])(
     'with %s a file is read, replaced with its owner, and given back',
     async (tools) => {
-      if (tools === 'busybox')
-        for (const name of 'sh stat mv rm find base64 touch chown chmod sync head tr readlink sha256sum'.split(' '))
-          symlinkSync('/bin/busybox', inVm(`/opt/sbin/${name}`));
+      for (const [name, program] of programsOf(tools)) symlinkSync(program, inVm(`/opt/sbin/${name}`));
       const path = broken(`/${tools}/-é $(x) \\'`);
       symlinkSync('../keys', inVm(`/${tools}/link`));
       expect(await ask('file.show', { path, from: 'live' })).toMatchObject({ result: { text: 'broken\n', uid: 33 } });
@@ -93,6 +92,9 @@ describe.skipIf(unfit())('files of a VM, by the real program through a real gues
       ]);
       const { below } = (await ask('file.stat', { ...folder, list: true })).result;
       expect(below).toEqual([{ path: basename(path) }, { path: 'link', target: '../keys' }]);
+
+      for (const gone of [`${path}-gone`, `/${tools}/gone/deep/a`, `${path}/a`])
+        expect((await ask('file.show', { path: gone, from: 'live' })).error.kind).toBe('not-found');
 
       const restore = await restoreOf(path);
       const kept = `${path}.before-restore-${stamp}`;

@@ -52,7 +52,7 @@ refuses(
   ['a key file does not grow beyond what can be read again',
     { [KEYS]: `${'#'.repeat(262_100)}\n` }, setKey(), 'bad-input: would grow beyond 262144 bytes'],
   ['no key is written whose end an old sshd could not read',
-    { 'root/usr/sbin/sshd': 'OpenSSH_8.4p1', ...inContainer('date', 'echo never') }, setKey(`${LEASE} ${KEY}`),
+    { 'root/usr/sbin/sshd': 'OpenSSH_8.4p1', ...inContainer('bascule-date', 'echo never') }, setKey(`${LEASE} ${KEY}`),
     'refused: does not answer with its local time'],
   ['a container without stat is not taken for one without files',
     inContainer('stat', 'exit 127'), setKey(), 'unavailable: has no stat'],

@@ -122,6 +122,11 @@ failsMidway(
   ['an archive that cannot be unpacked is not reported as restored', {}, UNPACK, 'refused: it could not be copied'],
 );
 
+test('a privileged container with BusyBox gets its file back by the tools of the node', async () => {
+  await give({ ...PRIVILEGED, 'tools/lxc-attach': failing("cp: unrecognized option '--version'") });
+  expect(await resultOf(...RESTORE)).toMatchObject({ changed: true, restored: path });
+});
+
 const recorded = (change: (record: { at: number }) => object): Given => ({
   [RECORD]: () => node.write(RECORD, JSON.stringify(change(JSON.parse(node.read(RECORD))))),
 });

@@ -35,7 +35,7 @@ function telling(words: Record<string, string | undefined>, code = 0): string {
   return JSON.stringify({ exited: 1, exitcode: 0, ...said });
 }
 
-const MISSING = 'stat: No such file or directory\n';
+const MISSING = 'missing\n';
 const SHA256 = hash('sha256', 'old\n');
 /** A file of root with mode 0644, as stat and sha256sum print it. */
 const file = (inode: number, sha256 = SHA256) => `${inode} 81a4 1 0 0 4 1795000000\n${sha256}  -\n`;

@@ -32,6 +32,7 @@ const programs = [
   '/usr/bin/zstd',
   '/usr/sbin/qemu-ga',
   '/bin/busybox',
+  '/usr/bin/coreutils',
 ];
 
 /** A program of this machine's own in the place of a stand-in. */

@@ -8,13 +8,13 @@ set -u
 umask 077
 is() { [ -e "$1" ] || [ -L "$1" ]; }
 enter() { cd -P -- "$1" 2>/dev/null && [ "$(pwd -P)" = "$1" ]; }
-# --no-clobber says 0 also when it did nothing.
-move() { mv -T --no-clobber -- "$1" "$2" && ! is "$1" && is "$2"; }
+# Some versions of mv -n say 0 also when they did nothing.
+move() { mv -T -n -- "$1" "$2" && ! is "$1" && is "$2"; }
 # On a full volume ZFS refuses a rename until it has counted what was freed, which takes some seconds.
 move_back() { for pause in 0 1 2 4 8; do sleep $pause; move "$1" "$2" && return; done; }
 is_sound() { read -r word && [ "$word" = sound ]; }
 failed() { [ "$1" = 127 ] && return 127; return 22; }
-# `restore` and `unpack` each bring NAME into the current folder.
+# `restore` and `unpack` each bring NAME into the current folder. They and `clean` run only where GNU's tools are.
 restore() {
   cp -dRx --preserve=mode,ownership,timestamps,links,xattr --reflink=auto --sparse=auto -- "$1" ./ || failed $?
 }

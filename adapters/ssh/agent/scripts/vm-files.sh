@@ -1,4 +1,4 @@
-# Reads and writes one file in a VM, as its root, with coreutils or BusyBox. It is always this text.
+# Reads and writes one file in a VM, as its root, with GNU coreutils, BusyBox or uutils. It is always this text.
 # Each line of its output is a word, and bytes in base64.
 # People of the VM may write the folder. So it is entered once, and a file is opened once and then held against its inode.
 # Exit codes: those of moves.sh, and 27 the bytes are not the approved ones, 29 owner, mode or label could not be set.
@@ -13,6 +13,11 @@ shift 2
 tell() { printf '%s ' "$1"; head -c 2000000 | base64 | tr -d '\n'; echo; }
 enter() { cd -P -- "$1" && [ "$(pwd -P)" = "$1" ]; }
 enter_own() { enter "${parent%/}/$1" && case $(stat -c %u:%a .) in 0:700 | 0:2700) ;; *) false ;; esac; }
+# FOLDER NAME. What the agent may not see, as under SELinux, is not missing. So the folder's own list has to lack the name.
+is_missing() {
+  [ ! -e "$1/$2" ] && [ ! -L "$1/$2" ] && [ -r "$1/" ] && [ -x "$1/" ] || return
+  for listed in "$1"/* "$1"/.*; do [ "$listed" != "$1/$2" ] || return; done
+}
 opened=/proc/self/fd/3
 open_file() { [ ! -L "$1" ] && [ -f "$1" ] && exec 3< "$1" && [ "$(stat -Lc %d:%i $opened)" = "$(stat -c %d:%i "$1")" ]; }
 # NAME INODE:UID NEW-UID NEW-MODE. Another file of that name is left alone. Even a chown to the same owner drops capabilities.
@@ -44,13 +49,10 @@ tell_tree() (
 )
 case $what in
 look)
-  more=$1 most=$2 nearest=$parent
+  more=$1 most=$2 nearest=$parent below=''
   shift 2
-  while [ ! -d "${nearest:=/}" ]; do
-    # A folder that the agent may not see, as under SELinux, is not a missing one.
-    said=$(stat "$nearest" 2>&1) || case $said in *'No such file or directory' | *'Not a directory') ;; *) echo "$said" >&2; exit 1 ;; esac
-    nearest=${nearest%/*}
-  done
+  while [ ! -d "${nearest:=/}" ]; do below=$nearest nearest=${nearest%/*}; done
+  [ -z "$below" ] || is_missing "${nearest%/}" "${below##*/}" || stat "$below" > /dev/null || exit 1
   cd -P -- "$nearest" || exit 1
   printf '%s\0%s' "$nearest" "$(pwd -P)" | tell folder
   tell mounts < /proc/self/mountinfo
@@ -60,8 +62,10 @@ look)
   [ "$(pwd -P)" = "$parent" ] && [ "$(stat -f -c %b .)" != 0 ] || exit 0
   count=0
   for name; do
-    (stat -c '%i %f %h %u %g %s %Y' "./$name" 2>&1 && open_file "./$name" &&
-      [ "$(stat -Lc %s $opened)" -le "$most" ] && sha256sum <&3) | tell "entry$count"
+    if is_missing . "$name"; then echo missing
+    else stat -c '%i %f %h %u %g %s %Y' "./$name" 2>&1 && open_file "./$name" &&
+      [ "$(stat -Lc %s $opened)" -le "$most" ] && sha256sum <&3
+    fi | tell "entry$count"
     count=$((count + 1))
   done
   case $more in contents) tell_contents "$1" ;; tree) tell_tree "$1" ;; esac

@@ -13,9 +13,18 @@ use POSIX ();
 use Bascule::Answers qw(fault);
 use Bascule::Exporter qw(import);
 use Bascule::Guests::Config qw($KIND $NOUN);
+use Bascule::Guests::Inside qw(script_argv);
 use Bascule::Guests::Running qw(inside must_inside);
 
 our @EXPORT_OK = qw(expiry_in_utc localize_expiry must_support_expiry);
+
+# Each reads times, one a line, in forms that both GNU and BusyBox take.
+my $TO_LOCAL_TIME = <<'END';
+while read -r time; do seconds=$(TZ=UTC0 date -d "$time" +%s) && date -d "@$seconds" +%Y%m%d%H%M%S || exit; done
+END
+my $TO_SECONDS = <<'END';
+while read -r time; do date -d "$time" +%s || exit; done
+END
 
 # Returns 8004 for version 8.4, or nothing without an sshd. Old ones do not know -V, but their usage text has the version
 # too.
@@ -38,8 +47,8 @@ sub localize_expiry {
     my ($vmid, $what, @lines) = @_;
     my $option = qr/expiry-time="([0-9]{8})([0-9]{0,6})Z"/x;
     return @lines if !(grep { $_ =~ $option } @lines) || must_support_expiry($vmid, $what);
-    my @asked = map { $_ =~ $option ? "$1 " . clock_time($2) . ' UTC' : () } @lines;
-    my $there = must_inside($vmid, ['date', '-f', '-', '+%Y%m%d%H%M%S'], { stdin => join "\n", @asked, '' }, $what);
+    my @asked = map { $_ =~ $option ? dashed_time("$1$2") : () } @lines;
+    my $there = must_inside($vmid, [script_argv('date', $TO_LOCAL_TIME)], { stdin => join "\n", @asked, '' }, $what);
     my @local = $there->{out} =~ /([0-9]{14})\n/gx;
     fault('refused', $what, "date in $KIND $vmid does not answer with its local time", "check it inside the $NOUN") if @local != @asked;
     return map { $_ =~ $option ? s/$option/'expiry-time="' . shift(@local) . q{"}/erx : $_ } @lines;
@@ -50,8 +59,8 @@ sub expiry_in_utc {
     my ($vmid, @keys) = @_;
     my $option = qr/expiry-time="([0-9]{8})([0-9]{0,6})"/x;
     my @ours = grep { $_->{marker} && $_->{options} =~ $option } @keys or return @keys;
-    my $asked = join '', map { $_->{options} =~ $option ? "$1 " . clock_time($2) . "\n" : () } @ours;
-    my @times = inside($vmid, ['date', '-f', '-', '+%s'], { stdin => $asked })->{out} =~ /([0-9]{1,12})\n/gx;
+    my $asked = join '', map { $_->{options} =~ $option ? dashed_time("$1$2") . "\n" : () } @ours;
+    my @times = inside($vmid, [script_argv('date', $TO_SECONDS)], { stdin => $asked })->{out} =~ /([0-9]{1,12})\n/gx;
     return @keys if @times != @ours;
     for my $key (@ours) {
         my $utc = POSIX::strftime('%Y%m%d%H%M%S', gmtime shift @times);
@@ -60,10 +69,10 @@ sub expiry_in_utc {
     return @keys;
 }
 
-# Turns 1802 into 18:02:00.
-sub clock_time {
+# Turns 202701131802 into 2027-01-13 18:02:00.
+sub dashed_time {
     my ($time) = @_;
-    return join ':', unpack 'A2A2A2', substr "${time}000000", 0, 6;
+    return sprintf '%s-%s-%s %s:%s:%s', unpack 'A4A2A2A2A2A2', "${time}000000";
 }
 
 1;

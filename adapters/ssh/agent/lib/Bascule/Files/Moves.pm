@@ -37,9 +37,16 @@ sub with_access {
     my $state = guest_state($place->{vmid});
     fault('conflict', 'nothing was done', "CT $place->{vmid} is " . lc $state, 'wait until it runs or is stopped') if $state ne 'RUNNING' && $state ne 'STOPPED';
     my $running = $state eq 'RUNNING';
-    my $inside = $running && !$place->{bind} && !$place->{disk} && !is_dump($from) && ($place->{config}{now}{unprivileged} // '0') ne '1';
+    my $inside = $running && !$place->{bind} && !$place->{disk} && !is_dump($from) && ($place->{config}{now}{unprivileged} // '0') ne '1'
+      && has_gnu_cp($place->{vmid});
     return { %{$place}, running => $running, inside => $inside, from => $from,
         live => $inside ? $place->{point} : '/dst', snapshot => $inside ? "$place->{point}/" . snapshot_folder($from) : '/src' };
+}
+
+# POSIX has no way to copy hard links and extended attributes. A container with other tools gets the node's, in the sandbox.
+sub has_gnu_cp {
+    my ($vmid) = @_;
+    return inside($vmid, ['cp', '--version'], {})->{out} =~ /\Acp[ ][(]GNU[ ]/x ? 1 : 0;
 }
 
 # Runs a command of coreutils on the container's files.

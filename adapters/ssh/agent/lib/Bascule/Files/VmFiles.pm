@@ -97,7 +97,7 @@ sub unreadable_in_vm {
 sub vm_entry {
     my ($place, $said) = @_;
     $said //= 'the VM did not tell of it';
-    return if $said =~ /No[ ]such[ ]file[ ]or[ ]directory\n\z/x;
+    return if $said eq "missing\n";
     my ($inode, $mode, $numbers) = $said =~ /\A([0-9]{1,20})[ ]([0-9a-f]{4})[ ]((?:[0-9]{1,15}[ ]){4}-?[0-9]{1,11})\n/x
       or unreadable_in_vm($place, one_line($said));
     my %entry = (ino => $inode, type => kind_of([0, 0, hex $mode]), mode => sprintf '%04o', S_IMODE(hex $mode));
