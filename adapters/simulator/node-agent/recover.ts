@@ -64,10 +64,7 @@ function mustBeLost({ agent }: AgentCall, { vmid, node, config }: SimulatedGuest
   if (agent.world.reaches(agent.node, node))
     conflict(`${node} is a member of the cluster`, 'use the guest there, or migrate it');
   if (agent.answering.has(ip))
-    conflict(
-      `${node} still answers at ${ip}, so its guests may run`,
-      `switch ${node} off, or bring it back into the cluster`,
-    );
+    conflict(`${node} still answers at ${ip}, so its guests may run`, `switch ${node} off, then ask again`);
   const own = [...agent.answering].find((address) => Object.values(config).join().includes(`=${address}/`));
   if (own !== undefined) refuse('conflict', `${own} still answers, the address of guest ${vmid}`);
 }

@@ -115,7 +115,7 @@ sub answers_ping {
 sub must_be_silent {
     my ($what, $members, $vmid, $from, $now) = @_;
     for my $address (addresses_of($members, $from)) {
-        fault('conflict', $what, "$from still answers at $address, so its guests may run", "switch $from off, or bring it back into the cluster") if answers_ping($address);
+        fault('conflict', $what, "$from still answers at $address, so its guests may run", "switch $from off, then ask again") if answers_ping($address);
     }
     for my $own (addresses_in($now)) {
         fault('conflict', $what, "$own still answers, the address of guest $vmid", "find out who answers there: it may be this guest, still running on $from") if answers_ping($own);
