@@ -1,8 +1,8 @@
 /**
- * What a card states about an outage, as data. People act on these statements, so the story of outages in the tests
- * compares each with what the simulated cluster holds and later does. Times are epoch seconds.
+ * What a card states about an outage or a backup, as data. People act on these statements, so the stories in the tests
+ * compare each with what the simulated cluster holds and later does. Times are epoch seconds.
  */
-export type Claim = CopyClaim | RejoinClaim | HaClaim | LossClaim | DowntimeClaim | EventClaim;
+export type Claim = CopyClaim | RejoinClaim | HaClaim | LossClaim | DowntimeClaim | EventClaim | BackupClaim;
 
 /** The state of a guest's old disks on the node that it lost, which may hold changes that no replica got. */
 interface CopyClaim {
@@ -54,4 +54,13 @@ interface EventClaim {
   readonly event: 'lost' | 'fenced' | 'booted' | 'rejoined';
   readonly at: number;
   readonly isLatest?: true;
+}
+
+/** The guest can be restored from its backup of this time: it is finished, the guest's own and not known to be damaged. */
+interface BackupClaim {
+  readonly kind: 'usable-backup';
+  readonly vmid: number;
+  readonly at: number;
+  /** Without a storage, the claim is about any that has such a backup. */
+  readonly storage?: string;
 }

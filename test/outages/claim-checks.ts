@@ -225,6 +225,8 @@ const CHECKS: { readonly [K in Claim['kind']]: Check<K> } = {
   loss: checkLoss,
   downtime: checkDowntime,
   event: checkEvent,
+  // The clusters of this story have no storage for backups.
+  'usable-backup': () => ({ but: 'no backup was ever made' }),
 };
 
 export const checkClaim = (statement: Statement, reading: Reading): Verdict =>
