@@ -102,7 +102,7 @@ export class LastCheck {
     const unknownRoles = doubt ?? votes.doubt;
     if (unknownRoles) return refuse('unavailable', unknownRoles);
     if (person.id !== request.requester) return refuse('forbidden', describeNewOwner(request, person));
-    const { answer, needs, why } = planning.judge(current, votes.kept, person, request.place);
+    const { answer, needs, why } = planning.judge({ ...current, isPart: true }, votes.kept, person, request.place);
     if (answer === 'allowed') return { go: true };
     if (answer === 'denied') return refuse('forbidden', why);
     const missing = needs.map((need) => describePolicyNeed(need)).join('; ');

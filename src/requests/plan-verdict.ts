@@ -8,7 +8,11 @@ import type { PolicyCircumstances, PolicyJudge, PolicyNeed, PolicyVerdict } from
 import { type RequestRecord, requesterReason, type Vote } from '../core/request.ts';
 import { describeRefusedPart } from './refused-part.ts';
 
-export type JudgedRequest = Pick<RequestRecord, 'plan' | 'action' | 'risk' | 'requester' | 'fingerprint' | 'options'>;
+export interface JudgedRequest
+  extends Pick<RequestRecord, 'plan' | 'action' | 'risk' | 'requester' | 'fingerprint' | 'options'> {
+  /** The request is running, and `plan` holds only its next steps. */
+  readonly isPart?: boolean;
+}
 
 interface Judging {
   readonly config: Config;
@@ -27,12 +31,17 @@ export function judgePlan(
   { config, judge, scene, label }: Judging,
 ): PolicyVerdict {
   const { plan, requester, options } = request;
-  const aspects = planAspects(plan, ownActionOf(request, judge), scene.person.automation !== undefined);
+  const own = ownActionOf(request, judge);
+  // A plan whose effects raise its risk is approved instead of confirmed. That also holds for its routine parts.
+  const isPartOfRiskier = request.isPart === true && isRiskAbove(request.risk, own.risk);
+  const aspects = planAspects(plan, own, scene.person.automation !== undefined);
   const decide = (counted: readonly Vote[]): PolicyVerdict => {
     const asked = readingContext(scene);
+    const tally = tallyVotes(counted, requester, request.fingerprint);
     const context = {
       ...asked.context,
-      ...tallyVotes(counted, requester, request.fingerprint),
+      ...tally,
+      confirmed: tally.confirmed || (isPartOfRiskier && tally.approvers > 0),
       ...grantedByOverride(counted, request.fingerprint, config),
       reason: requesterReason({ options, requester, votes: counted }),
     };

@@ -59,6 +59,23 @@ test.for([
   expect([...world.simulator.world.state.jobs.values()].filter(({ disable }) => !disable)).toEqual([]);
 });
 
+test('one approval also covers the guests that need no change of HA', async () => {
+  const demo = demoWorld('9.2');
+  await open({
+    ...demo,
+    replication: ['103-0', '104-0'].map((id) => ({ id, target: 'ovh3' })),
+    ha: ['ct:103', 'ct:104'].map((sid) => ({ sid, state: 'started' })),
+    haRules: [...demo.haRules!, { name: 'equal', nodes: 'ovh2,ovh3', resources: 'ct:104', strict: true }],
+  });
+  await world.simulator.unplug('ovh2');
+  await goesOn(240);
+  await world.oscar.says('replication keep ovh2');
+  await approve('replication keep');
+  const { jobs, ha } = world.simulator.world.state;
+  expect([...jobs.values()].map(({ disable }) => disable)).toEqual([true, true]);
+  expect([...ha.resources.values()].map(({ failback }) => failback)).toEqual([0, undefined]);
+});
+
 test('a request that fails halfway says that the node must still stay away', async () => {
   await open(demoWorld('9.2'));
   await world.simulator.unplug('ovh2');
