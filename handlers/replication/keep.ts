@@ -1,16 +1,17 @@
 import { defineCommand, type PlanBody, type PlanContext, type PlanPreview } from '../../src/core/command.ts';
+import { isCopyKept } from '../../src/core/endangered-copy.ts';
 import { fail, unlessFailed } from '../../src/core/failure.ts';
-import { type HaView, readHaView } from '../../src/core/ha-moves.ts';
+import { readHaView } from '../../src/core/ha-moves.ts';
 import { type OldCopy, readOldCopies } from '../../src/core/old-copies.ts';
 import { inProxmox } from '../../src/core/operations/by-hand.ts';
-import { isKept, oldCopiesAfter, reportOnCopy, thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
+import { oldCopiesAfter, thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import { SWITCH_REPLICATION } from '../../src/core/operations/replication.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
 import { listFirstNames } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard } from '../cards/change-cards.ts';
 import {
-  describeCopy,
+  foundCopyLines,
   holdInProxmox,
   leftToPersonLines,
   linesToType,
@@ -62,7 +63,7 @@ export const replicationKeep = defineCommand({
   },
   result({ intent: { node, jobs, holds } }, run) {
     const copies = oldCopiesAfter(run)?.flatMap((report) => report.copies);
-    const areKept = copies?.every(isKept);
+    const areKept = copies?.every(isCopyKept);
     const title = areKept ? `Lost changes kept on ${node}` : `Lost changes on ${node} are NOT all safe`;
     const lines = jobs.length > 0 ? [`Replication ${listFirstNames(jobs, MAX_NAMED)} is disabled.`] : [];
     const card = resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true });
@@ -102,7 +103,7 @@ async function plan(
   // The jobs come first, because they need no SSH.
   const steps = [...jobs.map((job) => independently(pauseStep(job, node))), ...held.steps];
   const removals = removalWarnings(copies);
-  if (steps.length === 0) refuseWithoutSteps(copies, held.holds, ha, what);
+  if (steps.length === 0) refuseWithoutSteps(copies, held.holds, what);
   const [first, ...others] = copies;
   const vmids = copies.map(({ guest }) => guest.vmid);
   return {
@@ -133,23 +134,18 @@ const removalWarnings = (copies: readonly OldCopy[]): readonly string[] =>
       ),
   );
 
-function refuseWithoutSteps(
-  copies: readonly OldCopy[],
-  holds: readonly HaHold[],
-  ha: HaView | undefined,
-  what: string,
-): never {
-  const open = copies.map((copy) => reportOnCopy(copy, ha)).find((report) => !isKept(report));
+function refuseWithoutSteps(copies: readonly OldCopy[], holds: readonly HaHold[], what: string): never {
+  const open = copies.find(({ judged }) => !isCopyKept(judged))?.judged;
   if (!open) return fail('conflict', { what, why: 'The lost changes are kept already', next: 'nothing to do' });
   const why = [
-    `The old disks of ${open.vmid} ${describeCopy(open).says}.`,
+    ...foundCopyLines([open]).map(cardTextAsString),
     ...leftToPersonLines(holds).map(cardTextAsString),
     ...removalWarnings(copies),
   ].join(' ');
   const typed = linesToType(holds);
   if (typed.length > 0)
     return fail('unavailable', { what, why, needs: [], next: `on a node that is up: ${typed.join('; ')}` });
-  const next = open.ha.moves === 'no' ? commandText('replication list', {}) : holdInProxmox(open);
+  const next = holdInProxmox(open) ?? commandText('replication list', {});
   return fail('conflict', { what, why, next });
 }
 

@@ -1,7 +1,8 @@
 import type { ClusterReader, Guest, ReplicationJob, ReplicationState } from './cluster.ts';
+import { type CopyFacts, type JudgedCopy, judgeCopy } from './endangered-copy.ts';
 import { unlessFailed } from './failure.ts';
 import { haIsMoving, haServiceFor } from './ha.ts';
-import { type HaMoveForecast, type HaView, haFailoverOf, haMovesBecause, haMoveTo } from './ha-moves.ts';
+import { type HaView, haFailoverOf, haMovesBecause, haMoveTo } from './ha-moves.ts';
 import { within } from './within.ts';
 
 /**
@@ -9,22 +10,12 @@ import { within } from './within.ts';
  * from Proxmox at the moment of a plan or a run, since a job can start between two polls of monitoring.
  */
 
-export interface OldCopy {
+export interface OldCopy extends CopyFacts {
   readonly guest: Guest;
   /** The node that has the old disks. */
   readonly node: string;
-  /** The node of the guest or, before its failover, those that HA chooses from. */
-  readonly hosts: readonly string[];
-  /** The jobs that copy to `node`, or will once they have turned round. */
   readonly jobs: readonly ReplicationJob[];
-  /**
-   * - `untouched`, `replicated`: no job has run to the node since the guest left it, or one has.
-   * - `being-written`: a job or a move of HA is under way.
-   * - `failed-run`: a run has failed while it was sending, perhaps after it had replaced a disk.
-   * - `unreported`: the guest's node does not report on the job.
-   * - `in-use`: the guest is on the node, and HA is not about to take it away.
-   */
-  readonly seen: 'untouched' | 'replicated' | 'being-written' | 'failed-run' | 'unreported' | 'in-use';
+  readonly judged: JudgedCopy;
   /** Whether the disks may hold changes that no other node has. A new job looks the same as one that has turned round. */
   readonly mayHaveLostChanges: boolean;
 }
@@ -47,7 +38,8 @@ export async function readOldCopies(
   const online = new Set(nodes.filter(({ online }) => online).map(({ name }) => name));
   const jobsOf = Map.groupBy(allJobs, ({ guest }) => guest);
   const concerned = guests.filter(({ vmid }) => jobsOf.has(vmid) || named.includes(vmid));
-  const copies = concerned.map(async (guest): Promise<OldCopy | []> => {
+  const nodeIs = online.has(node) ? 'joined' : 'away';
+  const copies = concerned.map(async (guest): Promise<Omit<OldCopy, 'judged'> | []> => {
     const own = jobsOf.get(guest.vmid) ?? [];
     if (guest.node === node) return beforeFailover(guest, own, online.has(node) ? [] : futureHosts(guest, own, ha));
     const jobs = own.filter((job) => otherNodeOfJob(job, guest) === node);
@@ -59,9 +51,10 @@ export async function readOldCopies(
     const isMoving = haIsMoving(haServiceFor(guest, ha?.services ?? []));
     const seen = judgeRuns(jobs.map(stateOf), isMoving, online.has(node));
     const mayHaveLostChanges = (jobs.length > 0 ? jobs : own).every((job) => !stateOf(job)?.lastSync);
-    return { guest, node, hosts: [guest.node], jobs, seen, mayHaveLostChanges };
+    return { guest, node, hosts: [guest.node], isHostAway: !online.has(guest.node), jobs, seen, mayHaveLostChanges };
   });
-  return (await Promise.all(copies)).flat().sort((a, b) => a.guest.vmid - b.guest.vmid);
+  const found = (await Promise.all(copies)).flat().sort((a, b) => a.guest.vmid - b.guest.vmid);
+  return found.map((copy) => ({ ...copy, judged: judgeCopy({ vmid: copy.guest.vmid, node, nodeIs }, copy, ha) }));
 }
 
 function readStates(reader: ClusterReader, node: string) {
@@ -77,7 +70,11 @@ function futureHosts({ vmid }: Guest, jobs: readonly ReplicationJob[], ha: HaVie
   return stays ? [] : jobs.map(({ target }) => target);
 }
 
-function beforeFailover(guest: Guest, own: readonly ReplicationJob[], hosts: readonly string[]): OldCopy {
+function beforeFailover(
+  guest: Guest,
+  own: readonly ReplicationJob[],
+  hosts: readonly string[],
+): Omit<OldCopy, 'judged'> {
   const jobs = own.filter(({ target }) => hosts.includes(target));
   const leaves = hosts.length > 0;
   return { guest, node: guest.node, hosts, jobs, seen: leaves ? 'untouched' : 'in-use', mayHaveLostChanges: leaves };
@@ -89,18 +86,10 @@ function judgeRuns(
   isNodeOnline: boolean,
 ): OldCopy['seen'] {
   if (isNodeOnline && (isMoving || states.some((state) => state?.running))) return 'being-written';
-  if (states.some((state) => state?.lastSync)) return 'replicated';
+  if (states.some((state) => state?.lastSync)) return 'overwritten';
   if (states.includes(undefined)) return 'unreported';
   return states.some((state) => failedWhileSending(state?.error)) ? 'failed-run' : 'untouched';
 }
 
 /** A run that fails earlier, as it does while its target is away, has written nothing there. */
 export const failedWhileSending = (error = ''): boolean => /\bpvesm (export|import)\b/.test(error);
-
-/** Says whether HA takes the guest to its old disks. Such a move replicates first, even by a disabled job. */
-export function haReturnTo({ guest, node, hosts }: OldCopy, ha: HaView | undefined): HaMoveForecast {
-  if (!ha) return { moves: 'unknown', why: 'the settings of HA could not be read' };
-  const moves = hosts.map((host) => haMoveTo(ha, guest.vmid, node, host));
-  const move = moves.find(({ moves }) => moves !== 'no') ?? { moves: 'no' };
-  return move.moves === 'will' && hosts.length > 1 ? { ...move, moves: 'may' } : move;
-}

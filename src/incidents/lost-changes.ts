@@ -3,13 +3,9 @@ import type { CardText } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { keepOffText, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
+import { copyStateLines } from '../core/text/copy-states.ts';
 import { claimed } from '../core/text/parts.ts';
-import {
-  adviceForCopies,
-  copyStateLines,
-  describeWorkLeft,
-  switchedOffLines,
-} from '../monitoring/detectors/ha/copy-text.ts';
+import { adviceForCopies, describeWorkLeft, switchedOffLines } from '../monitoring/detectors/ha/copy-text.ts';
 import { copiesOfAlert } from './alert-copies.ts';
 import { clockWithZone } from './card-text.ts';
 import { nodeOfAlertKey } from './kinds.ts';
@@ -28,7 +24,7 @@ export function workLeftOfAlert(incident: Incident): string | undefined {
 
 export function observedCopyLines(incident: Incident, zone: string): readonly CardText[] {
   const copies = copiesOfAlert(incident);
-  return [...copyStateLines(copies, (at) => clockWithZone(at, zone)), ...switchedOffLines(copies)];
+  return [...copyStateLines(copies, { formatTime: (at) => clockWithZone(at, zone) }), ...switchedOffLines(copies)];
 }
 
 /** Says whether the node still has the lost changes, and what to do about them. */

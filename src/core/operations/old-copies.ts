@@ -1,6 +1,7 @@
+import { isCopyKept, type JudgedCopy } from '../endangered-copy.ts';
 import { unlessFailed } from '../failure.ts';
-import { type HaMoveForecast, type HaView, readHaView } from '../ha-moves.ts';
-import { haReturnTo, type OldCopy, readOldCopies } from '../old-copies.ts';
+import { readHaView } from '../ha-moves.ts';
+import { type OldCopy, readOldCopies } from '../old-copies.ts';
 import type { Plan, PlannedStep } from '../plan.ts';
 import type { RunRecord } from '../request.ts';
 import { probeAnswer } from './lookups.ts';
@@ -14,31 +15,13 @@ declare module '../probe.ts' {
   }
 }
 
-export type CopyReport = {
-  readonly vmid: number;
-  readonly seen: OldCopy['seen'];
-  /** The ids of the jobs to the node that still run. One that is being removed does so even if it is disabled. */
-  readonly activeJobs: readonly string[];
-  readonly ha: HaMoveForecast;
-};
-
 export type OldCopiesReport = {
   readonly node: string;
   readonly isAway: boolean;
-  readonly copies: readonly CopyReport[];
+  readonly copies: readonly JudgedCopy[];
   /** Guests that the run is not about may have lost changes on the node that are not kept. */
   readonly areOthersAtRisk: boolean;
 };
-
-export const isKept = ({ seen, activeJobs, ha }: CopyReport): boolean =>
-  seen === 'untouched' && activeJobs.length === 0 && ha.moves === 'no';
-
-export const reportOnCopy = (copy: OldCopy, ha: HaView | undefined): CopyReport => ({
-  vmid: copy.guest.vmid,
-  seen: copy.seen,
-  activeJobs: copy.jobs.filter(({ disabled, removing }) => removing || !disabled).map(({ id }) => id),
-  ha: haReturnTo(copy, ha),
-});
 
 export const OLD_COPIES = {
   onlyWaits: true,
@@ -51,10 +34,8 @@ export const OLD_COPIES = {
       return {
         node,
         isAway: !members.some(({ name, online }) => name === node && online),
-        copies: all.filter(isNamed).map((copy) => reportOnCopy(copy, ha)),
-        areOthersAtRisk: all.some(
-          (copy) => !isNamed(copy) && copy.mayHaveLostChanges && !isKept(reportOnCopy(copy, ha)),
-        ),
+        copies: all.filter(isNamed).map(({ judged }) => judged),
+        areOthersAtRisk: all.some((copy) => !isNamed(copy) && copy.mayHaveLostChanges && !isCopyKept(copy.judged)),
       };
     });
     return { ...probeAnswer('done', 'the old disks were checked'), result: { oldCopies: await Promise.all(reports) } };

@@ -102,7 +102,7 @@ test('a guest that is recovered from its replica does not fail back onto its new
   await expect.poll(haState).toBe('error');
   await world.oscar.says('recover 103');
   await approve('ct recover');
-  await world.oscar.reads('runs on ovh4', 'The disks of 103 on ovh2 are kept');
+  await world.oscar.reads('runs on ovh4', 'Any lost changes of 103 are kept on ovh2');
   await world.simulator.plug('ovh2');
   await goesOn(240);
   expect(world.guest(103)).toMatchObject({ node: 'ovh4', running: true });

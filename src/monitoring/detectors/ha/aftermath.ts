@@ -2,6 +2,7 @@ import { worded } from '../../../core/advice.ts';
 import { type EndangeredCopy, forbidsRejoin, isCopyAtRisk } from '../../../core/endangered-copy.ts';
 import { canonicalJson } from '../../../core/json.ts';
 import { cardText } from '../../../core/text/card-text.ts';
+import { copyStateLines, guestsOfCopies } from '../../../core/text/copy-states.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { jobList } from '../guest-names.ts';
 import { factsOfCopies, reportFailoverCleanup } from './cleanup-news.ts';
@@ -14,7 +15,7 @@ import {
   observeCopy,
   wasJobRemoved,
 } from './copy-state.ts';
-import { copyStateLines, guestsOfCopies, switchedOffLines } from './copy-text.ts';
+import { switchedOffLines } from './copy-text.ts';
 import type { FailoverAftermath, HaContext, HaMemory } from './memory.ts';
 import { sidOfVmid } from './memory.ts';
 import { haViewOf } from './view.ts';

@@ -3,11 +3,10 @@ import type { Advice } from '../../../core/card.ts';
 import { type EndangeredCopy, mayHoldChanges } from '../../../core/endangered-copy.ts';
 import { endFields, endsAs } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
+import { copyStateLines, guestsOfCopies } from '../../../core/text/copy-states.ts';
 import {
   adviceForCopies,
-  copyStateLines,
   describeWorkLeft,
-  guestsOfCopies,
   moveHomeOffer,
   offersForCopies,
   switchedOffLines,

@@ -1,10 +1,10 @@
-import type { CopySwitch, CopyThreat, EndangeredCopy } from '../../../core/endangered-copy.ts';
+import { type CopyFacts, type CopySwitch, type EndangeredCopy, judgeCopy } from '../../../core/endangered-copy.ts';
 import { type HaView, haMoveTo, haPlacementOf } from '../../../core/ha-moves.ts';
 import { toBotClock, weighAbsence } from '../nodes/evidence.ts';
 import type { EndangeredJob, HaContext, HaMemory } from './memory.ts';
 import { sidOfVmid } from './memory.ts';
 
-/** Works out the state of an endangered copy from what monitoring has seen. No other code decides that. */
+/** Gathers what monitoring has seen of an endangered copy, and of the settings that keep it. */
 
 /** A list that lacks a job once may come from a service that restarts. */
 const MISSES_TO_COUNT_AS_REMOVED = 2;
@@ -69,73 +69,39 @@ export function observeCopy(context: CopyContext, copy: FollowedCopy): Endangere
   const nodeIs = membershipOf(context, node);
   const switchedOff = findSwitchedOff(context, job, nodeIs);
   const guest = world.guests[vmid];
-  const common = { vmid, name: guest?.name, type: guest?.type, node, job: id, nodeIs, switchedOff };
-  if (!job.fate) {
-    const isGivenUp = (job.wasLeftDisabled && !job.disabled) || undefined;
-    return { ...common, ...forecastCopy(context, copy, nodeIs), isGivenUp };
-  }
+  const place = { vmid, name: guest?.name, type: guest?.type, node, nodeIs };
+  const common = { ...judgeCopy(place, gatherFacts(context, copy, nodeIs), context.view), job: id, switchedOff };
+  if (!job.fate) return { ...common, isGivenUp: (job.wasLeftDisabled && !job.disabled) || undefined };
   const staysAway = nodeIs === 'joined' && job.host !== node && haMoveTo(context.view, vmid, node).moves !== 'will';
   return {
     ...common,
-    state: job.fate,
-    threats: [],
     protectsAnother: (switchedOff.length > 0 && protectsAnother(memory, job)) || undefined,
     mayMoveHome: (staysAway && switchedOff.length === 0) || undefined,
   };
 }
 
-type Forecast = Pick<EndangeredCopy, 'state' | 'threats' | 'dueAt' | 'doubt'>;
-
-function forecastCopy(context: CopyContext, copy: FollowedCopy, nodeIs: EndangeredCopy['nodeIs']): Forecast {
+function gatherFacts(context: HaContext, copy: FollowedCopy, nodeIs: EndangeredCopy['nodeIs']): CopyFacts {
   const { node, job } = copy;
-  if (nodeIs === 'removed') return { state: 'unknown', threats: [], doubt: 'the node has left the cluster' };
-  if (wasJobRemoved(job)) return { state: 'unknown', threats: [], doubt: 'the replication job was removed' };
-
-  const byJob = threatOfJob(copy, nodeIs);
-  const byHa = threatsOfHa(context, copy);
-  const threats = [...byJob, ...byHa.threats];
-  const service = serviceOf(context.memory, job.vmid);
-  const isComingHome = service?.leaving !== undefined && (service.target ?? node) === node;
-  if (nodeIs === 'joined' && (isComingHome || (job.run?.target === node && job.run.isRunning)))
-    return { state: 'unknown', threats, doubt: 'a replication or a move to that node is under way' };
-  if (job.wasWrittenTo) return { state: 'unknown', threats, doubt: 'a replication failed while it was writing there' };
-  if (threats.length === 0) return { state: 'kept', threats };
-  if (byJob.length === 0 && byHa.doubt) return { state: 'unknown', threats, doubt: byHa.doubt };
-
-  const dueAt = currentRun(job)?.dueAt ?? 0;
-  const isTimeKnown = nodeIs === 'joined' && byHa.threats.length === 0 && dueAt > context.at;
-  return { state: 'to-be-overwritten', threats, dueAt: isTimeKnown ? dueAt : undefined };
-}
-
-/** What a node said of the job no longer counts once the guest has left that node. */
-const currentRun = ({ run, host }: EndangeredJob) => (run?.source === host ? run : undefined);
-
-function threatOfJob({ node, job }: FollowedCopy, nodeIs: EndangeredCopy['nodeIs']): CopyThreat[] {
-  const run = currentRun(job);
-  // A job turns towards the node that had the config last, which after two moves is not the one that failed.
-  if (run && run.target !== node) return [];
-  if (run?.isBeingRemoved) return ['removal'];
+  // What a node said of the job no longer counts once the guest has left that node.
+  const run = job.run?.source === job.host ? job.run : undefined;
   // The job may have run just before it was disabled, which only the guest's node can rule out.
-  const isStopped = job.disabled && (nodeIs === 'away' || run?.isDisabled !== false);
-  return isStopped ? [] : ['replication'];
+  const disabled = job.disabled && (nodeIs === 'away' || run?.isDisabled !== false);
+  return {
+    seen: job.fate ?? findWrites(context.memory, copy, nodeIs),
+    // A job turns towards the node that had the config last, which after two moves is not the one that failed.
+    jobs: run && run.target !== node ? [] : [{ disabled, removing: run?.isBeingRemoved }],
+    dueAt: run?.dueAt && run.dueAt > context.at ? run.dueAt : undefined,
+    hosts: job.host === undefined ? [] : [job.host],
+    isHostAway: job.host !== undefined && membershipOf(context, job.host) !== 'joined',
+  };
 }
 
-/** `doubt` is set unless HA will certainly move the guest there. */
-function threatsOfHa(context: CopyContext, { node, job }: FollowedCopy): Pick<Forecast, 'threats' | 'doubt'> {
-  const { vmid, host } = job;
-  const { view } = context;
-  const forecast = haMoveTo(view, vmid, node);
-  if (forecast.moves === 'no') return { threats: [] };
-  if (forecast.moves === 'unknown') return { threats: ['ha'], doubt: forecast.why };
-  const hasBalancerSwitch = haPlacementOf(view, vmid)?.autoRebalance !== undefined;
-  const isHostAway = host !== undefined && membershipOf(context, host) !== 'joined';
-  const threats = forecast.reasons.flatMap((reason): CopyThreat[] => {
-    if (reason === 'failback' || reason === 'maintenance') return ['failback'];
-    if (reason === 'balancer' && hasBalancerSwitch) return ['balancer'];
-    // From a node that is away HA brings no disks along.
-    return reason === 'displaced' && isHostAway ? [] : ['ha'];
-  });
-  return { threats: [...new Set(threats)], doubt: forecast.moves === 'may' ? 'HA may move a guest there' : undefined };
+function findWrites(memory: HaMemory, { node, job }: FollowedCopy, nodeIs: EndangeredCopy['nodeIs']) {
+  if (wasJobRemoved(job)) return 'job-removed';
+  const service = serviceOf(memory, job.vmid);
+  const isComingHome = service?.leaving !== undefined && (service.target ?? node) === node;
+  if (nodeIs === 'joined' && (isComingHome || (job.run?.target === node && job.run.isRunning))) return 'being-written';
+  return job.wasWrittenTo ? 'failed-run' : 'untouched';
 }
 
 /** Returns the guest's settings that allow HA to move it. */

@@ -1,5 +1,4 @@
 import type { Advice, CardText, CommandOffer } from '../../../core/card.ts';
-import type { Claim } from '../../../core/claims.ts';
 import {
   type CopySwitch,
   type CopyThreat,
@@ -11,74 +10,17 @@ import {
 import { doNotRejoinText } from '../../../core/keep-off.ts';
 import type { GuestName } from '../../../core/news.ts';
 import { cardText, cardTextAsString, commandText } from '../../../core/text/card-text.ts';
-import { claimed } from '../../../core/text/parts.ts';
+import { guestsOfCopies } from '../../../core/text/copy-states.ts';
 import { guestList } from '../guest-names.ts';
 
-/** Words the endangered copies of one node for cards and thread lines: their states, the next step, and its buttons. */
+/** Words the endangered copies of one node for cards and thread lines: what is switched off, the next step, and its buttons. */
 
 type Copies = readonly EndangeredCopy[];
-type FormatTime = (at: number) => string;
 
 const MAX_BUTTONS_PER_KIND = 3;
 
-export const guestsOfCopies = (copies: Copies): GuestName[] => [
-  ...new Map(copies.map(({ vmid, name, type }) => [vmid, { vmid, name, type }])).values(),
-];
-
 export const withSwitchOff = (copies: Copies, name: CopySwitch): Copies =>
   copies.filter(({ switchedOff }) => switchedOff.includes(name));
-
-const THREAT_WORDS: Readonly<Record<CopyThreat, string>> = {
-  replication: 'replication',
-  failback: 'the HA failback',
-  balancer: 'HA’s load balancer',
-  ha: 'a move by HA',
-  removal: 'the removal of the replication job',
-};
-
-/** Copies in the same state share a line. Without `formatTime`, as in monitoring, which knows no zone, it names no time. */
-export function copyStateLines(copies: Copies, formatTime?: FormatTime): CardText[] {
-  const soonestFirst = copies.toSorted((a, b) => (a.dueAt ?? 0) - (b.dueAt ?? 0));
-  const groups = Map.groupBy(soonestFirst, ({ state, threats, doubt, dueAt }) =>
-    JSON.stringify([state, threats, doubt, dueAt === undefined]),
-  );
-  return [...groups.values()].map((group) => {
-    // `groupBy` makes no empty group.
-    const first = group[0]!;
-    const [before, after] = describeState(first, formatTime);
-    const claims = group.flatMap(({ vmid, node, state }): Claim[] =>
-      state === 'in-use' ? [] : [{ kind: 'copy', vmid, node, state, at: first.dueAt }],
-    );
-    if (first.state === 'to-be-overwritten' && first.threats.join() === 'failback')
-      claims.push(...group.map(({ vmid, node }): Claim => ({ kind: 'ha', vmid, will: 'move-back', nodes: [node] })));
-    return cardText`${before} ${guestList(guestsOfCopies(group))}${claimed(after, ...claims)}`;
-  });
-}
-
-/** Returns the words before and after the names of the guests. */
-function describeState(copy: EndangeredCopy, formatTime?: FormatTime): readonly [string, string] {
-  const { node, nodeIs, state, dueAt, doubt = 'monitoring has not recorded their state' } = copy;
-  const threats = copy.threats.map((threat) => THREAT_WORDS[threat]).join(' or ');
-  const mayHave = `Only ${node} may still have the lost changes of`;
-  switch (state) {
-    case 'kept':
-      return ['The lost changes of', ` are kept on ${node}.`];
-    case 'overwritten':
-      return ['The lost changes of', ` can no longer be recovered: they were overwritten on ${node}.`];
-    case 'in-use':
-      return [`The disks on ${node}, with the changes that were lost, are used again by`, '.'];
-    case 'unknown':
-      if (!isCopyAtRisk(copy))
-        return [`It is unknown whether ${node} still has the lost changes of`, `, because ${doubt}.`];
-      return [mayHave, `. It is unknown whether they are safe, because ${doubt}.`];
-    case 'to-be-overwritten': {
-      if (nodeIs === 'away') return [mayHave, `. When it rejoins the cluster, ${threats} will delete them.`];
-      if (dueAt === undefined) return [mayHave, `. It has rejoined, so ${threats} can delete them at any moment.`];
-      const when = formatTime ? `, which is due at ${formatTime(dueAt)}` : '';
-      return [`${node} still has the lost changes of`, `. Replication will delete them in its next run${when}.`];
-    }
-  }
-}
 
 /** Each switch has its name, what follows while it is off, and the command that switches it on, in the order of undoing. */
 const COPY_SWITCHES: readonly SwitchWords[] = [
@@ -86,7 +28,7 @@ const COPY_SWITCHES: readonly SwitchWords[] = [
     name: 'replication',
     words: 'replication',
     off: 'DISABLED',
-    means: 'is disabled, so the job copies no new changes',
+    means: 'is disabled, so no new changes are copied',
     adviceId: 'enable-replication',
     undo: ({ job }) => ({ label: `Enable replication ${job}`, command: 'replication enable', options: { job } }),
   },
