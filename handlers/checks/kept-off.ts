@@ -1,11 +1,11 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { NodePreference } from '../../src/core/ha.ts';
-import { haPriorityOf } from '../../src/core/ha-moves.ts';
+import { haSid } from '../../src/core/ha.ts';
+import { haMovesBecause, haMoveTo, readHaView, withHaService, withHaSettings } from '../../src/core/ha-moves.ts';
 import { type KeepOffOrder, keepOffLine } from '../../src/core/keep-off.ts';
 import { otherNodeOfJob } from '../../src/core/old-copies.ts';
-import { ANY_NODE } from '../failover/ha-forecast.ts';
+import { ANY_NODE, isSamePreference } from '../failover/ha-forecast.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
 
 const KINDS = [
@@ -85,15 +85,33 @@ async function warningLines(
   return lines;
 }
 
-/** Whether HA prefers the node for a guest from now on, or is allowed again to take a guest there. */
+/** Whether the changes give HA a new reason to take a guest to the node. */
 async function attractsGuests(node: string, changes: readonly NodeBoundChange[], { everything }: CheckContext) {
   const haChanges = changes.filter((change) => change.kind === 'ha' || change.kind === 'ha-rule');
   if (haChanges.length === 0) return false;
-  const [setup, guests] = await Promise.all([everything.haSetup(), everything.guests()]);
+  const [setup, guests, ha] = await Promise.all([everything.haSetup(), everything.guests(), readHaView(everything)]);
   const [before, after] = [preferencesAfter(setup, []), preferencesAfter(setup, haChanges)];
+  const ofGuests = haChanges.filter((change) => change.kind === 'ha');
   return guests.some((guest) => {
-    const prefers = (home: NodePreference = ANY_NODE) => haPriorityOf(home, node) > haPriorityOf(home, guest.node);
-    const failsBack = haChanges.some((change) => change.kind === 'ha' && change.vmid === guest.vmid && change.failback);
-    return prefers(after.get(guest.vmid)) && (failsBack || !prefers(before.get(guest.vmid)));
+    const { vmid } = guest;
+    const own = ofGuests.filter((change) => change.vmid === vmid);
+    const { nodes, strict } = after.get(vmid) ?? ANY_NODE;
+    const hasNewNodes = !isSamePreference(before.get(vmid) ?? ANY_NODE, { nodes, strict });
+    if (own.some(({ how }) => how === 'remove') || (own.length === 0 && !hasNewNodes)) return false;
+    // A better third node is no protection, since it may be away when HA chooses.
+    const present = { ...ha, available: [guest.node] };
+    let changed = withHaService(present, { sid: haSid(guest), node: guest.node });
+    if (hasNewNodes) changed = withHaSettings(changed, vmid, { nodes, strict });
+    // The change of a group does not say whether that fails back.
+    if (hasNewNodes && setup.kind === 'groups') changed = withHaSettings(changed, vmid, { failback: true });
+    for (const { failback, rebalance } of own) {
+      if (failback !== undefined) changed = withHaSettings(changed, vmid, { failback });
+      if (rebalance !== undefined) changed = withHaSettings(changed, vmid, { autoRebalance: rebalance });
+    }
+    const move = haMoveTo(changed, vmid, node);
+    if (move.moves === 'no') return false;
+    if (move.moves === 'unknown')
+      return hasNewNodes || own.some(({ how, failback, rebalance }) => how === 'add' || failback || rebalance);
+    return move.reasons.some((reason) => !haMovesBecause(haMoveTo(present, vmid, node), reason));
   });
 }

@@ -129,6 +129,7 @@ type SettingsChange =
       readonly how: 'add' | 'set' | 'remove';
       readonly state?: string;
       readonly failback?: boolean;
+      readonly rebalance?: boolean;
       readonly group?: string;
     };
 

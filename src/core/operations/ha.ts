@@ -327,7 +327,7 @@ function haEntryChange({ of, id, want }: ProbeOfKind<'ha-entry'>, call: ApiCall 
   const vmid = Number(id.split(':')[1]);
   if (want === null) return haChange({ how: 'remove', vmid });
   const { state, group } = want;
-  const failback = want['failback'] === undefined ? undefined : want['failback'] === '1';
+  const isOn = (key: string) => (want[key] === undefined ? undefined : want[key] === '1');
   const how = call?.method === 'POST' ? 'add' : 'set';
-  return haChange({ how, vmid, state, failback, group });
+  return haChange({ how, vmid, state, group, failback: isOn('failback'), rebalance: isOn('auto-rebalance') });
 }

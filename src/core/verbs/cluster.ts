@@ -153,9 +153,9 @@ export const CLUSTER_VERBS = {
 };
 
 function haResourceChanges(
-  call: VerbCall<{ vmid: number; state?: string; group?: string; failback?: boolean }>,
+  call: VerbCall<{ vmid: number; state?: string; group?: string; failback?: boolean; rebalance?: boolean }>,
   how: 'add' | 'set' | 'remove',
 ): readonly PlanChange[] {
-  const { state, group, failback } = call.args;
-  return [haChange({ ...guestOf(call), how, state, group, failback })];
+  const { state, group, failback, rebalance } = call.args;
+  return [haChange({ ...guestOf(call), how, state, group, failback, rebalance })];
 }

@@ -1,4 +1,11 @@
-import type { HaService, Node, ReplicationJob, Storage, VisibleCluster } from '../../../src/core/cluster.ts';
+import type {
+  HaPlacement,
+  HaService,
+  Node,
+  ReplicationJob,
+  Storage,
+  VisibleCluster,
+} from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { type FailureKind, fail } from '../../../src/core/failure.ts';
 import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
@@ -125,6 +132,13 @@ export const ruled = (vmid: number, priorities: Record<string, number>, strict =
     const others = world.homes?.filter((home) => home.sid !== sid) ?? [];
     world.homes = [...others, { ...anywhere(sid), rule: 'web', ...preferring(priorities, strict) }];
   });
+
+/** Changes the HA settings of 103, which must be `ruled`. */
+export const placed =
+  (parts: Partial<HaPlacement>): Given =>
+  ({ world }) => {
+    world.homes = world.homes?.map((home) => (home.sid === 'ct:103' ? { ...home, ...parts } : home));
+  };
 
 export const hidden = (...vmids: readonly number[]): Given => around({ sees: (vmid) => !vmids.includes(vmid) });
 
