@@ -50,10 +50,12 @@ export async function requireNodeUnreachable(guest: Guest, what: string, context
     });
   }
   if (sign) {
+    const isReplicated = (await everything.replicationJobs()).some((job) => job.guest === guest.vmid);
+    const condition = isReplicated ? '' : 'it has no replication job, so only if all its disks are on shared storage: ';
     fail('conflict', {
       what,
       why: `${node} STILL RUNS: it is cut off from the cluster, but answers ${sign}`,
-      next: `switch ${node} off, then ask again; ${guest.vmid} may still run there`,
+      next: `${condition}switch ${node} off, then ask again; ${guest.vmid} may still run there`,
       nodes: [node],
     });
   }

@@ -94,6 +94,8 @@ describe('the plan', () => {
     );
     world.answering = ['ovh3'];
     expect((await refusalOf('vm recover', given, world, { nodes: nodes() })).why).toContain('ovh3 STILL RUNS');
+    const { next } = await refusalOf('vm recover', given, { ...world, jobs: [] }, { nodes: nodes() });
+    expect(next).toContain('only if all its disks are on shared storage: switch ovh3 off');
     for (const seen of ['yes', '"  .    ,   .  "', 'off       !'])
       await expect(refusalOf('vm recover', { vmid: '200', seen }, world)).rejects.toThrow(/does not say what you saw/);
   });
