@@ -66,6 +66,8 @@ describe('a node that cannot count as empty', () => {
     const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', '103 nutrition still on ovh2');
     expect(card).toContain('103 nutrition could not be moved: migration aborted');
     expect(card).toContain(fail);
+    expect(card).toContain('maintenance mode of ovh2 is on');
+    expect(card).toContain('To end the maintenance of ovh2: /pve node return node:ovh2');
     expect(world.guest(103)).toMatchObject({ node: 'ovh2' });
   });
 
