@@ -18,6 +18,7 @@ import {
   STARTS_WITH_OLD_DATA,
   waitForFirstCopy,
 } from '../failover/ha-forecast.ts';
+import { adviceToEnableJob } from '../replication/status/job-states.ts';
 import { attributeRisksToGuest } from './changes/guests.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
 import { asHaRemoval } from './failover-ends.ts';
@@ -88,10 +89,7 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what 
     fail('conflict', { what, why: `It can run only on ${guest.node}: ${lack.why}`, next });
   if (lack.kind !== 'disk') refuse(lack.next ?? 'leave it without HA, or give another node what it lacks');
   if (lack.pending) refuse(waitForFirstCopy(lack.pending));
-  if (lack.paused)
-    refuse(
-      cardText`copy what only ${nearest.node} may still have, then ${commandText('replication enable', { job: lack.paused })}`,
-    );
+  if (lack.paused) refuse(adviceToEnableJob(lack.paused, nearest.node));
   refuse(cardText`replicate it first: ${commandText('replication add', { vmid: guest.vmid, target: nearest.node })}`);
 }
 

@@ -79,7 +79,7 @@ async function lossRisks(
   }
   // A restore or rollback replaces the guest's disks, and the next run of the job brings that to its target.
   // A job that was paused to keep a lost disk stays so, and a restore must be able to go on from there.
-  const afterFailover = newer.filter(({ sign }) => sign !== 'lost-disk');
+  const afterFailover = newer.filter(({ sign }) => sign === 'not-run' || sign === 'untold');
   return risksFor(afterFailover, 'deletes-lost-changes', 'The next replication DELETES them');
 }
 
@@ -89,6 +89,7 @@ function describeNewerData({ job, node, sign }: NewerData, guest: Guest, { label
     'not-run': `${replication} has not run from ${guest.node} yet, as after a failover`,
     untold: `${guest.node} does not tell whether ${replication} has run since a failover`,
     'lost-disk': `${replication} is paused, and ${node} has a disk of it that ${guest.node} lacks`,
+    unlisted: `${replication} is paused, and its disks on ${guest.node} and ${node} could not be compared`,
   }[sign];
   return `${node} may have the ONLY copy of the last changes of ${label(guest)}: ${since}`;
 }

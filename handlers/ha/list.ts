@@ -24,6 +24,7 @@ import {
   whyNodesAreFixed,
 } from '../failover/ha-forecast.ts';
 import { addStoredFiles } from '../guest/placement/files.ts';
+import { adviceToEnableJob } from '../replication/status/job-states.ts';
 import { readFailedStartLines } from '../task/reading/failed-starts.ts';
 
 export const haList = defineCommand({
@@ -218,7 +219,7 @@ function failoverCell(
     const cell = { rank: 5, says: `${outcome}: ${lack.why}` };
     if (lack.kind !== 'disk') return { ...cell, next: `make ${vmid} able to run elsewhere: ${lack.why}` };
     if (lack.pending) return { ...cell, next: waitForFirstCopy(lack.pending) };
-    if (lack.paused) return { ...cell, next: commandText('replication enable', { job: lack.paused }) };
+    if (lack.paused) return { ...cell, next: adviceToEnableJob(lack.paused, wouldNotStart[0]?.node ?? firstTarget) };
     return { ...cell, next: commandText('replication add', { vmid, target: firstTarget }) };
   }
   if (lack) {

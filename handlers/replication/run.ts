@@ -14,6 +14,7 @@ import {
   replicationJobPlan,
   requireReplicationJob,
 } from './jobs/existing-job.ts';
+import { adviceToEnableJob } from './status/job-states.ts';
 
 /** Proxmox's scheduler looks for due jobs once a minute. */
 const SCHEDULER_SECONDS = 90;
@@ -47,7 +48,7 @@ export const replicationRun = defineCommand({
       fail('conflict', {
         what,
         why: 'It is disabled',
-        next: commandText('replication enable', { job: found.job.id }),
+        next: adviceToEnableJob(found.job.id, found.job.target),
       });
     }
     const target = (await context.everything.nodes()).find((node) => node.name === found.job.target);

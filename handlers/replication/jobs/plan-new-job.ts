@@ -4,7 +4,6 @@ import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { addReplicationStep } from '../../../src/core/operations/replication.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { commandText } from '../../../src/core/text/card-text.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
@@ -16,6 +15,7 @@ import {
   requireReplicationTarget,
   storagesToReplicate,
 } from '../safeguards/new-job.ts';
+import { adviceToEnableJob } from '../status/job-states.ts';
 
 export interface NewReplicationRequest {
   readonly vmid: string;
@@ -100,12 +100,11 @@ export async function planNewReplicationJob(
   };
 }
 
-/** A disabled job may keep changes that only a failed node has, so enabling it is a question of its own. */
-function whyJobIsInTheWay({ id, disabled, removing }: ReplicationJob): {
+function whyJobIsInTheWay({ id, target, disabled, removing }: ReplicationJob): {
   readonly why: string;
   readonly next: CardText;
 } {
   if (removing) return { why: `Job ${id} to it is being removed`, next: 'try again in a minute' };
-  if (disabled) return { why: `Job ${id} to it is disabled`, next: commandText('replication enable', { job: id }) };
+  if (disabled) return { why: `Job ${id} to it is disabled`, next: adviceToEnableJob(id, target) };
   return { why: `Job ${id} already copies it there`, next: 'nothing to do, or choose another target' };
 }

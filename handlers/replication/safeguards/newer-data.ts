@@ -14,8 +14,9 @@ export interface NewerData {
   /**
    * With `not-run` the job has no last run. With `untold` the guest's node does not report on the job. With `lost-disk`
    * the job is disabled, and its other node has a disk that the guest's own lacks, as after a failed restore in place.
+   * With `unlisted` that cannot be ruled out, because one of the two nodes did not list its disks.
    */
-  readonly sign: 'not-run' | 'untold' | 'lost-disk';
+  readonly sign: 'not-run' | 'untold' | 'lost-disk' | 'unlisted';
 }
 
 /** A job that has never run has nothing to delete where its target is seen to have no disk of the guest. */
@@ -24,12 +25,13 @@ export async function findNewerData(guest: Guest, everything: ClusterReader): Pr
   if (jobs.length === 0) return [];
   const [states, lostDisk] = await Promise.all([
     attempt(() => everything.replicationState(guest.node)),
-    Promise.all(jobs.map((job) => job.disabled && hasLostDisk(guest, otherNodeOfJob(job, guest), everything))),
+    Promise.all(jobs.map((job) => job.disabled && findLostDisk(guest, otherNodeOfJob(job, guest), everything))),
   ]);
   const found = jobs.map(async (job, index): Promise<readonly NewerData[]> => {
     const state = answerOf(states)?.find(({ id }) => id === job.id);
     const node = otherNodeOfJob(job, guest);
-    if (state && state.lastSync > 0) return lostDisk[index] ? [{ job, node, sign: 'lost-disk' }] : [];
+    const sign = lostDisk[index];
+    if (state && state.lastSync > 0) return sign ? [{ job, node, sign }] : [];
     if (await hasNoDisk(guest, node, everything)) return [];
     return [{ job, node, sign: state ? 'not-run' : 'untold' }];
   });
@@ -37,14 +39,19 @@ export async function findNewerData(guest: Guest, everything: ClusterReader): Pr
 }
 
 /** A run deletes on its target each disk of the guest that it does not copy (pve-guest-common 6.0, source). */
-async function hasLostDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {
-  if (!(await everything.nodes()).some(({ name, online }) => online && name === node)) return false;
+async function findLostDisk(
+  guest: Guest,
+  node: string,
+  everything: ClusterReader,
+): Promise<NewerData['sign'] | undefined> {
+  if (!(await everything.nodes()).some(({ name, online }) => online && name === node)) return undefined;
   const [here, there] = await Promise.all([
     attempt(() => readLocalDisks(guest, everything)),
     attempt(() => readLocalDisks({ ...guest, node }, everything)),
   ]);
-  const seenHere = answerOf(here) ?? [];
-  return 'value' in there && there.value.some((volid) => !seenHere.includes(volid));
+  if (answerOf(there)?.length === 0) return undefined;
+  if ('failed' in here || 'failed' in there) return 'unlisted';
+  return there.value.some((volid) => !here.value.includes(volid)) ? 'lost-disk' : undefined;
 }
 
 /**

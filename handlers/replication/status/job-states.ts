@@ -5,7 +5,7 @@ import type { ReadContext } from '../../../src/core/command.ts';
 import { readReplicationError } from '../../../src/core/pve/replication-cause.ts';
 import { replicationHealth } from '../../../src/core/pve/replication-health.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
-import { commandText } from '../../../src/core/text/card-text.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 
 export interface ReplicationJobStates {
@@ -70,3 +70,7 @@ export function describeJobState(
 /** The command that makes a job copy now. Proxmox runs no job that is disabled. */
 export const commandToReplicateNow = ({ id, disabled }: Pick<ReplicationJob, 'id' | 'disabled'>): CardText =>
   disabled ? commandText('replication enable', { job: id }) : commandText('replication run', { job: id });
+
+/** A job may be disabled to keep what a failover has left on its target, so no advice enables it without saying so. */
+export const adviceToEnableJob = (job: string, target: string): CardText =>
+  cardText`copy any lost changes that only ${target} may still have, since this deletes them: ${commandText('replication enable', { job })}`;

@@ -58,13 +58,15 @@ describe('ha list', () => {
     );
   });
 
-  test('a disabled replication is named, and enabling it is the next step', async () => {
+  test('a disabled replication is named, and so is what enabling it deletes', async () => {
     const world = withHa((it) => {
       it.jobs = it.jobs.map((each) => ({ ...each, disabled: true }));
     });
     const card = await list(world);
     expect(card.table?.rows[0]?.[1]).toBe('starts with OLD data, or not at all: replication 103-0 to ovh3 is disabled');
-    expect(card.lines).toEqual(['Next: /pve replication enable job:103-0']);
+    expect(card.lines).toEqual([
+      'Next: copy any lost changes that only ovh3 may still have, since this deletes them: /pve replication enable job:103-0',
+    ]);
   });
 
   test('with the only other allowed node off it waits', async () => {

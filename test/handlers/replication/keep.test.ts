@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { HaPlacement, ReplicationState } from '../../../src/core/cluster.ts';
+import { findNewerData } from '../../../handlers/replication/safeguards/newer-data.ts';
+import type { ReplicationState } from '../../../src/core/cluster.ts';
 import type { ChangeCommand } from '../../../src/core/command.ts';
 import { OLD_COPIES } from '../../../src/core/operations/old-copies.ts';
 import type { ProbedCluster } from '../../../src/core/operations/operation.ts';
@@ -17,6 +18,7 @@ import {
   itsJob,
   node,
   off,
+  placed,
   ruled,
   type Scene,
   ssh,
@@ -31,11 +33,6 @@ const state =
   (parts: Partial<ReplicationState>): Given =>
   ({ world }) => {
     world.states = world.states.map((one) => (one.id === '103-0' ? { ...one, ...parts } : one));
-  };
-const placed =
-  (parts: Partial<HaPlacement>): Given =>
-  ({ world }) => {
-    world.homes = world.homes?.map((home) => (home.sid === 'ct:103' ? { ...home, ...parts } : home));
   };
 const program = { dryRun: async () => ({ would: [] }), switchesRebalancing: async () => true };
 const prefersOld = ruled(103, { ovh3: 2, ovh1: 1 });
@@ -195,4 +192,29 @@ test('the load balancer gets a guest back only once its job has run', async () =
   expect((await refusalOf('ha set', options, world, around)).why).toContain('deletes what only ovh3 has');
   const plan = await planOf('ha set', options, afterFailover(exempt, state({ lastSync: 1 })).world, around);
   expect(plan.steps).toMatchObject([{ call: { verb: 'ha.set', args: { rebalance: true } } }]);
+});
+
+test.for([
+  ['replication run', { job: '103-0' }],
+  ['replication add', { vmid: '103', target: 'ovh3' }],
+] as const)(
+  '%s names the lost changes when it advises enabling the job that keeps them',
+  async ([command, options]) => {
+    const { world, around } = afterFailover(rejoined, itsJob({ disabled: true }));
+    const { next } = await refusalOf(command, options, world, around);
+    expect(next).toMatch(/lost changes that only ovh3.*replication enable/);
+  },
+);
+
+test('a disabled job whose target does not list its disks is not enabled without a warning', async () => {
+  const paused = afterFailover(rejoined, state({ lastSync: 1 }), itsJob({ disabled: true }));
+  const signs = async () => {
+    const { everything } = paused.context(planContext(paused.world));
+    return (await findNewerData(paused.world.guests.find(({ vmid }) => vmid === 103)!, everything)).map(
+      ({ sign }) => sign,
+    );
+  };
+  expect(await signs()).toEqual([]);
+  unanswered('disksOf', 'ovh3')(paused);
+  expect(await signs()).toEqual(['unlisted']);
 });
