@@ -46,17 +46,19 @@ function commonSnapshot(
 /** Sends the guest's volumes to the job's target, or throws Proxmox's error. */
 export function sendVolumes(world: World, job: SimulatedReplicationJob, run: ReplicationRun): void {
   const { guest, node, volumes, log, started } = run;
+  // Proxmox lists the snapshots of its own disks before it contacts the target.
+  const pairs = volumes.map((volid) => {
+    const on = (name: string) => world.volumes.find((volume) => volume.volid === volid && volume.node === name);
+    const source = on(node.name);
+    if (!source) throw new Error(`zfs error: cannot open 'rpool/data/${volid.split(':')[1]}': dataset does not exist`);
+    return { volid, source, copy: on(job.target) };
+  });
   prepareTarget(world, job, node, `${volumes.join(' ')} --last_sync ${run.state.lastSync}${parentOption(guest)}`);
   for (const volid of volumes) {
     const storage = world.state.storages.get(volid.split(':')[0] ?? '');
     if (storage?.nodes && !storage.nodes.includes(job.target))
       throw new Error(`storage '${storage.id}' is not available on node '${job.target}'`);
   }
-  const pairs = volumes.map((volid) => ({
-    volid,
-    source: world.volumes.find((volume) => volume.volid === volid && volume.node === node.name) as SimulatedVolume,
-    copy: world.volumes.find((volume) => volume.volid === volid && volume.node === job.target),
-  }));
   const bases = new Map<string, string | undefined>();
   for (const { volid, source, copy } of pairs) if (copy) bases.set(volid, commonSnapshot(job, run, source, copy));
   const withoutBase = [...bases.keys()].filter((volid) => bases.get(volid) === undefined);

@@ -163,3 +163,10 @@ describe('as in the source of pve-ha-manager', () => {
     expect(Object.keys(ha.manager.lrm)).toEqual(['ovh1', 'ovh2', 'ovh3']);
   });
 });
+
+test('a node that lacks the disks of a guest cannot replicate them', async () => {
+  const { volumes } = (await open()).simulator.world;
+  for (const disk of volumes.filter(({ vmid }) => vmid === 103)) volumes.splice(volumes.indexOf(disk), 1);
+  await minutes(16);
+  expect((await get('/nodes/ovh2/replication/103-0/status')).error).toContain('dataset does not exist');
+});
