@@ -147,13 +147,18 @@ async function jobBackups(step: 'create' | 'restore', ownGuest: GuestDetail | un
   const vmid = await made.vmid(step);
   if (vmid === undefined || !(ownGuest || (await made.reader.vmidFree(vmid)))) return [];
   const found = new Map<string, SelftestLeftover>();
-  for (const node of nodesUsed(progress))
-    for (const { notes, volid } of (await made.reader.backups({ vmid, node })).found)
+  for (const node of nodesUsed(progress)) {
+    const backups = await made.reader.backups({ vmid, node });
+    // Some sites keep a backup storage switched off by day, and the selftest must be able to end there.
+    for (const { id, why } of backups.unread.filter(({ active }) => active))
+      found.set(id, unknownLeftover(`a backup of CT ${vmid} on ${id}`, why));
+    for (const { notes, volid } of backups.found)
       if (!made.isMarked('backup', notes))
         found.set(volid, {
           kind: 'job-backup',
           says: `Backup ${volid}, which the selftest did not ask for`,
           lines: [pvesmFreeLine(node, volid)],
         });
+  }
   return [...found.values()];
 }

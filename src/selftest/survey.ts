@@ -161,18 +161,23 @@ async function placeContainer(
     const obstacle = obstacleFromFailure(error.failure);
     const isAboutSite = ['bad-input', 'not-found', 'conflict'].includes(error.failure.kind);
     if (!isAboutSite) return obstacle;
-    const cause = (await hasTemplate(template, wish.node, reader)) ? 'no-place' : 'no-template';
+    const cause = (await mayHaveTemplate(template, wish.node, reader)) ? 'no-place' : 'no-template';
     return { cause, detail: `${error.failure.why}\nNext: choose with --node, --storage or --template` };
   }
 }
 
 /** Searches the named node if it is online, and otherwise every node that is. */
-async function hasTemplate(template: string, namedNode: string | undefined, reader: ClusterReader): Promise<boolean> {
+async function mayHaveTemplate(
+  template: string,
+  namedNode: string | undefined,
+  reader: ClusterReader,
+): Promise<boolean> {
   const onlineNodes = (await reader.nodes()).filter(({ online }) => online).map(({ name }) => name);
   const namedNodes = onlineNodes.filter((name) => name.toLowerCase() === namedNode?.toLowerCase());
   const nodes = namedNodes.length > 0 ? namedNodes : onlineNodes;
   for (const node of nodes) {
     const templates = await reader.templates(node);
+    if (templates.unread.length > 0) return true;
     if (templates.found.some(({ volid }) => volid.toLowerCase().includes(template.toLowerCase()))) return true;
   }
   return false;

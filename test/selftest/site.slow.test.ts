@@ -124,3 +124,13 @@ test('it names a job that would take the container, and a right that the token l
   expect(plan).toMatch(/Backup job everybody takes all guests, so this container too .* The job is not changed/);
   expect(plan).toMatch(/7. Skipped: move to another node: the token lacks a right \(VM.Migrate/);
 });
+
+test('a template on a storage that cannot be read is not called missing', async () => {
+  const world = await openStage({ ssh: false });
+  world.simulator.onRequest(
+    { path: /storage\/[^/]+\/content/, times: 100 },
+    { kind: 'answer', status: 500, reason: 'I/O error' },
+  );
+  const site = await world.bot.selftests.survey({ id: 'abcd1234', cluster: 'off', at: 0, storage: 'nowhere' });
+  expect(JSON.stringify(site)).toContain('no-place');
+});

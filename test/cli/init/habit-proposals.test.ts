@@ -158,6 +158,11 @@ describe('without guests', () => {
     });
   });
 
+  test('a template is not called missing on a storage that could not be read', () => {
+    const site = siteOf([], { nodes: [node('a', { templates: [], unread: ['nas'] })] });
+    expect(describeMissingTemplate(site, 'debian-13-standard')).toContain('nas could not be read. No other place has');
+  });
+
   test('a missing template comes with the line that gets it', () => {
     const offered = [
       'debian-12-standard_12.12-1_amd64.tar.zst',

@@ -69,13 +69,24 @@ export const proposeTemplate: HabitProposer = (site) => {
   return proposeTemplateToDownload(site, ostypes[0]?.value);
 };
 
-function proposeTemplateToDownload({ offered }: SiteSurvey, ostype = 'debian'): HabitProposal {
+/** Names the nodes and storages whose templates are unknown. It is undefined if all were read. */
+function describeUnread({ nodes, members }: SiteSurvey): string | undefined {
+  const silent = members.filter((member) => !nodes.some(({ name }) => name === member));
+  const places = [...silent, ...new Set(nodes.flatMap(({ unread = [] }) => unread))];
+  return places.length > 0 ? `${places.join(', ')} could not be read` : undefined;
+}
+
+function proposeTemplateToDownload(site: SiteSurvey, ostype = 'debian'): HabitProposal {
+  const { offered } = site;
+  const unread = describeUnread(site);
+  const evidence = unread ? `no template was found, but ${unread}` : 'no node has a template yet';
   const file = newestPlainTemplate(offered, ostype) ?? newestPlainTemplate(offered, 'debian');
-  return { value: file ? templateFamilyOf(file) : 'debian-13-standard', evidence: 'no node has a template yet' };
+  return { value: file ? templateFamilyOf(file) : 'debian-13-standard', evidence };
 }
 
 /** Says how the nodes get the template, where none has it. */
-export function describeMissingTemplate({ nodes, offered }: SiteSurvey, template: string): string | undefined {
+export function describeMissingTemplate(site: SiteSurvey, template: string): string | undefined {
+  const { nodes, offered } = site;
   const fits = (name: string) =>
     name.toLowerCase().startsWith(
       template
@@ -85,7 +96,10 @@ export function describeMissingTemplate({ nodes, offered }: SiteSurvey, template
     );
   if (nodes.some(({ templates }) => templates.some(fits))) return undefined;
   const storage = nodes.flatMap(({ storages }) => storages).find(({ content }) => content.includes('vztmpl'))?.id;
-  const missing = `No node has the template ${template}`;
+  const unread = describeUnread(site);
+  const missing = unread
+    ? `${unread}. No other place has the template ${template}`
+    : `No node has the template ${template}`;
   if (!storage)
     return `${missing}, and no storage takes one. Allow the content "Container template" under Datacenter → Storage.`;
   const file = offered.find(fits);

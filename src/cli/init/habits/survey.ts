@@ -64,7 +64,8 @@ async function surveyNode(name: string, reader: ClusterReader, connection: Clust
       gateways: [row?.gateway, row?.gateway6].filter((gateway) => gateway !== undefined),
     };
   });
-  return { name, storages, bridges, templates: templates.found.map((template) => template.name) };
+  const unread = templates.unread.map(({ id }) => id);
+  return { name, storages, bridges, templates: templates.found.map((template) => template.name), unread };
 }
 
 async function surveyNewestContainers(guests: readonly GuestDetail[], reader: ClusterReader) {

@@ -46,6 +46,8 @@ export interface SurveyedNode {
   readonly bridges: readonly SurveyedBridge[];
   /** The names of its CT templates, the newest first. */
   readonly templates: readonly string[];
+  /** These storages may hold more templates, and could not be read. */
+  readonly unread?: readonly string[];
 }
 
 /** This is all that the proposals go by. It is read once, and nothing is asked of the cluster afterwards. */
