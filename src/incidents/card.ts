@@ -312,8 +312,11 @@ export function incidentOffers(
 ): readonly CommandOffer[] {
   const isAvailable = ({ command }: CommandOffer) => hasCommand(command);
   if (incident.state === 'resolved') {
-    const offers = [...lostChangesOffers(incident), ...moveHomeOffers(incident, scene.now, scene.nodeOfGuest)];
-    return offers.filter(isAvailable);
+    // A move home is never urgent, and a later outage may forbid it. So its button waits for its check.
+    const movesHome = moveHomeOffers(incident, scene.now, scene.nodeOfGuest).filter(
+      (offer) => !judge || judge(offer) === 'stands',
+    );
+    return [...lostChangesOffers(incident), ...movesHome].filter(isAvailable);
   }
 
   const { id, acknowledged, snoozed } = incident;

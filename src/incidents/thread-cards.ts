@@ -9,7 +9,7 @@ import { bodyOf } from './card-text.ts';
 import { newsHeadline } from './ending.ts';
 import { groupOfKind } from './kinds.ts';
 import { isNetworkFault } from './system-groups.ts';
-import { currentThreadLines } from './thread-lines.ts';
+import { currentThreadLines, showsOnlyTitle } from './thread-lines.ts';
 
 /** This file says which news go into the thread of an alert, and how they look there. */
 
@@ -33,7 +33,8 @@ function isSaidAgain({ news: history }: Incident, news: News): boolean {
   const ofMember = history.filter(({ incident }) => incident === news.incident);
   const hash = threadLineHash(news);
   const before = ofMember[ofMember.findLastIndex((item) => item.at === news.at && threadLineHash(item) === hash) - 1];
-  const shown = (item: News) => JSON.stringify([newsHeadline(withoutAge(item)), bodyOf(item)]);
+  const shown = (item: News) =>
+    JSON.stringify([newsHeadline(withoutAge(item)), showsOnlyTitle(item) ? [] : bodyOf(item)]);
   return before !== undefined && shown(before) === shown(news);
 }
 

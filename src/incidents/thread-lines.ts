@@ -2,6 +2,7 @@ import { adviceLines, adviceOf, type Wording } from '../core/advice.ts';
 import type { CardText } from '../core/card.ts';
 import type { AdviceLine, Incident } from '../core/incident.ts';
 import { applyOrdersToNews, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
+import type { News } from '../core/news.ts';
 import { adviceToKeepCopies } from '../monitoring/detectors/ha/copy-text.ts';
 import { copiesOfAlert } from './alert-copies.ts';
 import { bodyOf } from './card-text.ts';
@@ -23,14 +24,17 @@ export function withAdvisingLines(incident: Incident, lines: readonly AdviceLine
   return { ...incident, advising: [...older, ...added].slice(-MAX_ADVISING_LINES) };
 }
 
+/** The state of lost changes and the next step soon change again, so they stand only on the card. */
+export const showsOnlyTitle = ({ kind, phase }: Pick<News, 'kind' | 'phase'>): boolean =>
+  kind === 'failover-cleanup' && phase !== 'ends';
+
 /** Returns what should now stand below the title of a thread line. */
 export function currentThreadLines(
   incident: Incident,
   line: Omit<AdviceLine, 'print'>,
   scene: { readonly orders?: NodeOrders },
 ): readonly CardText[] {
-  // The state of lost changes and the next step soon change again, so they stand only on the card.
-  if (incident.kind === 'failover-cleanup' && line.phase !== 'ends') return [];
+  if (showsOnlyTitle({ kind: incident.kind, phase: line.phase })) return [];
   const statements = line.lines.filter((text) => !adviceOf(text));
   const isAboutNode = nodeOfAlertKey(incident.key) !== undefined;
   const allowed = applyOrdersToNews(line, ordersFromOtherAlerts(incident, scene.orders));

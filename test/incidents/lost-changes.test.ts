@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
+import { newsHeadline } from '../../src/incidents/ending.ts';
 import { ordersOfAlerts } from '../../src/incidents/keep-off-orders.ts';
+import { newsForThread } from '../../src/incidents/thread-cards.ts';
 import { visibleIncident } from '../../src/incidents/visible-incident.ts';
 import type { HaMemory } from '../../src/monitoring/detectors/ha/memory.ts';
 import { blankDetectorMemory } from '../../src/monitoring/detectors/index.ts';
@@ -78,6 +80,24 @@ test('after the return the card leads to the files, and then undoes all that was
   expect(outage.card()).toMatchObject({ tone: 'warning', state: 'kept', buttons: [RESTORE, ENABLE] });
   expect(outage.replicates().card().buttons).toEqual(['Allow failback of 103', 'Allow rebalancing of 103']);
   expect(outage.sets({}, { failback: 1, 'auto-rebalance': 1 }).card()).toMatchObject({ tone: 'good', buttons: [] });
+});
+
+test('the thread of the cleanup gets a line only when something else is left to do', () => {
+  const outage = afterFailover(PREFERS_HOME).sets(DISABLED, { failback: 0 }).rejoins();
+  outage.sets({ disable: 0 }).sets({ pid: 7 }).replicates();
+  const alert = [...outage.alerts.values()].find(({ key }) => key === 'failover/ovh2')!;
+  expect(alert.news.length).toBeGreaterThan(3);
+  expect(newsForThread(alert, alert.news).map(newsHeadline)).toEqual([
+    'Left to do after the outage of ovh2: HA failback of 103 shop is OFF',
+  ]);
+});
+
+test('a move home is offered only once its plan is known to stand', () => {
+  const outage = afterFailover().rejoins().replicates();
+  const alert = [...outage.alerts.values()].find(({ key }) => key === 'node/ovh2')!;
+  const buttons = (verdict: 'stands' | 'pending') =>
+    incidentOffers(alert, { now: outage.at * 1000 }, Boolean, () => verdict).map(({ label }) => label);
+  expect([buttons('pending'), buttons('stands')]).toEqual([[], [HOME]]);
 });
 
 test('nobody is asked to allow a failback that was off before the outage', () => {
