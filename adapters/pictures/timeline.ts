@@ -67,7 +67,11 @@ function drawTimeMark(x: number, y: number, foot: number, says: string, dashes: 
   return [line, svgText(x - 3, y, says, { ...SMALL, ink: INK.text, anchor: 'start' })];
 }
 
-function drawRow({ name, says, copiedAt, aliveAt, upAt }: FailoverRow, y: number, scale: Scale): string[] {
+function drawRow(
+  { name, says, copiedAt, aliveAt, upAt, isStartUnknown }: FailoverRow,
+  y: number,
+  scale: Scale,
+): string[] {
   const top = y + 18;
   const aliveX = scale(aliveAt);
   const upX = upAt === undefined ? RIGHT : scale(upAt);
@@ -88,7 +92,7 @@ function drawRow({ name, says, copiedAt, aliveAt, upAt }: FailoverRow, y: number
       ` stroke="${INK.quiet}" stroke-width="1.2"`,
     ),
   );
-  if (upAt !== undefined) parts.push(drawRunningMarker(upX, top));
+  if (upAt !== undefined && !isStartUnknown) parts.push(drawRunningMarker(upX, top));
   return parts;
 }
 

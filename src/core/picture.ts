@@ -53,6 +53,8 @@ export interface FailoverRow {
   readonly aliveAt: number;
   /** When it ran again. It is missing while the guest is down. */
   readonly upAt?: number;
+  /** Only its node is known to have been up again by `upAt`. */
+  readonly isStartUnknown?: true;
 }
 
 /** Values over time, one chart below the other. Times are epoch seconds. */

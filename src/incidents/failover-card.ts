@@ -280,7 +280,10 @@ export function unmanagedDowntimeLines(incident: Pick<Incident, 'news'>): readon
       facts?.fencedAt !== undefined,
   );
   const state = wasCertainlyOff ? 'Was down' : 'Was unreachable, but may have run on';
-  return unmanagedGuestNames(incident).map((names) => `${state}, not managed by HA: ${names}`);
+  return unmanagedGuestNames(incident).flatMap((names) => [
+    `${state}, not managed by HA: ${names}`,
+    'After a boot of its node, such a guest stays off unless it is set to start at boot.',
+  ]);
 }
 
 /** Shows whether the nodes that took the guests have enough memory for them. */

@@ -71,15 +71,21 @@ function cutOffNote(moves: readonly FailoverNews[]): string | undefined {
   return more > 0 ? `If the node was only cut off, up to ${formatUpperBound(more)} more was lost.` : undefined;
 }
 
-/** The guests that nobody started elsewhere wait for their node. When each ran again after that is not known. */
+/** The guests that nobody started elsewhere wait for their node. Whether and when each ran again after that is not known. */
 function waitingRows(incident: Incident, node: string, aliveAt: number): readonly FailoverRow[] {
   if (wasNodeRemoved(incident)) return [];
   const back = incident.state === 'resolved' ? incident.news.findLast(({ kind }) => kind === 'node-back') : undefined;
   if (incident.state === 'resolved' && back?.endedAt === undefined) return [];
   const upAt = back?.facts?.backBy ?? back?.endedAt;
   const says =
-    upAt === undefined ? 'no HA, still DOWN' : `no HA, waited up to ${formatUpperBound(upAt - aliveAt)} for ${node}`;
-  return unmanagedGuests(incident).map((guest) => ({ name: vmidAndName(guest), says, aliveAt, upAt }));
+    upAt === undefined ? 'no HA, still DOWN' : `no HA, ${node} back within ${formatUpperBound(upAt - aliveAt)}`;
+  return unmanagedGuests(incident).map((guest) => ({
+    name: vmidAndName(guest),
+    says,
+    aliveAt,
+    upAt,
+    isStartUnknown: true,
+  }));
 }
 
 /** The cost is the downtime plus the lost changes. A guest that is still down costs most. */

@@ -48,11 +48,11 @@ test('of many guests it shows the worst, and says how many are left', () => {
   expect(picture.alt.length).toBeLessThan(1024);
 });
 
-test('a guest without HA has a row too: still down, and later how long it waited for its node', () => {
+test('a guest without HA has a row too: still down, and later only when its node was back', () => {
   const { guest: _, ...ofNode } = nutrition;
   const lost: News = { ...ofNode, kind: 'node-lost', facts: { stillDown: [{ vmid: 117, name: 'wiki' }] } };
   expect(pictureOf(lost, nutrition)?.alt).toMatch(/ 117 wiki: no HA, still DOWN\.$/);
   const back: News = { ...ofNode, kind: 'node-back', phase: 'ends', endedAt: T + 600, facts: {} };
   const { picture } = incidentCard({ ...of(lost), state: 'resolved', news: [lost, nutrition, back] }, scene);
-  expect(picture?.alt).toMatch(/ 117 wiki: no HA, waited up to 10 min for ovh2\.$/);
+  expect(picture?.alt).toMatch(/ 117 wiki: no HA, ovh2 back within 10 min\.$/);
 });

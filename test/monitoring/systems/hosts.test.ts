@@ -41,6 +41,7 @@ class Cluster {
   others: SystemReport[] = [];
   withAgent = ['a'];
   nodes: DetectorWorld['nodes'] = { a: { online: true }, b: { online: true } };
+  guests: DetectorWorld['guests'] = {};
   memory = structuredClone(detector.initialMemory);
   answers: Record<string, unknown> = {
     [UNITS]: { failed: [] },
@@ -61,6 +62,7 @@ class Cluster {
       posted: [],
       storageAlert: () => ({ isFull: false, isOffline: false }),
       nodes,
+      guests: this.guests,
       systems,
       limits: { ...DEFAULT_MONITORING_LIMITS, withAgent },
     };
@@ -176,6 +178,14 @@ describe('after a reboot', () => {
     ['', 'restart'],
   ])('a node that did not say goodbye (%s) had no reboot', (state, word) => {
     expect(new Cluster().reboots(state).lives(9)).toEqual(one(`^All back after the ${word} of a\n`));
+  });
+
+  test('not all is back while a guest is off that ran until its node failed, even without “Start at boot”', () => {
+    const cluster = new Cluster();
+    cluster.guests = { 101: { vmid: 101, type: 'lxc', node: 'a', status: 'unknown', lastStatus: 'running' } };
+    cluster.reboots('node-lost').rows = [guest(101), guest(102)];
+    for (const vmid of [101, 102]) cluster.answers[`/nodes/a/lxc/${vmid}/config`] = {};
+    expect(cluster.lives(9)).toEqual(one(/^a is up after its outage, with 1 guest still DOWN\n.*at boot: 101\n/));
   });
 
   test.each([nasAway, guest(103, { hastate: 'error' })])('%o is not back when it is removed', (row) => {

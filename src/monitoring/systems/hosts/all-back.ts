@@ -6,6 +6,7 @@ import { cardText, cardTextAsString, commandText } from '../../../core/text/card
 import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { guestsPart, joinText } from '../../../core/text/parts.ts';
 import { MINUTE } from '../../../core/time-units.ts';
+import { guestList } from '../../detectors/guest-names.ts';
 import type { DetectedTrouble } from '../system.ts';
 import {
   awaitedGuestKey,
@@ -164,7 +165,10 @@ export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number):
   const oldTroubles = troubles
     .filter(({ system }) => isCheckedAfterReboot(system))
     .map(({ title }) => cardTextAsString(title));
-  const leftOff = reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest) === false);
+  const stillDown = reboot.waiting.filter(({ vmid }) => reboot.onboot[vmid] === false && reboot.ran?.includes(vmid));
+  const leftOff = reboot.waiting.filter(
+    (guest) => shouldRunAfterReboot(reboot, guest) === false && !stillDown.includes(guest),
+  );
 
   const lines: CardText[] = [];
   if (hasUnknown) lines.push(...unknown);
@@ -177,6 +181,12 @@ export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number):
   const end = cardText`end its maintenance mode: ${commandText('node return', { node })}`;
   let advice: Advice | undefined = inMaintenance ? { id: 'end-maintenance', says: end, needs: [node] } : undefined;
   if (hasUnknown) advice = { id: 'check-unknown', says: check, needs: [], further: advice && [nextStep(advice)] };
+  let title: CardText = allBackTitle(reboot, checked, hasUnknown);
+  if (stillDown.length > 0) {
+    title = cardText`${node} is up after its ${eventWord(reboot)}, with ${countGuests(stillDown, 'guest')} still DOWN`;
+    lines.unshift(cardText`Running until ${node} failed, but not set to start at boot: ${guestList(stillDown)}`);
+    advice ??= { id: 'start-guests', says: 'start the guests that should run.', needs: [node] };
+  }
   return {
     kind: 'host-back',
     severity: 'info',
@@ -185,7 +195,7 @@ export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number):
     node,
     at,
     startedAt: reboot.backAt,
-    ...worded(allBackTitle(reboot, checked, hasUnknown), lines, advice),
-    facts: { allBack: !hasUnknown && !inMaintenance, overSsh: hasAgent },
+    ...worded(title, lines, advice),
+    facts: { allBack: !hasUnknown && !inMaintenance && stillDown.length === 0, overSsh: hasAgent },
   };
 }

@@ -33,6 +33,8 @@ interface LastOnline {
   readonly away: UnavailableStorages;
   /** The kind of the node's own alert while it was away since. */
   leftAs?: string;
+  /** These guests ran there when it was found unreachable. */
+  ran?: readonly number[];
   /** When the node reported that uptime, if that was long before `at`. */
   readonly reportedAt?: number;
   /** The task `startall` has run there since. */
@@ -51,6 +53,8 @@ export interface NodeReboot {
   seenAt: number;
   /** The guests that were not seen running since. One that ran and stopped is no matter of the reboot. */
   waiting: Pick<GuestRow, 'vmid' | 'type' | 'name' | 'hastate'>[];
+  /** The guests that ran until the node failed. */
+  readonly ran?: readonly number[];
   /** By vmid, whether the guest is set to start at boot. */
   readonly onboot: Record<number, boolean>;
   /** The keys of what was missing when time was up. */
@@ -93,6 +97,7 @@ export function recordReboots(memory: RebootsMemory, { data, at }: Observation, 
   for (const { node, status, uptime } of nodeRows(data)) {
     const before = up[node];
     if (before) before.leftAs = world.nodes[node]?.state ?? before.leftAs;
+    if (before?.leftAs === 'node-lost') before.ran ??= guestsLastRunningOn(node, world);
     if (status !== 'online' || !uptime) continue;
     const away = (storages.get(node) ?? []).map(({ storage }) => [storage, before?.away[storage] ?? at]);
     up[node] = { at, uptime, away: Object.fromEntries(away), ...keptWhileStale(before, uptime, at) };
@@ -110,7 +115,17 @@ export function recordReboots(memory: RebootsMemory, { data, at }: Observation, 
         };
       }
       if (uptime < LONG_AGO)
-        reboots[node] = { leftAt, backAt: at, seenAt: at, waiting: [], onboot: {}, unproven, was, trouble };
+        reboots[node] = {
+          leftAt,
+          backAt: at,
+          seenAt: at,
+          waiting: [],
+          onboot: {},
+          unproven,
+          was,
+          trouble,
+          ran: before.ran,
+        };
     }
     if (reboots[node]) back.set(node, reboots[node]);
   }
@@ -131,13 +146,18 @@ export function recordReboots(memory: RebootsMemory, { data, at }: Observation, 
   }
 }
 
+const guestsLastRunningOn = (name: string, { guests }: SystemContext['world']): number[] =>
+  Object.values(guests)
+    .filter(({ node, status, lastStatus = status }) => node === name && lastStatus === 'running')
+    .map(({ vmid }) => vmid);
+
 /** A node that has rejoined is listed with its old uptime until pvestatd reports (PVE 9.2), so its boot is yet to show. */
 function keptWhileStale(before: LastOnline | undefined, uptime: number, at: number): Partial<LastOnline> {
   if (!before) return {};
-  const { leftAs, reportedAt = before.at } = before;
+  const { leftAs, ran, reportedAt = before.at } = before;
   const grown = uptime - before.uptime;
   const isStale = grown >= 0 && grown <= (at - before.at) / 2;
-  return isStale && !hasBootedSince(before, uptime, at) ? { leftAs, reportedAt: reportedAt + grown } : {};
+  return isStale && !hasBootedSince(before, uptime, at) ? { leftAs, ran, reportedAt: reportedAt + grown } : {};
 }
 
 /** After a long gap, the new uptime may be the longer one. A jump of the bot's clock looks the same, but leaves no task. */
