@@ -141,7 +141,8 @@ export class ProxmoxClient {
       try {
         const answer = await ask(base, attempt);
         const isBroken = isEntryNodeBroken(answer, read.path);
-        if (url === undefined && !isBroken) this.prefer(base);
+        // A late answer must not lead back to an address that was left meanwhile.
+        if (index > 0 && !isBroken) this.prefer(base);
         if (answer.status === 200) return { answer, base };
         if (isLast || !isBroken) throw await this.#refusalError(attempt, answer, base);
         this.#reportUnreachable(base, new Error(`${answer.status} ${answer.reason}`));

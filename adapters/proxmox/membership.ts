@@ -131,11 +131,11 @@ const NO_QDEVICE: QdeviceStatus = { State: undefined, Algorithm: undefined };
 
 async function firstToAnswer(client: ReadOnlyClient): Promise<NodeReport> {
   let firstError: unknown;
-  for (const url of client.urls) {
+  for (const [index, url] of client.urls.entries()) {
     try {
       const report = await unlessEntryHangs(client, url, askNode(client, url));
       if (report === HANGS) return await askNode(client, client.urls[0] ?? url);
-      client.prefer(url);
+      if (index > 0) client.prefer(url);
       return report;
     } catch (error) {
       if (!(error instanceof Failed) || error.failure.kind !== 'unavailable') throw error;
