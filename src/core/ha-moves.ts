@@ -1,6 +1,14 @@
 import { cachePerObject } from './cache-per-object.ts';
 import type { ClusterReader, Node } from './cluster.ts';
-import { type HaArming, type HaPlacement, type HaService, haGaveUp, isHaDisarmed, type NodePreference } from './ha.ts';
+import {
+  type HaArming,
+  type HaMoveReason,
+  type HaPlacement,
+  type HaService,
+  haGaveUp,
+  isHaDisarmed,
+  type NodePreference,
+} from './ha.ts';
 
 /**
  * Forecasts where HA takes a guest. Every plan and alert asks here, so that they agree with each other.
@@ -149,15 +157,6 @@ export function haFailoverOf(view: HaView, vmid: number): HaFailover {
 }
 
 const isStuck = (service: HaService): boolean => haGaveUp(service) || service.crmState === 'freeze';
-
-/**
- * - `failback`: the node has a higher priority. `maintenance`: the guest left it for that. Both need failback on.
- * - `balancer`: the load balancer may choose the node, whatever failback says.
- * - `on-start`: HA chooses a node anew when the guest is next started.
- * - `together`: the guest follows one that a rule keeps it with.
- * - `displaced`: it cannot stay where it is, because a rule forbids that or its node is away.
- */
-export type HaMoveReason = 'failback' | 'maintenance' | 'balancer' | 'on-start' | 'together' | 'displaced';
 
 export type HaMoveForecast =
   | { readonly moves: 'no' }

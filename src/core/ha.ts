@@ -130,3 +130,12 @@ export const parseRankedNodes = (text = ''): HaPlacement['nodes'] =>
 export function haSid(guest: Pick<Guest, 'type' | 'vmid'>): string {
   return `${GUEST_NOUN[guest.type]}:${guest.vmid}`;
 }
+
+/**
+ * - `failback`: the node has a higher priority. `maintenance`: the guest left it for that. Both need failback on.
+ * - `balancer`: the load balancer may choose the node, whatever failback says.
+ * - `on-start`: HA chooses a node anew when the guest is next started.
+ * - `together`: the guest follows one that a rule keeps it with.
+ * - `displaced`: it cannot stay where it is, because a rule forbids that or its node is away.
+ */
+export type HaMoveReason = 'failback' | 'maintenance' | 'balancer' | 'on-start' | 'together' | 'displaced';

@@ -1,8 +1,9 @@
 import type { ClusterReader, Guest, ReplicationJob, ReplicationState } from './cluster.ts';
-import { type CopyFacts, type JudgedCopy, judgeCopy } from './endangered-copy.ts';
+import type { JudgedCopy } from './endangered-copy.ts';
 import { unlessFailed } from './failure.ts';
 import { haIsMoving, haServiceFor } from './ha.ts';
 import { type HaView, haFailoverOf, haMovesBecause, haMoveTo } from './ha-moves.ts';
+import { type CopyFacts, judgeCopy } from './judge-copy.ts';
 import { within } from './within.ts';
 
 /**

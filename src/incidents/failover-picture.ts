@@ -84,7 +84,7 @@ function waitingRows(incident: Incident, node: string, aliveAt: number): readonl
     says,
     aliveAt,
     upAt,
-    isStartUnknown: true,
+    isStartUnknown: back && true,
   }));
 }
 

@@ -4,6 +4,7 @@ import { type AdviceLine, type Incident, withoutAge } from '../core/incident.ts'
 import type { News } from '../core/news.ts';
 import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { canonicalJson } from '../core/plan.ts';
+import { cardTextAsString } from '../core/text/card-text.ts';
 import { type AlertCardContext, incidentTone } from './card.ts';
 import { bodyOf } from './card-text.ts';
 import { newsHeadline } from './ending.ts';
@@ -33,8 +34,7 @@ function isSaidAgain({ news: history }: Incident, news: News): boolean {
   const ofMember = history.filter(({ incident }) => incident === news.incident);
   const hash = threadLineHash(news);
   const before = ofMember[ofMember.findLastIndex((item) => item.at === news.at && threadLineHash(item) === hash) - 1];
-  const shown = (item: News) =>
-    JSON.stringify([newsHeadline(withoutAge(item)), showsOnlyTitle(item) ? [] : bodyOf(item)]);
+  const shown = (item: News) => JSON.stringify([newsHeadline(withoutAge(item)), bodyOf(item)]);
   return before !== undefined && shown(before) === shown(news);
 }
 
@@ -57,9 +57,10 @@ function threadLineTone({ phase, severity, unseen }: Omit<AdviceLine, 'print'>):
 }
 
 /** A line with the same hash is edited, not posted again. A guest's line keeps its hash when its times are known better. */
-export function threadLineHash({ title: _title, lines: _lines, advice: _advice, ...news }: News): string {
+export function threadLineHash({ title, lines: _lines, advice: _advice, ...news }: News): string {
   const { kind, incident, guest, from, to, endedAt, startedAt } = news;
   const hash = (value: unknown) => createHash('sha256').update(canonicalJson(value)).digest('hex').slice(0, 12);
+  if (showsOnlyTitle(news)) return hash([incident, cardTextAsString(title)]);
   if (!hasTrait(kind, 'failover') && kind !== 'replication-followup-of-failover') return hash(news);
   return hash([kind, incident, guest?.vmid, from, to, endedAt === undefined, startedAt].map((part) => part ?? null));
 }

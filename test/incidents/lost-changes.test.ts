@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
-import { newsHeadline } from '../../src/incidents/ending.ts';
 import { ordersOfAlerts } from '../../src/incidents/keep-off-orders.ts';
-import { newsForThread } from '../../src/incidents/thread-cards.ts';
+import { threadLineHash } from '../../src/incidents/thread-cards.ts';
 import { visibleIncident } from '../../src/incidents/visible-incident.ts';
 import type { HaMemory } from '../../src/monitoring/detectors/ha/memory.ts';
 import { blankDetectorMemory } from '../../src/monitoring/detectors/index.ts';
@@ -84,12 +83,11 @@ test('after the return the card leads to the files, and then undoes all that was
 
 test('the thread of the cleanup gets a line only when something else is left to do', () => {
   const outage = afterFailover(PREFERS_HOME).sets(DISABLED, { failback: 0 }).rejoins();
-  outage.sets({ disable: 0 }).sets({ pid: 7 }).replicates();
-  const alert = [...outage.alerts.values()].find(({ key }) => key === 'failover/ovh2')!;
-  expect(alert.news.length).toBeGreaterThan(3);
-  expect(newsForThread(alert, alert.news).map(newsHeadline)).toEqual([
-    'Left to do after the outage of ovh2: HA failback of 103 shop is OFF',
-  ]);
+  const lineOf = ({ alerts }: OutageCards) =>
+    threadLineHash([...alerts.values()].find(({ key }) => key === 'failover/ovh2')!.news.at(-1)!);
+  const [disabled, enabled] = [lineOf(outage), lineOf(outage.sets({ disable: 0 }))];
+  expect(enabled).not.toBe(disabled);
+  expect([lineOf(outage.sets({ pid: 7 })), lineOf(outage.replicates())]).toEqual([enabled, enabled]);
 });
 
 test('a move home is offered only once its plan is known to stand', () => {

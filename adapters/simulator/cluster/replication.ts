@@ -43,7 +43,7 @@ export function replicatableVolumes(world: World, state: ClusterState, guest: Si
     const volume = world.volumes.find((candidate) => candidate.volid === volid && candidate.node === guest.node);
     if (volume && volume.vmid !== guest.vmid) continue;
     if (storage?.type !== 'zfspool') throw new Error(`missing replicate feature on volume '${volid}'`);
-    if (volume) volumes.add(volid);
+    volumes.add(volid);
   }
   return [...volumes].sort();
 }

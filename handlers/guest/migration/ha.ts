@@ -1,7 +1,7 @@
 import type { CardText } from '../../../src/core/card.ts';
 import type { GuestDetail, HaPlacement, Node } from '../../../src/core/cluster.ts';
+import type { HaMoveReason } from '../../../src/core/ha.ts';
 import {
-  type HaMoveReason,
   type HaView,
   haAllowsNode,
   haCarriesOnTo,

@@ -1,7 +1,10 @@
+import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { ProxmoxClient } from '../../../adapters/proxmox/client.ts';
+import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
 import { apiReads } from '../../../src/core/pve/api-reads.ts';
+import { token } from '../../support/fakes/proxmox-connection.ts';
 
 test('questions to an address that never answers do not wait for each other’s timeouts', async () => {
   const sockets: Socket[] = [];
@@ -22,4 +25,20 @@ test('questions to an address that never answers do not wait for each other’s 
     await asked;
   });
   await expect.poll(() => sockets.length).toBe(3);
+});
+
+test('a late answer does not lead back to an address that was left meanwhile', async () => {
+  const { key, cert, fingerprint } = makeCertificate(['localhost'], ['127.0.0.1']);
+  const server = createHttpsServer({ key, cert }, (_, response) => {
+    client.prefer(other);
+    response.writeHead(200).end('{"data":1}');
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const { port } = server.address() as AddressInfo;
+  const urls = [`https://127.0.0.1:${port}`, `https://localhost:${port}`];
+  const client = new ProxmoxClient({ name: 'lab', urls, token, tls: { fingerprints: [fingerprint] } });
+  const other = client.urls[1]!;
+  onTestFinished(() => client.close().then(() => void server.close()));
+  await client.get(apiReads.version());
+  expect(client.urls[0]).toBe(other);
 });

@@ -168,5 +168,5 @@ test('a node that lacks the disks of a guest cannot replicate them', async () =>
   const { volumes } = (await open()).simulator.world;
   for (const disk of volumes.filter(({ vmid }) => vmid === 103)) volumes.splice(volumes.indexOf(disk), 1);
   await minutes(16);
-  expect((await get('/nodes/ovh2/replication/103-0/status')).error).toContain('dataset does not exist');
+  expect((await get('/nodes/ovh2/replication?guest=103'))[0].error).toContain('dataset does not exist');
 });

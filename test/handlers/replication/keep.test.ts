@@ -210,7 +210,7 @@ test('a disabled job whose target does not list its disks is not enabled without
   const paused = afterFailover(rejoined, state({ lastSync: 1 }), itsJob({ disabled: true }));
   const signs = async () => {
     const { everything } = paused.context(planContext(paused.world));
-    return (await findNewerData(paused.world.guests.find(({ vmid }) => vmid === 103)!, everything)).map(
+    return (await findNewerData((await everything.guests()).find(({ vmid }) => vmid === 103)!, everything)).map(
       ({ sign }) => sign,
     );
   };
