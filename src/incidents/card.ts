@@ -26,7 +26,7 @@ import { lostChangesOffers, moveHomeOffers, offersFromDetectors, offersToFix } f
 import { groupCard } from './group-card.ts';
 import { isFlapping, newestPerMember, openMembers } from './grouping.ts';
 import { guestsWithProblem, isFailedBackup, nodeOfAlertKey } from './kinds.ts';
-import { lostChangesLines, observedCopyLines, workLeftOfAlert } from './lost-changes.ts';
+import { describeEndedOutage, lostChangesLines, observedCopyLines, workLeftOfAlert } from './lost-changes.ts';
 import { nodeSiteLines } from './node-sites.ts';
 import { recoveredGuestsCard } from './recovered-card.ts';
 import { isSystemNews } from './system-groups.ts';
@@ -137,7 +137,7 @@ function bodyWithLostChanges(incident: Incident, node: string, news: News, scene
   const workLeft = isOpen ? undefined : workLeftOfAlert(incident);
   return {
     ...body,
-    title: workLeft ? `${node} is back, ${workLeft}` : body.title,
+    title: workLeft ? `${describeEndedOutage(incident, node)}, ${workLeft}` : body.title,
     lines: [...(body.lines ?? []), ...lostChangesLines(incident, scene.zone, scene.orders)],
   };
 }

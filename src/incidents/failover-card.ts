@@ -29,7 +29,7 @@ import {
   replicaLines,
   summarizeLosses,
 } from './failover-figures.ts';
-import { lostChangesLines, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
+import { describeEndedOutage, lostChangesLines, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
 
 /** This is the card of a node whose guests HA started elsewhere: which are down, which run where, and what was lost. */
 
@@ -204,7 +204,7 @@ function resolvedTitle(incident: Incident, node: string): string {
   const problems: string[] = [];
   if (notStarted.length > 0) problems.push(`${nameOrCount(notStarted)} NOT started again`);
   if (workLeft) problems.push(workLeft);
-  if (problems.length > 0) return `${node} is back, ${problems.join(', ')}`;
+  if (problems.length > 0) return `${describeEndedOutage(incident, node)}, ${problems.join(', ')}`;
   const event = wasShutDownOnPurpose(failovers) ? 'shutdown' : 'failover';
   return `Resolved: ${node} is back after its ${event}`;
 }

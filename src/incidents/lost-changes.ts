@@ -22,6 +22,12 @@ export function workLeftOfAlert(incident: Incident): string | undefined {
   return workLeft && cardTextAsString(workLeft);
 }
 
+/** Begins the title of an outage that is over. Its card is still edited while the node is away once more. */
+export function describeEndedOutage(incident: Incident, node: string): string {
+  const isAwayAgain = copiesOfAlert(incident).some(({ nodeIs }) => nodeIs === 'away');
+  return isAwayAgain ? `After an earlier outage of ${node}` : `${node} is back`;
+}
+
 export function observedCopyLines(incident: Incident, zone: string): readonly CardText[] {
   const copies = copiesOfAlert(incident);
   return [...copyStateLines(copies, { formatTime: (at) => clockWithZone(at, zone) }), ...switchedOffLines(copies)];

@@ -13,7 +13,7 @@ import { ENDING_LABELS } from './ending.ts';
 import { recoveredGuestsOf, unmanagedGuestNames, unmanagedGuests } from './failover-card.ts';
 import { describeRecovery } from './failover-figures.ts';
 import { nodeOfAlertKey } from './kinds.ts';
-import { lostChangesLines, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
+import { describeEndedOutage, lostChangesLines, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
 import { lastOutageOfNode } from './outage.ts';
 
 /** HA leaves some guests of a failed node to people. Here are the buttons that start them elsewhere, and the card after that. */
@@ -54,7 +54,7 @@ export function recoveredGuestsCard(
 function resolvedTitle(incident: Incident, node: string): string {
   if (wasNodeRemoved(incident)) return `${ENDING_LABELS.unseen}: ${node} was removed from the cluster`;
   const workLeft = workLeftOfAlert(incident);
-  if (workLeft) return `${node} is back, ${workLeft}`;
+  if (workLeft) return `${describeEndedOutage(incident, node)}, ${workLeft}`;
   return `${ENDING_LABELS.resolved}: ${node} is back`;
 }
 

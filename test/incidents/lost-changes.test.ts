@@ -133,6 +133,19 @@ test('a node that fails again before the job has run must not rejoin either', ()
   expect(outage.card().state).toBe('kept');
 });
 
+test('the card of an earlier outage does not read as if it were about the present one', () => {
+  const outage = afterFailover(PREFERS_HOME).sets(DISABLED, { failback: 0 }).rejoins().replicates();
+  die(outage, 'ovh2');
+  expect(outage.minutes(2).card().text).toMatch(/^After an earlier outage of ovh2.*an earlier outage cost 103/s);
+});
+
+test('the absence of a node that failed while monitoring saw nothing is given as a bound', () => {
+  const outage = new OutageCards({ ha: false }).minutes();
+  die(outage, 'ovh2');
+  outage.at += 300;
+  expect(outage.minutes(2).rejoins().card().text).toContain('ovh2 is back, after at most');
+});
+
 test('the first card of a node that is cut off warns of its reset, and of reconnecting it', () => {
   const outage = new OutageCards().minutes().node('ovh2', { quorate: false, state: 'unknown' });
   outage.poll('ovh2');

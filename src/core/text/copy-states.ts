@@ -64,6 +64,8 @@ function describeState(copy: JudgedCopy, { formatTime, isLossUnproven }: Speaker
       return [`${isLossUnproven ? 'Any' : 'The'} lost changes of`, ` are kept on ${node}.`];
     case 'overwritten':
       if (isLossUnproven) return ['The disks of', ` on ${node} were already overwritten by the last replication.`];
+      // The node has failed again, and may hold new changes of the same guest.
+      if (nodeIs === 'away') return ['The changes that an earlier outage cost', ` were overwritten on ${node}.`];
       return ['The lost changes of', ` can no longer be recovered: they were overwritten on ${node}.`];
     case 'in-use':
       if (isLossUnproven) return [`The disks on ${node} are the current ones of`, '.'];

@@ -47,13 +47,15 @@ const NOTICED_WITHIN = 30;
 export function findReturnOfNode(
   { memory }: HaContext,
   { startedAll = 0 }: NodeMemory,
-  { startedAt, up, isFoundLate }: NodeOutageMemory,
+  { startedAt, up, isFoundLate, noticedAt: missedAt = 0 }: NodeOutageMemory,
   seenAt: number,
 ): { readonly backBy: number; readonly isBound: boolean } {
   const noticedAt = Math.min(up ?? seenAt, seenAt);
   const { pausedAt, resumedAt = 0 } = memory;
-  const wasUnseen = pausedAt !== undefined && noticedAt >= resumedAt && noticedAt - resumedAt <= NOTICED_WITHIN;
-  const isBound = wasUnseen || isFoundLate === true;
+  const wasUnseen = (at: number) => pausedAt !== undefined && at >= resumedAt && at - resumedAt <= NOTICED_WITHIN;
+  const isReturnUnseen = wasUnseen(noticedAt) || isFoundLate === true;
   const hasBootedSince = startedAll > Math.max(startedAt, pausedAt ?? 0);
-  return { backBy: isBound && hasBootedSince ? Math.min(startedAll, noticedAt) : noticedAt, isBound };
+  // A node writes no timestamp without quorum, so one that was missed only after a pause may have failed later.
+  const isBound = isReturnUnseen || wasUnseen(missedAt);
+  return { backBy: isReturnUnseen && hasBootedSince ? Math.min(startedAll, noticedAt) : noticedAt, isBound };
 }
