@@ -131,6 +131,6 @@ test('a template on a storage that cannot be read is not called missing', async 
     { path: /storage\/[^/]+\/content/, times: 100 },
     { kind: 'answer', status: 500, reason: 'I/O error' },
   );
-  const site = await world.bot.selftests.survey({ id: 'abcd1234', cluster: 'off', at: 0, storage: 'nowhere' });
-  expect(JSON.stringify(site)).toContain('no-place');
+  const site = await world.bot.selftests.survey({ id: 'abcd1234', cluster: 'off', at: 0 });
+  expect(site.skips.create).toMatchObject({ cause: 'not-planned', detail: expect.stringContaining('I/O error') });
 });
