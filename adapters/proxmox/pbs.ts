@@ -38,6 +38,8 @@ ID='bascule@pbs!'"$NAME"
 SECRET=$(proxmox-backup-manager user generate-token bascule@pbs "$NAME" | sed -nE 's/.*"value" *: *"([^"]*)".*/\1/p')
 proxmox-backup-manager acl update / Audit --auth-id bascule@pbs
 proxmox-backup-manager acl update / Audit --auth-id "$ID"
+proxmox-backup-manager acl update /remote RemoteAudit --auth-id bascule@pbs
+proxmox-backup-manager acl update /remote RemoteAudit --auth-id "$ID"
 printf '\nPaste this line where bascule init asks for it:\n%s:%s\n' "$ID" "$SECRET"
 } </dev/null
 BASCULE_END`;

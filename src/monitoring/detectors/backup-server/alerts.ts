@@ -19,6 +19,7 @@ import type { PbsLog } from './task-log.ts';
 const MAIL_FOLLOWS_WITHIN = 3 * MINUTE;
 const RECENT_RUNS_KEPT = 100;
 const MAX_UNREAD_LOGS = 20;
+const MAX_WARNING_LENGTH = 400;
 
 /** `runs` must be in the order in which they ended. */
 export function seePbsRuns(memory: FullPbsMemory, runs: readonly PbsRun[]): DetectedNews[] {
@@ -75,7 +76,8 @@ function findAlert(memory: FullPbsMemory, run: PbsRun): PbsAlert | undefined {
 }
 
 function seeFailedRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
-  const hasWorkedSince = (memory.worked[pbsJobKey(run)] ?? 0) >= run.at;
+  // The mail of a run with warnings calls it successful, and may have come first.
+  const hasWorkedSince = (memory.worked[pbsJobKey(run)] ?? 0) >= run.at + (run.doubtful ? MAIL_FOLLOWS_WITHIN : 0);
   if (hasWorkedSince && !run.damaged) return [];
   const openAlert = findAlert(memory, run);
   const alert = openAlert ?? { incident: pbsJobKey(run), run, isFailing: false, names: [] };
@@ -89,7 +91,7 @@ function seeFailedRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
     if (run.lacksNamespace) noteFoundDamage(alert.damage, run.damaged[0] ?? runId, []);
     memory.answered = {};
   }
-  if (run.work !== 'gc' && run.work !== 'tape-backup') requestLog(memory, run);
+  if (run.work === 'gc' ? run.doubtful : run.work !== 'tape-backup') requestLog(memory, run);
   return [pbsFailureNews(alert, openAlert ? 'goes-on' : 'opens')];
 }
 
@@ -106,6 +108,7 @@ function replaceFailedRun(alert: PbsAlert, run: PbsRun): void {
   }
   alert.isFailing = !run.damaged;
   delete alert.groups;
+  if (!run.doubtful) delete alert.warning;
 }
 
 /** The task and the mail of one run may word its reason differently. */
@@ -117,6 +120,9 @@ function hasNewReason(previous: PbsRun, run: PbsRun): boolean {
 function seeSuccessfulRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
   const damageNews = run.work === 'verify' ? seeSuccessfulVerification(memory, run) : [];
   const alert = findAlert(memory, run);
+  // A mail does not tell of warnings, so only a task shows that they have ended.
+  const isAboutWarnings = alert?.withMissingChunks || (alert?.run.doubtful && !isFromMail(alert.run));
+  if (isAboutWarnings && isFromMail(run)) return damageNews;
   // What ran at the same time as the failure is another job.
   if (!alert?.isFailing || startOf(run) < alert.run.at) return [pbsSuccessNews(run), ...damageNews];
   if (alert.names.length > 0 && run.name === undefined) {
@@ -169,7 +175,10 @@ export function seePbsRunLog(memory: FullPbsMemory, run: PbsRun, log: PbsLog): D
       alert.damage ??= blankDamage();
       noteFoundDamage(alert.damage, upid, log.damaged);
     }
+    if (log.withMissingChunks.length > 0)
+      alert.withMissingChunks = [...new Set([...(alert.withMissingChunks ?? []), ...log.withMissingChunks])];
     if (upid !== alert.run.upid) return;
+    if (run.doubtful && run.work !== 'sync') alert.warning = log.warning?.slice(0, MAX_WARNING_LENGTH);
     if (log.name && !run.isUnscheduled) alert.run = { ...alert.run, name: log.name };
     if (log.way) alert.way = log.way;
     alert.groups = log.groups;

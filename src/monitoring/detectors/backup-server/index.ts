@@ -231,3 +231,15 @@ export function pbsListsToAsk(memory: PbsMemory, server: string, at: number): st
   }
   return [...endpoints].filter((endpoint) => at - (answered[`${server} ${endpoint}`] ?? 0) >= LIST_EVERY);
 }
+
+/** Lists the backups of which garbage collection has missed a chunk. `name` reads `ct/117/2026-12-29T06:13:56Z`. */
+export function backupsWithMissingChunks({ troubles = [] }: PbsMemory) {
+  return troubles.flatMap(({ run: { server, datastore }, withMissingChunks = [] }) =>
+    withMissingChunks.map((backup) => ({
+      server,
+      datastore,
+      namespace: parseKnownSnapshotName(backup).namespace,
+      name: backup.replace(/^(ns\/[^/]+\/)*/, ''),
+    })),
+  );
+}

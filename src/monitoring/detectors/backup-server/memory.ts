@@ -73,6 +73,10 @@ export interface PbsAlert {
   way?: string;
   /** These groups were not synced. */
   groups?: readonly string[];
+  /** This is the first warning in the log of a prune or a garbage collection. */
+  warning?: string;
+  /** Garbage collection missed chunks of these backups. The server goes on listing them as verified. */
+  withMissingChunks?: readonly string[];
 }
 
 export interface PbsMemory {

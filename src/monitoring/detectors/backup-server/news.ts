@@ -1,5 +1,5 @@
 import { worded } from '../../../core/advice.ts';
-import type { Advice } from '../../../core/card.ts';
+import type { Advice, CardText } from '../../../core/card.ts';
 import { type DetectedNews, endFields, type NewsKind, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/news.ts';
 import type { FactsToReport } from '../../../core/news-kinds.ts';
 import { cardText } from '../../../core/text/card-text.ts';
@@ -80,33 +80,48 @@ export function pbsSuccessNews(run: PbsRun, endedIncident?: string): DetectedNew
 }
 
 export function pbsFailureNews(alert: PbsAlert, phase: 'opens' | 'goes-on'): DetectedNews {
-  const { incident, run, way, damage } = alert;
+  const { incident, run, way, damage, withMissingChunks } = alert;
   const reason = describeReason(alert);
-  const title = `${JOB_TITLE[run.work]} FAILED: ${describeDatastore(run, way)}`;
+  const title = `${JOB_TITLE[run.work]} ${describeOutcome(alert)}: ${describeDatastore(run, way)}`;
+  const lines: CardText[] = reason ? [[quoted(capitalize(reason))]] : [];
+  if (withMissingChunks) {
+    const names = quoted(listFirstNames(withMissingChunks.toReversed(), MAX_BACKUPS_ON_CARD));
+    lines.unshift(cardText`Chunks are missing from ${names}. Other backups may need the same chunks.`);
+  }
 
   const [direction] = way?.split(' ') ?? [];
   const snapshots = damage?.backups.length ? damage.backups.slice(0, MAX_BACKUPS_IN_FACTS) : undefined;
   return {
     kind: NEWS_KIND[run.work].failed,
-    severity: run.doubtful ? 'warning' : 'error',
+    severity: run.doubtful && !withMissingChunks ? 'warning' : 'error',
     phase,
     incident,
     ...timesAndJob(run),
     cause: sharedCause(run) ?? incident,
     parts: partsAddedLater(alert),
-    ...worded(title, reason ? [[quoted(capitalize(reason))]] : [], failureAdvice(alert)),
+    ...worded(title, lines, failureAdvice(alert)),
     facts: { ...runFacts(run, way), reason: reason || undefined, direction, snapshots },
   };
 }
 
-function failureAdvice({ run, damage }: PbsAlert): Advice {
+function describeOutcome({ run, withMissingChunks }: PbsAlert): string {
+  if (!run.doubtful || run.work === 'sync' || !run.upid) return 'FAILED';
+  return withMissingChunks ? 'found DAMAGED backups' : 'ended with warnings';
+}
+
+function failureAdvice({ run, damage, withMissingChunks }: PbsAlert): Advice {
+  if (withMissingChunks) {
+    const says = `verify all backups of this datastore on ${run.server}, without skipping verified ones. Replace those that fail, then run garbage collection again.`;
+    return { id: 'verify-all', says, needs: [] };
+  }
   if (!damage) return { id: 'read-task-log', says: `read the task log on backup server ${run.server}.`, needs: [] };
   const says = `back up the guests of the damaged backups again. Then delete these on ${run.server}, or verify them again.`;
   return { id: 'replace-backups', says, needs: [] };
 }
 
 /** The first ones are left out: the alert was posted for them, also when their names come a moment later. */
-function partsAddedLater({ damage, names, newReason }: PbsAlert): string[] {
+function partsAddedLater({ damage, names, newReason, withMissingChunks }: PbsAlert): string[] {
+  if (withMissingChunks) return withMissingChunks.slice(1).slice(-MAX_BACKUPS_IN_FACTS);
   const laterJobs = names.slice(1);
   if (damage) return [...laterBackups(damage), ...runsWithoutNames(damage).slice(1), ...laterJobs];
   if (newReason) return [...laterJobs, newReason];
@@ -129,7 +144,7 @@ export function gistOfFailureReason({ reason = '' }: PbsRun): string {
   return words.filter((word) => !/[\d/]/.test(word)).join(' ');
 }
 
-function describeReason({ run, damage, groups = [] }: PbsAlert): string | undefined {
+function describeReason({ run, damage, warning, groups = [] }: PbsAlert): string | undefined {
   if (damage?.backups.length) {
     // What was found last is the news, and must not hide in "and 5 more".
     const backups = [...new Set([...laterBackups(damage).reverse(), ...damage.backups])];
@@ -139,7 +154,7 @@ function describeReason({ run, damage, groups = [] }: PbsAlert): string | undefi
   if (runCount > 1) return `damage found again, in ${runCount} runs so far: their task logs name the backups`;
   const [firstGroup] = groups;
   if (firstGroup && groups.length > 1) return `${countOf(groups.length, 'group')} not synced, the first: ${firstGroup}`;
-  return firstGroup ?? run.reason;
+  return firstGroup ?? warning ?? run.reason;
 }
 
 /** Jobs fail together when their datastore is full, or their remote is unreachable. */

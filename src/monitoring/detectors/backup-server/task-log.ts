@@ -16,11 +16,17 @@ export interface PbsLog {
   readonly hasDamage: boolean;
   /** A verification without errors really read these backups. The log leaves out their namespace. */
   readonly passed: readonly string[];
+  readonly warning: string | undefined;
+  /** Garbage collection missed chunks of these backups. */
+  readonly withMissingChunks: readonly string[];
 }
 
 const LogRow = z.object({ t: strictText });
 /** The server writes its time in front of each line. */
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT[\d:]+(?:Z|[+-][\d:]+): /;
+const MISSING_CHUNK = /non-existent chunk .*?\/((?:ns\/[\w.-]+\/)*(?:vm|ct|host)\/[\w.-]+\/[\dT:-]+Z)\//;
+/** The log does not mark the lines that it counts as warnings (PBS 4.1). */
+const WARNING = /^(warn(ing)?:|failed to|unable to) /i;
 
 export function readPbsLog(data: unknown): PbsLog {
   const lines = readableRows(LogRow, data).map(({ t }) => t.replace(TIMESTAMP, ''));
@@ -28,11 +34,24 @@ export function readPbsLog(data: unknown): PbsLog {
   return {
     name: captureAll(/^(?:prune job|pull datastore '[^']*' from) '([^']+)'/)[0],
     way: captureAll(/^sync datastore '[^']*' ((?:to|from) '[^']+')/i)[0]?.replaceAll("'", ''),
-    groups: captureAll(/\bsync group (\S+ failed - .+)$/),
+    groups: [...captureAll(/\bsync group (\S+ failed - .+)$/), ...groupsNotPushed(lines)],
+    warning: lines.find((line) => MISSING_CHUNK.test(line)) ?? lines.find((line) => WARNING.test(line)),
+    withMissingChunks: captureAll(MISSING_CHUNK).filter((name) => parsePbsSnapshotName(name)),
     damaged: listedAsDamaged(lines),
     hasDamage: lines.some((line) => /^verify \S+ (failed: |- manifest load error)/.test(line)),
     passed: lines.includes('TASK OK') ? captureAll(/^verify [^:\s]+:(\S+)$/) : [],
   };
+}
+
+/** A push gives its reason in the line before. A long one is a dump of its state, with the cause at the end. */
+function groupsNotPushed(lines: readonly string[]): string[] {
+  return lines.flatMap((line, index) => {
+    const [, group] = /^Failed to push group (\S+) to remote/.exec(line) ?? [];
+    if (!group) return [];
+    const [, reason] = /^Encountered errors: (.+)/.exec(lines[index - 1] ?? '') ?? [];
+    if (!reason) return `${group} failed`;
+    return `${group} failed - ${reason.length > 200 ? reason.slice(reason.lastIndexOf(': ') + 1).trim() : reason}`;
+  });
 }
 
 function listedAsDamaged(lines: readonly string[]): string[] {

@@ -89,9 +89,8 @@ function deleteOlderThan(times: Record<string, number>, limit: number): void {
 function runFromTask(server: string, task: EndedTask): PbsRun {
   const { row, upid, work } = task;
   const hasWarnings = /^WARNINGS: /.test(row.status);
-  const good = row.status === 'OK' || (hasWarnings && work !== 'sync');
-  let reason: string | undefined;
-  if (!good) reason = hasWarnings ? 'some groups were not synced' : row.status;
+  // A sync that left something out, a prune that could not delete and a missing chunk are all mere warnings.
+  const good = row.status === 'OK' || (hasWarnings && (work === 'verify' || work === 'tape-backup'));
   const run: PbsRun = {
     ...jobFromTask(server, task),
     good,
@@ -99,7 +98,7 @@ function runFromTask(server: string, task: EndedTask): PbsRun {
     at: row.endtime,
     startedAt: upid.start,
     upid: row.upid,
-    reason,
+    reason: good ? undefined : reasonOfFailure(task, hasWarnings),
     facts: taskFacts(task),
   };
   if (work !== 'verify') return run;
@@ -112,6 +111,12 @@ function runFromTask(server: string, task: EndedTask): PbsRun {
   }
   if (good && isAfterUpload) return { ...run, passed: snapshot };
   return run;
+}
+
+function reasonOfFailure({ row, work }: EndedTask, hasWarnings: boolean): string {
+  if (row.status === 'unknown') return 'the task was cut off without a result, as when the server crashes or restarts';
+  if (!hasWarnings) return row.status;
+  return work === 'sync' ? 'some groups were not synced' : 'the task ended with warnings';
 }
 
 function taskFacts({ row, upid, work }: EndedTask): FactsToReport<'backup-verify-failed'> {
