@@ -1,4 +1,5 @@
 import { allowancesOfNode, type WantedAllowances } from '../../src/core/node-allowances.ts';
+import { BackupControls } from './backup-controls.ts';
 import { nowInSeconds } from './cluster/clock.ts';
 import type { RequestFault, RequestMatch, SshFault, SshMatch, TaskFault, TaskMatch } from './cluster/faults.ts';
 import type { SimulatedGuest } from './cluster/state.ts';
@@ -8,6 +9,8 @@ import { RunningCluster } from './running-cluster.ts';
 
 /** A running simulated cluster, with the controls through which tests and the demo inspect and break it. */
 export class Simulator extends RunningCluster {
+  readonly backups = new BackupControls(this.world, this.disks);
+
   /** Token id to `id=secret`, ready for `PVEAPIToken=`. */
   get tokens(): Record<string, string> {
     return Object.fromEntries(

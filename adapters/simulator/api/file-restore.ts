@@ -1,10 +1,9 @@
-import { readFileSync, type Stats } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { zstdCompressSync } from 'node:zlib';
 import { toSeconds } from '../../../src/core/time-units.ts';
+import { isFileDamaged, missingManifestError } from '../cluster/backups.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
-import { packVolumePath } from '../disks/archive.ts';
 import { hostPath, joinRelative, listFolderNames, lookUpPath, lstatOf } from '../disks/tree.ts';
-import { simulatedOwnerOf } from '../node-agent/file-versions.ts';
 import {
   ApiError,
   type ApiRoute,
@@ -17,6 +16,7 @@ import {
   serverError,
   taskSpec,
 } from './call.ts';
+import { archivedTypeOf, packBackupFolder } from './file-restore-tar.ts';
 import { configFileContent } from './guest-rows.ts';
 import { flagParam, formatParam, nodeParam, textParam } from './param-rules.ts';
 import { FileAnswer } from './router.ts';
@@ -24,7 +24,7 @@ import { downloadVmFile, listVmFiles } from './vm-file-restore.ts';
 
 /** Routes that look into backups: the configuration, and on a Proxmox Backup Server the files that a container had. */
 
-const ROOT_ARCHIVE = 'root.pxar.didx';
+const rootArchiveOf = ({ split }: SimulatedVolume): string => (split ? 'root.mpxar.didx' : 'root.pxar.didx');
 
 function requireReadableBackup(call: RouteCall, id = call.params.storage ?? ''): SimulatedVolume {
   const { volume = '' } = call.params;
@@ -43,56 +43,63 @@ function requireReadableBackup(call: RouteCall, id = call.params.storage ?? ''):
   if (!backup && storage.type !== 'pbs') throw serverError(`volume '${volid}' does not exist`);
   if (!backup)
     throw serverError(`proxmox-file-restore failed: Error: no such snapshot '${volid.slice(id.length + 1)}'\n`);
+  if (backup.unfinished && isFileRestore) throw new ApiError(404, missingManifestError(backup));
   return backup;
 }
 
 /** The path below the archive, with one character for each byte. Undefined asks for the list of archives. */
-function requestedPath(call: RouteCall): string | undefined {
+function requestedPath(call: RouteCall, backup: SimulatedVolume): string | undefined {
   const { filepath = '' } = call.params;
   if (filepath === '/') return undefined;
   const path = Buffer.from(filepath, 'base64')
     .toString('latin1')
     .replace(/^\/+|\/+$/g, '');
   const [first, ...rest] = path.split('/');
-  if (first !== ROOT_ARCHIVE) throw serverError(`path "${Buffer.from(path, 'latin1')}" not found in catalog`);
+  if (first !== rootArchiveOf(backup)) throw serverError(`path "${Buffer.from(path, 'latin1')}" not found in catalog`);
   return rest.join('/');
 }
 
-function entryType(stat: Stats): 'd' | 'l' | 'f' {
-  if (stat.isDirectory()) return 'd';
-  return stat.isSymbolicLink() ? 'l' : 'f';
-}
-
-function entryRow(root: string, path: string, name: string): ApiRow {
+function entryRow(backup: SimulatedVolume, root: string, path: string, name: string): ApiRow {
   const stat = lstatOf(root, path);
   if (!stat) throw new Error(`'${path}' is listed in the backup but is not there`);
-  const type = entryType(stat);
+  const type = archivedTypeOf(root, path, stat);
   const row: ApiRow = {
-    filepath: Buffer.from(`/${ROOT_ARCHIVE}/${path}`, 'latin1').toString('base64'),
+    filepath: Buffer.from(`${rootArchiveOf(backup)}/${path}`, 'latin1').toString('base64'),
     type,
     text: Buffer.from(name, 'latin1').toString('utf8'),
     leaf: Number(type !== 'd'),
-    mtime: Math.floor(toSeconds(stat.mtimeMs)),
   };
-  if (type === 'f') row.size = stat.size;
-  return row;
+  return type === 'f' ? { ...row, size: stat.size, mtime: Math.floor(toSeconds(stat.mtimeMs)) } : row;
 }
 
-function requireEntry(root: string, path: string) {
+const NO_DIRECTORY = 'parent is not a directory - internal error';
+
+/** A split archive has no catalog, so its errors are worded differently. */
+function requireEntry(backup: SimulatedVolume, root: string, path: string) {
   const entry = lookUpPath(root, path);
   if ('stat' in entry) return entry.stat;
-  throw serverError(`path "${ROOT_ARCHIVE}/${Buffer.from(path, 'latin1')}" not found in catalog`);
+  if ('link' in entry)
+    throw serverError(backup.split ? 'lookup failed - enter_directory() on a non-directory' : NO_DIRECTORY);
+  const shown = Buffer.from(path, 'latin1');
+  if (backup.split) throw serverError(`lookup failed - error opening '"/${shown}"'`);
+  throw serverError(`path "${rootArchiveOf(backup)}/${shown}" not found in catalog`);
 }
 
 function listFiles(call: RouteCall): object[] {
   const backup = requireReadableBackup(call);
   if (backup.format === 'pbs-vm') return listVmFiles(call, backup);
-  const path = requestedPath(call);
-  if (path === undefined)
-    return [{ filepath: Buffer.from(`/${ROOT_ARCHIVE}`).toString('base64'), type: 'v', text: ROOT_ARCHIVE, leaf: 0 }];
+  const path = requestedPath(call, backup);
+  if (path === undefined) {
+    const text = rootArchiveOf(backup);
+    return [{ filepath: Buffer.from(`/${text}`).toString('base64'), type: 'd', text, leaf: 0, size: backup.size }];
+  }
   const root = call.disks.archived(backup);
-  if (!requireEntry(root, path).isDirectory()) throw serverError('parent is not a directory - internal error');
-  return listFolderNames(root, path).map((name) => entryRow(root, joinRelative(path, name), name));
+  const stat = requireEntry(backup, root, path);
+  if (!stat.isDirectory()) {
+    const kind = stat.isSymbolicLink() ? 'Symlink' : 'File';
+    throw serverError(backup.split ? `expected directory entry, got entry kind '${kind}'` : NO_DIRECTORY);
+  }
+  return listFolderNames(root, path).map((name) => entryRow(backup, root, joinRelative(path, name), name));
 }
 
 /** Sends a file as it is, and a folder as tar.zst. The zip that the GUI asks for is not imitated. */
@@ -100,18 +107,17 @@ async function downloadFile(call: RouteCall): Promise<FileAnswer> {
   const backup = requireReadableBackup(call);
   call.tasks.start(taskSpec(call, 'pbs-download', ''), (run) => run.pass(0));
   if (backup.format === 'pbs-vm') return new FileAnswer(await downloadVmFile(call, backup));
-  const path = requestedPath(call);
+  const path = requestedPath(call, backup);
   const root = call.disks.archived(backup);
   const notImitated = () => new ApiError(501, 'the simulator sends files as they are, and folders as tar.zst');
   if (path === undefined) throw notImitated();
-  const stat = requireEntry(root, path);
+  const stat = requireEntry(backup, root, path);
   const asTar = isParamOn(call, 'tar');
-  const canSend = asTar ? stat.isDirectory() : stat.isFile();
-  if (!canSend) throw notImitated();
-  if (!asTar) return new FileAnswer(readFileSync(hostPath(root, path)));
-  return new FileAnswer(
-    zstdCompressSync(await packVolumePath(root, path, (relative) => simulatedOwnerOf(root, relative))),
-  );
+  if (archivedTypeOf(root, path, stat) !== (asTar ? 'd' : 'f')) throw notImitated();
+  if (asTar) return new FileAnswer(zstdCompressSync(await packBackupFolder(backup, root, path)));
+  // A download that meets a bad chunk ends like a complete one.
+  const length = isFileDamaged(backup, path) ? Math.floor(stat.size / 2) : stat.size;
+  return new FileAnswer(readFileSync(hostPath(root, path)).subarray(0, length));
 }
 
 /** The text of the guest's configuration file, as a backup keeps it. */
@@ -121,7 +127,9 @@ export const configFileText = (guest: SimulatedGuest): string =>
     .join('');
 
 /** A backup that the world began with has no configuration of its own, so the guest's current one stands in. */
-export function archivedConfigText({ state }: RouteCall, { config, vmid = 0 }: SimulatedVolume): string {
+export function archivedConfigText({ state }: RouteCall, backup: SimulatedVolume): string {
+  if (backup.unfinished) throw serverError(missingManifestError(backup));
+  const { config, vmid = 0 } = backup;
   const guest = state.guests.get(vmid);
   return config ?? (guest ? configFileText(guest) : '');
 }

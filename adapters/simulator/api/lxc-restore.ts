@@ -1,4 +1,5 @@
 import { GIB, MIB } from '../../../src/core/byte-units.ts';
+import { requireAllChunks } from '../cluster/backups.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import {
@@ -124,6 +125,7 @@ async function restoreFromArchive(
     const storage = call.state.storages.get(backup.storage);
     run.log(`extracting archive '${storage?.path ?? ''}/dump/${archive.split('/').at(-1)}'`);
     await run.pass(0.6, 'unpacking');
+    requireAllChunks(backup);
   } catch (error) {
     for (const { volid, node } of allocated) world.dropVolume(volid, node);
     throw error;

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { requireAllChunks } from '../cluster/backups.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import { hostDevicesOf } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
@@ -141,6 +142,7 @@ async function restoreFromArchive(
     }
     run.log(`restore vma archive: vma extract -v -r /var/tmp/vzdumptmp1.fifo ${archive}`);
     await run.pass(0.7, 'unpacking');
+    requireAllChunks(backup);
     const [root] = allocated;
     if (root) root.used = Math.min(root.size, backup.used * 2.5);
     call.world.reports.beforeChange(guest);

@@ -33,7 +33,8 @@ function usageRow(call: RouteCall, storage: SimulatedStorage) {
   const settings = { type: storage.type, content: storage.content.join(','), shared: Number(storage.shared) };
   if (storage.offline) return { ...settings, active: 0, enabled: 1, total: 0, used: 0, avail: 0 };
   const used = call.world.used(call.node.name, storage);
-  return { ...settings, active: 1, enabled: 1, total: storage.total, used, avail: storage.total - used };
+  const avail = call.world.available(call.node.name, storage);
+  return { ...settings, active: 1, enabled: 1, total: storage.total, used, avail };
 }
 
 function matchesFilters(storage: SimulatedStorage, { storage: id, content, target }: RouteCall['params']): boolean {
@@ -85,7 +86,9 @@ function volumeRow(volume: SimulatedVolume): ApiRow {
   const { volid, content, format, size, ctime, vmid } = volume;
   const row: ApiRow = { volid, content, format, size, ctime, vmid };
   if (content === 'backup') row.subtype = /-lxc-|backup\/ct\//.test(volid) ? 'lxc' : 'qemu';
-  row.notes = volume.notes;
+  // A Backup Server gives no size for an unfinished backup, and Proxmox VE puts 1 in its place.
+  if (volume.unfinished) return { ...row, size: 1 };
+  Object.assign(row, { notes: volume.notes, verification: volume.verification, encrypted: volume.keyFingerprint });
   if (volume.protected) row.protected = 1;
   return row;
 }

@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
 import { packTar, type TarEntry } from 'modern-tar';
 import { toSeconds } from '../../../src/core/time-units.ts';
+import { isFileDamaged } from '../cluster/backups.ts';
 import type { SimulatedVolume } from '../cluster/state.ts';
 import { hostPath, listFolderNames, lstatOf, resolveInVolume } from '../disks/tree.ts';
 import { FILE_SYSTEM_BYTES, mountedFileSystemOf, USUAL_FILE_SYSTEMS } from '../disks/vm-file-systems.ts';
@@ -82,7 +83,7 @@ export async function downloadVmFile(call: RouteCall, backup: SimulatedVolume): 
   const { root, relative, stat } = entry;
   const place = hostPath(root, relative);
   if (!asTar && !stat.isFile()) throw new ApiError(501, 'the simulator sends no zip');
-  if (!asTar) return readFileSync(place).subarray(0, backup.breaksOffAt);
+  if (!asTar) return readFileSync(place).subarray(0, isFileDamaged(backup, relative) ? 0 : backup.breaksOffAt);
   const { mode, mtime, size } = stat;
   const header = { name: posix.basename(relative), size: 0, mode, mtime, ...simulatedOwnerOf(root, relative) };
   let packed: TarEntry = { header: { ...header, type: 'directory' } };

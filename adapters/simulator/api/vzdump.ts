@@ -21,6 +21,7 @@ import { splitList } from './formats.ts';
 import { enumParam, flagParam, formatParam, integerParam, nodeParam, optionalParam, textParam } from './param-rules.ts';
 import { backupSizeText, elapsedText, logFreeze, logModeAndContents } from './vzdump-log.ts';
 import { checkNotesTemplate, expandNotesTemplate } from './vzdump-notes.ts';
+import { uploadToBackupServer } from './vzdump-upload.ts';
 
 /**
  * POST /nodes/N/vzdump and the work of its task (PVE 9.2). A node runs one such task at a time, and the others wait.
@@ -197,20 +198,37 @@ async function writeArchive(
   startedAt: number,
 ): Promise<{ readonly bytes: number; readonly file: string }> {
   const { vmid, kind } = guest;
-  const stampedAt = firstFreeSecond(call.world, guest, startedAt);
+  const ctime = firstFreeSecond(call.world, guest, Math.floor(toSeconds(startedAt)));
   const mode = logModeAndContents(call, guest, run);
   if (mode === 'snapshot' && kind === 'lxc') logFreeze(guest, run);
-  const { volid, format, description, file } = nameArchive(call.world, storage, guest, stampedAt, call.params.compress);
+  const { volid, format, description, file } = nameArchive(
+    call.world,
+    storage,
+    guest,
+    toMs(ctime),
+    call.params.compress,
+  );
   run.log(`INFO: creating ${description}`);
-  await run.pass(0.6, 'writing');
   const bytes = call.world.volumes
     .filter((volume) => volume.vmid === vmid && volume.node === guest.node && volume.content !== 'backup')
     .reduce((total, volume) => total + volume.used, 0);
   const compressionRatio = call.params.compress === '0' ? 1 : 0.4;
   const size = Math.max(1, Math.round(bytes * compressionRatio));
+  const backup: SimulatedVolume = {
+    volid,
+    storage: storage.id,
+    vmid,
+    content: 'backup',
+    format,
+    size,
+    used: size,
+    ctime,
+  };
+  if (storage.type === 'pbs') await uploadToBackupServer(call, guest, storage, backup, run);
+  else await run.pass(0.6, 'writing');
   if (storage.offline)
     throw new Error(`unable to open '${description}' at storage '${storage.id}' - Input/output error`);
-  if (storage.total - call.world.used(guest.node, storage) < size) {
+  if (call.world.available(guest.node, storage) < size) {
     run.log('INFO: zstd: error 70 : Write error : cannot write block : No space left on device');
     throw new Error(`command 'set -o pipefail && tar cpf - ... | zstd' failed: exit code 70`);
   }
@@ -219,18 +237,7 @@ async function writeArchive(
   const notes = expandNotesTemplate(call, guest);
   if (notes !== undefined) run.log('INFO: adding notes to backup');
   if (call.params.protected === '1') run.log('INFO: marking backup as protected');
-  const backup: SimulatedVolume = {
-    volid,
-    storage: storage.id,
-
-    vmid,
-    content: 'backup',
-    format,
-    size,
-    used: size,
-    ctime: toSeconds(stampedAt),
-    config: configFileText(guest),
-  };
+  backup.config = configFileText(guest);
   if (!storage.shared) backup.node = guest.node;
   if (notes !== undefined) backup.notes = notes;
   if (isParamOn(call, 'protected')) backup.protected = true;
@@ -258,8 +265,9 @@ function pruneOlderBackups(
     .volumesOn(node, id)
     .filter((volume) => volume.vmid === vmid && volume.content === 'backup')
     .filter(({ volid }) => /-lxc-|backup\/ct\//.test(volid) === (kind === 'lxc'))
-    .map(({ volid, ctime, protected: isProtected = false }) => ({ volid, at: ctime, protected: isProtected }));
-  const old = backupsToPrune(backups, keep, call.world.zone);
+    .map((volume) => ({ ...volume, at: volume.ctime, protected: volume.protected ?? false }));
+  const finished = backups.filter(({ unfinished }) => !unfinished);
+  const old = [...backupsToPrune(finished, keep, call.world.zone), ...backups.filter(({ unfinished }) => unfinished)];
   for (const { volid } of old) {
     run.log(`INFO: removing backup '${volid}'`);
     call.world.dropVolume(volid, shared ? undefined : node);
@@ -269,20 +277,20 @@ function pruneOlderBackups(
 }
 
 /**
- * Backups are named after their second. Real ones take longer than that, so two of a guest never share a name. The
- * result is in epoch milliseconds.
+ * Backups are named after their second. Real ones take longer than that, so two of a guest never share a name. Times
+ * are epoch seconds.
  */
-function firstFreeSecond({ volumes }: World, { vmid }: SimulatedGuest, startedAt: number): number {
+export function firstFreeSecond({ volumes }: World, { vmid }: SimulatedGuest, startedAt: number): number {
   const taken = volumes
     .filter((volume) => volume.vmid === vmid && volume.content === 'backup')
     .map(({ ctime }) => ctime);
-  let second = Math.floor(toSeconds(startedAt));
+  let second = startedAt;
   while (taken.includes(second)) second++;
-  return toMs(second);
+  return second;
 }
 
 /** A Backup Server names a backup in UTC. A file is named in the node's own time. */
-function nameArchive(
+export function nameArchive(
   world: World,
   storage: SimulatedStorage,
   { vmid, kind }: SimulatedGuest,

@@ -62,6 +62,10 @@ export interface SimulatedGuest {
   agentAddresses?: string[];
   /** It runs, and answers no ping. */
   dropsPings?: boolean;
+  /** The Backup Server crashes during its next backup. */
+  nextUploadCrashes?: boolean;
+  /** The Backup Server's client may not read these folders. */
+  unreadableFolders?: readonly string[];
 }
 
 export interface SimulatedReplicationJob {
@@ -197,6 +201,10 @@ export interface SimulatedStorage {
   hangs?: boolean;
   /** When it went offline, in epoch milliseconds. Its last numbers are shown for five more minutes. */
   offlineSince?: number;
+  /** The bytes of `total` that only root may use. */
+  reserved?: number;
+  /** Its Backup Server refuses new backups with this error. */
+  writeError?: string;
 }
 
 export interface SimulatedBackupJob {
@@ -278,6 +286,17 @@ export interface SimulatedVolume {
   breaksOffAt?: number;
   /** The guest's configuration in a backup. Without it the current one is used. */
   config?: string;
+  /** The backup is still being uploaded to a Backup Server, or the server crashed meanwhile. */
+  unfinished?: boolean;
+  /** A chunk of that file is bad. Without a path, every file is affected. */
+  damage?: { chunk: 'lost' | 'corrupt'; path?: string };
+  verification?: { state: 'ok' | 'failed'; upid: string };
+  /** The backup has separate archives for metadata and for data. */
+  split?: boolean;
+  /** The folders that the backup lacks, because its client could not read them. */
+  skipped?: readonly string[];
+  /** The backup is encrypted with this key. */
+  keyFingerprint?: string;
 }
 
 /** What only the node itself knows: /var/lib/pve-manager/pve-replication-state.json. Epoch seconds, 0 = never. */

@@ -14,6 +14,8 @@ export interface TaskRun {
    * Rejects when the task is interrupted (clean up!); never comes back when it is killed.
    */
   pass(share: number, stage?: string): Promise<void>;
+  /** A killed task cleans nothing up, but another machine may do so when its connection breaks. */
+  whenKilled(listener: () => void): void;
 }
 
 export type TaskWork = (run: TaskRun) => Promise<void>;
@@ -21,6 +23,7 @@ export type TaskWork = (run: TaskRun) => Promise<void>;
 interface TaskControls {
   interrupt: (error: Error) => void;
   kill: () => void;
+  onKilled?: () => void;
 }
 
 const hex = (value: number, digits = 8) => value.toString(16).toUpperCase().padStart(digits, '0');
@@ -100,6 +103,9 @@ export class SimulatedTasks {
         task.log.push(...`WARN: ${line.replace(/^WARN: /, '')}`.split('\n'));
       },
       pass: (share, stage) => this.#pass(task, controls, share, stage, fault),
+      whenKilled: (listener) => {
+        controls.onKilled = listener;
+      },
     };
     controls.kill = () => this.#end(task, 'unexpected status');
     const delayMs = fault?.delayMs;
@@ -160,7 +166,9 @@ export class SimulatedTasks {
 
   /** Acts like SIGKILL: nothing is cleaned up, and the status is `unexpected status`. */
   kill(upid: string): void {
-    this.#running.get(upid)?.kill();
+    const controls = this.#running.get(upid);
+    controls?.kill();
+    controls?.onKilled?.();
   }
 
   /** Acts like DELETE /nodes/N/tasks/UPID: the work gets an error and cleans up. */

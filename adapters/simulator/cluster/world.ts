@@ -185,7 +185,11 @@ export class World {
   /** Bytes in use on that node's view of a storage. */
   used(node: string, storage: SimulatedStorage): number {
     const volumes = this.volumesOn(node, storage.id).reduce((total, volume) => total + volume.used, 0);
-    return Math.min(storage.total, storage.used + volumes + (this.#filled.get(storageKey(node, storage)) ?? 0));
+    return Math.min(usableBytes(storage), storage.used + volumes + (this.#filled.get(storageKey(node, storage)) ?? 0));
+  }
+
+  available(node: string, storage: SimulatedStorage): number {
+    return usableBytes(storage) - this.used(node, storage);
   }
 
   readonly #filled = new Map<string, number>();
@@ -272,3 +276,5 @@ export function simulatedTaskType({ kind }: SimulatedGuest, verb: string): strin
   const prefix = kind === 'lxc' ? 'vz' : 'qm';
   return `${prefix}${verb}`;
 }
+
+const usableBytes = ({ total, reserved = 0 }: SimulatedStorage): number => total - reserved;

@@ -330,6 +330,10 @@ export class SimulatedDisks {
     );
     const root = volume && this.#disks.get(volume);
     if (root?.isChanged) this.#backedUpFolders.set(backup, this.copied(root.live()));
+    if (!backup.skipped?.length) return;
+    const folder = this.archived(backup);
+    for (const path of backup.skipped) rmSync(join(folder, path), { recursive: true, force: true });
+    this.#backedUpFolders.set(backup, folder);
   }
 
   restore(backup: SimulatedVolume, guest: SimulatedGuest): void {

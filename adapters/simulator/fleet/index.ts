@@ -1,5 +1,6 @@
 import { GIB } from '../../../src/core/byte-units.ts';
 import { DAY, HOUR, MINUTE } from '../../../src/core/time-units.ts';
+import { type SimulatedBackupServer, startBackupServer } from '../backup-server/index.ts';
 import { nowInSeconds, realClock } from '../cluster/clock.ts';
 import type { SimulatorClock } from '../cluster/types.ts';
 import type { World } from '../cluster/world.ts';
@@ -7,9 +8,9 @@ import { type Simulator, type SimulatorOptions, startSimulator } from '../index.
 import { addBonds, setBondLeg } from '../systems/network.ts';
 import { addShare } from '../systems/shares.ts';
 import { fillDisk } from '../systems/space.ts';
-import { SimulatedBackupServer } from './backup-server.ts';
 import { addPastBackups, addPastSnapshots } from './past.ts';
 import {
+  FLEET_DATASTORE,
   type FleetClusterName,
   type FleetWorldOptions,
   fleetClusterNames,
@@ -33,8 +34,8 @@ export interface FleetOptions
 /** Starts a site of many clusters, which share a Backup Server, a NAS and a clock. */
 export async function startFleet({ clusters = 17, ...options }: FleetOptions): Promise<Fleet> {
   const { nights = 27, snapshots = 43, isTidy = false, clock = realClock } = options;
-  const backupServer = new SimulatedBackupServer();
-  await backupServer.listen();
+  const backupServer = await startBackupServer({ clock, datastores: [FLEET_DATASTORE] });
+  Object.assign(backupServer.datastore(), { total: 90_000 * GIB, reservedShare: 0 });
   const simulators = new Map<FleetClusterName, Simulator>();
   for (const name of typeof clusters === 'number' ? fleetClusterNames(clusters) : clusters) {
     const simulator = await startSimulator({ ...options, world: fleetWorld(name, { ...options, backupServer }) });
@@ -110,11 +111,7 @@ export class Fleet {
 
   /** This share of its datastore is in use, as the Backup Server and every cluster report it. */
   fillBackupServer(share: number): void {
-    this.backupServer.used = share;
-    for (const { world } of this.simulators.values()) {
-      const storage = world.state.storages.get('pbs');
-      if (storage) storage.used = Math.round(storage.total * share);
-    }
+    this.backupServer.datastore().fill(share);
   }
 
   /** Does what is due by the time of day, such as the backup jobs. Whoever moves the clock calls it each minute. */

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { PBS_TOKEN_LINES } from '../../../adapters/proxmox/pbs.ts';
+import { startBackupServer } from '../../../adapters/simulator/backup-server/index.ts';
 import { SITE_WORLDS, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
@@ -13,7 +14,6 @@ import { readPastedToken } from '../../../src/cli/init/pasted-token.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
 import { readConfig } from '../../../src/config/read.ts';
 import { Failed } from '../../../src/core/failure.ts';
-import { BackupServer } from '../../monitoring/month/backup-server.ts';
 import { openTerminal } from '../../support/fakes/terminal.ts';
 import { type FakeSlack, startSlack } from '../../support/platforms/slack.ts';
 
@@ -208,8 +208,8 @@ test('a script with an option that did nothing leaves no half of its work', asyn
 });
 
 test('a Backup Server is added once, with a token that it accepts', async () => {
-  const server = new BackupServer(Date.now);
-  const url = await server.listen();
+  const server = await startBackupServer();
+  const { url } = server;
   onTestFinished(() => server.close());
   const line = (token: string) =>
     `--pbs-address ${url} --pbs-fingerprint ${server.fingerprint} --pbs-token-file ${put('token', token)}`;

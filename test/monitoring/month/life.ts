@@ -8,13 +8,16 @@ import { publishes, renewsWithoutReload, wikiHangs } from './sites.ts';
 
 /** The backup server's own work, by the clock: prune, garbage collection, verification and the copy to another site. */
 function nightly(month: Month): void {
-  const { backupServer } = month;
+  const { jobs } = month.backupServer;
+  jobs.add({ kind: 'prune', id: 's-prune', keepLast: 30 });
+  jobs.add({ kind: 'sync', id: 's-offsite', remote: 'elsewhere' });
+  jobs.add({ kind: 'verify', id: 'v-weekly' });
   month.everyMinute.push(({ hour, minute, weekday }) => {
     const is = (time: string) => time === `${hour}:${String(minute).padStart(2, '0')}`;
-    if (is('22:30')) backupServer.did('prunejob', 'vault:s-prune', 20);
-    if (is('23:40')) backupServer.did('syncjob', 'elsewhere:vault:vault::s-offsite', 2400);
-    if (is('6:30') && weekday === 6) backupServer.did('garbage_collection', 'vault', 1500);
-    if (is('7:30') && weekday === 7) backupServer.did('verificationjob', 'vault:v-weekly', 5000);
+    if (is('22:30')) jobs.run('s-prune', { seconds: 20 });
+    if (is('23:40')) jobs.run('s-offsite', { seconds: 2400 });
+    if (is('6:30') && weekday === 6) jobs.collectGarbage('vault', { seconds: 1500 });
+    if (is('7:30') && weekday === 7) jobs.run('v-weekly', { seconds: 5000 });
   });
 }
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { DateTime } from 'luxon';
 import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { connectPbs } from '../../../adapters/proxmox/pbs.ts';
+import { type SimulatedBackupServer, startBackupServer } from '../../../adapters/simulator/backup-server/index.ts';
 import type { LrmMode } from '../../../adapters/simulator/cluster/state.ts';
 import { ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import type { PveNotification } from '../../../adapters/simulator/notifications/index.ts';
@@ -16,7 +17,6 @@ import type { Bot } from '../../../src/bot.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import { sshOf } from '../../support/fakes/bot-world.ts';
-import { BackupServer } from './backup-server.ts';
 import { Channels } from './channel.ts';
 import { BotClock } from './clock.ts';
 import { company } from './cluster.ts';
@@ -43,7 +43,7 @@ const AFTERWARDS = 300 * SECOND;
 /** The whole bot beside a simulated cluster and a backup server, whose clocks run as fast as the bot can look. */
 export class Month {
   readonly simulator: Simulator;
-  readonly backupServer: BackupServer;
+  readonly backupServer: SimulatedBackupServer;
   readonly channels: Channels;
   readonly logged: string[] = [];
   readonly #hand: ManualClock;
@@ -57,12 +57,13 @@ export class Month {
   /** What happens by itself, every minute. */
   readonly everyMinute: ((at: DateTime) => void)[] = [];
 
-  private constructor(simulator: Simulator, hand: ManualClock, backupServer: BackupServer, url: string) {
+  private constructor(simulator: Simulator, hand: ManualClock, backupServer: SimulatedBackupServer) {
     this.simulator = simulator;
     this.backupServer = backupServer;
     this.#hand = hand;
     this.#clock = new BotClock(() => hand.now());
     this.channels = new Channels(() => hand.now());
+    const { url, token, fingerprint } = backupServer;
     this.#config = configSchema.parse({
       clusters: {
         off: {
@@ -76,7 +77,7 @@ export class Month {
           alerts: [{ slack: OPS }, { slack: ONCALL, severity: 'critical', mentions: ['here'], digest: false }],
         },
       },
-      pbs: { vault: { cluster: 'off', url, token: backupServer.token, fingerprints: [backupServer.fingerprint] } },
+      pbs: { vault: { cluster: 'off', url, token, fingerprints: [fingerprint] } },
       hooks: { host: '127.0.0.1', port: 0 },
       github: { apiUrl: `${simulator.urls[0]}/api/v3` },
       people: { alice: { slack: 'U000ALICE', roles: ['admin'] } },
@@ -96,8 +97,8 @@ export class Month {
       taskMs: 40_000,
       ssh: { programSha256: nodeProgramSha256() },
     });
-    const backupServer = new BackupServer(() => hand.now());
-    const month = new Month(simulator, hand, backupServer, await backupServer.listen());
+    const backupServer = await startBackupServer({ clock: hand, datastores: ['vault'] });
+    const month = new Month(simulator, hand, backupServer);
     for (const node of simulator.world.nodes.values()) node.certificateEnds = hand.now() / 1000 + 400 * 86_400;
     return month;
   }

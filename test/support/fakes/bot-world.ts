@@ -3,12 +3,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createDiscord } from '../../../adapters/discord/index.ts';
 import { connectProxmox, type ProxmoxOptions } from '../../../adapters/proxmox/index.ts';
+import {
+  type BackupServerOptions,
+  type SimulatedBackupServer,
+  startBackupServer,
+} from '../../../adapters/simulator/backup-server/index.ts';
 import type { SimulatorClock } from '../../../adapters/simulator/cluster/types.ts';
 import { type Simulator, type SimulatorOptions, startSimulator } from '../../../adapters/simulator/index.ts';
 import { createSlack } from '../../../adapters/slack/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
-import { assembleBot, loadCommands } from '../../../src/app.ts';
+import { assembleBot, connectBackupServers, loadCommands } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { connectSsh } from '../../../src/cli/connect-ssh.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
@@ -77,6 +82,8 @@ export interface Somebody {
 export interface World extends Readonly<Record<Name, Somebody>> {
   readonly slack: FakeSlack;
   readonly simulator: Simulator;
+  /** Throws in a world that was opened without `backupServer`. */
+  readonly backupServer: SimulatedBackupServer;
   /** The GitHub of a world with `ssh` or `github`; throws in any other. */
   readonly github: GithubPlatform;
   readonly store: SqlStore;
@@ -113,6 +120,8 @@ export interface World extends Readonly<Record<Name, Somebody>> {
 export interface WorldOptions {
   readonly pve?: '8.4' | '9.2';
   readonly simulator?: Partial<SimulatorOptions>;
+  /** A Backup Server `vault` on the bot's clock, which holds the cluster's storage `pbs`. */
+  readonly backupServer?: true | BackupServerOptions;
   /** Merged into the config, top level. */
   readonly config?: Record<string, unknown>;
   /** Clusters beside `off`, whole. */
@@ -187,6 +196,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
     pve,
     taskMs: 20,
     clock: tasks,
+    pbs: options.backupServer !== undefined,
     ...(options.ssh ? { ssh: { programSha256: nodeProgramSha256() } } : {}),
     ...options.simulator,
   });
@@ -199,6 +209,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
     simulator.world.reports.catchUp();
   });
   const github = options.ssh || options.github ? await openGithub(clock) : undefined;
+  const backupServer = options.backupServer && (await openBackupServer(simulator, clock, options.backupServer));
   const config = configSchema.parse({
     clusters: {
       off: {
@@ -218,6 +229,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
       },
       ...options.others,
     },
+    pbs: backupServer && { vault: backupServerSettings(backupServer) },
     people: onDiscord(github ? linked(PEOPLE_CONFIG) : PEOPLE_CONFIG, options.discord),
     ...(options.discord ? bothPlatforms(slack, options.discord, options.shortMenu) : {}),
     // Without a GitHub of its own a world asks its simulator, never the real one.
@@ -250,6 +262,10 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
     logged,
     clock,
     tasks,
+    get backupServer() {
+      if (!backupServer) throw new Error('open the world with backupServer');
+      return backupServer;
+    },
     get github() {
       if (!github) throw new Error('open the world with ssh or github');
       return github;
@@ -315,10 +331,21 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
       await open.bot.stop();
       await slack.stop();
       await github?.close();
+      await backupServer?.close();
       await simulator.close();
       rmSync(folder, { recursive: true, force: true });
     },
   };
+}
+
+async function openBackupServer({ world }: Simulator, clock: Clock, options: true | BackupServerOptions) {
+  const server = await startBackupServer(options === true ? { clock } : { clock, ...options });
+  server.serve(world);
+  return server;
+}
+
+function backupServerSettings({ url, token, fingerprint }: SimulatedBackupServer) {
+  return { cluster: 'off', url, token, fingerprints: [fingerprint] };
 }
 
 const PEOPLE_CONFIG = Object.fromEntries(
@@ -475,6 +502,7 @@ async function openBot({ config, simulator, slack, logged, clock, options }: Bot
     chats: options.discord ? [chat, discordOf(options.discord, log, options.shortMenu)] : [chat],
     store,
     clusters,
+    pbs: options.backupServer && connectBackupServers(config, clock),
     // What the network may take is real time, also while a story lets hours pass.
     ssh: connectSsh(config, clock, log, systemClock),
     ...(options.automations ? { automations: options.automations } : {}),

@@ -1,0 +1,93 @@
+import { GIB } from '../../src/core/byte-units.ts';
+import { toMs } from '../../src/core/time-units.ts';
+import { configFileText } from './api/file-restore.ts';
+import { firstFreeSecond, nameArchive } from './api/vzdump.ts';
+import { nowInSeconds } from './cluster/clock.ts';
+import type { SimulatedGuest, SimulatedVolume } from './cluster/state.ts';
+import { configuredGuestName, type World } from './cluster/world.ts';
+import type { SimulatedDisks } from './disks/index.ts';
+
+interface NewBackup extends Pick<SimulatedVolume, 'unfinished' | 'split' | 'skipped' | 'keyFingerprint'> {
+  /** Default `pbs`. */
+  readonly storage?: string;
+  /** Epoch seconds. Default: now. */
+  readonly at?: number;
+}
+
+/** Adds backups to a cluster and breaks them. Paths in a guest have no leading slash. */
+export class BackupControls {
+  readonly #world: World;
+  readonly #disks: SimulatedDisks;
+
+  constructor(world: World, disks: SimulatedDisks) {
+    this.#world = world;
+    this.#disks = disks;
+  }
+
+  /** Adds a backup of the guest as it is now, without a task. */
+  add(vmid: number, { storage: storageId = 'pbs', at, ...traits }: NewBackup = {}): SimulatedVolume {
+    const world = this.#world;
+    const guest = this.#guest(vmid);
+    const storage = world.state.storages.get(storageId);
+    if (!storage) throw new Error(`this world has no storage ${storageId}`);
+    const ctime = firstFreeSecond(world, guest, at ?? nowInSeconds(world.clock));
+    const { volid, format } = nameArchive(world, storage, guest, toMs(ctime), 'zstd');
+    const contents = { size: GIB, used: GIB / 64, notes: configuredGuestName(guest), config: configFileText(guest) };
+    const backup: SimulatedVolume = {
+      volid,
+      storage: storageId,
+      vmid,
+      content: 'backup',
+      format,
+      ctime,
+      ...contents,
+      ...traits,
+    };
+    if (!storage.shared) backup.node = guest.node;
+    world.volumes.push(backup);
+    this.#disks.backUp(guest, backup);
+    return backup;
+  }
+
+  /** The guest's backups on every storage, oldest first. */
+  of(vmid: number): SimulatedVolume[] {
+    return this.#world.volumes
+      .filter((volume) => volume.content === 'backup' && volume.vmid === vmid)
+      .sort((a, b) => a.ctime - b.ctime);
+  }
+
+  finish(volid: string): void {
+    delete this.#backup(volid).unfinished;
+  }
+
+  /** No list shows the damage until a job of the Backup Server finds it. */
+  damage(volid: string, damage: Partial<SimulatedVolume['damage']> = {}): void {
+    this.#backup(volid).damage = { chunk: 'corrupt', ...damage };
+  }
+
+  canRestore(volid: string): boolean {
+    return this.#world.volumes.some((volume) => volume.volid === volid && !volume.unfinished && !volume.damage);
+  }
+
+  /** The Backup Server crashes during the guest's next backup, which fails and stays behind unfinished. */
+  crashNext(vmid: number): void {
+    this.#guest(vmid).nextUploadCrashes = true;
+  }
+
+  /** From now on the Backup Server's client may not read these folders. It leaves them out and succeeds. */
+  skipFolders(vmid: number, paths: readonly string[]): void {
+    this.#guest(vmid).unreadableFolders = paths;
+  }
+
+  #guest(vmid: number): SimulatedGuest {
+    const guest = this.#world.guest(vmid);
+    if (!guest) throw new Error(`this world has no guest ${vmid}`);
+    return guest;
+  }
+
+  #backup(volid: string): SimulatedVolume {
+    const backup = this.#world.volumes.find((volume) => volume.volid === volid);
+    if (!backup) throw new Error(`this world has no backup ${volid}`);
+    return backup;
+  }
+}

@@ -1,0 +1,129 @@
+import { GIB } from '../../../src/core/byte-units.ts';
+import type { SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
+import type { World } from '../cluster/world.ts';
+
+export interface StoredBackup {
+  readonly world: World;
+  readonly volume: SimulatedVolume;
+  readonly ns: string;
+  /** `ct/101` */
+  readonly group: string;
+  /** `ct/101/2026-12-29T07:00:36Z` */
+  readonly name: string;
+  /** Its folder in the datastore: `ns/off/ct/101/2026-12-29T07:00:36Z`. */
+  readonly folder: string;
+}
+
+interface Client {
+  readonly world: World;
+  readonly storage: SimulatedStorage;
+}
+
+const namespaceOf = ({ storage }: Client): string => storage.place?.['namespace'] ?? '';
+const volumesOf = ({ world, storage }: Client) => world.volumes.filter((volume) => volume.storage === storage.id);
+
+/** A datastore holds what clusters put on the storages that point to it, and those storages share its troubles. */
+export class SimulatedDatastore {
+  readonly name: string;
+  /** Bytes. */
+  total = 4000 * GIB;
+  /** ext4 keeps this share for root, and the server cannot use it. On ZFS it is 0. */
+  reservedShare = 0.05;
+  /** The last garbage collection that ran to its end. */
+  collected: { readonly upid: string; readonly stillBad: number } | undefined;
+  #usedShare = 1 / 3;
+  #maintenance: { readonly mode: 'offline' | 'read-only'; readonly message: string } | undefined;
+  #isDiskMissing = false;
+  readonly #clients: Client[] = [];
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  get path(): string {
+    return `/mnt/datastore/${this.name}`;
+  }
+
+  /** From now on the cluster also sees the backups of the others that use its namespace. */
+  serve(client: Client): void {
+    this.#clients.push(client);
+    client.world.foreignVolumes.set(client.storage.id, () =>
+      this.#clients
+        .filter((other) => other.world !== client.world && namespaceOf(other) === namespaceOf(client))
+        .flatMap(volumesOf),
+    );
+  }
+
+  get namespaces(): string[] {
+    return [...new Set(['', ...this.#clients.map(namespaceOf)])];
+  }
+
+  backupsIn(ns: string): StoredBackup[] {
+    const prefix = ns && `ns/${ns.replaceAll('/', '/ns/')}/`;
+    return this.#clients
+      .filter((client) => namespaceOf(client) === ns)
+      .flatMap((client) =>
+        volumesOf(client).map((volume) => {
+          const name = volume.volid.replace(/^.*:backup\//, '');
+          const group = name.slice(0, name.lastIndexOf('/'));
+          return { world: client.world, volume, ns, group, name, folder: `${prefix}${name}` };
+        }),
+      );
+  }
+
+  backupsAtOrBelow(top = ''): StoredBackup[] {
+    return this.namespaces
+      .filter((ns) => top === '' || `${ns}/`.startsWith(`${top}/`))
+      .flatMap((ns) => this.backupsIn(ns));
+  }
+
+  get space(): { total: number; used: number; avail: number } {
+    const usable = Math.round(this.total * (1 - this.reservedShare));
+    const used = Math.round(usable * this.#usedShare);
+    return { total: this.total, used, avail: usable - used };
+  }
+
+  /** This share of the usable space is in use. At 1 nothing is available, and backups fail. */
+  fill(share: number): void {
+    this.#usedShare = share;
+    for (const { storage } of this.#clients) {
+      storage.reserved = Math.round(storage.total * this.reservedShare);
+      storage.used = Math.round((storage.total - storage.reserved) * share);
+    }
+  }
+
+  setMaintenance(mode: 'offline' | 'read-only' | undefined, message = ''): void {
+    this.#maintenance = mode && { mode, message };
+    this.#updateClients();
+  }
+
+  setDiskMissing(isMissing: boolean): void {
+    this.#isDiskMissing = isMissing;
+    this.#updateClients();
+  }
+
+  /** The maintenance mode as the server's configuration spells it. */
+  get maintenance(): string | undefined {
+    if (!this.#maintenance) return undefined;
+    const { mode, message } = this.#maintenance;
+    return message ? `${mode},message="${message}"` : mode;
+  }
+
+  /** The server's error if the datastore cannot be opened for that. */
+  obstacleTo(operation: 'read' | 'write'): string | undefined {
+    const { mode, message } = this.#maintenance ?? {};
+    if (mode === 'offline' || (mode === 'read-only' && operation === 'write'))
+      return `datastore '${this.name}' is unavailable: ${mode} maintenance mode: ${message}`;
+    if (this.#isDiskMissing)
+      return `unable to open chunk store at "${this.path}/.chunks" - No such file or directory (os error 2)`;
+    return undefined;
+  }
+
+  #updateClients(): void {
+    for (const { world, storage } of this.#clients) {
+      storage.offline = this.obstacleTo('read') !== undefined;
+      storage.offlineSince = storage.offline ? (storage.offlineSince ?? world.clock.now()) : undefined;
+      storage.writeError = this.obstacleTo('write');
+    }
+  }
+}

@@ -1,0 +1,92 @@
+import { mainArchiveOf, missingChunkOf } from '../cluster/backups.ts';
+import type { SimulatedDatastore, StoredBackup } from './datastore.ts';
+
+/** What each kind of job does to a datastore and writes to its log. Lines that only show progress are left out. */
+
+export interface PbsJobSpec {
+  readonly kind: 'sync' | 'verify' | 'prune';
+  readonly id: string;
+  /** Default: the first datastore. */
+  readonly store?: string;
+  readonly ns?: string;
+  readonly schedule?: string;
+  /** A sync job without one copies from another datastore of this server. */
+  readonly remote?: string;
+  /** By default it is named like `store`. */
+  readonly remoteStore?: string;
+  readonly direction?: 'pull' | 'push';
+  /** By default a verify job skips what was verified before, even if that failed. */
+  readonly ignoreVerified?: boolean;
+  readonly keepLast?: number;
+  readonly disable?: boolean;
+}
+
+export interface PbsTaskRun {
+  readonly upid: string;
+  readonly datastore: SimulatedDatastore;
+  log(line: string): void;
+  warn(line: string): void;
+  fail(error: string): void;
+}
+
+/** A sync job copies nothing here: only its outcome is simulated. */
+export function syncGroups(run: PbsTaskRun, { direction }: PbsJobSpec, failedGroups: readonly string[]): void {
+  const isPush = direction === 'push';
+  for (const group of failedGroups) {
+    if (isPush) {
+      run.log('Encountered errors: unable to acquire shared snapshot lock');
+      run.log(`Failed to push group ${group} to remote!`);
+    } else run.log(`sync group ${group} failed - owner check failed (root@pam != root@pam!adm)`);
+    run.fail(isPush ? 'Sync failed with some errors!' : 'sync failed with some errors.');
+  }
+}
+
+export function verifyBackups(run: PbsTaskRun, { ns, ignoreVerified = true }: PbsJobSpec): void {
+  const { datastore, upid } = run;
+  const failed: string[] = [];
+  for (const { volume, name, folder } of datastore.backupsAtOrBelow(ns)) {
+    if (volume.unfinished) continue;
+    const heading = `verify ${datastore.name}:${name}`;
+    if (ignoreVerified && volume.verification) {
+      run.log(`SKIPPED: ${heading} (recently verified)`);
+      continue;
+    }
+    run.log(heading);
+    volume.verification = { upid, state: volume.damage ? 'failed' : 'ok' };
+    if (!volume.damage) continue;
+    run.log(`${heading}/${mainArchiveOf(volume)} failed: chunks could not be verified`);
+    failed.push(folder);
+  }
+  if (failed.length === 0) return;
+  run.log('Failed to verify the following snapshots/groups:');
+  for (const folder of failed) run.log(`\t${folder}`);
+  run.fail('verification failed - please check the log for details');
+}
+
+/** An unfinished backup does not count, and stays only while it is the newest of its group. */
+export function pruneBackups(run: PbsTaskRun, { ns, keepLast }: PbsJobSpec): void {
+  if (keepLast === undefined) return;
+  const groups = Map.groupBy(run.datastore.backupsAtOrBelow(ns), (backup) => `${backup.ns}:"${backup.group}"`);
+  for (const [group, backups] of groups) {
+    run.log(`Pruning group ${group}`);
+    backups.sort((a, b) => a.volume.ctime - b.volume.ctime);
+    const kept = backups.filter(({ volume }) => !volume.unfinished && !volume.protected).slice(-keepLast);
+    for (const backup of backups) {
+      const stays = kept.includes(backup) || backup.volume.protected || backup === backups.at(-1);
+      run.log(`${stays ? 'keep' : 'remove'} ${backup.name}`);
+      if (!stays) backup.world.dropVolume(backup.volume.volid);
+    }
+  }
+}
+
+/** Garbage collection reads no chunk. It misses a corrupt one only after a verification has set that aside. */
+export function markUsedChunks({ datastore, upid, warn }: PbsTaskRun): void {
+  const isSetAside = ({ volume }: StoredBackup) =>
+    volume.damage?.chunk === 'corrupt' && volume.verification?.state === 'failed';
+  const backups = datastore.backupsAtOrBelow();
+  for (const { volume, folder } of backups.filter((each) => each.volume.damage?.chunk === 'lost' || isSetAside(each))) {
+    const index = `${datastore.path}/${folder}/${mainArchiveOf(volume)}`;
+    warn(`warning: unable to access non-existent chunk ${missingChunkOf(volume)}, required by "${index}"`);
+  }
+  datastore.collected = { upid, stillBad: backups.filter(isSetAside).length };
+}

@@ -1,0 +1,32 @@
+import { createHash } from 'node:crypto';
+import type { SimulatedVolume } from './state.ts';
+
+/** What a backup on a Backup Server consists of, and why it cannot be restored. */
+
+/** The archive that holds the guest's data. */
+export function mainArchiveOf({ format, split }: SimulatedVolume): string {
+  if (format === 'pbs-vm') return 'drive-scsi0.img.fidx';
+  return split ? 'root.ppxar.didx' : 'root.pxar.didx';
+}
+
+/** The configuration is uploaded first, and the manifest last. */
+export function archivesOf(backup: SimulatedVolume): string[] {
+  const isVm = backup.format === 'pbs-vm';
+  const config = isVm ? 'qemu-server.conf.blob' : 'pct.conf.blob';
+  if (backup.unfinished) return [config];
+  const listing = backup.split ? 'root.mpxar.didx' : 'catalog.pcat1.didx';
+  return [config, mainArchiveOf(backup), ...(isVm ? [] : [listing]), 'index.json.blob'];
+}
+
+export const missingChunkOf = ({ volid }: SimulatedVolume): string => createHash('sha256').update(volid).digest('hex');
+
+export const isFileDamaged = ({ damage }: SimulatedVolume, path: string): boolean =>
+  damage !== undefined && (damage.path ?? path) === path;
+
+export const missingManifestError = ({ volid }: SimulatedVolume): string =>
+  `open file "${volid.replace(/^.*:backup/, '/mnt/datastore/main')}/index.json.blob" failed - not found`;
+
+/** A restore meets a bad chunk only while it unpacks, when the guest's old disks are already gone. */
+export function requireAllChunks(backup: SimulatedVolume): void {
+  if (backup.damage) throw new Error(`restore failed: unable to load chunk '${missingChunkOf(backup)}'`);
+}
