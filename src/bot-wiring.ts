@@ -16,6 +16,7 @@ import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
 import { Outbox } from './messages/outbox.ts';
 import { monitoredBackupJobs } from './monitoring/detectors/backups/last-backups.ts';
+import { type LostBackup, lostBackupsIn, withKnownDamage } from './monitoring/known-backups/lost-chunks.ts';
 import { Poller } from './monitoring/poller.ts';
 import { withBackupOwners } from './monitoring/shared-backups/index.ts';
 import { LastCheck } from './requests/last-check.ts';
@@ -44,10 +45,21 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     const spell = hasShortMenu ? (text: string): string => spellForShortMenu(text) : undefined;
     return chatWithPrefix(chat, commandPrefixAt(chat, given.config), findPeople, links, spell);
   });
-  const clusters = withBackupOwners({ ...given, seen: () => ({ ...seen, backupJobs }) }).map((connection) => ({
-    ...connection,
-    reader: () => connection.reader((vmid) => recallName(connection.name, vmid)),
-  }));
+  const lostBackups = async (): Promise<readonly LostBackup[]> => {
+    const monitoredBy = [...new Set(Object.values(given.config.pbs).map(({ cluster }) => cluster))];
+    if (!spread) await Promise.all(monitoredBy.map((cluster) => poller.loadMemory(cluster)));
+    return monitoredBy.flatMap((cluster) => {
+      // Only the leader reads the summaries, so an owner goes by its own memory.
+      const owned = spread?.memory(cluster);
+      return owned ? lostBackupsIn(owned) : seen.lostBackups(cluster);
+    });
+  };
+  const clusters = withBackupOwners({ ...given, seen: () => ({ ...seen, backupJobs }) })
+    .map((connection) => withKnownDamage(connection, { servers: given.config.pbs, lostBackups }))
+    .map((connection) => ({
+      ...connection,
+      reader: () => connection.reader((vmid) => recallName(connection.name, vmid)),
+    }));
   const recallName = async (cluster: string, vmid: number): Promise<string | undefined> => {
     // After a restart, a command may come before the first poll.
     if (!spread) await poller.loadMemory(cluster);

@@ -149,10 +149,11 @@ class LogReader {
     const result = this.#migration?.result();
     return {
       ok,
-      warnings: Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0),
+      warnings: Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0) + Number(this.#findings.hasSkippedFiles),
       exit,
       killed: taskWasKilled(exit),
       log: [...this.#tail, ...unread],
+      hasSkippedFiles: this.#findings.hasSkippedFiles || undefined,
       warned: this.#findings.warnings,
       cause: ok ? [] : [...this.#findings.cause(exit), ...unread],
       result,

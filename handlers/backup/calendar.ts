@@ -9,8 +9,8 @@ import type { Guest } from '../../src/core/guests.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
+import { isUsableBackup } from '../../src/core/usable-backups.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
-import { countsAsBackup } from '../guest/backups.ts';
 import { backupSourceFacts, CANNOT_READ_BACKUPS, readBackupInventory } from './inventory/all-backups.ts';
 
 export const backupCalendar = defineCommand({
@@ -60,7 +60,7 @@ const QUARTER_HOUR = 15 * MINUTE;
 /** Thousands of guests have their backups at the same few times, so the night is worked out once per quarter of an hour. */
 function nightsOfArchives(backups: readonly Backup[], zone: string) {
   const nights = new Map<number, string>();
-  return backups.filter(countsAsBackup).map(({ vmid, at }) => {
+  return backups.filter(isUsableBackup).map(({ vmid, at }) => {
     const quarter = Math.floor(at / QUARTER_HOUR);
     const night = nights.get(quarter) ?? backupNightOf(toMs(quarter * QUARTER_HOUR), zone);
     nights.set(quarter, night);

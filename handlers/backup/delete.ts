@@ -6,8 +6,8 @@ import type { PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
+import { isUsableBackup } from '../../src/core/usable-backups.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { countsAsBackup } from '../guest/backups.ts';
 import { readArchivedGuest } from '../guest/restore/archive.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { backupVolumeOption, guestOption, nodeOption, optional } from '../options/index.ts';
@@ -112,7 +112,7 @@ function suggestVolumes(backups: readonly Backup[]): string {
 }
 
 function lossRisks(backup: Backup, backups: readonly Backup[]): readonly PlanRisk[] {
-  const others = backups.filter((other) => other.volid !== backup.volid && countsAsBackup(other));
+  const others = backups.filter((other) => other.volid !== backup.volid && isUsableBackup(other));
   if (others.length === 0) return [{ code: 'last-backup', says: 'NO other usable backup of it was found.' }];
   if (others.every(({ at }) => at < backup.at)) return [{ code: 'newest-backup', says: 'It is its newest backup.' }];
   return [];

@@ -9,17 +9,16 @@ import { inSlices, mapWithLimit } from '../../src/core/slices.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
+import {
+  backupClaims,
+  describeBackupDamage,
+  isUsableBackup,
+  newestUsableBackup,
+} from '../../src/core/usable-backups.ts';
 import { bindMountWarning, bindMountWarningOfAll } from '../cards/bind-mounts.ts';
 import { lastSeenCopies } from '../cluster/last-seen/cards.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
-import {
-  disksNotBackedUp,
-  isFirstBackupDue,
-  isUsableBackup,
-  maxBackupAge,
-  newestUsableBackup,
-  volumesNotBackedUp,
-} from '../guest/backups.ts';
+import { disksNotBackedUp, isFirstBackupDue, maxBackupAge, volumesNotBackedUp } from '../guest/backups.ts';
 import { findGuestOrDestroyed } from '../guest/list-and-show.ts';
 import { guestOption, optional } from '../options/index.ts';
 import {
@@ -70,6 +69,8 @@ interface GuestBackupState {
   readonly isUnknown: boolean;
   /** It has no recent backup of its own, but there is one of which nobody can tell the owner. */
   readonly isOwnerUnknown: boolean;
+  /** A backup of its own is damaged, and no usable one was made since. */
+  readonly hasNewerDamaged: boolean;
   /** No enabled job backs it up. */
   readonly uncovered: boolean;
   /** It has no backup, and none has been due since it was created. */
@@ -89,7 +90,18 @@ function backupStateOf(guest: Guest, inventory: BackupInventory, now: number, is
   const isOwnerUnknown = doubtful !== undefined && now - doubtful.at <= maxBackupAge(ownJobs);
   const isUnknown = isOwnerUnknown || (lacksRecent && mayHaveUnseenBackup(ownJobs, last, inventory));
   const uncovered = jobs !== undefined && !ownJobs.some(({ enabled }) => enabled);
-  return { guest, last, job, overdue: lacksRecent && !isUnknown, isUnknown, isOwnerUnknown, isNew, uncovered };
+  const hasNewerDamaged = ofVmid.some((backup) => isOwnBackup(backup) && backup.at > (last?.at ?? 0));
+  return {
+    guest,
+    last,
+    job,
+    hasNewerDamaged,
+    overdue: lacksRecent && !isUnknown,
+    isUnknown,
+    isOwnerUnknown,
+    isNew,
+    uncovered,
+  };
 }
 
 /** Logs that show an old backup would show a newer one too. Logs that show none may have been rotated away. */
@@ -161,7 +173,9 @@ async function overviewCard(inventory: BackupInventory, context: ReadContext): P
   );
   rows.sort((a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0));
   if (rows.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
-  const isBad = rows.some((row) => row.uncovered || row.overdue || row.isUnknown) || inventory.unread.length > 0;
+  const isBad =
+    rows.some((row) => row.uncovered || row.overdue || row.isUnknown || row.hasNewerDamaged) ||
+    inventory.unread.length > 0;
   return {
     title: `${overviewTitle(rows, inventory)}: cluster ${reader.name}`,
     tone: isBad ? 'warning' : 'good',
@@ -170,6 +184,7 @@ async function overviewCard(inventory: BackupInventory, context: ReadContext): P
     table: {
       columns: ['Guest', 'Last successful', 'Note', 'Storage', 'Size', 'Job'],
       rows: rows.map((row) => overviewCells(row, leftOutDisks.get(row.guest.vmid) ?? [], now)),
+      claims: backupClaims(rows.map(({ last }) => last)),
     },
   };
 }
@@ -181,10 +196,12 @@ function overviewLines(
 ): CardText[] {
   if (inventory.tokenCannotSee) return [CANNOT_READ_BACKUPS];
   const overdue = rows.filter((row) => row.overdue);
-  const missing = overdue.filter(({ last }) => !last);
+  const missing = overdue.filter(({ last, hasNewerDamaged }) => !last && !hasNewerDamaged);
+  const damaged = rows.filter(({ hasNewerDamaged }) => hasNewerDamaged);
   const late = overdue.filter(({ last }) => last);
   const lines: CardText[] = [];
   if (missing.length > 0) lines.push(`No backup found: ${nameGuests(missing)}`);
+  if (damaged.length > 0) lines.push(`The newest backup is damaged: ${nameGuests(damaged)}`);
   if (late.length > 0) lines.push(`Last successful backup too old: ${nameGuests(late)}`);
   const unknown = rows.filter(({ isUnknown }) => isUnknown);
   if (unknown.length > 0) lines.push(`Unknown if there is a recent backup: ${nameGuests(unknown)}`);
@@ -211,6 +228,7 @@ function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], n
   if (overdue) notes.push('OVERDUE');
   if (row.isOwnerUnknown) notes.push(`newest: ${OWNER_NOTES.unknown}`);
   else if (isUnknown && last) notes.push('a newer one may exist');
+  if (row.hasNewerDamaged) notes.push('newest: DAMAGED');
   if (isNew) notes.push(NOT_DUE);
   if (last?.protected) notes.push('protected');
   for (const disk of leftOutDisks) notes.push(`without ${disk}`);
@@ -236,6 +254,8 @@ function overviewTitle(rows: readonly GuestBackupState[], { tokenCannotSee, unre
   if (overdue > 0) return `Backup OVERDUE for ${overdue} ${ofAll}`;
   const unknown = rows.filter((row) => row.isUnknown).length;
   if (unknown > 0) return `Backup UNKNOWN for ${unknown} ${ofAll}`;
+  const damaged = rows.filter((row) => row.hasNewerDamaged).length;
+  if (damaged > 0) return `Newest backup DAMAGED for ${damaged} ${ofAll}`;
   if (unread.length > 0) return `Backups OK, but ${countOf(unread.length, 'storage')} could not be read`;
   const newGuests = rows.filter(({ isNew }) => isNew).length;
   if (newGuests > 0) return `No backup is overdue, ${newGuests} ${ofAll} ${newGuests === 1 ? 'is' : 'are'} new`;
@@ -276,17 +296,23 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
   lines.push(...sharedNumberLines([row], inventory));
   if (detail) lines.push(...bindMountWarning(detail, 'backup'));
   if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
-  else if (overdue || uncovered) lines.push(cardText`Next: ${backupRunCommand(guest, inventory)}`);
+  else if (overdue || uncovered || row.hasNewerDamaged)
+    lines.push(cardText`Next: ${backupRunCommand(guest, inventory)}`);
   else if (isUnknown) lines.push(LOOK_IN_PROXMOX);
 
   const facts: Fact[] = [];
-  if (last) facts.push({ label: 'Last successful', value: `${formatAge(now - last.at)} ago on ${last.storage}` });
+  if (last)
+    facts.push({
+      label: 'Last successful',
+      value: `${formatAge(now - last.at)} ago on ${last.storage}`,
+      claims: backupClaims([last]),
+    });
   facts.push({ label: 'Job', value: job });
   const leftOutDisks = detail ? disksNotBackedUp(detail) : [];
   if (leftOutDisks.length > 0) facts.push({ label: 'NOT backed up', value: leftOutDisks.join(', ') });
   facts.push(...sourceFacts(inventory));
 
-  const isBad = overdue || isUnknown || uncovered || inventory.unread.length > 0;
+  const isBad = overdue || row.hasNewerDamaged || isUnknown || uncovered || inventory.unread.length > 0;
   return {
     title: `${guestTitle(row, withoutOtherClusters(backups).length, inventory)}: ${guestLabel(guest)}`,
     tone: isBad ? 'warning' : 'good',
@@ -297,13 +323,15 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
 }
 
 function guestTitle(
-  { isNew, overdue, isUnknown }: GuestBackupState,
+  { last, isNew, overdue, isUnknown, hasNewerDamaged }: GuestBackupState,
   backups: number,
   { tokenCannotSee }: BackupInventory,
 ): string {
   if (tokenCannotSee) return 'Backups cannot be read';
   if (isUnknown) return 'Last backup UNKNOWN';
   if (backups === 0) return isNew ? capitalize(NOT_DUE) : 'NO backup found';
+  if (!last) return `${countOf(backups, 'backup')}, but NO usable one`;
+  if (hasNewerDamaged && !overdue) return `${countOf(backups, 'backup')}, the newest is DAMAGED`;
   if (overdue) return `${countOf(backups, 'backup')}, the last successful one is too old`;
   return countOf(backups, 'backup');
 }
@@ -316,7 +344,11 @@ function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext):
     formatBackupSize(backup),
     formatAge(toSeconds(clock.now()) - backup.at),
   ]);
-  return { columns: ['When', 'Storage', 'Note', 'Size', 'Age'], rows };
+  return {
+    columns: ['When', 'Storage', 'Note', 'Size', 'Age'],
+    rows,
+    claims: backupClaims(backups.filter(isUsableBackup)),
+  };
 }
 
 /** The command has to name a storage where no job does and the guest's node has several. */
@@ -332,8 +364,9 @@ function backupRunCommand(guest: Guest, { jobs, places }: BackupInventory): Card
 function backupNote(backup: Backup): string {
   const notes: string[] = [];
   if (backup.owner) notes.push(OWNER_NOTES[backup.owner]);
-  if (!isUsableBackup(backup)) notes.push('DAMAGED: its verification failed');
-  if (backup.verified === 'ok') notes.push('verified');
+  const damage = describeBackupDamage(backup);
+  if (damage) notes.push(`DAMAGED: ${damage}`);
+  else if (backup.verified === 'ok') notes.push('verified');
   if (backup.protected) notes.push('protected');
   return notes.join(', ');
 }

@@ -7,9 +7,10 @@ import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatAge, formatBytes } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
+import { backupClaims, newestUsableBackup } from '../../src/core/usable-backups.ts';
 import { dangersOf, guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
-import { backupJobsIfPermitted, disksNotBackedUp, newestUsableBackup } from '../guest/backups.ts';
+import { backupJobsIfPermitted, disksNotBackedUp } from '../guest/backups.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, optional, storageOption } from '../options/index.ts';
 import {
@@ -124,6 +125,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
       {
         label: 'Last backup',
         value: doubtful ? `unknown: ${describeUnknownOwner(doubtful)}` : describeLastBackup(last, chosen, context),
+        ...(last && !doubtful && { claims: backupClaims([last]) }),
       },
       { label: 'Free', value: free },
       { label: 'Job', value: describeJobs(jobs, allJobs !== undefined) },

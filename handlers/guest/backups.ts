@@ -1,12 +1,11 @@
-import { isOwnBackup } from '../../src/core/backup-owner.ts';
-import type { Backup, BackupJob, GuestDetail, Storage, Volume } from '../../src/core/cluster.ts';
+import type { BackupJob, GuestDetail, Storage, Volume } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { longestGapBetweenRuns } from '../../src/core/pve/backup-jobs.ts';
 import { scheduledRunsWithin } from '../../src/core/pve/calendar-event.ts';
 import { DAY, HOUR } from '../../src/core/time-units.ts';
 import { dataBindMountsOf } from './bind-mounts.ts';
 
-/** These functions say which backups count, and when the last successful backup of a guest is too old. */
+/** These functions say what a backup leaves out, and when the last successful backup of a guest is too old. */
 
 /** A backup takes its time, and a day has up to 25 hours. */
 const GRACE = 2 * HOUR;
@@ -26,16 +25,6 @@ export function isFirstBackupDue(createdAt: number, jobs: readonly BackupJob[], 
   return enabled.some(({ schedule = '' }) =>
     scheduledRunsWithin(schedule, createdAt, days, zone).some((at) => at + GRACE < now),
   );
-}
-
-/** A backup whose verification failed does not count. */
-export const isUsableBackup = (backup: Backup): boolean => backup.verified !== 'failed' && backup.at > 0;
-
-/** Neither does one that is, or may be, of another cluster's guest. */
-export const countsAsBackup = (backup: Backup): boolean => isUsableBackup(backup) && isOwnBackup(backup);
-
-export function newestUsableBackup(backups: readonly Backup[]): Backup | undefined {
-  return backups.filter(countsAsBackup).toSorted((a, b) => b.at - a.at)[0];
 }
 
 /** Names the disks and mounts that vzdump leaves out, as `mp0 /srv/data`. */

@@ -1,4 +1,3 @@
-import { isOwnBackup } from '../../src/core/backup-owner.ts';
 import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { Card, Fact } from '../../src/core/card.ts';
 import type {
@@ -30,16 +29,14 @@ import {
 } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { copiedDisks, diskCopyStatusOf, wereCopiesSearched } from '../../src/core/zfs-copies.ts';
-import { type GuestBackups, nameStorages } from '../backup/inventory/guest-backups.ts';
-import { describeLastKnownBackup } from '../backup/inventory/known-backups.ts';
-import { describeUnknownOwner, findNewerOfUnknownOwner } from '../backup/inventory/owners.ts';
+import { lastBackupFact, readKnownGuestBackups } from '../backup/inventory/known-backups.ts';
 import { bindMountWarning } from '../cards/bind-mounts.ts';
 import { graphCard, graphOffers } from '../cards/graphs.ts';
 import { lastSeenGuestList, requireLastSeenNode } from '../cluster/last-seen/cards.ts';
 import { type Attempt, answerOf, attempt, describeAttempt } from '../cluster/reading/attempt.ts';
 import { requireNode } from '../operations/preconditions.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
-import { newestUsableBackup, volumesNotBackedUp } from './backups.ts';
+import { volumesNotBackedUp } from './backups.ts';
 import { splitNotes } from './bot-notes.ts';
 import { readAgentAddressFacts, readNetworkFacts } from './network-facts.ts';
 
@@ -146,7 +143,7 @@ export async function showGuest(
     attempt(() => reader.replicationJobs()),
     attempt(() => reader.replicationState(guest.node)),
     attempt(() => reader.haServices()),
-    attempt(() => describeLastKnownBackup(reader, guest, toSeconds(context.clock.now()))),
+    attempt(() => readKnownGuestBackups(reader, guest)),
   ]);
   const now = toSeconds(context.clock.now());
   // The list says nothing while a node's statistics hang, but the node itself does.
@@ -167,7 +164,7 @@ export async function showGuest(
     const late = zfsCopy.state === 'old' ? 'LATE: ' : '';
     facts.push({ label: 'ZFS copy', value: `${late}${zfsCopy.says}` });
   }
-  facts.push({ label: 'Backup', value: describeAttempt(lastBackup, (text) => text) });
+  facts.push(lastBackupFact('Backup', lastBackup, toSeconds(context.clock.now())));
   if (guest.lock) facts.push({ label: 'Lock', value: guest.lock });
   if (guest.pool) facts.push({ label: 'Pool', value: guest.pool });
   if (guest.tags.length > 0) facts.push({ label: 'Tags', value: guest.tags.join(' ') });
@@ -277,19 +274,6 @@ function replicationText(
       return `${job.id} to ${job.target} ${describeSchedule(job.schedule)}, ${disabled}${age}`;
     })
     .join('; ');
-}
-
-export function describeLastBackup({ backups, unread }: GuestBackups, now: number): string {
-  const newest = newestUsableBackup(backups);
-  const doubtful = findNewerOfUnknownOwner(backups);
-  if (newest) {
-    let found = `${formatAge(now - newest.at)} ago on ${newest.storage}, ${formatBytes(newest.size)}`;
-    if (doubtful) found += `; ${describeUnknownOwner(doubtful)}`;
-    return unread.length > 0 ? `${found}; ${nameStorages(unread)} could not be read` : found;
-  }
-  if (doubtful) return `unknown: ${describeUnknownOwner(doubtful)}`;
-  if (unread.length > 0) return `unknown: ${nameStorages(unread)} could not be read`;
-  return backups.some(isOwnBackup) ? 'only DAMAGED ones: their verification failed' : 'none found';
 }
 
 /**

@@ -3,9 +3,9 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
+import { isUsableBackup } from '../../src/core/usable-backups.ts';
 import { readBackupInventory } from '../backup/inventory/all-backups.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
-import { countsAsBackup } from '../guest/backups.ts';
 
 export const backupTests = defineSchedule({
   name: 'backup-tests',
@@ -39,7 +39,7 @@ async function run({ requestCommand, clock, reader, recall, remember, requests }
       why: unread[0] ?? 'The token of the bot may not read backups',
       next: 'check what the bot can read: {root}backup list',
     });
-  const backedUp = new Set(backups.filter(countsAsBackup).map(({ vmid }) => vmid));
+  const backedUp = new Set(backups.filter(isUsableBackup).map(({ vmid }) => vmid));
   const candidates = guests
     .filter(({ vmid }) => backedUp.has(vmid))
     .toSorted((a, b) => lastTurn(a) - lastTurn(b) || a.vmid - b.vmid)

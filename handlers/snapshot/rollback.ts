@@ -12,10 +12,10 @@ import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { quoteForShell } from '../../src/core/text/shell-word.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { readGuestBackups } from '../backup/inventory/guest-backups.ts';
+import { lastBackupFact } from '../backup/inventory/known-backups.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { attempt, describeAttempt } from '../cluster/reading/attempt.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
-import { describeLastBackup } from '../guest/list-and-show.ts';
 import {
   describeRunningJobs,
   describeSnapshotAge,
@@ -114,11 +114,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Roll
     { label: 'Snapshot', value: describeSnapshotAge(chosen.snapshot, context) },
     { label: 'It has', value: summarizeSnapshots(list, context) },
     { label: 'State', value: state },
-    {
-      label: 'Last successful backup',
-      value: describeAttempt(backups, (all) => describeLastBackup(all, now)),
-      stands: 'in-summary',
-    },
+    { ...lastBackupFact('Last successful backup', backups, now), stands: 'in-summary' },
   ];
   if (busy) observations.push({ label: 'Replication', value: busy });
   if (ground.zfs !== false) observations.push(...hiddenNewerFacts(node, chosen.snapshot, found, newer));

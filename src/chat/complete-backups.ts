@@ -1,9 +1,10 @@
-import { guestTypeOfBackup, isOwnBackup } from '../core/backup-owner.ts';
+import { guestTypeOfBackup } from '../core/backup-owner.ts';
 import type { CompletionChoice, CompletionQuery } from '../core/chat.ts';
 import type { VisibleCluster } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import { formatIsoDateTime } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
+import { isUsableBackup } from '../core/usable-backups.ts';
 
 /**
  * Suggests the times of a guest's backups, the newest first. What was typed comes last, since a form on Slack takes only
@@ -28,12 +29,9 @@ async function backupTimes(typedGuest: string | undefined, reader: VisibleCluste
   try {
     const guest = await reader.findGuest(typedGuest);
     const usable = (await reader.backups(guest)).found.filter(
-      (backup) => isOwnBackup(backup) && backup.verified !== 'failed' && guestTypeOfBackup(backup.volid) === guest.type,
+      (backup) => isUsableBackup(backup) && guestTypeOfBackup(backup.volid) === guest.type,
     );
-    return usable
-      .map(({ at }) => at)
-      .filter((at) => at > 0)
-      .sort((a, b) => b - a);
+    return usable.map(({ at }) => at).sort((a, b) => b - a);
   } catch (error) {
     if (error instanceof Failed) return [];
     throw error;

@@ -13,6 +13,8 @@ export interface Backup {
   readonly protected: boolean;
   /** The result of the last verification on PBS. It is undefined if there was none, or the storage is not PBS. */
   readonly verified?: 'ok' | 'failed';
+  /** The Backup Server has reported lost data, as after a garbage collection. Its last verification may still say `ok`. */
+  readonly lacksChunks?: true;
   /** Backup jobs usually write the name of the guest here. */
   readonly notes?: string;
   /** It is set where the backup is, or may be, of another cluster's guest with the same vmid. */

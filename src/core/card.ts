@@ -197,6 +197,7 @@ export interface Fact {
   readonly code?: string;
   /** The card of the result repeats it. */
   readonly isInResult?: true;
+  readonly claims?: readonly Claim[];
 }
 
 /** A labelled value on a card, which may hold times and links. */
@@ -209,6 +210,7 @@ export interface Table {
   readonly rows: readonly (readonly string[])[];
   /** The indexes of the rows that show a problem. In the joined table of several clusters, they come first. */
   readonly problems?: readonly number[];
+  readonly claims?: readonly Claim[];
 }
 
 export interface CardProgress {

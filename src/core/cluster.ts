@@ -304,6 +304,8 @@ export interface TaskResult {
   readonly killed: boolean;
   /** The last lines of the log. */
   readonly log: readonly string[];
+  /** It made a backup that lacks files, which counts as one of its warnings. */
+  readonly hasSkippedFiles?: true | undefined;
   /** The text of its warnings, line by line. */
   readonly warned?: readonly string[];
   /** If the task failed, the lines of its log that say why. */

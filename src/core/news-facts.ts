@@ -82,6 +82,8 @@ type BackupFacts = FailureFacts & {
   jobName?: string;
   /** The storages on which backups are too old. */
   oldOn?: readonly string[];
+  /** The same for each guest. Alerts of earlier releases lack it. */
+  oldBackups?: readonly { vmid: number; storage: string }[];
   /** What a backup server did, as `Sync`, and to what. */
   work?: { task: string; target: string };
   unfinished?: boolean;

@@ -36,6 +36,8 @@ export interface Observation {
   readonly foreignGuests?: readonly ForeignGuest[];
   /** A cluster that was never seen may have that storage too. */
   readonly hasUnseenNeighbour?: boolean;
+  /** The Backup Server has lost data of these backups, which its list does not show. */
+  readonly damagedVolids?: readonly string[];
   /** A job of this cluster writes notes without the guest's name to the storage of this list. */
   readonly hasNamelessNotes?: boolean;
   /** The IANA time zone in which mails write their times, if that is known. */

@@ -1,19 +1,20 @@
 import { adviceOf } from '../core/advice.ts';
 import type { Card, CardText, CommandOffer, Table, Tone } from '../core/card.ts';
+import type { Claim } from '../core/claims.ts';
 import { ACKNOWLEDGE_LABEL, alertSince, type Incident, withoutAge } from '../core/incident.ts';
 import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../core/keep-off.ts';
 import type { News, Severity } from '../core/news.ts';
 import { hasTrait, isKind } from '../core/news-kinds.ts';
 import { cardEndTime, cardText, cardTextAsString, cardTextParts, cardTimeNear } from '../core/text/card-text.ts';
 import { formatDayNear, isSameDay, listFirstNames } from '../core/text/format.ts';
-import { isQuote, vmidAndName, vmidsIn } from '../core/text/parts.ts';
+import { claimed, isQuote, vmidAndName, vmidsIn } from '../core/text/parts.ts';
 import { toMs } from '../core/time-units.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { copiesOfAlert } from './alert-copies.ts';
 import { bodyOf, nodesOfNews, shellBlock, titleOf } from './card-text.ts';
 import { ENDING_LABELS, hasEndedWithoutProof, incidentEnding, newsHeadline } from './ending.ts';
-import { withoutBackedUpGuests } from './failed-backups.ts';
+import { failedJobLines, withoutBackedUpGuests } from './failed-backups.ts';
 import {
   failoverCard,
   failoversOf,
@@ -76,6 +77,7 @@ function cardWithoutOrders(incident: Incident, scene: AlertCardContext): Card {
     lines: uniqueLines([
       ...lines.slice(0, meaningEnd),
       ...nodeSiteLines(incident),
+      ...(incident.state === 'open' ? failedJobLines(openMembers(incident)) : []),
       ...lastBackupLines(incident, scene),
       ...lines.slice(meaningEnd),
       ...stateLines(incident, scene),
@@ -149,6 +151,8 @@ const isSideEffect = ({ kind }: News): boolean => hasTrait(kind, 'sideEffect');
 function mainMembers({ news }: Incident): readonly News[] {
   const isOpen = ({ phase }: News) => phase !== 'ends';
   const all = newestPerMember(news);
+  // An old backup is no side effect of another guest's missing job.
+  if (news.some(({ kind }) => kind === 'backup-not-covered')) return all;
   const main = newestPerMember(news.filter((item) => !isSideEffect(item)));
   const areOnlySideEffectsOpen = !main.some(isOpen) && all.some(isOpen);
   return main.length === 0 || areOnlySideEffectsOpen ? all : main;
@@ -246,23 +250,26 @@ function guestTable(guests: AffectedGuests): Table {
 }
 
 /** Says which backup is left of each guest whose backup fails. */
-function lastBackupLines(incident: Incident, { now, zone, lastBackupAt }: AlertCardContext): readonly string[] {
+function lastBackupLines(incident: Incident, { now, zone, lastBackupAt }: AlertCardContext): readonly CardText[] {
   if (incident.state === 'resolved') return [];
   const failures = withoutBackedUpGuests(openMembers(incident), incident.news).filter(({ kind }) =>
     isFailedBackup(kind),
   );
   const vmids = new Set(failures.flatMap(guestsWithProblem).map(({ vmid }) => vmid));
   const timesByVmid = new Map<number, string>();
+  const claims: Claim[] = [];
   for (const vmid of vmids) {
     const at = lastBackupAt?.(vmid);
-    if (at !== undefined) timesByVmid.set(vmid, formatDayNear(toMs(at), now, zone));
+    if (at === undefined) continue;
+    claims.push({ kind: 'usable-backup', vmid, at });
+    timesByVmid.set(vmid, formatDayNear(toMs(at), now, zone));
   }
   if (timesByVmid.size === 0) return [];
 
   const distinctTimes = [...new Set(timesByVmid.values())];
   const isSameForAll = timesByVmid.size === vmids.size && distinctTimes.length === 1;
   const entries = isSameForAll ? distinctTimes : [...timesByVmid].map(([vmid, time]) => `${vmid} ${time}`);
-  return [`Last successful backup: ${listFirstNames(entries, MAX_LAST_BACKUPS)}`];
+  return [[claimed(`Last successful backup: ${listFirstNames(entries, MAX_LAST_BACKUPS)}`, ...claims)]];
 }
 
 function stateLines(incident: Incident, { zone, nameOf, now }: AlertCardContext): readonly CardText[] {

@@ -1,9 +1,11 @@
 import { type Wording, worded } from '../core/advice.ts';
-import type { CommandOffer } from '../core/card.ts';
+import type { CardText, CommandOffer } from '../core/card.ts';
 import { asText } from '../core/json.ts';
 import type { News } from '../core/news.ts';
-import { vmidsIn } from '../core/text/parts.ts';
+import { cardText } from '../core/text/card-text.ts';
+import { quoted, vmidsIn } from '../core/text/parts.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
+import { distinctOffers } from './distinct-offers.ts';
 import { guestsWithProblem, isFailedBackup } from './kinds.ts';
 
 /** Returns the members without those guests whose backup failed but who have been backed up since. */
@@ -37,19 +39,43 @@ function partlyFixedWording({ lines, advice }: News, failed: Guests, stillFailed
   return worded(title, [`Backed up again: ${listVmidsAndNames(backedUp, 3)}`, ...current], advice);
 }
 
+const MAX_JOB_LINES = 3;
+
+/** A guest may be in several jobs, so the card says which one failed, and where that writes to. */
+export function failedJobLines(open: readonly News[]): readonly CardText[] {
+  const failures = open.filter(({ kind }) => isFailedBackup(kind));
+  const distinct = new Map(failures.map((news) => [`${news.jobId} ${news.facts?.storage}`, news]));
+  return [...distinct.values()].slice(0, MAX_JOB_LINES).flatMap(({ jobId, facts }): CardText[] => {
+    const storage = facts?.storage;
+    if (!jobId) return storage ? [`Storage: ${storage}`] : [];
+    return [cardText`Job: ${quoted(facts?.jobName ?? jobId)}${storage ? `, to storage ${storage}` : ''}`];
+  });
+}
+
 const MAX_BUTTONS = 3;
 
 /** A retry on a storage that is still full would fail as well, so the first button shows what fills it. */
 export function failedBackupOffers(open: readonly News[]): readonly CommandOffer[] {
   const fullStorages = open.filter(({ kind }) => kind === 'storage-full');
-  const wouldFailAgain = (error = '') => fullStorages.length > 0 && /no space|out of space|quota/i.test(error);
+  const isFull = (storage: string | undefined) =>
+    fullStorages.some(({ facts }) => storage === undefined || facts?.storage === storage);
   const failures = open.filter(({ kind }) => isFailedBackup(kind) || kind === 'backup-too-old');
-  // A hook script may have run out of space somewhere else.
-  const retriable = failures.flatMap((news) =>
-    guestsWithProblem(news).filter(({ error }) => news.blames?.includes('script') || !wouldFailAgain(error)),
+  const retries = failures.flatMap((news) =>
+    guestsWithProblem(news).flatMap(({ vmid, error = '' }) => {
+      // A hook script may have run out of space somewhere else.
+      const lackedSpace = !news.blames?.includes('script') && /no space|out of space|quota/i.test(error);
+      return storagesToRetry(news, vmid)
+        .filter((storage) => !(lackedSpace && isFull(storage)))
+        .map((storage) => retryOffer(vmid, storage));
+    }),
   );
-  const vmids = [...new Set(retriable.map(({ vmid }) => vmid))];
-  return [...fullStorages.slice(0, MAX_BUTTONS).map(showSpaceOffer), ...vmids.slice(0, MAX_BUTTONS).map(retryOffer)];
+  return [fullStorages.map(showSpaceOffer), retries].flatMap((offers) => distinctOffers(offers).slice(0, MAX_BUTTONS));
+}
+
+/** Where the news do not know the storage, it is undefined, and `backup run` takes that of the guest's job. */
+function storagesToRetry({ facts = {} }: News, vmid: number): readonly (string | undefined)[] {
+  const ofGuest = facts.oldBackups?.filter((old) => old.vmid === vmid).map(({ storage }) => storage);
+  return ofGuest ?? facts.oldOn ?? [facts.storage];
 }
 
 function showSpaceOffer({ facts, node }: News): CommandOffer {
@@ -59,6 +85,7 @@ function showSpaceOffer({ facts, node }: News): CommandOffer {
   return { label: `Show what fills ${storage || 'it'}`, style: 'primary', command: 'storage space', options };
 }
 
-function retryOffer(vmid: number): CommandOffer {
-  return { label: `Retry ${vmid}`, style: 'primary', command: 'backup run', options: { vmid: String(vmid) } };
+function retryOffer(vmid: number, storage: string | undefined): CommandOffer {
+  const options = { vmid: String(vmid), ...(storage && { storage }) };
+  return { label: `Retry ${vmid}`, style: 'primary', command: 'backup run', options };
 }

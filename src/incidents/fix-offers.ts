@@ -6,6 +6,7 @@ import { DAY, toMs } from '../core/time-units.ts';
 import type { JudgeOffer } from '../messages/offer-checks.ts';
 import { disableReplicationOffer, moveHomeOffer, offersForCopies } from '../monitoring/detectors/ha/copy-text.ts';
 import { copiesOfAlert } from './alert-copies.ts';
+import { distinctOffers } from './distinct-offers.ts';
 import { failedBackupOffers, withoutBackedUpGuests } from './failed-backups.ts';
 import { reachDisksOffers } from './failover-card.ts';
 import { openMembers } from './grouping.ts';
@@ -19,8 +20,7 @@ const MAX_BUTTONS = 3;
 
 /** Returns the buttons that detectors have attached to their news. */
 export function offersFromDetectors(open: readonly News[]): readonly CommandOffer[] {
-  const byLabel = new Map(open.flatMap(({ offers = [] }) => offers).map((offer) => [offer.label, offer]));
-  return [...byLabel.values()].slice(0, MAX_BUTTONS);
+  return distinctOffers(open.flatMap(({ offers = [] }) => offers)).slice(0, MAX_BUTTONS);
 }
 
 export function offersToFix(incident: Incident, judge?: JudgeOffer): readonly CommandOffer[] {
@@ -32,7 +32,8 @@ export function offersToFix(incident: Incident, judge?: JudgeOffer): readonly Co
   if (forFailedNode.length > 0) return forFailedNode;
 
   const open = withoutBackedUpGuests(openMembers(incident), incident.news);
-  if (incident.kind === 'backup-not-covered') return addToBackupJobOffers(open);
+  const uncovered = open.filter(({ kind }) => kind === 'backup-not-covered');
+  if (uncovered.length > 0) return [...addToBackupJobOffers(uncovered), ...failedBackupOffers(open)];
   if (isKind(incident.kind, 'replication-failed', 'replication-overdue', 'replication-never-run'))
     return replicationOffers(open);
 

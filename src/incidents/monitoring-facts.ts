@@ -1,5 +1,6 @@
 import type { ClusterMemories } from '../core/last-seen.ts';
 import { guestsToBackUp, lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
+import { type LostBackup, lostBackupsIn } from '../monitoring/known-backups/lost-chunks.ts';
 import { isSilentIn, lastSeenIn } from '../monitoring/last-seen.ts';
 import type { Poller } from '../monitoring/poller.ts';
 import { remoteStoragesOf } from '../monitoring/systems/backups/index.ts';
@@ -9,10 +10,11 @@ import type { IncidentParts } from './parts.ts';
 export type MonitoringFacts = ClusterMemories &
   Required<
     Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'systems' | 'nodesUp' | 'remoteStorages'>
-  >;
+  > & { readonly lostBackups: (cluster: string) => readonly LostBackup[] };
 
 export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
   lastGood: (cluster, vmid) => lastBackupTime(poller.memory(cluster), vmid),
+  lostBackups: (cluster) => lostBackupsIn(poller.memory(cluster)),
   marks: (cluster, vmid) => poller.guest(cluster, vmid),
   lastSeen: (cluster) => lastSeenIn(poller.memory(cluster)),
   isSilent: (cluster) => isSilentIn(poller.memory(cluster)),

@@ -168,6 +168,10 @@ export class JournaledStep {
     return end;
   }
 
+  get hasSkippedFiles(): boolean {
+    return this.#taskEnd?.hasSkippedFiles === true;
+  }
+
   /** Throws Interrupted if the bot stops meanwhile. */
   async wait(ms: number): Promise<void> {
     await this.tools.clock.wait(ms, this.tools.signal);

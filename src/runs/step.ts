@@ -211,6 +211,9 @@ class StepPerformer implements NormalCourse {
     const step = this.#step;
     const { settle } = step.work;
     if (!settle) return step.end('done', note, { ours });
+    // Only a safety backup waits for a proof. The next step would destroy the files that it lacks.
+    if (step.hasSkippedFiles)
+      return step.end('failed', [...step.warnings, 'That backup stays on its storage, protected.'].join('\n'));
     const { clock } = step.tools;
     const giveUpAt = clock.now() + toMs(settle.seconds);
     for (;;) {

@@ -20,6 +20,7 @@ interface Pulse {
   readonly nodesUp?: ReturnType<MonitoringFacts['nodesUp']>;
   readonly systems?: ReturnType<MonitoringFacts['systems']>;
   readonly remoteStorages?: ReturnType<MonitoringFacts['remoteStorages']>;
+  readonly lostBackups?: ReturnType<MonitoringFacts['lostBackups']>;
   readonly vitals?: ReturnType<MonitoringFacts['vitals']>;
   readonly lastSeen?: Omit<LastSeenCluster, 'guests'>;
   readonly isSilent?: boolean;
@@ -64,6 +65,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     size: facts.size(cluster),
     nodesUp: facts.nodesUp(cluster),
     remoteStorages: facts.remoteStorages(cluster),
+    lostBackups: facts.lostBackups(cluster),
     vitals: facts.vitals(cluster),
     systems: facts.systems(cluster),
     lastSeen: seen && withoutGuests(seen),
@@ -100,6 +102,7 @@ export class ClusterSummaries {
     guests: (cluster) => [...(this.#byCluster.get(cluster)?.guests.values() ?? [])].filter(({ template }) => !template),
     systems: (cluster) => this.#byCluster.get(cluster)?.pulse.systems?.map(readStoredReport),
     remoteStorages: (cluster) => this.#byCluster.get(cluster)?.pulse.remoteStorages,
+    lostBackups: (cluster) => this.#byCluster.get(cluster)?.pulse.lostBackups ?? [],
     vitals: (cluster) => this.#byCluster.get(cluster)?.pulse.vitals,
     lastSeen: (cluster) => lastSeenOf(this.#byCluster.get(cluster)),
     isSilent: (cluster) => this.#byCluster.get(cluster)?.pulse.isSilent === true,

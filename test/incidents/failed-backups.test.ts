@@ -89,6 +89,7 @@ test('a guest that was backed up since is no longer named, and its button is gon
     lines: [
       'Backed up again: 103 nutrition',
       `104 mongodb: ${FULL}`,
+      'Storage: backups',
       'Next: free space on the backup storage, then retry.',
     ],
   });
@@ -117,4 +118,38 @@ test('lost data has a card of its own, also while a disk is full', () => {
   const both = ['Storage FULL: backups, 8 TiB', 'ZFS data DAMAGED: tank on ovh4, 3 errors'];
   expect(titles(storage(), damaged)).toEqual(both);
   expect(titles(damaged, storage())).toEqual(both.toReversed());
+});
+
+const commandsOn = (...news: readonly News[]) =>
+  incidentOffers({ ...told(news[0]!)[0]!, news }, scene, (command) => !command.startsWith('alert')).map(
+    ({ label, options }) => [label, options],
+  );
+
+test('a failure names its job and storage, and each Retry goes to the storage that failed', () => {
+  const offsite = { ...onOvh1, incident: 'backup/offsite', jobId: 'offsite', facts: { storage: 'small' } };
+  expect(drawnCard(told(offsite)[0]!, scene).lines).toContain('Job: offsite, to storage small');
+  expect(commandsOn(onOvh1, offsite)).toEqual([
+    ['Retry 117 (backups)', { vmid: '117', storage: 'backups' }],
+    ['Retry 117 (small)', { vmid: '117', storage: 'small' }],
+  ]);
+  expect(commandsOn(onOvh1, offsite, storage()).slice(1)).toEqual([['Retry 117', { vmid: '117', storage: 'small' }]]);
+});
+
+test('an old backup does not hide behind guests without a job, and each has its own button', () => {
+  const uncovered = storage({ kind: 'backup-not-covered', incident: 'backup-coverage', guests: [{ vmid: 110 }] });
+  const facts = { oldOn: ['nas', 'pbs'], oldBackups: [{ vmid: 102, storage: 'pbs' }] };
+  const old = storage({ kind: 'backup-too-old', incident: 'backup-age', guests: [{ vmid: 102 }], facts });
+  expect(shown(groupNews([], [uncovered, old], T0).changed[0]).title).toBe('No backup job: 110; Backup TOO OLD: 102');
+  expect(commandsOn(uncovered, old)).toEqual([
+    ['Add 110 to a backup job', { vmid: '110' }],
+    ['Retry 102', { vmid: '102', storage: 'pbs' }],
+  ]);
+});
+
+test('two full disks of one guest each keep their button', () => {
+  const disks = ['rootfs', 'mp0'].map((volume) => {
+    const offers = [{ label: 'Add 8 GiB to 102', command: 'ct resize', options: { vmid: '102', volume } }];
+    return storage({ kind: 'guest-down', incident: volume, offers });
+  });
+  expect(commandsOn(...disks).map(([label]) => label)).toEqual(['Add 8 GiB to 102 (rootfs)', 'Add 8 GiB to 102 (mp0)']);
 });

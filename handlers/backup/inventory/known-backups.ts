@@ -1,11 +1,13 @@
 import { isOwnBackup } from '../../../src/core/backup-owner.ts';
 import type { Backup, BackupListSource, KnownBackups } from '../../../src/core/backups.ts';
+import type { Fact } from '../../../src/core/card.ts';
 import type { ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { formatAge, formatBytes } from '../../../src/core/text/format.ts';
-import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { newestUsableBackup, takesBackups } from '../../guest/backups.ts';
-import { readGuestBackups } from './guest-backups.ts';
+import { backupClaims, newestUsableBackup } from '../../../src/core/usable-backups.ts';
+import { type Attempt, answerOf, attempt, describeAttempt } from '../../cluster/reading/attempt.ts';
+import { takesBackups } from '../../guest/backups.ts';
+import { type GuestBackups, readGuestBackups } from './guest-backups.ts';
 import { describeUnknownOwner, findNewerOfUnknownOwner } from './owners.ts';
 import { tokenCannotSeeBackups } from './token-rights.ts';
 
@@ -35,8 +37,14 @@ export const BACKUP_SOURCE_TEXTS: Readonly<Record<Exclude<BackupListSource, 'sto
 /** Not every source knows sizes. */
 export const formatBackupSize = ({ size }: Backup): string => (size > 0 ? formatBytes(size) : '');
 
-/** Says in a few words which is the last successful backup of a guest, on any storage of its node. */
-export async function describeLastKnownBackup(reader: ClusterReader, guest: Guest, now: number): Promise<string> {
+interface BackupsToDescribe extends Pick<GuestBackups, 'backups'> {
+  readonly unread: readonly { readonly id: string }[];
+  /** These storages are known only from task logs. */
+  readonly onlyLogged?: readonly string[];
+}
+
+/** Reads the backups of a guest on all storages of its node, from whichever source shows them. */
+export async function readKnownGuestBackups(reader: ClusterReader, guest: Guest): Promise<BackupsToDescribe> {
   const [read, storages] = await Promise.all([readGuestBackups(reader, guest), reader.storages(guest.node)]);
   const backups = [...read.backups];
   const unread = read.unread.map(({ id }) => id);
@@ -50,6 +58,18 @@ export async function describeLastKnownBackup(reader: ClusterReader, guest: Gues
     if (known?.source === 'logs') onlyLogged.push(id);
     backups.push(...(known?.backups.filter(({ vmid }) => vmid === guest.vmid) ?? []));
   }
+  return { backups, unread: unread.map((id) => ({ id })), onlyLogged };
+}
+
+/** Says in a few words which is the last successful backup of a guest. */
+export function lastBackupFact(label: string, read: Attempt<BackupsToDescribe>, now: number): Fact {
+  const newest = newestUsableBackup(answerOf(read)?.backups ?? []);
+  const value = describeAttempt(read, (all) => describeLastBackup(all, now));
+  return newest ? { label, value, claims: backupClaims([newest]) } : { label, value };
+}
+
+function describeLastBackup({ backups, unread: storages, onlyLogged = [] }: BackupsToDescribe, now: number): string {
+  const unread = storages.map(({ id }) => id);
   const newest = newestUsableBackup(backups);
   const doubtful = findNewerOfUnknownOwner(backups);
   if (newest) {
@@ -62,5 +82,5 @@ export async function describeLastKnownBackup(reader: ClusterReader, guest: Gues
   if (doubtful) return `unknown: ${describeUnknownOwner(doubtful)}`;
   if (unread.length > 0) return `unknown: ${unread.join(', ')} could not be read`;
   if (onlyLogged.length > 0) return 'unknown: none in the task logs';
-  return backups.some(isOwnBackup) ? 'only DAMAGED ones: their verification failed' : 'none found';
+  return backups.some(isOwnBackup) ? 'only DAMAGED ones' : 'none found';
 }

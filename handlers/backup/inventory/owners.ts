@@ -1,10 +1,10 @@
 import type { OtherOwner } from '../../../src/core/backup-owner.ts';
 import type { Backup, ClusterReader } from '../../../src/core/cluster.ts';
 import type { PlanRisk } from '../../../src/core/plan.ts';
+import { isIntactBackup, newestUsableBackup } from '../../../src/core/usable-backups.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
-import { isUsableBackup, newestUsableBackup } from '../../guest/backups.ts';
 
-/** This file is about backups that are not known to be this cluster's. Its texts name no other cluster and no guest of one. */
+/** This file is about backups that are not known to be this cluster's, or intact. Its texts name no other cluster and no guest of one. */
 
 export const OWNER_NOTES: Readonly<Record<OtherOwner, string>> = {
   'another-cluster': 'of ANOTHER CLUSTER',
@@ -39,7 +39,7 @@ export function confirmNewestOwners(backups: readonly Backup[], node: string, re
 /** Finds a backup that would be the guest's last one, if only it were known to be its own. */
 export function findNewerOfUnknownOwner(backups: readonly Backup[]): Backup | undefined {
   const ownAt = newestUsableBackup(backups)?.at ?? 0;
-  const newer = backups.filter((backup) => backup.owner === 'unknown' && isUsableBackup(backup) && backup.at > ownAt);
+  const newer = backups.filter((backup) => backup.owner === 'unknown' && isIntactBackup(backup) && backup.at > ownAt);
   return newer.toSorted((a, b) => b.at - a.at)[0];
 }
 
@@ -50,6 +50,11 @@ export async function clusterForNotes(vmid: number, reader: ClusterReader): Prom
 
 export const describeUnknownOwner = ({ storage }: Backup): string =>
   `the newest on ${storage} may be of another cluster's guest`;
+
+export function damagedBackupRisks(backup: Backup): readonly PlanRisk[] {
+  if (isIntactBackup(backup)) return [];
+  return [{ code: 'damaged-backup', says: 'The backup server found this backup DAMAGED: data may be missing.' }];
+}
 
 export function otherOwnerRisks({ owner, vmid }: Backup): readonly PlanRisk[] {
   if (!owner) return [];

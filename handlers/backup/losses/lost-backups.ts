@@ -6,8 +6,8 @@ import { backupJobIncludes, longestGapBetweenRuns } from '../../../src/core/pve/
 import { type BackupRetention, retentionParameter } from '../../../src/core/pve/retention.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
+import { isIntactBackup, isUsableBackup } from '../../../src/core/usable-backups.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { isUsableBackup } from '../../guest/backups.ts';
 import { withoutOtherClusters } from '../inventory/owners.ts';
 import { BackupStorages, backupJobStorage } from '../inventory/storages.ts';
 import { BackupExpiry, type PruningJob } from './expiry.ts';
@@ -144,7 +144,7 @@ async function pruningOn(
     first,
     later: lost.filter((backup) => !atOnce.has(backup)),
     leavesOnlyDamaged:
-      withoutOtherClusters(first).some(isUsableBackup) && left.length > 0 && !left.some(isUsableBackup),
+      withoutOtherClusters(first).some(isIntactBackup) && !left.every(isIntactBackup) && !left.some(isUsableBackup),
   };
 }
 

@@ -14,17 +14,18 @@ import { awaitLater } from '../../../src/core/slices.ts';
 import { cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
 import { HOUR, toSeconds } from '../../../src/core/time-units.ts';
+import { newestUsableBackup } from '../../../src/core/usable-backups.ts';
 import { type GuestBackups, nameStorages, readGuestBackups } from '../../backup/inventory/guest-backups.ts';
+import { lastBackupFact } from '../../backup/inventory/known-backups.ts';
 import { describeUnknownOwner, findNewerOfUnknownOwner, isOfAnotherCluster } from '../../backup/inventory/owners.ts';
 import { guestTarget, previewCard, resultCard } from '../../cards/change-cards.ts';
-import { type Attempt, answerOf, attempt, describeAttempt } from '../../cluster/reading/attempt.ts';
+import { type Attempt, answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { choiceOption, confirmOption, ctOption, optional, vmOption } from '../../options/index.ts';
 import { publishedSitesFacts } from '../../proxy/sites/published.ts';
 import { leftJumpAccessFacts } from '../../ssh/grants/jump-address.ts';
-import { newestUsableBackup, volumesNotBackedUp } from '../backups.ts';
+import { volumesNotBackedUp } from '../backups.ts';
 import { readHaService } from '../ha-and-tags.ts';
-import { describeLastBackup } from '../list-and-show.ts';
 import { volumesDeletedWithGuest } from '../own-disks.ts';
 
 /** This file defines `ct destroy` and `vm destroy`. */
@@ -232,13 +233,7 @@ const hasNone = ({ backups, unread }: GuestBackups): boolean =>
 function backupFacts(backups: Attempt<GuestBackups>, now: number): readonly Fact[] {
   // Where there is no backup, a risk says so already.
   if ('value' in backups && hasNone(backups.value)) return [];
-  return [
-    {
-      label: 'Last successful backup',
-      value: describeAttempt(backups, (all) => describeLastBackup(all, now)),
-      stands: 'in-summary',
-    },
-  ];
+  return [{ ...lastBackupFact('Last successful backup', backups, now), stands: 'in-summary' }];
 }
 
 /** Disks that have the guest's vmid in their name, but that its configuration does not name. */

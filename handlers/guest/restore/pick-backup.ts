@@ -8,13 +8,14 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { formatIsoDateTime } from '../../../src/core/text/format.ts';
 import { DAY, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { isIntactBackup, newestUsableBackup } from '../../../src/core/usable-backups.ts';
 import { nameStorages, readGuestBackups, readNeededBackups } from '../../backup/inventory/guest-backups.ts';
 import { confirmOwner, isOfAnotherCluster, withoutOtherClusters } from '../../backup/inventory/owners.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
 import { requirePastTime } from '../../options/past-time.ts';
-import { isUsableBackup, newestUsableBackup, takesBackups } from '../backups.ts';
+import { takesBackups } from '../backups.ts';
 import type { BaseRestoreIntent } from './intent.ts';
 
 /** This file finds the backup that somebody means with `from:`, among those that a node can read. */
@@ -87,7 +88,7 @@ export async function pickBackup(
       (await newestToRestore(ofType, confirm)) ??
       fail('conflict', {
         what,
-        why: 'All its backups are damaged: their verification failed',
+        why: 'All its backups are damaged',
         next: `if one must do, name it: from:${first.volid}`,
       })
     );
@@ -114,7 +115,7 @@ const MAX_OPENED = 17;
 
 /** One whose owner stays unknown is taken only where none is known to be the guest's own, and the card then says so. */
 async function newestToRestore(backups: readonly Backup[], confirm: (backup: Backup) => Promise<Backup>) {
-  const usable = backups.filter(isUsableBackup).toSorted((a, b) => b.at - a.at);
+  const usable = backups.filter(isIntactBackup).toSorted((a, b) => b.at - a.at);
   for (const backup of usable.slice(0, MAX_OPENED)) {
     const confirmed = await confirm(backup);
     if (isOwnBackup(confirmed)) return confirmed;
@@ -187,7 +188,7 @@ const MAX_SUGGESTIONS = 3;
 
 function refuseTime(all: readonly Backup[], what: string, { zone }: PlanContext): never {
   const times = all
-    .filter(isUsableBackup)
+    .filter(isIntactBackup)
     .slice(0, MAX_SUGGESTIONS)
     .map(({ at }) => `"${formatIsoDateTime(toMs(at), zone).slice(0, 16)}"`);
   return fail('not-found', {

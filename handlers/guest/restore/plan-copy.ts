@@ -18,12 +18,11 @@ import {
   formatIsoDateTimeWithZone,
 } from '../../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
-import { otherOwnerRisks } from '../../backup/inventory/owners.ts';
+import { damagedBackupRisks, otherOwnerRisks } from '../../backup/inventory/owners.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
-import { isUsableBackup } from '../backups.ts';
 import { assertHostnameFree } from '../hostname-and-vmid.ts';
 import { prefetchEquipment } from '../placement/new-guest.ts';
 import { readUsedVmids } from '../used-vmids.ts';
@@ -294,12 +293,7 @@ function refuseStart(
 }
 
 export function doubtfulBackupRisks(backup: Backup): readonly PlanRisk[] {
-  const ofOwner = otherOwnerRisks(backup);
-  if (isUsableBackup(backup)) return ofOwner;
-  return [
-    ...ofOwner,
-    { code: 'damaged-backup', says: 'The backup server found this backup DAMAGED: data may be missing.' },
-  ];
+  return [...otherOwnerRisks(backup), ...damagedBackupRisks(backup)];
 }
 
 function networkRisks({ copy, network, start }: ResolvedCopy): readonly PlanRisk[] {

@@ -4,6 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { safetyBackupStep } from '../../../src/core/operations/backups.ts';
 import type { PlanGuard, PlannedStep } from '../../../src/core/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { newestUsableBackup } from '../../../src/core/usable-backups.ts';
 import {
   assertNoBackupRuns,
   assertRoomForBackup,
@@ -11,7 +12,7 @@ import {
   pickBackupStorage,
 } from '../../backup/destination/storage.ts';
 import { clusterForNotes } from '../../backup/inventory/owners.ts';
-import { backupJobsIfPermitted, newestUsableBackup, takesBackups, volumesNotBackedUp } from '../backups.ts';
+import { backupJobsIfPermitted, takesBackups, volumesNotBackedUp } from '../backups.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 
 /** A safety backup is made of a guest right before it is replaced. */

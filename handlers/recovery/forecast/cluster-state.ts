@@ -9,11 +9,11 @@ import { allInSlices, mapWithLimit } from '../../../src/core/slices.ts';
 import type { SystemReport } from '../../../src/core/systems.ts';
 import { formatDateAndTime } from '../../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { newestUsableBackup } from '../../../src/core/usable-backups.ts';
 import { findZfsCopyReport, type ZfsCopyReport } from '../../../src/core/zfs-copies.ts';
 import { readKnownBackups } from '../../backup/inventory/known-backups.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { ANY_NODE, type FailoverFacts, readFailoverFacts } from '../../failover/ha-forecast.ts';
-import { newestUsableBackup } from '../../guest/backups.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
 import { addStoredFiles } from '../../guest/placement/files.ts';
 

@@ -1,5 +1,6 @@
 import { firstErrorLines } from './error-lines.ts';
 import { explainIdMapError } from './id-map.ts';
+import { describeSkippedFiles, skippedFileIn } from './skipped-files.ts';
 
 /** Migrations put the node's time in front of each line, and backups a level (PVE 8.4 and 9.2). */
 const PREFIX = /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?(?:INFO: )?/;
@@ -14,6 +15,7 @@ const LINES_KEPT = 2_000;
 /** This picks the warnings and the cause of a failure out of a task's log. Both can stand far above its end. */
 export class TaskFindings {
   readonly #warnings: string[] = [];
+  readonly #skipped: string[] = [];
   readonly #lines: string[] = [];
   #idMapFault: string | undefined;
   #position: 'outside' | 'after-warning' | 'between-rules' = 'outside';
@@ -21,6 +23,8 @@ export class TaskFindings {
   readLine(line: string): void {
     const text = line.replace(PREFIX, '').trim();
     if (text === '' || this.#collectWarning(text)) return;
+    const skipped = skippedFileIn(text);
+    if (skipped) this.#skipped.push(skipped);
     this.#idMapFault ??= explainIdMapError(text);
     this.#lines.push(line);
     if (this.#lines.length > 2 * LINES_KEPT) this.#lines.splice(LINES_KEPT, 1);
@@ -50,7 +54,12 @@ export class TaskFindings {
   }
 
   get warnings(): readonly string[] {
-    return this.#warnings;
+    return this.hasSkippedFiles ? [describeSkippedFiles(this.#skipped), ...this.#warnings] : this.#warnings;
+  }
+
+  /** Proxmox does not count this among the warnings of the task. */
+  get hasSkippedFiles(): boolean {
+    return this.#skipped.length > 0;
   }
 
   /** The cause is what the log adds to the exit status. */

@@ -1,4 +1,5 @@
 import { HOUR, MINUTE, toSeconds } from '../time-units.ts';
+import { describeSkippedFiles, skippedFileIn } from './skipped-files.ts';
 import {
   type BackupFailureCause,
   failedStepAfterArchive,
@@ -80,6 +81,8 @@ interface ParserState {
   current?: StartedBackup;
   /** These lines came since the current guest began, and may hold the cause of its error. */
   linesAbove: string[];
+  /** The client could not read these files of the current guest. */
+  skipped: string[];
   pruned: number;
   warnings: string[];
   protected: boolean;
@@ -105,6 +108,7 @@ export function readVzdumpLog(lines: readonly string[]): VzdumpLog {
     guests: [],
     vmidsOnOtherNodes: [],
     linesAbove: [],
+    skipped: [],
     pruned: 0,
     warnings: [],
     protected: false,
@@ -179,6 +183,8 @@ function parseLine(state: ParserState, line: string, at: number | undefined): vo
     return;
   }
   delete state.continueError;
+  const skipped = skippedFileIn(line);
+  if (skipped) state.skipped.push(skipped);
   for (const [pattern, handle] of LINE_HANDLERS) {
     const match = pattern.exec(line);
     if (!match) continue;
@@ -318,6 +324,13 @@ function switchToGuest(state: ParserState, vmid: number): StartedBackup {
 }
 
 function closeGuest(state: ParserState): void {
+  if (state.current?.result === 'ok' && state.skipped.length > 0) {
+    // Cards show only the first few warnings, and none matters more than missing data.
+    const warning = describeSkippedFiles(state.skipped);
+    state.warnings.unshift(warning);
+    state.current.warnings = [warning, ...(state.current.warnings ?? [])];
+  }
+  state.skipped = [];
   if (state.current) state.guests.push(state.current);
   delete state.current;
 }

@@ -5,7 +5,7 @@ import { type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/news
 import { backupJobIncludes, longestGapBetweenRuns } from '../../core/pve/backup-jobs.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
-import { guestPart, guestsPart } from '../../core/text/parts.ts';
+import { claimed, guestPart, guestsPart } from '../../core/text/parts.ts';
 import { HOUR } from '../../core/time-units.ts';
 import { type ArchiveMemory, newestBackupsOnStorage } from '../detectors/backups/archives.ts';
 import type { MonitoredBackupJob } from '../detectors/backups/jobs.ts';
@@ -46,6 +46,7 @@ interface OldBackup {
   readonly isFromLogs: boolean;
   /** There is a newer backup, which may be another cluster's. */
   readonly isOwnerUnknown: boolean;
+  readonly isNewestDamaged: boolean;
 }
 
 /** An older list of a storage proves nothing about now. */
@@ -119,7 +120,12 @@ export function assessBackupAges(
     severity: 'warning',
     guests: oldGuests.map(({ vmid, type, name }) => ({ vmid, type, name })),
     ...describeOldBackups(oldGuests, oldBackups, jobsByStorage.size > 1, at),
-    facts: { count: vmids.length, lastGood, oldOn: [...new Set(oldBackups.map(({ storage }) => storage))] },
+    facts: {
+      count: vmids.length,
+      lastGood,
+      oldOn: [...new Set(oldBackups.map(({ storage }) => storage))],
+      oldBackups: oldBackups.map(({ guest, storage }) => ({ vmid: guest.vmid, storage })),
+    },
   };
   return { troubles: old.size > 0 ? [trouble] : [], endOf: (told) => endOfOldBackups(told, left, world) };
 }
@@ -180,8 +186,13 @@ function findOldBackups(
     const allowedAge = Math.max(limits.backupTooOld, shortestGap + RUNNING_TIME);
     const oldestJobSince = Math.min(...jobs.map((job) => memory.jobSince?.[jobKey(job)] ?? 0));
     const monitoredSince = Math.max(memory.since[guest.vmid] ?? at, begun);
-    const age = at - Math.max(lastAt ?? monitoredSince, oldestJobSince);
-    return age > allowedAge && (lastAt === undefined || !isFromLastDueRun(memory, jobs, lastAt, at));
+    const isOverdue = (madeAt: number | undefined) =>
+      at - Math.max(madeAt ?? monitoredSince, oldestJobSince) > allowedAge &&
+      (madeAt === undefined || !isFromLastDueRun(memory, jobs, madeAt, at));
+    if (!isOverdue(lastAt)) return false;
+    // A recent backup that may be a namesake's in an unseen cluster neither opens the alert nor ends it.
+    const unconfirmedAt = memory.unconfirmed?.[storage]?.[guest.vmid];
+    return unconfirmedAt === undefined || isOverdue(unconfirmedAt) || backupKey(guest.vmid, storage) in old;
   };
   const unknownOwner = new Set(memory.unknownOwner?.[storage]);
   const isFromLogs = memory.logged?.[storage] === true;
@@ -192,6 +203,7 @@ function findOldBackups(
     isStorageEmpty,
     isFromLogs,
     isOwnerUnknown: unknownOwner.has(guest.vmid),
+    isNewestDamaged: memory.damaged?.[storage]?.includes(guest.vmid) ?? false,
   }));
 }
 
@@ -201,12 +213,22 @@ function describeOldBackups(
   hasSeveralStorages: boolean,
   at: number,
 ): Wording {
-  const title = backups.every(({ lastAt }) => lastAt === undefined) ? 'No backup FOUND' : 'Backup TOO OLD';
+  const noneTitle = backups.some(({ isNewestDamaged }) => isNewestDamaged) ? 'No USABLE backup' : 'No backup FOUND';
+  const title = backups.every(({ lastAt }) => lastAt === undefined) ? noneTitle : 'Backup TOO OLD';
   const lines: CardText[] = [];
-  for (const { guest, storage, lastAt } of backups.slice(0, MAX_LINES)) {
+  for (const { guest, storage, lastAt, isNewestDamaged } of backups.slice(0, MAX_LINES)) {
     const where = hasSeveralStorages ? ` on ${storage}` : '';
-    const when = lastAt === undefined ? 'not found' : `${formatDuration(at - lastAt)} ago`;
-    lines.push(cardText`${guestPart(guest)}: last successful backup${where} ${when}`);
+    const when =
+      lastAt === undefined
+        ? 'not found'
+        : claimed(`${formatDuration(at - lastAt)} ago`, {
+            kind: 'usable-backup',
+            vmid: guest.vmid,
+            at: lastAt,
+            storage,
+          });
+    const damage = isNewestDamaged ? '; its newest backup is damaged' : '';
+    lines.push(cardText`${guestPart(guest)}: last successful backup${where} ${when}${damage}`);
   }
   if (backups.length > MAX_LINES) lines.push([guestsPart(guests, `and ${backups.length - MAX_LINES} more`)]);
   const emptyStorages = new Set(backups.filter(({ isStorageEmpty }) => isStorageEmpty).map(({ storage }) => storage));

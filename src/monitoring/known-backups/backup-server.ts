@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { BackupStorage } from '../../core/backups.ts';
 import type { PbsConnection } from '../../core/pbs.ts';
-import type { StorageContentRow } from '../../core/pve/answers/storage.ts';
+import { type StorageContentRow, UNFINISHED_BACKUP_SIZE } from '../../core/pve/answers/storage.ts';
 import { inSlices } from '../../core/slices.ts';
 import { formatPbsSnapshotName } from '../detectors/backup-server/snapshots.ts';
 
@@ -17,8 +17,7 @@ const Snapshot = z.object({
   'backup-type': z.string(),
   'backup-id': z.string(),
   'backup-time': z.number(),
-  files: z.array(z.object({ filename: z.string() })),
-  size: z.number().optional(),
+  size: z.number().default(UNFINISHED_BACKUP_SIZE),
   comment: z.string().optional(),
   protected: z.boolean().default(false),
   verification: z.object({ state: z.string() }).optional(),
@@ -39,7 +38,7 @@ export async function listOnBackupServer(
   if (!Array.isArray(data)) return undefined;
   const snapshots = await inSlices(data, (slice) => z.array(Snapshot).safeParse(slice).data ?? [], 1000);
   if (snapshots.length < data.length) return undefined;
-  return snapshots.filter(isFinishedGuestBackup).map((snapshot) => contentRowOf(snapshot, storage.id));
+  return snapshots.filter(isGuestBackup).map((snapshot) => contentRowOf(snapshot, storage.id));
 }
 
 const hexDigitsOf = (fingerprint: string): string => fingerprint.replaceAll(':', '').toLowerCase();
@@ -60,11 +59,8 @@ export function pbsOriginOf({ settings }: Pick<BackupStorage, 'settings'>): stri
   return URL.parse(`https://${host}:${port}`)?.origin;
 }
 
-/** The manifest is written last: without it the backup has not finished. */
-const isFinishedGuestBackup = (snapshot: z.output<typeof Snapshot>): boolean =>
-  ['vm', 'ct'].includes(snapshot['backup-type']) &&
-  /^\d+$/.test(snapshot['backup-id']) &&
-  snapshot.files.some(({ filename }) => filename === 'index.json.blob');
+const isGuestBackup = (snapshot: z.output<typeof Snapshot>): boolean =>
+  ['vm', 'ct'].includes(snapshot['backup-type']) && /^\d+$/.test(snapshot['backup-id']);
 
 function contentRowOf(snapshot: z.output<typeof Snapshot>, storage: string): StorageContentRow {
   const { 'backup-type': type, 'backup-id': id, 'backup-time': ctime, size, comment, verification } = snapshot;

@@ -45,11 +45,7 @@ type Listed = Pick<Backup, 'volid' | 'at' | 'notes'> & { readonly vmid?: number 
 
 function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): ClusterReader {
   /** Returns the owners by volume id, for the backups of one storage that are not known to be ours. */
-  async function findOwners(
-    storage: string,
-    backups: readonly Listed[],
-    doubtsName = false,
-  ): Promise<ReadonlyMap<string, OtherOwner>> {
+  async function findOwners(storage: string, backups: readonly Listed[]): Promise<ReadonlyMap<string, OtherOwner>> {
     if (backups.length === 0) return new Map();
     const [guests, foreign] = await Promise.all([
       readGuestsAndTemplates(reader),
@@ -61,7 +57,7 @@ function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): Clu
       const twinsOf = (vmid: number) => {
         const known = twins.get(vmid) ?? [];
         if (!foreign.hasGap) return known;
-        return [...known, ...possibleTwins(vmid, doubtsName ? ours.get(vmid)?.name : undefined)];
+        return [...known, ...possibleTwins(vmid, ours.get(vmid)?.name)];
       };
       return inSlices([...Map.groupBy(backups, ({ vmid = 0 }) => vmid)], (slice) =>
         slice
@@ -75,9 +71,9 @@ function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): Clu
     return new Map(hasDoubt && (await neighbours.hasNamelessNotes(reader.name, storage)) ? await judge(true) : judged);
   }
 
-  async function withOwners(backups: readonly Backup[], { doubtsName = false } = {}): Promise<readonly Backup[]> {
+  async function withOwners(backups: readonly Backup[]): Promise<readonly Backup[]> {
     const byStorage = [...Map.groupBy(backups, ({ storage }) => storage)];
-    const owners = await Promise.all(byStorage.map(([storage, group]) => findOwners(storage, group, doubtsName)));
+    const owners = await Promise.all(byStorage.map(([storage, group]) => findOwners(storage, group)));
     return owners.reduce(addOwners, backups);
   }
 
@@ -89,8 +85,7 @@ function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): Clu
   reader.sharedVmids = () => (sharedVmids ??= neighbours.sharedVmids(reader.name));
   reader.backups = async (guest) => {
     const { found, unread } = await backups(guest);
-    // A destroy or a restore rests on this list, and can tell a namesake in an unseen cluster by its MAC address.
-    return { found: await withOwners(found, { doubtsName: true }), unread };
+    return { found: await withOwners(found), unread };
   };
   reader.storedBackups = async (node, storage) => withOwners(await storedBackups(node, storage));
   reader.contents = async (node, storage) => {

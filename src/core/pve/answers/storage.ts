@@ -53,11 +53,17 @@ export function vmidOfBackup(row: StorageContentRow): number | undefined {
   return Number(digits) || undefined;
 }
 
-/** A backup whose guest is named nowhere is left out. */
+/** A Backup Server knows no size of a backup that still runs or has crashed. Proxmox VE then lists this one. */
+export const UNFINISHED_BACKUP_SIZE = 1;
+
+const isUnfinished = ({ volid, size }: StorageContentRow): boolean =>
+  size === UNFINISHED_BACKUP_SIZE && /:backup\/(?:ct|vm)\//.test(volid);
+
+/** Every list of backups enters here. One that is unfinished, or whose guest is named nowhere, is left out. */
 export function backupsFrom(storage: string, rows: readonly StorageContentRow[]): readonly Backup[] {
   return rows.flatMap((row) => {
     const vmid = vmidOfBackup(row);
-    if (vmid === undefined) return [];
+    if (vmid === undefined || isUnfinished(row)) return [];
     const state = row.verification?.state;
     return {
       volid: row.volid,

@@ -1,13 +1,13 @@
 import {
   type BackupCandidate,
   type ForeignGuest,
-  isOwnBackup,
   judgeBackupOwners,
   possibleTwins,
 } from '../../../core/backup-owner.ts';
 import { cachePerObject } from '../../../core/cache-per-object.ts';
 import type { Observation } from '../../../core/news.ts';
-import { StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
+import { backupsFrom, StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
+import { isIntactBackup, isUsableBackup, newestUsableBackup, withLostChunks } from '../../../core/usable-backups.ts';
 import { oncePerAnswerInSteps, readableRowsInSteps } from '../read-answers.ts';
 
 /** Remembers the newest good archive of each guest on each backup storage. Times are epoch seconds. */
@@ -27,6 +27,10 @@ export interface ArchiveMemory {
   logged?: Record<string, true>;
   /** These guests have a backup on that storage that is newer than their own, and of which nobody can tell the owner. */
   unknownOwner?: Record<string, number[]>;
+  /** This is, by storage and vmid, the time of a backup that would count but for a cluster that was never seen. */
+  unconfirmed?: Record<string, Record<number, number>>;
+  /** The newest backup of these guests on that storage is damaged. */
+  damaged?: Record<string, number[]>;
 }
 
 type Archive = StorageContentRow & { ctime: number };
@@ -36,34 +40,38 @@ export const archiveRows = oncePerAnswerInSteps(function* (data) {
   return content.filter((row): row is Archive => row.ctime !== undefined);
 });
 
-type SignsOfOwners = Pick<Observation, 'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes'>;
+type BackupSigns = Pick<
+  Observation,
+  'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes' | 'damagedVolids'
+> & { readonly storage: string };
 
-interface Listing extends SignsOfOwners {
+interface Listing extends BackupSigns {
   readonly node: string;
-  readonly storage: string;
   readonly data: unknown;
   readonly at: number;
   /** It is set where the list was asked for only one guest. */
   readonly vmid?: number | undefined;
 }
 
-const hasFailedVerification = ({ verification }: Archive): boolean => verification?.state === 'failed';
-
 type Guests = Readonly<Record<number, BackupCandidate>>;
 
 const groupByVmid = cachePerObject((guests: readonly ForeignGuest[]) => Map.groupBy(guests, ({ vmid }) => vmid));
 
-/** Says whose the archives of one vmid are, as commands do. */
+/** Judges the archives of one vmid as commands do. `unconfirmed` would be the last backup, were every cluster known. */
 export function judgeArchives(
   archives: readonly Archive[],
   vmid: number,
-  { cluster, foreignGuests, hasUnseenNeighbour, hasNamelessNotes }: SignsOfOwners,
+  { cluster, foreignGuests, hasUnseenNeighbour, hasNamelessNotes, storage, damagedVolids }: BackupSigns,
   guests: Guests,
 ) {
-  const backups = archives.map((archive) => ({ ...archive, at: archive.ctime }));
+  const backups = withLostChunks(backupsFrom(storage, archives), damagedVolids);
   const ours = guests[vmid] && { name: guests[vmid].name, cluster, hasNamelessNotes };
   const twins = (foreignGuests && groupByVmid(foreignGuests).get(vmid)) ?? [];
-  return judgeBackupOwners(backups, ours, hasUnseenNeighbour ? [...twins, ...possibleTwins(vmid)] : twins);
+  const amongKnown = judgeBackupOwners(backups, ours, twins);
+  if (!hasUnseenNeighbour) return { backups: amongKnown };
+  const judged = judgeBackupOwners(backups, ours, [...twins, ...possibleTwins(vmid, ours?.name)]);
+  const likely = newestUsableBackup(amongKnown);
+  return { backups: judged, unconfirmed: likely?.at === newestUsableBackup(judged)?.at ? undefined : likely };
 }
 
 export function rememberArchives(memory: ArchiveMemory, listing: Listing, guests: Guests): void {
@@ -85,28 +93,38 @@ export function rememberArchives(memory: ArchiveMemory, listing: Listing, guests
   }
 
   const newest: Record<number, number> = {};
-  const withoutAny: number[] = [];
-  const unknownOwner = new Set(isWholeList ? [] : memory.unknownOwner?.[storage]?.filter((vmid) => vmid !== onlyVmid));
+  const ofOthers = (vmids: number[] = []) => new Set(isWholeList ? [] : vmids.filter((vmid) => vmid !== onlyVmid));
+  const unknownOwner = ofOthers(memory.unknownOwner?.[storage]);
+  const damaged = ofOthers(memory.damaged?.[storage]);
+  const unconfirmedAt = isWholeList ? {} : { ...memory.unconfirmed?.[storage] };
+  const remembered = timesPerNode(memory, storage);
   for (const [vmid, archives] of archivesByGuest) {
-    const usable = judgeArchives(archives, vmid, listing, guests).filter(
-      (archive) => !hasFailedVerification(archive) && archive.owner !== 'another-cluster',
-    );
-    if (usable.length === 0) withoutAny.push(vmid);
-    for (const { ctime } of usable.filter(isOwnBackup)) {
-      if (ctime >= (newest[vmid] ?? memory.since[vmid] ?? 0)) newest[vmid] = ctime;
+    const { backups, unconfirmed } = judgeArchives(archives, vmid, listing, guests);
+    const last = newestUsableBackup(backups);
+    if (last && last.at >= (memory.since[vmid] ?? 0)) newest[vmid] = last.at;
+    if (unconfirmed) unconfirmedAt[vmid] = unconfirmed.at;
+    else delete unconfirmedAt[vmid];
+    const mayBeOurs = backups.filter(({ owner }) => owner !== 'another-cluster');
+    for (const backup of mayBeOurs.filter((one) => one.at > (newest[vmid] ?? 0) && !isUsableBackup(one))) {
+      if (isIntactBackup(backup)) unknownOwner.add(vmid);
+      else if (!backup.owner) damaged.add(vmid);
     }
-    if (usable.some(({ ctime, owner }) => owner && ctime > (newest[vmid] ?? 0))) unknownOwner.add(vmid);
+    // A backup that turns out damaged, unfinished or another cluster's is forgotten, through whichever node it was seen.
+    const possible = new Set(mayBeOurs.filter(isIntactBackup).map((backup) => backup.at));
+    const refuted = archives.filter(({ ctime }) => !possible.has(ctime));
+    for (const times of remembered) {
+      if (possible.size === 0 || refuted.some(({ ctime }) => ctime === times[vmid])) delete times[vmid];
+    }
   }
+  if (Object.keys(unconfirmedAt).length > 0) memory.unconfirmed = { ...memory.unconfirmed, [storage]: unconfirmedAt };
+  else delete memory.unconfirmed?.[storage];
+  if (damaged.size > 0) memory.damaged = { ...memory.damaged, [storage]: [...damaged] };
+  else delete memory.damaged?.[storage];
   if (unknownOwner.size > 0) memory.unknownOwner = { ...memory.unknownOwner, [storage]: [...unknownOwner] };
   else delete memory.unknownOwner?.[storage];
   // A guest that is not in the list may be one whose backups this token may not see.
   const place = `${node}/${storage}`;
   memory.goodOn[place] = { ...memory.goodOn[place], ...newest };
-
-  // A guest whose only backups are damaged or another cluster's has none there, through whichever node it was seen.
-  for (const times of timesPerNode(memory, storage)) {
-    for (const vmid of withoutAny) delete times[vmid];
-  }
 
   const timesEverywhere = Object.values(memory.goodOn);
   for (const [vmid] of archivesByGuest) {

@@ -191,8 +191,10 @@ function reportNotification(memory: BackupRunsMemory, { data, at }: Observation,
 
 function reportRun(memory: BackupRunsMemory, news: RunNews, source: BackupNewsSource, world: DetectorWorld) {
   memory.frozen ??= {};
-  const jobName = memory.jobs.find(({ id }) => id === news.jobId)?.name;
-  const named = jobName === undefined ? news : { ...news, facts: { ...news.facts, jobName } };
+  const job = memory.jobs.find(({ id }) => id === news.jobId);
+  const named = job
+    ? { ...news, facts: { ...news.facts, jobName: job.name, storage: news.facts.storage ?? job.storage } }
+    : news;
   return [
     ...endAlertsOfDestroyedGuests(memory, source.end, world),
     ...assignBackupNewsToAlerts(upgradeAwaitedBackups(memory), named, source, world),

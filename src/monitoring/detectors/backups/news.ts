@@ -210,6 +210,12 @@ function detailLines(
   if (neverTried.length > 0) lines.push(cardText`Never tried: ${guestList(neverTried, 12)}`);
   if (verdict.kind === 'backup-succeeded-with-warnings') {
     lines.push(...remarks.slice(0, MAX_REMARK_LINES).map(({ words }) => [quoted(words)]));
+  } else {
+    // The failure of one guest must not hide that the backup of another lacks files.
+    for (const { words, guests: names } of remarks.filter((one) => one.guests.length > 0).slice(0, MAX_REMARK_LINES)) {
+      const warned = guests.filter((guest) => guest.warned && names.includes(vmidAndName(guest)));
+      if (warned.length > 0) lines.push(cardText`Warning for ${guestList(warned, 3)}: ${quoted(words)}`);
+    }
   }
   if (guests.length === 0 && run.facts?.logIncomplete === true) lines.push('Its log could not be read.');
   return lines;

@@ -1,10 +1,10 @@
 import { z } from 'zod';
-import { isOwnBackup } from '../../../core/backup-owner.ts';
 import type { RemoteStorage } from '../../../core/backups.ts';
 import { kubernetesEndpoint, kubernetesFactSchemas } from '../../../core/kubernetes.ts';
 import type { Observation } from '../../../core/news.ts';
 import { CephPoolRow } from '../../../core/pve/answers/ceph.ts';
 import { StorageConfigRow } from '../../../core/pve/answers/storage.ts';
+import { newestUsableBackup } from '../../../core/usable-backups.ts';
 import { archiveRows, judgeArchives } from '../../detectors/backups/archives.ts';
 import { strictName } from '../../detectors/read-answers.ts';
 import { type LastReading, nextReading } from '../readings.ts';
@@ -65,7 +65,7 @@ type Source = keyof typeof SOURCES;
 
 export type OtherBackupsMemory = { [S in Source]?: LastReading<z.output<(typeof SOURCES)[S]>> } & {
   /** By storage: the newest backup of the guest that holds the store. */
-  guest: Record<string, { readonly vmid: number; readonly at: number }>;
+  guest: Record<string, { readonly vmid: number; readonly at: number; readonly isOwnerUnknown?: true }>;
   /** By the name of the need: since when it lacks a backup, and whether the daily report has said so (`isTold`). */
   missing: Record<string, { readonly since: number; isTold?: true }>;
 };
@@ -102,9 +102,9 @@ export function recordBackupSigns(
   if (!node || !storage) throw new Error(`${observation.endpoint} names no node and storage`);
   const key = world.storages[storage]?.shared ? `/${storage}` : `${node}/${storage}`;
   const archives = archiveRows(observation.data).filter((archive) => archive.vmid === vmid);
-  const times = judgeArchives(archives, vmid, observation, world.guests)
-    .filter(isOwnBackup)
-    .map(({ at }) => at);
-  if (times.length > 0) memory.guest[key] = { vmid, at: Math.max(...times) };
+  const { backups, unconfirmed } = judgeArchives(archives, vmid, { ...observation, storage }, world.guests);
+  const last = newestUsableBackup(backups);
+  if (unconfirmed) memory.guest[key] = { vmid, at: unconfirmed.at, isOwnerUnknown: true };
+  else if (last) memory.guest[key] = { vmid, at: last.at };
   else delete memory.guest[key];
 }

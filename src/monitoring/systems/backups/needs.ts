@@ -131,8 +131,9 @@ function etcdNeed({ etcd }: OtherBackupsMemory): BackupNeed | undefined {
 function storeNeed({ store, guest }: OtherBackupsMemory, { world }: SystemContext): BackupNeed | undefined {
   if (!store) return undefined;
   const newest = store.good?.facts.newest;
-  const found = Object.values(guest)
-    .filter(({ vmid }) => vmid === world.limits.systems.backups?.storeGuest)
+  const ofGuest = Object.values(guest).filter(({ vmid }) => vmid === world.limits.systems.backups?.storeGuest);
+  const found = ofGuest
+    .filter(({ isOwnerUnknown }) => !isOwnerUnknown)
     .map(({ at }) => ({ at, where: 'the backup of its guest' }));
   if (newest !== undefined) found.push({ at: newest, where: 'the file of bascule backup' });
   const where = [...new Set(found.map((backup) => backup.where))].join(', or ');
@@ -143,6 +144,6 @@ function storeNeed({ store, guest }: OtherBackupsMemory, { world }: SystemContex
     how: 'schedule its backup where the bot runs',
     command: 'bascule backup FILE',
     last: found.length > 0 ? { at: Math.max(...found.map(({ at }) => at)), where } : undefined,
-    isUnread: store.failed !== undefined,
+    isUnread: store.failed !== undefined || ofGuest.some(({ isOwnerUnknown }) => isOwnerUnknown),
   };
 }
