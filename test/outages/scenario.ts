@@ -54,6 +54,8 @@ export function scenarioOf(seed: number) {
     hasWebhooks: dice.chance(0.5),
     taskSeconds: dice.pick([2, 5, 25]),
     pollOffset: dice.below(10),
+    /** Only the first guest has unequal priorities, so that the two need different steps to keep their changes. */
+    areRulesMixed: dice.chance(0.5),
   };
 }
 
@@ -78,15 +80,16 @@ export function clusterOf(scenario: Scenario): WorldSpec {
     })),
     replication: [...managed, GUESTS.plain].map((vmid) => ({ id: `${vmid}-0`, target: spare, schedule })),
     ha: SIDS.map((sid) => ({ sid, state: 'started' })),
-    haRules: SIDS.map((sid) => ({ name: sid.replace(':', '-'), resources: sid, ...placementOf(scenario) })),
+    haRules: SIDS.map((sid) => ({ name: sid.replace(':', '-'), resources: sid, ...placementOf(sid, scenario) })),
     ...basculeRights(pve),
   };
 }
 
 const SIDS = [`ct:${GUESTS.notes}`, `vm:${GUESTS.shop}`];
 
-function placementOf({ ha, home, spare, others, isRuleLoose }: Scenario) {
+function placementOf(sid: string, { ha, home, spare, others, isRuleLoose, areRulesMixed }: Scenario) {
   if (ha === 'negative rule') return { nodes: others.join(), strict: true, affinity: 'negative' } as const;
-  if (ha !== 'unequal priorities') return { nodes: `${home}:1,${spare}:1`, strict: true };
+  const prefersHome = ha === 'unequal priorities' && (isRuleLoose || !areRulesMixed || sid === SIDS[0]);
+  if (!prefersHome) return { nodes: `${home}:1,${spare}:1`, strict: true };
   return isRuleLoose ? { nodes: `${home}:2` } : { nodes: `${home}:2,${spare}:1`, strict: true };
 }
