@@ -1,5 +1,5 @@
 import type { CopySwitch, EndangeredCopy } from '../../../core/endangered-copy.ts';
-import { type HaView, haMoveTo, haPlacementOf } from '../../../core/ha-moves.ts';
+import { type HaView, haMoveTo, haPlacementOf, withHaSettings } from '../../../core/ha-moves.ts';
 import { type CopyFacts, judgeCopy } from '../../../core/judge-copy.ts';
 import { toBotClock, weighAbsence } from '../nodes/evidence.ts';
 import type { EndangeredJob, HaContext, HaMemory } from './memory.ts';
@@ -77,8 +77,14 @@ export function observeCopy(context: CopyContext, copy: FollowedCopy): Endangere
   return {
     ...common,
     protectsAnother: (switchedOff.length > 0 && protectsAnother(memory, job)) || undefined,
-    mayMoveHome: (staysAway && switchedOff.length === 0) || undefined,
+    mayMoveHome: (staysAway && switchedOff.length === 0 && !prefersPresentNode(context, copy)) || undefined,
   };
+}
+
+/** A second failover can bring a guest to the node that its rule prefers. It is then at home already. */
+function prefersPresentNode({ view }: CopyContext, { node, job: { vmid, host } }: FollowedCopy): boolean {
+  if (host === undefined) return false;
+  return haMoveTo(withHaSettings(view, vmid, { failback: true }), vmid, host, node).moves === 'will';
 }
 
 function gatherFacts(context: HaContext, copy: FollowedCopy, nodeIs: EndangeredCopy['nodeIs']): CopyFacts {
