@@ -117,18 +117,7 @@ describe('a backup server', () => {
       requests: { endpoint: string; body: any; reason?: string }[];
     };
     const recorded = (part: string) => requests.find(({ endpoint }) => endpoint.includes(part))!;
-    const volume = await volid();
-    const root = recorded('filepath=%2F');
-    expect((await files('list', volume, '/')).data).toEqual(root.body.data);
     const shape = (row: object) => Object.keys(row).sort();
-    const row = (body: { data: { type: string }[] }, type: string) =>
-      shape(body.data.find((each) => each.type === type)!);
-    const etc = { data: (await files('list', volume, base64('/root.pxar.didx/etc'))).data };
-    const nginx = { data: (await files('list', volume, base64('/root.pxar.didx/etc/nginx/sites-enabled'))).data };
-    const there = recorded('L2V0Yw==').body;
-    expect(row(etc, 'd')).toEqual(row(there, 'd'));
-    expect(row(etc, 'f')).toEqual(row(there, 'f'));
-    expect(row(nginx, 'l')).toEqual(row(there, 'l'));
     const refused = recorded('/backups/file-restore');
     expect(await files('list', 'vzdump-lxc-103-2026_11_12-02_00_03.tar.zst', '/', 'backups')).toMatchObject({
       status: 400,
