@@ -151,8 +151,8 @@ readonly: true
 #     token: ${env:PBS_TOKEN}
 #     ca: pbs-ca.pem                             # or fingerprints
 
-# With webhooks of PVE and PBS, alerts come sooner; `bascule setup pve` prints what to paste. Each needs its own secret,
-# as watch.hookSecret of its cluster or hookSecret of its PBS.
+# With webhooks of PVE and PBS, alerts come sooner; `bascule setup pve` prints what to paste on PVE, and docs/alerts.md
+# has the lines for PBS. Each needs its own secret, as watch.hookSecret of its cluster or hookSecret of its PBS.
 #
 # hooks: { host: 0.0.0.0, port: 8765, publicUrl: 'https://bascule.example.org' }
 

@@ -37,7 +37,9 @@ function bodyTemplate(cluster: string): string {
   return `{"v":1,"cluster":"${cluster}","severity":"{{ severity }}","timestamp":{{ timestamp }},"title":"{{ escape title }}","message":"{{ escape message }}","fields":{{ json fields }}}`;
 }
 
+/** Targets and matchers share one set of names, so these two must differ. */
 const TARGET = 'bascule';
+const MATCHER = 'all-to-bascule';
 
 export function pveSetupText(setup: PveSetup): string {
   const { cluster, url, major } = setup;
@@ -101,6 +103,9 @@ function notificationsText(cluster: string, hook: string): readonly string[] {
   const base64 = (text: string) => Buffer.from(text).toString('base64');
   return [
     '# 2. The target. Type the secret when you are asked: it stays out of the history and of this text.',
+    '#    Webhooks need Proxmox VE 8.3 or newer. Paste everything from this brace to the last one at once.',
+    // Without the braces, `read` can take the next pasted line for the secret.
+    '{',
     `read -rsp 'hookSecret of ${cluster}: ' SECRET; echo`,
     `pvesh create /cluster/notifications/endpoints/webhook --name ${TARGET} --method post \\`,
     `  --url '${hook}' \\`,
@@ -116,20 +121,22 @@ function notificationsText(cluster: string, hook: string): readonly string[] {
     '',
     '# 3. The matcher: everything, so that the bot and not Proxmox decides what is posted. Forwarded system mail',
     '#    (SMART, ZED) has the severity unknown, which a filter by severity would drop.',
-    `pvesh create /cluster/notifications/matchers --name ${TARGET} --target ${TARGET} --comment 'All to Bascule'`,
+    `pvesh create /cluster/notifications/matchers --name ${MATCHER} --target ${TARGET} --comment 'All to Bascule'`,
     '#    Mail is still sent as before: the default matcher does not change.',
     '',
     '# 4. Backup jobs that send mail by themselves never reach a webhook. Those that do:',
     `pvesh get /cluster/backup --output-format json | perl -MJSON -0777 -ne \\`,
     `  'for (@{decode_json $_}) { my $m = $_->{"notification-mode"} // "auto"; print "$_->{id}\\n" if $m eq "legacy-sendmail" || ($m eq "auto" && $_->{mailto}) }'`,
-    '#    For each of them (the matcher default-matcher goes on sending mail to root):',
+    '#    Run this for each of them. Its mail then follows the matchers, by default to root@pam, and no longer its mailto:',
     `#    pvesh set /cluster/backup/JOB --notification-mode notification-system`,
     '',
-    '# 5. Test it: the bot posts a line in the alert channel, and logs "a webhook …" when it refuses.',
+    '# 5. Test the target. The command fails if the bot cannot be reached or refuses the secret. The bot posts no alert',
+    '#    for a test, and only mentions it in its next daily report. A test bypasses the matcher of step 3.',
     `pvesh create /cluster/notifications/targets/${TARGET}/test`,
     '',
     '# TLS: the node checks the certificate of the address against its own authorities. A self-signed one must be added on',
     '# every node (/usr/local/share/ca-certificates, update-ca-certificates). http_proxy of datacenter.cfg is used as well.',
+    '}',
   ];
 }
 

@@ -128,7 +128,7 @@ class WebhookReceiver {
   async answer(request: IncomingMessage): Promise<Reply> {
     const [path = ''] = (request.url ?? '').split('?', 1);
     const route = this.#routes.get(path);
-    const given = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1];
+    const given = /^Bearer +(\S.*)$/i.exec(request.headers.authorization ?? '')?.[1];
     // An unknown path is refused like a wrong secret, so that nobody learns which paths exist.
     if (!matchesSecret(given ?? '', route?.secret ?? '') || !route || given === undefined) {
       this.#countRefusal(request, path);

@@ -324,7 +324,7 @@ function webhookChecks(config: Config): DoctorCheck[] {
             about,
             state: 'warning',
             says: 'its webhooks are refused: it has no hookSecret',
-            remedy: 'bascule setup pve shows how to set one',
+            remedy: 'to use them, follow Webhooks in docs/alerts.md',
           },
         ];
       // The nodes call from inside the site, so no proxy is used.
