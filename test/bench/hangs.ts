@@ -1,3 +1,4 @@
+import { PBS_TOKEN_LINES } from '../../adapters/proxmox/pbs.ts';
 import { startFleet } from '../../adapters/simulator/fleet/index.ts';
 import type { Simulator } from '../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
@@ -57,7 +58,15 @@ export async function hangRows(): Promise<Row[]> {
   let recoverMs: number | undefined;
   for (const { name, isNodeOff, begin } of SITUATIONS) {
     const ssh = { programSha256: nodeProgramSha256() };
-    const fleet = await startFleet({ pve: '9.2', clusters: ['z7'], isTidy: true, nights: 3, snapshots: 3, ssh });
+    const fleet = await startFleet({
+      pbsTokenLines: PBS_TOKEN_LINES,
+      pve: '9.2',
+      clusters: ['z7'],
+      isTidy: true,
+      nights: 3,
+      snapshots: 3,
+      ssh,
+    });
     const cluster = fleet.cluster('z7');
     // The first round is there to load and compile the code.
     if (rows.length === 0) for (const line of LINES) await timeToCard(cluster, line);

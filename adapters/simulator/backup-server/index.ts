@@ -1,7 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import { toSeconds } from '../../../src/core/time-units.ts';
-import { PBS_TOKEN_LINES } from '../../proxmox/pbs.ts';
 import { makeCertificate } from '../certificate.ts';
 import { realClock } from '../cluster/clock.ts';
 import type { SimulatorClock } from '../cluster/types.ts';
@@ -14,16 +13,10 @@ import { PbsJobs } from './jobs.ts';
 
 export interface BackupServerOptions {
   readonly clock?: Pick<SimulatorClock, 'now'>;
-  /** The lines that made the token. Default: those that `bascule init` prints. */
-  readonly tokenLines?: string;
+  /** The lines that made the token, such as those that `bascule init` prints. */
+  readonly tokenLines: string;
   /** Default: `main`. */
   readonly datastores?: readonly string[];
-}
-
-export async function startBackupServer(options: BackupServerOptions = {}): Promise<SimulatedBackupServer> {
-  const server = new SimulatedBackupServer(options);
-  await server.listen();
-  return server;
 }
 
 /** The part of a Proxmox Backup Server's API that the bot reads, modelled on recordings of version 4.1. */
@@ -36,7 +29,7 @@ export class SimulatedBackupServer {
   readonly #https: Server;
   readonly #port: SwitchablePort;
 
-  constructor({ clock = realClock, tokenLines = PBS_TOKEN_LINES, datastores = ['main'] }: BackupServerOptions) {
+  constructor({ clock = realClock, tokenLines, datastores = ['main'] }: BackupServerOptions) {
     this.access.run(tokenLines);
     this.datastores = datastores.map((name) => new SimulatedDatastore(name));
     this.jobs = new PbsJobs(

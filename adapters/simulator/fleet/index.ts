@@ -1,6 +1,6 @@
 import { GIB } from '../../../src/core/byte-units.ts';
 import { DAY, HOUR, MINUTE } from '../../../src/core/time-units.ts';
-import { type SimulatedBackupServer, startBackupServer } from '../backup-server/index.ts';
+import { SimulatedBackupServer } from '../backup-server/index.ts';
 import { nowInSeconds, realClock } from '../cluster/clock.ts';
 import type { SimulatorClock } from '../cluster/types.ts';
 import type { World } from '../cluster/world.ts';
@@ -21,6 +21,8 @@ import {
 export interface FleetOptions
   extends Pick<SimulatorOptions, 'pve' | 'clock' | 'speed' | 'taskMs' | 'unreachableMs' | 'ssh'>,
     Pick<FleetWorldOptions, 'scale' | 'oneNamespace'> {
+  /** The lines that made the bot's token on the Backup Server. */
+  readonly pbsTokenLines: string;
   /** How many of the 17 clusters run, or which. Default: all. */
   readonly clusters?: number | readonly FleetClusterName[];
   /** How many backups each guest has on the Backup Server, and on the NAS. Default 27. */
@@ -34,7 +36,12 @@ export interface FleetOptions
 /** Starts a site of many clusters, which share a Backup Server, a NAS and a clock. */
 export async function startFleet({ clusters = 17, ...options }: FleetOptions): Promise<Fleet> {
   const { nights = 27, snapshots = 43, isTidy = false, clock = realClock } = options;
-  const backupServer = await startBackupServer({ clock, datastores: [FLEET_DATASTORE] });
+  const backupServer = new SimulatedBackupServer({
+    clock,
+    tokenLines: options.pbsTokenLines,
+    datastores: [FLEET_DATASTORE],
+  });
+  await backupServer.listen();
   Object.assign(backupServer.datastore(), { total: 90_000 * GIB, reservedShare: 0 });
   const simulators = new Map<FleetClusterName, Simulator>();
   for (const name of typeof clusters === 'number' ? fleetClusterNames(clusters) : clusters) {

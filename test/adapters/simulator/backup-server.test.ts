@@ -2,13 +2,14 @@ import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { connectPbs } from '../../../adapters/proxmox/pbs.ts';
 import { PBS_TOKEN_ID, PBS_USER } from '../../../adapters/simulator/backup-server/access.ts';
-import { type SimulatedBackupServer, startBackupServer } from '../../../adapters/simulator/backup-server/index.ts';
+import type { SimulatedBackupServer } from '../../../adapters/simulator/backup-server/index.ts';
 import type { PbsTask } from '../../../adapters/simulator/backup-server/jobs.ts';
 import { ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import type { PbsConnection } from '../../../src/core/pbs.ts';
 import { settled, shapeProblems } from '../../conformance/shape.ts';
 import { RELEASED_PBS_TOKEN_LINES } from '../../released/pbs-token-lines.ts';
+import { startBackupServer } from '../../support/fakes/backup-server.ts';
 
 /** The stand-in is put into the state of each recording, and is asked the same question. */
 

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { PBS_TOKEN_LINES } from '../../../adapters/proxmox/pbs.ts';
-import { startBackupServer } from '../../../adapters/simulator/backup-server/index.ts';
 import { SITE_WORLDS, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
@@ -14,6 +13,7 @@ import { readPastedToken } from '../../../src/cli/init/pasted-token.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
 import { readConfig } from '../../../src/config/read.ts';
 import { Failed } from '../../../src/core/failure.ts';
+import { startBackupServer } from '../../support/fakes/backup-server.ts';
 import { openTerminal } from '../../support/fakes/terminal.ts';
 import { type FakeSlack, startSlack } from '../../support/platforms/slack.ts';
 

@@ -3,11 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createDiscord } from '../../../adapters/discord/index.ts';
 import { connectProxmox, type ProxmoxOptions } from '../../../adapters/proxmox/index.ts';
-import {
-  type BackupServerOptions,
-  type SimulatedBackupServer,
-  startBackupServer,
-} from '../../../adapters/simulator/backup-server/index.ts';
+import type { BackupServerOptions, SimulatedBackupServer } from '../../../adapters/simulator/backup-server/index.ts';
 import type { SimulatorClock } from '../../../adapters/simulator/cluster/types.ts';
 import { type Simulator, type SimulatorOptions, startSimulator } from '../../../adapters/simulator/index.ts';
 import { createSlack } from '../../../adapters/slack/index.ts';
@@ -28,6 +24,7 @@ import type { FakeDiscord } from '../platforms/discord.ts';
 import { type GithubPlatform, githubPlatform } from '../platforms/github.ts';
 import { ed25519 } from '../platforms/github-keys.ts';
 import { type FakeSlack, type SlackMessage, type SlackView, startSlack } from '../platforms/slack.ts';
+import { startBackupServer } from './backup-server.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
 import { tinyPng } from './sample-cards.ts';
 
@@ -121,7 +118,7 @@ export interface WorldOptions {
   readonly pve?: '8.4' | '9.2';
   readonly simulator?: Partial<SimulatorOptions>;
   /** A Backup Server `vault` on the bot's clock, which holds the cluster's storage `pbs`. */
-  readonly backupServer?: true | BackupServerOptions;
+  readonly backupServer?: true | Partial<BackupServerOptions>;
   /** Merged into the config, top level. */
   readonly config?: Record<string, unknown>;
   /** Clusters beside `off`, whole. */
@@ -338,7 +335,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
   };
 }
 
-async function openBackupServer({ world }: Simulator, clock: Clock, options: true | BackupServerOptions) {
+async function openBackupServer({ world }: Simulator, clock: Clock, options: true | Partial<BackupServerOptions>) {
   const server = await startBackupServer(options === true ? { clock } : { clock, ...options });
   server.serve(world);
   return server;

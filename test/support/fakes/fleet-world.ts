@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { PBS_TOKEN_LINES } from '../../../adapters/proxmox/pbs.ts';
 import { type Fleet, type FleetOptions, startFleet } from '../../../adapters/simulator/fleet/index.ts';
 import { type FleetClusterName, guestStorageOf } from '../../../adapters/simulator/fleet/worlds.ts';
 import { ManualClock } from '../../../adapters/simulator/index.ts';
@@ -71,6 +72,7 @@ export async function openFleetWorld(options: FleetWorldOptions) {
   const headStartMs = toMs(16 * MINUTE);
   const hand = new ManualClock(Date.parse(`${options.at}:07Z`) - headStartMs);
   const fleet = await startFleet({
+    pbsTokenLines: PBS_TOKEN_LINES,
     pve: '9.2',
     speed: 1,
     taskMs: 20_000,
