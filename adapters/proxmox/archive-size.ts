@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
-import { createTarDecoder, type ParsedTarEntry } from 'modern-tar';
+import { brokenDownloadError } from '../../src/core/archive-source.ts';
 import type { BackupArchiveSummary } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { MAX_ARCHIVE_BYTES, MAX_FOLDER_ENTRIES } from '../../src/core/nodes.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
-import { brokenDownloadError } from './backup-archive.ts';
+import { type FolderLister, findArchiveGap } from './archive-gaps.ts';
+import { readTarEntries, type TarEntry } from './tar-entries.ts';
 
 /** Weights are cached by connection: nobody changes a backup, so what is planned twice is read once. */
 const caches = new WeakMap<object, Map<string, Promise<BackupArchiveSummary>>>();
@@ -14,6 +15,7 @@ export function weighBackupOnce(
   connection: object,
   source: BackupSource,
   openArchive: (source: BackupSource) => AsyncIterable<Uint8Array>,
+  list: FolderLister,
 ): Promise<BackupArchiveSummary> {
   const cache = caches.get(connection) ?? new Map<string, Promise<BackupArchiveSummary>>();
   caches.set(connection, cache);
@@ -21,10 +23,10 @@ export function weighBackupOnce(
   const cached = cache.get(key);
   if (cached) return cached;
   if (cache.size >= CACHE_SIZE) cache.clear();
-  const weighing = weigh(openArchive(source)).then(
+  const weighing = weigh(openArchive(source), source.file ? undefined : list).then(
     (weight) => {
       // Whatever broke the download off may be over when somebody tries again.
-      if (!weight.whole) cache.delete(key);
+      if (weight.gap) cache.delete(key);
       return weight;
     },
     (error: unknown) => {
@@ -36,53 +38,28 @@ export function weighBackupOnce(
   return weighing;
 }
 
-/** Two empty blocks end an archive. */
-const END_BYTES = 1024;
+/** The entries are held in memory until they are compared with the listing. */
+const MAX_ENTRIES = 250_000;
 
-/** This reads an archive to its end, or to the limit. */
-async function weigh(archive: AsyncIterable<Uint8Array>): Promise<BackupArchiveSummary> {
+/** This reads an archive to its end, or to a limit. A single file needs no listing, since it is packed to its size. */
+async function weigh(archive: AsyncIterable<Uint8Array>, list?: FolderLister): Promise<BackupArchiveSummary> {
   const hash = createHash('sha256');
-  const decoder = createTarDecoder();
-  const counted = countEntries(decoder.readable as unknown as AsyncIterable<ParsedTarEntry>);
-  // A failure is reported where it is awaited below, and must not count as unhandled before.
-  counted.catch(() => undefined);
-  const writer = decoder.writable.getWriter();
+  const entries: TarEntry[] = [];
   let bytes = 0;
-  let tail = Buffer.alloc(0);
-  for await (const piece of archive) {
+  const isWithinLimits = () => bytes <= MAX_ARCHIVE_BYTES && entries.length <= MAX_ENTRIES;
+  const mayRead = (piece: Uint8Array) => {
     bytes += piece.length;
-    if (bytes > MAX_ARCHIVE_BYTES) {
-      await writer.abort();
-      return { bytes, sha256: '', ...NOTHING_COUNTED, whole: false };
-    }
     hash.update(piece);
-    tail = Buffer.concat([tail, piece.subarray(-END_BYTES)]).subarray(-END_BYTES);
-    await writer.write(piece);
-  }
-  const whole = tail.length === END_BYTES && tail.every((byte) => byte === 0);
-  if (!whole) {
-    await writer.abort();
-    return { bytes, sha256: hash.digest('hex'), ...NOTHING_COUNTED, whole };
-  }
-  await writer.close();
-  return { bytes, sha256: hash.digest('hex'), ...(await counted), whole };
-}
-
-type Counted = Pick<BackupArchiveSummary, 'entries' | 'empty' | 'owner' | 'below'>;
-const NOTHING_COUNTED: Counted = { entries: 0, empty: 0, owner: { uid: 0, gid: 0, mode: 0 } };
-
-async function countEntries(entries: AsyncIterable<ParsedTarEntry>): Promise<Counted> {
-  let { entries: entryCount, empty, owner } = NOTHING_COUNTED;
-  const below: string[] = [];
-  for await (const { header, body } of entries) {
-    const { type, size, uid = 0, gid = 0, mode = 0 } = header;
-    if (entryCount === 0) owner = { uid, gid, mode: mode & 0o7777 };
-    // Every name begins with that of the folder.
-    else if (entryCount <= MAX_FOLDER_ENTRIES) below.push(header.name.replace(/^(?:\.?\/)?[^/]+\/|\/$/g, ''));
-    if (type === 'file' && size === 0) empty += 1;
-    entryCount += 1;
-    await body.cancel();
-  }
-  const areAllListed = below.length === entryCount - 1;
-  return { entries: entryCount, empty, owner, below: areAllListed ? below : undefined };
+    return isWithinLimits();
+  };
+  const hasEnd = await readTarEntries(archive, (entry) => entries.push(entry), mayRead);
+  const [top, ...inside] = entries;
+  const owner = top?.owner ?? { uid: 0, gid: 0, mode: 0 };
+  const summary = { bytes, sha256: hash.digest('hex'), entries: entries.length, owner };
+  if (!isWithinLimits()) return { ...summary, gap: { kind: 'too-large', path: '' } };
+  const gap = list && (await findArchiveGap(entries, hasEnd, list));
+  if (gap) return { ...summary, gap };
+  if (inside.length > MAX_FOLDER_ENTRIES) return summary;
+  // Every name begins with that of the folder.
+  return { ...summary, below: inside.map(({ name }) => name.slice(name.indexOf('/') + 1)) };
 }

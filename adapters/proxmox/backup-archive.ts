@@ -2,7 +2,8 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createZstdDecompress } from 'node:zlib';
 import { createTarPacker } from 'modern-tar';
-import { Failed, failure } from '../../src/core/failure.ts';
+import { brokenDownloadError } from '../../src/core/archive-source.ts';
+import { Failed } from '../../src/core/failure.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
 import { toMs } from '../../src/core/time-units.ts';
 
@@ -51,16 +52,4 @@ function packFile(
   };
   fill().catch((error: unknown) => controller.error(error));
   return readable as unknown as AsyncIterable<Uint8Array>;
-}
-
-/** Proxmox gives the reason only in its task. */
-export function brokenDownloadError(error: unknown): Failed {
-  return new Failed(
-    failure('unavailable', {
-      what: 'the backup was not read',
-      why: `the download broke off: ${error instanceof Error ? error.message : String(error)}`,
-      next: 'the task pbs-download on that node tells why; try again',
-    }),
-    { cause: error },
-  );
 }

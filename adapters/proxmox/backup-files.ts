@@ -3,7 +3,7 @@ import type { BackupFile } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { BackupFilesAnswer } from '../../src/core/pve/answers/for-commands.ts';
 
-type FileRows = z.output<typeof BackupFilesAnswer>;
+export type FileRows = z.output<typeof BackupFilesAnswer>;
 
 const decodePath = (base64: string): string => Buffer.from(base64, 'base64').toString();
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
@@ -41,11 +41,8 @@ const FILE_TYPES: Readonly<Record<string, string>> = {
   c: 'character-device',
 };
 
-export function backupFilesFrom(rows: FileRows): readonly BackupFile[] {
-  return rows.map(({ filepath, type, size, mtime }) => ({
-    name: baseName(decodePath(filepath)),
-    type: FILE_TYPES[type ?? ''] ?? 'unknown',
-    size,
-    mtime,
-  }));
+export function backupFileFrom({ filepath, type, size, mtime }: FileRows[number]): BackupFile {
+  return { name: baseName(decodePath(filepath)), type: FILE_TYPES[type ?? ''] ?? 'unknown', size, mtime };
 }
+
+export const backupFilesFrom = (rows: FileRows): readonly BackupFile[] => rows.map(backupFileFrom);

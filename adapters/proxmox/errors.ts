@@ -105,6 +105,7 @@ const KNOWN_MESSAGES: readonly (readonly [RegExp, FailureKind, string])[] = [
   [/not found in catalog|parent is not a directory/,          'not-found', 'it is not in this backup: {root}file versions shows where it is'],
   // Backups with split metadata say it so. Any other `lookup failed` is an archive that could not be read.
   [/lookup failed - error opening/,                           'not-found', 'it is not in this backup: {root}file versions shows where it is'],
+  [/on a non-directory|expected directory entry, got/,        'not-found', 'it is not in this backup: {root}file versions shows where it is'],
   [/cannot run file-restore VM/,                              'unavailable', 'on that node: apt install proxmox-backup-restore-image'],
   [/starting VM (failed|timed out)|VM exited before connection/i, 'unavailable', 'Proxmox opens this backup in a small VM, which needs KVM and free memory: read /var/log/proxmox-backup/file-restore/qemu.log on that node'],
   [/already (exists|defined|running|used|a pool member)/,     'conflict',  'check what has this name or number now'],

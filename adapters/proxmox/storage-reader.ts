@@ -22,7 +22,8 @@ import { type BackupRetention, retentionFromProxmox } from '../../src/core/pve/r
 import { diskContentType } from '../../src/core/pve/volumes.ts';
 import { inSlices } from '../../src/core/slices.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import type { OpenVmBackup } from '../../src/core/vm-backups.ts';
+import type { BackupFileOwner, OpenVmBackup } from '../../src/core/vm-backups.ts';
+import { findOwnerInParentFolder } from './archive-owner.ts';
 import { weighBackupOnce } from './archive-size.ts';
 import { backupDownloadAsTar } from './backup-archive.ts';
 import { backupFilesFrom, encodeArchivePath, findContainerArchive } from './backup-files.ts';
@@ -183,17 +184,32 @@ export class StorageReader extends StorageStateReader {
   }
 
   async *backupArchive(source: BackupSource): AsyncGenerator<Uint8Array> {
-    const { node, storage, volid, pathBase64, file } = source;
+    const { node, storage, volid, file } = source;
     const { name } = await this.findNode(node);
-    const path = source.inVm
-      ? pathBase64
-      : encodeArchivePath(await this.#findArchive(name, storage, volid), Buffer.from(pathBase64, 'base64').toString());
+    const path = await this.#filepathOf(name, source);
     const read = (file ? apiReads.backupFile : apiReads.backupFolder)(name, storage, volid, path);
     yield* backupDownloadAsTar(source, this.client.stream(read));
   }
 
   summarizeBackupArchive(source: BackupSource): Promise<BackupArchiveSummary> {
-    return weighBackupOnce(this.client, source, (wanted) => this.backupArchive(wanted));
+    const list = async (below?: string) => {
+      const { name } = await this.findNode(source.node);
+      const filepath = below ?? (await this.#filepathOf(name, source));
+      return this.get(apiReads.backupFiles(name, source.storage, source.volid, filepath), schema.BackupFilesAnswer);
+    };
+    return weighBackupOnce(this.client, source, (wanted) => this.backupArchive(wanted), list);
+  }
+
+  backupFileOwner(source: Omit<BackupSource, 'file'>): Promise<BackupFileOwner | undefined> {
+    return findOwnerInParentFolder(source, (folder) => this.backupArchive(folder));
+  }
+
+  async #filepathOf(node: string, { storage, volid, pathBase64, inVm }: BackupSource): Promise<string> {
+    if (inVm) return pathBase64;
+    return encodeArchivePath(
+      await this.#findArchive(node, storage, volid),
+      Buffer.from(pathBase64, 'base64').toString(),
+    );
   }
 
   async #findArchive(node: string, storage: string, volid: string): Promise<string> {

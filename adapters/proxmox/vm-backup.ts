@@ -1,9 +1,8 @@
 import { posix } from 'node:path';
 import { createTarDecoder, type ParsedTarEntry } from 'modern-tar';
-import type { z } from 'zod';
+import { brokenDownloadError } from '../../src/core/archive-source.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
-import type { BackupFilesAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import {
@@ -12,13 +11,11 @@ import {
   MAX_VM_FILE_BYTES,
   type OpenVmBackup,
 } from '../../src/core/vm-backups.ts';
-import { brokenDownloadError, decompressDownload } from './backup-archive.ts';
-import { backupFilesFrom } from './backup-files.ts';
+import { decompressDownload } from './backup-archive.ts';
+import { backupFilesFrom, type FileRows } from './backup-files.ts';
 import type { ReadOnlyClient } from './client.ts';
 
 /** This reads a VM's backup through file-restore. docs/internals/proxmox-behaviour.md says how that behaves. */
-
-type FileRows = z.output<typeof BackupFilesAnswer>;
 
 interface BackupAccess {
   readonly node: string;

@@ -17,8 +17,10 @@ import { displayPath, pathForPlan, splitPath, typedPath } from '../guest/file-pa
 import { productionTagRisks } from '../guest/ha-and-tags.ts';
 import { findLostFilesByHand } from '../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
+import { takeTimeWords } from '../options/files.ts';
 import { fileVersionOption, guestOption, optional, overwriteOption, pathOption } from '../options/index.ts';
 import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
+import { guessedOwnerLines } from './restore/owner.ts';
 import {
   type FileRestoreIntent,
   findRestorableVersion,
@@ -27,12 +29,13 @@ import {
   restoredFileNames,
 } from './restore/restorable.ts';
 import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
+import { type NamedVersion, nameVersionByTime } from './versions/by-time.ts';
 import { shownVersionName } from './versions/open-on-node.ts';
 
 interface RestoreOptions {
   readonly vmid: string;
   readonly path: FilePath;
-  readonly from: string;
+  readonly from?: string | undefined;
   readonly overwrite?: boolean;
 }
 
@@ -40,12 +43,22 @@ export const fileRestore = defineCommand({
   name: 'file restore',
   summary: 'Restore a file or folder from a snapshot, replica or backup, beside the current one or in its place',
   examples: [
-    'file restore vmid:103 path:/etc/nginx/nginx.conf from:autodaily261114020001',
+    'file restore vmid:103 path:/etc/nginx/nginx.conf from:latest',
     'file restore vmid:103 path:/etc/nginx from:before-upgrade overwrite:yes',
     'file restore vmid:103 path:/etc/nginx/nginx.conf from:pbs:2026-11-12T01:00:01Z',
   ],
-  options: { vmid: guestOption, path: pathOption, from: fileVersionOption, overwrite: optional(overwriteOption) },
+  options: {
+    vmid: guestOption,
+    path: pathOption,
+    from: optional(
+      fileVersionOption,
+      'Which version: latest, yesterday, a date or its name; default: list the versions',
+    ),
+    overwrite: optional(overwriteOption),
+  },
   positional: ['vmid', 'path', 'from'],
+  takeWords: takeTimeWords,
+  listsChoices: { option: 'from', command: 'file versions' },
   action: 'file.restore',
   byHand: findLostFilesByHand,
   privileges: SEE_BACKUPS_PRIVILEGES,
@@ -71,15 +84,20 @@ function preview(plan: Plan<FileRestoreIntent>): PlanPreview {
   const lines = replaces ? [] : [placement];
   lines.push(inPlace ? 'For 24 h, {root}file undo undoes it.' : HOW_TO_REPLACE);
   const ofNode = onNode === undefined ? [] : [`It is in a bind mount: this changes ${onNode} of ${node} itself.`];
-  return previewCard(plan, lines, { dangers: dangersOf('changes-node', ofNode), details });
+  const dangers = [
+    ...dangersOf('changes-node', ofNode),
+    ...dangersOf('caution', guessedOwnerLines(intent.guessedOwner)),
+  ];
+  return previewCard(plan, lines, { dangers, details });
 }
 
 function result(plan: Plan<FileRestoreIntent>, run: RunRecord): Card {
   const { intent } = plan;
-  const lines = [...resultLines(plan, run), ...loadedCopyWarnings(plan)];
+  const lines = [...guessedOwnerLines(intent.guessedOwner), ...resultLines(plan, run), ...loadedCopyWarnings(plan)];
   if (intent.replaces) lines.push(NEEDS_RESTART);
   if (!intent.inPlace) lines.push(HOW_TO_REPLACE);
-  return resultCard(resultTitle(intent), run, lines);
+  const card = resultCard(resultTitle(intent), run, lines);
+  return intent.guessedOwner === undefined ? card : { ...card, tone: 'warning' };
 }
 
 function resultTitle({ path, guest, from, inPlace, replaces }: FileRestoreIntent): string {
@@ -92,15 +110,36 @@ function planVerb(inPlace: boolean, replaces: boolean): string {
   return replaces ? 'Replace' : 'Restore';
 }
 
-async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanBody<FileRestoreIntent>> {
+async function chooseVersion(
+  guest: Guest,
+  { path, from }: RestoreOptions,
+  what: string,
+  context: PlanContext<FileRestoreIntent>,
+): Promise<NamedVersion> {
+  if (from === undefined)
+    return fail('bad-input', {
+      what: 'Nothing was restored',
+      why: 'No version was chosen',
+      next: `choose one: {root}file versions vmid:${guest.vmid} path:${typedPath(path)}`,
+    });
+  // What was approved stays, though there may be a newer version by now.
+  if (context.previous) return { name: context.previous.intent.chosen ?? from, unchecked: [] };
+  return nameVersionByTime(guest, path, from, what, context);
+}
+
+async function plan(
+  wanted: RestoreOptions,
+  context: PlanContext<FileRestoreIntent>,
+): Promise<PlanBody<FileRestoreIntent>> {
   const { reader, nodes } = context;
   const shown = displayPath(wanted.path);
   const what = `${shown} was not restored`;
   const guest = await reader.findGuest(wanted.vmid);
   const label = guestLabel(guest);
   await requireGuestReachable(guest, context, what);
-  const found = await withBindMountCheck({ guest, path: wanted.path, from: wanted.from, what }, context, () =>
-    findRestorableVersion(guest, wanted.path, wanted.from, what, context),
+  const { name, unchecked } = await chooseVersion(guest, wanted, what, context);
+  const found = await withBindMountCheck({ guest, path: wanted.path, from: name, what }, context, () =>
+    findRestorableVersion(guest, wanted.path, name, what, context),
   );
   const { version, live, archive } = found;
   const from = shownVersionName(version.from);
@@ -130,9 +169,12 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
       node: guest.node,
       path: shown,
       from,
+      ...(name === wanted.from ? {} : { chosen: name }),
+      ...(archive?.guessedOwner ? { guessedOwner: archive.guessedOwner } : {}),
       ...(archive ? {} : { guid: version.guid }),
       ...(found.bind ? { onNode: found.bind.path } : {}),
-      keeps: describeKeptMetadata(found, isRootOnly && !inPlace),
+      // The guards bind the content, so a request stays approved when a release words this differently.
+      keeps: context.previous?.intent.keeps ?? describeKeptMetadata(found, isRootOnly && !inPlace),
       type: version.type,
       inPlace,
       replaces,
@@ -140,7 +182,7 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
       ...(isRootOnly && !inPlace ? { owner: lostOwnerAndMode(version) } : {}),
     },
     guards: [sourceGuard(found), targetGuard(shown, inPlace, live !== undefined)],
-    observations: restoreObservations(found, guest, context),
+    observations: [...restoreObservations(found, guest, context), ...uncheckedFacts(unchecked)],
     risks: [
       ...(found.ownerRisks ?? []),
       ...restoreRisks(mayHoldSecrets(wanted.path, found), replaces, shown, productionTagRisks(guest)),
@@ -243,6 +285,11 @@ function restoreObservations(
   if (archive) container += ': unpacked on its node, in a sandbox';
   else if (status !== 'running') container += ': copied on its node, in a sandbox';
   return [...facts, { label: 'Container', value: container }];
+}
+
+function uncheckedFacts(sources: readonly string[]): readonly Fact[] {
+  if (sources.length === 0) return [];
+  return [{ label: 'Not checked for a newer version', value: sources.join('; '), stands: 'in-summary' }];
 }
 
 function describeAge(version: FileVersion, now: number, zone: string): string {

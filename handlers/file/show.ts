@@ -12,12 +12,14 @@ import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, isSecretPath, typedPath } from '../guest/file-paths.ts';
+import { takeTimeWords } from '../options/files.ts';
 import { fileVersionOption, guestOption, optional, pathOption } from '../options/index.ts';
 import { diffTexts, firstLinesForCard } from './contents/diff.ts';
 import { type FileContents, readFileVersion } from './contents/read.ts';
 import { findStorageObstacle, findWriteObstacle, obstacleLines, refuseForObstacle } from './restore/obstacles.ts';
 import { restoreOffers, versionOptions } from './restore/offers.ts';
 import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
+import { nameVersionByTime } from './versions/by-time.ts';
 import { openVersionOnNode } from './versions/open-on-node.ts';
 import { whileOpening } from './versions/opening.ts';
 import { type PickedVersion, pickFileVersion } from './versions/pick.ts';
@@ -27,14 +29,15 @@ export const fileShow = defineCommand({
   summary: 'A file or folder as it is or was, and what has changed since then',
   examples: [
     'file show vmid:103 path:/etc/nginx/nginx.conf',
-    'file show vmid:103 path:/etc/nginx/nginx.conf from:autodaily261114020001',
+    'file show vmid:103 path:/etc/nginx/nginx.conf from:yesterday',
   ],
   options: {
     vmid: guestOption,
     path: pathOption,
-    from: optional(fileVersionOption, 'Which version; default: the current one'),
+    from: optional(fileVersionOption, 'Which version: latest, yesterday, a date or its name; default: the current one'),
   },
   positional: ['vmid', 'path', 'from'],
+  takeWords: takeTimeWords,
   action: 'file.show',
   privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'read',
@@ -44,9 +47,15 @@ export const fileShow = defineCommand({
 
 const MAX_NAMES = 60;
 
-async function answer(wanted: string, path: FilePath, from: string, context: ReadContext): Promise<CardWithOffers> {
+async function answer(
+  wanted: string,
+  path: FilePath,
+  typedFrom: string,
+  context: ReadContext,
+): Promise<CardWithOffers> {
   const what = `${displayPath(path)} was not shown`;
   const guest = await context.reader.findGuest(wanted);
+  const { name: from, unchecked } = await nameVersionByTime(guest, path, typedFrom, what, context);
   const mayRead = !isSecretPath(path) && context.may('file.contents', guest);
   const versionsCommand = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`;
   const { picked, file } = await withBindMountCheck({ guest, path, from, what }, context, async () => {
@@ -68,7 +77,7 @@ async function answer(wanted: string, path: FilePath, from: string, context: Rea
     sections.push(await compareWithCurrent(guest, picked, path, file, masker, context), contentSection(file, masker));
 
   const doubts = picked.ownerRisks?.map(({ says }) => says) ?? [];
-  const notes = [...doubts];
+  const notes = [...doubts, ...unchecked.map((source) => `Not checked for a newer version: ${source}`)];
   if (isSecret) notes.push('Its contents are never shown: it may hold passwords or keys.');
   else if (!showsContents && file.type === 'file') notes.push('You may not see its contents (file.contents).');
   if (masker.count > 0) notes.push(`${countOf(masker.count, 'secret')} hidden; the same number is the same secret.`);

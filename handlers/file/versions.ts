@@ -12,8 +12,9 @@ import { guestOption, optional, pastTimeOption, pathOption } from '../options/in
 import { requirePastTime } from '../options/past-time.ts';
 import { findWriteObstacle, obstacleLines, withoutRefusedRestores } from './restore/obstacles.ts';
 import { restoreOffers, versionOptions } from './restore/offers.ts';
-import { fileInBindMountLines, mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
-import { type FoundVersions, findAllVersions, olderVersionsCommand, refuseWithoutVersions } from './versions/find.ts';
+import { fileInBindMountLines, mayHoldSecrets } from './versions/bind-mounts.ts';
+import { searchVersions } from './versions/by-time.ts';
+import { type FoundVersions, olderVersionsCommand, refuseWithoutVersions } from './versions/find.ts';
 import {
   isGuessed,
   labelContents,
@@ -24,7 +25,6 @@ import {
   thinOutVersions,
   withLabels,
 } from './versions/version.ts';
-import { findVmVersions } from './vm/versions.ts';
 
 export const fileVersions = defineCommand({
   name: 'file versions',
@@ -56,12 +56,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   const what = 'No versions found';
   const guest = await context.reader.findGuest(vmid);
   const end = before === undefined ? undefined : toSeconds(requirePastTime('before', before, what, context));
-  const found = await withBindMountCheck(
-    { guest, path, what: 'Versions not checked' },
-    context,
-    () => (guest.type === 'qemu' ? findVmVersions(guest, path, context) : findAllVersions(guest, path, context, end)),
-    ({ failure }) => failure,
-  );
+  const found = await searchVersions(guest, path, 'Versions not checked', context, end);
   const versions = found.versions.filter(({ source, taken }) => !end || (source !== 'live' && taken < end));
   const limit = end === undefined ? '' : ` before ${formatIsoDateTime(toMs(end), context.zone)}`;
   const leadsElsewhere = found.troubles.some(({ real }) => real !== undefined) && versions.every(isUnopened);

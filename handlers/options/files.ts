@@ -1,3 +1,4 @@
+import type { TakenWords } from '../../src/core/command.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
 import { readPath } from '../guest/file-paths.ts';
 import { checkTimeText, defineOption, quoteTyped, yesNoOption } from './define.ts';
@@ -20,14 +21,27 @@ export const pastTimeOption = (name: string, summary: string) =>
     read: (text) => checkTimeText(text, 'past'),
   });
 
+const isTimeText = (text: string): boolean => 'value' in checkTimeText(text, 'past');
+
+/** Joins the last words of a line into `from:` if they are one time, as in `from:yesterday 14:00`. */
+export function takeTimeWords(words: readonly string[], named: Readonly<Record<string, string>>): TakenWords {
+  const { vmid, from } = named;
+  for (let first = vmid === undefined ? 1 : 0; first < words.length; first += 1) {
+    const parts = [...(from === undefined ? [] : [from]), ...words.slice(first)];
+    if (parts.length > 1 && isTimeText(parts.join(' ')))
+      return { options: { ...named, from: parts.join(' ') }, taken: [...words.keys()].slice(first) };
+  }
+  return { options: named, taken: [] };
+}
+
 export const fileVersionOption = defineOption<string>({
-  summary: 'Which version: current, a snapshot, a replica or a backup, as file versions names it',
-  example: 'from:autodaily261114020001',
+  summary: 'Which version: latest, yesterday, a date, or a name that file versions lists',
+  example: 'from:latest',
   completes: 'version',
   read: (text) => {
     const isVersion = /^(?:[\w.:/ -]{1,320}|(?:[\w-]+:)?@live)$/.test(text);
     const isPath = /^(?:\.\.?$|[.-]*\/)/.test(text);
-    if (isVersion && !isPath) return { value: text };
+    if ((isVersion && !isPath) || isTimeText(text)) return { value: text };
     return { problem: `${quoteTyped(text)} is not a version as {root}file versions lists them` };
   },
 });

@@ -1,5 +1,7 @@
+import { DateTime } from 'luxon';
 import type { ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { MINUTE, toSeconds } from '../../src/core/time-units.ts';
 import type { OptionReading } from './index.ts';
 import { readTime } from './read-time.ts';
 
@@ -19,4 +21,23 @@ export function requirePastTime(
   const reading = readPastTime(text, zone, clock.now());
   if ('value' in reading) return reading.value;
   return fail('bad-input', { what, why: `${name} ${reading.problem}`, next: 'correct it' });
+}
+
+const isLatest = (text: string): boolean => text.toLowerCase() === 'latest';
+
+/** Whether {@link timeRangeOf} can read this value of `from:`. */
+export const meansTime = (text: string, { clock, zone }: Pick<ReadContext, 'clock' | 'zone'>): boolean =>
+  isLatest(text) || 'value' in readPastTime(text, zone, clock.now());
+
+/**
+ * Reads the `from:` of a restore into a range of epoch seconds, whose last backup or snapshot is meant. A day means
+ * that day alone. A time means the state as it was then, so anything begun by that minute.
+ */
+export function timeRangeOf(wanted: string, what: string, context: Pick<ReadContext, 'clock' | 'zone'>) {
+  if (isLatest(wanted)) return { from: 0, to: Number.POSITIVE_INFINITY };
+  const moment = DateTime.fromMillis(requirePastTime('from', wanted, what, context), { zone: context.zone });
+  const at = toSeconds(moment.toMillis());
+  const isDay = moment.equals(moment.startOf('day')) && !/\d:\d\d|midnight|[ap]\.?m\b/i.test(wanted);
+  if (isDay) return { from: at, to: moment.endOf('day').toUnixInteger() };
+  return { from: 0, to: at + MINUTE - 1 };
 }

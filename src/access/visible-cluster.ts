@@ -298,6 +298,7 @@ function backupContentReads(reader: ClusterReader, scope: Scope) {
     backupOwner: (node, volid) => scope.ifBackupVisible(volid, () => reader.backupOwner(node, volid)),
     summarizeBackupArchive: (source) =>
       scope.ifBackupVisible(source.volid, () => reader.summarizeBackupArchive(source)),
+    backupFileOwner: (source) => scope.ifBackupVisible(source.volid, () => reader.backupFileOwner(source)),
     async *backupArchive(source) {
       yield* await scope.ifBackupVisible(source.volid, async () => reader.backupArchive(source));
     },

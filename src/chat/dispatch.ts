@@ -1,3 +1,4 @@
+import { withChoicesListed } from '../commands/list-choices.ts';
 import { withDeadline } from '../core/bystanders.ts';
 import { type CardWithOffers, type Command, shownCommandName } from '../core/command.ts';
 import { Failed } from '../core/failure.ts';
@@ -36,6 +37,7 @@ export class CommandDispatcher {
     let asked = typed;
     try {
       asked = await this.#inLongForm(typed);
+      asked = { ...asked, parsed: withChoicesListed(asked.parsed, this.#parts.registry, root) };
       const { command } = asked.parsed;
       this.counts.set(command.name, (this.counts.get(command.name) ?? 0) + 1);
       if (await this.#refuseForSetup(asked)) return;

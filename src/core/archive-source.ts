@@ -1,3 +1,4 @@
+import { Failed, failure } from './failure.ts';
 import { asText, type Json } from './json.ts';
 
 /** A path inside a container. It is text, or the base64 of its bytes if they are not UTF-8. */
@@ -38,4 +39,24 @@ export interface NodeSource {
   readonly kind: 'node';
   readonly node: string;
   readonly args: { readonly [name: string]: Json };
+}
+
+/** Why the archive of a folder is not known to be whole. Proxmox reports none of these as an error. */
+export interface ArchiveGap {
+  /** `cut` is an early end that no hard link explains. `differs` is an archive that ends properly, unlike its listing. */
+  readonly kind: 'cut' | 'hard-link' | 'differs' | 'too-large';
+  /** It counts from the folder, and is empty for the folder itself. */
+  readonly path: string;
+}
+
+/** Proxmox ends a download at a damaged chunk without giving a reason. */
+export function brokenDownloadError(error: unknown): Failed {
+  return new Failed(
+    failure('unavailable', {
+      what: 'the backup was not read',
+      why: `the download broke off: ${error instanceof Error ? error.message : String(error)}`,
+      next: 'try again; if it breaks off again, the backup may be damaged: verify it on the Backup Server',
+    }),
+    { cause: error },
+  );
 }

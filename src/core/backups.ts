@@ -1,3 +1,4 @@
+import type { ArchiveGap } from './archive-source.ts';
 import type { OtherOwner } from './backup-owner.ts';
 import type { GuestSetup } from './guests.ts';
 import type { BackupRetention } from './pve/retention.ts';
@@ -101,14 +102,12 @@ export interface BackupArchiveSummary {
   readonly bytes: number;
   readonly sha256: string;
   readonly entries: number;
-  /** The number of files without content. */
-  readonly empty: number;
   /** The names inside a folder. They are left out when there are too many. */
   readonly below?: readonly string[];
   /** The owner and mode of the file or folder itself. */
   readonly owner: { readonly uid: number; readonly gid: number; readonly mode: number };
-  /** The archive has a proper end. Proxmox may break off a download without any error. */
-  readonly whole: boolean;
+  /** It is set unless the archive has a proper end and holds all that Proxmox lists. */
+  readonly gap?: ArchiveGap | undefined;
 }
 
 /** A guest as it was when it was backed up. */

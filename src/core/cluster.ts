@@ -26,7 +26,7 @@ import type { Probe, ProbeAnswer, StepTrace } from './probe.ts';
 import type { BackupRetention } from './pve/retention.ts';
 import type { Storage, StorageListing } from './storages.ts';
 import type { NodeTasks, TaskFilter, TaskWithLog } from './tasks.ts';
-import type { OpenVmBackup } from './vm-backups.ts';
+import type { BackupFileOwner, OpenVmBackup } from './vm-backups.ts';
 
 export type { Backup, BackupArchiveSummary, BackupFile, BackupJob, BackupStorage, RunningBackup } from './backups.ts';
 export type { CallResult } from './call-result.ts';
@@ -234,6 +234,8 @@ export interface ClusterReader {
    * Reads that archive through once to describe it. It stops when the archive is too long to travel through the bot.
    */
   summarizeBackupArchive(source: BackupSource): Promise<BackupArchiveSummary>;
+  /** It is undefined if the archive of the file's folder ends, or grows too long, before it reaches the file. */
+  backupFileOwner(source: Omit<BackupSource, 'file'>): Promise<BackupFileOwner | undefined>;
   /** The newest tasks of a node, running ones included. Without Sys.Audit there, they are only the bot's own. */
   tasks(node: string, filter: TaskFilter): Promise<NodeTasks>;
   taskWithLog(upid: string): Promise<TaskWithLog>;

@@ -214,6 +214,8 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
   extends CommandBase<O> {
   /** Its plan reads whole archives or package lists, so none is made just to check a button. */
   readonly plansSlowly?: true;
+  /** If only this positional option is missing, that read command answers instead, and shows what can be chosen. */
+  readonly listsChoices?: { readonly option: string; readonly command: string };
   /** It takes `cluster:all`. The request then belongs to one of the clusters, and its plan covers the others too. */
   readonly spansClusters?: true;
   /** The clusters that its options concern, where the bot's own records tell. */

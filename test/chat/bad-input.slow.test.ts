@@ -58,7 +58,7 @@ const rows: readonly Row[] = [
   { name: 'a container taken for a VM', says: 'vm start staging', reads: ['There is no VM staging', '120 staging is a CT', '/pve ct show 120'] },
   { name: 'a list of an unknown node', says: 'ct list node:ovh9', reads: ['There is no node ovh9 here', 'node:ovh1'] },
   { name: 'a file that is not there', says: 'file show 103 /etc/nope', options: { ssh: true }, reads: ['/etc/nope was not shown', '/pve file versions vmid:103 path:/etc/nope'] },
-  { name: 'a snapshot that is not there', says: 'file show 103 /etc/hosts from:yesterday', options: { ssh: true }, reads: ['has no snapshot yesterday', '/pve file versions vmid:103 path:/etc/hosts'] },
+  { name: 'a snapshot that is not there', says: 'file show 103 /etc/hosts from:earlier', options: { ssh: true }, reads: ['has no snapshot earlier', '/pve file versions vmid:103 path:/etc/hosts'] },
   { name: 'a destroy with another number', says: 'ct destroy 115 confirm:116', who: 'alice', reads: ['CT 115 matomo was not destroyed', 'confirm:116 is not its number'] },
   { name: 'a destroy of what is protected', says: 'ct destroy 101 confirm:101', who: 'alice', arrange: ({ simulator }) => { simulator.world.guest(101)!.running = false; }, reads: ['CT 101 proxy was not destroyed', 'Its protection is on', 'ct unprotect vmid:101'] },
   { name: 'a schedule nobody can read', says: 'replication add 120 ovh1 schedule:sometimes', reads: ['replication add was not run', 'schedule'] },

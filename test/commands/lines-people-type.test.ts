@@ -190,6 +190,8 @@ const right: Readonly<Record<string, Right>> = {
     'audit show since:18.12.2026': 'audit show since=18.12.2026',
     'audit show since:30m': 'audit show since=30m',
     'audit show since:31.02.2026': ['there is no such day'],
+    'file show 103 /etc/hosts from:yesterday 14:00': 'file show from=yesterday 14:00 path={"path":"/etc/hosts"} vmid=103',
+    'file show 103 /etc/hosts 2 days ago': 'file show from=2 days ago path={"path":"/etc/hosts"} vmid=103',
     'file versions 103 /etc/hosts before:2026-12-18 14:00': 'file versions before=2026-12-18 14:00 path={"path":"/etc/hosts"} vmid=103',
   },
   'schedules are read as people say them': {

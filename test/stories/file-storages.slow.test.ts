@@ -144,7 +144,15 @@ test('vzdump files that stayed on another node or were renamed are named, and ba
   }
 });
 
-test('a deleted file from a Backup Server gets the mode that it has in an unopened snapshot', async () => {
+test('without snapshots, a deleted file gets its old mode from the Backup Server', async () => {
+  rmSync(place(VMIDS.lvm));
+  expect(await answerTo(world, `file restore ${VMIDS.lvm} ${CONF}`)).toMatch(/versions of[\s\S]*Put back/);
+  const { plan } = await carriesOut(world, `file restore ${VMIDS.lvm} ${CONF} from:${PBS.slice(4, 14)}`);
+  expect([plan.intent, statSync(place(VMIDS.lvm)).mode & 0o777]).toMatchObject([{ from: PBS }, 0o644]);
+});
+
+test('if its folder cannot be read, a deleted file gets the mode that it has in an unopened snapshot', async () => {
+  world.simulator.onRequest({ path: /file-restore\/download/ }, { kind: 'answer', status: 500, reason: 'failed' });
   rmSync(place(132));
   await carriesOut(world, `file restore 132 ${CONF} from:${PBS}`);
   expect(statSync(place(132)).mode & 0o777).toBe(0o644);

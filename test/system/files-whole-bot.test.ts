@@ -113,6 +113,8 @@ describe.skipIf(unfit())('the whole bot with the real node program', () => {
 
     test('a deleted file comes from a Backup Server, with the owner that a snapshot knows', async () => {
       rmSync(root + path);
+      // The first download is that of the folder, which would tell the owner.
+      world.simulator.onRequest({ path: /file-restore\/download/ }, { kind: 'answer', status: 500, reason: 'failed' });
       await carriesOut(world, `file restore ${VMID} ${path} ${from}`);
       expect(describeFile(root + path)).toBe('good 100033 640');
     }, 180_000);

@@ -15,8 +15,12 @@ import { toMs } from '../../../src/core/time-units.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { displayPath, pathForPlan, pathToBytes, typedPath } from '../../guest/file-paths.ts';
 import { backupVersionName, isHardLink } from '../versions/backups.ts';
+import { whileOpening } from '../versions/opening.ts';
 import type { PickedVersion } from '../versions/pick.ts';
 import type { SourcedVersion } from '../versions/version.ts';
+import { octalMode } from '../vm/contents.ts';
+import { refuseIncompleteFolder } from './incomplete.ts';
+import { findRestoredOwner } from './owner.ts';
 
 /** A version that is not on the container's own node is copied there by the bot, as an archive. */
 
@@ -28,6 +32,8 @@ export interface ArchiveTransfer {
   readonly keeps: string;
   /** Where it comes from, for people to read. */
   readonly way: string;
+  /** What the file gets, if its own owner and mode could not be read. */
+  readonly guessedOwner?: string | undefined;
 }
 
 interface ArchivedVersion {
@@ -38,7 +44,7 @@ interface ArchivedVersion {
 
 export async function planArchiveFromBackup(
   { version }: Extract<PickedVersion, { source: 'backup' }>,
-  ownVersions: FileVersions,
+  readOtherVersions: () => Promise<FileVersions>,
   guest: Guest,
   path: FilePath,
   what: string,
@@ -59,27 +65,15 @@ export async function planArchiveFromBackup(
       next: `restore parts of it one by one, or by hand ${manualRestoreSteps(version, guest, path, context)}`,
     });
   if ((size ?? 0) > MAX_ARCHIVE_BYTES) refuseTooLarge(formatFileSize(size ?? 0));
-  const owner = type === 'file' ? inheritedOwner(ownVersions) : undefined;
   let source: BackupSource = { kind: 'backup', node, storage, volid, pathBase64: pathToBytes(path).toString('base64') };
-  if (owner) {
-    const mode = Number.parseInt(owner.mode, 8);
-    source = { ...source, file: { size: size ?? 0, mtime, uid: owner.uid, gid: owner.gid, mode } };
-  }
-  const {
-    bytes,
-    sha256,
-    entries,
-    empty,
-    whole,
-    owner: folderOwner,
-  } = await withRefusalTitle(what, () => reader.summarizeBackupArchive(source));
+  const owner = type === 'file' ? await findRestoredOwner(source, readOtherVersions, context) : undefined;
+  if (owner) source = { ...source, file: { size: size ?? 0, mtime, uid: owner.uid, gid: owner.gid, mode: owner.mode } };
+  const summarize = () => withRefusalTitle(what, () => reader.summarizeBackupArchive(source));
+  const summary = await (owner ? summarize() : whileOpening(context, name, summarize, WHY_FOLDERS_ARE_SLOW));
+  const { bytes, sha256, entries, gap } = summary;
   if (bytes > MAX_ARCHIVE_BYTES) refuseTooLarge(`more than ${formatFileSize(MAX_ARCHIVE_BYTES)}`);
-  if (!whole)
-    fail('unavailable', {
-      what,
-      why: `Proxmox stopped while it packed ${shown}, as it does for folders with hard links`,
-      next: `restore its files one by one; the log of the task pbs-download on ${node} may say more`,
-    });
+  if (gap) refuseIncompleteFolder(gap, guest, path, volid, what);
+  const { uid, gid, mode } = owner ?? summary.owner;
   const fileVersion: FileVersion = {
     from: name,
     class: 'backup',
@@ -89,17 +83,18 @@ export async function planArchiveFromBackup(
     type,
     size: size ?? 0,
     mtime,
-    mode: owner?.mode ?? folderOwner.mode.toString(8).padStart(4, '0'),
-    uid: owner?.uid ?? folderOwner.uid,
-    gid: owner?.gid ?? folderOwner.gid,
+    mode: octalMode(mode),
+    uid,
+    gid,
     identity: '',
   };
-  const keeps = owner ? describeFileRestore(owner.whose) : describeFolderRestore(empty);
+  const keeps = owner ? describeFileRestore(owner.guess !== undefined) : FOLDER_KEEPS;
   const archive = {
     source,
     bytes,
     sha256,
     keeps,
+    guessedOwner: owner?.guess,
     way: `${storage}, through ${node} and Bascule, ${formatFileSize(bytes)}`,
   };
   if (owner) return { version: fileVersion, archive };
@@ -107,25 +102,13 @@ export async function planArchiveFromBackup(
   return { version: fileVersion, archive, weight: { entries: entries - 1, bytes, complete: true } };
 }
 
-const describeFileRestore = (ownerAndMode: string): string =>
-  `Proxmox sends only the content and time of a file. Owner and mode are ${ownerAndMode}. ACLs, extended attributes and capabilities are LOST`;
+const WHY_FOLDERS_ARE_SLOW = 'Bascule checks that every folder in it arrives whole. Hundreds of folders take minutes.';
 
-function describeFolderRestore(emptyFiles: number): string {
-  const keeps =
-    'Owner, mode, times and links are restored too. ACLs, extended attributes, capabilities and sockets are LOST: Proxmox does not send them';
-  if (emptyFiles === 0) return keeps;
-  const are = emptyFiles === 1 ? 'is' : 'are';
-  return `${keeps}; ${countOf(emptyFiles, 'file')} in it ${are} empty, perhaps because of hard links to files outside of it`;
-}
+const FOLDER_KEEPS =
+  'Owner, mode, times and links are restored too. ACLs, extended attributes, capabilities and sockets are LOST: Proxmox does not send them';
 
-/** A backup does not give the owner and mode of a single file, so it gets those that it has now, or had last. */
-function inheritedOwner({ versions }: FileVersions) {
-  const latest = versions.find((candidate) => candidate.type === 'file');
-  if (!latest) return { uid: 0, gid: 0, mode: '0600', whose: 'root and 0600, since no other version has them' };
-  const { uid, gid, mode, from } = latest;
-  const whose = `uid ${uid}, gid ${gid} and ${mode}, as in ${from === 'live' ? 'the current one' : from}`;
-  return { uid, gid, mode, whose };
-}
+const describeFileRestore = (isOwnerGuessed: boolean): string =>
+  `${isOwnerGuessed ? 'Its time is' : 'Owner, mode and time are'} restored too. ACLs, extended attributes and capabilities are LOST: Proxmox does not send them`;
 
 export async function planArchiveFromReplica(
   { node, from, path: pathInVolume, volume }: Extract<PickedVersion, { source: 'replica' }>,

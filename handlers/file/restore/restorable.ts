@@ -43,6 +43,10 @@ export type FileRestoreIntent = {
   readonly node: string;
   readonly path: string;
   readonly from: string;
+  /** The version that a time in `from:` stood for. */
+  readonly chosen?: string;
+  /** What the file gets, if its own owner and mode could not be read. */
+  readonly guessedOwner?: string;
   readonly guid?: string;
   /** Where the node has it, if it is in a bind mount. */
   readonly onNode?: string;
@@ -98,33 +102,44 @@ export async function findRestorableVersion(
   if (ownVersions.stopped) refuseForObstacle(stoppedContainerObstacle(guest), what);
   const next = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)} lists what there is`;
   const open = (name: string) => withRefusalTitle(what, () => openVersionOnNode(guest, path, name, context), next);
-  if (picked.source === 'backup') {
-    const snapshot = snapshotForOwner(picked.version, ownVersions);
-    // A snapshot that cannot be opened must not keep a backup from coming back. The plan names the owner it gets.
-    if (snapshot !== undefined) ownVersions = answerOf(await attempt(() => open(snapshot))) ?? ownVersions;
-  } else if (picked.source !== 'replica' && needsOpening(picked.from, ownVersions)) {
+  if (picked.source !== 'backup' && picked.source !== 'replica' && needsOpening(picked.from, ownVersions))
     ownVersions = await open(picked.from);
-  }
   const live = ownVersions.versions.find((candidate) => candidate.from === 'live');
-  const found = await resolveVersion(picked, ownVersions, guest, path, what, context);
+  const found =
+    picked.source === 'backup'
+      ? await planArchiveFromBackup(
+          picked,
+          () => versionsWithOwner(picked.version, ownVersions, open),
+          guest,
+          path,
+          what,
+          context,
+        )
+      : await resolveVersion(picked, ownVersions, guest, path, what, context);
   return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live, ownerRisks };
 }
 
-/** A Backup Server does not give the owner of a file. For a deleted one, the snapshot nearest in time may know it. */
-function snapshotForOwner(backup: SourcedVersion, { versions, unopened = [] }: FileVersions): string | undefined {
-  if (backup.type !== 'file' || versions.some(({ type }) => type === 'file')) return undefined;
-  return unopened.toSorted((a, b) => Math.abs(a.taken - backup.taken) - Math.abs(b.taken - backup.taken))[0]?.from;
+/** Where a backup does not give the owner of a deleted file, the snapshot nearest in time may know it. */
+async function versionsWithOwner(
+  backup: SourcedVersion,
+  listed: FileVersions,
+  open: (snapshot: string) => Promise<FileVersions>,
+): Promise<FileVersions> {
+  const { versions, unopened = [] } = listed;
+  const [nearest] = unopened.toSorted((a, b) => Math.abs(a.taken - backup.taken) - Math.abs(b.taken - backup.taken));
+  if (!nearest || versions.some(({ type }) => type === 'file')) return listed;
+  // A snapshot that cannot be opened must not keep a backup from coming back. The plan names the owner it gets.
+  return answerOf(await attempt(() => open(nearest.from))) ?? listed;
 }
 
 async function resolveVersion(
-  picked: Exclude<PickedVersion, { source: 'live' }>,
+  picked: Exclude<PickedVersion, { source: 'backup' }>,
   ownVersions: FileVersions,
   guest: Guest,
   path: FilePath,
   what: string,
   context: PlanContext,
 ): Promise<Omit<RestorableVersion, 'live'>> {
-  if (picked.source === 'backup') return planArchiveFromBackup(picked, ownVersions, guest, path, what, context);
   let snapshot = picked.from;
   if (picked.source === 'replica') {
     const resolved = await resolveReplicaVersion(picked, ownVersions, guest, what, context);

@@ -1,3 +1,4 @@
+import { brokenDownloadError } from '../../../src/core/archive-source.ts';
 import type { CardText } from '../../../src/core/card.ts';
 import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
@@ -26,6 +27,8 @@ export interface BackupFileVersions {
   readonly missing: readonly CardText[];
   /** Only the latest backups are opened. This is when the newest of the others was made, in epoch seconds. */
   readonly unopened?: number;
+  /** The line of `missing` that counts those backups. */
+  readonly unopenedLine?: string | undefined;
 }
 
 const VZDUMP_FILE = /:backup\/vzdump-lxc-\d+-(\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d)\.(?:tgz|tar(?:\.(?:gz|lzo|zst|bz2))?)$/;
@@ -96,8 +99,9 @@ export async function findVersionsInBackups(
     }
   });
   const next = backups[MAX_BACKUPS_OPENED];
-  if (next) missing.push(`${countOf(backups.length - MAX_BACKUPS_OPENED, 'older backup')}: not opened`);
-  return { versions, absent, missing: missing.sort(), unopened: next?.at };
+  const unopenedLine = next && `${countOf(backups.length - MAX_BACKUPS_OPENED, 'older backup')}: not opened`;
+  if (unopenedLine) missing.push(unopenedLine);
+  return { versions, absent, missing: missing.sort(), unopened: next?.at, unopenedLine };
 }
 
 /** Returns undefined when the backup does not hold the path. */
@@ -147,7 +151,16 @@ export async function readBackupFile(
       why: `In ${version.name} it is a hard link to another file, and Proxmox does not send its contents`,
       next: 'show that other file',
     });
-  return reader.backupFile(version.node, version.storage ?? '', version.from, pathToBytes(path).toString(), limit);
+  const bytes = await reader.backupFile(
+    version.node,
+    version.storage ?? '',
+    version.from,
+    pathToBytes(path).toString(),
+    limit,
+  );
+  const expected = Math.min(version.size ?? 0, limit);
+  if (bytes.length < expected) throw brokenDownloadError(`${bytes.length} of ${expected} bytes arrived`);
+  return bytes;
 }
 
 /** Returns undefined for binary data, which it recognises as the node program does. */

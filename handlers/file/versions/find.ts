@@ -40,6 +40,8 @@ export interface FoundVersions extends MountSharing {
   readonly missing: readonly CardText[];
   /** When the newest backup was made that was not opened, in epoch seconds. */
   readonly unopened?: number | undefined;
+  /** The line of `missing` that counts those backups. */
+  readonly unopenedLine?: string | undefined;
   /** Whether any source could be looked into at all. */
   readonly anyChecked: boolean;
   /** The refusal of the guest's own node. */
@@ -88,6 +90,7 @@ export async function findAllVersions(
     troubles: listing?.troubles.filter(({ from }) => !(listing.stopped && from === 'live')) ?? [],
     missing: [...own.missing, ...replicas.missing, ...backupResult.missing, ...vzdump.missing],
     unopened: backupResult.unopened,
+    unopenedLine: backupResult.unopenedLine,
     anyChecked:
       listing !== undefined || replicas.found.length > 0 || backupResult.versions.length + backupResult.absent > 0,
     failure: own.failure,

@@ -7,14 +7,14 @@ import type { GuestType } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { mapWithLimit } from '../../../src/core/slices.ts';
 import { formatIsoDateTime } from '../../../src/core/text/format.ts';
-import { DAY, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { toMs } from '../../../src/core/time-units.ts';
 import { isIntactBackup, newestUsableBackup } from '../../../src/core/usable-backups.ts';
 import { nameStorages, readGuestBackups, readNeededBackups } from '../../backup/inventory/guest-backups.ts';
 import { confirmOwner, isOfAnotherCluster, withoutOtherClusters } from '../../backup/inventory/owners.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
-import { requirePastTime } from '../../options/past-time.ts';
+import { timeRangeOf } from '../../options/past-time.ts';
 import { takesBackups } from '../backups.ts';
 import type { BaseRestoreIntent } from './intent.ts';
 
@@ -139,15 +139,6 @@ export async function unreadBackupFacts(
       stands: 'among-dangers',
     },
   ];
-}
-
-/** A day means its last backup; a time means the guest as it was then, so the last backup begun by that minute. */
-function timeRangeOf(wanted: string, what: string, context: PlanContext) {
-  const at = toSeconds(requirePastTime('from', wanted, what, context));
-  const isDay =
-    formatIsoDateTime(toMs(at), context.zone).endsWith(' 00:00:00') && !/\d:\d\d|midnight|[ap]\.?m\b/i.test(wanted);
-  if (isDay) return { from: at, to: at + DAY - 1 };
-  return { from: 0, to: at + MINUTE - 1 };
 }
 
 function requireBackupByVolid(

@@ -86,6 +86,7 @@ describe('a folder in a backup', () => {
     [500, 'lookup failed - unexpected end of file', 'refused'],
     [500, 'Starting VM failed. See output above for more information.', 'unavailable'],
     [500, 'parent is not a directory - internal error', 'not-found'],
+    [500, 'lookup failed - enter_directory() on a non-directory', 'not-found'],
     [503, 'list not finished in time', 'unavailable'],
     [403, 'Permission check failed (/vms/103, VM.Backup)', 'no-privilege'],
   ] as const)('that the API refuses with %d %s is %s, and asked for only once', async ([status, reason, kind]) => {
@@ -179,11 +180,14 @@ describe('an archive out of a backup', () => {
       [tar, true],
       [tar.subarray(0, -1024), false],
     ] as const) {
-      const { server, view } = await viewOf((_, tool) =>
-        tool === 'list' ? archives('root.pxar.didx') : bytes(zstdCompressSync(sent)),
-      );
+      const { server, view } = await viewOf((path, tool) => {
+        if (tool === 'download') return bytes(zstdCompressSync(sent));
+        if (path === '/') return archives('root.pxar.didx');
+        return json({ data: [entry(`${path}/a`, 'f', { size: 1 }), entry(`${path}/b`, 'f', { size: 0 })] });
+      });
       const found = await view.summarizeBackupArchive({ ...source, pathBase64 });
-      expect(found).toMatchObject({ bytes: sent.length, whole, ...(whole ? { entries: 3, empty: 1 } : {}) });
+      expect(found).toMatchObject({ bytes: sent.length, entries: 3 });
+      expect(found.gap).toEqual(whole ? undefined : { kind: 'cut', path: '' });
       expect(found.sha256).toBe(createHash('sha256').update(sent).digest('hex'));
       expect(await view.summarizeBackupArchive({ ...source, pathBase64 })).toEqual(found);
       expect(server.heard.filter(({ path }) => path.includes('/download'))).toHaveLength(whole ? 1 : 2);

@@ -10,6 +10,7 @@ import { CONF, daily, files, now, replicate, VOLID, withBackups } from '../../su
 import { argsOfCall } from '../../support/views/node-run.ts';
 
 describe('file restore', () => {
+  const { preview, result } = commandNamed('file restore') as ChangeCommand;
   const restore = (given: Record<string, string> = {}, around: Around = {}, world = withBackups()) =>
     planOf('file restore', { vmid: '103', path: CONF, from: daily.from, ...given }, world, {
       nodes: filesOn(files),
@@ -51,7 +52,6 @@ describe('file restore', () => {
     const around = { nodes: filesOn({ versions: { ovh1: [daily] } }) };
     const plan = await restore({}, around);
     expect([argsOfCall(callOf(plan))['overwrite'], plan.risks]).toEqual([true, []]);
-    const { preview } = commandNamed('file restore') as ChangeCommand;
     expect(preview(plan).lines?.[0]).toBe(`Puts it back in its place: there is no ${CONF} now.`);
     expect(argsOfCall(callOf(await restore({ overwrite: 'no' }, around)))['overwrite']).toBe(false);
   });
@@ -177,7 +177,21 @@ describe('file restore', () => {
   describe('from a backup', () => {
     const from = 'pbs:2026-11-14T01:00:01Z';
 
-    test('names what Proxmox does not send, and takes owner and mode from the one there now', async () => {
+    test.each([[[now]], [[]]])(
+      'gives a file its old owner and mode, and keeps to those that were approved',
+      async (ovh1) => {
+        const fileOwner = { uid: 70, gid: 71, mode: 0o604 };
+        const nodes = filesOn({ versions: { ovh1 } });
+        const previous = await restore({ from, overwrite: 'yes' }, { nodes }, { ...withBackups(), fileOwner });
+        expect(callOf(previous).archive).toMatchObject({ file: fileOwner });
+        expect(preview(previous).dangers).toBeUndefined();
+        expect(planFingerprint(await restore({ from, overwrite: 'yes' }, { nodes, previous }))).toBe(
+          planFingerprint(previous),
+        );
+      },
+    );
+
+    test('warns on plan and result where the backup does not give owner and mode', async () => {
       const live = { ...now, uid: 33, gid: 34, mode: '0640' };
       const plan = await restore({ from, overwrite: 'yes' }, { nodes: filesOn({ versions: { ovh1: [live, daily] } }) });
       expect(callOf(plan)).toMatchObject({
@@ -185,9 +199,11 @@ describe('file restore', () => {
         args: { from, overwrite: true, sha256: expect.stringMatching(/^[0-9a-f]{64}$/) },
         archive: { kind: 'backup', volid: VOLID, file: { size: 12, uid: 33, gid: 34, mode: 0o640 } },
       });
-      expect(plan.intent['keeps']).toContain('Owner and mode are uid 33, gid 34 and 0640, as in the current one');
+      expect(preview(plan).dangers?.[0]?.says).toContain('uid 33, gid 34 and 0640, as in the current one');
       const none = await restore({ from }, { nodes: filesOn({ versions: { ovh1: [] } }) });
-      expect(none.intent['keeps']).toContain('root and 0600, since no other version has them');
+      expect(preview(none).dangers?.[0]?.says).toContain('root and 0600');
+      const card = result(none, { id: 'r', steps: [] } as never);
+      expect([card.tone, card.lines?.[0]]).toEqual(['warning', expect.stringContaining('root and 0600')]);
     });
 
     test('that is too large says so before anybody is asked, and what helps', async () => {
@@ -201,10 +217,45 @@ describe('file restore', () => {
     test('of a folder whose packing broke off, or of a further name of a file, is refused', async () => {
       const world = withBackups();
       world.backupFiles[VOLID] = { '/etc/nginx': { type: 'directory' }, [CONF]: { text: 'x' } };
-      world.brokenArchives = true;
-      expect((await refused({ from, path: '/etc/nginx' }, {}, world)).why).toContain('Proxmox stopped while it packed');
+      world.archiveGap = { kind: 'cut', path: 'a' };
+      const { why } = await refused({ from, path: '/etc/nginx' }, {}, world);
+      expect(why).toMatch(/packed \/etc\/nginx\/a.*may be damaged/);
+      expect(why).not.toContain('hard link');
+      world.archiveGap = { kind: 'hard-link', path: 'b' };
+      expect((await refused({ from, path: '/etc/nginx' }, {}, world)).why).toContain('/etc/nginx/b is a hard link');
       world.backupFiles[VOLID] = { [CONF]: { size: null } };
       expect((await refused({ from }, {}, world)).why).toContain('a hard link to another file');
+    });
+  });
+
+  describe('by time, on 15 November at 14:02', () => {
+    const hourly = fileVersion('hourly', 2, 'timeout 2;\n');
+    const having = (...saved: (typeof now)[]) => ({ nodes: filesOn({ versions: { ovh1: [now, ...saved] } }) });
+
+    test.each([
+      ['latest', 'hourly'],
+      ['yesterday', daily.from],
+      ['2026-11-14', daily.from],
+      ['2026-11-14 02:30', 'pbs:2026-11-14T01:00:01Z'],
+      ['2026-11-15T09:00+01:00', daily.from],
+      ['3h', daily.from],
+    ])('from:%s is %s', async (from, name) => {
+      expect((await restore({ from }, having(replicate, hourly, daily))).intent['from']).toBe(name);
+    });
+
+    test('a day without a version is refused, though there are older ones', async () => {
+      expect((await refused({ from: 'today' }, having(daily))).why).toContain('No saved version');
+    });
+
+    test('a snapshot that is called like a time is meant by its name', async () => {
+      const plan = await restore({ from: 'latest' }, having(hourly, fileVersion('latest', 90, 'x')));
+      expect(plan.intent['from']).toBe('latest');
+    });
+
+    test('the approved version stays when a newer one appears', async () => {
+      const previous = await restore({ from: 'latest' }, having(daily));
+      const again = await restore({ from: 'latest' }, { ...having(hourly, daily), previous });
+      expect(planFingerprint(again)).toBe(planFingerprint(previous));
     });
   });
 

@@ -1,3 +1,4 @@
+import type { ArchiveGap } from '../../../src/core/archive-source.ts';
 import type { ArchivedGuest, ServerPruneJob } from '../../../src/core/backups.ts';
 import type { CephSummary } from '../../../src/core/ceph.ts';
 import type {
@@ -92,7 +93,9 @@ export interface FakeWorld {
   archived?: Record<string, Partial<Omit<ArchivedGuest, 'setup'>> & { readonly setup?: Partial<GuestSetup> }>;
   backupFiles: Record<string, Record<string, { type?: string; text?: string; mtime?: number; size?: number | null }>>;
   /** Proxmox breaks off while it packs a folder, and nobody is told. */
-  brokenArchives?: boolean;
+  archiveGap?: ArchiveGap;
+  /** What the archive of its folder says about any file in a backup. */
+  fileOwner?: { uid: number; gid: number; mode: number };
   /** By vmid, oldest first. */
   snapshots: Record<number, Snapshot[]>;
   /** By vmid: settings beside those that its details tell, and those that wait for its next start. */
@@ -595,6 +598,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       return Buffer.from(found.text ?? '').subarray(0, limit);
     },
     openVmBackup: async () => fail('internal', { what: 'w', why: 'only the simulator has disks of VMs', next: 'n' }),
+    backupFileOwner: async () => world.fileOwner,
     async *backupArchive() {
       yield await fail('internal', { what: 'w', why: 'no plan reads an archive itself', next: 'n' });
     },
@@ -610,9 +614,8 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         sha256: Buffer.from(text.padEnd(32, '.')).toString('hex').slice(0, 64),
         entries: files.length,
         below: files.map(([file]) => file.slice(path.length + 1)).filter(Boolean),
-        empty: files.filter(([, { text, type = 'file' }]) => type === 'file' && !text).length,
         owner: { uid: 0, gid: 33, mode: 0o750 },
-        whole: !world.brokenArchives,
+        gap: world.archiveGap,
       };
     },
     async vmidsWithInterfacesOn(node) {

@@ -1,0 +1,43 @@
+import type { PlanContext } from '../../../src/core/command.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
+import type { FileVersions } from '../../../src/core/nodes.ts';
+import { type BackupSource, isNodeCall } from '../../../src/core/plan.ts';
+
+/** The owner and mode that a container's file from a Backup Server gets. */
+export interface RestoredOwner {
+  readonly uid: number;
+  readonly gid: number;
+  readonly mode: number;
+  /** If the backup did not give them, this tells people what is used instead. */
+  readonly guess?: string | undefined;
+}
+
+/** Where the backup does not give them, the file gets those that it has now, or had in another version. */
+export async function findRestoredOwner(
+  source: BackupSource,
+  readOtherVersions: () => Promise<FileVersions>,
+  context: PlanContext,
+): Promise<RestoredOwner> {
+  const known = approvedOwner(context) ?? (await unlessFailed(() => context.reader.backupFileOwner(source)));
+  if (known) return known;
+  const other = (await readOtherVersions()).versions.find(({ type }) => type === 'file');
+  if (!other) return { uid: 0, gid: 0, mode: 0o600, guess: 'root and 0600, so only root can read the file' };
+  const { uid, gid, mode, from } = other;
+  const guess = `uid ${uid}, gid ${gid} and ${mode}, as in ${from === 'live' ? 'the current one' : from}`;
+  return { uid, gid, mode: Number.parseInt(mode, 8), guess };
+}
+
+/** What was approved stays, whether or not the folder can be read a second time. */
+function approvedOwner({ previous }: PlanContext): RestoredOwner | undefined {
+  const call = previous?.steps[0]?.call;
+  if (!call || !isNodeCall(call) || call.archive?.kind !== 'backup' || !call.archive.file) return undefined;
+  const guess = 'guessedOwner' in previous.intent ? previous.intent.guessedOwner : undefined;
+  return { ...call.archive.file, guess: typeof guess === 'string' ? guess : undefined };
+}
+
+export function guessedOwnerLines(guess: string | undefined): readonly string[] {
+  if (guess === undefined) return [];
+  return [
+    `Its old owner and mode could not be read from the backup. Bascule uses ${guess}. If that is wrong, correct it with chown and chmod.`,
+  ];
+}

@@ -1,0 +1,74 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { FilePath } from '../../../src/core/nodes.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { displayPath, typedPath } from '../../guest/file-paths.ts';
+import { meansTime, timeRangeOf } from '../../options/past-time.ts';
+import { findVmVersions } from '../vm/versions.ts';
+import { withBindMountCheck } from './bind-mounts.ts';
+import { type FileReadContext, type FoundVersions, findAllVersions, refuseWithoutVersions } from './find.ts';
+import { meansCurrentVersion } from './version.ts';
+
+/** Finds the versions of a container's or a VM's file. Backups from `before` on, in epoch seconds, are not opened. */
+export function searchVersions(
+  guest: Guest,
+  path: FilePath,
+  what: string,
+  context: FileReadContext,
+  before?: number,
+): Promise<FoundVersions> {
+  const search = () =>
+    guest.type === 'qemu' ? findVmVersions(guest, path, context) : findAllVersions(guest, path, context, before);
+  return withBindMountCheck({ guest, path, what }, context, search, ({ failure }) => failure);
+}
+
+export interface NamedVersion {
+  /** The name that `file versions` lists. */
+  readonly name: string;
+  /** The sources that were not checked, and may hold a version that fits the time better. */
+  readonly unchecked: readonly string[];
+}
+
+/** Turns `latest`, `yesterday` or a date into the newest version of that time. Any other `from:` is a name already. */
+export async function nameVersionByTime(
+  guest: Guest,
+  path: FilePath,
+  wanted: string,
+  what: string,
+  context: FileReadContext & Pick<ReadContext, 'zone'>,
+): Promise<NamedVersion> {
+  const asTyped = { name: wanted, unchecked: [] };
+  if (meansCurrentVersion(wanted) || !meansTime(wanted, context)) return asTyped;
+  const range = timeRangeOf(wanted, what, context);
+  const found = await searchVersions(guest, path, what, context, range.to + 1);
+  if (await isSnapshotName(wanted, found, context)) return asTyped;
+  const fitting = found.versions.filter(
+    ({ from, type, taken }) => from !== 'live' && type !== 'unread' && taken >= range.from && taken <= range.to,
+  );
+  // Replication deletes its snapshots within minutes, often before anybody has approved.
+  const version = fitting.find(({ kind }) => kind !== 'replication') ?? fitting[0];
+  const olderMayFit = (found.unopened ?? 0) > (version?.taken ?? range.from);
+  const unchecked = found.missing
+    .filter((line) => olderMayFit || line !== found.unopenedLine)
+    .map((line) => cardTextAsString(line));
+  if (version) return { name: version.name, unchecked };
+  if (found.versions.length === 0 && (found.failure || found.obstacle || found.troubles.length > 0))
+    refuseWithoutVersions(found, path, what, context);
+  return fail('not-found', {
+    what,
+    why: [
+      `No saved version of ${displayPath(path)} was found for “${wanted}”`,
+      ...unchecked.map((source) => `Not checked: ${source}`),
+    ].join('\n'),
+    next: `see which there are: ${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`,
+  });
+}
+
+/** A snapshot may be called `latest` or `monday`, and is then what that word means. */
+async function isSnapshotName(wanted: string, { guest, versions }: FoundVersions, { reader }: FileReadContext) {
+  if (guest.type === 'qemu') return false;
+  const known = answerOf(await attempt(() => reader.snapshots(guest)))?.all ?? [];
+  return [...versions, ...known].some(({ name }) => name === wanted);
+}
