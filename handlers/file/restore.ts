@@ -10,7 +10,9 @@ import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { countOf, formatAge, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
+import { backupClaims, isUsableBackup } from '../../src/core/usable-backups.ts';
 import { type CallPlace, nodeCall } from '../../src/core/verbs/call.ts';
+import { damagedBackupRisks } from '../backup/inventory/owners.ts';
 import { dangersOf, guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, pathForPlan, splitPath, typedPath } from '../guest/file-paths.ts';
@@ -185,6 +187,7 @@ async function plan(
     observations: [...restoreObservations(found, guest, context), ...uncheckedFacts(unchecked)],
     risks: [
       ...(found.ownerRisks ?? []),
+      ...(found.backup ? damagedBackupRisks(found.backup) : []),
       ...restoreRisks(mayHoldSecrets(wanted.path, found), replaces, shown, productionTagRisks(guest)),
     ],
     steps: [
@@ -268,18 +271,19 @@ function restoreRisks(
 }
 
 function restoreObservations(
-  { version, live, weight, archive }: RestorableVersion,
+  { version, live, weight, archive, backup }: RestorableVersion,
   { status, type }: Guest,
   { clock, zone }: PlanContext,
 ): Plan['observations'] {
   const current = live ? `${describeType(live)}, changed ${formatIsoDateTime(toMs(live.mtime), zone)}` : 'none';
+  const claim = backup && isUsableBackup(backup) ? { claims: backupClaims([backup]) } : {};
   const facts: Fact[] = [
     { label: 'Version', value: describeAge(version, clock.now(), zone), stands: 'in-summary' },
     { label: 'Type', value: describeType(version, weight) },
     { label: 'Owner', value: ownerText(version) },
     { label: 'Current one', value: current },
   ];
-  if (archive) facts.push({ label: 'Comes from', value: archive.way });
+  if (archive) facts.push({ label: 'Comes from', value: archive.way, ...claim });
   if (type === 'qemu') return [...facts, { label: 'VM', value: 'written through its guest agent' }];
   let container: string = status;
   if (archive) container += ': unpacked on its node, in a sandbox';

@@ -10,6 +10,7 @@ import { countOf, formatFileSize, formatIsoDateTime } from '../../src/core/text/
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { toMs } from '../../src/core/time-units.ts';
+import { damagedBackupRisks } from '../backup/inventory/owners.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, isSecretPath, typedPath } from '../guest/file-paths.ts';
 import { takeTimeWords } from '../options/files.ts';
@@ -76,7 +77,8 @@ async function answer(
   if (showsContents)
     sections.push(await compareWithCurrent(guest, picked, path, file, masker, context), contentSection(file, masker));
 
-  const doubts = picked.ownerRisks?.map(({ says }) => says) ?? [];
+  const { backup, ownerRisks = [] } = picked;
+  const doubts = [...ownerRisks, ...(backup ? damagedBackupRisks(backup) : [])].map(({ says }) => says);
   const notes = [...doubts, ...unchecked.map((source) => `Not checked for a newer version: ${source}`)];
   if (isSecret) notes.push('Its contents are never shown: it may hold passwords or keys.');
   else if (!showsContents && file.type === 'file') notes.push('You may not see its contents (file.contents).');

@@ -7,6 +7,7 @@ import { cardText } from '../../src/core/text/card-text.ts';
 import { countOf, formatDayNear, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { quoteWord } from '../../src/core/text/quote-word.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
+import { backupClaims } from '../../src/core/usable-backups.ts';
 import { displayPath, typedPath } from '../guest/file-paths.ts';
 import { guestOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
@@ -16,7 +17,10 @@ import { fileInBindMountLines, mayHoldSecrets } from './versions/bind-mounts.ts'
 import { searchVersions } from './versions/by-time.ts';
 import { type FoundVersions, olderVersionsCommand, refuseWithoutVersions } from './versions/find.ts';
 import {
+  damagedVersionLines,
+  damageOfVersion,
   isGuessed,
+  isReliableVersion,
   labelContents,
   notComparedLines,
   oneVersionPerContent,
@@ -78,7 +82,9 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   const tooOld = versions.length - kept.length - alike;
   const firstTooOld = tooOld > 0 ? versions[Math.max(...kept) + 1] : undefined;
   const newestLeftOut = Math.max(firstTooOld?.taken ?? 0, found.unopened ?? 0);
-  const lines = [...searchLines({ ...found, obstacle }), ...notComparedLines(listedVersions, perContent)];
+  const damaged = damagedVersionLines(versions);
+  const claims = backupClaims(rows.filter(([version]) => isReliableVersion(version)).map(([{ backup }]) => backup));
+  const lines = [...searchLines({ ...found, obstacle }), ...damaged, ...notComparedLines(listedVersions, perContent)];
   if (unopened > 0)
     lines.push(
       `${unopened} ${unopened === 1 ? 'is' : 'are'} not opened yet, and may not hold it. Choosing one opens it.`,
@@ -95,11 +101,15 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
 
   return {
     title: `${countVersions(labelled, unopened)} of ${displayPath(path)} in ${guestLabel(guest)}${limit}`,
-    tone: obstacle || found.missing.length > 0 || found.versions[0]?.source !== 'live' ? 'warning' : 'plain',
+    tone:
+      obstacle || found.missing.length + damaged.length > 0 || found.versions[0]?.source !== 'live'
+        ? 'warning'
+        : 'plain',
     lines,
     table: {
       columns: ['Version', 'Changed', 'Size', 'From'],
       rows: rows.map(([version, label]) => tableRow(version, label, context)),
+      ...(claims.length > 0 ? { claims } : {}),
     },
     details,
     footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteWord(suggestedVersion(versions, labels))}`,
@@ -148,7 +158,10 @@ function versionOffers(
 ): readonly CommandOffer[] {
   const older = rows.filter(([{ source }, label]) => source !== 'live' && label !== '');
   // What is known to differ comes before what may not even hold the file.
-  const offered = older.toSorted(([a], [b]) => Number(isUnopened(a)) - Number(isUnopened(b))).slice(0, MAX_OFFERED);
+  const offered = older
+    .filter(([version]) => !damageOfVersion(version))
+    .toSorted(([a], [b]) => Number(isUnopened(a)) - Number(isUnopened(b)))
+    .slice(0, MAX_OFFERED);
   const hasCurrent = rows[0]?.[0].source === 'live';
   const canRestore = !obstacle && !failure && nodes.has(guest.node) && mayRun('file restore');
   const offers: CommandOffer[] = [];
@@ -190,12 +203,13 @@ function withSourceLabels(rows: readonly Row[]): readonly Row[] {
 function tableRow(version: SourcedVersion, label: string, { clock, zone }: ReadContext): readonly string[] {
   const { mtime, name, source, taken } = version;
   const dayOf = (seconds: number) => formatDayNear(toMs(seconds), clock.now(), zone);
-  if (isUnopened(version)) return [label, `before ${dayOf(taken)}`, 'not opened', name];
+  const from = damageOfVersion(version) ? `${name} (damaged)` : name;
+  if (isUnopened(version)) return [label, `before ${dayOf(taken)}`, 'not opened', from];
   return [
     shownLabel(version, label) || fallbackLabel(version),
     mtime === undefined ? '' : dayOf(mtime),
     version.type === 'directory' ? 'folder' : sizeOf(version),
-    source === 'live' ? '' : name,
+    source === 'live' ? '' : from,
   ];
 }
 
@@ -208,7 +222,7 @@ function detailLine(version: SourcedVersion, label: string, showsHashes: boolean
     return `current changed ${formatIsoDateTime(toMs(mtime), zone)}${hash}`;
   }
   const saved = taken > 0 ? `, saved ${formatIsoDateTime(toMs(taken), zone)}` : '';
-  return `${name} ${shownLabel(version, label) || fallbackLabel(version)}${saved}, ${kind}${hash}`;
+  return `${name} ${shownLabel(version, label) || fallbackLabel(version)}${saved}, ${damageOfVersion(version) ? 'damaged ' : ''}${kind}${hash}`;
 }
 
 function fallbackLabel({ type }: SourcedVersion): string {

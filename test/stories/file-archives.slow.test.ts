@@ -1,8 +1,19 @@
-import { existsSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { openWorld, type World } from '../support/fakes/bot-world.ts';
+import { answerTo } from '../support/fakes/file-requests.ts';
 
 /**
  * Files of CT 103 that its own node, ovh2, does not have any more: from the replica on ovh3 and from a backup on PBS, from
@@ -129,4 +140,20 @@ test('what only the disk of a node that failed still has comes back, once replic
   world.simulator.world.state.jobs.get('103-0')!.disable = true;
   expect((await restores('path:/etc/lost.conf from:ovh3:live')).state).toBe('done');
   expect(text('/etc/lost.conf')).toBe('newest');
+});
+
+test('a folder with a hard link or a damaged chunk is refused, each for its own reason', async () => {
+  for (const folder of ['/top/sub', '/srv/linked', '/srv/hurt']) {
+    mkdirSync(place(folder), { recursive: true });
+    writeFileSync(place(`${folder}/a`), Buffer.alloc(4096));
+    linkSync(place(`${folder}/a`), place(`${folder}/b`));
+  }
+  const { volid } = world.simulator.backups.add(103);
+  world.simulator.backups.damage(volid, { path: 'srv/hurt/a' });
+  const ask = (path: string) => answerTo(world, `file restore 103 ${path} from:${volid} overwrite:yes`);
+  expect(await ask('/top')).toContain('/top/sub/b is a hard link');
+  expect(await ask('/srv/linked')).toContain('/srv/linked/b is a hard link');
+  expect(await ask('/srv/hurt')).toMatch(/packed \/srv\/hurt\/a.*may be damaged/);
+  expect(await ask('/srv/hurt/a')).toContain('may be damaged');
+  expect(await answerTo(world, `file show 103 /srv/hurt/a from:${volid}`)).toContain('may be damaged');
 });

@@ -28,7 +28,7 @@ import { findLockObstacle, findStorageObstacle, refuseForObstacle, stoppedContai
 
 /** These functions find the version that a restore would bring back, or say why it cannot be restored. */
 
-export interface RestorableVersion extends MountSharing, Pick<PickedVersion, 'ownerRisks'> {
+export interface RestorableVersion extends MountSharing, Pick<PickedVersion, 'ownerRisks' | 'backup'> {
   readonly version: FileVersion;
   /** How it comes to the container's own node, when it is not there. */
   readonly archive?: ArchiveTransfer;
@@ -91,9 +91,9 @@ export async function findRestorableVersion(
       why: 'That is the current version',
       next: 'choose an older one: {root}file versions lists them',
     });
-  const { ownerRisks } = picked;
+  const { ownerRisks, backup } = picked;
   if (picked.source === 'backup' && picked.inVm)
-    return { ...(await planFileFromVmBackup(picked.inVm, guest, path, what, context)), ownerRisks };
+    return { ...(await planFileFromVmBackup(picked.inVm, guest, path, what, context)), ownerRisks, backup };
   if (picked.source === 'backup' && !nodes.has(guest.node)) refuseRestoreWithoutSsh(picked, guest, path, what, context);
   // The node would refuse a locked container too, but only after a whole vzdump file was read.
   const obstacle = (await findStorageObstacle(guest, path, context)) ?? (await findLockObstacle(guest, context));
@@ -116,7 +116,7 @@ export async function findRestorableVersion(
           context,
         )
       : await resolveVersion(picked, ownVersions, guest, path, what, context);
-  return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live, ownerRisks };
+  return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live, ownerRisks, backup };
 }
 
 /** Where a backup does not give the owner of a deleted file, the snapshot nearest in time may know it. */

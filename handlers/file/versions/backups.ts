@@ -125,7 +125,18 @@ export async function findVersionInBackup(
 export function unopenedBackup(backup: Backup, node: string): SourcedVersion {
   const { storage, volid, at } = backup;
   const name = backupVersionName(backup);
-  return { name, source: 'backup', node, from: volid, kind: 'backup', taken: at, storage, volid, type: 'unopened' };
+  return {
+    name,
+    source: 'backup',
+    node,
+    from: volid,
+    kind: 'backup',
+    taken: at,
+    storage,
+    volid,
+    backup,
+    type: 'unopened',
+  };
 }
 
 /** A folder that is not in the backup holds no files. */

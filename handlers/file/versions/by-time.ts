@@ -9,7 +9,7 @@ import { meansTime, timeRangeOf } from '../../options/past-time.ts';
 import { findVmVersions } from '../vm/versions.ts';
 import { withBindMountCheck } from './bind-mounts.ts';
 import { type FileReadContext, type FoundVersions, findAllVersions, refuseWithoutVersions } from './find.ts';
-import { meansCurrentVersion } from './version.ts';
+import { damagedVersionLines, damageOfVersion, isReliableVersion, meansCurrentVersion } from './version.ts';
 
 /** Finds the versions of a container's or a VM's file. Backups from `before` on, in epoch seconds, are not opened. */
 export function searchVersions(
@@ -47,12 +47,15 @@ export async function nameVersionByTime(
   const fitting = found.versions.filter(
     ({ from, type, taken }) => from !== 'live' && type !== 'unread' && taken >= range.from && taken <= range.to,
   );
+  const intact = fitting.filter((candidate) => !damageOfVersion(candidate));
   // Replication deletes its snapshots within minutes, often before anybody has approved.
-  const version = fitting.find(({ kind }) => kind !== 'replication') ?? fitting[0];
+  const version =
+    intact.find((candidate) => candidate.kind !== 'replication' && isReliableVersion(candidate)) ?? intact[0];
   const olderMayFit = (found.unopened ?? 0) > (version?.taken ?? range.from);
   const unchecked = found.missing
     .filter((line) => olderMayFit || line !== found.unopenedLine)
     .map((line) => cardTextAsString(line));
+  unchecked.push(...damagedVersionLines(fitting.filter(({ taken }) => taken > (version?.taken ?? 0))));
   if (version) return { name: version.name, unchecked };
   if (found.versions.length === 0 && (found.failure || found.obstacle || found.troubles.length > 0))
     refuseWithoutVersions(found, path, what, context);

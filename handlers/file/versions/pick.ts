@@ -29,6 +29,7 @@ import { listVzdumpFiles, unlistedStorageLines } from './vzdump-files.ts';
 export type PickedVersion = VersionPlace & {
   /** They are there where a backup was named that may be of another cluster's guest. */
   readonly ownerRisks?: readonly PlanRisk[];
+  readonly backup?: Backup | undefined;
 };
 
 type VersionPlace =
@@ -95,7 +96,7 @@ async function pickVmVersion(
   const backup = await requireBackup(guest, splitFileSystem(from).backup, what, context);
   const ownerRisks = await assertBackupOfGuest(guest, backup, splitFileSystem(from).backup, what, context);
   const inVm = await openFileInVmBackup({ guest, backup, path, from, what }, context);
-  return { source: 'backup', version: unopenedBackup(backup, guest.node), inVm, ownerRisks };
+  return { source: 'backup', version: unopenedBackup(backup, guest.node), inVm, ownerRisks, backup };
 }
 
 async function requireBackup(guest: Guest, wanted: string, what: string, context: FileReadContext): Promise<Backup> {
@@ -135,7 +136,7 @@ async function pickBackup(
     const obstacle = await findVzdumpObstacle(guest, context);
     if (obstacle) refuseForObstacle(obstacle, what);
     const ownerRisks = await assertBackupOfGuest(guest, backup, wanted, what, context);
-    return { source: 'vzdump', node: guest.node, from: backup.volid, path, ownerRisks };
+    return { source: 'vzdump', node: guest.node, from: backup.volid, path, ownerRisks, backup };
   }
   // Both are asked side by side, but whose backup it is counts first.
   const ownerCheck = assertBackupOfGuest(guest, backup, wanted, what, context);
@@ -143,7 +144,7 @@ async function pickBackup(
   await Promise.allSettled([ownerCheck, search]);
   const ownerRisks = await ownerCheck;
   const version = await search;
-  if (version) return { source: 'backup', version, ownerRisks };
+  if (version) return { source: 'backup', version, ownerRisks, backup };
   return fail('not-found', {
     what,
     why: `${backupVersionName(backup)} does not hold ${displayPath(path)}`,

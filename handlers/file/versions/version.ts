@@ -1,5 +1,7 @@
+import type { Backup } from '../../../src/core/backups.ts';
 import type { FileVersion, FileVersions } from '../../../src/core/nodes.ts';
 import { countOf } from '../../../src/core/text/format.ts';
+import { describeBackupDamage, isUsableBackup } from '../../../src/core/usable-backups.ts';
 
 /** One version of a file, wherever it is. */
 export interface SourcedVersion {
@@ -30,6 +32,21 @@ export interface SourcedVersion {
   /** Only a backup has a storage and a volid. */
   readonly storage?: string;
   readonly volid?: string;
+  readonly backup?: Backup;
+}
+
+/** A damaged backup may still give some files, so it is listed and can be named. It is never chosen for anybody. */
+export const damageOfVersion = ({ backup }: SourcedVersion): string | undefined =>
+  backup && describeBackupDamage(backup);
+
+export const isReliableVersion = ({ backup }: SourcedVersion): boolean => !backup || isUsableBackup(backup);
+
+export function damagedVersionLines(versions: readonly SourcedVersion[]): readonly string[] {
+  return [...Map.groupBy(versions, damageOfVersion)].flatMap(([damage, [newest, ...older]]) => {
+    if (damage === undefined || !newest) return [];
+    const others = older.length > 0 ? `; the same goes for ${countOf(older.length, 'older backup')}` : '';
+    return `${newest.name} is damaged: ${damage}${others}`;
+  });
 }
 
 export const meansCurrentVersion = (from: string): boolean => ['current', 'live', 'now'].includes(from.toLowerCase());
@@ -225,7 +242,9 @@ export function withLabels(
   });
 }
 
-function preference({ source, kind }: SourcedVersion): number {
+function preference(version: SourcedVersion): number {
+  const { source, kind } = version;
+  if (!isReliableVersion(version)) return -1;
   if (source === 'live') return 3;
   if (kind === 'replication') return 1;
   return source === 'backup' ? 0 : 2;

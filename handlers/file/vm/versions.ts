@@ -3,6 +3,7 @@ import type { FilePath } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatFileSize } from '../../../src/core/text/format.ts';
+import { newestUsableBackup } from '../../../src/core/usable-backups.ts';
 import { MAX_VM_FILE_BYTES } from '../../../src/core/vm-backups.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { refuseForObstacle } from '../restore/obstacles.ts';
@@ -27,7 +28,7 @@ export async function findVmVersions(guest: Guest, path: FilePath, context: File
   const snapshotCount = 'value' in snapshots ? snapshots.value.all.length : 0;
   const missing = [...(backups.length === 0 ? closed : []), ...offline];
   if ('failed' in snapshots) missing.push(`snapshots: ${snapshots.failed}`);
-  const [newest] = backups;
+  const newest = newestUsableBackup(backups) ?? backups[0];
   if (!newest) {
     const why = [
       `Files of a VM come only from a Backup Server, and no backup of ${guest.vmid} was found on one`,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { ChangeCommand } from '../../../src/core/command.ts';
+import type { CardWithOffers, ChangeCommand } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type Plan, planFingerprint } from '../../../src/core/plan.ts';
-import { type Around, commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { type Around, answerOf, commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
 import { NOW } from '../../support/views/fake-cluster-reader.ts';
 import { filesOn, fileVersion } from '../../support/views/fake-files.ts';
 import { fakeNodes } from '../../support/views/fake-nodes.ts';
@@ -245,6 +245,18 @@ describe('file restore', () => {
 
     test('a day without a version is refused, though there are older ones', async () => {
       expect((await refused({ from: 'today' }, having(daily))).why).toContain('No saved version');
+    });
+
+    test('a damaged backup is marked, is neither chosen nor offered, and is a risk when it is named', async () => {
+      const world = withBackups();
+      Object.assign(world.backups.find(({ volid }) => volid === VOLID)!, { verified: 'failed' });
+      const plan = await restore({ from: 'latest' }, having(fileVersion('old', 37, 'x')), world);
+      expect(plan.intent['from']).toBe('old');
+      expect(preview(plan).lines?.join()).toContain('pbs:2026-11-14T01:00:01Z is damaged');
+      expect((await restore({ from: VOLID }, having(), world)).risks).toMatchObject([{ code: 'damaged-backup' }]);
+      const card: CardWithOffers = await answerOf('file versions', { vmid: '103', path: CONF }, world, having());
+      expect(card.table?.rows.flat()).toContain('pbs:2026-11-14T01:00:01Z (damaged)');
+      expect(JSON.stringify(card.offers)).not.toContain('pbs:');
     });
 
     test('a snapshot that is called like a time is meant by its name', async () => {
