@@ -54,8 +54,8 @@ function addBackup(vmid: number, volid: string, ctime: number, config?: string):
     vmid,
     content: 'backup',
     format,
-    size: 1,
-    used: 1,
+    size: 4096,
+    used: 4096,
     ctime,
     config,
   });
