@@ -121,6 +121,6 @@ function describeRow({ name, says, copiedAt, upAt }: FailoverRow, loss: DataLoss
   const parts = [says];
   if (copiedAt !== undefined)
     parts.unshift(`last copy ${formatClockTime(copiedAt, zone)}${loss?.orNewer ? ' or newer' : ''}`);
-  if (upAt !== undefined) parts.push(`runs again ${formatClockTime(upAt, zone)}`);
+  if (upAt !== undefined) parts.push(`runs again by ${formatClockTime(upAt, zone)}`);
   return `${name}: ${parts.join(', ')}.`;
 }

@@ -24,8 +24,8 @@ test('it comes once nothing starts any more, the worst first, and says in words 
   expect(picture?.alt).toBe(
     'ovh2: last sign of life 13:41:21, fenced by 13:43:21. ' +
       '104 mongodb: last copy 13:37:50, lost up to 3 min 41 s, still DOWN. ' +
-      '103 nutrition: last copy 13:40:11, lost up to 1 min 20 s, down up to 2 min 3 s, runs again 13:43:24. ' +
-      '110 metabase: no saved data lost, down up to 2 min 10 s, runs again 13:43:31.',
+      '103 nutrition: last copy 13:40:11, lost up to 1 min 20 s, down up to 2 min 3 s, runs again by 13:43:24. ' +
+      '110 metabase: no saved data lost, down up to 2 min 10 s, runs again by 13:43:31.',
   );
 });
 

@@ -146,6 +146,13 @@ test('the absence of a node that failed while monitoring saw nothing is given as
   expect(outage.minutes(2).rejoins().card().text).toContain('ovh2 is back, after at most');
 });
 
+test('a replicated guest for which HA finds no node is to get its own node back first', () => {
+  const outage = new OutageCards().minutes();
+  die(outage, 'ovh2');
+  const { text } = outage.minutes(2).service('ct:103', { crm: 'recovery', state: 'recovery' }).minutes(2).card();
+  expect(text).toMatch(/Failover WAITS.*Only ovh2 has its newest changes.*Next: bring ovh2 back before any other/s);
+});
+
 test('the first card of a node that is cut off warns of its reset, and of reconnecting it', () => {
   const outage = new OutageCards().minutes().node('ovh2', { quorate: false, state: 'unknown' });
   outage.poll('ovh2');

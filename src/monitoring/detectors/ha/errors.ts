@@ -1,5 +1,5 @@
 import { worded } from '../../../core/advice.ts';
-import type { CardText } from '../../../core/card.ts';
+import type { Advice, CardText } from '../../../core/card.ts';
 import { endsAs } from '../../../core/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
@@ -123,16 +123,26 @@ export function seeServiceInRecovery(context: HaContext, sid: string, service: H
   const since = service.recoverySince;
   if (at - since <= RECOVERY_TAKES || service.stalled) return;
   service.stalled = true;
-  const wording = worded(
-    cardText`Failover WAITS: ${vmidAndName(guestOfSid(sid, world))}${agePart(at - since)}`,
-    ['HA finds no other node on which its rules allow it to run.'],
-    {
-      id: 'give-ha-a-node',
-      says: 'bring a node back, or change its rules under Datacenter → HA.',
-      needs: 'any',
-      otherwise: 'You can change its rules under Datacenter → HA.',
-    },
-  );
+  const { node } = service;
+  const guest = guestOfSid(sid, world);
+  const lines = ['HA finds no other node on which its rules allow it to run.'];
+  let advice: Advice = {
+    id: 'give-ha-a-node',
+    says: 'bring a node back, or change its rules under Datacenter → HA.',
+    needs: 'any',
+    otherwise: 'You can change its rules under Datacenter → HA.',
+  };
+  if (Object.values(context.memory.jobs).some((job) => job.guest === guest.vmid)) {
+    lines.push(
+      `Only ${node} has its newest changes. If HA gets another node first, it starts the guest there without them, or fails for lack of a replica.`,
+    );
+    advice = {
+      ...advice,
+      says: `bring ${node} back before any other node, and wait until the guest runs.`,
+      needs: [node],
+    };
+  }
+  const wording = worded(cardText`Failover WAITS: ${vmidAndName(guest)}${agePart(at - since)}`, lines, advice);
   context.report({ ...stalledRecoveryFields(context, sid, service.node, since), ...wording });
 }
 
