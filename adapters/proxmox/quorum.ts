@@ -36,6 +36,11 @@ function mayBeOutdated(status: readonly unknown[]): boolean {
 const rowsWithType = (data: unknown, type: string): readonly unknown[] =>
   Array.isArray(data) ? data.filter((row) => row?.type === type) : [];
 
+/** Whether this is the status of the cluster or of HA, from a node without quorum. */
+export const deniesQuorum = (data: unknown): boolean =>
+  rowsWithType(data, 'quorum').some((row) => HaStatusRow.safeParse(row).data?.quorate === false) ||
+  rowsWithType(data, 'cluster').some((row) => ClusterStatusRow.safeParse(row).data?.quorate === false);
+
 /** Reads the cluster status at one address, or throws Failed. */
 export async function fetchClusterStatus(client: ReadOnlyClient, url: string): Promise<readonly ClusterStatusRow[]> {
   const ask = async (read: ApiRead) => (await client.get(read, url)).data;

@@ -6,7 +6,7 @@ import { toSeconds } from '../../src/core/time-units.ts';
 import type { AnswerOrError, ProxmoxClient } from './client.ts';
 import { refusalMessage } from './errors.ts';
 import type { ApiResponse } from './http.ts';
-import { withCurrentQuorum } from './quorum.ts';
+import { deniesQuorum, withCurrentQuorum } from './quorum.ts';
 
 /** If monitoring waits longer than this for one node, it misses what happens to the others. */
 const TIMEOUT_MS = 8_000;
@@ -21,12 +21,12 @@ const MAX_NODE_QUESTIONS = 20;
 
 /** Monitoring gets answers from here as they come, with the name of the node that gave them and its current quorum. */
 export class RawReader {
-  readonly #client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls' | 'nodeNames'>;
+  readonly #client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls' | 'nodeNames' | 'prefer'>;
   readonly #clock: Clock;
   #freeTurns = MAX_NODE_QUESTIONS;
   readonly #waiting: (() => void)[] = [];
 
-  constructor(client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls' | 'nodeNames'>, clock: Clock) {
+  constructor(client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls' | 'nodeNames' | 'prefer'>, clock: Clock) {
     this.#client = client;
     this.#clock = clock;
   }
@@ -36,8 +36,15 @@ export class RawReader {
       this.#client.urls.filter((url) => not.includes(this.#client.nodeNames.get(url) ?? hostOf(url))),
     );
     const timeoutMs = timeoutOf(endpoint);
-    const ask = () => this.#client.raw(parseEndpoint(endpoint), skip, timeoutMs, { isSlow: timeoutMs > TIMEOUT_MS });
-    return this.#toObservation(endpoint, await (endpoint.startsWith('/nodes/') ? this.#inTurn(ask) : ask()));
+    const isSecondOpinion = skip.size > 0;
+    const options = { isSlow: timeoutMs > TIMEOUT_MS, mayPreferUrl: !isSecondOpinion };
+    const ask = () => this.#client.raw(parseEndpoint(endpoint), skip, timeoutMs, options);
+    const asked = await (endpoint.startsWith('/nodes/') ? this.#inTurn(ask) : ask());
+    const observation = await this.#toObservation(endpoint, asked);
+    // While HA's master is cut off, every node is asked in turn. Commands share the client, and must not end up there.
+    if (isSecondOpinion && observation.status === 200 && !deniesQuorum(observation.data))
+      this.#client.prefer(asked.url);
+    return observation;
   }
 
   async #inTurn(ask: () => Promise<AnswerOrError>): Promise<AnswerOrError> {
@@ -97,8 +104,7 @@ export class RawReader {
     }
     const known = this.#client.nodeNames.get(url);
     if (known !== undefined) return known;
-    const others = new Set(this.#client.urls.filter((other) => other !== url));
-    const asked = await this.#client.raw(apiReads.clusterStatus(), others, TIMEOUT_MS);
+    const asked = await this.#askOnly(url, apiReads.clusterStatus());
     const node = asked.answer && localNode(asked.answer);
     if (node !== undefined) this.#client.nodeNames.set(url, node);
     return node ?? hostOf(url);

@@ -49,6 +49,15 @@ describe('looking at a cluster', () => {
     expect(none.data).toBeUndefined();
   });
 
+  test('does not stay with a node without quorum that it asked for a second opinion', async () => {
+    setting = await setUp('9.2');
+    const connection = setting.connect({ nodes: ['ovh2', 'ovh1'] });
+    setting.sim.partition(['ovh1'], ['ovh2', 'ovh3', 'ovh4']);
+    await connection.observe('/cluster/status');
+    expect(await connection.observe('/cluster/ha/status/current', { not: ['ovh2'] })).toMatchObject({ via: 'ovh1' });
+    expect(await connection.observe('/cluster/tasks')).toMatchObject({ via: 'ovh2' });
+  });
+
   test('a slow question that ran out of time is not repeated through the other addresses', async () => {
     setting = await setUp('9.2');
     const { sim, connect } = setting;
