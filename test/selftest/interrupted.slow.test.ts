@@ -120,3 +120,16 @@ test('a guest that has got its number since is not touched', async () => {
   expect((await progressOf(world)).removals).toEqual([]);
   expect(world.guest(100)?.running).toBe(true);
 });
+
+test('a storage that does not list its backups is not taken to have none', async () => {
+  const world = await openStage({ ssh: false, watch: true });
+  const terminal = await started(world);
+  await agreeUntil(world, 'snapshot create');
+  world.simulator.onRequest(
+    { path: /storage\/backups\/content/, times: 1000 },
+    { kind: 'answer', status: 500, reason: 'I/O error' },
+  );
+  terminal.interrupts();
+  await expect.poll(async () => (await progressOf(world)).waiting).toContain('Perhaps a backup of CT 100 on backups');
+  await terminal.isKilled();
+});
