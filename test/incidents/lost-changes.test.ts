@@ -147,10 +147,17 @@ test('the absence of a node that failed while monitoring saw nothing is given as
 });
 
 test('a replicated guest for which HA finds no node is to get its own node back first', () => {
-  const outage = new OutageCards().minutes();
+  const outage = Object.assign(new OutageCards(), { rule: { nodes: 'ovh2', strict: 1 } }).minutes();
   die(outage, 'ovh2');
   const { text } = outage.minutes(2).service('ct:103', { crm: 'recovery', state: 'recovery' }).minutes(2).card();
   expect(text).toMatch(/Failover WAITS.*Only ovh2 has its newest changes.*Next: bring ovh2 back before any other/s);
+});
+
+test('no start is promised of a guest for which HA finds no node, whatever its rules say', () => {
+  const outage = new OutageCards().minutes();
+  die(outage, 'ovh2');
+  outage.minutes(2).service('ct:103', { crm: 'recovery', state: 'recovery' }).minutes(2);
+  expect(outage.card().text).not.toContain('HA will start');
 });
 
 test('the first card of a node that is cut off warns of its reset, and of reconnecting it', () => {

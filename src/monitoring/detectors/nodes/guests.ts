@@ -78,9 +78,5 @@ export function noteGuestsRecoveredByHand(
 /** Says whether HA is about to start a guest of the node from a replica, after which the node must stay off. */
 export function willHaveToStayOff(context: HaContext, name: string, { kind, up }: NodeOutageMemory): boolean {
   if (kind !== 'node-lost' || up !== undefined) return false;
-  const { memory } = context;
-  return Object.values(memory.jobs).some(({ guest }) => {
-    const service = memory.services[sidOfVmid(memory, guest)];
-    return !service?.stalled && mayHaStartElsewhere(context, name, guest);
-  });
+  return Object.values(context.memory.jobs).some(({ guest }) => mayHaStartElsewhere(context, name, guest));
 }

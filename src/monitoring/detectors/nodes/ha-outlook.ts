@@ -36,6 +36,8 @@ interface Outlook {
 function failoverFrom(context: HaContext, node: string, vmid: number): HaFailover | undefined {
   const { memory, world } = context;
   const service = memory.services[sidOfVmid(memory, vmid)];
+  // What HA is seen to do counts for more than its rules.
+  if (service?.stalled && service.node === node) return { will: 'not-start', because: 'no-node' };
   if (service) return service.node === node ? haFailoverOf(viewOf(context), vmid) : undefined;
   const listed = world.guests[vmid];
   if (listed?.node !== node || listed.hastate === undefined) return undefined;
